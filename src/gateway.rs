@@ -169,7 +169,10 @@ impl Gateway {
             listeners.push(listen(&config, address, engines.of(address.security)).await?);
         }
         let addresses: Vec<SocketAddr> = listeners.iter().map(Listener::address).collect();
-        let trunk_listeners = trunk::Listeners::bind(&config, users_file.copies()).await?;
+        let trunk_listeners = match membership.trunk.take() {
+            Some(kept) => Some(kept),
+            None => trunk::Listeners::bind(&config, users_file.copies()).await?,
+        };
         let bound_port = addresses.first().map_or(5060, SocketAddr::port);
         let connect = options.connect.unwrap_or_else(|| network(engines.client()));
         // The demo and tests write no files.
@@ -238,7 +241,8 @@ impl Gateway {
         if config.teams.is_on() {
             plan = plan.child(teams_child(config.teams.clone(), node.clone(), alerts.clone()));
         }
-        let install = |listeners| Trunk::install(&config, &node, listeners, phone_page.clone());
+        let install =
+            |listeners| Trunk::install(&config, &node, listeners, phone_page.clone(), membership.may_serve_alone());
         let trunk = trunk_listeners.as_ref().map(install);
         if let Some(trunk) = &trunk {
             plan = plan.child(trunk.child());

@@ -57,7 +57,7 @@ pub async fn run<S>(
     handle: &FlowHandle,
     mut options: FlowOptions,
     tap: &Tap,
-    mut on_message: impl FnMut(Box<Message>),
+    on_message: impl FnMut(Box<Message>),
 ) -> FlowEnd
 where
     S: AsyncRead + AsyncWrite + Unpin,
@@ -65,6 +65,17 @@ where
     if mutant(Mutant::HeadUnbounded) {
         options.limits.head_bytes_max = usize::MAX;
     }
+    let mut flow = Flow::new(stream, handle.outgoing.clone(), options, Some(handle.peer));
+    run_flow(&mut flow, handle, tap, on_message).await
+}
+
+/// As [`run`]. If the future is dropped, the flow can be run again, and loses nothing.
+pub(crate) async fn run_flow<S: AsyncRead + AsyncWrite + Unpin>(
+    flow: &mut Flow<S>,
+    handle: &FlowHandle,
+    tap: &Tap,
+    mut on_message: impl FnMut(Box<Message>),
+) -> FlowEnd {
     let on_event = |event: Event<'_>| match event {
         Event::Received(message) => {
             tap.received(|| handle.ends(), &message);
@@ -73,7 +84,7 @@ where
         Event::Sending(bytes) => tap.sent(|| handle.ends(), bytes),
         Event::Malformed => {}
     };
-    match Flow::new(stream, handle.outgoing.clone(), options, Some(handle.peer)).run(on_event).await {
+    match flow.run(on_event).await {
         Closed::ByPeer => FlowEnd::ClosedByPeer,
         Closed::ByUs => FlowEnd::ClosedByUs,
         Closed::Malformed(_) => FlowEnd::Malformed,

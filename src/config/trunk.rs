@@ -47,9 +47,9 @@ settings! {
         same_call_ms: u64 = 2500, 0 to 10000;
         /// Most phones that ring for one call with a dialog of their own.
         early_dialogs_max: usize = 20, 1 to 64;
-        /// Most calls at a time. Calls to an emergency number are never refused because of a limit.
+        /// Most calls at a time, for each node. Calls to an emergency number are never refused because of a limit.
         calls_max: usize = 5000, 1 to 100000;
-        /// Most new calls in a second.
+        /// Most new calls in a second, for each node.
         calls_per_second_max: usize = 100, 1 to 10000;
         /// Emergency numbers as people dial them, without the access code for an outside line.
         emergency_numbers: Vec<String> = ["112", "911"].map(str::to_owned).to_vec();
@@ -81,7 +81,7 @@ settings! {
         priority: u32 = 1, 1 to 100;
         /// Share of the calls among peers with the same priority.
         weight: u32 = 1, 1 to 1000;
-        /// Most calls at a time.
+        /// Most calls at a time, for each node.
         calls_max: usize = 5000, 1 to 100000;
         /// The [[cti]] link of this phone system. Numbers are translated as for that link. Default: as for a link with
         /// the name of the peer.

@@ -28,6 +28,8 @@ pub(crate) struct Membership {
     lone_store: Option<Arc<dyn FencedStore>>,
     /// `None`: the node has no configuration file.
     pub settings: Option<Arc<NodeSettings>>,
+    /// The trunk's listeners and connections, between the gateways of two modes.
+    pub(super) trunk: Option<super::trunk::Listeners>,
 }
 
 impl Membership {
@@ -39,6 +41,7 @@ impl Membership {
             starting: None,
             lone_store: None,
             settings: None,
+            trunk: None,
         }
     }
 

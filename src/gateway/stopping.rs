@@ -6,7 +6,8 @@ use tokio::task::JoinHandle;
 use tokio::time::{sleep, timeout};
 use tracing::{info, warn};
 
-use super::Gateway;
+use super::trunk::Trunk;
+use super::{Gateway, Membership};
 
 /// Time-out for handing the users over to the other node.
 const HAND_OVER_TIMEOUT: Duration = Duration::from_secs(60);
@@ -40,6 +41,14 @@ impl Gateway {
             phone_page.close();
         }
         self.threads.stop();
+    }
+
+    /// As [`Gateway::make_way`], for a gateway in the other mode. That one continues the trunk's connections.
+    pub(crate) async fn change_mode(self, membership: &mut Membership) {
+        let trunk = self.backend.trunk.clone();
+        trunk.iter().for_each(Trunk::pause);
+        self.make_way().await;
+        membership.trunk = trunk.map(Trunk::into_listeners);
     }
 
     /// Hands every session over to the other node, if that node can take them. Then waits until the front ends

@@ -18,7 +18,7 @@ use crate::machine::trunk::AnsweredInLync;
 use crate::supervision::child::Exit;
 use crate::supervision::spec::ChildSpec;
 use crate::transport::{ConnectOptions, Connector, KeptEngine, Listener};
-use crate::trunk::{self, Moved, Options, PeerState, connect, is_in_set_up};
+use crate::trunk::{self, Inheritance, Moved, Options, PeerState, connect, is_in_set_up};
 
 /// The calls of a node move within this time, or stay.
 const MOVE_TIMEOUT: Duration = Duration::from_secs(30);
@@ -32,13 +32,24 @@ pub(super) struct Trunk {
     config: Arc<config::Trunk>,
     /// Calls that have moved to another node before they were answered. Their answers may arrive here.
     in_set_up: Arc<Mutex<Vec<String>>>,
+    /// During a change of mode: the listeners, as they stop accepting.
+    paused: Arc<Mutex<Option<Vec<Listener>>>>,
+    endpoint: Endpoint,
 }
 
 /// The bound listeners of a trunk.
 pub(super) struct Listeners {
     listeners: Vec<Listener>,
+    endpoint: Endpoint,
+    /// The connections of the previous mode.
+    inheritance: Option<Inheritance>,
+}
+
+/// The certificates and addresses by which the peers know this node.
+#[derive(Clone)]
+struct Endpoint {
     /// Of the listeners and of connections to peers.
-    engines: Engines,
+    engines: Arc<Engines>,
     tcp: String,
     tls: String,
 }
@@ -59,17 +70,20 @@ impl Listeners {
             listeners.push(listener);
         }
         let [tcp, tls] = ports.map(|port| port.map(|port| trunk_settings.sip.sent_by(port)).unwrap_or_default());
-        Ok(Some(Self { listeners, engines, tcp, tls }))
+        Ok(Some(Self { listeners, endpoint: Endpoint { engines: Arc::new(engines), tcp, tls }, inheritance: None }))
     }
 
     pub fn engines(&self) -> impl Iterator<Item = (&'static str, Arc<KeptEngine>)> {
-        self.engines.first().map(|engine| ("certificates-trunk", engine)).into_iter()
+        self.endpoint.engines.first().map(|engine| ("certificates-trunk", engine)).into_iter()
     }
 
-    /// Accepts connections until `closing` changes.
+    /// Continues the connections of the previous mode, and accepts new ones until `closing` changes.
     pub fn accept(self, trunk: &Trunk, closing: &watch::Sender<bool>) -> Vec<tokio::task::JoinHandle<()>> {
+        if let Some(inheritance) = self.inheritance {
+            trunk.calls.inherit(inheritance);
+        }
         let accept = |mut listener: Listener| {
-            let (calls, mut closing) = (trunk.calls.clone(), closing.subscribe());
+            let (calls, paused, mut closing) = (trunk.calls.clone(), trunk.paused.clone(), closing.subscribe());
             tokio::spawn(async move {
                 loop {
                     tokio::select! {
@@ -78,9 +92,13 @@ impl Listeners {
                             tokio::spawn(calls.clone().accept(accepted));
                         }
                         // Err: the gateway was dropped without a stop.
-                        Ok(()) = closing.changed() => return listener.close().await,
+                        Ok(()) = closing.changed() => break,
                     }
                 }
+                if let Some(kept) = paused.lock().as_mut() {
+                    return kept.push(listener);
+                }
+                listener.close().await;
             })
         };
         self.listeners.into_iter().map(accept).collect()
@@ -89,10 +107,17 @@ impl Listeners {
 
 impl Trunk {
     /// `phones`: the phone page, if it is on.
-    pub fn install(config: &Config, node: &Arc<Node>, listeners: &Listeners, phones: Option<Arc<Phones>>) -> Self {
+    pub fn install(
+        config: &Config,
+        node: &Arc<Node>,
+        listeners: &Listeners,
+        phones: Option<Arc<Phones>>,
+        may_serve_alone: bool,
+    ) -> Self {
+        let endpoint = listeners.endpoint.clone();
         let config = Arc::new(config.trunk.clone());
-        let (connector, peers) =
-            (Connector::new(ConnectOptions::default(), listeners.engines.client()), config.clone());
+        let (connector, peers) = (Connector::new(ConnectOptions::default(), endpoint.engines.client()), config.clone());
+        let for_pools = Some(connector.clone());
         let answered_in_lync = move |call: AnsweredInLync| {
             if let Some(phones) = phones.as_ref().filter(|_| peers.same_call_ms > 0) {
                 let link = peers.peer(&call.peer).and_then(|peer| peer.link.as_deref()).unwrap_or(&call.peer);
@@ -101,12 +126,25 @@ impl Trunk {
         };
         let options = Options {
             config: config::Trunk::clone(&config),
-            tcp: listeners.tcp.clone(),
-            tls: listeners.tls.clone(),
+            tcp: endpoint.tcp.clone(),
+            tls: endpoint.tls.clone(),
             connect: Box::new(move |peer, hop| Box::pin(connect(connector.clone(), peer, hop))),
             answered_in_lync: Box::new(answered_in_lync),
         };
-        Self { calls: trunk::Trunk::install(node, options), config, in_set_up: Arc::default() }
+        let calls = trunk::Trunk::install_with(node, options, for_pools, may_serve_alone);
+        Self { calls, config, in_set_up: Arc::default(), paused: Arc::default(), endpoint }
+    }
+
+    /// Keeps the listeners and connections open while the gateway stops. [`Trunk::into_listeners`] follows the stop.
+    pub fn pause(&self) {
+        *self.paused.lock() = Some(Vec::new());
+        self.calls.pause();
+    }
+
+    /// The listeners and connections, for the gateway of the next mode.
+    pub fn into_listeners(self) -> Listeners {
+        let listeners = self.paused.lock().take().unwrap_or_default();
+        Listeners { listeners, endpoint: self.endpoint, inheritance: Some(self.calls.bequeath()) }
     }
 
     /// Probes the peers, and follows the changes in the cluster.

@@ -104,7 +104,7 @@ pub(crate) fn is_ordinary_health_check(request: &Message) -> bool {
 /// | kind | in its copy | changed in the copy | when the quorum returns |
 /// |---|---|---|---|
 /// | `Session` | no, so the dialog gets 481 | new ones | written, unless [`superseded`] |
-/// | `Call` | yes, so no 481 ends the call | new ones | written |
+/// | `Call` | yes, so no 481 ends the call | new ones, and emergency calls in set-up | written |
 /// | `SignIns` | yes | yes | written, unless the pair has changed the record |
 /// | `Imported` | yes | yes | dropped: the source is read again |
 /// | `ReadOnly` | yes | no | |

@@ -6,8 +6,10 @@ use std::sync::Arc;
 use lyncpin_cluster::{Body, SITE, Snapshot};
 use parking_lot::RwLock;
 
-use super::{Change, Command, CommitError, FencedStore, Member, MemoryStore, Pending, Record, Reply, Watch};
+use super::{Change, Command, CommitError, FencedStore, Member, MemoryStore, Pending, Record, Reply, Watch, part_of};
+use crate::id::CALL_PREFIX;
 use crate::machine::alone::RecordKind;
+use crate::machine::trunk::Call;
 use crate::mutant::{Mutant, mutant};
 
 /// No change reaches the replicated store. [`RecordKind`] decides which ones the copy accepts. The others fail as they
@@ -15,7 +17,7 @@ use crate::mutant::{Mutant, mutant};
 pub(crate) struct DetachedStore {
     memory: MemoryStore,
     /// The copied records that may be merged, before any change.
-    originals: BTreeMap<Arc<str>, Body>,
+    originals: BTreeMap<Arc<str>, Record>,
     /// Read-locked during each change.
     is_closed: RwLock<bool>,
 }
@@ -26,6 +28,8 @@ pub(crate) struct LocalRecord {
     pub record: Record,
     /// The replicated body that it replaces. `None`: the record is new.
     pub original: Option<Body>,
+    /// The replicated record must be removed, too.
+    pub is_removed: bool,
 }
 
 impl DetachedStore {
@@ -35,7 +39,10 @@ impl DetachedStore {
             true => replicated,
         });
         let merged = memory.scan(SITE).into_iter().filter(|record| RecordKind::of(&record.key).is_merged());
-        let originals = merged.map(|record| (record.key, record.body)).collect();
+        let may_continue =
+            |record: &Record| part_of::<Call, Call>(record).is_ok_and(|call| call.is_emergency_in_set_up());
+        let calls = memory.scan(CALL_PREFIX).into_iter().filter(may_continue);
+        let originals = merged.chain(calls).map(|record| (record.key.clone(), record)).collect();
         Self { memory, originals, is_closed: RwLock::new(false) }
     }
 
@@ -52,9 +59,23 @@ impl DetachedStore {
         let is_local = |record: &Record| members.iter().any(|member| member.incarnation == record.owner);
         let records = self.memory.scan("").into_iter();
         let merged = records.filter(|record| is_local(record) && RecordKind::of(&record.key).is_merged());
-        let local = merged.map(|record| LocalRecord { original: self.originals.get(&record.key).cloned(), record });
+        let original_of = |record: &Record| self.originals.get(&record.key).map(|original| original.body.clone());
+        let local = merged.map(|record| LocalRecord { original: original_of(&record), record, is_removed: false });
         // A sign-in and its sign-out leave a record as it was.
-        local.filter(|local| local.original.as_ref() != Some(&local.record.body)).collect()
+        let changed = local.filter(|local| local.original.as_ref() != Some(&local.record.body));
+        // Otherwise the pair would place an emergency call again that has ended here.
+        let has_ended = |call: &&Record| call.key.starts_with(CALL_PREFIX) && self.memory.read(&call.key).is_none();
+        let removal =
+            |call: &Record| LocalRecord { record: call.clone(), original: original_of(call), is_removed: true };
+        changed.chain(self.originals.values().filter(has_ended).map(removal)).collect()
+    }
+
+    fn is_allowed(&self, change: &Change) -> bool {
+        let kind = RecordKind::of(change.key());
+        match change {
+            Change::Take { .. } => kind.may_be_taken() || self.originals.contains_key(change.key()),
+            _ => kind.may_be_written(),
+        }
     }
 
     fn if_open<T>(&self, work: impl FnOnce() -> Pending<T>) -> Pending<T> {
@@ -63,15 +84,12 @@ impl DetachedStore {
     }
 }
 
-fn is_allowed(change: &Change) -> bool {
-    let kind = RecordKind::of(change.key());
-    if matches!(change, Change::Take { .. }) { kind.may_be_taken() } else { kind.may_be_written() }
-}
-
 impl FencedStore for DetachedStore {
     fn propose(&self, command: Command) -> Pending<Reply> {
         self.if_open(|| match &command {
-            Command::Batch { changes } if !changes.iter().all(is_allowed) => Pending::ready(Err(CommitError::NoQuorum)),
+            Command::Batch { changes } if !changes.iter().all(|change| self.is_allowed(change)) => {
+                Pending::ready(Err(CommitError::NoQuorum))
+            }
             _ => self.memory.propose(command),
         })
     }

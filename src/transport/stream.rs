@@ -78,8 +78,13 @@ impl Stream {
     }
 
     /// From now on bytes leave only through this gate. Flush after writing: until then all bytes need the lease.
-    pub(crate) fn behind(self, gate: Gate) -> Self {
-        Self { guard: Some(Box::new(Guard::new(gate))), ..self }
+    pub(crate) fn behind(mut self, gate: Gate) -> Self {
+        self.set_gate(gate);
+        self
+    }
+
+    pub(crate) fn set_gate(&mut self, gate: Gate) {
+        self.guard = Some(Box::new(Guard::new(gate)));
     }
 
     /// The stream keeps its place in the listener's limits until it is dropped.

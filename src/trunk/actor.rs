@@ -8,6 +8,8 @@ use actix::{Actor, ActorContext, ActorFutureExt, Addr, AsyncContext, Context, Ha
 use tracing::{debug, error, info};
 
 use super::Trunk;
+use super::connections::Requester;
+use super::in_flight::{InFlight, Loss};
 use super::load::Counted;
 use super::sending::Undeliverable;
 use crate::actor::messages::{SessionNotice, StopForSwitchover, StopOutcome};
@@ -27,6 +29,8 @@ use crate::supervision::child::Order;
 const TIMER_MIN: Duration = Duration::from_millis(20);
 /// Shortest interval between two resumptions for closed connections. A peer may close each connection after one exchange.
 const RESUME_INTERVAL_MS: u64 = 5_000;
+/// The same if a request has had no response.
+const RETRY_INTERVAL_MS: u64 = 2_000;
 
 /// What an actor does first.
 pub(super) enum Start {
@@ -34,7 +38,14 @@ pub(super) enum Start {
     New(Vec<Effect>),
     /// Continues the call from its record.
     Resume,
+    /// The same after a change of mode, in which the call has kept its connections.
+    Continue,
 }
+
+/// A call → itself: a resumption that had to wait is due.
+#[derive(actix::Message)]
+#[rtype(result = "()")]
+struct ResumeDue;
 
 pub(super) struct CallActor {
     trunk: Arc<Trunk>,
@@ -49,6 +60,10 @@ pub(super) struct CallActor {
     last_flows: [FlowId; 2],
     /// When a closed connection last made the call resume.
     resumed_at: Moment,
+    is_resume_due: bool,
+    in_flight: InFlight,
+    /// It has started with [`Start::Continue`].
+    is_continued: bool,
     /// `ctx.wait` holds back the mailbox, but not a timer that is due in the same turn.
     is_committing: bool,
     is_over: bool,
@@ -82,10 +97,13 @@ impl CallActor {
             call,
             version,
             counted,
+            is_continued: matches!(start, Start::Continue),
             start: Some(start),
             timer: None,
             last_flows: [FlowId::GONE; 2],
             resumed_at: Moment::default(),
+            is_resume_due: false,
+            in_flight: InFlight::default(),
             is_committing: false,
             is_over: false,
             supervised,
@@ -124,6 +142,17 @@ impl CallActor {
         self.commit(Step { effects, message }, ctx);
     }
 
+    fn continue_call(&mut self, ctx: &mut Context<Self>) {
+        let (now, settings) = (self.trunk.node.clock.now(), self.trunk.settings());
+        let effects = self.call.repeat(&trunk::Context {
+            now,
+            settings: &settings,
+            peers: &self.trunk.load().peers,
+            other: None,
+        });
+        self.commit(Step { effects, message: None }, ctx);
+    }
+
     fn commit(&mut self, step: Step, ctx: &mut Context<Self>) {
         let (records, key) = (&self.trunk.node.records, record::key(&self.id));
         let commit = match step.ends_call() {
@@ -159,7 +188,10 @@ impl CallActor {
         let mut diagnostics = None;
         for effect in effects {
             match effect {
-                Effect::Request(outgoing) => self.trunk.request(outgoing, Some(ctx.address().recipient())),
+                Effect::Request(outgoing) => {
+                    let (flow, server) = (self.in_flight.add(&outgoing), self.call.server_of(&outgoing.message));
+                    self.trunk.request(outgoing, Some(Requester { actor: ctx.address().recipient(), flow, server }));
+                }
                 Effect::Respond { peer, flow, message } => self.trunk.respond(&peer, flow, &message),
                 Effect::Tried { peer, is_good } => self.trunk.tried(&peer, is_good),
                 Effect::AnsweredInLync(answered) => (self.trunk.options.answered_in_lync)(answered),
@@ -181,6 +213,7 @@ impl CallActor {
                 }
             }
         }
+        self.in_flight.update(&self.call);
         self.supervised.child.end_input();
         self.arm(ctx);
     }
@@ -213,23 +246,54 @@ impl CallActor {
     }
 
     /// Messages may be lost with a connection, and a peer may keep sending over it. Resuming shows it another one.
-    /// [`FlowId::GONE`]: the flows of another node.
-    fn flow_closed(&mut self, flow: FlowId, is_broken: bool, ctx: &mut Context<Self>) {
-        let is_affected = match flow {
-            FlowId::GONE => {
-                let is_remote = |flow: &FlowId| self.trunk.connections.node_of(*flow).is_some();
-                is_broken || self.call.is_in_set_up() || self.last_flows.iter().any(is_remote)
+    fn flow_closed(&mut self, flow: FlowId, ctx: &mut Context<Self>) {
+        // A continued call may have used any flow in the previous mode.
+        let was_used =
+            self.last_flows.contains(&flow) || (self.is_continued && self.last_flows.contains(&FlowId::GONE));
+        match self.in_flight.lost_with(flow) {
+            Loss::Invite => self.resume(ctx),
+            Loss::InviteAgain(message) => {
+                self.step(Input::Undeliverable { message }, ctx);
+                // Other requests may be lost, too.
+                ctx.address().do_send(SessionNotice::FlowClosed { flow, is_broken: true });
             }
-            _ => {
-                let now = self.trunk.node.clock.now();
-                let is_due = self.last_flows.contains(&flow) && self.resumed_at.after_ms(RESUME_INTERVAL_MS) <= now;
-                self.resumed_at = if is_due { now } else { self.resumed_at };
-                is_due
-            }
-        };
-        if is_affected && !self.call.has_ended() {
+            Loss::Others => self.resume_within(RETRY_INTERVAL_MS, ctx),
+            Loss::Nothing if !was_used || self.call.has_ended() => {}
+            Loss::Nothing if self.call.is_in_set_up() => self.resume_within(RESUME_INTERVAL_MS, ctx),
+            Loss::Nothing if self.ms_until_resume(RESUME_INTERVAL_MS) == 0 => self.resume(ctx),
+            Loss::Nothing => {}
+        }
+    }
+
+    /// The flows of another node have closed. `is_broken`: those of this node, too.
+    fn other_flows_closed(&mut self, is_broken: bool, ctx: &mut Context<Self>) {
+        let is_remote = |flow: &FlowId| self.trunk.connections.node_of(*flow).is_some();
+        // A node that serves alone uses no flow of another one.
+        let may_be_relayed = self.call.is_in_set_up() && !self.is_continued;
+        if (is_broken || may_be_relayed || self.last_flows.iter().any(is_remote)) && !self.call.has_ended() {
             self.step(Input::Resume, ctx);
         }
+    }
+
+    fn ms_until_resume(&self, interval_ms: u64) -> u64 {
+        self.resumed_at.after_ms(interval_ms).ms_from(self.trunk.node.clock.now())
+    }
+
+    /// Resumes as soon as this time has passed since the last resumption.
+    fn resume_within(&mut self, interval_ms: u64, ctx: &mut Context<Self>) {
+        let delay = Duration::from_millis(self.ms_until_resume(interval_ms));
+        if delay.is_zero() {
+            self.resume(ctx);
+        } else if !std::mem::replace(&mut self.is_resume_due, true) {
+            // Through the mailbox, which waits for a commit.
+            ctx.run_later(delay, |_, ctx| ctx.address().do_send(ResumeDue));
+        }
+    }
+
+    fn resume(&mut self, ctx: &mut Context<Self>) {
+        self.resumed_at = self.trunk.node.clock.now();
+        self.is_resume_due = false;
+        self.step(Input::Resume, ctx);
     }
 }
 
@@ -249,6 +313,7 @@ impl Actor for CallActor {
                 step if step.ends_call() => self.commit(step, ctx),
                 step => self.execute(self.version, step.effects, ctx),
             },
+            Some(Start::Continue) => self.continue_call(ctx),
             _ => self.step(Input::Resume, ctx),
         }
         router::moved(&self.trunk.node, &self.id);
@@ -279,7 +344,20 @@ impl Handler<Undeliverable> for CallActor {
     type Result = ();
 
     fn handle(&mut self, Undeliverable(message): Undeliverable, ctx: &mut Self::Context) {
-        self.step(Input::Undeliverable { message }, ctx);
+        match message.method() {
+            Some("CANCEL") if self.call.awaits(&message) => self.resume_within(RETRY_INTERVAL_MS, ctx),
+            _ => self.step(Input::Undeliverable { message }, ctx),
+        }
+    }
+}
+
+impl Handler<ResumeDue> for CallActor {
+    type Result = ();
+
+    fn handle(&mut self, _: ResumeDue, ctx: &mut Self::Context) {
+        if self.is_resume_due {
+            self.resume(ctx);
+        }
     }
 }
 
@@ -287,8 +365,10 @@ impl Handler<SessionNotice> for CallActor {
     type Result = ();
 
     fn handle(&mut self, notice: SessionNotice, ctx: &mut Self::Context) {
-        if let SessionNotice::FlowClosed { flow, is_broken } = notice {
-            self.flow_closed(flow, is_broken, ctx);
+        match notice {
+            SessionNotice::FlowClosed { flow: FlowId::GONE, is_broken } => self.other_flows_closed(is_broken, ctx),
+            SessionNotice::FlowClosed { flow, .. } => self.flow_closed(flow, ctx),
+            _ => {}
         }
     }
 }

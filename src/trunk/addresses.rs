@@ -42,6 +42,11 @@ pub(super) fn own_address(peer: &TrunkPeer) -> NextHop {
     NextHop { host: address.host.clone(), port: address.port, secure: address.secure }
 }
 
+/// Whether a hop has the host name that is configured for the peer.
+pub(super) fn is_name_of(peer: &TrunkPeer, hop: &NextHop) -> bool {
+    hop.host.eq_ignore_ascii_case(&peer.address.host) && hop.host.parse::<IpAddr>().is_err()
+}
+
 /// Opens a connection to a server of the peer. Of a host name that came in a message, only the addresses in the peer's
 /// networks are tried. If it has none, the configured address is used.
 pub async fn connect(connector: Connector, peer: TrunkPeer, hop: NextHop) -> io::Result<Stream> {

@@ -86,9 +86,14 @@ impl Trunk {
         match version {
             Some(version) => drop(self.beginning.lock().entry(id.clone()).and_modify(|call| call.version = version)),
             None => {
-                info!(call = %id, "a new call is refused: its record cannot be committed");
+                info!(call = %id, "a new call does not begin: its record cannot be committed");
                 drop(self.beginning.lock().remove(&id));
-                self.refuse(flow, &invite, 503, None);
+                self.mode_change.abandon(&id);
+                if self.holds(flow, &invite) {
+                    self.receive(flow, invite);
+                } else {
+                    self.refuse(flow, &invite, 503, None);
+                }
                 self.remove_late_record(&key).await;
             }
         }

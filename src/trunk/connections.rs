@@ -9,6 +9,7 @@ use bytes::Bytes;
 use parking_lot::Mutex;
 use tokio::time::Instant;
 
+use super::in_flight::WrittenTo;
 use super::sending::Undeliverable;
 use crate::actor::node::flows::{FlowHandle, Flows};
 use crate::machine::effect::NextHop;
@@ -20,6 +21,8 @@ use crate::store::Incarnation;
 const WAITING_MAX: usize = 1_024;
 /// Flows of other nodes that are known here.
 const REMOTE_MAX: usize = 16_384;
+/// Numbers of one flow from earlier modes that are still known.
+const FORMER_IDS_MAX: usize = 4;
 /// A flow's number begins with the incarnation of its node. So a record can name a flow of any node.
 const INCARNATION_SHIFT: u32 = 40;
 /// Marks the flows of the trunk; those of users have numbers without this bit.
@@ -30,8 +33,17 @@ pub(super) const NOWHERE: SocketAddr = SocketAddr::new(IpAddr::V4(Ipv4Addr::UNSP
 /// A message to a peer that waits for a connection.
 pub(super) struct Waiting {
     pub message: Box<Message>,
-    /// Informed if the message cannot be sent. `None`: a response, or a request outside a call.
-    pub call: Option<Recipient<Undeliverable>>,
+    /// `None`: a response, or a request outside a call.
+    pub call: Option<Requester>,
+}
+
+/// The call that sends a request.
+pub(super) struct Requester {
+    /// Informed if the request cannot be sent.
+    pub actor: Recipient<Undeliverable>,
+    pub flow: WrittenTo,
+    /// The address that the peer's name stands for. `None`: the first one that accepts a connection.
+    pub server: Option<IpAddr>,
 }
 
 /// The next hop of requests to a peer.
@@ -39,6 +51,8 @@ pub(super) struct Waiting {
 pub(super) struct Target {
     pub peer: Arc<str>,
     pub hop: NextHop,
+    /// One address of the host in `hop`.
+    pub server: Option<IpAddr>,
 }
 
 /// The result of sending a message to a target.
@@ -60,7 +74,31 @@ struct Local {
     peer: Arc<str>,
     handle: FlowHandle,
     is_accepted: bool,
+    /// Another connection with the peer has broken, and nothing has arrived on this one since. The cause, such as a
+    /// firewall that has restarted, may have broken both.
+    is_doubted: bool,
+    /// Its numbers in earlier modes, which records of calls may contain. The newest one comes first.
+    former_ids: Vec<FlowId>,
 }
+
+impl Local {
+    fn new(peer: Arc<str>, handle: FlowHandle, is_accepted: bool) -> Self {
+        Self { peer, handle, is_accepted, is_doubted: false, former_ids: Vec::new() }
+    }
+
+    /// False: the flow has closed.
+    fn send(&self, waiting: &Waiting) -> bool {
+        let is_sent = self.handle.outgoing.push(waiting.message.to_bytes());
+        if is_sent && let Some(call) = &waiting.call {
+            call.flow.set(self.handle.id);
+            self.handle.outgoing.set_used();
+        }
+        is_sent
+    }
+}
+
+/// The connections of a trunk that has stopped, for the next one.
+pub(super) struct Kept(Table);
 
 struct Remote {
     peer: Arc<str>,
@@ -91,10 +129,7 @@ impl Connections {
     /// Adds a connection that this peer has opened.
     pub fn accepted(&self, peer: &str, local: Option<SocketAddr>, remote: SocketAddr, is_secure: bool) -> FlowHandle {
         let handle = self.queues.open(local, remote, is_secure);
-        self.table
-            .lock()
-            .local
-            .insert(handle.id, Local { peer: peer.into(), handle: handle.clone(), is_accepted: true });
+        self.table.lock().local.insert(handle.id, Local::new(peer.into(), handle.clone(), true));
         handle
     }
 
@@ -102,10 +137,11 @@ impl Connections {
     pub fn opened(&self, target: Target, local: Option<SocketAddr>, remote: SocketAddr) -> FlowHandle {
         let handle = self.queues.open(local, remote, target.hop.secure);
         let mut table = self.table.lock();
-        table.local.insert(handle.id, Local { peer: target.peer.clone(), handle: handle.clone(), is_accepted: false });
+        let local = Local::new(target.peer.clone(), handle.clone(), false);
         if let Some(Leads::Opening(waiting)) = table.targets.insert(target, Leads::Flow(handle.id)) {
-            waiting.iter().for_each(|one| _ = handle.outgoing.push(one.message.to_bytes()));
+            waiting.iter().for_each(|one| _ = local.send(one));
         }
+        table.local.insert(handle.id, local);
         handle
     }
 
@@ -122,6 +158,20 @@ impl Connections {
         let mut table = self.table.lock();
         table.local.remove(&flow);
         table.targets.retain(|_, leads| !matches!(leads, Leads::Flow(existing) if *existing == flow));
+    }
+
+    /// Whether requests to this peer avoid its present connections, and open a new one.
+    pub fn set_doubted(&self, peer: &str, is_doubted: bool) {
+        for local in self.table.lock().local.values_mut().filter(|local| *local.peer == *peer) {
+            local.is_doubted = is_doubted;
+        }
+    }
+
+    /// A message has arrived, so the flow works.
+    pub fn received(&self, flow: FlowId) {
+        if let Some(local) = self.table.lock().local.get_mut(&flow) {
+            local.is_doubted = false;
+        }
     }
 
     /// Ends every flow after its queued messages have been written.
@@ -149,14 +199,14 @@ impl Connections {
     }
 
     /// Sends over the newest connection with a peer. False: there is none.
-    pub fn send_to_peer(&self, peer: &str, bytes: &Bytes) -> bool {
-        self.table.lock().send_over_newest(bytes, |local| *local.peer == *peer)
+    pub fn send_to_peer(&self, peer: &str, waiting: &Waiting) -> bool {
+        self.table.lock().send_over_newest(waiting, |local| *local.peer == *peer)
     }
 
     /// Sends over a connection that leads to the target. One that the peer has opened leads to its source port, and to
     /// `usual_port`, at which it listens (RFC 3261 §18.1.1).
     pub fn send_to(&self, target: &Target, usual_port: u16, waiting: Waiting) -> Sending {
-        let (bytes, address) = (waiting.message.to_bytes(), target.hop.host.parse::<IpAddr>().ok());
+        let address = target.hop.host.parse::<IpAddr>().ok();
         let leads_there = |local: &Local| {
             let is_port =
                 local.handle.peer.port() == target.hop.port || (local.is_accepted && target.hop.port == usual_port);
@@ -169,14 +219,47 @@ impl Connections {
                 others.push(waiting);
                 return Sending::Done;
             }
-            Some(Leads::Flow(flow)) => table.local.get(flow).is_some_and(|local| local.handle.outgoing.push(bytes)),
-            None => table.send_over_newest(&bytes, leads_there),
+            Some(Leads::Flow(flow)) => table.local.get(flow).is_some_and(|local| local.send(&waiting)),
+            None => table.send_over_newest(&waiting, |local| leads_there(local) && !local.is_doubted),
         };
         if is_sent {
             return Sending::Done;
         }
         table.targets.insert(target.clone(), Leads::Opening(vec![waiting]));
         Sending::MustOpen
+    }
+}
+
+/// A change of mode.
+impl Connections {
+    pub fn take_all(&self) -> Kept {
+        Kept(std::mem::take(&mut *self.table.lock()))
+    }
+
+    /// Adds a flow of the previous trunk. It gets a new number, by which other nodes find this incarnation.
+    pub fn keep(&self, Kept(kept): &mut Kept, former_id: FlowId) -> Option<FlowHandle> {
+        let mut local = kept.local.remove(&former_id)?;
+        let handle = self.queues.add(local.handle.clone());
+        local.handle = handle.clone();
+        local.former_ids.insert(0, former_id);
+        local.former_ids.truncate(FORMER_IDS_MAX);
+        let mut table = self.table.lock();
+        table.local.insert(handle.id, local);
+        for (target, leads) in &kept.targets {
+            if matches!(leads, Leads::Flow(flow) if *flow == former_id) {
+                table.targets.insert(target.clone(), Leads::Flow(handle.id));
+            }
+        }
+        Some(handle)
+    }
+
+    /// The number that a flow has in this mode.
+    pub fn present_id(&self, flow: FlowId) -> FlowId {
+        if self.node_of(flow).is_none() {
+            return flow;
+        }
+        let table = self.table.lock();
+        table.local.values().find(|local| local.former_ids.contains(&flow)).map_or(flow, |local| local.handle.id)
     }
 }
 
@@ -222,7 +305,7 @@ impl Connections {
 }
 
 impl Table {
-    fn send_over_newest(&self, bytes: &Bytes, is_meant: impl Fn(&Local) -> bool) -> bool {
-        self.local.values().rev().any(|local| is_meant(local) && local.handle.outgoing.push(bytes.clone()))
+    fn send_over_newest(&self, waiting: &Waiting, is_meant: impl Fn(&Local) -> bool) -> bool {
+        self.local.values().rev().any(|local| is_meant(local) && local.send(waiting))
     }
 }

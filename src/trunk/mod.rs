@@ -14,7 +14,9 @@ mod addresses;
 mod begin;
 mod connections;
 mod embedded;
+mod in_flight;
 mod load;
+mod mode_change;
 mod other_node;
 mod passwords;
 mod peer_message;
@@ -44,6 +46,8 @@ use self::begin::Beginning;
 use self::connections::Connections;
 pub use self::embedded::{Ask, Connect, REQUESTS_MAX, Reading, Request, Setup, run};
 use self::load::Load;
+pub(crate) use self::mode_change::Inheritance;
+use self::mode_change::ModeChange;
 use self::other_node::Redirected;
 pub use self::peer_message::{Answer, BEGIN, PeerMessage};
 use self::probes::Probes;
@@ -56,7 +60,7 @@ use crate::id::SessionId;
 use crate::machine::effect::NextHop;
 use crate::machine::trunk::{AnsweredInLync, Settings};
 use crate::supervision::dynamic::DynamicSupervisor;
-use crate::transport::Stream;
+use crate::transport::{Connector, Stream};
 
 /// Prefix of the keys of calls' records.
 pub const PREFIX: &str = crate::id::CALL_PREFIX;
@@ -77,6 +81,9 @@ pub struct Options {
 pub struct Trunk {
     node: Arc<Node>,
     options: Options,
+    /// Opens connections to chosen addresses of a peer's name. `None`: [`Options::connect`] chooses.
+    connector: Option<Connector>,
+    mode_change: ModeChange,
     settings: ArcSwap<Settings>,
     supervisor: DynamicSupervisor<SessionId>,
     connections: Connections,
@@ -97,6 +104,16 @@ pub struct Trunk {
 impl Trunk {
     /// Creates the trunk and registers it with the node, once. [`Trunk::supervise`] and [`Trunk::keep_up`] must run.
     pub fn install(node: &Arc<Node>, options: Options) -> Arc<Self> {
+        Self::install_with(node, options, None, false)
+    }
+
+    /// As [`Trunk::install`], in a gateway. `may_serve_alone`: another trunk follows if the quorum is lost or returns.
+    pub(crate) fn install_with(
+        node: &Arc<Node>,
+        options: Options,
+        connector: Option<Connector>,
+        may_serve_alone: bool,
+    ) -> Arc<Self> {
         let (tcp, tls) = (options.tcp.clone(), options.tls.clone());
         let settings = Settings { trunk: options.config.clone(), rules: node.rules.load_full(), tcp, tls };
         let trunk = Arc::new_cyclic(|trunk| Self {
@@ -113,6 +130,8 @@ impl Trunk {
             lease_seen_at: Mutex::new(Instant::now()),
             last_message: Mutex::default(),
             options,
+            connector,
+            mode_change: ModeChange::new(may_serve_alone),
         });
         trunk.read_passwords(true);
         node.trunk.get_or_init(|| Arc::downgrade(&(trunk.clone() as Arc<dyn CallService>)));

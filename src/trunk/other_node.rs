@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 
+use super::mode_change::UNANSWERED_FOR_MAX;
 use super::routing::call_id;
 use super::{Answer, PeerMessage, Trunk};
 use crate::actor::failover::successor;
@@ -38,9 +39,10 @@ impl Trunk {
                     reply => reply == PeerReply::Taken,
                 }
             }
-            PeerMessage::Sent { flow } => {
-                Message::parse(&text).is_ok_and(|sent| self.respond_over(FlowId(flow), &sent))
-            }
+            PeerMessage::Sent { flow } => Message::parse(&text).is_ok_and(|sent| {
+                self.mode_change.answered(&sent);
+                self.respond_over(FlowId(flow), &sent)
+            }),
             PeerMessage::Begins { .. } if !self.is_serving() => return Answer::NotNow,
             PeerMessage::Begins { flow, peer } => self.take_relayed(FlowId(flow), &peer, &text, true),
             PeerMessage::Received { flow, peer, .. } => self.take_relayed(FlowId(flow), &peer, &text, false),
@@ -67,17 +69,19 @@ impl Trunk {
     }
 
     /// Offers an INVITE that this node does not accept, or a CANCEL without a known call, to the other nodes. During an
-    /// election it waits for the lease.
+    /// election it waits for the lease. An emergency call waits until the node serves alone, if it may.
     pub(super) fn redirect(self: &Arc<Self>, flow: FlowId, message: Box<Message>) {
+        let is_held = !self.node.may_act() && self.holds(flow, &message);
         // After a freeze the request may be old: it may have waited in the socket.
-        let key = key_of(&message).filter(|_| self.node.peers.is_some() && !self.is_cut_off());
+        let may_wait = self.node.peers.is_some() && (is_held || !self.is_cut_off());
         let mut redirected = self.redirected.lock();
-        let is_full = redirected.len() >= REDIRECTED_MAX;
-        match key.map(|key| (redirected.get_mut(&key), key)) {
+        let has_room = is_held || redirected.len() < REDIRECTED_MAX;
+        match key_of(&message).map(|key| (redirected.get_mut(&key), key)) {
             Some((Some(waiting), _)) if waiting.len() < REDIRECTED_MESSAGES_MAX => waiting.push_back((flow, message)),
-            Some((None, key)) if !is_full => {
+            Some((None, key)) if may_wait && has_room => {
                 redirected.insert(key.clone(), VecDeque::from([(flow, message)]));
-                tasks::spawn("new call for another node", self.clone().offer_in_order(key));
+                let lease_timeout = if is_held { UNANSWERED_FOR_MAX } else { LEASE_TIMEOUT };
+                tasks::spawn("new call for another node", self.clone().offer_in_order(key, lease_timeout));
             }
             _ => {
                 drop(redirected);
@@ -86,14 +90,17 @@ impl Trunk {
         }
     }
 
-    async fn offer_in_order(self: Arc<Self>, key: Key) {
+    async fn offer_in_order(self: Arc<Self>, key: Key, lease_timeout: Duration) {
         let next = || {
             let mut redirected = self.redirected.lock();
             let next = redirected.get_mut(&key)?.pop_front();
             next.or_else(|| redirected.remove(&key).and(None))
         };
         while let Some((flow, message)) = next() {
-            let has_lease = self.node.gate().pass_within(LEASE_TIMEOUT).await.is_ok();
+            let has_lease = self.node.gate().pass_within(lease_timeout).await.is_ok();
+            if self.mode_change.is_paused() {
+                return;
+            }
             if has_lease && (self.call_of(&message).is_some() || (begins_call(&message) && self.is_serving())) {
                 self.receive(flow, message);
             } else if !has_lease || !self.offer(flow, &message).await {

@@ -110,7 +110,7 @@ impl Trunk {
     }
 
     /// Ends the peer's open probe. Only the first of several failures in a row is a warning.
-    pub(super) fn cannot_connect(&self, Target { peer: name, hop }: &Target, error: &io::Error) {
+    pub(super) fn cannot_connect(&self, Target { peer: name, hop, .. }: &Target, error: &io::Error) {
         let mut probes = self.probes.lock();
         let Some(peer) = probes.peers.get_mut(&**name) else { return };
         peer.error = Some(error.to_string());

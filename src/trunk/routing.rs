@@ -15,7 +15,7 @@ use crate::machine::trunk::{Call, Side, begins_call, id_of, key_of, key_replaced
 use crate::sip::Message;
 
 /// The peer repeats a refused request within a call after this time (RFC 3261 §21.5.1).
-const RETRY_AFTER_S: u32 = 2;
+pub(super) const RETRY_AFTER_S: u32 = 2;
 /// Hex digits of a call's id.
 const ID_DIGITS: usize = 16;
 
@@ -28,7 +28,9 @@ impl Trunk {
         if message.method() != Some("OPTIONS") {
             *self.last_message.lock() = Some(Instant::now());
         }
-        self.clone().route(self.node.call_routes.next_sequence(), flow, message);
+        let sequence = self.node.call_routes.next_sequence();
+        self.note_request(sequence, flow, &message);
+        self.clone().route(sequence, flow, message);
     }
 
     /// The call that our tag names, or that an INVITE repeats or a CANCEL gives up. A peer that loses its connection
@@ -39,7 +41,11 @@ impl Trunk {
         }
         let first = key_of(message).filter(|_| matches!(message.method(), Some("INVITE" | "CANCEL")))?;
         let prefix = SessionId::of_call(&first.mark());
-        let is_its = |call: &Call| call.keys().contains(&first) && call.claims(message);
+        let is_its = |call: &Call| {
+            call.keys().contains(&first)
+                && call.claims(message)
+                && !self.mode_change.is_abandoned(&SessionId::of_call(call.id()))
+        };
         self.beginning_call(&prefix, is_its).or_else(|| {
             let mut stored = self.node.records.load_all::<Call>(prefix.as_str()).flatten();
             record::id_of(&stored.find(|stored| is_its(&stored.value))?.key)
@@ -67,6 +73,10 @@ impl Trunk {
     }
 
     pub(super) fn refuse(self: &Arc<Self>, flow: FlowId, request: &Message, status: u16, retry_after_s: Option<u32>) {
+        // The next trunk may be able to serve it.
+        if self.mode_change.is_paused() {
+            return;
+        }
         if let Some(response) = refusal(request, status, retry_after_s, &self.settings()) {
             self.count("refused");
             self.respond("", flow, &response);
@@ -89,7 +99,11 @@ impl CallService for Trunk {
     }
 
     fn route(self: Arc<Self>, sequence: Sequence, flow: FlowId, message: Box<Message>) {
+        if self.mode_change.is_paused() {
+            return;
+        }
         match self.call_of(&message) {
+            Some(call) if self.is_earlier_call(&call) => self.route_earlier(call, flow, message),
             Some(call) => router::step(&self.node, &call, Input::Received { sequence, flow, message }),
             None if begins_call(&message) && self.is_serving() => self.begin(flow, message),
             None if begins_call(&message) || message.method() == Some("CANCEL") => self.redirect(flow, message),

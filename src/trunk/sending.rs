@@ -3,18 +3,19 @@
 //! A request uses a connection that leads to its next hop. If there is none, one is opened, and the request waits. A
 //! response uses the connection of its request, at whichever node; if that is closed, any other with the same peer.
 
+use std::io;
+use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 use std::time::Duration;
 
-use actix::Recipient;
 use tokio::time::{sleep, timeout};
 use tracing::{debug, warn};
 
 use super::Trunk;
-use super::addresses::{own_address, permitted, whose};
-use super::connections::{NOWHERE, Sending, Target, Waiting};
+use super::addresses::{is_name_of, own_address, permitted, whose};
+use super::connections::{NOWHERE, Requester, Sending, Target, Waiting};
 use super::routing::call_id;
-use crate::actor::flow;
+use crate::actor::flow::{self, FlowEnd};
 use crate::actor::messages::SessionNotice;
 use crate::actor::node::flows::FlowHandle;
 use crate::actor::tasks::{self, has_panicked};
@@ -23,6 +24,7 @@ use crate::machine::effect::NextHop;
 use crate::machine::input::FlowId;
 use crate::machine::trunk::Outgoing;
 use crate::sip::Message;
+use crate::transport::flow::Flow;
 use crate::transport::{Accepted, Stream};
 
 /// Trunk → call: there is no connection for this request of it.
@@ -41,8 +43,11 @@ impl Trunk {
         self.run_flow(stream, handle).await;
     }
 
-    /// Closes all connections, and waits at most this long for their last messages.
+    /// Closes all connections, and waits at most this long for their last messages. A paused trunk keeps them.
     pub(crate) async fn close(&self, within: Duration) {
+        if self.mode_change.is_paused() {
+            return;
+        }
         self.connections.close_all();
         let written = async {
             while !self.connections.is_empty() {
@@ -54,25 +59,49 @@ impl Trunk {
     }
 
     async fn run_flow(self: &Arc<Self>, stream: Stream, handle: FlowHandle) {
-        let (node, stream) = (&self.node, stream.behind(self.node.sip_gate()));
-        let mut has_calls = false;
+        let stream = stream.behind(self.node.sip_gate());
+        let flow = Flow::new(stream, handle.outgoing.clone(), self.node.flow_options, Some(handle.peer));
+        self.continue_flow(flow, handle).await;
+    }
+
+    /// Runs a flow until it closes, or until the mode changes.
+    pub(super) async fn continue_flow(self: &Arc<Self>, mut flow: Flow<Stream>, handle: FlowHandle) {
         let on_message = |message: Box<Message>| {
-            has_calls |= message.method() != Some("OPTIONS");
+            if message.method() != Some("OPTIONS") {
+                handle.outgoing.set_used();
+            }
+            self.connections.received(handle.id);
             self.receive(handle.id, message);
         };
-        has_panicked("connection with a peer of the trunk", async {
-            let end = flow::run(stream, &handle, node.flow_options, &node.tap, on_message).await;
-            debug!(peer = %handle.peer, flow = handle.id.0, reason = end.name(), "flow of the trunk closed");
+        let mut end = None;
+        let has_panicked = has_panicked("connection with a peer of the trunk", async {
+            tokio::select! {
+                biased;
+                () = self.mode_change.until_paused() => {}
+                ended = flow::run_flow(&mut flow, &handle, &self.node.tap, on_message) => end = Some(ended),
+            }
         })
         .await;
+        match end {
+            Some(end) => {
+                debug!(peer = %handle.peer, flow = handle.id.0, reason = end.name(), "flow of the trunk closed")
+            }
+            None if has_panicked => {}
+            None => return self.mode_change.keep_flow(handle.id, flow),
+        }
+        if end.is_some_and(FlowEnd::is_broken)
+            && let Some(peer) = self.connections.peer_of(handle.id)
+        {
+            self.connections.set_doubted(&peer, true);
+        }
         self.connections.closed(handle.id);
-        if has_calls && node.may_act() {
-            node.call_routes.notify_all(&SessionNotice::FlowClosed { flow: handle.id, is_broken: true });
+        // If the node is cut off, all calls resume when the lease returns.
+        if handle.outgoing.is_used() && !self.is_cut_off() {
+            self.node.call_routes.notify_all(&SessionNotice::FlowClosed { flow: handle.id, is_broken: true });
         }
     }
 
-    /// `call`: informed if the request cannot be sent.
-    pub(super) fn request(self: &Arc<Self>, outgoing: Outgoing, call: Option<Recipient<Undeliverable>>) {
+    pub(super) fn request(self: &Arc<Self>, outgoing: Outgoing, call: Option<Requester>) {
         let waiting = Waiting { message: Box::new(outgoing.message), call };
         match self.options.config.peer(&outgoing.peer) {
             Some(peer) => self.send(peer, permitted(peer, &outgoing.hop), waiting),
@@ -82,16 +111,19 @@ impl Trunk {
     }
 
     fn send(self: &Arc<Self>, peer: &TrunkPeer, hop: NextHop, waiting: Waiting) {
-        let target = Target { peer: peer.name.as_str().into(), hop };
+        let server = waiting.call.as_ref().filter(|_| is_name_of(peer, &hop)).and_then(|call| call.server);
+        let target = Target { peer: peer.name.as_str().into(), hop, server };
         match self.connections.send_to(&target, peer.address.port, waiting) {
             Sending::Done => {}
             Sending::Refused(waiting) => self.undeliverable(waiting),
+            // The next trunk sends it again.
+            Sending::MustOpen if self.mode_change.is_paused() => {}
             Sending::MustOpen => tasks::spawn("connection to a peer", self.clone().open(peer.clone(), target)),
         }
     }
 
     async fn open(self: Arc<Self>, peer: TrunkPeer, target: Target) {
-        match (self.options.connect)(peer, target.hop.clone()).await {
+        match self.connect_to(peer, &target).await {
             Ok(stream) => {
                 self.connected(&target.peer);
                 let handle =
@@ -100,9 +132,10 @@ impl Trunk {
             }
             Err(error) => {
                 self.cannot_connect(&target, &error);
+                // Another connection with the peer may still work, unless one server is meant.
+                self.connections.set_doubted(&target.peer, false);
                 for waiting in self.connections.not_opened(&target) {
-                    // Another connection with the peer may still work.
-                    if !self.connections.send_to_peer(&target.peer, &waiting.message.to_bytes()) {
+                    if target.server.is_some() || !self.connections.send_to_peer(&target.peer, &waiting) {
                         self.undeliverable(waiting);
                     }
                 }
@@ -110,16 +143,40 @@ impl Trunk {
         }
     }
 
+    /// Notes the other addresses of a peer's name, for the calls that the connected server does not accept.
+    async fn connect_to(&self, peer: TrunkPeer, Target { hop, server, .. }: &Target) -> io::Result<Stream> {
+        let Some(connector) = self.connector.as_ref().filter(|_| is_name_of(&peer, hop)) else {
+            return (self.options.connect)(peer, hop.clone()).await;
+        };
+        let mut others: Vec<IpAddr> = Vec::new();
+        let choose = |mut found: Vec<SocketAddr>| {
+            others.extend(found.iter().map(SocketAddr::ip));
+            found.retain(|address| server.is_none_or(|server| server == address.ip()));
+            found
+        };
+        let stream = connector.connect_among(&hop.host, hop.port, hop.secure, choose).await?;
+        if server.is_none()
+            && let Some(connected) = stream.remote_address()
+        {
+            // An address of the other family usually belongs to the same server.
+            others.retain(|other| *other != connected.ip() && other.is_ipv4() == connected.is_ipv4());
+            self.load_mut().peers.set_other_servers(&peer.name, others);
+        }
+        Ok(stream)
+    }
+
     fn undeliverable(&self, Waiting { message, call }: Waiting) {
         self.count("undeliverable");
         if let Some(call) = call {
             // Ignores the mailbox's bound: sent once per request.
-            call.do_send(Undeliverable(message));
+            call.actor.do_send(Undeliverable(message));
         }
     }
 
     /// `peer`: empty if only the flow shows it.
     pub(super) fn respond(self: &Arc<Self>, peer: &str, flow: FlowId, response: &Message) {
+        self.mode_change.answered(response);
+        let flow = self.connections.present_id(flow);
         let of_flow = peer.is_empty().then(|| self.connections.peer_of(flow)).flatten();
         let peer = of_flow.as_deref().unwrap_or(peer);
         match self.connections.node_of(flow).and_then(|node| self.node.records.node_of(node)) {
@@ -143,10 +200,11 @@ impl Trunk {
 
     /// Sends a response whose flow has closed.
     pub(super) fn respond_to_peer(self: &Arc<Self>, peer: &str, response: &Message) {
-        if !self.connections.send_to_peer(peer, &response.to_bytes())
+        let waiting = Waiting { message: Box::new(response.clone()), call: None };
+        if !self.connections.send_to_peer(peer, &waiting)
             && let Some(peer) = self.options.config.peer(peer)
         {
-            self.send(peer, own_address(peer), Waiting { message: Box::new(response.clone()), call: None });
+            self.send(peer, own_address(peer), waiting);
         }
     }
 }

@@ -76,11 +76,16 @@ impl Trunk {
         let beginning = self.beginning.lock().remove(id);
         let (state, counted, start) = match beginning {
             Some(Beginning { call, effects, version, counted }) => ((call, version), counted, Start::New(effects)),
+            None if self.mode_change.is_abandoned(id) => {
+                self.give_up(id);
+                return starter.ignore();
+            }
             None => match self.node.records.load::<Call>(&record::key(id)) {
                 Ok(Some(loaded)) if loaded.owner == self.node.records.incarnation() => {
                     self.count("taken_over");
                     let counted = Counted::new(&self, &loaded.value);
-                    ((Box::new(loaded.value), loaded.version), counted, Start::Resume)
+                    let start = if self.mode_change.take_continued(id) { Start::Continue } else { Start::Resume };
+                    ((Box::new(loaded.value), loaded.version), counted, start)
                 }
                 Ok(_) => {
                     self.node.call_routes.remove(id);

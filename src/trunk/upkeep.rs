@@ -18,7 +18,7 @@ const TICK: Duration = Duration::from_millis(100);
 /// A node that has just started enters itself within this time. Until then its calls are not taken from it.
 const REGISTER_TIMEOUT: Duration = Duration::from_secs(5);
 /// After this time without the lease the connections are closed, so that the peers turn to the other node. An election
-/// is shorter.
+/// is shorter. A node that may serve alone keeps them.
 const LEASELESS_MAX: Duration = Duration::from_secs(3);
 /// A flow of another node is forgotten after this time without a message.
 const REMOTE_IDLE_MAX: Duration = Duration::from_secs(60);
@@ -54,11 +54,12 @@ impl Trunk {
             }
             let now = Instant::now();
             is_disconnected = self.check_lease(is_disconnected);
-            if orphans_at.take_if(|at| *at <= now && self.is_serving()).is_some() {
+            if orphans_at.take_if(|at| *at <= now && self.is_serving() && !self.node.serves_alone).is_some() {
                 let trunk = self.clone();
                 tasks::spawn("calls of other nodes", async move { trunk.take_over_orphans().await });
             }
             self.probe();
+            self.mode_change.expire();
             if passwords_at <= now {
                 passwords_at = now + passwords::READ_INTERVAL;
                 self.read_passwords(false);
@@ -72,7 +73,7 @@ impl Trunk {
         !self.node.may_act() && self.lease_seen_at.lock().elapsed() >= LEASELESS_MAX
     }
 
-    /// Returns whether the connections were closed, and the lease has not returned since.
+    /// Returns whether the node was cut off, and the lease has not returned since.
     fn check_lease(&self, is_disconnected: bool) -> bool {
         if self.node.may_act() {
             *self.lease_seen_at.lock() = Instant::now();
@@ -82,8 +83,10 @@ impl Trunk {
             return false;
         }
         if !is_disconnected && self.is_cut_off() {
-            warn!("no quorum: the trunk's connections are closed, so that its peers use another node");
-            self.connections.close_all();
+            if !self.mode_change.may_serve_alone {
+                warn!("no quorum: the trunk's connections are closed, so that its peers use another node");
+                self.connections.close_all();
+            }
             return true;
         }
         is_disconnected

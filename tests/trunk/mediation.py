@@ -68,6 +68,8 @@ class Call:
     status: int = 0
     # The status lines of a transfer's NOTIFY requests.
     transfer: list[str] = field(default_factory=list)
+    # The branch of the INVITE that has begun a placed call.
+    branch: str = ""
     cseq: int = 0
     version: int = 0
 
@@ -93,12 +95,15 @@ class Call:
         self.cseq += 1
         cseq, branch, responses = self.cseq, token(), asyncio.Queue[Message]()
         self.server.transactions[branch] = responses
+        self.branch = self.branch or branch
         flow.send(self.message(method, cseq, branch, more or [], body))
         while True:
             try:
                 response = await asyncio.wait_for(responses.get(), None if self.state == "dialling" else PATIENCE)
             except TimeoutError:
                 return 408
+            if response.get("cseq").endswith("CANCEL"):
+                continue
             status = status_of(response)
             if self.state == "dialling":
                 self.status, self.remote = status, response.get("to")
@@ -138,6 +143,13 @@ class Call:
     def ack_is_due(self) -> None:
         if self.state == "answered":
             self.hang_up()
+
+    def cancel(self) -> None:
+        """Gives up a placed call that rings (RFC 3261 §9.1)."""
+        assert self.flow
+        cancel = self.message("CANCEL", 1, self.branch, [])
+        cancel.headers = [(name, value.partition(";tag=")[0] if name == "To" else value) for name, value in cancel.headers]
+        self.flow.send(cancel)
 
     def hang_up(self) -> None:
         if self.state != "ended":

@@ -58,6 +58,18 @@ def reset_connections(voter: int) -> None:
     subprocess.run([*on_machine(voter), "ss", "--kill", "--tcp", "dst", PHONE_SYSTEM], check=True, capture_output=True)
 
 
+def forget_connections(voter: int, is_silent: bool) -> None:
+    """The machine's present connections with the phone system get a reset for their next packet, or no response at all."""
+    listing = [*on_machine(voter), "ss", "--no-header", "--tcp", "--numeric", "dst", PHONE_SYSTEM]
+    verdict = "drop" if is_silent else "reject with tcp reset"
+    rules = ""
+    for line in subprocess.run(listing, check=True, capture_output=True, text=True).stdout.splitlines():
+        near, far = (address.rpartition(":")[2] for address in line.split()[3:5])
+        rules += f"ip saddr {VOTERS[voter]} tcp sport {near} tcp dport {far} {verdict}\n"
+    table = f"table ip firewall {{\nchain input {{\ntype filter hook input priority 0\n{rules}}}\n}}\n"
+    subprocess.run(["nft", "--file", "-"], input=table, check=True, text=True)
+
+
 class NameServer(asyncio.DatagramProtocol):
     """Answers with the IPv4 addresses of `names`, always in their order (RFC 1035 §4.1)."""
 

@@ -12,11 +12,12 @@ from contextlib import AsyncExitStack
 from pathlib import Path
 
 import cases
+import interruptions
 import scripted
 from customer import PREPARED, Site
 from waiting import within
 
-CASES = cases.CASES | scripted.CASES
+CASES = cases.CASES | interruptions.CASES | scripted.CASES
 # A site needs the processor mostly while it starts. With more sites at a time, a busy machine would fence their nodes.
 STARTING_MAX, RUNNING_MAX = 2, 7
 starting, running = asyncio.Semaphore(STARTING_MAX), asyncio.Semaphore(RUNNING_MAX)

@@ -23,6 +23,7 @@ CONFIGURATION = f"""
 data_dir = "data"
 [trunk]
 listen = ["tcp://{GATEWAY}:5066"]
+fqdn = "gw.contoso.com"
 options_s = 1
 [[trunk.peers]]
 name = "med01"
@@ -103,10 +104,10 @@ class Scripted:
         self.site, self.log = site, site.folder / "voter1.log"
         self.lync, self.phones = Server(LYNC), Server(PHONES)
 
-    async def start(self) -> None:
+    async def start(self, configuration: str = CONFIGURATION) -> None:
         await self.lync.listen()
         await self.phones.listen()
-        (self.site.folder / "node.toml").write_text(CONFIGURATION)
+        (self.site.folder / "node.toml").write_text(configuration)
         with self.log.open("a") as log:
             await asyncio.create_subprocess_exec(*self.command("serve"), stdin=subprocess.DEVNULL, stdout=log, stderr=log)
         await self.phones.next("OPTIONS")
@@ -190,6 +191,58 @@ async def addresses(site: Site) -> None:
     await site.checks(refused_gateway_is_reported=scripted.refused_gateway_is_reported())
 
 
+async def pool(site: Site) -> None:
+    """The name of one phone system has two addresses. The first server is drained."""
+    scripted, second = Scripted(site), await Server(SECOND_SERVER).listen()
+    site.names.names["pool.contoso.com"] = [PHONES, SECOND_SERVER]
+    await scripted.start(CONFIGURATION.replace(f"tcp://{PHONES}:", "tcp://pool.contoso.com:"))
+    flow = await scripted.lync.connect()
+
+    async def refused_by_first(number: str) -> Message:
+        invite = scripted.lync.request("INVITE", number)
+        flow.write(invite.bytes())
+        received, from_gateway = await scripted.phones.next("INVITE", number)
+        from_gateway.write(response_to(received, "503 Service Unavailable").bytes())
+        await until("the call goes on", lambda: second.find("INVITE", number) or scripted.lync.find("SIP/2.0 503", number))
+        require(bool(second.find("INVITE", number)), "the other server gets the call")
+        return invite
+
+    async def second_responds(number: str, status: str) -> None:
+        received, from_gateway = await second.next("INVITE", number)
+        response = response_to(received, status)
+        response.headers = [(name, "<sip:pool.contoso.com>" if name == "Contact" else value) for name, value in response.headers]
+        from_gateway.write(response.bytes())
+
+    async def dialog_stays_at_its_server() -> None:
+        number = "+14255550206"
+        await refused_by_first(number)
+        await second_responds(number, "200 OK")
+        to = (await scripted.lync.next("SIP/2.0 200", number))[0].get("to")
+        flow.write(scripted.lync.request("ACK", number, to).bytes())
+        await second.next("ACK", number)
+
+    async def cancel_follows_its_invite() -> None:
+        number = "+14255550207"
+        invite = await refused_by_first(number)
+        await second_responds(number, "180 Ringing")
+        await scripted.lync.next("SIP/2.0 180", number)
+        flow.write(invite.bytes().replace(b"INVITE", b"CANCEL"))
+        await second.next("CANCEL", number)
+
+    async def each_server_is_asked_once() -> None:
+        number = "+14255550208"
+        await refused_by_first(number)
+        await second_responds(number, "503 Service Unavailable")
+        await scripted.lync.next("SIP/2.0 503", number)
+        require([len(server.find("INVITE", number)) for server in (scripted.phones, second)] == [1, 1], "no server is asked twice")
+
+    await site.checks(
+        dialog_stays_at_its_server=dialog_stays_at_its_server(),
+        cancel_follows_its_invite=cancel_follows_its_invite(),
+        each_server_is_asked_once=each_server_is_asked_once(),
+    )
+
+
 async def woken(site: Site) -> None:
     """A node is frozen with an INVITE in its socket, and runs again after the other one has replaced it."""
     await site.pair.start(Settings())
@@ -211,4 +264,4 @@ async def woken(site: Site) -> None:
     await site.checks(old_call_does_not_ring=old_call_does_not_ring())
 
 
-CASES: dict[str, Callable[[Site], Coroutine[Any, Any, None]]] = {"addresses": addresses, "woken": woken}
+CASES: dict[str, Callable[[Site], Coroutine[Any, Any, None]]] = {"addresses": addresses, "pool": pool, "woken": woken}

@@ -88,7 +88,7 @@ impl Merge {
         let store = records.store();
         store.catch_up().await?;
         let superseded = self.superseded(records).await;
-        local.retain(|LocalRecord { record, original }| {
+        local.retain(|LocalRecord { record, original, .. }| {
             !superseded.contains(&*record.key) && store.read(&record.key).map(|stored| stored.body) == *original
         });
         // First, because they may hold the claims of the others.
@@ -98,12 +98,15 @@ impl Merge {
             let expected = records.take(key, *version).await?;
             records.remove(key, expected).await.map(drop)
         };
-        let write = async |LocalRecord { record, original }: &LocalRecord| {
+        let write = async |LocalRecord { record, original, is_removed }: &LocalRecord| {
             let Record { key, claims, body, .. } = record.clone();
             let expected = match store.read(&key) {
                 Some(stored) if Some(&stored.body) == original.as_ref() => records.take(&key, stored.version).await?,
                 _ => 0,
             };
+            if *is_removed {
+                return records.remove(&key, expected).await.map(drop);
+            }
             records.propose(Change::Put { writer, key, expected, claims, body }).await.map(drop)
         };
         let removing = for_all(&removed, remove).await;

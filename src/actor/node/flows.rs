@@ -76,10 +76,14 @@ impl Flows {
     }
 
     pub fn open(&self, local: Option<SocketAddr>, peer: SocketAddr, secure: bool) -> FlowHandle {
-        let id = FlowId(self.next.fetch_add(1, Ordering::Relaxed) + 1);
         let outgoing = Arc::new(Outgoing::counted_in(self.all_bytes.clone()));
-        let handle = FlowHandle { id, local, peer, secure, outgoing };
-        self.lock().flows.insert(id, handle.clone());
+        self.add(FlowHandle { id: FlowId::GONE, local, peer, secure, outgoing })
+    }
+
+    /// Adds a flow under the next number.
+    pub(crate) fn add(&self, mut handle: FlowHandle) -> FlowHandle {
+        handle.id = FlowId(self.next.fetch_add(1, Ordering::Relaxed) + 1);
+        self.lock().flows.insert(handle.id, handle.clone());
         handle
     }
 

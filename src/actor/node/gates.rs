@@ -2,7 +2,7 @@
 //!
 //! | way out | without a lease |
 //! |---|---|
-//! | front ends, phone page, trunk | 503, 400, OPTIONS and keep-alives: a load balancer must learn of the lost quorum |
+//! | front ends, phone page, trunk | 503, 400, 100, OPTIONS and keep-alives: a load balancer must learn of the lost quorum |
 //! | phone system | the link's log-in and heartbeats: its monitors must outlast an election |
 //! | Lync pool, other node | nothing |
 
@@ -16,7 +16,7 @@ use super::Node;
 use crate::transport::{Gate, LeaseState, Withheld};
 
 /// First lines of the SIP messages that depend on no record.
-const STATELESS: [&[u8]; 3] = [b"SIP/2.0 503 ", b"SIP/2.0 400 ", b"OPTIONS "];
+const STATELESS: [&[u8]; 4] = [b"SIP/2.0 503 ", b"SIP/2.0 400 ", b"SIP/2.0 100 ", b"OPTIONS "];
 /// A message to another node waits this long for the lease: for one election.
 const PEER_HOLD_MAX: Duration = Duration::from_millis(500);
 

@@ -144,7 +144,10 @@ impl Process {
             }
         }
         self.admin.switch_to(self.starting.clone());
-        gateway.make_way().await;
+        match end {
+            End::StartAgain => gateway.change_mode(&mut self.membership).await,
+            _ => gateway.make_way().await,
+        }
     }
 
     async fn exit(&mut self, gateway: Gateway) {

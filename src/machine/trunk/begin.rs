@@ -66,6 +66,7 @@ impl Call {
             emergency_until: None,
             alternatives: Vec::new(),
             rejections: Vec::new(),
+            servers: Vec::new(),
         };
         let mut step = Step { call: &mut call, at: context, effects: Vec::new() };
         step.trying();

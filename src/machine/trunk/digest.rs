@@ -11,14 +11,10 @@ use rsip::headers::typed::Tokenize;
 use rsip::headers::typed::tokenizers::AuthTokenizer;
 use rsip::services::DigestGenerator;
 
-use super::address::LocalAddress;
-use super::attempt::companion;
 use super::sent::RequestKind;
 use super::step::Step;
-use super::stored_message::StoredMessage;
 use super::{Context, Note};
 use crate::config::Secret;
-use crate::machine::transaction::timeout_at;
 use crate::sip::Message;
 
 /// The header of a challenge, and the header of its credentials.
@@ -165,27 +161,18 @@ impl Step<'_> {
     /// Sends a request in a dialog again with credentials (RFC 3261 §22.2). False: the response is the request's result.
     pub fn answers_challenge(&mut self, at: usize, response: &Message) -> bool {
         let (context, sent) = (self.at, &self.call.sent[at]);
-        let is_wanted = !(sent.is_invite() && (sent.is_cancelled || sent.kind == RequestKind::Unwanted));
-        let leg = self.call.legs.iter_mut().find(|leg| leg.no == sent.leg);
+        let is_unwanted = sent.kind == RequestKind::Unwanted && !sent.is_correction;
+        let is_wanted = !(sent.is_invite() && (sent.is_cancelled || is_unwanted));
+        let leg = self.call.legs.iter().find(|leg| leg.no == sent.leg);
         let Some(leg) = leg.filter(|_| is_wanted && is_challenge(response)) else { return false };
         let (peer, name) = (leg.peer.clone(), self.call.names.name());
         let signed =
             Account::at(&peer, context).and_then(|account| account.sign(&sent.message, response, &name, false));
-        let Some(mut request) = signed else {
+        let Some(request) = signed else {
             self.notes(Note::NotTrusted { peer, status: response.status().unwrap_or_default() });
             return false;
         };
-        leg.local_cseq += 1;
-        request.headers.set("Via", LocalAddress::towards(&peer, context.settings).via(&name));
-        request.headers.set("CSeq", format!("{} {}", leg.local_cseq, sent.message.method().unwrap_or_default()));
-        if sent.is_invite() {
-            let ack = companion(&sent.message, "ACK", response.headers.get("To"), leg.side, context.settings);
-            self.send(&peer, ack);
-        }
-        let sent = &mut self.call.sent[at];
-        (sent.message, sent.until) = (StoredMessage::new(request.clone()), timeout_at(context.now));
-        (sent.has_response, sent.retry_at) = (false, None);
-        self.send(&peer, request);
+        self.ask_again(at, request, &name, response);
         true
     }
 }

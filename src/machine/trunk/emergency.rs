@@ -1,7 +1,7 @@
 //! Emergency calls. No limit refuses one, and no timer of the gateway ends one: only a party does.
 
-use super::Settings;
 use super::step::Step;
+use super::{Call, Settings, begins_call};
 use crate::machine::tel::Tel;
 use crate::sip::{Message, Uri};
 
@@ -25,6 +25,18 @@ pub(super) fn number(user: &str, settings: &Settings) -> Option<String> {
 /// Whether an INVITE for `uri` is an emergency call: by its number, or because Lync marks it (MS-SIPRE §2.2.23).
 pub(super) fn is_emergency(invite: &Message, uri: &Uri, settings: &Settings) -> bool {
     invite.headers.has_token("Priority", "emergency") || number(&uri.user, settings).is_some()
+}
+
+pub(crate) fn begins_emergency_call(message: &Message, settings: &Settings) -> bool {
+    let uri = || Uri::parse(message.request_uri().unwrap_or_default());
+    begins_call(message) && uri().is_ok_and(|uri| is_emergency(message, &uri, settings))
+}
+
+impl Call {
+    /// Whether this is an emergency call whose parties cannot talk, or keep talking, without a further message.
+    pub(crate) fn is_emergency_in_set_up(&self) -> bool {
+        self.emergency_until.is_some() && (self.is_in_set_up() || self.legs.iter().any(|leg| leg.owes_ack.is_some()))
+    }
 }
 
 impl Step<'_> {

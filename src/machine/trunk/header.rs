@@ -189,8 +189,12 @@ impl<'s> Crossing<'s> {
         from.headers.fields("Privacy").for_each(|value| to.headers.push("Privacy", value));
         let Some(peer) = self.settings.trunk.peer(&self.to.0) else { return };
         let parties = Parties { from: (&self.from.0, self.from.1), to: peer, settings: self.settings };
+        let withholds_name = identity::withholds_name(from);
         for name in names {
-            parties.all(name, from).iter().for_each(|value| to.headers.push(name, value));
+            for value in parties.all(name, from) {
+                let is_hidden = withholds_name && SENDER.contains(&name);
+                to.headers.push(name, if is_hidden { identity::nameless(&value) } else { &value });
+            }
         }
         let is_named = || SENDER.iter().any(|name| to.headers.get(name).is_some());
         if is_withheld && is_named() {

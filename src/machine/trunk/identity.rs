@@ -151,16 +151,38 @@ pub(super) fn withholds(message: &Message) -> Option<bool> {
         let mut requested = headers.values("Privacy").flat_map(|value| value.split(';'));
         requested.any(|one| kinds.iter().any(|kind| kind.eq_ignore_ascii_case(one.trim())))
     };
-    let mut remote_parties = headers.values("Remote-Party-ID").filter_map(|value| NameAddr::parse(value).ok());
-    let is_private = |party: NameAddr| party.param("privacy").is_some_and(|level| !level.eq_ignore_ascii_case("off"));
+    let hides_number = |level: String| !matches!(level.as_str(), "off" | "name" | "name-network");
     let is_nameless = || headers.from().is_ok_and(|from| !from.uri.user.is_empty() && is_anonymous(&from.uri));
-    if asks(&["id", "user", "header"]) || remote_parties.any(is_private) {
+    if asks(&["id", "user", "header"]) || privacy_levels(message).any(hides_number) {
         Some(true)
     } else if asks(&["none"]) {
         Some(false)
     } else {
         (message.method().is_some() && is_nameless()).then_some(true)
     }
+}
+
+/// The `privacy` of each Remote-Party-ID, in lower case (draft-ietf-sip-privacy-04 §5.1).
+fn privacy_levels(message: &Message) -> impl Iterator<Item = String> {
+    let parties = message.headers.values("Remote-Party-ID").filter_map(|value| NameAddr::parse(value).ok());
+    parties.filter_map(|party| Some(party.param("privacy")?.trim_matches('"').to_ascii_lowercase()))
+}
+
+/// Whether the sender of a message withholds only its name. Lync does not read that mark, so the name is removed.
+pub(super) fn withholds_name(message: &Message) -> bool {
+    privacy_levels(message).any(|level| matches!(level.as_str(), "name" | "name-network"))
+}
+
+/// An address without its display name.
+pub(super) fn nameless(value: &str) -> &str {
+    let display = NameAddr::parse(value).map(|address| address.display).unwrap_or_default();
+    value.trim_start().strip_prefix(display.as_str()).unwrap_or(value).trim_start()
+}
+
+/// The From of a request, without a name that is withheld.
+pub(super) fn shown_from(request: &Message) -> &str {
+    let from = request.headers.get("From").unwrap_or_default();
+    if withholds_name(request) { nameless(from) } else { from }
 }
 
 /// The last digits of each number by which a message names its sender.

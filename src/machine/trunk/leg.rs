@@ -231,6 +231,10 @@ impl Leg {
             self.routes = dialog::route_set(message);
         }
         self.is_withheld = super::identity::withholds(message).unwrap_or(self.is_withheld);
+        if super::identity::withholds_name(message) {
+            // A transfer calls its target in this name.
+            self.remote = super::identity::nameless(&self.remote).to_owned();
+        }
         for (name, stored) in [("Allow", &mut self.allows), ("Supported", &mut self.supports)] {
             let tokens: Vec<&str> = message.headers.values(name).collect();
             if !tokens.is_empty() {

@@ -29,6 +29,7 @@ mod key;
 mod leg;
 mod peers;
 mod pending;
+mod pool;
 mod redirect;
 mod refer_subscription;
 mod refresh;
@@ -45,11 +46,13 @@ mod stored_message;
 mod stray;
 mod transfer;
 
+use std::net::IpAddr;
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
 pub use self::begin::Begun;
+pub(crate) use self::emergency::begins_emergency_call;
 pub use self::key::{Key, begins_call, id_of, key_of, key_replaced};
 pub use self::peers::Peers;
 pub use self::stray::{probe, refusal, stray};
@@ -253,6 +256,9 @@ pub struct Call {
     /// For each leg whose 2xx has an open offer: the answer to send if the other side gives none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     rejections: Vec<(u32, String)>,
+    /// The Call-IDs of our INVITEs that went to another address of a peer's name than the usual one.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    servers: Vec<(String, IpAddr)>,
 }
 
 /// One row of a list of calls.

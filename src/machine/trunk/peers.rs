@@ -1,6 +1,7 @@
 //! Which peer gets a call: priorities, shares, health and limits.
 
 use std::collections::BTreeMap;
+use std::net::IpAddr;
 
 use super::{Settings, Side};
 use crate::config::Secret;
@@ -19,6 +20,7 @@ pub struct Peers {
     /// New calls in the current second.
     began: (u64, usize),
     passwords: BTreeMap<String, Secret>,
+    other_servers: BTreeMap<String, Vec<IpAddr>>,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
@@ -66,6 +68,15 @@ impl Peers {
 
     pub(super) fn password(&self, peer: &str) -> Option<&Secret> {
         self.passwords.get(peer)
+    }
+
+    /// The addresses of a peer's name, without the one that gets its calls first.
+    pub(crate) fn set_other_servers(&mut self, peer: &str, servers: Vec<IpAddr>) {
+        self.other_servers.insert(peer.to_owned(), servers);
+    }
+
+    pub(super) fn other_servers(&self, peer: &str) -> &[IpAddr] {
+        self.other_servers.get(peer).map(Vec::as_slice).unwrap_or_default()
     }
 
     pub fn is_up(&self, peer: &str) -> bool {

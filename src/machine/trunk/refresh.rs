@@ -1,6 +1,7 @@
 //! Session refreshes (RFC 4028 §7.4), and other requests that only ask a peer whether it still has the call.
 
 use super::header;
+use super::identity::SENDER;
 use super::leg::{Leg, Offer, State, Timer};
 use super::sent::RequestKind;
 use super::step::Step;
@@ -8,7 +9,7 @@ use crate::machine::rules::TIMER_F_MS;
 use crate::sip::Message;
 
 /// Delay of a re-INVITE while another offer is open (RFC 3261 §14.1).
-const POSTPONED_MS: u64 = 2_000;
+pub(super) const POSTPONED_MS: u64 = 2_000;
 /// How often a peer that no longer answers is asked about its emergency call.
 const SILENT_PEER_INTERVAL_MS: u64 = 300_000;
 
@@ -69,12 +70,32 @@ impl Step<'_> {
                 .any(|sent| sent.is_invite() || sent.kind != RequestKind::Notify && has_offer(&sent.message))
     }
 
+    /// If an UPDATE without a session description names its party, the other side gets that name in one of ours
+    /// (RFC 5876 §4.2).
+    pub fn pass_party(&mut self, from: u32, update: &Message) {
+        let is_named = SENDER.iter().any(|name| update.headers.get(name).is_some());
+        let Some(to) = self.leg(from).and_then(|leg| leg.mate) else { return };
+        if is_named
+            && self.leg(to).is_some_and(|leg| leg.state == State::Up && leg.has_update())
+            && let Some(mut message) = self.refresh_request(to, "UPDATE")
+        {
+            self.crossing(Some(from), to).pass_sender_and_body(update, &mut message);
+            self.ask(to, message, RequestKind::Unwanted);
+        }
+    }
+
     fn send_refresh(&mut self, no: u32, method: &str, kind: RequestKind) {
+        if let Some(message) = self.refresh_request(no, method) {
+            self.ask(no, message, kind);
+        }
+    }
+
+    fn refresh_request(&mut self, no: u32, method: &str) -> Option<Message> {
         let settings = self.at.settings;
         let peer_leg = self.leg(no).and_then(|leg| leg.mate);
         let (allows, supports) = self.abilities_of(peer_leg);
         let names = &mut self.call.names;
-        let Some(leg) = self.call.legs.iter_mut().find(|leg| leg.no == no) else { return };
+        let leg = self.call.legs.iter_mut().find(|leg| leg.no == no)?;
         let Timer { interval_s, is_ours, is_agreed, .. } = leg.timer;
         let mut message = leg.request(method, names, settings);
         if method != "OPTIONS" {
@@ -89,7 +110,7 @@ impl Step<'_> {
             // RFC 4028 §7.4: an offer that changes nothing.
             leg.described.repeat(&mut message);
         }
-        self.ask(no, message, kind);
+        Some(message)
     }
 
     /// The final response to a refresh, after it has set the timer.

@@ -80,6 +80,7 @@ impl Step<'_> {
             None if message.method() == Some("UPDATE") && message.body.is_empty() => {
                 leg.learn(message);
                 self.refreshed(no, &served);
+                self.pass_party(no, message);
             }
             None => {
                 leg.learn(message);
@@ -89,7 +90,7 @@ impl Step<'_> {
         }
     }
 
-    /// An UPDATE without a session description concerns this side only.
+    /// An UPDATE without a session description refreshes the session of this side only.
     fn refreshed(&mut self, no: u32, served: &Served) {
         let (now, settings) = (self.now(), self.at.settings);
         let Some(leg) = self.leg(no) else { return };
@@ -107,7 +108,8 @@ impl Step<'_> {
         let is_invite = message.method() == Some("INVITE");
         let (sent, pending) = (&self.call.sent, &self.call.pending);
         let is_theirs = |kind: &RequestKind| matches!(kind, RequestKind::Relay { from, served } if *from == no && served.method() == "INVITE");
-        if is_invite && (sent.iter().any(|sent| sent.leg == no && sent.is_invite()) || leg.owes_ack.is_some()) {
+        let is_open_invite = |sent: &Sent| sent.is_invite() && !sent.is_waiting_correction();
+        if is_invite && (sent.iter().any(|sent| sent.leg == no && is_open_invite(sent)) || leg.owes_ack.is_some()) {
             return Some(491);
         }
         let is_open = sent.iter().any(|sent| is_theirs(&sent.kind))
@@ -120,7 +122,7 @@ impl Step<'_> {
         let is_joining = sent.iter().any(|sent| matches!(sent.kind, RequestKind::Join { .. }));
         // RFC 3261 §14.1: the other dialog has a re-INVITE of the gateway's own.
         let is_match = |sent: &Sent| {
-            Some(sent.leg) == leg.mate && sent.is_invite() && !matches!(sent.kind, RequestKind::Relay { .. })
+            Some(sent.leg) == leg.mate && is_open_invite(sent) && !matches!(sent.kind, RequestKind::Relay { .. })
         };
         if (is_joining || sent.iter().any(is_match)) && (is_invite || !message.body.is_empty()) {
             return Some(491);
@@ -253,9 +255,6 @@ impl Step<'_> {
         } else if status >= 300 && served.has_offer {
             self.withdraws_offer(to, source.0);
         }
-        if status == 422 {
-            self.lengthens_session(source.0, message);
-        }
         let (allows, supports) = self.abilities_of(Some(source.0));
         let crossing = self.crossing(Some(source.0), to);
         let Some(leg) = self.leg(to) else { return };
@@ -289,13 +288,6 @@ impl Step<'_> {
             self.answer_with(to, served, response);
         } else {
             self.effects.push(served.respond(response));
-        }
-    }
-
-    /// After a 422 the peer repeats its request, and ours must then have the interval that was demanded (RFC 4028 §6).
-    fn lengthens_session(&mut self, no: u32, refusal: &Message) {
-        if let Some((leg, min_s)) = self.leg(no).zip(refusal.headers.min_se().ok().flatten()) {
-            leg.timer.interval_s = leg.timer.interval_s.max(min_s.min(24 * 3600));
         }
     }
 

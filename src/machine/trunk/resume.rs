@@ -1,10 +1,11 @@
 //! Time, lost connections, and the continuation on another node.
 
+use super::attempt::{Stage, companion};
 use super::checks::Checks;
 use super::leg::{Leg, State};
 use super::sent::RequestKind;
 use super::step::Step;
-use super::{Call, Effect};
+use super::{Call, Context, Effect};
 use crate::id::Moment;
 use crate::machine::rules::TIMER_F_MS;
 use crate::sip::Message;
@@ -21,6 +22,28 @@ impl Call {
         let legs = self.legs.iter().filter(|leg| leg.state == State::Up).map(|leg| leg.timer.at);
         let checks = self.checks.as_ref().map(Checks::deadline);
         pending.chain(sent).chain(attempts).chain(legs).chain(checks).min().filter(|_| !self.is_over)
+    }
+
+    /// Whether this request of ours must be repeated if its connection closes.
+    pub(crate) fn awaits(&self, request: &Message) -> bool {
+        let is_its = |stored: &Message| stored.headers.get("Via") == request.headers.get("Via");
+        let is_open = |stage: Stage| match request.method() {
+            Some("CANCEL") => matches!(stage, Stage::GivenUp { .. }),
+            _ => stage == Stage::Calling,
+        };
+        self.attempts.iter().any(|attempt| is_open(attempt.stage) && is_its(&attempt.invite))
+            || self.sent.iter().any(|sent| !sent.is_refused && is_its(&sent.message))
+    }
+
+    /// A step for a call that continues from its record, and has kept its connections. Only its last effects may be
+    /// missing, so the peers are not asked whether they still have the call.
+    pub(crate) fn repeat(&mut self, context: &Context<'_>) -> Vec<Effect> {
+        let mut step = Step { call: self, at: context, effects: Vec::new() };
+        step.repeat_open();
+        for attempt in step.call.attempts.iter().filter(|attempt| attempt.stage == Stage::Calling) {
+            step.effects.push(Effect::Request(attempt.outgoing(Message::clone(&attempt.invite), context.settings)));
+        }
+        step.finish()
     }
 }
 
@@ -103,6 +126,7 @@ impl Step<'_> {
                 }
             }
         }
+        self.review_corrections();
         let due: Vec<usize> = (0..self.call.sent.len())
             .filter(|at| self.call.sent[*at].retry_at.is_some_and(|retry_at| retry_at <= now))
             .collect();
@@ -130,13 +154,24 @@ impl Step<'_> {
     /// Repeats what may be lost, and asks both sides whether they still have the call. Each peer recognises a repeated
     /// request by its branch.
     pub fn resume(&mut self) {
+        self.repeat_open();
+        self.begin_checks();
+    }
+
+    fn repeat_open(&mut self) {
         let now = self.now();
         let open = self.call.pending.iter_mut().filter(|pending| !pending.is_retired());
         self.effects.extend(open.map(|pending| pending.again(now)));
         self.repeat_cancels();
         for at in (0..self.call.sent.len()).filter(|at| !self.call.sent[*at].is_refused).collect::<Vec<_>>() {
             self.send_again(at);
+            let sent = &self.call.sent[at];
+            let cancelled = (sent.is_cancelled && sent.has_response).then(|| (sent.leg, sent.message.clone()));
+            if let Some((no, invite)) = cancelled
+                && let Some((peer, side)) = self.place_of(no)
+            {
+                self.send(&peer, companion(&invite, "CANCEL", None, side, self.at.settings));
+            }
         }
-        self.begin_checks();
     }
 }

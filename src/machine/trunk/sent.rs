@@ -2,7 +2,9 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::address::LocalAddress;
 use super::attempt::companion;
+use super::digest::Account;
 use super::leg::Timer;
 use super::served::Served;
 use super::step::Step;
@@ -14,8 +16,10 @@ use crate::sip::Message;
 
 /// A refresh that was refused, perhaps because of a crossing request, is sent again after this time.
 const REFRESH_AGAIN_MS: u64 = 10_000;
-/// How often a transfer offers again after its offer has crossed another one.
-const JOINS_MAX: u8 = 5;
+/// How often a request is made again after a refusal that asks for it.
+const TRIES_MAX: u8 = 5;
+/// RFC 3261 §14.2.
+const RETRY_AFTER_S_MAX: u64 = 10;
 
 /// After a takeover it is sent again: the peer recognises its branch and repeats the response (RFC 3261 §17.2.3).
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -32,6 +36,16 @@ pub(super) struct Sent {
     pub kind: RequestKind,
     pub has_response: bool,
     pub is_cancelled: bool,
+    /// The re-INVITE that gives the target of a transfer the media of the party that stays. Its kind is `Unwanted`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_correction: bool,
+    /// Refusals after which it was made again. A `Join` counts them itself.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub tries: u8,
+}
+
+fn is_zero(tries: &u8) -> bool {
+    *tries == 0
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -57,8 +71,23 @@ pub(super) enum RequestKind {
 
 impl Sent {
     pub fn new(leg: u32, message: StoredMessage, until: Moment, kind: RequestKind) -> Self {
-        let (is_refused, has_response, is_cancelled) = (false, false, false);
-        Self { leg, message, until, retry_at: None, is_refused, kind, has_response, is_cancelled }
+        Self {
+            leg,
+            message,
+            until,
+            retry_at: None,
+            is_refused: false,
+            kind,
+            has_response: false,
+            is_cancelled: false,
+            is_correction: false,
+            tries: 0,
+        }
+    }
+
+    /// A correction that has crossed a request of the peer, and waits for its next turn.
+    pub fn is_waiting_correction(&self) -> bool {
+        self.is_correction && self.is_refused
     }
 
     pub fn is_invite(&self) -> bool {
@@ -98,11 +127,16 @@ impl Step<'_> {
         self.update_from(&sent, message);
         // RFC 3261 §12.2.1.2: the peer no longer has the call. A PRACK may only have come too late.
         let is_gone = matches!(status, 408 | 481) && !matches!(sent.message.method(), Some("PRACK" | "NOTIFY"));
+        // RFC 3261 §14.1, §14.2.
+        let has_crossed = status == 491 || (status == 500 && message.headers.get("Retry-After").is_some());
         let (no, kind) = (sent.leg, sent.kind.clone());
         match kind {
             RequestKind::Bye => return,
             RequestKind::Relay { from, served } => self.pass_back(from, &served, message, (no, cseq)),
-            RequestKind::Join { tries, .. } if status == 491 && tries < JOINS_MAX => self.joins_again(sent),
+            RequestKind::Join { tries, .. } if has_crossed && tries < TRIES_MAX => self.offer_again(sent, message),
+            RequestKind::Unwanted if has_crossed && sent.is_correction && sent.tries < TRIES_MAX => {
+                self.offer_again(sent, message)
+            }
             RequestKind::Join { by, target, .. } => self.joined(by, target, no, message),
             RequestKind::Unwanted if is_invite && is_success => self.acknowledge(no, cseq, None),
             RequestKind::Refresh | RequestKind::Notify | RequestKind::Unwanted => {}
@@ -114,18 +148,61 @@ impl Step<'_> {
         }
     }
 
-    /// The offer of a transfer has crossed one of the party that stays (RFC 3261 §14.1).
-    fn joins_again(&mut self, mut sent: Sent) {
+    /// An offer of a transfer has crossed a request of the peer.
+    fn offer_again(&mut self, mut sent: Sent, refusal: &Message) {
         let now = self.now();
         let seed = self.call.names.name();
         let is_ours = self.call.legs.iter().any(|leg| leg.no == sent.leg && leg.is_ours(&self.call.names));
-        let retry_at = now.after_ms(pause_ms(is_ours, &seed));
-        if let RequestKind::Join { tries, .. } = &mut sent.kind {
-            *tries += 1;
+        let requested_s = refusal.headers.get("Retry-After").and_then(|seconds| seconds.parse::<u64>().ok());
+        let requested_ms = requested_s.unwrap_or_default().min(RETRY_AFTER_S_MAX) * 1000;
+        let retry_at = now.after_ms(pause_ms(is_ours, &seed).max(requested_ms));
+        match &mut sent.kind {
+            RequestKind::Join { tries, .. } => *tries += 1,
+            _ => sent.tries += 1,
         }
         (sent.is_refused, sent.has_response) = (true, false);
         (sent.retry_at, sent.until) = (Some(retry_at), timeout_at(retry_at));
         self.call.sent.push(sent);
+    }
+
+    /// Repeats a request that was passed on with the session interval that a 422 demands (RFC 4028 §7.3). The interval
+    /// is the gateway's own, so the other side could not correct it. False: the response is the request's result.
+    pub fn lengthens_session(&mut self, at: usize, refusal: &Message) -> bool {
+        let (context, sent) = (self.at, &self.call.sent[at]);
+        let is_wanted = matches!(sent.kind, RequestKind::Relay { .. }) && !sent.is_cancelled && sent.tries < TRIES_MAX;
+        if refusal.status() != Some(422) || !is_wanted {
+            return false;
+        }
+        let Ok(Some((requested_s, refresher))) = sent.message.headers.session_expires() else { return false };
+        let Some(min_s) = refusal.headers.min_se().ok().flatten().filter(|min_s| *min_s > requested_s) else {
+            return false;
+        };
+        let (no, mut request) = (sent.leg, Message::clone(&sent.message));
+        request.headers.set("Session-Expires", format!("{min_s};refresher={}", refresher.as_deref().unwrap_or("uas")));
+        request.headers.set("Min-SE", min_s.to_string());
+        let Some((peer, _)) = self.place_of(no) else { return false };
+        let name = self.call.names.name();
+        let signed = Account::at(&peer, context).and_then(|account| account.sign(&request, refusal, &name, false));
+        self.call.sent[at].tries += 1;
+        self.ask_again(at, signed.unwrap_or(request), &name, refusal);
+        true
+    }
+
+    /// Replaces a refused request by its corrected form, with the next CSeq (RFC 3261 §8.1.3.5). `name`: its branch.
+    pub fn ask_again(&mut self, at: usize, mut request: Message, name: &str, refusal: &Message) {
+        let (context, sent) = (self.at, &mut self.call.sent[at]);
+        let Some(leg) = self.call.legs.iter_mut().find(|leg| leg.no == sent.leg) else { return };
+        leg.local_cseq += 1;
+        request.headers.set("Via", LocalAddress::towards(&leg.peer, context.settings).via(name));
+        request.headers.set("CSeq", format!("{} {}", leg.local_cseq, sent.message.method().unwrap_or_default()));
+        let to = refusal.headers.get("To");
+        let ack = sent.is_invite().then(|| companion(&sent.message, "ACK", to, leg.side, context.settings));
+        (sent.message, sent.until) = (StoredMessage::new(request.clone()), timeout_at(context.now));
+        (sent.has_response, sent.retry_at) = (false, None);
+        let peer = leg.peer.clone();
+        for message in ack.into_iter().chain([request]) {
+            self.send(&peer, message);
+        }
     }
 
     /// Sends a request again, or one that was refused as a new one.

@@ -7,7 +7,7 @@ use super::answered_elsewhere::answered_in_lync;
 use super::attempt::{Attempt, Stage, Wanted, companion};
 use super::code::{self, Verdict};
 use super::header::Crossing;
-use super::identity::Parties;
+use super::identity::{self, Parties};
 use super::leg::{Leg, State, Timer};
 use super::pending::Pending;
 use super::served::Served;
@@ -84,10 +84,10 @@ impl Step<'_> {
 
     /// When to give up a peer that has not begun to ring. The short timeouts exist for failover. At the last peer the
     /// caller decides, once the peer has answered at all (RFC 3261 §17.1.1.2).
-    fn failover_at(&self, stage: Stage, sent_at: Moment) -> Moment {
+    fn failover_at(&self, peer: &str, stage: Stage, sent_at: Moment) -> Moment {
         let trunk = &self.at.settings.trunk;
-        let last =
-            self.call.setup.as_ref().filter(|setup| setup.targets.is_empty() && self.call.alternatives.is_empty());
+        let has_other = !self.call.alternatives.is_empty() || self.next_server(peer).is_some();
+        let last = self.call.setup.as_ref().filter(|setup| setup.targets.is_empty() && !has_other);
         match (last, stage) {
             (Some(_), Stage::Calling) if !self.is_emergency() => timeout_at(sent_at),
             (Some(setup), _) => setup.rings_until,
@@ -97,7 +97,7 @@ impl Step<'_> {
     }
 
     /// The INVITE for a peer. `None`: it is no longer configured, or has no form for this number.
-    fn invite(&mut self, name: &str) -> Option<Message> {
+    pub fn invite(&mut self, name: &str) -> Option<Message> {
         let settings = self.at.settings;
         let setup = self.call.setup.as_ref()?;
         let peer = settings.trunk.peer(name)?;
@@ -121,14 +121,14 @@ impl Step<'_> {
             invite: &invite,
             loop_mark: loop_mark(&Uri::parse(&uri).ok()?.user),
             uri,
-            caller: caller(setup.invite.headers.get("From").unwrap_or_default(), caller_at, peer, settings),
+            caller: caller(identity::shown_from(&setup.invite), caller_at, peer, settings),
             crossing,
             replaces: setup.exact.as_ref().map(|exact| exact.replaces.as_str()),
         };
         Some(wanted.invite(name, Side::from(peer.side), &mut self.call.names, settings))
     }
 
-    fn call_peer(&mut self, name: &str, invite: Message) {
+    pub fn call_peer(&mut self, name: &str, invite: Message) {
         let settings = self.at.settings;
         let side = settings.trunk.peer(name).map_or(Side::Phones, |peer| Side::from(peer.side));
         let attempt = Attempt {
@@ -137,7 +137,7 @@ impl Step<'_> {
             invite: StoredMessage::new(invite.clone()),
             sent_at: self.now(),
             stage: Stage::Calling,
-            until: self.failover_at(Stage::Calling, self.now()),
+            until: self.failover_at(name, Stage::Calling, self.now()),
             is_answered_elsewhere: false,
             has_alerted: false,
         };
@@ -151,7 +151,7 @@ impl Step<'_> {
         let (now, settings) = (self.now(), self.at.settings);
         let status = message.status().unwrap_or_default();
         let rings_until = self.call.setup.as_ref().map(|setup| setup.rings_until);
-        let failover_at = self.failover_at(Stage::Trying, self.call.attempts[at].sent_at);
+        let failover_at = self.failover_at(&self.call.attempts[at].peer, Stage::Trying, self.call.attempts[at].sent_at);
         if self.call.attempts[at].is_live() {
             self.invite_is_reachable();
         }
@@ -304,7 +304,7 @@ impl Step<'_> {
         match verdict {
             // After 503 Lync would ring the same phone through its next gateway.
             Verdict::TryNext if has_rung && !is_emergency => self.try_elsewhere(480, None),
-            Verdict::TryNext => self.try_next(503),
+            Verdict::TryNext => self.try_next_server(&attempt.peer),
             Verdict::Answer(status) if is_emergency && has_next_peer && status < 600 => self.try_next(status),
             Verdict::Answer(status) => self.try_elsewhere(status, Some(message)),
         }
@@ -383,8 +383,8 @@ impl Step<'_> {
         if has_rung {
             return self.refuse(480, None);
         }
-        self.effects.push(Effect::Tried { peer: attempt.peer, is_good: false });
-        self.try_next(503);
+        self.effects.push(Effect::Tried { peer: attempt.peer.clone(), is_good: false });
+        self.try_next_server(&attempt.peer);
     }
 
     /// There is no connection with a peer.
@@ -392,8 +392,12 @@ impl Step<'_> {
         match self.call.attempts[at].stage {
             Stage::Calling => {
                 let attempt = self.call.attempts.remove(at);
-                self.effects.push(Effect::Tried { peer: attempt.peer, is_good: false });
-                self.try_next(503);
+                self.effects.push(Effect::Tried { peer: attempt.peer.clone(), is_good: false });
+                match self.call.server_of(&attempt.invite) {
+                    Some(_) => self.try_next_server(&attempt.peer),
+                    // Each address was tried for the connection.
+                    None => self.try_next(503),
+                }
             }
             Stage::GivenUp { is_cancelled: false } => drop(self.call.attempts.remove(at)),
             // The peer has this INVITE. Only its repetition has failed, and the first connection may still work.

@@ -176,6 +176,7 @@ impl Step<'_> {
     /// The final response to a request of ours in a dialog.
     fn sent_completed(&mut self, at: usize, message: &Message) {
         if self.answers_challenge(at, message)
+            || self.lengthens_session(at, message)
             || self.check_answered(at, message)
             || self.absorbs_refused_prack(at, message)
         {
@@ -197,12 +198,17 @@ impl Step<'_> {
         let number = |message: &Message| message.headers.cseq().map_or(0, |cseq| cseq.number);
         let is_invite = message.headers.cseq().is_ok_and(|cseq| cseq.method == "INVITE");
         let is_success = is_invite && message.status().is_some_and(|status| (200..300).contains(&status));
-        let leg = self.call.legs.iter().find(|leg| is_success && leg.owns(message));
-        let ack = leg.and_then(|leg| Some((leg.peer.clone(), leg.ack.as_ref()?)));
-        if let Some((peer, ack)) = ack.filter(|(_, ack)| number(ack) == number(message)) {
-            let ack = Message::clone(ack);
-            self.send(&peer, ack);
-        }
+        let Some(leg) = self.call.legs.iter().find(|leg| is_success && leg.owns(message)) else { return };
+        let ack = match &leg.ack {
+            Some(last) if number(last) == number(message) => Message::clone(last),
+            // Only the ACK of the last INVITE is stored.
+            Some(last) if number(last) > number(message) => {
+                leg.request_as("ACK", number(message), &mut self.call.names, self.at.settings)
+            }
+            _ => return,
+        };
+        let peer = leg.peer.clone();
+        self.send(&peer, ack);
     }
 
     pub fn send(&mut self, peer: &str, message: Message) {

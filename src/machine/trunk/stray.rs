@@ -2,7 +2,7 @@
 
 use super::address::{LocalAddress, hop, host_text};
 use super::{Outgoing, Settings, Side, header};
-use crate::sip::{Message, reason_of, transaction};
+use crate::sip::{Message, Uri, reason_of, transaction};
 
 /// A response to a request without a call. `None`: an ACK and a response get none.
 pub fn refusal(request: &Message, status: u16, retry_after_s: Option<u32>, settings: &Settings) -> Option<Message> {
@@ -10,7 +10,9 @@ pub fn refusal(request: &Message, status: u16, retry_after_s: Option<u32>, setti
         return None;
     }
     let mut response = Message::reply_to(request, status, reason_of(status));
-    response.headers.tag_to(&transaction::stateless_tag_of(&request.headers));
+    if status > 100 {
+        response.headers.tag_to(&transaction::stateless_tag_of(&request.headers));
+    }
     // The sender of the request may be of either side. The header means nothing to a phone system.
     header::sign(&mut response, Side::Lync, settings);
     if status >= 300 {
@@ -25,7 +27,12 @@ pub fn refusal(request: &Message, status: u16, retry_after_s: Option<u32>, setti
 /// The response to a request that belongs to no call and begins none. `is_serving`: the node takes calls.
 pub fn stray(request: &Message, is_serving: bool, settings: &Settings) -> Option<Message> {
     let is_in_dialog = request.headers.to().is_ok_and(|to| to.tag().is_some());
+    let has_unknown_scheme = request.request_uri().is_some_and(Uri::has_unknown_scheme);
+    let unsupported = header::unsupported(request);
     let status = match request.method()? {
+        // RFC 3261 §8.2.2.1, §8.2.2.3.
+        "OPTIONS" if !is_in_dialog && has_unknown_scheme => 416,
+        "OPTIONS" if !is_in_dialog && unsupported.is_some() => 420,
         "OPTIONS" if !is_in_dialog && is_serving => 200,
         "OPTIONS" if !is_in_dialog => 503,
         "CANCEL" => 481,
@@ -37,6 +44,9 @@ pub fn stray(request: &Message, is_serving: bool, settings: &Settings) -> Option
     let mut response = refusal(request, status, None, settings)?;
     if matches!(status, 200 | 405) {
         header::abilities(&mut response, "prack,update,info", "100rel");
+    }
+    if status == 420 {
+        response.headers.push("Unsupported", unsupported.unwrap_or_default());
     }
     if status == 200 {
         response.headers.push("Accept", "application/sdp");

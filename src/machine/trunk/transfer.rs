@@ -17,6 +17,7 @@ use std::borrow::Cow;
 use super::address::{ANONYMOUS, called, subscriber, with_configured_host};
 use super::key::Replaces;
 use super::leg::{Leg, Offer, State};
+use super::refresh::POSTPONED_MS;
 use super::sdp::Description;
 use super::sent::{RequestKind, Sent};
 use super::served::Served;
@@ -232,6 +233,26 @@ impl Step<'_> {
         leg.described.send(&mut invite);
         leg.described.accepted();
         self.ask(target, invite, RequestKind::Unwanted);
+        if let Some(sent) = self.call.sent.last_mut() {
+            sent.is_correction = true;
+        }
+    }
+
+    /// A correction that is due again waits for an open offer. It is dropped if the target has a newer description.
+    pub fn review_corrections(&mut self) {
+        let now = self.now();
+        for at in (0..self.call.sent.len()).rev() {
+            let sent = &self.call.sent[at];
+            if !sent.is_waiting_correction() || sent.retry_at.is_none_or(|retry_at| retry_at > now) {
+                continue;
+            }
+            let in_force = self.up(sent.leg).and_then(|leg| leg.described.in_force());
+            if in_force != Description::of(&sent.message).as_ref() {
+                self.call.sent.remove(at);
+            } else if self.is_changing(sent.leg) {
+                self.call.sent[at].retry_at = Some(now.after_ms(POSTPONED_MS));
+            }
+        }
     }
 
     /// The parties stay connected as they were, if the one that asked is still there.

@@ -157,6 +157,10 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Flow<S> {
         Self { has_timeouts: false, ..self }
     }
 
+    pub fn stream_mut(&mut self) -> &mut S {
+        &mut self.stream
+    }
+
     /// Runs the flow until it ends, and shuts the connection down.
     pub async fn run(&mut self, mut on_event: impl FnMut(Event<'_>)) -> Closed {
         let closed = poll_fn(|cx| self.poll(cx, &mut on_event)).await;

@@ -188,6 +188,27 @@ fn an_auto_answer_request_reaches_lync() {
     assert_eq!(invite.get("Alert-Info"), "<http://pbx1.example>;info=alert-autoanswer");
 }
 
+/// RFC 4475 §3.3.2, §3.3.5.
+#[test]
+fn options_with_an_unknown_scheme_or_extension_are_refused() {
+    for (uri, more, expected) in [
+        ("sip:gw.contoso.com", "Require: timer\r\n", "200 OK | 1 OPTIONS | tag none\n"),
+        (
+            "sip:gw.contoso.com",
+            "Require: timer, novel\r\n",
+            "420 Bad Extension | 1 OPTIONS | tag none | Unsupported: novel",
+        ),
+        ("nobodyKnowsThisScheme:totallyopaquecontent", "", "416 "),
+    ] {
+        let mut rig = Rig::new("");
+        let dialog =
+            "From: <sip:pbx1.phones.example>;tag=1\r\nTo: <sip:gw.contoso.com>\r\nCall-ID: o\r\nCSeq: 1 OPTIONS";
+        let via = "Via: SIP/2.0/TCP pbx1.phones.example;branch=z9hG4bKo\r\nMax-Forwards: 70";
+        rig.receive("pbx1", &format!("OPTIONS {uri} SIP/2.0\r\n{via}\r\n{dialog}\r\n{more}Content-Length: 0\r\n\r\n"));
+        assert!(rig.transcript.starts_with(&format!("< pbx1: SIP/2.0 {expected}")), "{}", rig.transcript);
+    }
+}
+
 #[test]
 fn options_to_a_peer_are_good() {
     let rig = Rig::new("");

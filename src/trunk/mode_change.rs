@@ -1,0 +1,242 @@
+//! The trunk while its node begins or ends serving alone. Each mode has a [`Trunk`] of its own, but the peers must not
+//! notice that: a phone system ends a ringing call whose connection closes.
+//!
+//! ```text
+//! pause ─▶ the actors stop ─▶ bequeath ─▶ the next trunk is installed ─▶ inherit
+//! ```
+//!
+//! The next trunk continues the connections, and receives again each request that has had no response. So a request
+//! that waits for the lease is handled as soon as the node serves alone.
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::sync::Arc;
+use std::time::Duration;
+
+use parking_lot::Mutex;
+use tokio::sync::watch;
+use tokio::time::Instant;
+use tracing::info;
+
+use super::Trunk;
+use super::connections::Kept;
+use super::routing::RETRY_AFTER_S;
+use crate::actor::{record, router, tasks};
+use crate::id::SessionId;
+use crate::machine::input::FlowId;
+use crate::machine::routing::Sequence;
+use crate::machine::trunk::{begins_emergency_call, refusal};
+use crate::sip::{Message, transaction};
+use crate::transport::Stream;
+use crate::transport::flow::Flow;
+
+/// The sender of a request gives it up after this time (RFC 3261 §17.1.2.2).
+pub(super) const UNANSWERED_FOR_MAX: Duration = Duration::from_secs(32);
+/// Further requests are not kept for the next trunk, unless they begin an emergency call.
+const UNANSWERED_MAX: usize = 16_384;
+const ABANDONED_MAX: usize = 1_024;
+/// When a node has served alone for this long, another node with a quorum has acknowledged or cancelled its INVITEs.
+const TAKEN_OVER_AFTER: Duration = Duration::from_secs(3);
+
+/// The state that only a change of mode needs.
+pub(super) struct ModeChange {
+    /// False: the mode never changes.
+    pub may_serve_alone: bool,
+    began_at: Instant,
+    is_paused: watch::Sender<bool>,
+    paused_flows: Mutex<Vec<(FlowId, Flow<Stream>)>>,
+    unanswered: Mutex<BTreeMap<TransactionKey, Unanswered>>,
+    /// Calls that have kept their connections, until their actors start.
+    continued: Mutex<BTreeSet<SessionId>>,
+    /// Calls that must not start when the quorum returns: they have begun again, or their first commit has timed out
+    /// and may still be applied.
+    abandoned: Mutex<VecDeque<SessionId>>,
+}
+
+/// The branch, and whether the method is CANCEL.
+type TransactionKey = (u64, bool);
+
+/// A request of a peer without any response.
+struct Unanswered {
+    sequence: Sequence,
+    received_at: Instant,
+    flow: FlowId,
+    message: Box<Message>,
+}
+
+/// The part of a trunk that the next one continues. Dropping it closes the connections.
+pub(crate) struct Inheritance {
+    connections: Kept,
+    flows: Vec<(FlowId, Flow<Stream>)>,
+    unanswered: Vec<Unanswered>,
+    continued: BTreeSet<SessionId>,
+    abandoned: VecDeque<SessionId>,
+}
+
+/// The same for a request and its responses.
+fn transaction_key(message: &Message) -> Option<TransactionKey> {
+    Some((transaction::invite_key(message)?, message.headers.cseq().ok()?.method == "CANCEL"))
+}
+
+impl ModeChange {
+    pub fn new(may_serve_alone: bool) -> Self {
+        Self {
+            may_serve_alone,
+            began_at: Instant::now(),
+            is_paused: watch::Sender::new(false),
+            paused_flows: Mutex::default(),
+            unanswered: Mutex::default(),
+            continued: Mutex::default(),
+            abandoned: Mutex::default(),
+        }
+    }
+
+    pub fn is_paused(&self) -> bool {
+        *self.is_paused.borrow()
+    }
+
+    pub async fn until_paused(&self) {
+        // Err: impossible, because `self` has the sender.
+        let _ = self.is_paused.subscribe().wait_for(|is_paused| *is_paused).await;
+    }
+
+    pub fn keep_flow(&self, id: FlowId, flow: Flow<Stream>) {
+        self.paused_flows.lock().push((id, flow));
+    }
+
+    /// Must see each response to a peer.
+    pub fn answered(&self, response: &Message) {
+        if self.may_serve_alone
+            && let Some(key) = transaction_key(response)
+        {
+            self.unanswered.lock().remove(&key);
+        }
+    }
+
+    /// Forgets the requests that their senders have given up.
+    pub fn expire(&self) {
+        self.unanswered.lock().retain(|_, request| request.received_at.elapsed() < UNANSWERED_FOR_MAX);
+    }
+
+    /// True only once for a call.
+    pub fn take_continued(&self, call: &SessionId) -> bool {
+        self.continued.lock().remove(call)
+    }
+
+    pub fn abandon(&self, call: &SessionId) {
+        let mut abandoned = self.abandoned.lock();
+        abandoned.push_front(call.clone());
+        abandoned.truncate(ABANDONED_MAX);
+    }
+
+    pub fn is_abandoned(&self, call: &SessionId) -> bool {
+        self.abandoned.lock().contains(call)
+    }
+}
+
+impl Trunk {
+    /// Stops reading. Call it before the actors stop, so that no message is left in their mailboxes.
+    pub(crate) fn pause(&self) {
+        self.mode_change.is_paused.send_replace(true);
+        if self.node.serves_alone {
+            self.mode_change.continued.lock().extend(self.node.call_routes.ids());
+        }
+    }
+
+    /// Call it after the actors have stopped. This trunk then has no connections, and opens none.
+    pub(crate) fn bequeath(&self) -> Inheritance {
+        let state = &self.mode_change;
+        let mut unanswered: Vec<Unanswered> = std::mem::take(&mut *state.unanswered.lock()).into_values().collect();
+        unanswered.sort_by_key(|request| request.sequence);
+        let mut abandoned = state.abandoned.lock().clone();
+        abandoned.extend(self.beginning.lock().iter().filter(|(_, call)| call.version == 0).map(|(id, _)| id.clone()));
+        Inheritance {
+            connections: self.connections.take_all(),
+            flows: std::mem::take(&mut *state.paused_flows.lock()),
+            unanswered,
+            continued: std::mem::take(&mut *state.continued.lock()),
+            abandoned,
+        }
+    }
+
+    /// Call it before any call starts.
+    pub(crate) fn inherit(self: &Arc<Self>, inheritance: Inheritance) {
+        let Inheritance { mut connections, flows, unanswered, continued, abandoned } = inheritance;
+        *self.mode_change.continued.lock() = continued;
+        *self.mode_change.abandoned.lock() = abandoned;
+        for (former_id, mut flow) in flows {
+            let Some(handle) = self.connections.keep(&mut connections, former_id) else { continue };
+            flow.stream_mut().set_gate(self.node.sip_gate());
+            let trunk = self.clone();
+            tasks::spawn("connection with a peer", async move { trunk.continue_flow(flow, handle).await });
+        }
+        for Unanswered { flow, message, .. } in unanswered {
+            let flow = self.connections.present_id(flow);
+            if self.connections.is_open(flow) {
+                self.receive(flow, message);
+            }
+        }
+    }
+
+    /// Keeps a request for the next trunk, until it has a response.
+    pub(super) fn note_request(&self, sequence: Sequence, flow: FlowId, message: &Message) {
+        if !self.mode_change.may_serve_alone || matches!(message.method(), None | Some("ACK")) {
+            return;
+        }
+        let Some(key) = transaction_key(message) else { return };
+        let count = self.mode_change.unanswered.lock().len();
+        if count < UNANSWERED_MAX || (count < 2 * UNANSWERED_MAX && begins_emergency_call(message, &self.settings())) {
+            let request =
+                Unanswered { sequence, received_at: Instant::now(), flow, message: Box::new(message.clone()) };
+            self.mode_change.unanswered.lock().entry(key).or_insert(request);
+        }
+    }
+
+    /// If this is a new emergency call that may wait until the node serves alone, answers 100 Trying and returns true.
+    pub(super) fn holds(&self, flow: FlowId, invite: &Message) -> bool {
+        let Some((branch, _)) = transaction_key(invite) else { return false };
+        let is_wanted = {
+            let unanswered = self.mode_change.unanswered.lock();
+            unanswered.contains_key(&(branch, false)) && !unanswered.contains_key(&(branch, true))
+        };
+        let settings = self.settings();
+        if !is_wanted || !begins_emergency_call(invite, &settings) {
+            return false;
+        }
+        // Not through `respond`, because the request must stay among the unanswered ones.
+        refusal(invite, 100, None, &settings).is_some_and(|trying| self.connections.send(flow, trying.to_bytes()))
+    }
+
+    /// Whether this node serves alone, and the call is from the time before. Another node may have it.
+    pub(super) fn is_earlier_call(&self, call: &SessionId) -> bool {
+        let records = &self.node.records;
+        self.node.serves_alone
+            && records.owner_of(&record::key(call)).is_some_and(|owner| owner != records.incarnation())
+    }
+
+    /// Refuses a request of an earlier call at once, because silence would end the call (RFC 3261 §12.2.1.2).
+    ///
+    /// An emergency call in set-up is continued if that cannot disturb another node: the caller cancels it, or a final
+    /// response shows that no node has acknowledged or cancelled the INVITE. The store lets no other call be taken.
+    pub(super) fn route_earlier(self: Arc<Self>, call: SessionId, flow: FlowId, message: Box<Message>) {
+        if begins_emergency_call(&message, &self.settings()) {
+            self.mode_change.abandon(&call);
+            return self.begin(flow, message);
+        }
+        let is_final = message.status().is_some_and(|status| status >= 200 && status != 487)
+            && message.headers.cseq().is_ok_and(|cseq| cseq.method == "INVITE");
+        let is_unclaimed = is_final && self.mode_change.began_at.elapsed() >= TAKEN_OVER_AFTER;
+        if !is_unclaimed && message.method() != Some("CANCEL") {
+            return self.refuse(flow, &message, 500, Some(RETRY_AFTER_S));
+        }
+        tasks::spawn("earlier emergency call", async move {
+            let (records, key) = (&self.node.records, record::key(&call));
+            let version = records.store().read(&key).map_or(0, |record| record.version);
+            if records.take(&key, version).await.is_err() {
+                return self.refuse(flow, &message, 500, Some(RETRY_AFTER_S));
+            }
+            info!(%call, "an emergency call that began with a quorum is continued without one");
+            self.mode_change.continued.lock().insert(call.clone());
+            router::send_to(&self.node, &call, flow, message);
+        });
+    }
+}

@@ -1,0 +1,121 @@
+"""Cases in which the node keeps running, but its connections or its quorum are lost. The phone system is Asterisk."""
+
+import asyncio
+from collections.abc import Callable, Coroutine
+from typing import Any
+
+import network
+from cases import LATER, start_with_asterisk
+from customer import Ends, Site, states
+from guide import whole
+from pair import WITNESS, Settings
+from waiting import Failed, require, until
+
+# Less than the 32 s after which a peer gives its request up, and ends the call (RFC 3261 §12.2.1.2).
+BEFORE_TIMEOUT = 25.0
+
+
+def dial(site: Site, is_emergency: bool) -> Ends:
+    """Lync calls a phone through node 1, and does not try again."""
+    phone = site.new_phone()
+    more = [("Priority", "emergency")] if is_emergency else []
+    return Ends(site.lync.dial(next(site.users), whole(int(phone.name)), 1, more=more), phone)
+
+
+async def ringing(call: Ends) -> Ends:
+    await until("the call rings or is refused", lambda: call.lync.status > 100, BEFORE_TIMEOUT)
+    require(call.lync.status < 200 and states(call.phone) == ["ringing"], f"it rings, but it got {call.lync.status}")
+    return call
+
+
+async def is_connected(call: Ends) -> None:
+    """The call rings once, and both sides can use it."""
+    await (await ringing(call)).answered()
+    require(call.phone.counts["rings"] <= 1, "the phone has rung only once")
+    await call.hold_and_resume()
+    await call.lync_hangs_up()
+
+
+async def is_cancelled(call: Ends) -> None:
+    call.lync.cancel()
+    await until("the call ends on both sides", call.has_ended, BEFORE_TIMEOUT)
+
+
+async def forgotten_connections(site: Site) -> None:
+    """A firewall forgets the connections between node 1 and the phone system. New connections work."""
+    await start_with_asterisk(site, Settings())
+    held, ended = await site.lync_calls(1), await site.lync_calls(1)
+    cancelled = await site.lync_dials(1)
+    await asyncio.gather(held.settled(), ended.settled())
+
+    network.forget_connections(1, is_silent=False)
+    await site.checks(emergency_call_survives_a_reset=is_connected(dial(site, True)))
+    network.forget_connections(1, is_silent=True)
+    await site.checks(
+        emergency_call_survives_silence=is_connected(dial(site, True)),
+        ordinary_call_survives_silence=is_connected(dial(site, False)),
+        hold_survives_silence=held.hold_and_resume(),
+        bye_survives_silence=ended.lync_hangs_up(),
+        cancel_survives_silence=is_cancelled(cancelled),
+    )
+
+
+async def changes_of_mode(site: Site) -> None:
+    """Node 1 loses its quorum and serves alone. Then the witness returns."""
+    await start_with_asterisk(site, Settings(cluster='without_quorum = "serve_alone"'))
+    earlier = [await site.lync_calls(1) for _ in range(3)]
+    rang_before, given_up = await ringing(dial(site, True)), await ringing(dial(site, True))
+    await asyncio.gather(*(call.settled() for call in earlier))
+    for voter in (2, WITNESS):
+        site.pair.kill(voter)
+
+    async def is_refused(call: Ends, method: str) -> None:
+        try:
+            status = await asyncio.wait_for(call.lync.request(method, call.lync.sdp("sendonly")), BEFORE_TIMEOUT)
+        except TimeoutError:
+            raise Failed(f"Lync's {method} has no response") from None
+        require(status == 500, f"Lync can try again later, but it got {status}")
+
+    async def later(check: Callable[[], Coroutine[Any, Any, None]]) -> None:
+        """The lease has expired, and the node does not serve alone yet."""
+        await asyncio.sleep(2.5)
+        await check()
+
+    await site.checks(
+        hold_within_the_lease_is_answered=is_refused(earlier[0], "INVITE"),
+        hold_without_a_lease_is_answered=later(lambda: is_refused(earlier[1], "INVITE")),
+        emergency_call_within_the_lease_passes=is_connected(dial(site, True)),
+        emergency_call_without_a_lease_passes=later(lambda: is_connected(dial(site, True))),
+        ringing_emergency_call_can_be_answered=later(lambda: is_connected(rang_before)),
+    )
+    await site.pair.until_service(1, "serves_alone", True)
+    await site.checks(
+        update_at_a_node_that_is_alone_is_answered=is_refused(earlier[2], "UPDATE"),
+        ringing_emergency_call_can_be_cancelled=is_cancelled(given_up),
+    )
+
+    to_lync, to_phone = await site.phone_dials(), await ringing(dial(site, True))
+    await site.pair.start_voter(WITNESS)
+    await site.pair.until_service(1, "serves_alone", False)
+    await asyncio.sleep(2 * LATER)
+
+    async def phones_call_continues() -> None:
+        require(bool(to_lync.phone.calls) and to_lync.lync.state == "ringing", f"it still rings: {to_lync}")
+        await (await to_lync.answered()).phone_hangs_up()
+
+    async def nothing_rings_again() -> None:
+        rung = [name for name, phone in site.phones.phones.items() if phone.counts["rings"] > 1]
+        require(not rung, f"no call is placed again, but these phones have rung again: {rung}")
+
+    await site.checks(
+        call_that_rings_in_lync_survives_the_return=phones_call_continues(),
+        ringing_emergency_call_survives_the_return=is_connected(to_phone),
+        earlier_call_can_be_held_again=earlier[2].hold_and_resume(),
+        no_call_is_placed_again=nothing_rings_again(),
+    )
+
+
+CASES: dict[str, Callable[[Site], Coroutine[Any, Any, None]]] = {
+    "changes_of_mode": changes_of_mode,
+    "forgotten_connections": forgotten_connections,
+}
