@@ -1,5 +1,6 @@
 //! Calls through two nodes: in both directions, at the wrong node, and while a node is lost or drained.
 
+mod lost_connections;
 mod rig;
 
 use crate::lab::trunk::{Answering, Phase};

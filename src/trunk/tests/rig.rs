@@ -22,7 +22,7 @@ use crate::store::{FencedStore, MemoryStore, Records};
 use crate::trace::Tap;
 use crate::transport::{Connector, ListenOptions, Listener};
 
-const PATIENCE: Duration = Duration::from_secs(30);
+pub const PATIENCE: Duration = Duration::from_secs(30);
 
 pub fn test<F: Future>(test: F) -> F::Output {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
