@@ -8,8 +8,8 @@ use crate::support::asterisk_lab::Lab;
 /// Parks a call in one of the spaces from 701 on.
 pub const PARK: &str = "70";
 
-/// A function with an effect. It stores the number under the length of its channel's id, which is 0 without a call.
-pub const NOTES_ITS_RUN: &str = "NoOp(${SET(GLOBAL(RAN_ON_${LEN(${UNIQUEID})})=${EXTEN})})";
+/// A function with an effect. It stores the number under the length of its channel's name, which is 0 without a call.
+pub const NOTES_ITS_RUN: &str = "NoOp(${SET(GLOBAL(RAN_ON_${LEN(${CHANNEL(name)})})=${EXTEN})})";
 /// Crashes Asterisk on a channel without a technology.
 pub const READS_ITS_CHANNEL: &str = "GotoIf($[\"${CHANNEL(channeltype)}\" = \"DAHDI\"]?denied)";
 pub const CHECKS_THE_CALLER: &str = "GotoIf($[\"${DB(BARRED/${CALLERID(num)})}\" = \"1\"]?denied)";
