@@ -1,6 +1,7 @@
 //! The client of one person: it signs in like Lync, follows the phone, and shows it to the person's pages.
 //! It signs in only on the home node. On the other node it holds the copy of the view.
 
+mod present_calls;
 mod refused;
 mod settings;
 mod showing;
@@ -237,6 +238,7 @@ impl PhoneClient {
             self.state(|state| (state.refused, state.controlled) = (Some(session.clone()), Some(appearance.clone())));
         }
         let signed_in = signed_in?;
+        present_calls::until_in_view(&session).await;
         self.state(|state| {
             (state.session, state.features, state.phone_features) = (Some(session.clone()), signed_in.features, None);
             (state.controlled, state.chosen) = (Some(appearance.clone()), chosen);

@@ -11,15 +11,18 @@
 //! None of this is in the record: it belongs to one link generation, and is requested again after a takeover.
 
 mod chosen;
+mod coverage;
 mod events;
+mod out_of_service;
 mod snapshot;
 
 use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
 
+pub(super) use self::coverage::Coverage;
 use self::events::{Early, Since};
 use super::{Context, MONITORS_MAX, Session};
-use crate::csta::{CallInSnapshot, DeviceRef, EventBody, Failure, Features, MonitorObject, Outcome, Service};
+use crate::csta::{CallInSnapshot, Failure, Features, MonitorObject, Outcome, Service};
 use crate::id::Moment;
 use crate::machine::call::Calls;
 use crate::machine::effect::{Effect, Note};
@@ -52,17 +55,19 @@ pub struct Pbx {
     since: VecDeque<Since>,
     /// A call in the last snapshot is hidden from the client, because an unanswered MakeCall may have begun it.
     has_hidden: bool,
+    /// The last synchronisation has ended with a complete snapshot.
+    has_snapshot: bool,
     /// Calls that began while a snapshot was pending.
     begun: Vec<String>,
     /// The pending MonitorStop.
     stopping: Option<ServiceId>,
     /// Request another snapshot after the pending one.
-    again: bool,
+    pub(super) again: bool,
     retry_at: Option<Moment>,
     /// The present synchronisation has granted the client's first monitor.
     is_first_sync: bool,
-    /// A service has timed out on this link, and no snapshot was answered completely since.
-    pub(super) is_silent: bool,
+    /// Open commands that were sent over the present link and have timed out.
+    pub(super) timed_out: Vec<ServiceId>,
     /// The PBX answers no heartbeats either. So its silence shows nothing about a call.
     pub(super) is_link_silent: bool,
     /// The calls in the record that this session has resumed, until its first synchronisation ends.
@@ -182,7 +187,6 @@ impl Session {
         self.pbx.stopping = None;
         self.pbx.forget_events();
         self.pbx.again = false;
-        self.pbx.is_silent = false;
         self.pbx.view = View::Up;
         self.fail_pending(cx, effects);
         if self.monitors.is_empty() && !self.waiting.iter().any(|w| matches!(w.service, Service::MonitorStart { .. })) {
@@ -241,11 +245,13 @@ impl Session {
         let object = MonitorObject::Device(cx.rules.device_id(&self.appearance));
         let ask = self.invoke(cx, Service::MonitorStart { object, line: None }, effects);
         self.pbx.view = View::Syncing(Sync::Monitor(ask));
+        self.pbx.has_snapshot = false;
     }
 
     fn request_snapshot(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
         let ask = self.invoke(cx, Service::SnapshotDevice { device: cx.rules.device_id(&self.appearance) }, effects);
         self.pbx.view = View::Syncing(Sync::Snapshot(ask));
+        self.pbx.has_snapshot = false;
         self.pbx.begun.clear();
         self.pbx.since.clear();
         self.pbx.retry_at = None;
@@ -407,25 +413,6 @@ impl Session {
             self.enqueue_for(xref, self.out_of_service_event(), effects);
         } else if self.pbx.is_down() {
             self.out_of_service(cx, effects);
-        }
-    }
-
-    fn out_of_service_event(&self) -> EventBody {
-        EventBody::OutOfService { device: DeviceRef::device(self.line.as_str()), cause: Some("maintenance".into()) }
-    }
-
-    fn out_of_service(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
-        if self.is_out_of_service || self.monitors.is_empty() {
-            return;
-        }
-        self.is_out_of_service = true;
-        self.enqueue(cx, self.out_of_service_event(), effects);
-    }
-
-    fn back_in_service(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
-        if std::mem::take(&mut self.is_out_of_service) {
-            let device = DeviceRef::device(self.line.as_str());
-            self.enqueue(cx, EventBody::BackInService { device, cause: Some("normal".into()) }, effects);
         }
     }
 

@@ -1,6 +1,8 @@
 //! Services of the client: answered by the session, or sent to the PBX, whose outcome is translated.
 
+use super::pbx::Coverage;
 use super::request::{reply, xml};
+use super::snapshot::no_such_call;
 use super::{Asked, Context, MONITORS_MAX, Monitor, Session, Waiting};
 use crate::csta::{ConnectionId, Failure, Features, MonitorObject, Outcome, Payload, Service};
 use crate::id::Moment;
@@ -57,9 +59,8 @@ impl Session {
                 self.monitor_start(cx, Waiting { open, namespace, service, until }, effects)
             }
             Service::MonitorStop { xref } => self.monitor_stop(cx, &open, &namespace, &xref, effects),
-            Service::SnapshotDevice { .. } | Service::SnapshotCall { .. } if !self.monitors.is_empty() => {
-                let outcome = self.snapshot(cx, &service);
-                self.answer_service(cx, &open, &namespace, outcome, effects);
+            service if self.is_answered_from_view(&service) => {
+                self.serve_snapshot(cx, Waiting { open, namespace, service, until }, effects);
             }
             service => self.put_to_pbx(cx, Waiting { open, namespace, service, until }, effects),
         }
@@ -144,12 +145,14 @@ impl Session {
 
     /// Sends all other services to the PBX.
     fn put_to_pbx(&mut self, cx: Context<'_>, request: Waiting, effects: &mut Vec<Effect>) {
-        let is_ready = self.waiting.is_empty() && self.pbx.is_ready();
+        let coverage = self.coverage_for(&request.service);
+        let is_next = self.waiting.iter().all(|waiting| self.is_answered_from_view(&waiting.service));
+        let is_ready = is_next && self.pbx.is_ready() && coverage != Coverage::Pending;
         if !is_ready && !self.pbx.is_down() {
             return self.wait(cx, request, effects);
         }
         let Waiting { open, namespace, service, until } = request;
-        if self.pbx.is_down() || cx.now >= until {
+        if self.pbx.is_down() || coverage == Coverage::Failed || cx.now >= until {
             effects.push(refused_here(&service));
             let failure = Outcome::Failed(Failure::resource_out_of_service());
             return self.answer_service(cx, &open, &namespace, failure, effects);
@@ -184,7 +187,7 @@ impl Session {
     }
 
     /// Queues a request until the link is ready. Its deadline stays the same, however often it is queued.
-    fn wait(&mut self, cx: Context<'_>, request: Waiting, effects: &mut Vec<Effect>) {
+    pub(super) fn wait(&mut self, cx: Context<'_>, request: Waiting, effects: &mut Vec<Effect>) {
         if self.waiting.len() >= cx.rules.open_max {
             effects.push(refused_here(&request.service));
             let response = TryLater::TooManyOpen.response(cx.rules, &request.open);
@@ -284,7 +287,6 @@ impl Session {
         result: Result<Outcome, LinkFailed>,
         effects: &mut Vec<Effect>,
     ) {
-        self.pbx.is_silent |= result == Err(LinkFailed::TimedOut);
         if self.pbx.is_ours(ask) {
             self.on_internal_settled(cx, ask, result, effects);
             return self.pump(cx, effects);
@@ -313,6 +315,9 @@ impl Session {
             // It may have been carried out. Only the PBX's state can show it, and until then the INFO stays open.
             Err(LinkFailed::Lost | LinkFailed::TimedOut) if self.asked[at].service.changes_world() => {
                 self.asked[at].is_unsettled = true;
+                if result == Err(LinkFailed::TimedOut) {
+                    self.note_timed_out(ask);
+                }
                 self.settle_by_events(cx, effects);
                 if result == Err(LinkFailed::TimedOut) && self.asked.iter().any(|pending| pending.ask == ask) {
                     self.on_missed(cx, effects);
@@ -430,17 +435,6 @@ fn refused_here(service: &Service) -> Effect {
 pub(super) fn features_body(cx: Context<'_>, namespace: &str, lacking: &str) -> String {
     let features = cx.rules.features.without(lacking);
     xml(&Payload::Outcome(Outcome::GetCstaFeatures { features }), namespace)
-}
-
-/// The refusal when a service names a call this line does not have.
-pub(super) fn no_such_call(service: &Service) -> Failure {
-    match service {
-        Service::AnswerCall { .. } | Service::DeflectCall { .. } => Failure::no_call_to_answer(),
-        Service::ClearConnection { .. } => Failure::no_connection_to_clear(),
-        Service::ClearCall { .. } => Failure::no_call_to_clear(),
-        Service::RetrieveCall { .. } => Failure::no_held_call(),
-        _ => Failure::invalid_connection_id(),
-    }
 }
 
 /// correlatorData is hexBinary.

@@ -8,6 +8,7 @@ use crate::csta::{ConnectionId, DeviceRef, Failure, LocalState, Outcome, Service
 use crate::machine::call::Call;
 use crate::machine::effect::{Effect, Note};
 use crate::machine::reconcile::cleared;
+use crate::machine::service_request::ServiceId;
 use crate::mutant::{Mutant, mutant};
 use crate::sip::reason_of;
 
@@ -138,17 +139,7 @@ impl Session {
         let unsettled: Vec<Asked> = self.asked.extract_if(.., is_due).collect();
         for mut pending in unsettled {
             if pending.found.is_none() && self.is_unverified(&pending, snapshot) {
-                let cleared = self.cleared_unseen(&pending);
-                // The PBX is asked again. For a call that was to be cleared, it is not asked a third time.
-                let is_open = snapshot.is_silent && (cleared.is_none() || pending.missed_at.is_none());
-                if let Some(call) = cleared {
-                    pending.missed_at.get_or_insert(cx.now);
-                    snapshot.calls.0.retain(|id, _| is_open || *id != call);
-                }
-                match is_open {
-                    true => self.asked.push(pending),
-                    false => self.answer_unknown(cx, &pending, effects),
-                }
+                self.settle_unverified(cx, pending, snapshot, effects);
                 continue;
             }
             let verdict = self.verdict(&pending, snapshot);
@@ -164,14 +155,47 @@ impl Session {
                     let failure = Outcome::Failed(Failure::resource_out_of_service());
                     self.answer_service(cx, &pending.open, &pending.namespace, failure, effects);
                 }
-                Verdict::Undecided => self.answer_unknown(cx, &pending, effects),
+                Verdict::Undecided => self.answer_504(cx, &pending, effects),
             }
         }
     }
 
-    /// The call that this command was to clear, if the client still has it. A PBX without this call cannot
-    /// confirm that it has ended, and the client could never remove it. If the call still exists, its next
-    /// event adds it again. `None` while the whole link is silent: the command may not have reached the PBX.
+    /// The PBX has received this command, unless the whole link is silent, and has not answered it.
+    pub(super) fn note_timed_out(&mut self, ask: ServiceId) {
+        self.pbx.timed_out.retain(|earlier| self.asked.iter().any(|pending| pending.ask == *earlier));
+        self.pbx.timed_out.push(ask);
+    }
+
+    /// Settles a command on a PBX that cannot list calls and reports nothing about this one.
+    ///
+    /// Some systems ignore every request for a call that has ended, and the client could never remove it. So a call counts
+    /// as cleared if the PBX has ignored the command, but has answered the SnapshotDevice that followed on the same link.
+    fn settle_unverified(
+        &mut self,
+        cx: Context<'_>,
+        mut pending: Asked,
+        snapshot: &mut Snapshot,
+        effects: &mut Vec<Effect>,
+    ) {
+        let is_ignored = self.pbx.timed_out.contains(&pending.ask);
+        let cleared = if is_ignored { self.cleared_unseen(&pending) } else { None };
+        match cleared {
+            // The pending snapshot may be older than the command. Another one follows.
+            Some(_) if pending.missed_at.is_none() && (snapshot.is_silent || self.pbx.again) => {
+                pending.missed_at = Some(cx.now);
+                self.asked.push(pending);
+            }
+            Some(call) => {
+                snapshot.calls.0.remove(&call);
+                self.end_call(cx, &pending, &call, effects);
+            }
+            None if snapshot.is_silent => self.asked.push(pending),
+            None => self.answer_504(cx, &pending, effects),
+        }
+    }
+
+    /// The call that this command was to clear, if the client still has it. `None` while the whole link is silent: the
+    /// command may not have reached the PBX.
     fn cleared_unseen(&self, pending: &Asked) -> Option<String> {
         let (Service::ClearConnection { connection, .. } | Service::ClearCall { call: connection }) = &pending.service
         else {
@@ -228,6 +252,7 @@ impl Session {
     /// that concern no call are sent to the new link; all others fail.
     pub(super) fn fail_pending(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
         self.asked.iter_mut().for_each(|pending| pending.is_unsettled = true);
+        self.pbx.timed_out = Vec::new();
         let questions: Vec<Asked> = self.asked.extract_if(.., |pending| !pending.service.changes_world()).collect();
         for mut pending in questions {
             if self.pbx.is_ready() && is_about_no_call(&pending.service) {
@@ -247,34 +272,19 @@ impl Session {
     pub(super) fn settle_without_snapshot(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
         let unsettled: Vec<Asked> = self.asked.extract_if(.., |pending| pending.is_unsettled).collect();
         for pending in unsettled {
-            self.answer_unknown(cx, &pending, effects);
+            self.answer_504(cx, &pending, effects);
         }
     }
 
-    /// The PBX did not answer a snapshot, which will be requested again. Some commands no longer wait for it: a
-    /// MakeCall that holds back events, and, the second time, a command to clear a call.
+    /// The PBX did not answer a snapshot, which will be requested again. A MakeCall that holds back events no longer
+    /// waits for it.
     pub(super) fn settle_in_silence(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
-        let has_events = self.pbx.has_early();
-        for mut pending in std::mem::take(&mut self.asked) {
-            let is_clearing = self.cleared_unseen(&pending).is_some();
-            let is_given_up =
-                (has_events && pending.number().is_some()) || (is_clearing && pending.missed_at.is_some());
-            if pending.is_unsettled && is_given_up {
-                self.answer_unknown(cx, &pending, effects);
-                continue;
-            }
-            if pending.is_unsettled && is_clearing {
-                pending.missed_at.get_or_insert(cx.now);
-            }
-            self.asked.push(pending);
+        if !self.pbx.has_early() {
+            return;
         }
-    }
-
-    /// Answers a command that nothing can verify. A call that was to be cleared counts as ended.
-    fn answer_unknown(&mut self, cx: Context<'_>, pending: &Asked, effects: &mut Vec<Effect>) {
-        match self.cleared_unseen(pending) {
-            Some(call) => self.end_call(cx, pending, &call, effects),
-            None => self.answer_504(cx, pending, effects),
+        let is_placing = |pending: &mut Asked| pending.is_unsettled && pending.number().is_some();
+        for pending in self.asked.extract_if(.., is_placing).collect::<Vec<_>>() {
+            self.answer_504(cx, &pending, effects);
         }
     }
 
@@ -287,11 +297,7 @@ impl Session {
     pub(super) fn tick_pending(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
         let due: Vec<Asked> = self.asked.extract_if(.., |pending| cx.now >= pending.answer_by).collect();
         for pending in &due {
-            match self.pbx.is_ready() && (self.pbx.is_silent || !pending.is_unsettled) {
-                true => self.answer_unknown(cx, pending, effects),
-                // An outage has used up the time. The call may still exist, and the next snapshot shows that.
-                false => self.answer_504(cx, pending, effects),
-            }
+            self.answer_504(cx, pending, effects);
         }
         if !due.is_empty() {
             self.replay_early(cx, effects);

@@ -1,14 +1,38 @@
-//! Answers a client that requests its calls.
+//! Answers from the session's own view: the client's snapshots, and refusals of commands for a call that does not exist.
 
-use super::service::no_such_call;
-use super::{Context, Session};
+use super::pbx::Coverage;
+use super::{Context, Session, Waiting};
 use crate::csta::{CallInSnapshot, ConnectionId, DeviceRef, Failure, LocalState, Outcome, PartyInSnapshot, Service};
 use crate::machine::call::Call;
+use crate::machine::effect::Effect;
 
 impl Session {
+    /// Whether this is a snapshot that is not sent to the PBX. No command waits behind it.
+    pub(super) fn is_answered_from_view(&self, service: &Service) -> bool {
+        matches!(service, Service::SnapshotDevice { .. } | Service::SnapshotCall { .. }) && !self.monitors.is_empty()
+    }
+
+    pub(super) fn serve_snapshot(&mut self, cx: Context<'_>, request: Waiting, effects: &mut Vec<Effect>) {
+        let outcome = match self.coverage() {
+            Coverage::Complete => self.snapshot(cx, &request.service),
+            Coverage::Pending => return self.wait(cx, request, effects),
+            Coverage::Failed => Outcome::Failed(Failure::resource_out_of_service()),
+        };
+        self.answer_service(cx, &request.open, &request.namespace, outcome, effects);
+    }
+
+    /// The coverage that a command depends on. A client can have a call's id from an earlier session.
+    pub(super) fn coverage_for(&self, service: &Service) -> Coverage {
+        let mut has_unknown_call = false;
+        service
+            .clone()
+            .for_each_connection_mut(|connection| has_unknown_call |= !self.calls.contains(&connection.call));
+        if has_unknown_call && !self.monitors.is_empty() { self.coverage() } else { Coverage::Complete }
+    }
+
     /// Answers from the session's own view, which matches the events sent to the client. A PBX may promise a
     /// list and never send it.
-    pub(super) fn snapshot(&self, cx: Context<'_>, question: &Service) -> Outcome {
+    fn snapshot(&self, cx: Context<'_>, question: &Service) -> Outcome {
         let local_connection = |id: &str| ConnectionId::new(id, self.line.as_str());
         match question {
             Service::SnapshotDevice { device } if !self.is_own(cx, device) => {
@@ -40,5 +64,16 @@ impl Session {
                 Outcome::SnapshotDevice { calls: self.calls.0.iter().map(listed).collect(), service_xref: None }
             }
         }
+    }
+}
+
+/// The refusal when a service names a call this line does not have.
+pub(super) fn no_such_call(service: &Service) -> Failure {
+    match service {
+        Service::AnswerCall { .. } | Service::DeflectCall { .. } => Failure::no_call_to_answer(),
+        Service::ClearConnection { .. } => Failure::no_connection_to_clear(),
+        Service::ClearCall { .. } => Failure::no_call_to_clear(),
+        Service::RetrieveCall { .. } => Failure::no_held_call(),
+        _ => Failure::invalid_connection_id(),
     }
 }

@@ -12,4 +12,5 @@ mod new_system;
 mod passwords;
 mod phone_systems;
 mod rig;
+mod snapshots;
 mod trunk;

@@ -200,6 +200,9 @@ impl Session {
         if !self.is_placing_call() && std::mem::take(&mut self.pbx.has_hidden) {
             self.on_missed(cx, effects);
         }
+        if !self.monitors.is_empty() {
+            self.serve_waiting(cx, effects);
+        }
         self.pump(cx, effects);
     }
 

@@ -133,7 +133,7 @@ impl Session {
     /// The snapshot is complete: settles open commands, reports the differences to the client, and continues
     /// with everything that waited.
     pub(super) fn on_snapshot_complete(&mut self, cx: Context<'_>, mut snapshot: Snapshot, effects: &mut Vec<Effect>) {
-        self.pbx.is_silent = snapshot.is_silent;
+        self.pbx.has_snapshot = true;
         self.settle(cx, &mut snapshot, effects);
         let mut snapshot = snapshot.calls;
         // Calls that an answer began after the snapshot was taken; their events follow.
