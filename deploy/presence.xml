@@ -32,6 +32,13 @@
             <presenceMapping icStatus="Do Not disturb" lyncPresenceFromIc="9500" lyncPresenceToIcStart="9000" lyncPresenceToIcEnd="11999" direction="TwoWay"/>
             <presenceMapping icStatus="Away from desk" lyncPresenceFromIc="15500" lyncPresenceToIcStart="12000" lyncPresenceToIcEnd="17999" direction="TwoWay"/>
             <presenceMapping icStatus="At Lunch" lyncPresenceFromIc="15500" direction="OneWayToLync"/>
+            <presenceMapping icStatus="Available, No ACD" lyncPresenceFromIc="3500" direction="OneWayToLync"/>
+            <presenceMapping icStatus="Working At Home" lyncPresenceFromIc="3500" direction="OneWayToLync"/>
+            <presenceMapping icStatus="Follow Up" lyncPresenceFromIc="6500" direction="OneWayToLync"/>
+            <presenceMapping icStatus="At a Training Session" lyncPresenceFromIc="6500" direction="OneWayToLync"/>
+            <presenceMapping icStatus="Out of the Office" lyncPresenceFromIc="15500" direction="OneWayToLync"/>
+            <presenceMapping icStatus="Out of Town" lyncPresenceFromIc="15500" direction="OneWayToLync"/>
+            <presenceMapping icStatus="On Vacation" lyncPresenceFromIc="15500" direction="OneWayToLync"/>
             <presenceMapping icStatus="Gone Home" lyncPresenceFromIc="18500" direction="None"/>
           </presenceMap>
         </augmentationConfiguration>
@@ -55,6 +62,13 @@
             <presenceMapping icStatus="Do Not disturb" lyncPresenceFromIc="9500" lyncPresenceToIcStart="9000" lyncPresenceToIcEnd="11999" direction="TwoWay"/>
             <presenceMapping icStatus="Away from desk" lyncPresenceFromIc="15500" lyncPresenceToIcStart="12000" lyncPresenceToIcEnd="17999" direction="TwoWay"/>
             <presenceMapping icStatus="At Lunch" lyncPresenceFromIc="15500" direction="OneWayToLync"/>
+            <presenceMapping icStatus="Available, No ACD" lyncPresenceFromIc="3500" direction="OneWayToLync"/>
+            <presenceMapping icStatus="Working At Home" lyncPresenceFromIc="3500" direction="OneWayToLync"/>
+            <presenceMapping icStatus="Follow Up" lyncPresenceFromIc="6500" direction="OneWayToLync"/>
+            <presenceMapping icStatus="At a Training Session" lyncPresenceFromIc="6500" direction="OneWayToLync"/>
+            <presenceMapping icStatus="Out of the Office" lyncPresenceFromIc="15500" direction="OneWayToLync"/>
+            <presenceMapping icStatus="Out of Town" lyncPresenceFromIc="15500" direction="OneWayToLync"/>
+            <presenceMapping icStatus="On Vacation" lyncPresenceFromIc="15500" direction="OneWayToLync"/>
           </presenceMap>
         </augmentationConfiguration>
       </augmentationConfigurations>

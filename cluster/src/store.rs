@@ -29,6 +29,12 @@ pub trait FencedStore: Send + Sync {
     /// Cheaper than `catch_up`: a leader's lease is sufficient.
     fn confirm(&self) -> Pending<()>;
 
+    /// Resolves when the commands that were applied before this call survive a crash, as far as this store keeps them.
+    /// Only a store that writes some records later has to wait.
+    fn save(&self) -> Pending<()> {
+        Pending::ready(Ok(()))
+    }
+
     /// This node's copy of a record.
     fn read(&self, key: &str) -> Option<Record>;
 

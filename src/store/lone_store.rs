@@ -10,7 +10,7 @@ use std::time::Duration;
 use lyncpin_cluster::{SITE, backup};
 use tokio::runtime::Handle;
 use tokio::sync::Mutex;
-use tokio::time::{Instant, sleep};
+use tokio::time::{Instant, sleep, sleep_until};
 
 use super::{Command, FencedStore, Member, MemoryStore, Pending, Record, Reply, Watch};
 use crate::config::write_private_with;
@@ -18,11 +18,14 @@ use crate::config::write_private_with;
 /// Longest file that is read. The limits of users and accounts keep it far below.
 const FILE_BYTES_MAX: u64 = 1024 * 1024 * 1024;
 
-/// Records that change often, and are saved later. After a restart they are compared with Lync and the phone systems.
+/// Records that change often, and are saved later unless their writer calls [`FencedStore::save`]. After a restart they
+/// are compared with Lync and the phone systems.
 const SAVED_LATER: [&str; 2] = ["site/presence/people/", "site/calls/"];
 const SAVE_DELAY: Duration = Duration::from_secs(1);
 /// After a late save, the next one waits this many times as long as it took.
 const SAVE_DELAY_FACTOR: u32 = 20;
+/// The same after a save that a writer has waited for.
+const REQUESTED_SAVE_DELAY_FACTOR: u32 = 3;
 
 /// Users, accounts and presence survive a restart; sessions do not.
 pub struct LoneStore {
@@ -41,6 +44,8 @@ struct SiteFile {
     saved: Mutex<u64>,
     /// A task will save the changes that can wait.
     is_save_planned: AtomicBool,
+    /// The last change that a requested save has covered, and the earliest time of the next such save.
+    requested: Mutex<(u64, Instant)>,
 }
 
 impl LoneStore {
@@ -67,6 +72,7 @@ impl LoneStore {
             changes,
             saved,
             is_save_planned: AtomicBool::new(false),
+            requested: Mutex::new((0, Instant::now())),
         };
         Self { memory, file: Arc::new(file), runtime: Handle::current() }
     }
@@ -99,6 +105,20 @@ impl SiteFile {
                 "the last change of users or accounts is lost at a restart: make room, or let the service write there"
             ),
         }
+    }
+
+    /// The same with pauses, so that frequent changes of a large site share a write and do not occupy the disk.
+    async fn save_soon(self: Arc<Self>, change: u64) {
+        let mut requested = self.requested.lock().await;
+        let (covered, next_at) = *requested;
+        if covered >= change {
+            return;
+        }
+        sleep_until(next_at).await;
+        let started_at = Instant::now();
+        let latest = self.changes.load(Ordering::SeqCst);
+        self.clone().save(latest).await;
+        *requested = (latest, Instant::now() + started_at.elapsed() * REQUESTED_SAVE_DELAY_FACTOR);
     }
 
     /// Saves from time to time, until no change is left.
@@ -162,6 +182,16 @@ impl FencedStore for LoneStore {
 
     fn confirm(&self) -> Pending<()> {
         self.memory.confirm()
+    }
+
+    fn save(&self) -> Pending<()> {
+        let change = self.file.changes.load(Ordering::SeqCst);
+        let saving = self.runtime.spawn(self.file.clone().save_soon(change));
+        Pending::waiting(async move {
+            // Err: it panicked, and the late save follows nevertheless.
+            let _ = saving.await;
+            Ok(())
+        })
     }
 
     fn read(&self, key: &str) -> Option<Record> {
@@ -231,6 +261,18 @@ mod tests {
         let third = start(&path).await;
         assert_eq!(third.load::<Name>("site/users/1").unwrap().unwrap().value, Name("bob".into()));
         assert_eq!(fs::metadata(&path).unwrap().permissions().mode() & 0o777, 0o600);
+    }
+
+    #[tokio::test]
+    async fn a_record_that_can_wait_is_saved_on_request() {
+        let folder = tempfile::tempdir().unwrap();
+        let path = folder.path().join("site");
+        let (first, key) = (start(&path).await, "site/presence/people/alice");
+        for status in ["Available", "At Lunch"] {
+            enter(&first, key, status).await;
+            first.store().save().await.unwrap();
+            assert_eq!(start(&path).await.load::<Name>(key).unwrap().unwrap().value, Name(status.into()));
+        }
     }
 
     #[tokio::test]

@@ -111,6 +111,8 @@ enum RequestKind {
     Names,
     /// Of the person with this phone.
     SetStatus(Arc<str>, String),
+    /// The person's status is read before this one is set again.
+    ReadStatus(Arc<str>, String),
     /// The answer changes nothing.
     Aside,
 }
@@ -187,6 +189,9 @@ impl IcwsDriver {
             Some(RequestKind::Accounts) => self.accounts_read(reply.arrival, outputs),
             Some(RequestKind::Names) => outputs.extend(names_read(reply.arrival)),
             Some(RequestKind::SetStatus(device, status)) => self.status_answered(device, status, &reply, now, outputs),
+            Some(RequestKind::ReadStatus(device, status)) => {
+                outputs.extend(self.status_read(device, status, &reply, now))
+            }
             Some(RequestKind::Aside) | None => {}
         }
     }

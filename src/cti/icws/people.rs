@@ -16,6 +16,8 @@ use crate::mutant::{Mutant, mutant};
 
 /// The accounts file is read again after this time.
 const ACCOUNTS_EVERY_MS: u64 = 10_000;
+/// Limit of a status's time, with the marks of further changes.
+const CHANGED_AT_CHARS_MAX: usize = 40;
 
 #[derive(Debug, Default)]
 pub struct People {
@@ -53,9 +55,42 @@ struct CachedStatus {
     id: String,
     is_on_phone: bool,
     is_logged_in: bool,
+    /// See [`CentreStatus::changed_at`].
+    changed_at: String,
+    /// The status that was sent since the last change.
+    sent: Option<String>,
 }
 
 impl CachedStatus {
+    /// Applies the members that a message has. Missing ones have not changed.
+    fn apply(&mut self, message: &Value) {
+        let is_new_id = message["statusId"].as_str().is_some_and(|id| id != self.id);
+        if self.is_older_than(message) {
+            self.sent = None;
+        }
+        if let Some(time) = self.new_time(message) {
+            self.changed_at = time;
+        } else if is_new_id && (1..CHANGED_AT_CHARS_MAX).contains(&self.changed_at.len()) {
+            // The server's time has whole seconds.
+            self.changed_at.push('+');
+        }
+        if let Some(id) = message["statusId"].as_str() {
+            id.clone_into(&mut self.id);
+        }
+        for (member, value) in [("onPhone", &mut self.is_on_phone), ("loggedIn", &mut self.is_logged_in)] {
+            *value = message[member].as_bool().unwrap_or(*value);
+        }
+    }
+
+    fn new_time(&self, message: &Value) -> Option<String> {
+        let time: String = message["statusChanged"].as_str()?.chars().take(CHANGED_AT_CHARS_MAX).collect();
+        (!self.changed_at.starts_with(&time)).then_some(time)
+    }
+
+    fn is_older_than(&self, message: &Value) -> bool {
+        message["statusId"].as_str().is_some_and(|id| id != self.id) || self.new_time(message).is_some()
+    }
+
     fn status(&self, statuses: &Statuses) -> CentreStatus {
         let (text, is_acd) = statuses.describe(&self.id);
         CentreStatus {
@@ -65,6 +100,7 @@ impl CachedStatus {
             is_logged_in: self.is_logged_in,
             is_on_phone: self.is_on_phone,
             is_forwarding: statuses.forwards(&self.id),
+            changed_at: self.changed_at.clone(),
         }
     }
 }
@@ -78,6 +114,10 @@ impl People {
         self.being_set.clear();
         self.read_at = None;
         self.is_subscribed &= mutant(Mutant::StatusStale);
+    }
+
+    fn status_of(&mut self, device: &str) -> Option<&mut CachedStatus> {
+        self.statuses.get_mut(&self.accounts.get(device)?.user.to_lowercase())
     }
 
     pub fn deadline(&self) -> Option<Moment> {
@@ -106,22 +146,65 @@ impl IcwsDriver {
                     open.next = Some(status);
                     return Vec::new();
                 }
-                vec![self.set_status(device, status, now)]
+                self.set_status(device, status, now).into_iter().collect()
             }
         }
     }
 
-    fn set_status(&mut self, device: Arc<str>, status: String, now: Moment) -> Output {
+    /// Sets a status, unless that could replace a choice of the person that has not been reported yet. The request is
+    /// then dropped: its sender repeats it if the next report calls for that.
+    fn set_status(&mut self, device: Arc<str>, status: String, now: Moment) -> Option<Output> {
         let Some(account) = self.people.accounts.get(&device) else {
             let reason = "the person has no row in accounts_file".to_owned();
-            return Output::Centre(CentreReport::NotSet { device, status, why: reason });
+            return Some(Output::Centre(CentreReport::NotSet { device, status, why: reason }));
         };
         let path = format!("/status/user-statuses/{}", segment(&account.user));
-        let body = json!({"statusId": status});
-        let bytes = self.resource("", RequestKind::SetStatus(device.clone(), status), Method::Put, &path, body);
+        if !self.people.reported.contains_key(&device) {
+            return None;
+        }
+        let is_repeat = self.people.status_of(&device)?.sent.replace(status.clone()).is_some_and(|sent| sent == status);
+        let output = if is_repeat {
+            // The first request may have succeeded, and its message may only be late.
+            let purpose = RequestKind::ReadStatus(device.clone(), status);
+            Output::Write(self.resource("", purpose, Method::Get, &path, Value::Null))
+        } else {
+            let body = json!({"statusId": status});
+            Output::WriteToAct(self.resource(
+                "",
+                RequestKind::SetStatus(device.clone(), status),
+                Method::Put,
+                &path,
+                body,
+            ))
+        };
         let until = now.after_ms(self.request_timeout_ms);
         self.people.being_set.insert(device, BeingSet { request: self.last_request, until, next: None });
-        Output::WriteToAct(bytes)
+        Some(output)
+    }
+
+    /// Repeats a status if the person's status has not changed since it was sent.
+    pub(super) fn status_read(
+        &mut self,
+        device: Arc<str>,
+        status: String,
+        reply: &Reply,
+        now: Moment,
+    ) -> Option<Output> {
+        if self.people.being_set.get(&device)?.request != reply.id {
+            return None;
+        }
+        if let Some(next) = self.people.being_set.remove(&device)?.next.filter(|next| *next != status) {
+            return self.set_status(device, next, now);
+        }
+        let cached = self.people.status_of(&device)?;
+        let is_unchanged = match &reply.arrival {
+            Arrival::Answer { status: 200..300, body } => !cached.is_older_than(body),
+            // The server will never show it, so only its messages count.
+            Arrival::Answer { status: 400 | 403 | 404, .. } => true,
+            _ => false,
+        };
+        cached.sent.take_if(|_| is_unchanged)?;
+        self.set_status(device, status, now)
     }
 
     /// Asks for the accounts, if this is wanted and the session is open.
@@ -169,13 +252,7 @@ impl IcwsDriver {
         if !self.people.phones.contains_key(&user) {
             return;
         }
-        let cached = self.people.statuses.entry(user.clone()).or_default();
-        if let Some(id) = status["statusId"].as_str() {
-            id.clone_into(&mut cached.id);
-        }
-        for (member, value) in [("onPhone", &mut cached.is_on_phone), ("loggedIn", &mut cached.is_logged_in)] {
-            *value = status[member].as_bool().unwrap_or(*value);
-        }
+        self.people.statuses.entry(user.clone()).or_default().apply(status);
         self.report_status(&user, outputs);
     }
 
@@ -221,9 +298,12 @@ impl IcwsDriver {
         let next = open.and_then(|open| open.next).filter(|next| !is_accepted || *next != status);
         if let Arrival::Answer { status: code @ (400 | 403 | 404), body } = &reply.arrival {
             let reason = words(&body["message"]).unwrap_or_else(|| format!("it answers {code}"));
+            if let Some(cached) = self.people.status_of(&device) {
+                cached.sent = None;
+            }
             outputs.push(Output::Centre(CentreReport::NotSet { device: device.clone(), status, why: reason }));
         }
-        outputs.extend(next.map(|next| self.set_status(device, next, now)));
+        outputs.extend(next.and_then(|next| self.set_status(device, next, now)));
     }
 
     /// Users whose statuses are watched: those with a monitored phone, and all people with an account.

@@ -399,6 +399,7 @@ fn all_accounts_are_followed_and_their_status_can_be_set() {
     assert_eq!(ask(&mut talk, set()), []);
     assert_eq!(talk.answer("", "Put /status/user-statuses/Ann", 202, Value::Null), []);
     assert_eq!(ask(&mut talk, set()), []);
+    assert_eq!(talk.answer("", "GET /status/user-statuses/Ann", 200, json!({"statusId": "Available"})), []);
     let outputs = talk.answer("", "Put /status/user-statuses/Ann", 403, json!({"message": "no right"}));
     let refused = CentreReport::NotSet { device: "5101".into(), status: "At Lunch".into(), why: "no right".into() };
     assert_eq!(outputs, [Output::Centre(refused)]);

@@ -68,6 +68,8 @@ struct State {
     queue_faults: BTreeMap<String, u64>,
     /// The status of the next requests whose path has this end, and how many get it.
     refusals: BTreeMap<String, (u16, u32)>,
+    /// The server has no stream of messages.
+    is_polled: bool,
     /// Time until the list of statuses is sent.
     status_list_delay: Duration,
     /// The texts of statuses that an administrator has changed, by id.

@@ -212,10 +212,11 @@ impl Centre {
         let session = Session::new(request.server, user, id);
         let (token, cookie) = (session.token.clone(), session.cookie.clone());
         state.sessions.insert(id.to_string(), session);
+        let messaging = if state.is_polled { 1 } else { 2 };
         let body = json!({
             "csrfToken": token, "sessionId": id.to_string(), "userID": user, "userDisplayName": user,
             "icServer": self.0.servers[request.server].name, "alternateHostList": others,
-            "features": [{"featureId": "messaging", "version": 2}, {"featureId": "interactions", "version": 13}],
+            "features": [{"featureId": "messaging", "version": messaging}, {"featureId": "interactions", "version": 13}],
         });
         Ok(Answer { cookie: Some(cookie), ..Answer::new(201, body) })
     }
@@ -280,8 +281,12 @@ impl Centre {
             self.0.pbx.serve(&self.0.servers[server].name, peer, user, service);
         }
         let (id, forward_number) = (requested.to_owned(), to.unwrap_or_default());
-        let status =
-            statuses::UserStatus { id, forward_number, ..statuses::of(&self.0.pbx, user, state.statuses.get(user)) };
+        let status = statuses::UserStatus {
+            id,
+            changed_at: statuses::now(),
+            forward_number,
+            ..statuses::of(&self.0.pbx, user, state.statuses.get(user))
+        };
         state.statuses.insert(user.to_owned(), status);
         Some(())
     }

@@ -116,7 +116,7 @@ impl Session {
             let status =
                 UserStatus { station: stations.get(user).cloned(), ..statuses::of(pbx, user, chosen.get(user)) };
             if sent.as_ref() != Some(&status) {
-                changed.push(statuses::written(user, &status));
+                changed.push(statuses::delta(user, sent.as_ref(), &status));
                 *sent = Some(status);
             }
         }

@@ -43,6 +43,11 @@ impl Centre {
         self.refresh();
     }
 
+    /// From the next log-in on, the server has no stream of messages, as an older one.
+    pub fn require_polling(&self) {
+        self.state().is_polled = true;
+    }
+
     /// A log-in that succeeds takes this long.
     pub fn set_login_delay(&self, delay: Duration) {
         self.state().login_delay = delay;

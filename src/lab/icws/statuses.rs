@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
+use time::{Duration, OffsetDateTime};
 
 use crate::csta::LocalState;
 use crate::lab::pbx::{Call, Device, SharedPbx};
@@ -11,14 +12,25 @@ pub const AVAILABLE: &str = "Available";
 pub const FORWARD: &str = "Available, Forward";
 pub const DO_NOT_DISTURB: &str = "Do Not disturb";
 
+/// The server's clock differs from the gateway's.
+const CLOCK_BEHIND: Duration = Duration::minutes(187);
+/// The time of a status that was not set since the start.
+const LONG_AGO: &str = "20200101T080000Z";
+
 /// Status id, do not disturb, forwards, selectable.
-const ALL: [(&str, bool, bool, bool); 9] = [
+const ALL: [(&str, bool, bool, bool); 15] = [
     (AVAILABLE, false, false, true),
     ("Available, No ACD", false, false, true),
     ("At Lunch", true, false, true),
     ("Away from desk", true, false, true),
     ("In a Meeting", true, false, true),
     ("Gone Home", true, false, true),
+    ("Follow Up", false, false, true),
+    ("Working At Home", false, false, true),
+    ("At a Training Session", true, false, true),
+    ("Out of the Office", true, false, true),
+    ("Out of Town", true, false, true),
+    ("On Vacation", true, false, true),
     (DO_NOT_DISTURB, true, false, true),
     (FORWARD, false, true, true),
     ("ACD - Agent Not Answering", true, false, false),
@@ -27,6 +39,7 @@ const ALL: [(&str, bool, bool, bool); 9] = [
 #[derive(Clone, Debug, PartialEq)]
 pub struct UserStatus {
     pub id: String,
+    pub changed_at: String,
     pub forward_number: String,
     pub is_on_phone: bool,
     pub is_logged_in: bool,
@@ -70,12 +83,30 @@ pub fn of(pbx: &SharedPbx, user: &str, chosen: Option<&UserStatus>) -> UserStatu
     };
     let is_on_phone = pbx.calls_of(user).is_some_and(|calls| calls.iter().any(is_call));
     let is_logged_in = chosen.is_none_or(|chosen| chosen.is_logged_in);
-    UserStatus { id: id.to_owned(), forward_number, is_on_phone, is_logged_in, station: None }
+    let changed_at = chosen.map_or(LONG_AGO, |chosen| &chosen.changed_at).to_owned();
+    UserStatus { id: id.to_owned(), changed_at, forward_number, is_on_phone, is_logged_in, station: None }
 }
 
 pub fn written(user: &str, status: &UserStatus) -> Value {
     json!({
         "userId": user, "statusId": status.id, "forwardNumber": status.forward_number, "loggedIn": status.is_logged_in,
-        "onPhone": status.is_on_phone, "stations": status.station.as_slice(),
+        "onPhone": status.is_on_phone, "stations": status.station.as_slice(), "statusChanged": status.changed_at,
     })
+}
+
+/// The entry of a delta: the user, and the members that have changed.
+pub fn delta(user: &str, before: Option<&UserStatus>, status: &UserStatus) -> Value {
+    let mut entry = written(user, status);
+    if let (Some(members), Some(before)) = (entry.as_object_mut(), before) {
+        let before = written(user, before);
+        members.retain(|name, value| name == "userId" || before[name] != *value);
+    }
+    entry
+}
+
+/// The server's time, in the basic format of ISO 8601.
+pub fn now() -> String {
+    let now = OffsetDateTime::now_utc() - CLOCK_BEHIND;
+    let (hour, minute, second) = now.to_hms();
+    format!("{:04}{:02}{:02}T{hour:02}{minute:02}{second:02}Z", now.year(), u8::from(now.month()), now.day())
 }

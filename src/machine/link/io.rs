@@ -48,9 +48,19 @@ impl LinkTiming {
             connect_timeout_ms: link.connect_timeout_ms,
             request_timeout_ms: link.request_timeout_ms,
             backoff_min_ms: link.backoff_min_ms,
-            backoff_max_ms: link.backoff_max_ms,
+            backoff_max_ms: backoff_max_ms(link),
             outstanding_max: link.outstanding_max,
         }
+    }
+}
+
+/// A contact centre is tried more often by default, so that presence is right within 5 s of its return.
+fn backoff_max_ms(link: &Cti) -> u64 {
+    const CONTACT_CENTRE_MS: u64 = 3_000;
+    if link.address.system.facts().is_contact_centre && link.backoff_max_ms == Cti::default().backoff_max_ms {
+        CONTACT_CENTRE_MS.max(link.backoff_min_ms)
+    } else {
+        link.backoff_max_ms
     }
 }
 
@@ -341,5 +351,18 @@ impl LinkState {
             Self::Up => "up",
             Self::Draining => "draining",
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_contact_centre_is_tried_every_three_seconds_by_default() {
+        let centre = Cti { address: "icws://lyncpin@127.0.0.1".parse().unwrap(), ..Cti::lab() };
+        let chosen = Cti { backoff_max_ms: 60_000, ..centre.clone() };
+        let limits = [centre, chosen, Cti::lab()].map(|link| LinkTiming::of(&link).backoff_max_ms);
+        assert_eq!(limits, [3_000, 60_000, 15_000]);
     }
 }

@@ -41,6 +41,18 @@ pub struct CentreStatus {
     /// Whether the status forwards the person's calls. It cannot be set again without its number.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_forwarding: bool,
+    /// When the status was set, in the server's words and by its clock, so it is never compared with a time of ours. A
+    /// `+` follows for each further change that was seen with the same time. Empty: not known.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub changed_at: String,
+}
+
+impl CentreStatus {
+    /// Whether a status was set since `before`. The id does not show that if the person has returned to it.
+    fn is_set_since(&self, before: &Self) -> bool {
+        // A new connection reports the same time without any `+`.
+        !before.changed_at.is_empty() && !before.changed_at.starts_with(&self.changed_at)
+    }
 }
 
 /// The cause of a presence that Lync shows.

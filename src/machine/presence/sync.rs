@@ -9,6 +9,8 @@
 //! compared with what was sent there. The state is stored before an effect is carried out: another node continues with
 //! it, and compares both sides with what they showed last.
 //!
+//! A status with a new time has changed, also if its id is the same: the person has taken our change back.
+//!
 //! Three rules keep a presence from outlasting its cause:
 //!
 //! * A call is a state of our endpoint, see [`Sync::endpoint`]. It is never a choice, and never sets a status.
@@ -71,6 +73,9 @@ pub struct Sync {
     /// `publication` has ended, but the pool may still hold it below another state.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     has_hidden_choice: bool,
+    /// The present status was sent more than once, so a new time of it can be our own change.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    may_echo_again: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -167,6 +172,12 @@ impl Sync {
         self.is_behind
     }
 
+    /// Whether later inputs have made an effect obsolete: the status has arrived, or the person has chosen another one.
+    pub(crate) fn is_obsolete(&self, effect: &Effect) -> bool {
+        let Effect::SetStatus(status) = effect else { return false };
+        self.insists.is_some() || self.being_set.iter().all(|one| one.status != *status)
+    }
+
     /// When [`Input::Tick`] is due.
     pub fn deadline(&self) -> Option<Moment> {
         self.being_set.last().map(|last| last.sent_at.after_ms(CONFIRM_TIMEOUT_MS))
@@ -246,8 +257,11 @@ impl Sync {
             return self.apply_rules(context, effects);
         };
         let is_behind = std::mem::take(&mut self.is_behind);
-        if !is_same(&before.id, &status.id) {
+        let is_same_id = is_same(&before.id, &status.id);
+        let is_second_echo = self.may_echo_again && self.being_set.is_empty() && !is_behind;
+        if !is_same_id || (status.is_set_since(&before) && !is_second_echo) {
             let echo = self.being_set.iter().position(|one| is_same(&one.status, &status.id));
+            self.may_echo_again = echo.is_some_and(|at| self.being_set[at].attempts > 1);
             if let Some(at) = echo.filter(|_| !mutant(Mutant::StatusEchoed)) {
                 // Our own change. Earlier ones were overtaken by it.
                 self.being_set.drain(..=at);
@@ -257,6 +271,10 @@ impl Sync {
                     self.set(chosen, context.now, effects);
                 }
                 return self.publish_restored(context, effects);
+            }
+            if is_same_id && !self.being_set.is_empty() {
+                // It was set, and the person has returned from it.
+                self.being_set.remove(0);
             }
             self.insists = (!self.being_set.is_empty()).then(|| status.id.clone());
             (self.chosen_in, self.interruption) = (Some(Side::Centre), None);

@@ -30,7 +30,8 @@ impl Worker<'_> {
             #[cfg(test)]
             crate::machine::presence::crash::if_planted("sync", address);
             let inputs = member.inputs.iter().cloned();
-            let effects: Vec<Effect> = inputs.flat_map(|input| record.sync.step(input, &context)).collect();
+            let mut effects: Vec<Effect> = inputs.flat_map(|input| record.sync.step(input, &context)).collect();
+            effects.retain(|effect| !record.sync.is_obsolete(effect));
             (effects, record.sync.endpoint(&context))
         }));
         let Ok((effects, states)) = decided else { return self.crashed(address) };
@@ -46,10 +47,20 @@ impl Worker<'_> {
         {
             return;
         }
+        // After a crash, a change of ours that the record lacks would count as the person's. A publication without its
+        // confirmation would be repeated over their later choice.
+        let must_be_saved = !effects.is_empty() || inputs.iter().any(|input| matches!(input, Input::Published(_)));
         member.step = Some(Step { before, inputs, effects, states });
         let writing = store(self.setup, address.clone(), (member.version, member.is_owner), member.record.clone());
-        let address = address.clone();
-        self.storing.push(Box::pin(async move { (address, writing.await) }));
+        let (address, setup) = (address.clone(), self.setup);
+        self.storing.push(Box::pin(async move {
+            let result = writing.await;
+            if must_be_saved {
+                // Err: the store is closed, which the worker's watch shows too.
+                let _ = setup.records.store().save().await;
+            }
+            (address, result)
+        }));
     }
 
     /// The person restarts from their record at the next tick. This spends nothing of the node's restart budget.
@@ -84,7 +95,10 @@ impl Worker<'_> {
     fn stored(&mut self, address: &Arc<str>, version: u64) {
         let at = self.pool_of(address);
         let Some(member) = self.people.get_mut(address).filter(|_| version > 0) else { return };
-        let Some(Step { effects, states, .. }) = member.step.take() else { return };
+        let Some(Step { inputs, effects, states, .. }) = member.step.take() else { return };
+        // If the contact centre has reported since, the next step decides whether a status is still to be repeated.
+        let is_outdated_repeat = inputs.iter().all(|input| matches!(input, Input::Tick | Input::Resume))
+            && member.inputs.iter().any(|input| matches!(input, Input::Centre(_)));
         (member.version, member.is_owner, member.failed_commits) = (version, true, 0);
         let (sip, phone) = (member.record.sip.clone(), member.centre.as_ref().map(|(phone, ..)| phone.clone()));
         let entry = at.map(|at| &mut self.pool_entries[at]);
@@ -105,6 +119,7 @@ impl Worker<'_> {
                 // Our choice was deleted when the person's registration ended.
                 (Effect::Publish(presence), None) if presence.availability == 0 => member.take(Input::NotPublished),
                 (Effect::Publish(_), None) => {}
+                (Effect::SetStatus(_), _) if is_outdated_repeat => {}
                 (Effect::SetStatus(status), _) => {
                     // Without a phone, the status is set when the contact centre reports the person again.
                     let Some((system, device)) = phone.clone() else { continue };

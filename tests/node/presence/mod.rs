@@ -1,5 +1,6 @@
 //! What colleagues see in Lync and which status the contact centre has, with one node as a process.
 
+mod later_choice;
 mod site;
 
 use std::time::Duration;
@@ -106,9 +107,8 @@ fn a_status_returns_when_the_computer_is_unlocked() {
             site.lync(Unlock);
             site.stays("Available, No ACD", shown).await;
         };
-        let rule =
-            r#"<presenceMapping icStatus="Available, No ACD" lyncPresenceFromIc="3500" direction="OneWayToLync"/>"#;
-        tokio::join!(case(None, "3500"), case(Some(rules_with(rule)), "3500 Available, No ACD"));
+        let without_rule = rules_with("").lines().filter(|line| !line.contains("No ACD")).collect();
+        tokio::join!(case(Some(without_rule), "3500"), case(None, "3500 Available, No ACD"));
     });
 }
 

@@ -6,6 +6,7 @@ use std::process::{Child, Command, Stdio};
 
 use lyncpin::client::{FrontEnd, FrontEndOptions, RccUser};
 use lyncpin::lab::accounts::{account, users_csv};
+use lyncpin::lab::icws::Centre;
 use lyncpin::lab::pbx::{DeviceRange, LinkOptions, PbxLab, PbxOptions, Reply, Request};
 use lyncpin::lab::pool::{ClientAction, PoolLab, PoolOptions};
 use lyncpin::lab::ports::free_address;
@@ -99,6 +100,15 @@ impl Site {
     pub async fn stop(&mut self) {
         signal(self.node.id(), "TERM");
         WAIT.every_ms(20).until("the node stops", || self.node.try_wait().unwrap()).await;
+    }
+
+    pub fn kill(&mut self) {
+        self.node.kill().unwrap();
+        self.node.wait().unwrap();
+    }
+
+    pub fn centre(&self) -> &Centre {
+        self.phones.centre()
     }
 
     pub fn start_again(&mut self) {

@@ -18,6 +18,7 @@ use crate::machine::presence::{EndpointStates, LyncPresence};
 /// Clients cut longer texts.
 const TEXT_CHARS_MAX: usize = 64;
 const AVAILABLE: u32 = 3_500;
+const AWAY: u32 = 15_500;
 const DO_NOT_DISTURB: u32 = 9_500;
 /// "Urgent interruptions only": what a person's work group sees instead of "Do not disturb".
 const URGENT_ONLY: (u32, &str) = (6_900, "urgent-interruptions-only");
@@ -82,6 +83,17 @@ impl Changes<'_> {
         }
         all.extend(self.endpoint(self.published, !lost.is_empty()));
         all
+    }
+
+    /// Publishes our choice again if Lync shows its text beside "away". An earlier release gave the text no range.
+    pub fn to_limit_text(&self) -> Vec<Publication> {
+        let (Some(published), Some(shown)) = (self.published, self.table.aggregate()) else { return Vec::new() };
+        let is_misplaced = !shown.text.is_empty()
+            && shown.text == cut(&published.text)
+            && class_of(shown.availability) >= class_of(AWAY)
+            && class_of(shown.availability) != class_of(published.availability);
+        let is_only_choice = self.is_ours(SELF) && self.table.other_choices(SELF).next().is_none();
+        if is_misplaced && is_only_choice { self.to_publish(published) } else { Vec::new() }
     }
 
     /// Whether a call of ours is published, or about to be. An earlier release published it as a choice.

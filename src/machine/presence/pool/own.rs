@@ -38,6 +38,8 @@ pub(super) struct OwnPresence {
     is_restored: bool,
     /// The pool does not accept our device, or a lost choice. Both wait until the table is read again.
     is_refused: bool,
+    /// Our text was published again with its range. That is tried once, because a pool may ignore the range.
+    is_text_limited: bool,
     /// The newest presence that has not been sent.
     wanted: Option<LyncPresence>,
     /// The wanted states of our endpoint. `None`: not known yet.
@@ -93,6 +95,7 @@ impl OwnPresence {
             lost: Vec::new(),
             is_restored: false,
             is_refused: false,
+            is_text_limited: false,
             wanted: None,
             states: None,
             open: None,
@@ -162,7 +165,11 @@ impl OwnPresence {
         if let Some(presence) = self.wanted.take_if(|wanted| wanted.availability > 0 || self.lost.is_empty()) {
             return self.send(uri, presence, 0);
         }
-        let sent = self.changes().to_maintain(&self.lost);
+        let mut sent = self.changes().to_maintain(&self.lost);
+        if sent.is_empty() && !self.is_text_limited {
+            sent = self.changes().to_limit_text();
+            self.is_text_limited = !sent.is_empty();
+        }
         if sent.is_empty() || self.is_refused {
             return Next::Nothing;
         }

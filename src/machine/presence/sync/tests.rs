@@ -2,6 +2,7 @@
 
 mod causes;
 mod changed_rules;
+mod later_choice;
 mod player;
 
 use self::player::play;

@@ -159,7 +159,7 @@ impl Person {
 
     /// The person leaves this connection for another one. `is_new_start`: not because of a redirect.
     pub fn detach(&mut self, is_new_start: bool, connection: &mut Connection) {
-        self.drop_subscription(connection);
+        self.end_subscription(connection);
         if let Some(registration) = &self.registration {
             connection.end(registration);
         }

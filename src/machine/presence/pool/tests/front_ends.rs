@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use super::rig::{ALICE, line};
+use super::rig::{ALICE, categories, line};
 use crate::id::Moment;
 use crate::machine::presence::pool::{
     Effect, Effects, FrontEnd, FrontEnds, Input, PoolMemory, PoolRequest, Server, Settings, Topology,
@@ -106,6 +106,24 @@ fn the_people_of_one_front_end_share_its_connection() {
     assert_eq!(site.follow("sip:bob@lab.example"), ["first: REGISTER bob"]);
     assert_eq!(site.answer(None), ["fe02: SUBSCRIBE alice"]);
     assert_eq!(site.answer(Some("<sip:fe02.lab.example>")), ["fe02: REGISTER bob"]);
+}
+
+#[test]
+fn a_redirected_person_ends_their_subscription_first() {
+    let mut site = Site::new();
+    site.follow(ALICE);
+    site.answer(None);
+    let (at, subscribe) = site.open.pop_front().expect("a subscription");
+    let mut table = Message::reply_to(&subscribe, 200, "OK");
+    table.headers.tag_to("far");
+    table.headers.push("Expires", "3600");
+    table.body = categories(&[]).into();
+    site.step(at, Input::Received(Box::new(table)));
+    while site.open.is_empty() {
+        site.tick();
+    }
+    assert_eq!(site.answer(Some(FE02)), ["first: SUBSCRIBE alice"]);
+    assert_eq!(site.open[0].1.headers.get("Expires"), Some("0"));
 }
 
 #[test]

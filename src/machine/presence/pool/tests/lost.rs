@@ -1,7 +1,7 @@
 //! A pool that has lost what was published. Alice had chosen "Do not disturb" in her own client.
 
 use super::publish::conflict;
-use super::rig::{ALICE, Rig, categories, chosen, device, shown};
+use super::rig::{ALICE, Rig, categories, chosen, device, presence, shown};
 use crate::machine::presence::document::{Category, ExpireType};
 use crate::machine::presence::pool::Input;
 
@@ -151,4 +151,18 @@ fn a_refused_publication_is_not_repeated_endlessly() {
     assert_eq!(rig.notify("BENOTIFY", &signed_out), ["SERVICE alice 2:device@0=3500 3:device@0=3500"]);
     assert_eq!(rig.answer(403), [refused]);
     assert_eq!(rig.notify("BENOTIFY", &signed_out), NOTHING);
+}
+
+/// An earlier release published the text without a range, so Lync shows it beside "away".
+#[test]
+fn a_text_without_its_range_is_published_again_once() {
+    let text = "Available (In Queue)";
+    let locked = [shown(15_500, text), chosen(2, 4, 3_500, text), chosen(3, 4, 3_500, text), device(15_500)];
+    let mut rig = Rig::connected();
+    rig.memory.published = Some(presence(3_500, text));
+    rig.follow(ALICE);
+    rig.answer(200);
+    assert_eq!(rig.table(&locked), [format!("SERVICE alice 2:user@4=3500 {text} 3:user@4=3500 {text}")]);
+    assert_eq!(rig.answer(200), NOTHING);
+    assert_eq!(rig.pass(60_000), [format!("presence alice 15500 {text}")]);
 }

@@ -46,7 +46,7 @@ fn a_status_from_lync_is_not_published_by_a_call() {
 #[test]
 fn a_status_returns_after_several_causes() {
     play(
-        "centre Available, No ACD
+        "centre Back Office
          lync 3500 auto
          lync 6500 auto
          -> set In a Meeting
@@ -57,15 +57,15 @@ fn a_status_returns_after_several_causes() {
          centre Away from desk
          resume
          lync 3500 auto
-         -> set Available, No ACD
+         -> set Back Office
          -> present
-         centre Available, No ACD",
+         centre Back Office",
     );
 }
 
 #[test]
 fn a_new_choice_on_either_side_is_no_return() {
-    let busy = "centre Available, No ACD
+    let busy = "centre Back Office
          lync 3500 auto
          lync 6500 auto
          -> set In a Meeting

@@ -2,6 +2,7 @@
 //!
 //! ```text
 //! centre Available +phone    the contact centre shows this status, and that the phone is in a call
+//! centre Available +at 10:15 the same with the time at which it was set
 //! phone on                   the phone of a person without a contact centre is in a call
 //! lync 9500 [own]            Lync shows this, which we have published
 //! lync 3500 auto             the same with its cause: `chosen`, `auto`, `call` (ours), `closed` (no client)
@@ -37,6 +38,9 @@ impl Play {
                 for more in words {
                     status.is_on_phone |= more == "phone";
                     status.is_in_queue |= more == "queue";
+                    if let Some(time) = more.strip_prefix("at ") {
+                        time.clone_into(&mut status.changed_at);
+                    }
                 }
                 Input::Centre(status)
             }
