@@ -8,6 +8,7 @@
 //! | 0 | [`sip`], [`csta`], [`config`], [`id`] | messages, settings and identifiers as data; no decisions |
 //! | 1 | [`machine`] | decisions, `step(state, input, now) -> effects`: no clock, no I/O, no randomness |
 //! | 1 | [`clock`] | the time, which decisions get as an argument |
+//! | 1 | `dns` | name lookups for all outgoing connections |
 //! | 2 | [`transport`], [`cti`], [`directory`], [`store`], [`history`] | connections, files and records |
 //! | 2 | [`supervision`], [`runtime`] | restarts, tasks |
 //! | 2 | [`telemetry`], [`trace`], [`logging`] | counters, traces, log |
@@ -34,8 +35,9 @@ pub mod id;
 pub mod mutant;
 pub(crate) mod plural;
 pub mod sip;
-// layer 1: decisions, and the time that is given to them
+// layer 1: decisions, the time that is given to them, and name lookups
 pub mod clock;
+pub(crate) mod dns;
 pub mod machine;
 // layer 2: I/O
 pub mod cti;

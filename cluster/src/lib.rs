@@ -13,6 +13,8 @@ pub mod body;
 pub mod compression;
 pub mod delta;
 mod detached;
+#[doc(hidden)]
+pub mod dns;
 pub mod envelope;
 pub mod lease;
 pub mod log;

@@ -418,7 +418,7 @@ fn role(role: VoterRole) -> Role {
 }
 
 async fn address(text: &str) -> Result<SocketAddr, ClusterNodeError> {
-    let found = tokio::net::lookup_host(text).await.map_err(StartError::from)?.next();
+    let found = crate::dns::lookup_with_port(text).await.map_err(StartError::from)?.into_iter().next();
     found.ok_or_else(|| StartError::from(std::io::Error::other(format!("{text} has no address"))).into())
 }
 

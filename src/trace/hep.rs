@@ -1,7 +1,7 @@
 //! Copies SIP messages to a Homer collector: HEP version 3, one UDP datagram per message.
 
 use std::io;
-use std::net::{IpAddr, SocketAddr, ToSocketAddrs, UdpSocket};
+use std::net::{IpAddr, SocketAddr, UdpSocket};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
@@ -108,7 +108,7 @@ fn send(target: &(String, u16), copies: &Receiver<Vec<u8>>, lost: &AtomicU64) {
 }
 
 fn connect((host, port): &(String, u16)) -> io::Result<UdpSocket> {
-    let address = (host.as_str(), *port).to_socket_addrs()?.next();
+    let address = crate::dns::lookup_blocking(host, *port)?.into_iter().next();
     let address = address.ok_or_else(|| io::Error::from(io::ErrorKind::AddrNotAvailable))?;
     let any: SocketAddr = match address {
         SocketAddr::V4(_) => ([0; 4], 0).into(),

@@ -1,21 +1,22 @@
-//! Outgoing connections: a name, a port, and one deadline for everything.
+//! Outgoing connections: a name, a port, and one deadline for all of its addresses.
 
 use std::io;
-use std::net::{IpAddr, SocketAddr};
+use std::net::SocketAddr;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
 use socket2::SockRef;
-use tokio::net::{TcpStream, UnixStream, lookup_host};
-use tokio::time::{Instant, timeout, timeout_at};
+use tokio::net::{TcpStream, UnixStream};
+use tokio::time::{Instant, timeout};
 
 use super::stream::tune;
 use super::{Gate, Stream, TlsClient, TlsEngine};
+use crate::dns;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ConnectOptions {
-    /// Time-out for the name lookup, all connection attempts and the TLS handshake together. Default: 5 s.
+    /// Time-out for all connection attempts and the TLS handshake together, after the name lookup. Default: 5 s.
     pub timeout_ms: u64,
     /// Silence after which the kernel checks whether the peer is still there. Default: 60 s.
     pub keepalive_s: u64,
@@ -83,22 +84,14 @@ impl Connector {
         secure: bool,
         choose: impl FnOnce(Vec<SocketAddr>) -> Vec<SocketAddr>,
     ) -> io::Result<Stream> {
-        let deadline = Instant::now() + Duration::from_millis(self.options.timeout_ms);
         let host = host.strip_prefix('[').and_then(|host| host.strip_suffix(']')).unwrap_or(host);
         let engine = match (secure, &self.tls) {
             (false, _) => None,
             (true, Some(engine)) => Some(engine.as_ref()),
             (true, None) => return Err(io::Error::new(io::ErrorKind::Unsupported, "no TLS is configured")),
         };
-        let addresses = match host.parse::<IpAddr>() {
-            Ok(address) => vec![SocketAddr::new(address, port)],
-            Err(_) => {
-                let found = timeout_at(deadline, lookup_host((host, port))).await.map_err(|_| timed_out())?;
-                let unknown =
-                    |error: io::Error| io::Error::new(error.kind(), format!("no address for {host}: {error}"));
-                found.map_err(unknown)?.collect()
-            }
-        };
+        let addresses = dns::lookup(host, port).await?;
+        let deadline = Instant::now() + Duration::from_millis(self.options.timeout_ms);
         self.first_of(host, &choose(addresses), engine, deadline).await.map(|stream| self.guarded(stream))
     }
 

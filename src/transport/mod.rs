@@ -58,7 +58,7 @@ pub use refused::{Counters, Refused};
 pub use rustls_engine::RustlsEngine;
 pub(crate) use signing_key::SigningKey;
 pub(crate) use slow_peer::Patient;
-pub(crate) use srv::{SrvError, lookup_srv};
+pub(crate) use srv::lookup_srv;
 pub use stream::{Stream, poll_read_with, read_with};
 pub use tls::{
     ClientCertificates, Reloaded, Secured, TlsClient, TlsEngine, TlsError, TlsFiles, TlsOptions, TlsRefused,

@@ -38,6 +38,7 @@ const RESERVED: &[(&[&str], &[&str], &str)] = &[
             "src/store.rs",
             "src/store/",
             "src/backoff.rs",
+            "src/dns.rs",
             "src/mutant.rs",
             "src/runtime.rs",
             "src/supervision/intensity.rs",

@@ -1,6 +1,7 @@
 //! The link to one other voter: reconnects as needed, and carries many requests at once.
 
 use std::io;
+use std::net::SocketAddr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -206,7 +207,10 @@ impl Shared {
         if !attempts.may_retry() {
             return Err(io::Error::new(io::ErrorKind::NotConnected, "it could not be reached a moment ago"));
         }
-        let connected = timeout(Duration::from_millis(CONNECT_MS), self.connect()).await;
+        let connected = match crate::dns::lookup_with_port(&self.options.address).await {
+            Ok(addresses) => timeout(Duration::from_millis(CONNECT_MS), self.connect(&addresses)).await,
+            Err(error) => Ok(Err(error)),
+        };
         match connected.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into())) {
             Ok(channel) => {
                 *attempts = Attempts::default();
@@ -228,8 +232,8 @@ impl Shared {
         }
     }
 
-    async fn connect(&self) -> io::Result<Channel> {
-        let connecting = TcpStream::connect(&self.options.address);
+    async fn connect(&self, addresses: &[SocketAddr]) -> io::Result<Channel> {
+        let connecting = TcpStream::connect(addresses);
         let socket = timeout(Duration::from_millis(CONNECT_TCP_MS), connecting).await??;
         socket.set_nodelay(true)?;
         SockRef::from(&socket).set_tcp_user_timeout(Some(Duration::from_millis(UNACKNOWLEDGED_MS)))?;

@@ -182,7 +182,7 @@ pub(super) async fn bind(config: &Admin, certificate: Option<&Arc<KeptEngine>>) 
     for address in &config.listen {
         let failed = |source| StartError::Listen { address: address.to_string(), source };
         let target = format!("{}:{}", address.host, address.port);
-        let socket = tokio::net::lookup_host(target).await.map_err(failed)?.next();
+        let socket = crate::dns::lookup_with_port(&target).await.map_err(failed)?.into_iter().next();
         let socket = socket.ok_or_else(|| failed(io::ErrorKind::AddrNotAvailable.into()))?;
         let usual = ListenOptions::new(socket);
         // `Connections` enforces the configured limit. It can only choose among connections that the listener accepts.

@@ -9,8 +9,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use ldap3::controls::{ControlType, PagedResults, RawControl};
-use ldap3::{Ldap, LdapConnAsync, LdapConnSettings, LdapError, LdapResult, Scope, SearchResult, ldap_escape};
+use ldap3::{
+    Ldap, LdapConnAsync, LdapConnSettings, LdapError, LdapResult, Scope, SearchResult, StdStream, ldap_escape,
+};
 use rustls::{CertificateError, ClientConfig};
+use tokio::net::TcpStream;
 use tokio::time::timeout;
 
 use super::cause::{Cause, LogOn};
@@ -18,6 +21,7 @@ use super::entry::{Entry, Guid};
 use super::forest::{DOMAINS, Domain, SchemaAttribute};
 use super::reader::{Controller, State};
 use crate::config::{ActiveDirectory, LdapAddress, Secret};
+use crate::dns;
 
 /// Time-out for the name look-up, TCP and TLS together.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
@@ -259,8 +263,13 @@ fn deleted_objects(domain: &str) -> String {
 async fn connect(server: &LdapAddress, tls: &LoadTls, is_encrypted: bool) -> Result<Ldap, Cause> {
     let tls = tls().map_err(|reason| Cause::Authorities { why: reason })?;
     let has_start_tls = !server.secure && is_encrypted;
+    let socket = open(server).await.map_err(|error| match error.kind() {
+        io::ErrorKind::TimedOut => Cause::TimedOut,
+        _ => of_io(&error),
+    })?;
     let settings =
         LdapConnSettings::new().set_conn_timeout(CONNECT_TIMEOUT).set_config(tls).set_starttls(has_start_tls);
+    let settings = settings.set_std_stream(StdStream::Tcp(socket));
     let connecting = LdapConnAsync::with_settings(settings, &server.to_string()).await;
     let (connection, ldap) = connecting.map_err(|reason| match reason {
         LdapError::LdapResult { result } => Cause::NoStartTls { code: result.rc },
@@ -269,6 +278,12 @@ async fn connect(server: &LdapAddress, tls: &LoadTls, is_encrypted: bool) -> Res
     // Err: the connection is lost, which the next operation reports.
     tokio::spawn(connection.drive());
     Ok(ldap)
+}
+
+/// The library would look the name up by itself, and wait for a silent name server.
+async fn open(server: &LdapAddress) -> io::Result<std::net::TcpStream> {
+    let addresses = dns::lookup(&server.host, server.port).await?;
+    timeout(CONNECT_TIMEOUT, TcpStream::connect(addresses.as_slice())).await??.into_std()
 }
 
 /// Checks the password of an account by a log-on of its own, which is encrypted in any case. `Ok`: it is right.

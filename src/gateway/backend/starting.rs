@@ -58,7 +58,8 @@ impl StartingBackend {
         loop {
             sleep(POLL_INTERVAL).await;
             let pending = self.others.iter().map(|(id, address)| async move {
-                let connected = timeout(PROBE_TIMEOUT, TcpStream::connect(address)).await;
+                let addresses = crate::dns::lookup_with_port(address).await.unwrap_or_default();
+                let connected = timeout(PROBE_TIMEOUT, TcpStream::connect(addresses.as_slice())).await;
                 (!matches!(connected, Ok(Ok(_)))).then_some(*id)
             });
             let missing_ids: Vec<u32> = join_all(pending).await.into_iter().flatten().collect();

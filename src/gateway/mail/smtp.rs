@@ -2,6 +2,7 @@
 //! needs no reload.
 
 use std::io;
+use std::net::IpAddr;
 use std::time::Duration;
 
 use lettre::message::Mailbox;
@@ -14,6 +15,7 @@ use lettre::{Message, SmtpTransport, Transport};
 use super::letter::Letter;
 use crate::clock::since_epoch;
 use crate::config::{Mail, MailSecurity, SecretError, pem};
+use crate::dns;
 
 /// For connecting, and for each reply.
 const REPLY_TIMEOUT: Duration = Duration::from_secs(20);
@@ -23,6 +25,8 @@ const REPLY_TIMEOUT: Duration = Duration::from_secs(20);
 pub(super) enum MailError {
     #[error(transparent)]
     Smtp(#[from] smtp::Error),
+    #[error(transparent)]
+    Name(io::Error),
     #[error("the server does not answer")]
     TimedOut,
     #[error(transparent)]
@@ -54,23 +58,40 @@ pub(super) enum Request {
     Test(Letter),
 }
 
+/// Tries the server's addresses until one of them replies.
 pub(super) fn execute(settings: &Mail, request: Request) -> Result<(), MailError> {
-    let transport = transport(settings)?.allow_partial_recipients(matches!(request, Request::Alert(_))).build();
-    match request {
-        Request::Probe => transport.test_connection()?.then_some(()).ok_or(MailError::TimedOut),
-        Request::Alert(letter) | Request::Test(letter) => Ok(transport.send(&message(settings, letter)?).map(drop)?),
+    let host = settings.server.as_ref().map_or("", |host| host.as_str());
+    let is_alert = matches!(request, Request::Alert(_));
+    let message = match request {
+        Request::Probe => None,
+        Request::Alert(letter) | Request::Test(letter) => Some(message(settings, letter)?),
+    };
+    let mut outcome = Err(MailError::TimedOut);
+    for address in dns::lookup_blocking(host, settings.port()).map_err(MailError::Name)? {
+        let transport = transport(settings, host, address.ip())?.allow_partial_recipients(is_alert).build();
+        let is_done = match &message {
+            None => transport.test_connection(),
+            Some(message) => transport.send(message).map(|_| true),
+        };
+        match is_done {
+            Ok(true) => return Ok(()),
+            Ok(false) => outcome = Err(MailError::TimedOut),
+            Err(error) if error.status().is_some() => return Err(error.into()),
+            Err(error) => outcome = Err(error.into()),
+        }
     }
+    outcome
 }
 
-fn transport(settings: &Mail) -> Result<SmtpTransportBuilder, MailError> {
-    let host = settings.server.as_ref().map_or("", |host| host.as_str());
+fn transport(settings: &Mail, host: &str, address: IpAddr) -> Result<SmtpTransportBuilder, MailError> {
     let tls = match settings.security {
         MailSecurity::StartTls => Tls::Required(trust(settings, host)?),
         MailSecurity::Tls => Tls::Wrapper(trust(settings, host)?),
         MailSecurity::Plain => Tls::None,
     };
     // Its danger is the default without TLS, which the next call replaces.
-    let builder = SmtpTransport::builder_dangerous(host).tls(tls).port(settings.port()).timeout(Some(REPLY_TIMEOUT));
+    let builder = SmtpTransport::builder_dangerous(address.to_string()).tls(tls);
+    let builder = builder.port(settings.port()).timeout(Some(REPLY_TIMEOUT));
     Ok(match settings.user.clone().zip(settings.password()) {
         Some((user, password)) => builder.credentials(Credentials::new(user, password.load()?.reveal().to_owned())),
         None => builder,

@@ -7,8 +7,9 @@ use parking_lot::{Mutex, MutexGuard};
 
 use super::trust::Trust;
 use crate::config::PresencePool;
+use crate::dns::DnsError;
 use crate::machine::presence::pool::Server;
-use crate::transport::{Connector, SrvError, Stream, lookup_srv};
+use crate::transport::{Connector, Stream, lookup_srv};
 
 /// More records are not used.
 const SERVERS_MAX: usize = 16;
@@ -16,7 +17,7 @@ const SERVERS_MAX: usize = 16;
 #[derive(Debug, thiserror::Error)]
 enum NotFound {
     #[error("{0}: {1}. Add the SRV record, or give the pool an address")]
-    Lookup(String, SrvError),
+    Lookup(String, DnsError),
     #[error("{0} names {1}, which is not trusted. If it is a Lync pool, add it to server_names_allowed")]
     NotTrusted(String, Server),
     #[error("{0}: {1}")]
@@ -74,7 +75,7 @@ impl Discovery {
             Ok(records) => records,
             Err(error) => {
                 let last = Some(self.memory().found.clone());
-                let last = last.filter(|last| !last.is_empty() && !matches!(error, SrvError::NoRecord));
+                let last = last.filter(|last| !last.is_empty() && !matches!(error, DnsError::NoRecord));
                 return last.ok_or_else(|| NotFound::Lookup(self.name.clone(), error));
             }
         };

@@ -2,6 +2,7 @@
 
 mod files;
 mod log_level;
+mod name_servers;
 pub mod node;
 mod signals;
 mod sip_peers;
