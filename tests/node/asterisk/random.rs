@@ -26,6 +26,17 @@ fn text<'a>(channel: &'a Value, field: &str) -> &'a str {
     channel[field].as_str().unwrap_or_default()
 }
 
+/// Whether the channel's only peer is a Local pair whose other half still dials. That remains of a conference whose host
+/// has transferred the call to a phone that rings.
+fn waits_behind_local_pair(all: &[Value], own: &Value) -> bool {
+    let is_peer = |other: &&Value| other["bridge"] == own["bridge"] && other["id"] != own["id"];
+    let peers: Vec<&Value> = all.iter().filter(is_peer).collect();
+    let [peer] = peers[..] else { return false };
+    let Some((pair, _)) = text(peer, "channel").split_once(';') else { return false };
+    let dials = |half: &Value| text(half, "application") == "Dial" && text(half, "bridge").is_empty();
+    !text(own, "bridge").is_empty() && all.iter().any(|half| text(half, "channel").starts_with(pair) && dials(half))
+}
+
 /// The phases that the client must show, from Asterisk's channels alone.
 fn expected(all: &[Value], person: &Person<'_>) -> Vec<&'static str> {
     let has_hold =
@@ -34,6 +45,7 @@ fn expected(all: &[Value], person: &Person<'_>) -> Vec<&'static str> {
     let phase = |own: &Value| match text(own, "state") {
         "Held" => "held",
         "Up" if has_hold(own) => "held",
+        "Up" if waits_behind_local_pair(all, own) => "calling",
         "Up" if !text(own, "bridge").is_empty() => "talking",
         "Up" | "Ring" if matches!(text(own, "application"), "Dial" | "Queue") => "calling",
         "Ringing" if text(own, "application") != "AppDial2" => "ringing",
