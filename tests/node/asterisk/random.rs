@@ -37,6 +37,16 @@ fn waits_behind_local_pair(all: &[Value], own: &Value) -> bool {
     !text(own, "bridge").is_empty() && all.iter().any(|half| text(half, "channel").starts_with(pair) && dials(half))
 }
 
+/// Whether the channel is on its way through the dial plan, for example in the catch-all, which is about to end it.
+fn is_in_dial_plan(channel: &Value) -> bool {
+    let waits = match text(channel, "application") {
+        "Dial" | "Queue" => true,
+        "AppDial" | "AppQueue" => !matches!(text(channel, "state"), "Up" | "Held"),
+        _ => text(channel, "id").starts_with("lyncpin-hold-"),
+    };
+    text(channel, "bridge").is_empty() && !waits
+}
+
 /// The phases that the client must show, from Asterisk's channels alone.
 fn expected(all: &[Value], person: &Person<'_>) -> Vec<&'static str> {
     let has_hold =
@@ -83,7 +93,7 @@ async fn settled(site: &Site<'_>, log: &[String]) -> BTreeMap<String, bool> {
             expected(&all, person) == phases && at_phone.len() == phases.len() && held_at_phone == held
         };
         let is_same = *last.borrow() == all;
-        let is_so = is_same && site.people.iter().all(agrees);
+        let is_so = is_same && !all.iter().any(is_in_dial_plan) && site.people.iter().all(agrees);
         last.replace(all);
         is_so
     };
