@@ -261,11 +261,13 @@ impl CallView {
             }
             EventBody::Established { calling, called, .. } => {
                 call.name(calling, called);
+                let is_caller = calling.as_device() == Some(&*line);
+                call.is_outgoing |= is_caller;
                 if is_local {
-                    call.expect_party(calling.as_device().unwrap_or_default(), LocalState::Connected);
+                    let other = if is_caller { called } else { calling };
+                    call.expect_party(other.as_device().unwrap_or_default(), LocalState::Connected);
                 } else {
                     call.set_party(&connection.device, LocalState::Connected);
-                    call.is_outgoing |= calling.as_device() == Some(&*line);
                 }
                 local = local.or(Some(LocalState::Connected));
             }
@@ -489,10 +491,12 @@ impl Call {
         }
     }
 
-    /// Adds the other party before its own connection is known.
+    /// Adds the other party before its own connection is known, or names it if an earlier event could not.
     fn expect_party(&mut self, device: &str, state: LocalState) {
-        if self.parties.is_empty() {
-            self.parties.push(Party { device: device.to_owned(), state });
+        match self.parties.as_mut_slice() {
+            [] => self.parties.push(Party { device: device.to_owned(), state }),
+            [only] if only.device.is_empty() => device.clone_into(&mut only.device),
+            _ => {}
         }
     }
 

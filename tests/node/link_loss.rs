@@ -25,9 +25,8 @@ const FEW: usize = 64;
 const SOME: usize = 128;
 const CTI: &str = "heartbeat_s = 1\nheartbeat_misses_max = 2\nconnect_timeout_ms = 500\nrequest_timeout_ms = 1000\n\
                    backoff_min_ms = 20\nbackoff_max_ms = 200\nleave_after_s = 0";
-/// The same, but sessions leave a link that stays down.
-const CTI_LEFT: &str = "heartbeat_s = 1\nheartbeat_misses_max = 2\nconnect_timeout_ms = 500\nrequest_timeout_ms = 1000\n\
-                        backoff_min_ms = 20\nbackoff_max_ms = 200\nleave_after_s = 1";
+/// Sessions leave a link that stays down. The time-outs are the usual ones, because the link is closed, not silent.
+const CTI_LEFT: &str = "backoff_min_ms = 20\nbackoff_max_ms = 200\nleave_after_s = 1";
 const WITHIN: Duration = Duration::from_secs(30);
 
 /// The state of a pair's call when the fault starts.

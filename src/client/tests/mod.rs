@@ -1,6 +1,7 @@
 //! Transcripts with a scripted gateway, in memory.
 
 mod flows;
+mod reconciled;
 mod services;
 mod sign_in;
 mod strict;
