@@ -273,9 +273,13 @@ impl Channels {
     fn transferred(&mut self, _: &str, block: &Block, _: Moment) {
         // With several transferred parties, a Local channel takes the call and they stay in their bridge.
         let is_sent = block.get("Result") == "Success" && block.get("ReplaceUniqueid").is_empty();
-        if let Some(transferee) = self.all.get_mut(block.get("TransfereeUniqueid")).filter(|_| is_sent) {
-            transferee.route = Some(Route::transferred_to(number(block.get("Extension")).unwrap_or_default()));
+        let Some(transferee) = self.all.get_mut(block.get("TransfereeUniqueid")).filter(|_| is_sent) else { return };
+        let mut route = Route::transferred_to(number(block.get("Extension")).unwrap_or_default());
+        // Another thread moves the transferred party, so it may have reached a parking lot before this event.
+        if transferee.bridge.as_deref().is_some_and(|bridge| bridge != block.get("BridgeUniqueid")) {
+            route.reaches(Progress::Answered);
         }
+        transferee.route = Some(route);
     }
 
     fn set_parking_space(&mut self, block: &Block) {

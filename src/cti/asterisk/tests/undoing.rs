@@ -1,6 +1,8 @@
 //! A service is done whole or refused whole, also if Asterisk is late.
 
 use super::*;
+use crate::csta::LocalState;
+use crate::cti::asterisk::view::view;
 
 fn call() -> ConnectionId {
     ConnectionId::new("5101.1", "5101")
@@ -35,4 +37,17 @@ fn a_consultation_that_times_out_resumes_the_caller() {
     assert_eq!(site.actions.last().map(|notify| notify.get("Variable")), Some("Event=talk"));
     assert_eq!(site.receive(&event("Unhold", "5101", "6", "")), []);
     assert!(site.driver.jobs.is_empty());
+}
+
+#[test]
+fn a_caller_who_is_parked_before_the_transfers_event_is_not_shown_as_calling() {
+    let mut site = connected_call();
+    site.receive(&event("BridgeLeave", "5102", "6", "BridgeUniqueid: b1\n"));
+    site.receive(&event("BridgeEnter", "5102", "6", "BridgeUniqueid: lot\nBridgeTechnology: holding_bridge\n"));
+    site.receive(
+        "Event: BlindTransfer\nResult: Success\nTransfereeUniqueid: 5102.1\nBridgeUniqueid: b1\nExtension: 70\n\n",
+    );
+    let legs = view(&site.driver.channels, "5102", NOW).legs;
+    let parties: Vec<_> = legs.into_values().flat_map(|leg| leg.call.parties).collect();
+    assert_eq!(parties, [("70".to_owned(), LocalState::Connected)]);
 }
