@@ -15,6 +15,7 @@ pub struct AstDb {
     pub do_not_disturb: String,
 }
 
+const AUTO: &str = "auto";
 const NONE: &str = "none";
 const FREEPBX: &str = "freepbx";
 
@@ -25,8 +26,16 @@ impl AstDb {
         Self { always, busy, no_answer, do_not_disturb }
     }
 
-    pub const FORMS: &str =
-        "\"none\", \"freepbx\", or family names such as \"always=CF busy=CFB no_answer=CFU do_not_disturb=DND\"";
+    /// As FreePBX names them, for the phones that FreePBX manages. No family can have the name in this value.
+    pub(crate) fn auto() -> Self {
+        Self { always: "*".to_owned(), ..Self::default() }
+    }
+
+    pub(crate) fn is_auto(&self) -> bool {
+        *self == Self::auto()
+    }
+
+    pub const FORMS: &str = "\"auto\", \"none\", \"freepbx\", or family names such as \"always=CF busy=CFB no_answer=CFU do_not_disturb=DND\"";
 }
 
 impl FromStr for AstDb {
@@ -34,6 +43,7 @@ impl FromStr for AstDb {
 
     fn from_str(text: &str) -> Result<Self, Invalid> {
         match text.trim() {
+            AUTO => return Ok(Self::auto()),
             NONE => return Ok(Self::default()),
             FREEPBX => return Ok(Self::freepbx()),
             "" => return Err(Invalid),
@@ -61,6 +71,9 @@ impl FromStr for AstDb {
 
 impl fmt::Display for AstDb {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if self.is_auto() {
+            return f.write_str(AUTO);
+        }
         if *self == Self::default() {
             return f.write_str(NONE);
         }
@@ -80,10 +93,12 @@ mod tests {
 
     #[test]
     fn families_are_read_as_they_are_shown() {
-        for text in ["none", "freepbx", "always=FWD", "busy=B do_not_disturb=D-1"] {
+        for text in ["auto", "none", "freepbx", "always=FWD", "busy=B do_not_disturb=D-1"] {
             assert_eq!(text.parse::<AstDb>().unwrap().to_string(), text);
         }
-        for text in ["", "FREEPBX", "always", "always=", "always=A always=B", "later=X", "busy=A/B", "busy=a,b"] {
+        for text in
+            ["", "FREEPBX", "always", "always=", "always=*", "always=A always=B", "later=X", "busy=A/B", "busy=a,b"]
+        {
             assert_eq!(text.parse::<AstDb>(), Err(Invalid), "{text}");
         }
     }

@@ -31,6 +31,17 @@ choice! {
 }
 
 choice! {
+    /// The channel on which Asterisk runs its dial plan for a call from a client.
+    pub enum DialChannel {
+        Auto = "auto",
+        /// A Local channel, which is answered when the called party answers.
+        Local = "local",
+        /// The phone's channel, which is answered before anything is dialled.
+        Phone = "phone",
+    }
+}
+
+choice! {
     /// A function that changes call records or queue logs when Asterisk does it for the client.
     pub enum SideEffect {
         /// Answer at a phone without remote control, by a second call to it.
@@ -108,18 +119,22 @@ settings! {
         /// Dial-plan context in which clients dial, transfer and forward (ami only). auto: each in the context of
         /// its own phone. Any other context gives its rights to all users.
         dial_context: String = AUTO_CONTEXT.to_owned();
+        /// The channel on which the dial plan runs for a call from a client (ami only). local: ring time is not
+        /// billed, but the dial plan cannot read the phone's endpoint or variables. phone: it can, but ring time is
+        /// billed. auto: local at FreePBX, else phone.
+        dial_channel: DialChannel = DialChannel::Auto;
         /// Whether phones answer, hold and resume on a NOTIFY with Event talk or hold (ami only). auto: phones
         /// that report it, and known models.
         talk_events: TalkEvents = TalkEvents::Auto;
         /// Where the dial plan stores forwarding and do-not-disturb (ami only): none, freepbx, or the names of
-        /// its database families.
-        astdb: AstDb = AstDb::default();
+        /// its database families. auto: freepbx for the phones that FreePBX manages, else none.
+        astdb: AstDb = AstDb::auto();
         /// Which phone a client uses if several are registered at one endpoint (ami only): parts of their user
         /// agents or addresses, the preferred one first. Known desk phones follow.
         desk_phones: Vec<String> = Vec::new();
         /// Functions that are carried out although they change call records or queue logs (ami only). PHONES.md
         /// lists what each changes.
-        side_effects: Vec<SideEffect> = Vec::new();
+        side_effects: Vec<SideEffect> = vec![SideEffect::Answer, SideEffect::Resume];
         /// Read the caller ID of every phone once an hour, for the phone book (ami only).
         read_names: bool = true;
     }
@@ -134,6 +149,11 @@ impl Cti {
     /// The context that replaces those of the phones.
     pub(crate) fn context_for_all(&self) -> Option<&str> {
         Some(self.dial_context.as_str()).filter(|context| *context != AUTO_CONTEXT)
+    }
+
+    /// Whether its driver answers GetCSTAFeatures for a single phone.
+    pub(crate) fn has_features_by_phone(&self) -> bool {
+        self.address.system.facts().scheme == "ami"
     }
 
     /// The address with the user, for status and logs.

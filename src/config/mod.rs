@@ -50,7 +50,7 @@ pub use astdb::AstDb;
 pub use backup::Backup;
 pub use calls::Calls;
 pub use cluster::{Cluster, ClusterTls, Pace, Voter, VoterRole, WithoutQuorum};
-pub use cti::{ApplicationSession, Cti, LINKS_MAX, SideEffect, TalkEvents};
+pub use cti::{ApplicationSession, Cti, DialChannel, LINKS_MAX, SideEffect, TalkEvents};
 pub use dial_plan::{DIAL_RULES_MAX, DialPlan, DialRule, Direction};
 pub use history::{CallRecords, History};
 pub(crate) use http_url::HttpUrl;

@@ -133,7 +133,12 @@ impl Conversation {
 
     /// The features that the phone system reports. `None`: it reports none.
     pub async fn features(&mut self) -> Option<Features> {
-        match self.ask(Service::GetCstaFeatures { line: None }).await {
+        self.features_of(None).await
+    }
+
+    /// The same for one phone, if `line` names one.
+    pub(super) async fn features_of(&mut self, line: Option<String>) -> Option<Features> {
+        match self.ask(Service::GetCstaFeatures { line }).await {
             Ok(Outcome::GetCstaFeatures { features }) => Some(features),
             _ => None,
         }

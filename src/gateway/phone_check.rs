@@ -39,8 +39,11 @@ pub async fn check_link(
     };
     found.logged_in_ms = Some(started_at.elapsed().as_millis() as u64);
     found.trouble = findings.of_link().await;
-    let offered = conversation.features().await;
+    let mut offered = conversation.features().await;
     for phone in phones {
+        if link.has_features_by_phone() {
+            offered = conversation.features_of(Some(phone.clone())).await;
+        }
         let mut functions = functions(&mut conversation, phone, offered.as_ref()).await;
         findings.of_phone(&mut functions);
         if let Some(caller) =

@@ -124,7 +124,7 @@ impl Phones {
             return None;
         }
         let systems = config.cti.iter().rev().map(|link| {
-            let has_features_by_phone = link.address.system.facts().scheme == "ami";
+            let has_features_by_phone = link.has_features_by_phone();
             (config.system_of(link), System { link: link.name.clone(), has_features_by_phone })
         });
         Some(Arc::new_cyclic(|itself| Self {

@@ -32,14 +32,15 @@ ANSWERS_MAX = 20_000
 # The modes of a phone, several at a time: `auto` answers by itself, `busy` and `dnd` refuse, `deaf` sends no SIP answer,
 # `manual` ignores a request to pick up by itself; a NOTIFY gets 489 from `plain` and 481 from `brittle`, which ends the call.
 # `slow` reacts late to both requests. `audio` sends and receives sound. `polite` holds its other calls when it picks up.
-# `withheld` calls with `Privacy: id`.
-MODES = {"auto", "busy", "dnd", "deaf", "manual", "plain", "brittle", "slow", "audio", "polite", "withheld"}
+# `withheld` calls with `Privacy: id`. `single` has call waiting off. `unlisted` is a model that the gateway does not know.
+MODES = {"auto", "busy", "dnd", "deaf", "manual", "plain", "brittle", "slow", "audio", "polite", "withheld", "single", "unlisted"}
 REFUSALS = {"busy": "486 Busy Here", "dnd": "480 Temporarily Unavailable", "unknown": "404 Not Found", "full": "503 Service Unavailable"}
 # An outside number behaves according to its last digit; the others answer.
 OUTSIDE = {"1": "busy", "2": "ring", "3": "unknown", "4": "full", "5": "late", "6": "progress", "7": "late busy"}
 
 # As phones call themselves that understand `Event: talk`, and as others do.
 NEW_PHONE, OLD_PHONE = "Yealink SIP-T46U 108.86.0.118", "baresip v1.0.0"
+UNLISTED_PHONE = "Fanvil X4U 2.12.17"
 
 Headers = list[tuple[str, str]]
 _count = itertools.count(int(time.time() * 1000) % 10**9)
@@ -207,6 +208,8 @@ class Phone:
     rang: float = 0.0
     # Forwarding that is set in the phone's own menu.
     forwards_to: str = ""
+    # Set while it registers a port at which it no longer listens.
+    old_port: int = 0
     # Calls that have rung, those among them that asked to be picked up, and those that the phone lists as missed.
     counts: Counter[str] = field(default_factory=Counter)
 
@@ -259,6 +262,10 @@ class Phone:
                     call.end()
             case "register", []:
                 self.register(3600)
+            case "restarted", [port]:  # its registration from that port has not expired
+                self.old_port = int(port)
+                self.register(3000)
+                self.old_port = 0
             case "unregister", []:
                 self.register(0)
             case (("answer" | "hold" | "resume" | "hangup" | "digits" | "transfer" | "join"), _) if not self.calls:
@@ -346,7 +353,8 @@ class Wire(asyncio.DatagramProtocol):
 
     def own_headers(self, phone: Phone, body: str, kind: str) -> Headers:
         is_old = phone.mode & {"plain", "brittle"}
-        headers = [("Contact", f"<sip:{phone.name}@{self.host}:{self.port}>"), ("User-Agent", OLD_PHONE if is_old else NEW_PHONE)]
+        model = OLD_PHONE if is_old else UNLISTED_PHONE if "unlisted" in phone.mode else NEW_PHONE
+        headers = [("Contact", f"<sip:{phone.name}@{self.host}:{phone.old_port or self.port}>"), ("User-Agent", model)]
         if not is_old:
             headers.append(("Allow-Events", "talk, hold"))
         return [*headers, ("Content-Type", kind)] if body else headers
@@ -438,6 +446,8 @@ class Wire(asyncio.DatagramProtocol):
             return reply("302 Moved Temporarily", contact=f"<sip:{phone.forwards_to}@{self.host}:{self.port}>")
         later = asyncio.get_running_loop().call_later
         refusal = next((REFUSALS[word] for word in mode if word in REFUSALS), None)
+        if "single" in mode and phone.calls:
+            return reply(REFUSALS["busy"])
         if refusal and "late" not in mode:
             return reply(refusal)
         call_id = message.get("call-id")

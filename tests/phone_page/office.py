@@ -25,6 +25,7 @@ name = "pbx"
 address = "ami://lyncpin@{host}"
 password_file = "secret"
 astdb = "freepbx"
+side_effects = []
 read_names = false
 
 [calls]

@@ -38,6 +38,7 @@ impl LinkActor {
             let (centre_state, name) = (node.centre.clone(), entry.name.clone());
             Box::new(move |faults| centre_state.set_faults(&name, faults))
         };
+        entry.set_features_by_phone(self.config.has_features_by_phone());
         let leave_after = Some(Duration::from_secs(self.config.leave_after_s.into())).filter(|after| !after.is_zero());
         let link = Self { clock: node.clock, in_pair: node.peers.is_some().then(|| entry.clone()), on_faults, ..self };
         let link = link.counting(entry.times_up()).tapped(node.tap.clone());

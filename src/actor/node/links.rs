@@ -41,6 +41,7 @@ pub struct LinkEntry {
     /// It has been down for so long that its sessions move to another link.
     is_given_up: AtomicBool,
     features: ArcSwapOption<Features>,
+    has_features_by_phone: AtomicBool,
     times_up: Arc<AtomicU64>,
 }
 
@@ -119,6 +120,15 @@ impl LinkEntry {
     pub fn set_features(&self, features: Option<Arc<Features>>) {
         self.features.store(features);
     }
+
+    /// Whether a single phone may lack some of these features.
+    pub(crate) fn has_features_by_phone(&self) -> bool {
+        self.has_features_by_phone.load(Ordering::Relaxed)
+    }
+
+    pub(crate) fn set_features_by_phone(&self, by_phone: bool) {
+        self.has_features_by_phone.store(by_phone, Ordering::Relaxed);
+    }
 }
 
 /// All links, in configured order.
@@ -151,6 +161,7 @@ impl Links {
                 contact: Mutex::default(),
                 is_given_up: AtomicBool::new(false),
                 features: ArcSwapOption::empty(),
+                has_features_by_phone: AtomicBool::new(false),
                 times_up: Arc::default(),
             });
             entries.push(entry.clone());

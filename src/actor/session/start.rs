@@ -50,6 +50,7 @@ pub fn start(node: &Arc<Node>, id: &SessionId, starter: Starter) {
         session.move_to(other.name.clone());
     }
     session.is_offered(node.links.by_name(&session.link).and_then(|entry| entry.features()));
+    session.set_features_by_phone(node.links.by_name(&session.link).is_some_and(|entry| entry.has_features_by_phone()));
     starter.actor(move |ctx, child| {
         let Entered { last_flows, superseded } =
             node.routes.enter(&session, SessionActor::mail(&ctx.address()), accepted.is_some());

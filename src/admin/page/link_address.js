@@ -19,7 +19,16 @@ export const KINDS = {
     title: "Asterisk or FreePBX",
     guide: "1-create-the-manager-user",
     ports: [5038, 5039],
-    uses: [...LOGIN, "dial_context", "talk_events", "astdb", "desk_phones", "side_effects", "read_names"],
+    uses: [
+      ...LOGIN,
+      "dial_context",
+      "dial_channel",
+      "talk_events",
+      "astdb",
+      "desk_phones",
+      "side_effects",
+      "read_names",
+    ],
   },
   "csta+unix": { title: "Cisco CUCM", guide: "cisco-cucm", ports: [], uses: CSTA },
   dmcc: {

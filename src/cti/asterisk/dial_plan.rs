@@ -6,10 +6,10 @@
 use super::block::Action;
 
 pub const CONTEXT: &str = "lyncpin";
-const NO_RECORD: &str = "CDR_PROP(disable)=1";
+pub const NO_RECORD: &str = "CDR_PROP(disable)=1";
 
 /// Writes an extension. Each step is an application with its arguments.
-fn extension(name: &str, steps: &[(&str, &str)]) -> Vec<Action> {
+pub fn extension(name: &str, steps: &[(&str, &str)]) -> Vec<Action> {
     let write = |(priority, (application, data)): (u32, &(&str, &str))| {
         let add = Action::new("DialplanExtensionAdd").with("Context", CONTEXT).with("Extension", name);
         let add = add.with("Priority", &priority.to_string()).with("Application", application);

@@ -23,6 +23,9 @@ const EVENTS: [&str; 8] =
 /// Time-out of the test call, which takes 200 ms.
 const CALL_TIMEOUT_MS: u64 = 3_000;
 
+const RING_TIME_IS_BILLED: &str = "the record of a call from a client counts its ring time as billed time. Set \
+    dial_channel = \"local\", unless your dial plan identifies a phone by its channel or by set_var";
+
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Finding {
     /// The test call is over, and these of its events have not arrived. This is the last finding about the link.
@@ -53,12 +56,8 @@ impl Examination {
     /// The link has logged in.
     pub fn begin(&mut self, missing: &BTreeSet<Module>, side_effects: &[SideEffect], now: Moment) -> Output {
         missing.iter().for_each(|module| self.report(Finding::Advice(module.advice().to_owned())));
-        for side_effect in side_effects {
-            self.report(Finding::Advice(format!(
-                "side_effects has \"{}\": {}",
-                side_effect.keyword(),
-                effect(*side_effect)
-            )));
+        for side_effect in [SideEffect::Redirect, SideEffect::Transfer] {
+            self.report(Finding::Advice(describe(side_effect, side_effects)));
         }
         let id = check_id(now.0);
         let steps = [("Ringing", ""), ("Answer", ""), ("Wait", "0.1")];
@@ -91,7 +90,11 @@ impl Examination {
     /// Examines the phone of a monitor that is about to start.
     pub fn of_service(&self, planner: &Planner<'_>, service: &Service) -> Planned<()> {
         let Service::MonitorStart { object: MonitorObject::Device(device), .. } = service else { return Ok(()) };
-        let (device_context, contacts) = (planner.endpoint_context(device)?, planner.contacts(device)?);
+        // All questions come first, because each one makes the plan start again.
+        let device_context = planner.endpoint_context(device)?;
+        let contacts = planner.contacts(device)?;
+        let obeys = contacts.first().map_or(Ok(true), |phone| planner.contact_obeys(device, phone.user_agent))?;
+        let bills_ring_time = !planner.dials_on_local_channel(device)?;
         let advise = |text: String| self.report(Finding::Advice(format!("phone {device}: {text}")));
         if let Some(context) = planner.link.context_for_all().filter(|context| *context != device_context) {
             advise(format!(
@@ -107,17 +110,38 @@ impl Examination {
                     .to_owned(),
             );
         }
-        if let Some(plain) = contacts.first().filter(|contact| !planner.contact_obeys(device, contact.user_agent)) {
+        if bills_ring_time {
+            self.report(Finding::Advice(RING_TIME_IS_BILLED.to_owned()));
+        }
+        if !obeys && let Some(plain) = contacts.first() {
             advise(
                 "it is not known to have remote control. While the client holds a call, the phone shows it as active"
                     .to_owned(),
             );
+            for side_effect in [SideEffect::Answer, SideEffect::Resume] {
+                self.report(Finding::Advice(describe(side_effect, &planner.link.side_effects)));
+            }
             if !planner.link.side_effects.contains(&SideEffect::Answer) {
                 self.report(Finding::CannotAnswer(plain.user_agent.to_owned()));
             }
         }
         Ok(())
     }
+}
+
+/// What a function changes if the site has accepted it, else what clients cannot do.
+fn describe(side_effect: SideEffect, accepted: &[SideEffect]) -> String {
+    let keyword = side_effect.keyword();
+    if accepted.contains(&side_effect) {
+        return format!("side_effects has \"{keyword}\": {}", effect(side_effect));
+    }
+    let refused = match side_effect {
+        SideEffect::Answer => "answer on a phone without remote control",
+        SideEffect::Resume => "resume a call that a phone without remote control holds itself",
+        SideEffect::Redirect => "redirect a call that rings for a group, or for a queue without Local channels",
+        SideEffect::Transfer => "consult in a call from a queue without Local channels",
+    };
+    format!("side_effects lacks \"{keyword}\": clients cannot {refused}")
 }
 
 /// What a function changes at the site.

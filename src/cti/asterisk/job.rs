@@ -53,6 +53,8 @@ pub enum Step {
 #[derive(Clone, Debug, PartialEq)]
 pub enum Goal {
     Begun(ChannelId),
+    /// Its phone rings, or has picked up.
+    Accepted(ChannelId),
     Up(ChannelId),
     Held(ChannelId),
     Resumed(ChannelId),
@@ -70,6 +72,7 @@ pub enum Goal {
 impl Goal {
     fn channel(&self) -> &str {
         let (Self::Begun(id)
+        | Self::Accepted(id)
         | Self::Up(id)
         | Self::Held(id)
         | Self::Resumed(id)
@@ -101,6 +104,7 @@ impl Goal {
         Some(match self {
             Self::Begun(_) => channel.is_some(),
             Self::Ended(_) => channel.is_none(),
+            Self::Accepted(_) => channel?.stage >= Stage::Ringing,
             Self::Up(_) => channel?.stage == Stage::Up,
             Self::Held(_) => channel?.is_held,
             Self::Resumed(_) => !channel?.is_held,
@@ -124,6 +128,7 @@ impl Goal {
             Self::Replaced(_) if self.other().is_some_and(is_there) => Refusal::no_auto_answer(),
             Self::Begun(_) => Refusal::no_events(),
             Self::Parted(..) => Failure::resource_busy().into(),
+            Self::Accepted(_) => Refusal::no_second_call(),
             _ if is_late => Failure::device_out_of_service().into(),
             _ => Failure::invalid_connection_id().into(),
         }

@@ -57,15 +57,16 @@ use self::originated::{Purpose, original};
 use self::phones::Phones;
 use self::survey::{SURVEY, Survey};
 pub use self::system::SYSTEM;
-use self::watch::{Checks, ask};
+use self::watch::{Checks, UNANSWERED, ask};
 use super::{Driver, EncodeError, LinkBroken, Output};
 use crate::config::{Cti, Secret, TalkEvents};
 use crate::csta::{FORWARDING_TYPES, Failure, Outcome, Service};
 use crate::id::Moment;
 use crate::machine::link::{LinkRequest, Received, SystemStatus, Ticket};
 
-/// Prefixes of the ActionIDs of the two questions about a calling phone. The second one has the first answer in it.
+/// Prefixes of the ActionIDs of the two questions about a phone in a call. The second one has the first answer in it.
 const PHONE_EVENTS: &str = "events";
+const ANSWER_EVENTS: &str = "answer-events";
 const PHONE_OBEYS: &str = "obeys";
 const PHONE_IS_PLAIN: &str = "plain";
 
@@ -128,7 +129,7 @@ impl AsteriskDriver {
             "EndpointList" => self.survey.listed(block),
             "EndpointListComplete" if id == SURVEY => self.surveyed(now, outputs),
             "DeviceStateChange" => {
-                self.monitors.device_changed(&self.link.astdb, block.get("Device"), block.get("State"), outputs);
+                self.monitors.device_changed(block.get("Device"), block.get("State"), outputs);
             }
             "MessageWaiting" => self.monitors.messages(block.get("Mailbox"), block.get("New"), outputs),
             _ => self.channel_event(event, block, now, outputs),
@@ -140,14 +141,24 @@ impl AsteriskDriver {
         self.follow_up(event, block, &change, now, outputs);
         match event {
             "Newchannel" => self.on_new_channel(block, outputs),
+            "DialEnd" if block.get("DialStatus") == "ANSWER" => outputs.extend(self.on_answer(block)),
             "BlindTransfer" if block.get("Result") == "Success" => {
                 let id = block.get("TransfererUniqueid");
                 let call = self.channels.get(id).map_or(original(id), |channel| &channel.call);
                 if let Kind::Pjsip(device) = Kind::of(block.get("TransfererChannel")) {
                     self.monitors.sends(&device, call, block.get("Extension"));
+                } else if let Some(phone) = self.channels.stood_in_for(id)
+                    && let Some(device) = phone.device()
+                {
+                    self.monitors.sends(device, &phone.call, block.get("Extension"));
                 }
             }
             _ => {}
+        }
+        if let "Newchannel" | "Hangup" = event
+            && let Kind::Pjsip(device) = Kind::of(block.get("Channel"))
+        {
+            outputs.extend(self.monitors.ask_for_user(&device));
         }
         self.changed(&change, now, outputs);
         if event == "OriginateResponse" {
@@ -176,6 +187,13 @@ impl AsteriskDriver {
         if is_phone && let Some(named) = self.phones.calls_itself(device, block.get("CallerIDName")) {
             outputs.push(Output::Phones { phones: vec![named], is_all: false });
         }
+    }
+
+    /// A phone's `200 OK` may show that it has remote control.
+    fn on_answer(&self, block: &Block) -> Option<Output> {
+        let channel = self.channels.get(block.get("DestUniqueid"))?;
+        let is_wanted = self.link.talk_events == TalkEvents::Auto && self.monitors.has(channel.device()?);
+        is_wanted.then(|| ask(read_on(&channel.id, phones::ANSWER_ALLOW_EVENTS), ANSWER_EVENTS, &channel.id))
     }
 
     /// The first list of channels is complete. The ping after the questions about them completes the log-in.
@@ -208,8 +226,18 @@ impl AsteriskDriver {
                 let device = self.channels.get(channel).and_then(|channel| channel.device());
                 outputs.extend(device.map(|device| ask(read_on(channel, phones::USER_AGENT), kind, device)));
             }
+            // Many phones list their events in requests only, so an answer without them shows nothing.
+            (Some((ANSWER_EVENTS, channel)), Ok(events)) if phones::allows_talk(events) => {
+                let device = self.channels.get(channel).and_then(|channel| channel.device());
+                outputs
+                    .extend(device.map(|device| ask(read_on(channel, phones::ANSWER_USER_AGENT), PHONE_OBEYS, device)));
+            }
             (Some((kind @ (PHONE_OBEYS | PHONE_IS_PLAIN), device)), Ok(user_agent)) => {
-                self.phones.learn(device, user_agent, kind == PHONE_OBEYS);
+                let store = self.phones.learn(device, user_agent, kind == PHONE_OBEYS);
+                outputs.extend(store.map(|store| Output::WriteToAct(store.written(UNANSWERED))));
+            }
+            (Some((monitors::USER, device)), Ok(user)) => {
+                self.monitors.logged_in(device, user, &self.channels, now, outputs);
             }
             (Some((monitors::FORWARDING, device)), Ok(to)) => {
                 self.monitors.forwards(device, FORWARDING_TYPES[0], to, outputs)

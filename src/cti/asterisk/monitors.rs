@@ -5,11 +5,11 @@ mod device_state;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 
-pub use self::device_state::{Endpoint, FORWARDING};
+pub use self::device_state::{Endpoint, FORWARDING, USER};
 use super::channel::Channel;
 use super::channels::{Change, Channels};
 use super::report::{Ending, Endings, events, initiated, only_party};
-use super::view::{ANONYMOUS, Leg, Legs, view};
+use super::view::{ANONYMOUS, Leg, Legs, View, view};
 use super::{Output, Received};
 use crate::csta::{DeviceRef, Event, EventBody, LocalState};
 use crate::id::Moment;
@@ -56,7 +56,7 @@ impl Monitors {
         let xref = self.last_xref.to_string();
         let device: Arc<str> = device.into();
         let monitor = self.all.entry(device.clone()).or_insert_with(|| {
-            let mut view = view(channels, &device, now);
+            let mut view = calls_of(&device, &endpoint, channels, now);
             keep_names(&Legs::new(), &mut view.legs);
             self.due.extend(view.settles_at.map(|at| (at, device.clone())));
             Monitor { reported: view.legs, ..Monitor::default() }
@@ -146,7 +146,7 @@ impl Monitors {
     fn check(&mut self, device: &Arc<str>, channels: &Channels, now: Moment, outputs: &mut Vec<Output>) {
         let Some(monitor) = self.all.get_mut(device) else { return };
         monitor.collects_until = None;
-        let mut view = view(channels, device, now);
+        let mut view = calls_of(device, &monitor.endpoint, channels, now);
         if let Some(at) = view.settles_at {
             self.due.insert((at, device.clone()));
             return;
@@ -161,6 +161,11 @@ impl Monitors {
         }
         monitor.endings.retain(|call, _| monitor.reported.contains_key(call));
     }
+}
+
+/// The calls that the monitors of a device may show.
+fn calls_of(device: &str, endpoint: &Endpoint, channels: &Channels, now: Moment) -> View {
+    if endpoint.is_lent { View::default() } else { view(channels, device, now) }
 }
 
 /// The channels only show the present. A client keeps the names that it was given.

@@ -3,8 +3,11 @@
 use std::collections::HashMap;
 use std::sync::Arc;
 
+use super::actions::read_database;
+use super::block::Action;
 use super::number::{caller_id, is_extension};
 use crate::machine::phone_book::NamedPhone;
+use crate::machine::transaction::fingerprint;
 use crate::machine::user_list::PERSON_CHARS_MAX;
 
 /// When this many phones are stored, nothing is learned of further ones.
@@ -15,6 +18,13 @@ const MODELS_MAX: usize = 8;
 /// Headers of the last request that the phone has sent on a channel.
 pub const ALLOW_EVENTS: &str = "PJSIP_HEADER(read,Allow-Events)";
 pub const USER_AGENT: &str = "PJSIP_HEADER(read,User-Agent)";
+/// The same of the `200 OK` with which it has answered. An old Asterisk lacks this function.
+pub const ANSWER_ALLOW_EVENTS: &str = "PJSIP_RESPONSE_HEADER(read,Allow-Events)";
+pub const ANSWER_USER_AGENT: &str = "PJSIP_RESPONSE_HEADER(read,User-Agent)";
+
+/// The gateway's family in Asterisk's database. It has the phones that differ from the list of models, so all nodes
+/// have them, also after a restart.
+const FAMILY: &str = "lyncpin";
 
 /// User agents of phones that support `Event: talk` and `Event: hold` (BroadSoft's remote control), as their
 /// makers document.
@@ -46,13 +56,36 @@ pub fn allows_talk(events: &str) -> bool {
     events.split(',').any(|event| event.trim().eq_ignore_ascii_case("talk"))
 }
 
+fn key(device: &str, user_agent: &str) -> String {
+    format!("remote-control/{device}/{:x}", fingerprint(user_agent.as_bytes()))
+}
+
+/// The question for what is stored of a phone.
+pub fn read_stored(device: &str, user_agent: &str) -> Action {
+    read_database(FAMILY, &key(device, user_agent))
+}
+
+/// Whether a phone has remote control: by the answer to [`read_stored`], else by its model.
+pub fn obeys(stored: &str, user_agent: &str) -> bool {
+    if stored.is_empty() { is_among(user_agent, &WITH_REMOTE_CONTROL) } else { stored == "yes" }
+}
+
+fn store(device: &str, user_agent: &str, obeys: bool) -> Action {
+    let action = |name| Action::new(name).with("Family", FAMILY).with("Key", &key(device, user_agent));
+    if obeys == is_among(user_agent, &WITH_REMOTE_CONTROL) {
+        action("DBDel")
+    } else {
+        action("DBPut").with("Val", if obeys { "yes" } else { "no" })
+    }
+}
+
 #[derive(Clone, Debug, Default)]
 struct Phone {
     /// `"Ann" <5101>`, as the called party sees it.
     caller_id: Box<str>,
     /// The name that the phone has sent with a call.
     calls_itself: Option<Box<str>>,
-    /// User agents that have called from this endpoint, and whether they offered remote control.
+    /// User agents that have had calls at this endpoint, and whether they offered remote control.
     models: Vec<(Box<str>, bool)>,
 }
 
@@ -102,25 +135,24 @@ impl Phones {
         phone.named(device).filter(|now| before.as_ref() != Some(now))
     }
 
-    /// Whether the phone with this user agent has remote control: as its last own call said, else by its model.
-    pub fn obeys(&self, device: &str, user_agent: &str) -> bool {
-        let learned = self
-            .all
-            .get(device)
-            .and_then(|phone| phone.models.iter().find(|(candidate, _)| **candidate == *user_agent));
-        learned.map_or_else(|| is_among(user_agent, &WITH_REMOTE_CONTROL), |(_, obeys)| *obeys)
+    /// Whether the phone with this user agent has offered remote control. `None`: this node has not seen it in a call.
+    pub fn learned(&self, device: &str, user_agent: &str) -> Option<bool> {
+        let (_, obeys) = self.all.get(device)?.models.iter().find(|(candidate, _)| **candidate == *user_agent)?;
+        Some(*obeys)
     }
 
     pub fn has_called(&self, device: &str) -> bool {
         self.all.get(device).is_some_and(|phone| !phone.models.is_empty())
     }
 
-    pub fn learn(&mut self, device: &str, user_agent: &str, obeys: bool) {
-        if let Some(Phone { models, .. }) = self.phone(device) {
-            models.retain(|(candidate, _)| **candidate != *user_agent);
-            models.insert(0, (user_agent.into(), obeys));
-            models.truncate(MODELS_MAX);
-        }
+    /// Returns the action that stores it, if it is new.
+    pub fn learn(&mut self, device: &str, user_agent: &str, obeys: bool) -> Option<Action> {
+        let is_new = self.learned(device, user_agent) != Some(obeys);
+        let models = &mut self.phone(device)?.models;
+        models.retain(|(candidate, _)| **candidate != *user_agent);
+        models.insert(0, (user_agent.into(), obeys));
+        models.truncate(MODELS_MAX);
+        is_new.then(|| store(device, user_agent, obeys))
     }
 
     /// `None`: this phone is unknown, and there is no room for another one.

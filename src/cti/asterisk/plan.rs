@@ -9,14 +9,17 @@ mod calls;
 mod codecs;
 mod contacts;
 mod destination;
+mod dialling;
 mod digits;
 mod features;
 mod holding;
 mod joining;
+mod users;
 
 use std::collections::BTreeSet;
 
 pub use self::features::offered;
+pub use self::users::logged_in_user;
 use super::actions::read;
 use super::block::Action;
 use super::channel::{Channel, DialState};
@@ -75,14 +78,9 @@ impl<'a> Planner<'a> {
                 Ok((steps, Finish::Is(Outcome::MakeCall { calling: ConnectionId::new(id, calling.as_str()) })))
             }
             Service::ConsultationCall { existing, consulted, correlator } => {
-                let is_held = self.leg(existing)?.0.call.local == LocalState::Hold;
-                if !self.may_dial(&existing.device, consulted)? {
-                    return Err(Failure::invalid_called_device_id().into());
-                }
-                let hold = if is_held { Vec::new() } else { self.hold(existing)? };
-                let (dial, id) = self.dial(&existing.device, consulted, correlator.as_deref(), false)?;
+                let (steps, id) = self.consult(existing, consulted, correlator.as_deref())?;
                 let initiated = ConnectionId::new(id, existing.device.as_str());
-                is(Ok([hold, dial].concat()), Outcome::ConsultationCall { initiated })
+                is(Ok(steps), Outcome::ConsultationCall { initiated })
             }
             Service::AnswerCall { call } => is(self.answer(call), Outcome::AnswerCall),
             Service::ClearConnection { connection, .. } => is(self.clear(connection), Outcome::ClearConnection),
@@ -153,6 +151,7 @@ impl<'a> Planner<'a> {
         let answered = self
             .channels
             .called_by(device_channel)
+            .chain(self.channels.called_by(self.channels.stand_in(device_channel)))
             .chain([device_channel])
             .filter(|one| one.dial_is(DialState::Answered));
         let mut both = answered.filter_map(|called| Some([called, self.channels.caller_of(called)?])).flatten();

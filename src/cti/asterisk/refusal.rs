@@ -67,6 +67,17 @@ impl Refusal {
         Self { failure: Failure::request_incompatible_with_device(), advice: Some(advice) }
     }
 
+    pub fn no_second_call() -> Self {
+        let advice = "a client could not consult, because its phone did not accept a second call. Switch call waiting \
+                      on at the phone";
+        Self { failure: Failure::request_incompatible_with_device(), advice: Some(advice) }
+    }
+
+    pub fn lent_phone() -> Self {
+        let advice = "a client could not dial, because its user is not logged in at its phone in FreePBX";
+        Self { failure: Failure::calling_device_out_of_service(), advice: Some(advice) }
+    }
+
     pub fn no_events() -> Self {
         let advice = "Asterisk has accepted a call and reported no event for it. `lyncpin check-phones` finds a missing \
                       read right or an eventfilter in manager.conf";

@@ -162,6 +162,7 @@ impl AsteriskDriver {
     fn is_left_over(&self, hold: &Channel) -> bool {
         let Some(Purpose::Holds(held)) = hold.purpose() else { return false };
         let Some(channel) = self.channels.get(held) else { return true };
+        let channel = self.channels.stand_in(channel);
         let is_hold = |member: &Channel| matches!(member.purpose(), Some(Purpose::Holds(_)));
         hold.bridge.is_some() && (channel.bridge != hold.bridge || self.channels.bridged_with(channel).all(is_hold))
     }

@@ -63,8 +63,8 @@ impl Findings {
         {
             if function.trouble == Some(not_offered()) {
                 function.trouble = Some(Trouble::new(
-                    "the link's `astdb` does not name where the dial plan stores it",
-                    "for FreePBX, set astdb = \"freepbx\"; with `lyncpin up`, add --cti-key astdb=freepbx",
+                    "FreePBX does not manage this phone, and `astdb` does not name where the dial plan stores it",
+                    "name the dial plan's database families in the link's `astdb`, as PHONES.md shows",
                 ));
             }
         }
@@ -77,7 +77,7 @@ impl Findings {
                     answer.trouble = Some(Trouble::new(
                         format!("the phone {user_agent:?} is not known to have remote control"),
                         format!(
-                            "if it has, set talk_events = \"always\". Otherwise set side_effects = [\"answer\"]: {}",
+                            "if it has, set talk_events = \"always\". Otherwise add \"answer\" to side_effects: {}",
                             asterisk::effect(SideEffect::Answer)
                         ),
                     ));

@@ -14,6 +14,7 @@
 //! in the record: see [`OpenQuestions`].
 
 mod batch;
+mod features;
 mod hops;
 mod keepalive;
 mod pbx;

@@ -49,6 +49,7 @@ pub struct Pbx {
     /// The PBX's cross-reference id, of this generation.
     xref: Option<String>,
     features: Option<Arc<Features>>,
+    pub(super) has_features_by_phone: bool,
     /// Events of calls whose MakeCall has no answer yet.
     early: VecDeque<Early>,
     /// Events received since the pending snapshot was requested.

@@ -1,6 +1,6 @@
 //! Requests of the dialog, and the response to each.
 
-use super::service::features_body;
+use super::features::features_body;
 use super::{Context, Session};
 use crate::csta::{Outcome, Payload, XmlError, decode, encode};
 use crate::machine::deadline;

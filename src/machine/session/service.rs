@@ -44,11 +44,7 @@ impl Session {
                 effects.push(reply(&open, response));
             }
             Service::GetCstaFeatures { .. } => {
-                let lacking = self.pbx.features().map(|offered| cx.rules.features.lacking(offered)).unwrap_or_default();
-                let body = features_body(cx, &namespace, &lacking);
-                let response = self.dialog.answer(&open, 200, reason_of(200), cx.rules, Some(&body));
-                self.remember(&open, 200, AnswerBody::Features { namespace, lacking });
-                effects.push(reply(&open, response));
+                self.serve_features(cx, Waiting { open, namespace, service, until }, effects)
             }
             Service::SystemStatus { .. } => self.answer_service(cx, &open, &namespace, Outcome::SystemStatus, effects),
             Service::SystemRegister => {
@@ -144,7 +140,7 @@ impl Session {
     }
 
     /// Sends all other services to the PBX.
-    fn put_to_pbx(&mut self, cx: Context<'_>, request: Waiting, effects: &mut Vec<Effect>) {
+    pub(super) fn put_to_pbx(&mut self, cx: Context<'_>, request: Waiting, effects: &mut Vec<Effect>) {
         let coverage = self.coverage_for(&request.service);
         let is_next = self.waiting.iter().all(|waiting| self.is_answered_from_view(&waiting.service));
         let is_ready = is_next && self.pbx.is_ready() && coverage != Coverage::Pending;
@@ -342,6 +338,10 @@ impl Session {
         outcome: Outcome,
         effects: &mut Vec<Effect>,
     ) {
+        if let Service::GetCstaFeatures { .. } = pending.service {
+            let of_phone = if let Outcome::GetCstaFeatures { features } = &outcome { Some(features) } else { None };
+            return self.answer_features(cx, &pending.open, &pending.namespace, of_phone, effects);
+        }
         let outcome = match outcome {
             // The PBX sends the list later or never, and not to this client.
             Outcome::SnapshotDevice { service_xref: Some(_), .. } => Outcome::Failed(Failure::service_not_supported()),
@@ -429,12 +429,6 @@ pub(super) fn is_about_no_call(question: &Service) -> bool {
 
 fn refused_here(service: &Service) -> Effect {
     Effect::Note(Note::RefusedHere { service: service.name() })
-}
-
-/// `lacking`: features of the gateway that the PBX does not offer.
-pub(super) fn features_body(cx: Context<'_>, namespace: &str, lacking: &str) -> String {
-    let features = cx.rules.features.without(lacking);
-    xml(&Payload::Outcome(Outcome::GetCstaFeatures { features }), namespace)
 }
 
 /// correlatorData is hexBinary.

@@ -263,7 +263,7 @@ impl Session {
                 self.asked.push(pending);
             } else {
                 let failure = Outcome::Failed(Failure::resource_out_of_service());
-                self.answer_service(cx, &pending.open, &pending.namespace, failure, effects);
+                self.answer_pending(cx, &pending, failure, effects);
             }
         }
     }

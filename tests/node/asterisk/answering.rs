@@ -2,18 +2,18 @@
 
 use lyncpin::client::Phase::{Alerting, Talking};
 
-use super::rig::{Wanted, done, refused, with, with_all, with_wanted};
+use super::rig::{Wanted, done, refused, with_all, with_wanted};
 use super::site::until_queue_log;
 use crate::support::asterisk::{lab, lab_command};
 
 fn accepted(mode: &str) -> Wanted<'_> {
-    Wanted { mode, cti: "side_effects = [\"answer\"]", ..Wanted::default() }
+    Wanted { mode, ..Wanted::default() }
 }
 
 #[test]
 #[ignore = "needs Asterisk and root"]
-fn the_answer_is_refused_unless_the_site_accepts_its_call_records() {
-    with("plain", async |_, [ann]| {
+fn the_answer_is_refused_if_the_site_does_not_accept_its_call_records() {
+    with_all(Wanted { cti: "side_effects = []", ..accepted("plain") }, async |_, [ann]| {
         let customer = ann.customer();
         customer.dial(&ann.phone);
         assert_eq!(refused(ann.answer(&ann.shows_one(Alerting).await).await), "requestIncompatibleWithDevice");

@@ -29,9 +29,18 @@ fn a_test_call_checks_each_function_of_a_phone() {
     let (works, report) = check(lab, Wanted::default(), phones.start, &format!("--ring-from {}", phones.start + 1));
     let proven = "see calls, make calls, answer calls, end calls, hold calls, resume calls";
     assert!(works && report.lines().any(|line| line.contains("works") && line.contains(proven)), "{report}");
-    assert!(!report.contains("advice"), "{report}");
+    let limits =
+        ["clients cannot redirect a call that rings for a group", "clients cannot consult in a call from a queue"];
+    assert!(limits.iter().all(|limit| report.contains(limit)) && !report.contains("billed"), "{report}");
     let is_free = |phone: usize| lab.calls_of(&phone.to_string()).unwrap().is_empty();
     block_on(until("nothing is left of the call", || phones.clone().all(is_free)));
+}
+
+#[test]
+#[ignore = "needs Asterisk and root"]
+fn billed_ring_time_is_named() {
+    let (_, report) = check(shared(), Wanted { is_freepbx: false, ..Wanted::default() }, numbers(1).start, "");
+    assert!(report.contains("counts its ring time as billed time"), "{report}");
 }
 
 #[test]
@@ -95,7 +104,7 @@ fn what_a_phone_without_remote_control_changes_is_named() {
     let lab = shared();
     let phone = numbers(1).start;
     lab_command(lab, &format!("phone {phone} plain"));
-    for (cti, can_answer) in [("", false), ("side_effects = [\"answer\"]", true)] {
+    for (cti, can_answer) in [("side_effects = []", false), ("", true)] {
         let (works, report) = check(lab, Wanted { cti, ..Wanted::default() }, phone, "");
         assert!(works && report.contains("adds call records with NO ANSWER"), "{report}");
         assert_eq!(report.contains("missing  answer calls"), !can_answer, "{report}");

@@ -72,13 +72,17 @@ fn a_call_from_the_client_begins_at_the_desk_phone_or_at_the_one_that_the_site_n
 
 #[test]
 #[ignore = "needs Asterisk and root"]
-fn of_two_equal_phones_none_picks_up_by_itself_and_the_ringing_one_shows_the_number() {
+fn of_two_equal_phones_the_one_that_registered_last_shows_the_number_and_does_not_pick_up() {
     with("", async |_, [ann, bob]| {
         let at_home = ann.desk().with_other("home", "");
+        // Registrations are timed in whole seconds.
+        tokio::time::sleep(std::time::Duration::from_millis(1_100)).await;
+        at_home.act("register");
+        until("it has registered again", || at_home.act("state")["registered"] == true).await;
         let call = done(ann.make_call(&bob.line()).await);
-        ann.phone_has(&["ringing"]).await;
-        assert_eq!(ann.desk().calls("party"), std::slice::from_ref(&bob.phone));
-        assert_eq!((ann.desk().count("asked_to_pick_up"), at_home.count("rings")), (0, 0));
+        at_home.has(&["ringing"]).await;
+        assert_eq!(at_home.calls("party"), std::slice::from_ref(&bob.phone));
+        assert_eq!((at_home.count("asked_to_pick_up"), ann.desk().count("rings")), (0, 0));
         ann.shows_call(&call, Initiated).await;
         done(ann.hang_up(&call).await);
     });

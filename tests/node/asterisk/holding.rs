@@ -139,12 +139,12 @@ fn the_phones_own_key_ends_a_hold_from_the_client_and_the_music_plays_until_then
 #[test]
 #[ignore = "needs Asterisk and root"]
 fn a_call_that_the_phone_holds_is_resumed_by_a_second_call_if_the_site_accepts_it() {
-    for cti in ["", "side_effects = [\"resume\"]"] {
+    for cti in ["side_effects = [\"answer\"]", ""] {
         with_all(Wanted { mode: "plain audio", cti, ..Wanted::default() }, async |_, [ann]| {
             let (customer, call) = ann.takes_call("").await;
             ann.at_phone("hold");
             ann.shows_one(Held).await;
-            if cti.is_empty() {
+            if !cti.is_empty() {
                 assert_eq!(refused(ann.retrieve(&call).await), "requestIncompatibleWithDevice");
             } else {
                 done(ann.retrieve(&call).await);

@@ -69,7 +69,8 @@ fn in_device_and_user_mode_the_user_is_shown_and_not_the_device() {
         done(ann.hang_up(&ann.talks_to(&[user]).await).await);
         device.shows(&[]).await;
         done(ann.make_call(&user.line()).await);
-        done(device.answer(&device.shows_one(Alerting).await).await);
+        device.phone_has(&["ringing"]).await;
+        device.at_phone("answer");
         done(ann.hang_up(&ann.talks_to(&[user]).await).await);
     });
 }

@@ -27,6 +27,8 @@ pub struct Wanted<'a> {
     /// The AMI account.
     pub account: &'a str,
     pub secret: &'a str,
+    /// The link names FreePBX. Else it has to recognise it.
+    pub is_freepbx: bool,
     /// Further lines of `[[cti]]`.
     pub cti: &'a str,
     /// Endpoints of `pjsip.conf` with the extensions of their users. They come before the other phones.
@@ -42,6 +44,7 @@ impl Default for Wanted<'_> {
             is_relayed: false,
             account: "lyncpin",
             secret: "lab",
+            is_freepbx: true,
             cti: "",
             special: &[],
         }
@@ -154,11 +157,12 @@ impl Site<'_> {
 }
 
 /// A `[[cti]]` table.
-pub fn link(name: &str, lab: &Lab, Wanted { scheme, is_relayed, account, cti, .. }: Wanted<'_>) -> String {
+pub fn link(name: &str, lab: &Lab, Wanted { scheme, is_relayed, account, is_freepbx, cti, .. }: Wanted<'_>) -> String {
     let host = format!("{}{}", lab.hosts[0], if is_relayed { ":5040" } else { "" });
+    let astdb = if is_freepbx { "astdb = \"freepbx\"" } else { "" };
     format!(
         "[[cti]]\nname = \"{name}\"\naddress = \"{scheme}://{account}@{host}\"\npassword_file = \"secret\"\n\
-         backoff_min_ms = 50\nbackoff_max_ms = 500\nastdb = \"freepbx\"\n{cti}\n"
+         backoff_min_ms = 50\nbackoff_max_ms = 500\n{astdb}\n{cti}\n"
     )
 }
 

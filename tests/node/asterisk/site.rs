@@ -119,12 +119,17 @@ pub async fn until_queue_log(lab: &Lab, agent: &str, wanted: &[&str]) {
     .await;
 }
 
+/// The call records of a caller so far, with the columns of `cdr_csv`.
+pub fn records_of(lab: &Lab, caller: &str) -> Vec<csv::StringRecord> {
+    let log = log(lab, "cdr-csv/Master.csv");
+    let mut reader = csv::ReaderBuilder::new().has_headers(false).from_reader(log.as_bytes());
+    reader.records().flatten().filter(|record| record.get(1) == Some(caller)).collect()
+}
+
 /// Waits for at least `count` call records of a caller. Returns destination and disposition of each, sorted.
 pub async fn call_records(lab: &Lab, caller: &str, count: usize) -> Vec<String> {
     let records = || {
-        let log = log(lab, "cdr-csv/Master.csv");
-        let mut reader = csv::ReaderBuilder::new().has_headers(false).from_reader(log.as_bytes());
-        let own = reader.records().flatten().filter(|record| record.get(1) == Some(caller));
+        let own = records_of(lab, caller).into_iter();
         let mut records: Vec<String> =
             own.filter_map(|record| Some(format!("{} {}", record.get(2)?, record.get(14)?))).collect();
         records.sort();

@@ -224,7 +224,13 @@ fn a_queue_without_local_channels_is_only_transferred_if_the_site_accepts_its_lo
     for cti in ["", "side_effects = [\"transfer\"]"] {
         with_all(Wanted { cti, ..Wanted::default() }, async |_, [ann, bob]| {
             let (customer, held) = ann.takes_call("63").await;
-            let active = done(ann.consult(&held, &bob.line()).await);
+            let active = if cti.is_empty() {
+                assert_eq!(refused(ann.consult(&held, &bob.line()).await), "requestIncompatibleWithConnection");
+                done(ann.hold(&held).await);
+                done(ann.make_call(&bob.line()).await)
+            } else {
+                done(ann.consult(&held, &bob.line()).await)
+            };
             done(bob.answer(&bob.shows_one(Alerting).await).await);
             ann.shows(&[Held, Talking]).await;
             if cti.is_empty() {

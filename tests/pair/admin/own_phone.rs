@@ -181,7 +181,7 @@ async fn the_view_is_true_for_each_phone_of_an_asterisk() {
     let (host, secret) = (&lab.hosts[0], secret.path().display());
     let link = format!(
         "[[cti]]\nname = \"pbx\"\nsystem = \"office\"\naddress = \"ami://lyncpin@{host}\"\n\
-         password_file = \"{secret}\"\nastdb = \"freepbx\""
+         password_file = \"{secret}\"\nastdb = \"freepbx\"\nside_effects = []"
     );
     let node = SingleNode::start("", &link).await;
     let open = async |device: &str, can_answer: bool| {

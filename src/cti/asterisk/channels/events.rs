@@ -195,7 +195,15 @@ impl Channels {
         } else if dial.state == DialState::Pending && dial.by.as_deref().unwrap_or_default() == id {
             (dial.state, called.moved_at) = (DialState::Cancelled, Some(now));
             let cause = [("BUSY", USER_BUSY), ("CONGESTION", NO_CIRCUIT)].into_iter().find(|(name, _)| *name == status);
-            if let (Some(route), Some((_, cause))) = (self.route_mut(id), cause) {
+            let mut cause = cause.map(|(_, cause)| cause);
+            // A dial plan also reports a wrong number as congestion. Only a line's refusal shows that it is full.
+            if cause == Some(NO_CIRCUIT)
+                && let Some(half) = self.get(called_id).and_then(|called| self.other_half(called))
+            {
+                // `Congestion` also sets its channel to the state busy.
+                cause = half.route.as_ref().and_then(|route| route.refusal).filter(|cause| *cause != USER_BUSY);
+            }
+            if let (Some(route), Some(cause)) = (self.route_mut(id), cause) {
                 route.refusal = Some(cause);
             }
         }

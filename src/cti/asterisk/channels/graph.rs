@@ -12,6 +12,7 @@ use std::sync::Arc;
 
 use super::{BridgeKind, Channels};
 use crate::cti::asterisk::channel::{Channel, DialState};
+use crate::cti::asterisk::dial_plan::CONTEXT;
 use crate::cti::asterisk::originated::Purpose;
 
 /// Most Local pairs between a caller and a called channel. Asterisk stops after 20 forwards.
@@ -69,6 +70,24 @@ impl Channels {
         let bridged = self.bridged_with(channel).filter(|other| !matches!(other.purpose(), Some(Purpose::Holds(_))));
         let answered = self.called_by(channel).filter(|called| called.dial_is(DialState::Answered));
         bridged.chain(answered).chain(self.caller_of(channel)).chain(self.held_with(channel))
+    }
+
+    /// The channel that the other party is bridged with. In an answered call from the client, that may be the Local
+    /// channel on which the dial plan runs. Holds and transfers act on it, so its call record is as the phone's.
+    pub fn stand_in<'a>(&'a self, device_channel: &'a Channel) -> &'a Channel {
+        let mut bridged = self.bridged_with(device_channel);
+        let (Some(device), Some(first_half), None) = (device_channel.device(), bridged.next(), bridged.next()) else {
+            return device_channel;
+        };
+        let name = &first_half.name;
+        let is_own = name.starts_with(&format!("Local/{device}@{CONTEXT}-")) && name.ends_with(";1");
+        if is_own { self.other_half(first_half).unwrap_or(device_channel) } else { device_channel }
+    }
+
+    /// The phone's channel whose stand-in has this id.
+    pub fn stood_in_for(&self, id: &str) -> Option<&Channel> {
+        let first_half = self.other_half(self.get(id)?)?;
+        self.bridged_with(first_half).find(|phone| *self.stand_in(phone).id == *id)
     }
 
     /// The phones and lines that this channel is calling, also through Local pairs.

@@ -3,23 +3,33 @@
 use std::sync::Arc;
 
 use super::{Monitor, Monitors};
-use crate::config::AstDb;
 use crate::csta::{DeviceRef, EventBody, FORWARDING_TYPES};
 use crate::cti::Output;
 use crate::cti::asterisk::actions::read_database;
+use crate::cti::asterisk::channels::Channels;
+use crate::cti::asterisk::plan::logged_in_user;
 use crate::cti::asterisk::watch::ask;
+use crate::id::Moment;
 
 /// Prefix of the ActionIDs that read a device's forwarding after its lamp has changed.
 pub const FORWARDING: &str = "forwarding";
+/// Prefix of the ActionIDs that read the user who is logged in at a device.
+pub const USER: &str = "user";
 
 /// What a monitor needs to know of its PJSIP endpoint.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Endpoint {
     /// The extension of its user, under which the dial plan keeps forwarding and do-not-disturb.
     pub extension: Option<String>,
+    /// In FreePBX's device-and-user mode, the user who must be logged in there.
+    pub expected_user: Option<String>,
+    /// The database family for the forwarding of all calls, empty if there is none.
+    pub forwarding_family: String,
     /// Each with its voicemail context.
     pub mailboxes: Vec<String>,
     pub is_unavailable: bool,
+    /// The expected user is not logged in there, so its calls are not reported.
+    pub is_lent: bool,
 }
 
 impl Endpoint {
@@ -27,26 +37,47 @@ impl Endpoint {
     pub fn is_unavailable(state: &str) -> bool {
         state.eq_ignore_ascii_case("unavailable") || state.eq_ignore_ascii_case("invalid")
     }
+
+    fn is_out_of_service(&self) -> bool {
+        self.is_unavailable || self.is_lent
+    }
 }
 
 impl Monitors {
     /// Handles `DeviceStateChange`. `Custom:DND5101` and `Custom:CF5101` are lamps of the user 5101, `Custom:DEVDND7`
     /// is a lamp of the device 7, and `PJSIP/7` is its phone.
-    pub fn device_changed(&mut self, astdb: &AstDb, name: &str, state: &str, outputs: &mut Vec<Output>) {
+    pub fn device_changed(&mut self, name: &str, state: &str, outputs: &mut Vec<Output>) {
         if let Some(extension) = name.strip_prefix("Custom:DND") {
             let on = !matches!(state, "NOT_INUSE" | "UNKNOWN" | "INVALID" | "UNAVAILABLE");
             for (device, monitor) in self.of_user(extension) {
                 monitor.report(&EventBody::DoNotDisturb { device: DeviceRef::device(&**device), on }, outputs);
             }
-        } else if let Some(extension) = name.strip_prefix("Custom:CF").filter(|_| !astdb.always.is_empty()) {
-            let read = |(device, _): (&Arc<str>, _)| ask(read_database(&astdb.always, extension), FORWARDING, device);
-            outputs.extend(self.of_user(extension).map(read));
+        } else if let Some(extension) = name.strip_prefix("Custom:CF") {
+            for (device, Monitor { endpoint, .. }) in self.of_user(extension) {
+                if !endpoint.forwarding_family.is_empty() {
+                    outputs.push(ask(read_database(&endpoint.forwarding_family, extension), FORWARDING, device));
+                }
+            }
         } else if let Some(device) = name.strip_prefix("PJSIP/")
             && let Some(monitor) = self.all.get_mut(device)
-            && monitor.endpoint.is_unavailable != Endpoint::is_unavailable(state)
         {
-            monitor.endpoint.is_unavailable ^= true;
-            monitor.report(&service_event(device, monitor.endpoint.is_unavailable), outputs);
+            monitor.change(device, |endpoint| endpoint.is_unavailable = Endpoint::is_unavailable(state), outputs);
+        }
+    }
+
+    /// No event reports a log-in at a phone. A user logs in with a call, so this is asked when one begins or ends.
+    pub fn ask_for_user(&self, device: &str) -> Option<Output> {
+        self.all.get(device)?.endpoint.expected_user.as_ref()?;
+        Some(ask(logged_in_user(device), USER, device))
+    }
+
+    pub fn logged_in(&mut self, device: &str, user: &str, channels: &Channels, now: Moment, outputs: &mut Vec<Output>) {
+        let Some(monitor) = self.all.get_mut(device) else { return };
+        let expected = monitor.endpoint.expected_user.as_deref();
+        let is_lent = !user.is_empty() && expected.is_some_and(|expected| expected != user);
+        if is_lent != monitor.endpoint.is_lent {
+            monitor.change(device, |endpoint| endpoint.is_lent = is_lent, outputs);
+            self.check(&device.into(), channels, now, outputs);
         }
     }
 
@@ -82,9 +113,20 @@ impl Monitors {
         }
     }
 
-    /// The event for a new monitor of a phone that is not registered.
+    /// The event for a new monitor of a phone that is not registered, or that another user has.
     pub fn first_event(&self, device: &str) -> Option<EventBody> {
-        self.all.get(device).filter(|monitor| monitor.endpoint.is_unavailable).map(|_| service_event(device, true))
+        self.all.get(device).filter(|monitor| monitor.endpoint.is_out_of_service()).map(|_| service_event(device, true))
+    }
+}
+
+impl Monitor {
+    /// Changes the endpoint, and reports if that takes it out of service or back.
+    fn change(&mut self, device: &str, change: impl FnOnce(&mut Endpoint), outputs: &mut Vec<Output>) {
+        let was_out_of_service = self.endpoint.is_out_of_service();
+        change(&mut self.endpoint);
+        if self.endpoint.is_out_of_service() != was_out_of_service {
+            self.report(&service_event(device, !was_out_of_service), outputs);
+        }
     }
 }
 

@@ -1,61 +1,14 @@
-//! Dialling and clearing.
+//! Clearing.
 
-use super::{Goal, Planned, Planner, Step, Steps, is_plain, setting};
-use crate::csta::{ConnectionId, Failure, LocalState};
+use super::{Goal, Planned, Planner, Step, Steps};
+use crate::csta::{ConnectionId, LocalState};
 use crate::cti::asterisk::actions::{NORMAL_CLEARING, hang_up, read_on};
-use crate::cti::asterisk::channel::{Channel, Stage};
+use crate::cti::asterisk::channel::Channel;
 use crate::cti::asterisk::dial_plan::local_pair;
-use crate::cti::asterisk::number::caller_id;
-use crate::cti::asterisk::originated::{call_id, hang_up_id, is_join_of};
+use crate::cti::asterisk::originated::{hang_up_id, is_join_of};
 use crate::cti::asterisk::route::USER_BUSY;
 
-/// How long the user's own phone rings before the call is given up.
-const PROMPT_MS: u64 = 20_000;
-
 impl<'a> Planner<'a> {
-    /// Calls the device's phone, which dials when it picks up. The channel id is made from the service's
-    /// correlator. Asterisk refuses a second channel with the same id, so no call is made twice.
-    pub(super) fn dial(
-        &self,
-        device: &str,
-        number: &str,
-        correlator: Option<&str>,
-        prompts: bool,
-    ) -> Planned<(Vec<Step>, String)> {
-        let id =
-            call_id(&correlator.and_then(text_of_hex).unwrap_or_else(|| format!("{}.{}", self.now.0, self.ticket.0)));
-        if self.channels.get(&id).is_some() {
-            return Ok((Vec::new(), id));
-        }
-        if !is_plain(number) {
-            return Err(Failure::invalid_called_device_id().into());
-        }
-        let [configured_id, ..] = self.ask(["callerid", "context", "aors"].map(|name| setting(device, name)))?;
-        let context = self.context(device)?;
-        let in_use = self.channels.of_device(device).filter(|channel| channel.stage == Stage::Up).last();
-        let mut originate = self
-            .call_phone(device, in_use, !prompts)?
-            .with("Context", context)
-            .with("Exten", number)
-            .with("Priority", "1")
-            .with("Timeout", &PROMPT_MS.to_string())
-            .with("ChannelId", &id)
-            .with("Variable", &format!("LYNCPIN_DIALLED={number}"));
-        let has_number = caller_id(configured_id).1.is_some();
-        if self.exists(context, number, None)? {
-            // The channel keeps the endpoint's caller ID, and the phone shows the number that it will call.
-            originate = originate.with("Variable", &format!("CONNECTEDLINE(num,i)={number}"));
-            if !has_number {
-                originate = originate.with("Variable", &format!("CALLERID(num)={device}"));
-            }
-        } else {
-            // The number may exist for this caller alone. Asterisk checks that against this field.
-            originate =
-                originate.with("CallerID", &if has_number { configured_id.to_owned() } else { format!("<{device}>") });
-        }
-        Ok((vec![Step::Send(vec![originate]), Step::Until(Goal::Begun(id.as_str().into()))], id))
-    }
-
     /// The channels of a call at its device. It may ring at several contacts.
     pub(super) fn channels_of(&self, call: &ConnectionId) -> impl Iterator<Item = &'a Channel> {
         self.channels.of_device(&call.device).filter(|channel| *channel.call == *call.call)
@@ -102,12 +55,4 @@ pub(super) fn end<'a>(channels: impl IntoIterator<Item = &'a Channel>, cause: u1
     let ended = |channel: &Channel| (hang_up(&channel.id, cause), Step::Until(Goal::Ended(channel.id.clone())));
     let (actions, ends): (Vec<_>, Vec<_>) = channels.into_iter().map(ended).unzip();
     [vec![Step::Try(actions)], ends].concat()
-}
-
-/// Decodes the text in a correlator; `None` if it is not one of ours.
-fn text_of_hex(hex: &str) -> Option<String> {
-    let digits: Option<Vec<u8>> = hex.chars().map(|c| c.to_digit(16).map(|digit| digit as u8)).collect();
-    let digits = digits.filter(|digits| !digits.is_empty() && digits.len() % 2 == 0)?;
-    let text: String = digits.chunks(2).map(|pair| char::from(pair[0] << 4 | pair[1])).collect();
-    text.chars().all(|c| c.is_ascii_alphanumeric() || c == '-').then_some(text)
 }

@@ -1,5 +1,7 @@
 //! The phones that are registered at one endpoint: which of them to use, and whether it obeys remote control.
 
+use std::cmp::Reverse;
+
 use super::{Planned, Planner, is_plain, setting};
 use crate::config::TalkEvents;
 use crate::csta::Failure;
@@ -7,10 +9,11 @@ use crate::cti::asterisk::actions::{read, read_on};
 use crate::cti::asterisk::block::Action;
 use crate::cti::asterisk::channel::{Channel, Stage};
 use crate::cti::asterisk::modules::Module;
-use crate::cti::asterisk::phones::{ALLOW_EVENTS, USER_AGENT, allows_talk, is_desk_phone};
+use crate::cti::asterisk::phones::{self, ALLOW_EVENTS, USER_AGENT, allows_talk, is_desk_phone};
 
 /// Contacts of one endpoint that are considered. FreePBX allows 100, and sites use a handful.
 const CONTACTS_MAX: usize = 16;
+const FIELDS: [&str; 5] = ["uri", "user_agent", "status", "expiration_time", "via_addr"];
 /// Headers that make phones of several makers answer by themselves.
 const PICK_UP: [&str; 2] = [
     "PJSIP_HEADER(add,Alert-Info)=<http://lyncpin>;info=alert-autoanswer;delay=0",
@@ -21,8 +24,34 @@ const PICK_UP: [&str; 2] = [
 pub struct Contact<'a> {
     /// Lower is preferred.
     rank: usize,
+    /// Equal phones register for equally long, so the latest registration expires last.
+    expires: Reverse<u64>,
     pub user_agent: &'a str,
     uri: &'a str,
+    /// The phone's own address, which differs from the one in `uri` behind a NAT.
+    via: &'a str,
+}
+
+impl Contact<'_> {
+    /// Whether `other` is an earlier registration of the same phone, which has restarted since.
+    fn replaces(&self, other: &Self) -> bool {
+        self.expires < other.expires
+            && self.user_agent == other.user_agent
+            && self.via == other.via
+            && without_port(self.uri) == without_port(other.uri)
+    }
+}
+
+/// A URI without its parameters.
+fn address(uri: &str) -> &str {
+    uri.split([';', '>']).next().unwrap_or_default().trim_start_matches('<')
+}
+
+fn without_port(uri: &str) -> &str {
+    match address(uri).rsplit_once(':') {
+        Some((rest, port)) if port.parse::<u16>().is_ok() => rest,
+        _ => address(uri),
+    }
 }
 
 impl<'a> Planner<'a> {
@@ -31,14 +60,15 @@ impl<'a> Planner<'a> {
         let list = |text: &'a str| text.split(',').map(str::trim).filter(|name| !name.is_empty());
         let [aors] = self.ask([setting(device, "aors")])?;
         let ids = self.request_all(list(aors).map(|aor| read(&format!("PJSIP_AOR({aor},contact)"))).collect())?;
-        let fields =
-            |id: &str| ["uri", "user_agent", "status"].map(|field| read(&format!("PJSIP_CONTACT({id},{field})")));
+        let fields = |id: &str| FIELDS.map(|field| read(&format!("PJSIP_CONTACT({id},{field})")));
         let answers = self.request_all(ids.into_iter().flat_map(list).take(CONTACTS_MAX).flat_map(fields).collect())?;
-        let reachable =
-            answers.as_chunks().0.iter().filter(|[uri, _, status]| !uri.is_empty() && *status != "Unreachable");
-        let mut contacts: Vec<_> = reachable
-            .map(|&[uri, user_agent, _]| Contact { rank: self.rank(user_agent, uri), user_agent, uri })
-            .collect();
+        let mut contacts = Vec::new();
+        for &[uri, user_agent, status, expires, via] in answers.as_chunks().0 {
+            if !uri.is_empty() && status != "Unreachable" {
+                let expires = Reverse(expires.parse().unwrap_or(0));
+                contacts.push(Contact { rank: self.rank(user_agent, uri), expires, user_agent, uri, via });
+            }
+        }
         contacts.sort();
         Ok(contacts)
     }
@@ -54,7 +84,6 @@ impl<'a> Planner<'a> {
         let device = channel.device().ok_or_else(Failure::invalid_connection_id)?;
         let [target, _] = self.ask([read_on(&channel.id, "CHANNEL(pjsip,target_uri)"), setting(device, "aors")])?;
         let contacts = self.contacts(device)?;
-        let address = |uri: &'a str| uri.split([';', '>']).next().unwrap_or_default().trim_start_matches('<');
         let host = |uri: &'a str| address(uri).rsplit(['@']).next().unwrap_or_default();
         let only = |is_it: &dyn Fn(&Contact<'a>) -> bool| {
             let mut found = contacts.iter().copied().filter(|contact| is_it(contact));
@@ -76,7 +105,7 @@ impl<'a> Planner<'a> {
     /// support may end the call instead, so an unknown phone does not count.
     pub(super) fn obeys(&self, channel: &Channel) -> Planned<bool> {
         if self.link.talk_events != TalkEvents::Auto || self.missing.contains(&Module::Notify) {
-            return Ok(self.contact_obeys("", ""));
+            return self.contact_obeys("", "");
         }
         let device = channel.device().ok_or_else(Failure::invalid_connection_id)?;
         let [events, user_agent] = self.ask([read_on(&channel.id, ALLOW_EVENTS), read_on(&channel.id, USER_AGENT)])?;
@@ -84,26 +113,29 @@ impl<'a> Planner<'a> {
             return Ok(allows_talk(events));
         }
         if !user_agent.is_empty() {
-            return Ok(self.contact_obeys(device, user_agent));
+            return self.contact_obeys(device, user_agent);
         }
-        Ok(self.contact_of(channel)?.is_some_and(|contact| self.contact_obeys(device, contact.user_agent)))
+        self.contact_of(channel)?.map_or(Ok(false), |contact| self.contact_obeys(device, contact.user_agent))
     }
 
-    pub fn contact_obeys(&self, device: &str, user_agent: &str) -> bool {
-        !self.missing.contains(&Module::Notify)
-            && match self.link.talk_events {
-                TalkEvents::Always => true,
-                TalkEvents::Never => false,
-                TalkEvents::Auto => self.phones.obeys(device, user_agent),
-            }
+    pub fn contact_obeys(&self, device: &str, user_agent: &str) -> Planned<bool> {
+        if self.missing.contains(&Module::Notify) {
+            return Ok(false);
+        }
+        if self.link.talk_events != TalkEvents::Auto {
+            return Ok(self.link.talk_events == TalkEvents::Always);
+        }
+        if let Some(obeys) = self.phones.learned(device, user_agent) {
+            return Ok(obeys);
+        }
+        let [stored] = self.ask([phones::read_stored(device, user_agent)])?;
+        Ok(phones::obeys(stored, user_agent))
     }
 
     /// Whether the first of these contacts is the desk phone beyond doubt.
     pub fn is_first_certain(&self, contacts: &[Contact<'_>]) -> bool {
-        match contacts {
-            [first, second, ..] => first.rank < second.rank,
-            _ => true,
-        }
+        let Some((first, others)) = contacts.split_first() else { return true };
+        others.iter().all(|other| first.rank < other.rank || first.replaces(other))
     }
 
     /// Calls one phone of the device: the one that has the channel `in_use`, else the preferred one. It picks up by

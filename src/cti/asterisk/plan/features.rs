@@ -8,7 +8,6 @@ use crate::cti::asterisk::actions::{read, read_database};
 use crate::cti::asterisk::block::Action;
 use crate::cti::asterisk::modules::Module;
 use crate::cti::asterisk::monitors::Endpoint;
-use crate::cti::asterisk::number::{caller_id, is_extension};
 
 /// forwardImmediate, forwardBusy and forwardNoAns with their database families and FreePBX's lamps, if the site has them.
 fn kinds(astdb: &AstDb) -> impl Iterator<Item = (&'static str, &str, &'static str)> {
@@ -19,6 +18,7 @@ fn kinds(astdb: &AstDb) -> impl Iterator<Item = (&'static str, &str, &'static st
 
 /// The features of this link: without those that Asterisk lacks, and those without a database family at this site.
 pub fn offered(astdb: &AstDb) -> Features {
+    let astdb = if astdb.is_auto() { &AstDb::freepbx() } else { astdb };
     let mut missing = vec![
         "singleStepConference",
         "setMessageWaitingIndicator",
@@ -51,25 +51,24 @@ fn store(family: &str, key: &str, value: &str) -> Step {
     }
 }
 
-impl<'a> Planner<'a> {
-    fn is_freepbx(&self) -> bool {
-        self.link.astdb == AstDb::freepbx()
-    }
-
+impl Planner<'_> {
     /// The features of the link, without those that would be refused for every call of this phone.
     pub(super) fn features(&self, device: &str) -> Plan {
         if !is_plain(device) {
             return Err(Failure::invalid_device_id().into());
         }
-        let obeys = self.contacts(device)?.first().is_none_or(|phone| self.contact_obeys(device, phone.user_agent));
+        let can_pick_up = self.allowed(SideEffect::Answer).and(self.loaded(Module::Pickup)).is_ok();
+        let can_mute = self.loaded(Module::Mute).is_ok();
+        let obeys =
+            || self.contacts(device)?.first().map_or(Ok(true), |phone| self.contact_obeys(device, phone.user_agent));
         let needs = [
-            ("answerCall", obeys || self.allowed(SideEffect::Answer).and(self.loaded(Module::Pickup)).is_ok()),
-            ("holdCall consultationCall alternateCall", obeys || self.loaded(Module::Mute).is_ok()),
+            ("answerCall", can_pick_up || obeys()?),
+            ("holdCall consultationCall alternateCall", can_mute || obeys()?),
             ("conferenceCall", self.loaded(Module::BridgeAdd).is_ok()),
             ("setForwarding setDoNotDisturb", self.extension(device)?.is_some()),
         ];
         let missing: Vec<&str> = needs.into_iter().filter(|(_, is_met)| !is_met).map(|(leaves, _)| leaves).collect();
-        let features = offered(&self.link.astdb).without(&missing.join(" "));
+        let features = offered(&self.families(device)?).without(&missing.join(" "));
         Ok((Vec::new(), Finish::Is(Outcome::GetCstaFeatures { features })))
     }
 
@@ -81,30 +80,18 @@ impl<'a> Planner<'a> {
         let settings = ["context", "callerid", "mailboxes", "aors"].map(|name| setting(device, name));
         let state = self.request_all([state].into_iter().chain(settings).collect())?[0];
         self.endpoint_context(device)?;
-        let (extension, mailboxes) = (self.extension(device)?.map(str::to_owned), self.mailboxes(device)?);
-        Ok(Endpoint { extension, mailboxes, is_unavailable: Endpoint::is_unavailable(state) })
-    }
-
-    /// The extension of the device's user. It is the endpoint's name at simple sites only. A caller ID may be the
-    /// extension, but also the number of the switchboard.
-    pub fn extension<'d>(&self, device: &'d str) -> Planned<Option<&'d str>>
-    where
-        'a: 'd,
-    {
-        if self.is_freepbx() {
-            let [user] = self.ask([read_database("DEVICE", &format!("{device}/user"))])?;
-            if !user.is_empty() {
-                return Ok(Some(user).filter(|user| is_extension(user)));
-            }
-        }
-        let [configured_id] = self.ask([setting(device, "callerid")])?;
-        let presented = caller_id(configured_id).1.filter(|number| is_extension(number));
-        let presented = presented.filter(|number| !is_extension(device) || device.ends_with(number));
-        Ok(presented.or(Some(device).filter(|device| is_extension(device))))
+        Ok(Endpoint {
+            extension: self.extension(device)?,
+            expected_user: self.expected_user(device)?,
+            forwarding_family: self.families(device)?.always,
+            mailboxes: self.mailboxes(device)?,
+            is_unavailable: Endpoint::is_unavailable(state),
+            is_lent: self.is_lent(device)?,
+        })
     }
 
     fn user(&self, device: &str) -> Planned<String> {
-        Ok(self.extension(device)?.ok_or_else(Failure::request_incompatible_with_device)?.to_owned())
+        Ok(self.extension(device)?.ok_or_else(Failure::request_incompatible_with_device)?)
     }
 
     fn mailboxes(&self, device: &str) -> Planned<Vec<String>> {
@@ -117,8 +104,9 @@ impl<'a> Planner<'a> {
         };
         let mut names: Vec<&str> = lists.iter().flat_map(|list| list.split(',')).map(str::trim).collect();
         names.retain(|name| !name.is_empty());
+        let extension = self.extension(device)?;
         if names.is_empty() {
-            names.extend(self.extension(device)?);
+            names.extend(extension.as_deref());
         }
         Ok(names
             .iter()
@@ -137,10 +125,11 @@ impl<'a> Planner<'a> {
     /// FreePBX has one for the user, and one for each of the user's devices.
     fn lamps(&self, lamp: &str, device: &str, extension: &str, state: &str) -> Planned<Step> {
         let mut names = vec![format!("{lamp}{extension}")];
-        if self.is_freepbx() {
+        if self.is_freepbx(device)? {
             let [devices] = self.ask([read_database("AMPUSER", &format!("{extension}/device"))])?;
             let devices = devices.split('&').filter(|other| is_plain(other) && *other != device);
-            names.extend(devices.chain([device]).map(|device| format!("DEV{lamp}{device}")));
+            let own = (!self.is_lent(device)?).then_some(device);
+            names.extend(devices.chain(own).map(|device| format!("DEV{lamp}{device}")));
         }
         let set = |name: &String| {
             Action::new("Setvar").with("Variable", &format!("DEVICE_STATE(Custom:{name})")).with("Value", state)
@@ -151,7 +140,8 @@ impl<'a> Planner<'a> {
     /// `to`: `None` switches the forwarding off. The dial plan forwards with its own rights, so the phone must be
     /// allowed to call the number.
     pub(super) fn set_forwarding(&self, device: &str, kind: &str, to: Option<&str>) -> Plan {
-        let supported = kinds(&self.link.astdb).find(|(candidate, ..)| *candidate == kind);
+        let families = self.families(device)?;
+        let supported = kinds(&families).find(|(candidate, ..)| *candidate == kind);
         let (_, family, lamp) = supported.ok_or_else(Failure::invalid_forwarding_type)?;
         let extension = self.user(device)?;
         if let Some(to) = to
@@ -166,7 +156,8 @@ impl<'a> Planner<'a> {
     }
 
     pub(super) fn forwarding(&self, device: &str) -> Plan {
-        let kinds: Vec<_> = kinds(&self.link.astdb).collect();
+        let families = self.families(device)?;
+        let kinds: Vec<_> = kinds(&families).collect();
         if kinds.is_empty() {
             return Err(Failure::service_not_supported().into());
         }
@@ -183,22 +174,22 @@ impl<'a> Planner<'a> {
     }
 
     pub(super) fn set_do_not_disturb(&self, device: &str, on: bool) -> Plan {
-        let (family, extension) = (self.family_of_do_not_disturb()?, self.user(device)?);
+        let (family, extension) = (self.family_of_do_not_disturb(device)?, self.user(device)?);
         // The lamp is part of the phone's hint. With NOT_INUSE, an unplugged phone would count as free.
         let lamps = self.lamps("DND", device, &extension, if on { "BUSY" } else { "UNAVAILABLE" })?;
-        let steps = vec![store(family, &extension, if on { "YES" } else { "" }), lamps];
+        let steps = vec![store(&family, &extension, if on { "YES" } else { "" }), lamps];
         Ok((steps, Finish::ForUser(extension, Outcome::SetDoNotDisturb)))
     }
 
     pub(super) fn do_not_disturb(&self, device: &str) -> Plan {
-        let (family, extension) = (self.family_of_do_not_disturb()?, self.user(device)?);
-        let [value] = self.ask([read_database(family, &extension)])?;
+        let (family, extension) = (self.family_of_do_not_disturb(device)?, self.user(device)?);
+        let [value] = self.ask([read_database(&family, &extension)])?;
         let on = !matches!(value, "" | "0");
         Ok((Vec::new(), Finish::ForUser(extension, Outcome::GetDoNotDisturb { on })))
     }
 
-    fn family_of_do_not_disturb(&self) -> Planned<&'a str> {
-        let family = &self.link.astdb.do_not_disturb;
+    fn family_of_do_not_disturb(&self, device: &str) -> Planned<String> {
+        let family = self.families(device)?.do_not_disturb;
         if family.is_empty() { Err(Failure::service_not_supported().into()) } else { Ok(family) }
     }
 }

@@ -39,19 +39,20 @@ impl Planner<'_> {
     fn hold_in_asterisk(&self, channel: &Channel, device: &str) -> Steps {
         self.loaded(Module::Mute)?;
         let id: ChannelId = hold_id(&channel.id).into();
+        let stand_in = self.channels.stand_in(channel);
         let reach = self.channels.reach(channel);
         // In a conference the others go on talking, and an application needs no music.
         let can_play = self.loaded(Module::BridgeAdd).and(self.loaded(Module::Music)).is_ok();
         let listener = match reach.ends[..] {
-            [End::Party(remote)] if !reach.has_room && can_play && self.can_mix(channel)? => Some(remote),
+            [End::Party(remote)] if !reach.has_room && can_play && self.can_mix(stand_in)? => Some(remote),
             _ => None,
         };
-        let (writes, originate, goal) = if let Some(listener) = listener.filter(|_| channel.bridge.is_some()) {
+        let (writes, originate, goal) = if let Some(listener) = listener.filter(|_| stand_in.bridge.is_some()) {
             let classes = self.ask([read_on(&listener.id, "CHANNEL(musicclass)"), setting(device, "moh_suggest")])?;
             let class = classes.into_iter().find(|class| is_plain(class)).unwrap_or_default();
             // `MusicOnHold` returns at once if the class has no music.
             let music = [("Answer", ""), ("MusicOnHold", "${LYNCPIN_MUSIC}"), WAIT];
-            let (writes, originate) = local_pair(&id, ("BridgeAdd", &channel.name), "music", &music);
+            let (writes, originate) = local_pair(&id, ("BridgeAdd", &stand_in.name), "music", &music);
             // As the first party of each pair in the bridge, it takes their call records with it.
             let originate = originate.with("Variable", "CDR_PROP(party_a)=1");
             (writes, originate.with("Variable", &format!("_LYNCPIN_MUSIC={class}")), Goal::Bridged(id.clone()))

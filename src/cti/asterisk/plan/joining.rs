@@ -26,7 +26,8 @@ const FREE_AFTER_MS: u64 = 150;
 struct Side<'a> {
     leg: Leg,
     local: &'a Channel,
-    /// The other channels in its bridge. Empty if it rings, waits, or is in a room.
+    stand_in: &'a Channel,
+    /// The other channels in the stand-in's bridge. Empty if it rings, waits, or is in a room.
     peers: Vec<&'a Channel>,
 }
 
@@ -38,10 +39,11 @@ impl<'a> Planner<'a> {
             return Err(failure().into());
         }
         self.settled(channel)?;
-        let (hold_channel, is_call) =
-            (hold_id(&channel.id), self.channels.bridge_kind(channel) == Some(BridgeKind::Call));
-        let peers = self.channels.bridged_with(channel).filter(|peer| is_call && *peer.id != hold_channel).collect();
-        Ok(Side { leg, local: channel, peers })
+        let stand_in = self.channels.stand_in(channel);
+        let hold_channel = hold_id(&channel.id);
+        let is_call = self.channels.bridge_kind(stand_in) == Some(BridgeKind::Call);
+        let peers = self.channels.bridged_with(stand_in).filter(|peer| is_call && *peer.id != hold_channel).collect();
+        Ok(Side { leg, local: channel, stand_in, peers })
     }
 
     /// Two calls that lead to each other cannot be joined: that would close a loop.
@@ -64,7 +66,7 @@ impl<'a> Planner<'a> {
                 let join = if let ([one], [other]) = (one, other) {
                     self.connect(one, other)?
                 } else {
-                    self.join(second.local, first.local)?
+                    self.join(second.local, first.stand_in)?
                 };
                 [join, end([first.local, second.local], NORMAL_CLEARING)].concat()
             }
@@ -80,17 +82,17 @@ impl<'a> Planner<'a> {
     /// the running `Dial` or `Queue`. So that call ends, and the caller is sent to the same number: ring time,
     /// voicemail and fallbacks apply as for any call.
     fn send_again(&self, caller: &Side<'a>, target: &Side<'a>, device: &str) -> Steps {
-        let number = target.local.route.as_ref().map(|route| &*route.number).filter(|number| !number.is_empty());
-        let (Some(number), false) = (number, caller.peers.is_empty()) else {
+        let number = self.channels.number_dialled(target.stand_in);
+        let (Some(number), false) = (number.as_deref(), caller.peers.is_empty()) else {
             return Err(Failure::request_incompatible_with_connection().into());
         };
         let send = self.send_to(caller, self.context(device)?, number)?;
         let held = ConnectionId::new(&*caller.local.call, device);
         let mut steps = [vec![Step::ResumeOnFailure(held)], end([target.local], ANSWERED_ELSEWHERE)].concat();
-        let ringing = self.channels.ringing_for(target.local);
+        let ringing = self.channels.ringing_for(target.stand_in);
         steps.extend(ringing.iter().map(|phone| Step::Until(Goal::Ended(phone.id.clone()))));
         steps.extend((!ringing.is_empty()).then_some(Step::Pause(FREE_AFTER_MS)));
-        let (Some(space), [peer]) = (&target.local.parking_space, &caller.peers[..]) else {
+        let (Some(space), [peer]) = (&target.stand_in.parking_space, &caller.peers[..]) else {
             return Ok([steps, send].concat());
         };
         // The user has heard the number of this parking space. The wish for it must not outlast the transfer.
@@ -105,11 +107,13 @@ impl<'a> Planner<'a> {
         if !self.exists(context, number, Some(peer))? {
             return Err(Failure::invalid_destination().into());
         }
-        let transfer =
-            Action::new("BlindTransfer").with("Channel", &side.local.id).with("Context", context).with("Exten", number);
+        let transfer = Action::new("BlindTransfer")
+            .with("Channel", &side.stand_in.id)
+            .with("Context", context)
+            .with("Exten", number);
         let sent = Step::Sent(side.local.call.to_string(), number.to_owned());
         // Asterisk parks a caller only after its response, and drops the caller if the user's channel has ended.
-        let parted = Step::Until(Goal::Parted(side.local.id.clone(), peer.id.clone()));
+        let parted = Step::Until(Goal::Parted(side.stand_in.id.clone(), peer.id.clone()));
         let steps = vec![Step::Send(vec![transfer]), sent, parted];
         // With the channel that plays the music, Asterisk would transfer the call as a conference.
         Ok([self.release(side.local), steps, end([side.local], NORMAL_CLEARING)].concat())
@@ -131,9 +135,11 @@ impl<'a> Planner<'a> {
             return Err(Failure::invalid_connection_state().into());
         };
         let [application] = self.ask([read_on(&caller.id, "CHANNEL(appname)")])?;
-        let is_for_others =
-            |called: &Channel| called.dial_is(DialState::Pending) && called.device() != channel.device();
-        if application.eq_ignore_ascii_case("Queue") || self.channels.called_by(caller).any(is_for_others) {
+        let mut is_for_others = application.eq_ignore_ascii_case("Queue");
+        for called in self.channels.called_by(caller).filter(|called| called.dial_is(DialState::Pending)) {
+            is_for_others = is_for_others || !self.are_of_one_user(channel, called)?;
+        }
+        if is_for_others {
             self.allowed(SideEffect::Redirect)?;
         }
         let context = self.context_of_call(channel, "FORWARD_CONTEXT")?;
@@ -156,18 +162,18 @@ impl<'a> Planner<'a> {
         }
         self.may_leave(first.local)?;
         let [ends, stays] =
-            self.ask([first.local, second.local].map(|channel| read_on(&channel.id, "MIXMONITOR_FILENAME")))?;
+            self.ask([first.stand_in, second.stand_in].map(|channel| read_on(&channel.id, "MIXMONITOR_FILENAME")))?;
         if !ends.is_empty() && stays.is_empty() {
             self.allowed(SideEffect::Transfer)?;
         }
-        let steps = [self.join(second.local, first.local)?, end([first.local], NORMAL_CLEARING)].concat();
+        let steps = [self.join(second.local, first.stand_in)?, end([first.local], NORMAL_CLEARING)].concat();
         let parties = first.leg.call.parties.keys().chain(second.leg.call.parties.keys()).map(String::as_str);
         let connections = rows(&active.call, std::iter::once(&*active.device).chain(parties));
         Ok((steps, Finish::Is(Outcome::ConferenceCall { conference: active.clone(), connections })))
     }
 
     /// A queue that has called the phone without a Local channel logs the end of that channel as the end of the call.
-    fn may_leave(&self, channel: &Channel) -> Planned<()> {
+    pub(super) fn may_leave(&self, channel: &Channel) -> Planned<()> {
         if self.is_queue_member(channel)? { self.allowed(SideEffect::Transfer) } else { Ok(()) }
     }
 

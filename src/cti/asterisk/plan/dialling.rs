@@ -1,0 +1,166 @@
+//! Calls from the client. Asterisk calls the user's phone first, and dials when it has picked up.
+//!
+//! Asterisk bills a call from the moment at which the channel in the dial plan is answered. If that is the phone's
+//! channel, all ring time is billed. So the dial plan can run on a Local channel, which is answered with the call:
+//!
+//! ```text
+//! phone ═ Local;1 ─ Local;2 → called party       Local;2 stands in for the phone, and has the call record
+//! ```
+//!
+//! There the dial plan cannot read the phone's endpoint or its variables, and a site may bar calls by them. FreePBX
+//! identifies a phone by its caller ID.
+
+use super::{Goal, Planned, Planner, Step, is_plain, setting};
+use crate::config::DialChannel;
+use crate::csta::{ConnectionId, Failure, LocalState};
+use crate::cti::asterisk::actions::{NORMAL_CLEARING, hang_up, read, read_database};
+use crate::cti::asterisk::block::Action;
+use crate::cti::asterisk::channel::Stage;
+use crate::cti::asterisk::dial_plan::{CONTEXT, NO_RECORD, extension};
+use crate::cti::asterisk::modules::Module;
+use crate::cti::asterisk::number::caller_id;
+use crate::cti::asterisk::originated::call_id;
+use crate::cti::asterisk::refusal::Refusal;
+
+/// How long the user's own phone rings before the call is given up.
+const PROMPT_MS: u64 = 20_000;
+
+/// The extension for the phone's channel. An answered phone plays no tones by itself.
+const CALL: &str = "call";
+const CALL_STEPS: [(&str, &str); 7] = [
+    (
+        "MSet",
+        "_LYNCPIN_NUMBER=${LYNCPIN_DIALLED},_LYNCPIN_LANGUAGE=${CHANNEL(language)},\
+         _LYNCPIN_LOT=${CHANNEL(parkinglot)},_TRANSFER_CONTEXT=${TRANSFER_CONTEXT}",
+    ),
+    ("Dial", "Local/${LYNCPIN_DEVICE}@lyncpin/nm"),
+    ("GotoIf", r#"$["${DIALSTATUS}" = "BUSY"]?6"#),
+    ("GotoIf", r#"$["${DIALSTATUS}" = "CONGESTION"]?7"#),
+    ("Hangup", ""),
+    ("Busy", "3"),
+    ("Congestion", "3"),
+];
+/// The extension for the Local channel, which is named after the device. It takes over the settings that `Dial` does
+/// not pass on. A parked call that times out calls the name of the channel that parked it, and must reach the phone.
+const STAND_IN_STEPS: [(&str, &str); 4] = [
+    ("GotoIf", r#"$["${LYNCPIN_NUMBER}" = ""]?4"#),
+    (
+        "MSet",
+        "CHANNEL(language)=${LYNCPIN_LANGUAGE},CHANNEL(parkinglot)=${LYNCPIN_LOT},CALLERID(dnid)=${LYNCPIN_NUMBER}",
+    ),
+    ("Goto", "${LYNCPIN_CONTEXT},${LYNCPIN_NUMBER},1"),
+    ("Dial", "PJSIP/${EXTEN}"),
+];
+
+impl Planner<'_> {
+    /// Calls the device's phone, which dials when it picks up. The channel id is made from the service's
+    /// correlator. Asterisk refuses a second channel with the same id, so no call is made twice.
+    pub(super) fn dial(
+        &self,
+        device: &str,
+        number: &str,
+        correlator: Option<&str>,
+        prompts: bool,
+    ) -> Planned<(Vec<Step>, String)> {
+        let id =
+            call_id(&correlator.and_then(text_of_hex).unwrap_or_else(|| format!("{}.{}", self.now.0, self.ticket.0)));
+        if self.channels.get(&id).is_some() {
+            return Ok((Vec::new(), id));
+        }
+        if !is_plain(number) {
+            return Err(Failure::invalid_called_device_id().into());
+        }
+        let context = self.context(device)?;
+        let [configured_id, pickup_code, _] =
+            self.ask([setting(device, "callerid"), read("FEATURE(pickupexten)"), setting(device, "aors")])?;
+        if self.is_lent(device)? {
+            return Err(Refusal::lent_phone().into());
+        }
+        let in_use = self.channels.of_device(device).filter(|channel| channel.stage == Stage::Up).last();
+        let mut originate = self
+            .call_phone(device, in_use, !prompts)?
+            .with("Timeout", &PROMPT_MS.to_string())
+            .with("ChannelId", &id)
+            .with("Variable", &format!("LYNCPIN_DIALLED={number}"));
+        let has_number = caller_id(configured_id).1.is_some();
+        let exists = number == pickup_code || self.exists(context, number, None)?;
+        if exists {
+            // The channel keeps the endpoint's caller ID, and the phone shows the number that it will call.
+            originate = originate.with("Variable", &format!("CONNECTEDLINE(num,i)={number}"));
+            if !has_number {
+                originate = originate.with("Variable", &format!("CALLERID(num)={device}"));
+            }
+        } else {
+            // The number may exist for this caller alone. Asterisk checks that against this field.
+            originate =
+                originate.with("CallerID", &if has_number { configured_id.to_owned() } else { format!("<{device}>") });
+        }
+        // Many feature codes act on the phone's channel, and no event would name the phone's own number as dialled.
+        let is_billed = !is_feature_code(number) && number != caller_id(configured_id).1.unwrap_or(device);
+        let mut writes = Vec::new();
+        if number == pickup_code {
+            // The SIP driver handles this code before the dial plan.
+            self.loaded(Module::Pickup)?;
+            originate = originate.with("Application", "Pickup");
+        } else if exists && is_billed && self.dials_on_local_channel(device)? {
+            writes = [extension(CALL, &CALL_STEPS), extension(device, &STAND_IN_STEPS)].concat();
+            originate = sent_to(originate, CONTEXT, CALL)
+                .with("Variable", NO_RECORD)
+                .with("Variable", &format!("LYNCPIN_DEVICE={device}"))
+                .with("Variable", &format!("_LYNCPIN_CONTEXT={context}"));
+        } else {
+            originate = sent_to(originate, context, number);
+        }
+        Ok((vec![Step::Send(writes), Step::Send(vec![originate]), Step::Until(Goal::Begun(id.as_str().into()))], id))
+    }
+
+    /// Whether the calls of this phone's client are billed from their answer.
+    pub fn dials_on_local_channel(&self, device: &str) -> Planned<bool> {
+        let can_name_extension = !device.starts_with('_') && !device.contains('@');
+        if !can_name_extension || self.loaded(Module::CallRecords).is_err() {
+            return Ok(false);
+        }
+        if self.link.dial_channel != DialChannel::Auto {
+            return Ok(self.link.dial_channel == DialChannel::Local);
+        }
+        // FreePBX bars the phones that may only call for help by the names of their channels.
+        Ok(self.is_freepbx(device)? && self.ask([read_database("EDEVICE", &format!("{device}/user"))])? == [""])
+    }
+
+    /// Holds the call, and dials. If the phone takes no second call, the first one is resumed.
+    pub(super) fn consult(
+        &self,
+        existing: &ConnectionId,
+        number: &str,
+        correlator: Option<&str>,
+    ) -> Planned<(Vec<Step>, String)> {
+        let (leg, channel) = self.leg(existing)?;
+        // Else the user would learn only after the consultation that the call cannot be transferred.
+        self.may_leave(channel)?;
+        if !self.may_dial(&existing.device, number)? {
+            return Err(Failure::invalid_called_device_id().into());
+        }
+        let mut steps = if leg.call.local == LocalState::Hold { Vec::new() } else { self.hold(existing)? };
+        let (dial, id) = self.dial(&existing.device, number, correlator, false)?;
+        steps.push(Step::OnFailure(vec![hang_up(&id, NORMAL_CLEARING)]));
+        steps.extend(dial);
+        steps.push(Step::Until(Goal::Accepted(id.as_str().into())));
+        Ok((steps, id))
+    }
+}
+
+fn is_feature_code(number: &str) -> bool {
+    !number.starts_with(|first: char| first.is_ascii_digit() || first == '+')
+}
+
+fn sent_to(originate: Action, context: &str, number: &str) -> Action {
+    originate.with("Context", context).with("Exten", number).with("Priority", "1")
+}
+
+/// Decodes the text in a correlator; `None` if it is not one of ours.
+fn text_of_hex(hex: &str) -> Option<String> {
+    let digits: Option<Vec<u8>> = hex.chars().map(|c| c.to_digit(16).map(|digit| digit as u8)).collect();
+    let digits = digits.filter(|digits| !digits.is_empty() && digits.len() % 2 == 0)?;
+    let text: String = digits.chunks(2).map(|pair| char::from(pair[0] << 4 | pair[1])).collect();
+    text.chars().all(|c| c.is_ascii_alphanumeric() || c == '-').then_some(text)
+}

@@ -1,0 +1,115 @@
+//! The user of a phone. FreePBX has its devices and users in Asterisk's database, which also shows that a site has
+//! FreePBX.
+
+use super::{Planned, Planner, is_plain, setting};
+use crate::config::AstDb;
+use crate::cti::asterisk::actions::read_database;
+use crate::cti::asterisk::block::Action;
+use crate::cti::asterisk::channel::Channel;
+use crate::cti::asterisk::number::{caller_id, is_extension};
+
+/// The question for the user who is logged in at a device of FreePBX. The answer is `none` after a log-out.
+pub fn logged_in_user(device: &str) -> Action {
+    read_database("DEVICE", &format!("{device}/user"))
+}
+
+impl<'a> Planner<'a> {
+    /// The user who is logged in at the device, and whether FreePBX has a user with the device's name.
+    fn freepbx_entries(&self, device: &str) -> Planned<(&'a str, bool)> {
+        let of_user = |key: &str| read_database("AMPUSER", &format!("{device}/{key}"));
+        let [user, devices, name] = self.ask([logged_in_user(device), of_user("device"), of_user("cidname")])?;
+        Ok((user, !devices.is_empty() || !name.is_empty()))
+    }
+
+    /// Whether FreePBX manages this phone.
+    pub(super) fn is_freepbx(&self, device: &str) -> Planned<bool> {
+        if !self.link.astdb.is_auto() {
+            return Ok(self.link.astdb == AstDb::freepbx());
+        }
+        let (user, is_named_after_user) = self.freepbx_entries(device)?;
+        Ok(!user.is_empty() || is_named_after_user)
+    }
+
+    /// Where the dial plan stores the forwarding and do-not-disturb of this phone.
+    pub(super) fn families(&self, device: &str) -> Planned<AstDb> {
+        Ok(if self.is_freepbx(device)? {
+            AstDb::freepbx()
+        } else if self.link.astdb.is_auto() {
+            AstDb::default()
+        } else {
+            self.link.astdb.clone()
+        })
+    }
+
+    /// The FreePBX user to whom the phone belongs: its default user, else the one after whom it is named. `None`: it
+    /// belongs to the user who is logged in.
+    fn owner(&self, device: &str) -> Planned<Option<String>> {
+        if !self.is_freepbx(device)? {
+            return Ok(None);
+        }
+        let [default_user] = self.ask([read_database("DEVICE", &format!("{device}/default_user"))])?;
+        if is_extension(default_user) {
+            return Ok(Some(default_user.to_owned()));
+        }
+        let (_, is_named_after_user) = self.freepbx_entries(device)?;
+        Ok(is_named_after_user.then(|| device.to_owned()))
+    }
+
+    /// The user whom a monitor must find logged in. `None`: any user.
+    pub(super) fn expected_user(&self, device: &str) -> Planned<Option<String>> {
+        if !self.is_freepbx(device)? {
+            return Ok(None);
+        }
+        let [user, kind] = self.ask([logged_in_user(device), read_database("DEVICE", &format!("{device}/type"))])?;
+        if kind == "fixed" {
+            Ok(None)
+        } else if user.is_empty() {
+            self.extension(device)
+        } else {
+            self.owner(device)
+        }
+    }
+
+    /// Whether the phone's owner has logged out there, or another user has logged in.
+    pub(super) fn is_lent(&self, device: &str) -> Planned<bool> {
+        let Some(owner) = self.owner(device)? else { return Ok(false) };
+        let [user] = self.ask([logged_in_user(device)])?;
+        Ok(!user.is_empty() && user != owner)
+    }
+
+    /// The extension of the user whose client controls this phone.
+    pub(super) fn extension(&self, device: &str) -> Planned<Option<String>> {
+        match self.owner(device)? {
+            Some(owner) => Ok(Some(owner)),
+            None => self.present_extension(device),
+        }
+    }
+
+    /// The extension whose calls ring at the phone. It is the endpoint's name at simple sites only. A caller ID may be
+    /// the extension, but also the number of the switchboard.
+    fn present_extension(&self, device: &str) -> Planned<Option<String>> {
+        if self.is_freepbx(device)? {
+            let [user] = self.ask([logged_in_user(device)])?;
+            if !user.is_empty() {
+                return Ok(is_extension(user).then(|| user.to_owned()));
+            }
+        }
+        let [configured_id] = self.ask([setting(device, "callerid")])?;
+        let presented = caller_id(configured_id).1.filter(|number| is_extension(number));
+        let presented = presented.filter(|number| !is_extension(device) || device.ends_with(number));
+        Ok(presented.or(Some(device).filter(|device| is_extension(device))).map(str::to_owned))
+    }
+
+    /// Whether both channels lead to phones of one user, such as a desk phone and an app.
+    pub(super) fn are_of_one_user(&self, one: &Channel, other: &Channel) -> Planned<bool> {
+        let (Some(device), Some(other_device)) = (one.device(), other.device()) else { return Ok(false) };
+        if device == other_device {
+            return Ok(true);
+        }
+        if !is_plain(device) || !is_plain(other_device) || other.is_called_line() {
+            return Ok(false);
+        }
+        let extension = self.present_extension(device)?;
+        Ok(extension.is_some() && extension == self.present_extension(other_device)?)
+    }
+}
