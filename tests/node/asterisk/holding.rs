@@ -159,6 +159,24 @@ fn a_call_that_the_phone_holds_is_resumed_by_a_second_call_if_the_site_accepts_i
 
 #[test]
 #[ignore = "needs Asterisk and root"]
+fn a_consultation_is_not_ended_if_the_held_call_may_not_be_resumed() {
+    with_all(Wanted { mode: "plain", cti: "side_effects = []", ..Wanted::default() }, async |_, [ann, bob]| {
+        let (customer, held) = ann.takes_call("").await;
+        ann.at_phone("hold");
+        ann.shows_one(Held).await;
+        ann.at_phone(&format!("dial {}", bob.phone));
+        bob.phone_has(&["ringing"]).await;
+        bob.at_phone("answer");
+        let active = ann.shows(&[Held, Talking]).await.remove(1);
+        assert_eq!(refused(ann.reconnect(&active, &held).await), "requestIncompatibleWithDevice");
+        bob.phone_has(&["up"]).await;
+        bob.at_phone("hangup");
+        customer.act("hangup");
+    });
+}
+
+#[test]
+#[ignore = "needs Asterisk and root"]
 fn a_slow_phone_keeps_its_remote_control() {
     with("", async |_, [ann, bob]| {
         let (call, _) = talk(ann, bob).await;

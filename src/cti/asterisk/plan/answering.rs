@@ -49,7 +49,7 @@ impl Planner<'_> {
     fn pick_up(&self, leg: &Leg, channel: &Channel, device: &str) -> Steps {
         self.allowed(SideEffect::Answer)?;
         self.loaded(Module::Pickup)?;
-        let originate = self.call_phone(device, Some(channel), true)?;
+        let originate = self.with_codecs_of(channel, self.call_phone(device, Some(channel), true)?)?;
         Ok(second_call(
             originate.with("Application", "PickupChan").with("Data", &channel.name),
             channel,

@@ -102,7 +102,8 @@ impl Planner<'_> {
                 (Goal::Resumed(channel.id.clone()), fallback(self.replace_held(&leg, channel, &call.device))?);
             match self.obeys(channel)? {
                 true => steps.push(Step::Command(notify(channel, "talk"), resumed, by_asterisk)),
-                false if follows_clear => steps.push(Step::AwaitPhone(resumed, by_asterisk)),
+                // The other call must not end unless this one can be resumed.
+                false if follows_clear => steps.push(Step::AwaitPhone(resumed, Ok(by_asterisk?))),
                 false => steps.extend(by_asterisk?),
             }
         }
