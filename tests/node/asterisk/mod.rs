@@ -22,6 +22,7 @@ mod parties;
 mod phones;
 mod progress;
 mod random;
+mod records;
 mod requests;
 mod rig;
 mod rights;
