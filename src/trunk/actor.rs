@@ -258,6 +258,8 @@ impl CallActor {
                 ctx.address().do_send(SessionNotice::FlowClosed { flow, is_broken: true });
             }
             Loss::Others => self.resume_within(RETRY_INTERVAL_MS, ctx),
+            // No timer repeats a refusal, and without it the caller does not try its next gateway (RFC 3261 §18.2.2).
+            Loss::Nothing if self.call.has_unconfirmed_refusal() => self.resume_within(RETRY_INTERVAL_MS, ctx),
             Loss::Nothing if !was_used || self.call.has_ended() => {}
             Loss::Nothing if self.call.is_in_set_up() => self.resume_within(RESUME_INTERVAL_MS, ctx),
             Loss::Nothing if self.ms_until_resume(RESUME_INTERVAL_MS) == 0 => self.resume(ctx),
@@ -270,7 +272,8 @@ impl CallActor {
         let is_remote = |flow: &FlowId| self.trunk.connections.node_of(*flow).is_some();
         // A node that serves alone uses no flow of another one.
         let may_be_relayed = self.call.is_in_set_up() && !self.is_continued;
-        if (is_broken || may_be_relayed || self.last_flows.iter().any(is_remote)) && !self.call.has_ended() {
+        let may_have_lost = is_broken || may_be_relayed || self.last_flows.iter().any(is_remote);
+        if (may_have_lost && !self.call.has_ended()) || self.call.has_unconfirmed_refusal() {
             self.step(Input::Resume, ctx);
         }
     }

@@ -35,6 +35,11 @@ impl Call {
             || self.sent.iter().any(|sent| !sent.is_refused && is_its(&sent.message))
     }
 
+    /// Whether the call was refused, and the caller has not acknowledged that.
+    pub(crate) fn has_unconfirmed_refusal(&self) -> bool {
+        self.pending.iter().any(|pending| pending.leg.is_none() && pending.status() >= 300)
+    }
+
     /// A step for a call that continues from its record, and has kept its connections. Only its last effects may be
     /// missing, so the peers are not asked whether they still have the call.
     pub(crate) fn repeat(&mut self, context: &Context<'_>) -> Vec<Effect> {

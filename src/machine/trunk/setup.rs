@@ -301,7 +301,10 @@ impl Step<'_> {
             self.effects.push(Effect::Note(Note::NotTrusted { peer: attempt.peer.clone(), status }));
         }
         let is_emergency = self.is_emergency();
+        // A node that was cut off has passed on the caller's CANCEL, after this node had taken the call over.
+        let is_cancelled = is_emergency && status == 487 && self.call.checks.is_some();
         match verdict {
+            _ if is_cancelled => self.refuse(487, None),
             // After 503 Lync would ring the same phone through its next gateway.
             Verdict::TryNext if has_rung && !is_emergency => self.try_elsewhere(480, None),
             Verdict::TryNext => self.try_next_server(&attempt.peer),

@@ -1,7 +1,7 @@
-//! A phone system whose connection closes while a request of the gateway has no response.
+//! A phone system whose connection closes before it has confirmed a message of the gateway.
 
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
-use tokio::net::{TcpListener, TcpStream};
+use tokio::net::{TcpListener, TcpSocket, TcpStream};
 use tokio::time::timeout;
 
 use super::rig::{PATIENCE, Site, test};
@@ -23,14 +23,18 @@ async fn accept(listener: &TcpListener) -> TcpStream {
     timeout(PATIENCE, listener.accept()).await.expect("the gateway opens a connection").unwrap().0
 }
 
-/// Skips other messages.
-async fn receive(stream: &mut TcpStream, method: &str) -> Box<Message> {
+/// `wanted`: a method or a status. Skips other messages.
+async fn receive(stream: &mut TcpStream, wanted: &str) -> Box<Message> {
     let mut framer = Framer::new(Limits::default());
+    let is_wanted = |message: &Message| match message.status() {
+        Some(status) => status.to_string() == wanted,
+        None => message.method() == Some(wanted),
+    };
     loop {
         match framer.next_frame().unwrap() {
-            Some(Frame::Message(message)) if message.method() == Some(method) => return message,
+            Some(Frame::Message(message)) if is_wanted(&message) => return message,
             Some(_) => {}
-            None => framer.push(&[timeout(PATIENCE, stream.read_u8()).await.expect(method).unwrap()]),
+            None => framer.push(&[timeout(PATIENCE, stream.read_u8()).await.expect(wanted).unwrap()]),
         }
     }
 }
@@ -85,4 +89,31 @@ fn cancel_and_bye_are_sent_again_until_they_arrive() {
             }
         });
     }
+}
+
+#[test]
+fn a_refusal_without_an_ack_is_sent_again_over_a_new_connection() {
+    test(async {
+        let (site, listener) = site().await;
+        site.lync.set_answering(Answering::Refuses(486));
+        let own = listener.local_addr().unwrap();
+        let socket = TcpSocket::new_v4().unwrap();
+        socket.bind((own.ip(), 0).into()).unwrap();
+        let mut stream = socket.connect(site.at(0).address).await.unwrap();
+        let invite = format!(
+            "INVITE sip:+14255550101@gateway;user=phone SIP/2.0\r\n\
+             Via: SIP/2.0/TCP {own};branch=z9hG4bK1\r\n\
+             Max-Forwards: 70\r\n\
+             From: <sip:+14255550199@{own}>;tag=1\r\n\
+             To: <sip:+14255550101@gateway>\r\n\
+             Call-ID: refused\r\n\
+             CSeq: 1 INVITE\r\n\
+             Contact: <sip:{own};transport=tcp>\r\n\
+             Content-Length: 0\r\n\r\n"
+        );
+        stream.write_all(invite.as_bytes()).await.unwrap();
+        let first = receive(&mut stream, "486").await;
+        drop(stream);
+        assert_eq!(receive(&mut accept(&listener).await, "486").await, first);
+    });
 }

@@ -42,6 +42,7 @@ type Requests = Rc<RefCell<BTreeMap<String, mpsc::Sender<Request>>>>;
 
 /// One node's part of the trunk.
 pub struct Node {
+    pub address: SocketAddr,
     pub records: Records,
     pub is_leaving: Rc<Cell<bool>>,
     pub may_act: Rc<Cell<bool>>,
@@ -199,7 +200,7 @@ impl Site {
         let running = tokio::task::spawn_local(async move { match run(setup).await {} });
         let tasks = vec![accepting.abort_handle(), running.abort_handle()];
         let (name, requests) = (name.to_owned(), self.requests.clone());
-        Node { records, is_leaving, may_act, state, counts, answered_in_lync, name, requests, tasks }
+        Node { address, records, is_leaving, may_act, state, counts, answered_in_lync, name, requests, tasks }
     }
 
     pub fn at(&self, n: usize) -> &Node {
