@@ -51,6 +51,13 @@ impl Gateway {
         membership.trunk = trunk.map(Trunk::into_listeners);
     }
 
+    /// The only step of a node that exits at once: an emergency call that waits for the lease must not be left hanging.
+    pub(crate) async fn refuse_held_calls(&self) {
+        if let Some(trunk) = self.backend.trunk.as_ref().filter(|trunk| trunk.calls.refuse_held()) {
+            trunk.calls.close(CHILD_STOP_TIMEOUT_SHORT).await;
+        }
+    }
+
     /// Hands every session over to the other node, if that node can take them. Then waits until the front ends
     /// have moved their connections, at most `stop_linger_s`.
     pub(crate) async fn hand_over_users(&self) {

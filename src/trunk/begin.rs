@@ -38,7 +38,7 @@ pub(super) struct Beginning {
 impl Trunk {
     pub(super) fn begin(self: &Arc<Self>, flow: FlowId, invite: Box<Message>) {
         // None: its connection has closed while it was queued.
-        let Some(peer) = self.connections.peer_of(flow) else { return };
+        let Some(peer) = self.connections.peer_of(flow).or_else(|| self.peer_of_held(&invite)) else { return };
         let Some(random) = runtime::random() else { return self.refuse(flow, &invite, 500, None) };
         let mark = key_of(&invite).map(|key| key.mark()).unwrap_or_default();
         let name = format!("{mark}{:08x}", random as u32);

@@ -60,6 +60,7 @@ struct Unanswered {
     sequence: Sequence,
     received_at: Instant,
     flow: FlowId,
+    peer: Arc<str>,
     message: Box<Message>,
 }
 
@@ -169,9 +170,13 @@ impl Trunk {
             let trunk = self.clone();
             tasks::spawn("connection with a peer", async move { trunk.continue_flow(flow, handle).await });
         }
-        for Unanswered { flow, message, .. } in unanswered {
+        for Unanswered { flow, peer, message, .. } in unanswered {
             let flow = self.connections.present_id(flow);
             if self.connections.is_open(flow) {
+                self.receive(flow, message);
+            } else if message.method() == Some("CANCEL") || begins_emergency_call(&message, &self.settings()) {
+                // The sender may not repeat these. The responses go over a new connection (RFC 3261 §18.2.2).
+                self.connections.remember(flow, &peer);
                 self.receive(flow, message);
             }
         }
@@ -182,11 +187,11 @@ impl Trunk {
         if !self.mode_change.may_serve_alone || matches!(message.method(), None | Some("ACK")) {
             return;
         }
-        let Some(key) = transaction_key(message) else { return };
+        let (Some(key), Some(peer)) = (transaction_key(message), self.connections.peer_of(flow)) else { return };
         let count = self.mode_change.unanswered.lock().len();
         if count < UNANSWERED_MAX || (count < 2 * UNANSWERED_MAX && begins_emergency_call(message, &self.settings())) {
             let request =
-                Unanswered { sequence, received_at: Instant::now(), flow, message: Box::new(message.clone()) };
+                Unanswered { sequence, received_at: Instant::now(), flow, peer, message: Box::new(message.clone()) };
             self.mode_change.unanswered.lock().entry(key).or_insert(request);
         }
     }
@@ -204,6 +209,24 @@ impl Trunk {
         }
         // Not through `respond`, because the request must stay among the unanswered ones.
         refusal(invite, 100, None, &settings).is_some_and(|trying| self.connections.send(flow, trying.to_bytes()))
+    }
+
+    /// The peer of a new emergency call that has waited for the lease. Its connection may have closed meanwhile.
+    pub(super) fn peer_of_held(&self, invite: &Message) -> Option<Arc<str>> {
+        let key = transaction_key(invite).filter(|_| begins_emergency_call(invite, &self.settings()))?;
+        Some(self.mode_change.unanswered.lock().get(&key)?.peer.clone())
+    }
+
+    /// Answers 503 to each new emergency call that still waits, so that its caller tries another gateway. After
+    /// 100 Trying the caller has no timer that would do so. False: none waits.
+    pub(crate) fn refuse_held(self: &Arc<Self>) -> bool {
+        let settings = self.settings();
+        let mut held = std::mem::take(&mut *self.mode_change.unanswered.lock());
+        held.retain(|_, request| begins_emergency_call(&request.message, &settings));
+        for request in held.values() {
+            self.refuse(request.flow, &request.message, 503, None);
+        }
+        !held.is_empty()
     }
 
     /// Whether this node serves alone, and the call is from the time before. Another node may have it.

@@ -44,10 +44,11 @@ impl Trunk {
     }
 
     /// Closes all connections, and waits at most this long for their last messages. A paused trunk keeps them.
-    pub(crate) async fn close(&self, within: Duration) {
+    pub(crate) async fn close(self: &Arc<Self>, within: Duration) {
         if self.mode_change.is_paused() {
             return;
         }
+        self.refuse_held();
         self.connections.close_all();
         let written = async {
             while !self.connections.is_empty() {

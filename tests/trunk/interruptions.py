@@ -115,7 +115,43 @@ async def changes_of_mode(site: Site) -> None:
     )
 
 
+async def waiting_emergency_call(site: Site) -> Ends:
+    """Call it when node 1 has just lost its quorum."""
+    await asyncio.sleep(2)
+    call = dial(site, True)
+    await until("the call gets 100 Trying", lambda: call.lync.status >= 100)
+    return call
+
+
+async def fenced_while_a_call_waits(site: Site) -> None:
+    """Node 1 is cut off for so short a time that it learns of the takeover before it serves alone."""
+    await start_with_asterisk(site, Settings(cluster='without_quorum = "serve_alone"'))
+    await (await site.lync_calls(1)).settled()
+    site.pair.cut_off(1)
+    call = (await waiting_emergency_call(site)).lync
+    await site.pair.until_calls(2, range(1, 2))
+    network.reconnect(1)
+
+    def has_response() -> bool:
+        """Lync acknowledges a refusal, but not a closed connection."""
+        return call.branch in site.lync.acks or 100 < call.status < 200
+
+    await site.checks(emergency_call_rings_or_is_refused=until("it has a response", has_response, BEFORE_TIMEOUT))
+
+
+async def reset_while_a_call_waits(site: Site) -> None:
+    """The caller's connection is reset before node 1 serves alone."""
+    await start_with_asterisk(site, Settings(cluster='without_quorum = "serve_alone"'))
+    for voter in (2, WITNESS):
+        site.pair.kill(voter)
+    call = await waiting_emergency_call(site)
+    site.lync.flows[1].writer.transport.abort()
+    await site.checks(emergency_call_rings=until("it rings", lambda: states(call.phone) == ["ringing"], BEFORE_TIMEOUT))
+
+
 CASES: dict[str, Callable[[Site], Coroutine[Any, Any, None]]] = {
+    "fenced_while_a_call_waits": fenced_while_a_call_waits,
+    "reset_while_a_call_waits": reset_while_a_call_waits,
     "changes_of_mode": changes_of_mode,
     "forgotten_connections": forgotten_connections,
 }

@@ -53,6 +53,12 @@ def cut_off(voter: int) -> None:
         run(f"ip -n voter{voter} route add blackhole {VOTERS[other]}")
 
 
+def reconnect(voter: int) -> None:
+    """Undoes `cut_off`."""
+    for other in VOTERS.keys() - {voter}:
+        run(f"ip -n voter{voter} route delete blackhole {VOTERS[other]}")
+
+
 def reset_connections(voter: int) -> None:
     """Ends the machine's connections with the phone system, as a firewall that restarts does."""
     subprocess.run([*on_machine(voter), "ss", "--kill", "--tcp", "dst", PHONE_SYSTEM], check=True, capture_output=True)

@@ -152,6 +152,7 @@ impl Process {
 
     async fn exit(&mut self, gateway: Gateway) {
         if gateway.is_over() {
+            gateway.refuse_held_calls().await;
             end_at_once();
         }
         notify::stopping();
