@@ -149,6 +149,8 @@ pub struct Channel {
     pub is_held: bool,
     /// The number under which it waits in a parking lot.
     pub parking_space: Option<Arc<str>>,
+    /// It has stood in for a phone that has left the call.
+    pub is_released: bool,
     /// When it last gained or lost a neighbour.
     pub moved_at: Option<Moment>,
 }
@@ -184,6 +186,7 @@ impl Channel {
             has_rung: stage == Stage::Ringing,
             is_held: false,
             parking_space: None,
+            is_released: false,
             moved_at: None,
         }
     }

@@ -139,7 +139,9 @@ fn describe(side_effect: SideEffect, accepted: &[SideEffect]) -> String {
         SideEffect::Answer => "answer on a phone without remote control",
         SideEffect::Resume => "resume a call that a phone without remote control holds itself",
         SideEffect::Redirect => "redirect a call that rings for a group, or for a queue without Local channels",
-        SideEffect::Transfer => "consult in a call from a queue without Local channels",
+        SideEffect::Transfer => {
+            "consult in a call from a queue without Local channels, or add a party to an outgoing call that is recorded"
+        }
     };
     format!("side_effects lacks \"{keyword}\": clients cannot {refused}")
 }

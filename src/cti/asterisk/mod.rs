@@ -32,6 +32,7 @@ mod refusal;
 mod report;
 mod route;
 mod snapshot;
+mod stand_in;
 mod survey;
 mod system;
 mod view;
@@ -55,6 +56,7 @@ use self::login::Login;
 use self::monitors::Monitors;
 use self::originated::{Purpose, original};
 use self::phones::Phones;
+use self::stand_in::StandIns;
 use self::survey::{SURVEY, Survey};
 pub use self::system::SYSTEM;
 use self::watch::{Checks, UNANSWERED, ask};
@@ -78,6 +80,7 @@ pub struct AsteriskDriver {
     login: Login,
     channels: Channels,
     checks: Checks,
+    stand_ins: StandIns,
     monitors: Monitors,
     /// Kept across connections.
     phones: Phones,
@@ -95,6 +98,7 @@ impl AsteriskDriver {
             login: Login::default(),
             channels: Channels::default(),
             checks: Checks::default(),
+            stand_ins: StandIns::default(),
             monitors: Monitors::default(),
             phones: Phones::default(),
             survey: Survey::default(),
@@ -327,7 +331,7 @@ impl Driver for AsteriskDriver {
     fn deadline(&self) -> Option<Moment> {
         let of_jobs = self.jobs.values().filter_map(|job| job.until).min();
         let of_examination = self.examination.as_ref().and_then(Examination::deadline);
-        let of_calls = [of_jobs, self.monitors.deadline(), self.checks.deadline()];
+        let of_calls = [of_jobs, self.monitors.deadline(), self.checks.deadline(), self.stand_ins.deadline()];
         of_calls.into_iter().chain([self.login.deadline(), self.survey.deadline(), of_examination]).flatten().min()
     }
 

@@ -89,9 +89,11 @@ impl AsteriskDriver {
                 );
             }
             ("DialEnd", _) if block.get("Uniqueid").is_empty() => out.extend(self.stop_forward(block)),
+            ("ParkedCall", _) => self.stand_ins.on_parked(block, now),
             _ => {}
         }
         let Some((ended, _)) = &change.ended else { return };
+        self.stand_ins.on_hangup(ended, now);
         out.extend(self.channels.hold_of(ended).map(|hold| act(hang_up(&hold.id, NORMAL_CLEARING))));
         // Only the node that serves the phone does this. A late action of another one could undo the next hold.
         if let Some(Purpose::Holds(held)) = ended.purpose()
@@ -144,6 +146,7 @@ impl AsteriskDriver {
     }
 
     pub(super) fn check_channels(&mut self, now: Moment, outputs: &mut Vec<Output>) {
+        outputs.extend(self.stand_ins.tick(&mut self.channels, now).into_iter().map(act));
         while self.checks.deadline().is_some_and(|at| at <= now) {
             let Some((_, id)) = self.checks.due.pop_first() else { return };
             match self.channels.get(&id) {

@@ -2,8 +2,9 @@
 
 use lyncpin::client::Phase::{Alerting, Ringing, Talking};
 
-use super::rig::{Person, Wanted, done, refused, with, with_all};
-use super::site::{Phone, call_records, channels, records_of};
+use super::generated::{PARK, Plan, route};
+use super::rig::{Person, Wanted, done, refused, with, with_all, with_on};
+use super::site::{Phone, call_records, channels, is_recorded, records_of, until_value};
 use crate::support::asterisk::lab_command;
 use crate::support::wait::until;
 
@@ -148,4 +149,67 @@ fn if_the_phone_takes_no_second_call_a_consultation_is_refused_and_the_caller_is
             customer.act("hangup");
         });
     }
+}
+
+#[test]
+#[ignore = "needs Asterisk and root"]
+fn the_dial_plan_gets_the_dialled_and_the_redirecting_number() {
+    let extensions = route("91", &["Set(GLOBAL(SEEN)=${CALLERID(dnid)}/${CALLERID(rdnis)}/${CONNECTEDLINE(num)})"]);
+    let lab = Plan { extensions, ..Plan::default() }.start();
+    let seen = || lab_command(&lab, "variable GLOBAL(SEEN)")["value"].as_str().unwrap().to_owned();
+    for is_freepbx in [false, true] {
+        with_on(&lab, Wanted { is_freepbx, ..Wanted::default() }, async |site, [ann]| {
+            let number = format!("91{}", ann.customer().number);
+            dial(ann, &number, true).await;
+            let call = ann.shows_one(Talking).await;
+            assert!(seen().starts_with(&format!("{number}//")) && !seen().ends_with("call"), "{}", seen());
+            done(ann.hang_up(&call).await);
+            site.is_quiet().await;
+
+            let caller = Phone::outside(&lab, "0999");
+            caller.dial(&ann.phone);
+            done(ann.deflect(&ann.shows_one(Alerting).await, &format!("tel:{number}")).await);
+            caller.has(&["up"]).await;
+            assert_eq!(seen().split('/').nth(1), Some(ann.phone.as_str()));
+            caller.act("hangup");
+        });
+    }
+}
+
+#[test]
+#[ignore = "needs Asterisk and root"]
+fn after_a_transfer_with_the_phones_key_the_call_is_no_longer_the_users() {
+    let extensions = route("91", &["Set(GROUP(concurrency_limit)=user)", "MixMonitor(${UNIQUEID}.wav)"]);
+    let lab = Plan { extensions, ..Plan::default() }.start();
+    with_on(&lab, Wanted::default(), async |_, [ann, bob]| {
+        let callee = ann.customer();
+        dial(ann, &format!("91{}", callee.number), true).await;
+        ann.shows_one(Talking).await;
+        ann.is_joined().await;
+        until_value(&lab, "GROUP_COUNT(user@concurrency_limit)", "1").await;
+        assert!(is_recorded(&lab, "Local/"));
+
+        ann.at_phone(&format!("transfer {}", bob.phone));
+        let call = bob.shows_one(Alerting).await;
+        assert_ne!(bob.desk().calls("party"), ["call"]);
+        done(bob.answer(&call).await);
+        until_value(&lab, "GROUP_COUNT(user@concurrency_limit)", "0").await;
+        until("the recording ends", || !is_recorded(&lab, "Local/")).await;
+        bob.phone_has(&["up"]).await;
+        callee.act("hangup");
+    });
+}
+
+#[test]
+#[ignore = "needs Asterisk and root"]
+fn a_parked_call_returns_to_the_phone_after_a_reload_of_the_dial_plan() {
+    let lab = Plan { parking_s: 8, ..Plan::default() }.start();
+    with_on(&lab, Wanted::default(), async |_, [ann]| {
+        let callee = ann.customer();
+        dial(ann, &callee.number, true).await;
+        done(ann.blind_transfer(&ann.shows_one(Talking).await, &format!("tel:{PARK}")).await);
+        lab_command(&lab, "cli dialplan reload");
+        ann.shows_one(Alerting).await;
+        callee.act("hangup");
+    });
 }

@@ -30,13 +30,14 @@ pub struct Plan {
     pub extensions: String,
     pub catch_all: &'static str,
     pub parking_spaces: usize,
+    pub parking_s: u32,
     /// Of all phones and of the provider.
     pub codec: &'static str,
 }
 
 impl Default for Plan {
     fn default() -> Self {
-        Self { extensions: String::new(), catch_all: CATCH_ALLS[0], parking_spaces: 99, codec: "ulaw" }
+        Self { extensions: String::new(), catch_all: CATCH_ALLS[0], parking_spaces: 99, parking_s: 3600, codec: "ulaw" }
     }
 }
 
@@ -78,8 +79,9 @@ impl Plan {
         replace(&lab, "pjsip.conf", "allow = ulaw", &format!("allow = {}", self.codec));
         let lot = format!(
             "[general]\n[default]\nparkext = {PARK}\nparkpos = 701-{}\ncontext = parkedcalls\nfindslot = next\n\
-             parkingtime = 3600\n",
-            700 + self.parking_spaces
+             parkingtime = {}\n",
+            700 + self.parking_spaces,
+            self.parking_s
         );
         std::fs::write(lab.folders[0].join("etc/res_parking.conf"), lot).unwrap();
         for command in ["dialplan reload", "module reload res_parking.so", "module reload res_pjsip.so"] {

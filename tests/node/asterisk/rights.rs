@@ -1,6 +1,6 @@
 //! The client can do what its phone may do, and no more.
 
-use lyncpin::client::Phase::{Alerting, Failed, Talking};
+use lyncpin::client::Phase::{Alerting, Failed, Held, Talking};
 
 use super::rig::{Wanted, done, refused, with_all};
 
@@ -60,5 +60,20 @@ fn a_configured_context_overrides_that_of_the_phone() {
     with_all(Wanted { cti: "dial_context = \"from-internal\"", ..at(&[("4110", 4110)]) }, async |_, [ann]| {
         done(ann.make_call("tel:03041100").await);
         done(ann.hang_up(&ann.shows_one(Talking).await).await);
+    });
+}
+
+#[test]
+#[ignore = "needs Asterisk and root"]
+fn a_phone_that_may_not_transfer_cannot_in_the_client_either() {
+    with_all(at(&[("4124", 4124)]), async |_, [ann, bob]| {
+        let (customer, held) = ann.takes_call("").await;
+        assert_eq!(refused(ann.blind_transfer(&held, &bob.line()).await), "requestIncompatibleWithDevice");
+        let active = done(ann.consult(&held, &bob.line()).await);
+        done(bob.answer(&bob.shows_one(Alerting).await).await);
+        ann.shows(&[Held, Talking]).await;
+        assert_eq!(refused(ann.transfer(&held, &active).await), "requestIncompatibleWithDevice");
+        done(ann.hang_up(&active).await);
+        customer.act("hangup");
     });
 }

@@ -187,6 +187,8 @@ fn a_caller_is_transferred_to_a_group_that_rings_and_to_a_queue_that_waits() {
         let held = carol.talks_to_numbers(&[&customer.number]).await;
         let active = done(carol.consult(&held, &format!("tel:64{}", ann.phone)).await);
         carol.shows(&[Held, Talking]).await;
+        // `Answer()` waits for audio before the dial plan goes on to the queue.
+        until_queue_log(site.lab, &ann.phone, &["ENTERQUEUE"]).await;
         done(carol.transfer(&held, &active).await);
         until_queue_log(site.lab, &ann.phone, &["ENTERQUEUE", "ABANDON", "ENTERQUEUE"]).await;
         carol.shows(&[]).await;
@@ -289,15 +291,18 @@ fn a_conference_gets_a_fourth_party() {
 
 #[test]
 #[ignore = "needs Asterisk and root"]
-fn the_last_guest_of_a_conference_is_transferred() {
-    with("", async |_, [ann, bob, carol]| {
+fn the_last_guest_of_a_conference_hears_music_and_is_transferred() {
+    with("audio", async |_, [ann, bob, carol]| {
         let (customer, held) = ann.takes_call("").await;
         let active = done(ann.consult(&held, &bob.line()).await);
         done(bob.answer(&bob.shows_one(Alerting).await).await);
         ann.shows(&[Held, Talking]).await;
         done(ann.conference(&held, &active).await);
         done(bob.hang_up(&bob.talks_to_numbers(&[&customer.number, &ann.phone]).await).await);
-        done(ann.blind_transfer(&ann.talks_to_numbers(&[&customer.number]).await, &carol.line()).await);
+        let call = ann.talks_to_numbers(&[&customer.number]).await;
+        done(ann.hold(&call).await);
+        customer.hears("music").await;
+        done(ann.blind_transfer(&call, &carol.line()).await);
         done(carol.answer(&carol.shows_one(Alerting).await).await);
         done(carol.hang_up(&carol.talks_to_numbers(&[&customer.number]).await).await);
         customer.has(&[]).await;

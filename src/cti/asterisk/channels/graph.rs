@@ -11,9 +11,9 @@ use std::collections::{BTreeSet, HashSet};
 use std::sync::Arc;
 
 use super::{BridgeKind, Channels};
-use crate::cti::asterisk::channel::{Channel, DialState};
-use crate::cti::asterisk::dial_plan::CONTEXT;
+use crate::cti::asterisk::channel::{Channel, ChannelId, DialState};
 use crate::cti::asterisk::originated::Purpose;
+use crate::cti::asterisk::stand_in::is_first_half;
 
 /// Most Local pairs between a caller and a called channel. Asterisk stops after 20 forwards.
 const HOPS_MAX: usize = 32;
@@ -79,9 +79,25 @@ impl Channels {
         let (Some(device), Some(first_half), None) = (device_channel.device(), bridged.next(), bridged.next()) else {
             return device_channel;
         };
-        let name = &first_half.name;
-        let is_own = name.starts_with(&format!("Local/{device}@{CONTEXT}-")) && name.ends_with(";1");
-        if is_own { self.other_half(first_half).unwrap_or(device_channel) } else { device_channel }
+        if is_first_half(first_half, device) {
+            self.other_half(first_half).unwrap_or(device_channel)
+        } else {
+            device_channel
+        }
+    }
+
+    /// The stand-ins that are no longer connected with this device. Each is returned only once.
+    pub fn take_left_stand_ins(&mut self, device: &str) -> Vec<ChannelId> {
+        let is_at_device = |channel: &Channel| channel.device().is_some_and(|other| **other == *device);
+        let first_halves = self.locals.values().filter_map(|id| self.get(id));
+        let left =
+            first_halves.filter(|half| is_first_half(half, device) && !self.connected_with(half).any(is_at_device));
+        let stand_ins = left.filter_map(|half| self.other_half(half)).filter(|stand_in| !stand_in.is_released);
+        let ids: Vec<ChannelId> = stand_ins.map(|stand_in| stand_in.id.clone()).collect();
+        for id in &ids {
+            self.all.entry(id.clone()).and_modify(|stand_in| stand_in.is_released = true);
+        }
+        ids
     }
 
     /// The phone's channel whose stand-in has this id.

@@ -1,11 +1,7 @@
 //! Calls from the client. Asterisk calls the user's phone first, and dials when it has picked up.
 //!
 //! Asterisk bills a call from the moment at which the channel in the dial plan is answered. If that is the phone's
-//! channel, all ring time is billed. So the dial plan can run on a Local channel, which is answered with the call:
-//!
-//! ```text
-//! phone ═ Local;1 ─ Local;2 → called party       Local;2 stands in for the phone, and has the call record
-//! ```
+//! channel, all ring time is billed. So the dial plan can run on a [`stand_in`], which is answered with the call.
 //!
 //! There the dial plan cannot read the phone's endpoint or its variables, and a site may bar calls by them. FreePBX
 //! identifies a phone by its caller ID.
@@ -16,41 +12,15 @@ use crate::csta::{ConnectionId, Failure, LocalState};
 use crate::cti::asterisk::actions::{NORMAL_CLEARING, hang_up, read, read_database};
 use crate::cti::asterisk::block::Action;
 use crate::cti::asterisk::channel::Stage;
-use crate::cti::asterisk::dial_plan::{CONTEXT, NO_RECORD, extension};
+use crate::cti::asterisk::dial_plan::{CONTEXT, NO_RECORD};
 use crate::cti::asterisk::modules::Module;
 use crate::cti::asterisk::number::caller_id;
 use crate::cti::asterisk::originated::call_id;
 use crate::cti::asterisk::refusal::Refusal;
+use crate::cti::asterisk::stand_in;
 
 /// How long the user's own phone rings before the call is given up.
 const PROMPT_MS: u64 = 20_000;
-
-/// The extension for the phone's channel. An answered phone plays no tones by itself.
-const CALL: &str = "call";
-const CALL_STEPS: [(&str, &str); 7] = [
-    (
-        "MSet",
-        "_LYNCPIN_NUMBER=${LYNCPIN_DIALLED},_LYNCPIN_LANGUAGE=${CHANNEL(language)},\
-         _LYNCPIN_LOT=${CHANNEL(parkinglot)},_TRANSFER_CONTEXT=${TRANSFER_CONTEXT}",
-    ),
-    ("Dial", "Local/${LYNCPIN_DEVICE}@lyncpin/nm"),
-    ("GotoIf", r#"$["${DIALSTATUS}" = "BUSY"]?6"#),
-    ("GotoIf", r#"$["${DIALSTATUS}" = "CONGESTION"]?7"#),
-    ("Hangup", ""),
-    ("Busy", "3"),
-    ("Congestion", "3"),
-];
-/// The extension for the Local channel, which is named after the device. It takes over the settings that `Dial` does
-/// not pass on. A parked call that times out calls the name of the channel that parked it, and must reach the phone.
-const STAND_IN_STEPS: [(&str, &str); 4] = [
-    ("GotoIf", r#"$["${LYNCPIN_NUMBER}" = ""]?4"#),
-    (
-        "MSet",
-        "CHANNEL(language)=${LYNCPIN_LANGUAGE},CHANNEL(parkinglot)=${LYNCPIN_LOT},CALLERID(dnid)=${LYNCPIN_NUMBER}",
-    ),
-    ("Goto", "${LYNCPIN_CONTEXT},${LYNCPIN_NUMBER},1"),
-    ("Dial", "PJSIP/${EXTEN}"),
-];
 
 impl Planner<'_> {
     /// Calls the device's phone, which dials when it picks up. The channel id is made from the service's
@@ -81,7 +51,8 @@ impl Planner<'_> {
             .call_phone(device, in_use, !prompts)?
             .with("Timeout", &PROMPT_MS.to_string())
             .with("ChannelId", &id)
-            .with("Variable", &format!("LYNCPIN_DIALLED={number}"));
+            .with("Variable", &format!("LYNCPIN_DIALLED={number}"))
+            .with("Variable", &format!("CALLERID(dnid)={number}"));
         let has_number = caller_id(configured_id).1.is_some();
         let exists = number == pickup_code || self.exists(context, number, None)?;
         if exists {
@@ -103,8 +74,8 @@ impl Planner<'_> {
             self.loaded(Module::Pickup)?;
             originate = originate.with("Application", "Pickup");
         } else if exists && is_billed && self.dials_on_local_channel(device)? {
-            writes = [extension(CALL, &CALL_STEPS), extension(device, &STAND_IN_STEPS)].concat();
-            originate = sent_to(originate, CONTEXT, CALL)
+            writes = stand_in::extensions(device);
+            originate = sent_to(originate, CONTEXT, stand_in::CALL)
                 .with("Variable", NO_RECORD)
                 .with("Variable", &format!("LYNCPIN_DEVICE={device}"))
                 .with("Variable", &format!("_LYNCPIN_CONTEXT={context}"));

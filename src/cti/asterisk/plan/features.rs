@@ -64,6 +64,7 @@ impl Planner<'_> {
         let needs = [
             ("answerCall", can_pick_up || obeys()?),
             ("holdCall consultationCall alternateCall", can_mute || obeys()?),
+            ("transferCall singleStepTransfer", self.allows_transfer(device)?),
             ("conferenceCall", self.loaded(Module::BridgeAdd).is_ok()),
             ("setForwarding setDoNotDisturb", self.extension(device)?.is_some()),
         ];

@@ -58,6 +58,7 @@ impl<'a> Planner<'a> {
 
     pub(super) fn transfer(&self, held: &ConnectionId, active: &ConnectionId) -> Plan {
         let (first, second) = self.sides(held, active)?;
+        self.may_transfer(&held.device)?;
         let steps = match (&first.peers[..], &second.peers[..]) {
             (_, []) => self.send_again(&first, &second, &held.device)?,
             ([], _) => self.send_again(&second, &first, &held.device)?,
@@ -76,6 +77,15 @@ impl<'a> Planner<'a> {
         let transferred = ConnectionId::new(active.call.as_str(), parties.last().copied().unwrap_or_default());
         let connections = rows(&active.call, parties.into_iter());
         Ok((steps, Finish::Is(Outcome::TransferCall { transferred, connections })))
+    }
+
+    /// Asterisk checks `allow_transfer` for a phone's REFER, but not for a manager's action.
+    pub(super) fn allows_transfer(&self, device: &str) -> Planned<bool> {
+        Ok(self.ask([setting(device, "allow_transfer")])? != ["false"])
+    }
+
+    fn may_transfer(&self, device: &str) -> Planned<()> {
+        if self.allows_transfer(device)? { Ok(()) } else { Err(Failure::request_incompatible_with_device().into()) }
     }
 
     /// Transfers to a number that still rings, or that an application has answered. No action can put the caller into
@@ -121,6 +131,7 @@ impl<'a> Planner<'a> {
 
     pub(super) fn single_step_transfer(&self, active: &ConnectionId, to: &str) -> Plan {
         let side = self.side(active, Failure::invalid_active_connection_state)?;
+        self.may_transfer(&active.device)?;
         let steps = self.send_to(&side, self.context_of_call(side.local, "TRANSFER_CONTEXT")?, to)?;
         let transferred = ConnectionId::new(active.call.as_str(), to);
         let connections = rows(&active.call, side.leg.call.parties.keys().map(String::as_str).chain([to]));
@@ -148,7 +159,10 @@ impl<'a> Planner<'a> {
         }
         let redirect = Action::new("Redirect").with("Channel", &caller.id).with("Context", context).with("Exten", to);
         let sent = Step::Sent(call.call.clone(), to.to_owned());
-        Ok(vec![Step::Send(vec![redirect.with("Priority", "1")]), sent, Step::Until(Goal::Ended(channel.id.clone()))])
+        // As after the phone's own forwarding. A provider and a mailbox identify the user by it.
+        let redirecting = self.extension(&call.device)?.map(|user| set_on(&caller.id, "CALLERID(rdnis)", &user));
+        let actions = redirecting.into_iter().chain([redirect.with("Priority", "1")]).collect();
+        Ok(vec![Step::Send(actions), sent, Step::Until(Goal::Ended(channel.id.clone()))])
     }
 
     /// Connects the two bridges. The phone keeps the active call.
@@ -190,7 +204,8 @@ impl<'a> Planner<'a> {
         Ok(vec![
             Step::Send(writes),
             Step::OnFailure(vec![hang_up(&id, NORMAL_CLEARING)]),
-            Step::Send(vec![originate.with("CallerID", caller_id)]),
+            // With Asterisk's own choice, `slin`, no music passes through the pair.
+            Step::Send(vec![self.with_codecs_of(host, originate)?.with("CallerID", caller_id)]),
             Step::Until(Goal::Begun(id.clone())),
             Step::Until(Goal::Together(id.clone(), host.id.clone())),
             Step::Until(Goal::Together(second_half(&id).into(), added.id.clone())),
