@@ -44,6 +44,7 @@ pub mod machine;
 // layer 2: I/O
 pub mod cti;
 pub mod directory;
+pub(crate) mod disk_space;
 pub mod history;
 pub mod logging;
 pub mod runtime;

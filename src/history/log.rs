@@ -6,14 +6,13 @@ use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
 
 use super::entry::{Entry, Query};
+use crate::disk_space::require_space;
 
 const EXTENSION: &str = "jsonl";
 const DAY_MS: u64 = 24 * 3600 * 1000;
 /// A file has at most this part of the whole space, so that little is lost with the oldest one.
 const PARTS: u64 = 32;
 const FILE_BYTES_MAX: u64 = 8 * 1024 * 1024;
-/// The records of the pair need the rest of a disk that is nearly full.
-const FREE_BYTES_MIN: u64 = 64 * 1024 * 1024;
 
 /// One file. Its name is the time of its first entry.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -134,11 +133,7 @@ pub(super) fn append(
     DirBuilder::new().recursive(true).mode(0o700).create(folder)?;
     let more = lines.len() as u64;
     prune(segments, limits, now_ms, more)?;
-    let disk = rustix::fs::statvfs(folder)?;
-    if disk.f_bavail.saturating_mul(disk.f_frsize) < FREE_BYTES_MIN + more {
-        let reason = format!("less than {} MB are free", FREE_BYTES_MIN / 1024 / 1024);
-        return Err(io::Error::new(io::ErrorKind::StorageFull, reason));
-    }
+    require_space(folder, more)?;
     let bytes_max = (limits.bytes_max / PARTS).min(FILE_BYTES_MAX);
     let is_usable = |last: &Segment| last.bytes + more <= bytes_max && last.first_ms / DAY_MS == now_ms / DAY_MS;
     if !segments.last().is_some_and(is_usable) {

@@ -1,12 +1,12 @@
 //! Words the reasons why a machine cannot store.
 
+use std::io::ErrorKind;
 use std::path::Path;
 
 use crate::admin::{CANNOT_STORE, TroubleView, WITNESS_CANNOT_STORE};
+use crate::disk_space::require_space;
 use crate::plural::listed;
 use crate::store::cluster_node::health::StoreProblem;
-
-const FREE_BYTES_MIN: u64 = 64 << 20;
 
 /// One trouble for each machine's own problem, and one for each kind of lost packets.
 pub(super) fn store_troubles(problems: &[StoreProblem], witness: Option<&str>) -> Vec<TroubleView> {
@@ -53,10 +53,10 @@ pub(super) fn store_troubles(problems: &[StoreProblem], witness: Option<&str>) -
 
 /// For a witness. A node's history warns of a full disk.
 pub(super) fn full_disk(data_dir: &Path) -> Option<TroubleView> {
-    let disk = rustix::fs::statvfs(data_dir).ok()?;
-    (disk.f_bavail.saturating_mul(disk.f_frsize) < FREE_BYTES_MIN).then(|| TroubleView {
+    let error = require_space(data_dir, 0).err()?;
+    (error.kind() == ErrorKind::StorageFull).then(|| TroubleView {
         what: "disk_full".to_owned(),
-        says: format!("less than {} MB are free in {}", FREE_BYTES_MIN >> 20, data_dir.display()),
+        says: format!("{error} in {}", data_dir.display()),
         remedy: "free some space there. With a full disk, this machine stops and cannot start".to_owned(),
     })
 }

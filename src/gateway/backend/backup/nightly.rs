@@ -17,6 +17,7 @@ use crate::admin::{BackupView, TroubleView};
 use crate::clock::utc;
 use crate::clock::wall_ms;
 use crate::config::{Cluster, Config, create_private};
+use crate::disk_space::require_space;
 use crate::store::Records;
 use crate::store::backup::{self, Snapshot};
 use crate::supervision::child::Exit;
@@ -29,8 +30,6 @@ const EXTENSION: &str = ".backup";
 const POLL_INTERVAL: Duration = Duration::from_secs(30);
 const HOUR_MS: u64 = 3_600_000;
 const DAY_MS: u64 = 24 * HOUR_MS;
-/// Disk space that a backup leaves to the record store.
-const FREE_BYTES_MIN: u64 = 64 * 1024 * 1024;
 
 pub(crate) struct NightlyBackups {
     folder: PathBuf,
@@ -169,11 +168,7 @@ impl NightlyBackups {
 
     /// Older files are removed only when the new one is complete and on the disk.
     fn write(&self, snapshot: Snapshot, bytes: u64, now_ms: u64) -> io::Result<PathBuf> {
-        let disk = rustix::fs::statvfs(&self.folder)?;
-        if disk.f_bavail.saturating_mul(disk.f_frsize) < FREE_BYTES_MIN + bytes {
-            let reason = format!("less than {} MB are free", (FREE_BYTES_MIN + bytes) >> 20);
-            return Err(io::Error::new(io::ErrorKind::StorageFull, reason));
-        }
+        require_space(&self.folder, bytes)?;
         let time = utc(now_ms).replace(' ', "-").replace(':', "");
         let path = self.folder.join(format!("{}{time}{EXTENSION}", self.prefix));
         let partial = self.folder.join(format!("{}next.partial", self.prefix));
