@@ -118,6 +118,20 @@ pub enum Mutant {
     IdleClientsForgotten,
     /// A node that is only cut off ends the dialogs that the pair serves.
     RecallsWhileCutOff,
+    /// A node that rejoins drops its sign-ins and sign-outs, if the pair has changed the same record.
+    SignInsNotMerged,
+    /// A certificate that is not valid yet is kept.
+    EarlyCertificateKept,
+    /// A node renews its certificate by a clock that the others contradict.
+    WrongClockRenews,
+    /// A leader whose store has gone back in time resumes a term that it has forgotten.
+    ForgottenTermResumed,
+    /// A request that has waited through a long loss of the lease is still served.
+    LateRequestServed,
+    /// The verdict omits the steps of a user's way that fail.
+    UserStepsIgnored,
+    /// The verdict blames the network for a machine that is out for another reason.
+    NetworkAlwaysBlamed,
 }
 
 #[cfg(feature = "mutants")]

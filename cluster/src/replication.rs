@@ -30,6 +30,7 @@ use self::pipeline::{Outcome, Pipeline, Request, Route};
 use crate::health::Health;
 use crate::log::{LogProgress, NO_CANDIDATE};
 use crate::membership::node_number;
+use crate::mutant::{Mutant, mutant};
 use crate::raft::{LogId, Types, Vote, Voter};
 use crate::standings::Standings;
 
@@ -93,7 +94,8 @@ impl Gate {
 /// The vote that a leader or candidate takes from an answer. If a higher vote names the sender itself, its store has gone
 /// back in time. It must skip that term, in which it would give the ids of committed entries to other ones.
 fn past_forgotten_term(answered: Vote, sent: Vote) -> Vote {
-    if answered.leader_id.node_id == sent.leader_id.node_id && answered.leader_id > sent.leader_id {
+    let is_forgotten = answered.leader_id.node_id == sent.leader_id.node_id && answered.leader_id > sent.leader_id;
+    if is_forgotten && !mutant(Mutant::ForgottenTermResumed) {
         Vote::new(answered.leader_id.term + 1, NO_CANDIDATE)
     } else {
         answered

@@ -6,6 +6,7 @@
 use super::alone::ALONE_AFTER_MS;
 use super::deadline;
 use crate::id::Moment;
+use crate::mutant::{Mutant, mutant};
 use crate::sip::Message;
 
 /// A request keeps its arrival in this header, because it passes several queues. Each node overwrites it.
@@ -42,7 +43,10 @@ impl Outages {
     pub fn expire(&self, request: &mut Message) {
         let Some(until) = self.expired_until else { return };
         let arrived = request.headers.get(ARRIVED).and_then(|ms| ms.parse().ok()).map(Moment);
-        if let Some(arrived) = arrived.filter(|arrived| *arrived <= until) {
+        if let Some(arrived) = arrived
+            && arrived <= until
+            && !mutant(Mutant::LateRequestServed)
+        {
             deadline::set(request, arrived);
         }
     }

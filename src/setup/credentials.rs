@@ -9,6 +9,7 @@ use x509_parser::pem::parse_x509_pem;
 use super::authority::{Authority, CertificateError, DAY_S};
 use crate::clock::seconds_until;
 use crate::config::{Config, PairFile, PairFolder};
+use crate::mutant::{Mutant, mutant};
 use crate::store::cluster_node::certificates::node_name;
 
 const VALID_DAYS: u32 = 365;
@@ -72,7 +73,7 @@ impl Credentials {
 
     /// 0: the certificate cannot be read, is not valid now, or lacks one of the names.
     pub fn days_left(&self, file: PairFile, names: &[String]) -> u64 {
-        if self.is_early(file) {
+        if self.is_early(file) && !mutant(Mutant::EarlyCertificateKept) {
             return 0;
         }
         self.folder.read(file).ok().and_then(|pem| seconds_left(&pem, names)).unwrap_or_default() / DAY_S

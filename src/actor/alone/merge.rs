@@ -176,7 +176,9 @@ fn rebase(LocalRecord { record, original, .. }: &mut LocalRecord, stored: Option
         let stored = json_of(&stored.body)?;
         Some(merge_sign_ins(base, &local, &stored)).filter(|merged| *merged != stored)
     });
-    if let Some(body) = merged {
+    if let Some(body) = merged
+        && !mutant(Mutant::SignInsNotMerged)
+    {
         record.body = body.into();
         *original = Some(stored.body);
     }

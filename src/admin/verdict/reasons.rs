@@ -5,6 +5,7 @@ use super::Site;
 use super::machines::RESTORE_QUORUM;
 use crate::admin::view::health::{Finding, Level};
 use crate::admin::view::{CANNOT_STORE, CERTIFICATE_EXPIRED, WITNESS_CANNOT_STORE};
+use crate::mutant::{Mutant, mutant};
 
 /// The kinds of findings that keep a machine out. Their texts name it. An earlier one may be the cause of a later one.
 const REASONS: [&str; 7] =
@@ -12,6 +13,9 @@ const REASONS: [&str; 7] =
 
 /// Removes the findings that follow from a reason, and the remedies that it makes useless.
 pub(super) fn explain(site: Site<'_>, problems: &mut Vec<Finding>) {
+    if mutant(Mutant::NetworkAlwaysBlamed) {
+        return;
+    }
     let Some(first) = first_reason(problems, |_| true) else { return };
     let first_step = format!("fix this first: {}", problems[first]);
     // The reason's machine is the one that is missing as a spare.

@@ -6,6 +6,7 @@ use super::Site;
 use crate::admin::view::health::Finding;
 use crate::admin::view::health::Level::{self, Bad, Warn};
 use crate::admin::view::{NodeView, TroubleView};
+use crate::mutant::{Mutant, mutant};
 
 /// The name of each trouble, and its level if all nodes that serve have it. People who are signed in can still
 /// telephone while sign-ins fail.
@@ -23,6 +24,9 @@ pub(super) fn is_step(trouble: &TroubleView) -> bool {
 
 /// Only for nodes that serve, or would after a drain. Any other node has its own finding, which names the cause.
 pub(super) fn findings(site: Site<'_>) -> Vec<Finding> {
+    if mutant(Mutant::UserStepsIgnored) {
+        return Vec::new();
+    }
     let serves = |node: &&NodeView| {
         let may_act = node.voter.as_ref().is_none_or(|voter| voter.may_act);
         let service = node.service.as_ref();

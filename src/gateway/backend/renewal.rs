@@ -14,6 +14,7 @@ use crate::admin::{NotDone, TroubleView};
 use crate::config::{Config, PairFile};
 use crate::gateway::alerts::{Alerts, VOTER_CERTIFICATE};
 use crate::gateway::certificates::Certificates;
+use crate::mutant::{Mutant, mutant};
 use crate::setup::authority::CertificateError;
 use crate::setup::credentials::{Credentials, page_names};
 use crate::store::cluster_node::ClusterNode;
@@ -102,7 +103,7 @@ impl Renewal {
         match self.pair.date() {
             Date::Confirmed => true,
             Date::Unconfirmed => !self.credentials.is_early(PairFile::VoterCertificate),
-            Date::Contradicted => false,
+            Date::Contradicted => mutant(Mutant::WrongClockRenews),
         }
     }
 
