@@ -8,13 +8,12 @@ mod active_directory;
 mod alerts;
 mod backend;
 mod calls;
-mod certificates;
-mod children;
 mod contacts;
 mod conversation;
 mod domain_groups;
 mod domain_probe;
 mod domain_sign_ins;
+mod features;
 mod history;
 mod links;
 mod listeners;
@@ -26,20 +25,20 @@ mod phones;
 mod presence;
 mod settings;
 mod setup;
-mod start_error;
+mod sign_ins;
 mod stopping;
+mod takeover;
 mod teams;
 #[cfg(test)]
 mod tests;
-mod tls;
 mod trunk;
 mod user_list;
 mod watches;
 mod webhooks;
-mod worker_threads;
 
 use std::net::SocketAddr;
 use std::sync::Arc;
+use std::sync::Weak;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
@@ -49,62 +48,50 @@ use tracing::error;
 
 pub use self::accounts::SiteAccounts;
 pub use self::active_directory::active_directory;
-use self::active_directory::active_directory_child;
-use self::alerts::{ADDRESS_BOOK_RULES, Alerts, VOTER_CERTIFICATE, of_address_book_rules, of_voter_certificate};
+use self::alerts::{ADDRESS_BOOK_RULES, MachineAlerts, address_book_alert};
 pub use self::backend::NodeBackend;
-use self::backend::backup::{NightlyBackups, backup_child};
 use self::backend::cluster_status::NodeStatusSource;
-use self::backend::links::link_report_child;
 use self::backend::peer_requests::PeerRequests;
-use self::backend::renewal::Renewal;
 pub(crate) use self::backend::settings::NodeSettings;
 pub use self::backend::starting::StartingBackend;
 pub use self::backend::witness::WitnessBackend;
-use self::calls::calls_child;
-use self::certificates::Certificates;
-use self::children::{certificates_child, reload_child, takeover_child};
-use self::contacts::{Contacts, contacts_child};
 pub use self::conversation::{Conversation, NotDone, Trouble};
-use self::domain_groups::{DomainGroups, domain_groups_child};
-use self::domain_probe::DomainProbe;
-use self::history::history_child;
+use self::features::{Features, Prepared};
 use self::links::add_links;
-pub use self::links::link_tls;
-use self::listeners::{accept, listen, network};
-use self::mail::{Mailer, mail_child};
+use self::listeners::{accept, network};
 pub(crate) use self::membership::Membership;
 pub(crate) use self::phone_check::ANSWER;
-use self::phone_check::LinkTests;
 pub use self::phone_check::check_link;
-use self::phones::{InnerFrontEnd, Phones, phones_child};
+use self::phones::InnerFrontEnd;
 pub use self::presence::check_pool_certificates;
-use self::presence::{Presence, presence_child};
 pub use self::settings::rules;
 use self::settings::{collector, flow_options};
-use self::setup::Setup;
-pub use self::start_error::StartError;
-use self::teams::teams_child;
-use self::tls::Engines;
-pub use self::tls::check_certificates;
-use self::trunk::Trunk;
+use self::takeover::takeover_child;
 pub use self::trunk::check_trunk_certificates;
-use self::user_list::user_list_child;
-use self::webhooks::Webhooks;
-use self::worker_threads::WorkerThreads;
 use crate::actor::failover::takeover::{take_over, take_over_soon};
+pub use crate::actor::link::connector::link_tls;
 use crate::actor::node::links::Links;
 use crate::actor::node::{Connect, Node};
 use crate::actor::peers::PeerReceiver;
 use crate::actor::session;
+use crate::actor::worker_threads::WorkerThreads;
+pub use crate::actor::worker_threads::block_on;
 use crate::calls::CallFeed;
 use crate::clock::Clock;
 use crate::config::{Cluster, Config, WithoutQuorum};
 use crate::cti::centre::CentreBoard;
 use crate::directory::{DirectoryWatch, dial_plan_at_start};
+use crate::feature::certificates::Certificates;
+use crate::feature::listen::{certificates_child, listen};
+pub use crate::feature::start_error::StartError;
+use crate::feature::tls::Engines;
+pub use crate::feature::tls::check_certificates;
+use crate::feature::{Context, Feature};
 use crate::machine::alone::Mode;
 use crate::store::peers::Peers;
 use crate::supervision::child::StopSignal;
 use crate::supervision::intensity::Intensity;
+use crate::supervision::spec::ChildSpec;
 use crate::supervision::supervisor::{Ended, Strategy, Supervisor};
 use crate::trace::Tap;
 use crate::transport::{Accepted, Listener, Stream};
@@ -143,11 +130,6 @@ pub struct Gateway {
     sessions: tokio::task::JoinHandle<Ended>,
     backend: Arc<NodeBackend>,
     linger: Duration,
-}
-
-/// Runs a future in an actix system of its own, which [`Gateway::start`] needs.
-pub fn block_on<T>(future: impl Future<Output = T>) -> T {
-    actix_rt::System::new().block_on(future)
 }
 
 impl Gateway {
@@ -209,91 +191,55 @@ impl Gateway {
         });
         let threads = WorkerThreads::new(options.arbiters);
         let sessions = session::supervisor::install(&node, threads.executors());
-        let dial_plan = node.rules.load().dial_plan.clone();
+        let alerts = Arc::new(MachineAlerts::new(engines.first(), node.pair.as_ref()));
+        alerts.reported.set(ADDRESS_BOOK_RULES, address_book_alert(&unused_rules));
         let plan =
             Supervisor::new(Strategy::OneForOne).intensity(Intensity { restarts_max: 10, ..Intensity::default() });
-        let certificates = Arc::new(Certificates::of(&config, engines.first()));
-        let alerts = Arc::new(Alerts::of(engines.first()));
-        alerts.set_file(ADDRESS_BOOK_RULES, of_address_book_rules(&unused_rules));
-        alerts.set_file(VOTER_CERTIFICATE, node.pair.as_ref().and_then(of_voter_certificate));
         let (mut plan, mut in_use) = add_links(plan, &config, options.cti_connector, &node, &alerts, &users);
-        plan = plan.child(reload_child(&config, users_file.clone(), node.clone(), users.clone()));
-        plan = plan.child(user_list_child(node.clone(), users.clone()));
-        plan = plan.child(history_child(node.clone()));
-        plan = plan.child(calls_child(&config, node.clone(), alerts.clone()));
-        if let Some(renewal) = Renewal::of(&config, node.pair.as_ref()) {
-            plan = plan.child(renewal.child(certificates.clone(), alerts.clone()));
-        }
-        let backups = NightlyBackups::of(&config, users_file.copies().is_some());
-        plan = plan.child(backup_child(node.records.clone(), backups.clone()));
-        let contacts = Contacts::new(&config, dial_plan.clone(), users.clone(), alerts.clone());
-        plan = plan.child(contacts_child(&config, contacts.clone()));
-        let accounts = Arc::new(SiteAccounts::new(node.records.clone()).sign_ins_only(serves_alone));
-        let domain = DomainGroups::of(&config, accounts.clone());
-        plan = plan.child(domain_groups_child(&config, domain.clone(), users.clone(), accounts.clone()));
-        if let Some(domain) = domain.as_ref().filter(|domain| domain.is_used() || config.phone_page.is_on()) {
-            let sign_ins = domain.sign_ins.clone();
-            let probe = DomainProbe { sign_ins, node: node.clone(), users: users.clone(), alerts: alerts.clone() };
-            plan = plan.child(probe.child(&config));
-        }
-        let copies = users_file.copies().cloned();
-        plan = plan.child(active_directory_child(&config, users.clone(), copies, alerts.clone(), dial_plan));
-        let sign_ins = domain.as_ref().map(|domain| domain.sign_ins.clone());
-        let phone_page = Phones::of(&config, &node, &threads, &users, inner.clone(), accounts.clone(), sign_ins);
-        plan = plan.child(phones_child(&config, node.clone(), inner, phone_page.clone()));
-        let presence = Presence::of(&config, users_file.copies());
-        if let Some(presence) = presence.clone() {
-            plan = plan.child(presence_child(&Arc::new(config.clone()), node.clone(), presence, engines.client()));
-        }
-        if config.teams.is_on() {
-            plan = plan.child(teams_child(config.teams.clone(), node.clone(), alerts.clone()));
-        }
-        let install =
-            |listeners| Trunk::install(&config, &node, listeners, phone_page.clone(), membership.may_serve_alone());
-        let trunk = trunk_listeners.as_ref().map(install);
-        if let Some(trunk) = &trunk {
-            plan = plan.child(trunk.child());
-        }
         for (child, engine) in engines.all().chain(trunk_listeners.iter().flat_map(trunk::Listeners::engines)) {
             in_use.push(engine.clone());
             plan = plan.child(certificates_child(child, &config, engine));
         }
-        let backend = Arc::new(NodeBackend {
-            node: node.clone(),
-            arbiters: threads.arbiters.clone(),
-            users_file,
-            users,
-            contacts,
-            engines: in_use,
-            alerts,
-            certificates,
-            setup: Setup::of(&config, &node),
-            name,
-            users_config: config.users.clone(),
-            settings: membership.settings.clone(),
-            started_at: membership.started_at(),
-            may_serve_alone: membership.may_serve_alone(),
-            drain_state: Default::default(),
-            accounts,
-            backups,
-            restoring: Default::default(),
-            domain,
-            phones: phone_page.as_ref().map(|page| page.states.clone()).unwrap_or_default(),
-            nearest: Default::default(),
-            link_report: Default::default(),
-            mailer: Mailer::of(&config),
-            link_tests: LinkTests::of(&config),
-            phone_page,
-            presence,
-            trunk: trunk.clone(),
-            webhooks: Webhooks::of(&config, &node),
+        let certificates = Arc::new(Certificates::new(&config, engines.first()));
+        let backend = Arc::new_cyclic(|backend: &Weak<NodeBackend>| {
+            let context = Context {
+                config: &config,
+                node: &node,
+                copies: users_file.copies(),
+                alerts: &alerts.reported,
+                threads: &threads,
+                engines: &engines,
+                certificates: &certificates,
+                backend: backend.clone(),
+            };
+            let prepared = Prepared {
+                user_list: users,
+                users_file: users_file.clone(),
+                inner_front_end: inner,
+                trunk_listeners: trunk_listeners.as_ref(),
+                membership,
+            };
+            NodeBackend {
+                features: Features::new(&context, prepared),
+                node: node.clone(),
+                arbiters: threads.arbiters.clone(),
+                engines: in_use,
+                alerts: alerts.clone(),
+                certificates: certificates.clone(),
+                name,
+                started_at: membership.started_at(),
+                may_serve_alone: membership.may_serve_alone(),
+                drain_state: Default::default(),
+                nearest: Default::default(),
+                link_report: Default::default(),
+            }
         });
-        plan = plan.child(link_report_child(backend.clone()));
-        plan = plan.child(backend.webhooks.clone().child());
-        if let Some(mailer) = backend.mailer.clone() {
-            let data_dir = backend.users_file.copies().map(|_| config.node.data_dir.clone());
-            plan = plan.child(mail_child(mailer, node.clone(), backend.clone(), data_dir));
+        plan = plan.child(ChildSpec::task("history", node.clone(), history::follow));
+        plan = plan.child(ChildSpec::task("link_report", backend.clone(), NodeBackend::follow_links));
+        for child in backend.features.iter().cloned().flat_map(Feature::children) {
+            plan = plan.child(child);
         }
+        let trunk = backend.features.trunk.clone();
         let (report_exit, mut exit_reason) = watch::channel(None);
         match &node.pair {
             Some(pair) if serves_alone => {
@@ -326,7 +272,7 @@ impl Gateway {
         let linger = Duration::from_secs(u64::from(config.node.stop_linger_s));
         let (stop, signal) = StopSignal::new();
         let supervisor = actix_rt::spawn(supervisor.run(signal.clone()));
-        let calls = OptionFuture::from(trunk.map(|trunk| trunk.calls.supervise(signal.clone())));
+        let calls = OptionFuture::from(trunk.map(|trunk| trunk.calls.clone().supervise(signal.clone())));
         let sessions = actix_rt::spawn(async { tokio::join!(sessions.run(signal), calls).0 });
         Ok(Self {
             node,

@@ -63,12 +63,14 @@ pub mod actor;
 pub mod admin;
 pub mod presence;
 pub mod users;
-// layer 5: calls, on the actors' router and failover
+// layer 5: the frame of the features
+pub(crate) mod feature;
+// layer 6: calls, on the actors' router and failover
 pub mod trunk;
-// layer 6: the node
+// layer 7: the node
 pub mod gateway;
 pub mod lab;
-// layer 7: commands
+// layer 8: commands
 pub mod cli;
 
 mod old_paths;

@@ -1,6 +1,7 @@
 //! Typed records in the cluster's store. Only this module uses both the machines' state and the cluster crate.
 
 pub(crate) mod backup;
+pub(crate) mod changes;
 pub mod cluster_node;
 pub(crate) mod detached_store;
 pub(crate) mod job;

@@ -6,6 +6,7 @@
 //! owner must make them bind again.
 
 mod connection;
+pub(crate) mod connector;
 pub mod features;
 mod handlers;
 mod in_pair;

@@ -24,6 +24,7 @@ pub mod flow;
 // layer 5
 pub mod failover;
 pub mod session;
+pub(crate) mod worker_threads;
 // layer 6
 pub mod alone;
 pub mod peers;

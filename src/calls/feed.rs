@@ -16,7 +16,8 @@ use crate::config::{CallRecords, Config};
 use crate::machine::call_journal::{Journal, OpenCall, RECENT_MAX};
 use crate::machine::directory::user_hash;
 use crate::runtime;
-use crate::store::{Notice, Records, Watched, part_of};
+use crate::store::changes::Changed;
+use crate::store::{Records, part_of};
 
 /// Events that a subscriber may be behind.
 const UNREAD_MAX: usize = 4_096;
@@ -142,25 +143,22 @@ impl CallFeed {
     /// Reads the journals that have changed.
     pub(crate) async fn read_all(self: &Arc<Self>) {
         let feed = self.clone();
-        let reading = runtime::blocking(move || {
+        let reading = runtime::run_blocking(move || {
             let mut keys: BTreeSet<Arc<str>> = feed.index.lock().phones.keys().cloned().collect();
             keys.extend(feed.records.store().scan(JOURNALS).into_iter().map(|record| record.key));
             keys.iter().for_each(|key| feed.read(key));
         });
-        reading.await.expect("a panic there is one here, too");
+        reading.await;
     }
 
     /// Follows the journals until the store is closed.
     pub(crate) async fn follow(self: &Arc<Self>) {
-        let mut notices = self.records.store().watch();
+        let mut changes = self.records.follow(JOURNALS);
         self.read_all().await;
-        while let Some(watched) = notices.next().await {
-            match watched {
-                Watched::Notice(Notice::Put { key, .. } | Notice::Deleted { key, .. }) if key.starts_with(JOURNALS) => {
-                    self.read(&key);
-                }
-                Watched::Notice(Notice::Replaced) | Watched::Missed(_) => self.read_all().await,
-                Watched::Notice(_) => {}
+        while let Some(changed) = changes.next().await {
+            match changed {
+                Changed::Put(key) | Changed::Deleted(key) => self.read(&key),
+                Changed::All => self.read_all().await,
             }
         }
     }

@@ -38,12 +38,12 @@ impl CallFeed {
                 continue;
             }
             let feed = self.clone();
-            let looking = runtime::blocking(move || {
+            let looking = runtime::run_blocking(move || {
                 let mut updates = upkeep.abandoned(&feed, has_call);
                 updates.extend(upkeep.untidy(&feed));
                 (upkeep, updates)
             });
-            let (next, updates) = looking.await.expect("a panic there is one here, too");
+            let (next, updates) = looking.await;
             upkeep = next;
             for some in updates.chunks(AT_ONCE) {
                 self.write(some).await;

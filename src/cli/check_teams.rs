@@ -10,8 +10,8 @@ use clap::Args;
 
 use super::check_directory::UNREADABLE;
 use super::installed::usual_config;
+use crate::actor::worker_threads::block_on;
 use crate::config::{Problem, Teams, load};
-use crate::gateway::block_on;
 use crate::teams::{GraphClient, GraphError, Step};
 
 /// Check the tenant, the permissions and one person for "In a call" in Microsoft Teams.

@@ -71,7 +71,7 @@ impl Witness {
             info!(node = config.node.id, "the witness votes");
             let mut failed = pair.failed();
             let mut watchdog = pin!(notify::while_healthy(async || true));
-            let mut renewal = pin!(backend.renew(&config));
+            let mut renewal = pin!(backend.renew());
             let code = loop {
                 tokio::select! {
                     request = signals.next() => match request {

@@ -7,13 +7,13 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep, timeout};
 use tracing::{error, info, warn};
 
-use super::alerts::{Alerts, of_file};
 use crate::config::{Config, LastGood};
 use crate::directory::active_directory::{ActiveDirectory, LoadTls, NotRead, attribute_faults, by_reason};
+use crate::feature::Alerts;
+use crate::feature::alerts::file_alert;
 use crate::machine::dial_plan::DialPlan;
 use crate::machine::phone_book::{Contact, uri_of_number};
 use crate::machine::user_list::{ListedUser, Source};
-use crate::supervision::child::Exit;
 use crate::supervision::spec::ChildSpec;
 use crate::transport::{chain, library_tls};
 use crate::users::{Head, SourceTrouble, UserList};
@@ -40,26 +40,15 @@ pub(super) fn tls(config: &Config) -> LoadTls {
 ///
 /// `copies`: where this node keeps the last good attribute file. `None`: nowhere.
 pub(super) fn active_directory_child(
-    config: &Config,
+    config: Arc<Config>,
     list: Arc<UserList>,
     copies: Option<LastGood>,
     alerts: Arc<Alerts>,
     plan: Arc<DialPlan>,
 ) -> ChildSpec {
-    let config = Arc::new(config.clone());
-    ChildSpec::new("active_directory", move |starter| {
-        let (config, list, copies, plan) = (config.clone(), list.clone(), copies.clone(), plan.clone());
-        let alerts = alerts.clone();
-        async move {
-            starter.local_task(move |mut stop, _| async move {
-                let mut poll = Poll { config, list, copies, plan, alerts, reading: None };
-                tokio::select! {
-                    () = stop.stopped() => Exit::Normal,
-                    never = poll.run() => match never {},
-                }
-            });
-            Ok(())
-        }
+    ChildSpec::task("active_directory", (config, list, copies, plan, alerts), |parts| async move {
+        let (config, list, copies, plan, alerts) = parts;
+        Poll { config, list, copies, plan, alerts, reading: None }.run().await
     })
 }
 
@@ -122,7 +111,7 @@ impl Poll {
         // Err: it has panicked. The reader reports it again.
         let faults = checking.await.unwrap_or_default();
         let message = "the attribute file of Active Directory is rejected, the last good attributes stay in use";
-        self.alerts.set_file(ATTRIBUTE_FILE, of_file(ATTRIBUTE_FILE, message, &faults));
+        self.alerts.set(ATTRIBUTE_FILE, file_alert(ATTRIBUTE_FILE, message, &faults));
     }
 
     async fn read(&mut self) {

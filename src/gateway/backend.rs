@@ -21,7 +21,7 @@ pub(super) mod settings;
 pub(super) mod starting;
 mod store_troubles;
 mod trace_target;
-mod users;
+pub(super) mod users;
 pub(super) mod witness;
 
 use std::sync::Arc;
@@ -34,26 +34,15 @@ use futures_util::stream;
 use tokio::sync::oneshot;
 use tokio::time::timeout;
 
-use self::backup::NightlyBackups;
 use self::cluster_status::{cluster_view, ms, takeover_view};
 use self::drain::DrainState;
-use self::links::LinkReport;
+use self::links::{LinkReport, centre_alerts};
 use self::peer_requests::execute_at;
 use self::refusals::NearestEntries;
-use self::settings::NodeSettings;
 use self::trace_target::follow;
-use super::accounts::SiteAccounts;
-use super::alerts::{Alerts, users_view};
-use super::certificates::Certificates;
-use super::contacts::Contacts;
-use super::domain_groups::DomainGroups;
-use super::mail::Mailer;
-use super::phone_check::LinkTests;
-use super::phone_states::PhoneStates;
-use super::phones::Phones;
-use super::presence::{Presence, centre_alerts};
-use super::setup::Setup;
-use super::trunk::Trunk;
+use super::alerts::MachineAlerts;
+use super::features::Features;
+use super::mail::Mail;
 use super::webhooks::Webhooks;
 use crate::actor::node::Node;
 use crate::admin::{
@@ -64,7 +53,9 @@ use crate::admin::{
     TroubleView, UserColumn, UserSourceView, WebhookBackend,
 };
 use crate::config::Users;
-use crate::directory::{DirectoryWatch, MemoryLimit};
+use crate::config::site::Merged;
+use crate::directory::MemoryLimit;
+use crate::feature::certificates::Certificates;
 use crate::history::{Entry, Query, Span};
 use crate::machine::order::Order;
 use crate::machine::user_list::Source;
@@ -72,7 +63,6 @@ use crate::store::Watch;
 use crate::store::cluster_node::ClusterNode;
 use crate::trace::Tracing;
 use crate::transport::{TlsClient, are_short};
-use crate::users::UserList;
 
 /// A session thread that does not answer within this time counts as hung.
 const PROBE: Duration = Duration::from_millis(500);
@@ -80,40 +70,17 @@ const PROBE: Duration = Duration::from_millis(500);
 pub struct NodeBackend {
     pub(super) node: Arc<Node>,
     pub(super) arbiters: Arc<[ArbiterHandle]>,
-    pub(super) users_file: Arc<DirectoryWatch>,
-    pub(super) users: Arc<UserList>,
-    pub(super) contacts: Arc<Contacts>,
+    pub(super) features: Features,
     /// Every TLS engine that loads its certificates from files.
     pub(super) engines: Vec<Arc<dyn TlsClient>>,
-    pub(super) alerts: Arc<Alerts>,
+    pub(super) alerts: Arc<MachineAlerts>,
     pub(super) certificates: Arc<Certificates>,
-    pub(super) setup: Setup,
     pub(super) name: String,
-    pub(super) users_config: Users,
-    /// `None`: the node has no configuration file.
-    pub(super) settings: Option<Arc<NodeSettings>>,
     pub(super) started_at: Instant,
     pub(super) may_serve_alone: bool,
     pub(super) drain_state: Arc<DrainState>,
-    pub(super) accounts: Arc<SiteAccounts>,
-    /// `None`: the node writes no nightly backups.
-    pub(super) backups: Option<Arc<NightlyBackups>>,
-    /// Locked during a restore, which holds the records of a backup in memory.
-    pub(super) restoring: tokio::sync::Mutex<()>,
-    pub(super) domain: Option<Arc<DomainGroups>>,
-    pub(super) phones: Arc<PhoneStates>,
     pub(super) nearest: Arc<NearestEntries>,
-    pub(super) link_tests: LinkTests,
     pub(super) link_report: parking_lot::Mutex<LinkReport>,
-    /// `None`: no mail server is configured.
-    pub(super) mailer: Option<Arc<Mailer>>,
-    /// `None`: the phone page is off.
-    pub(super) phone_page: Option<Arc<Phones>>,
-    /// `None`: no Lync pool is configured.
-    pub(super) presence: Option<Presence>,
-    /// `None`: no trunk is configured.
-    pub(super) trunk: Option<Trunk>,
-    pub(super) webhooks: Arc<Webhooks>,
 }
 
 impl NodeBackend {
@@ -158,6 +125,11 @@ impl NodeBackend {
         join_all(pending).await.into_iter().all(|answers| answers)
     }
 
+    /// Resolves when it is this node's turn to replace its gateway by one with these settings.
+    pub(crate) async fn next_settings(&self) -> Arc<Merged> {
+        self.features.settings.next_settings().await
+    }
+
     fn pair(&self) -> Result<&ClusterNode, NotDone> {
         let alone =
             || NotDone::Refused("this needs a pair, and this node is alone: it has no [[cluster.voter]]".to_owned());
@@ -171,7 +143,7 @@ impl Backend for NodeBackend {
         let not_ready = self.reasons();
         let links_up = node.links.iter().filter(|link| link.is_up()).count();
         let LinkReport { link_states, unlinked_systems } = self.link_report.lock().clone();
-        let service = ServiceView {
+        let mut service = ServiceView {
             is_ready: not_ready.is_empty(),
             not_ready,
             is_draining: node.is_draining(),
@@ -190,26 +162,19 @@ impl Backend for NodeBackend {
             unlinked_systems,
             refused_phones: self.refused_phones(),
             last_takeover: node.last_takeover.last().map(takeover_view),
-            users: Some(users_view(&self.users_file, &self.users)),
-            presence: self.presence.as_ref().map(Presence::view),
-            trunk: self.trunk.as_ref().map(Trunk::view),
-            backup: self.backups.as_ref().map(|backups| backups.view()),
+            ..ServiceView::default()
         };
-        let mut alerts = self.alerts.all(&self.users_file);
+        let mut alerts = self.alerts.all();
         alerts.extend(alone::alert(node));
         alerts.extend(node.pair.iter().flat_map(revert_troubles::revert_troubles));
-        alerts.extend(self.settings.iter().flat_map(|settings| settings.alerts(&self.name)));
-        alerts.extend(users::alerts(&self.users));
-        alerts.extend(self.domain.iter().flat_map(|domain| domain.sign_ins.alerts()));
-        alerts.extend(history::alert(&self.node));
-        alerts.extend(self.backups.as_ref().and_then(|backups| backups.alert()));
-        alerts.extend(self.mailer.as_deref().and_then(Mailer::trouble));
+        alerts.extend(history::alert(node));
         alerts.extend(self.certificates.expiries().into_iter().filter_map(TroubleView::of_expiry));
         alerts.extend(node.pair.iter().flat_map(clocks::troubles));
         alerts.extend(centre_alerts(node).chain(attempts::alerts(node)));
-        alerts.extend(self.presence.iter().flat_map(Presence::alerts));
-        alerts.extend(self.trunk.iter().flat_map(Trunk::alerts));
-        alerts.extend(self.webhooks.alerts());
+        for feature in self.features.iter() {
+            feature.describe(&mut service);
+            alerts.extend(feature.alerts());
+        }
         NodeView {
             troubles: alerts,
             ..cluster_status::node_view(&self.name, self.started_at, node.pair.as_ref(), Some(service))
@@ -252,19 +217,22 @@ impl Backend for NodeBackend {
     }
 
     fn visit_users(&self, visit: &mut dyn FnMut(Source, crate::machine::user_list::ListedUser)) {
-        self.users.entries().for_each(|entry| visit(entry.source, entry.user));
+        self.features.users.list.entries().for_each(|entry| visit(entry.source, entry.user));
     }
 
     fn unlinked_system(&self, system: &str) -> Option<crate::config::Problem> {
-        self.users.unlinked_system(system)
+        self.features.users.list.unlinked_system(system)
     }
 
     fn reload_with_loss(&self) -> BoxFuture<'_, Result<Done, NotDone>> {
-        Box::pin(self.accept_loss())
+        Box::pin(async {
+            self.features.users.accept_loss().await?;
+            self.reload().await
+        })
     }
 
     fn users_config(&self) -> Users {
-        self.users_config.clone()
+        self.features.users.config.users.clone()
     }
 
     fn users(
@@ -274,15 +242,15 @@ impl Backend for NodeBackend {
         order: Option<Order<UserColumn>>,
         max: usize,
     ) -> (Vec<ListedUserView>, usize) {
-        self.listed_users(like, source, order, max)
+        self.features.users.listed_users(like, source, order, max)
     }
 
     fn user(&self, id: &str) -> Option<ListedUserView> {
-        self.listed_user(id)
+        self.features.users.listed_user(id)
     }
 
     fn user_sources(&self) -> Vec<UserSourceView> {
-        self.sources()
+        self.features.users.sources()
     }
 
     fn directory(
@@ -291,28 +259,28 @@ impl Backend for NodeBackend {
         order: Option<Order<DirectoryColumn>>,
         limit: usize,
     ) -> (Vec<DirectoryEntryView>, usize) {
-        self.phone_book_entries(search, order, limit)
+        self.features.users.phone_book_entries(search, order, limit)
     }
 
     fn accounts(&self) -> Result<&dyn AccountStore, NotDone> {
-        Ok(&*self.accounts)
+        Ok(&*self.features.accounts.local)
     }
 
     fn setup(&self) -> Result<&dyn SetupBackend, NotDone> {
-        Ok(&self.setup)
+        Ok(&*self.features.setup)
     }
 
     fn settings(&self) -> Result<&dyn SettingsBackend, NotDone> {
-        Ok(self)
+        Ok(&*self.features.settings)
     }
 
     fn domain(&self) -> Option<&dyn DomainCheck> {
-        Some(self.domain.as_deref().filter(|domain| domain.is_used())?)
+        Some(self.features.accounts.domain.as_deref().filter(|domain| domain.is_used())?)
     }
 
     fn phone(&self) -> Result<&dyn PhoneBackend, NotDone> {
         let off = || NotDone::Refused("the phone page is off; [phone_page] listen turns it on".to_owned());
-        Ok(self.phone_page.as_deref().ok_or_else(off)?)
+        Ok(self.features.phone_page.phones.as_deref().ok_or_else(off)?)
     }
 
     fn watch(&self) -> Option<Watch> {
@@ -341,7 +309,7 @@ impl Backend for NodeBackend {
         Box::pin(async move {
             let this_node = Some((self.name.as_str(), &self.node));
             let mut found = history::history(self.node.pair.as_ref(), this_node, query).await;
-            let book = self.users.phone_book_at_hand();
+            let book = self.features.users.list.phone_book_at_hand();
             for entry in &mut found.entries {
                 entry.user_name = book.name_of(&entry.user).unwrap_or_default().to_owned();
             }
@@ -354,20 +322,20 @@ impl Backend for NodeBackend {
     }
 
     fn test_link(&self, link: String, phone: Option<String>) -> BoxFuture<'_, Result<LinkTestView, NotDone>> {
-        Box::pin(async move { self.link_tests.run(&link, phone).await })
+        Box::pin(async move { self.features.phone_check.link_tests.run(&link, phone).await })
     }
 
     fn test_mail(&self) -> BoxFuture<'_, Result<Done, NotDone>> {
         let off = || NotDone::Refused("no mail server is configured; set [mail] server".to_owned());
-        Box::pin(async move { self.mailer.as_ref().ok_or_else(off)?.test().await })
+        Box::pin(async move { self.features.get::<Mail>().ok_or_else(off)?.mailer.test().await })
     }
 
     fn webhooks(&self) -> Result<&dyn WebhookBackend, NotDone> {
-        Ok(&*self.webhooks)
+        Ok(self.features.get::<Webhooks>().expect("it is always on"))
     }
 
     fn phone_systems(&self) -> Result<&dyn PhoneSystems, NotDone> {
-        Ok(self)
+        Ok(&*self.features.phone_check)
     }
 
     fn record(&self, entry: Entry) {
@@ -390,7 +358,7 @@ impl Backend for NodeBackend {
     fn figures(&self) -> Figures {
         let node = &self.node;
         let counters = &node.counters;
-        Figures {
+        let mut figures = Figures {
             services: counters.services(),
             events: counters.events.load(Ordering::Relaxed),
             takeover_last_ms: node
@@ -401,11 +369,11 @@ impl Backend for NodeBackend {
             traces: node.tap.traces() as u64,
             trace_lost: node.tap.lost(),
             link_reconnects: node.links.iter().map(|link| (link.name.clone(), link.reconnects())).collect(),
-            listed_users: self.users_by_source(),
-            unused_entries: Some(self.users.in_use().conflicts_count as u64),
             certificates: self.certificates.expiries(),
             ..Figures::default()
-        }
+        };
+        self.features.iter().for_each(|feature| feature.measure(&mut figures));
+        figures
     }
 
     fn memory_limits(&self) -> BoxFuture<'_, Option<Vec<MemoryLimit>>> {
@@ -413,11 +381,11 @@ impl Backend for NodeBackend {
     }
 
     fn backup(&self) -> BoxFuture<'_, Result<Vec<u8>, NotDone>> {
-        Box::pin(self.backup_file())
+        Box::pin(self.features.backups.backup_file())
     }
 
     fn restore(&self, file: BackupParts, also_removed: bool) -> BoxFuture<'_, Result<RestoredView, NotDone>> {
-        Box::pin(self.restore_file(file, also_removed))
+        Box::pin(self.features.backups.restore_file(file, also_removed, self.memory_limits()))
     }
 
     fn trace(&self, request: TraceRequest) -> Result<Tracing, NotDone> {
@@ -431,11 +399,13 @@ impl Backend for NodeBackend {
                     self.move_users(&command).await
                 }
                 AdminCommand::Reload => self.reload().await,
-                AdminCommand::SaveUser { user, expected } => self.save_user(*user, expected).await,
-                AdminCommand::RemoveUser { id, expected } => self.remove_user(id, expected).await,
-                AdminCommand::ImportUsers { users, replaces } => self.import_users(users, replaces).await,
+                AdminCommand::SaveUser { user, expected } => self.features.users.save_user(*user, expected).await,
+                AdminCommand::RemoveUser { id, expected } => self.features.users.remove_user(id, expected).await,
+                AdminCommand::ImportUsers { users, replaces } => {
+                    self.features.users.import_users(users, replaces).await
+                }
                 AdminCommand::Restore { bytes } => {
-                    Ok(self.restore_file(Box::pin(stream::iter([Ok(bytes.into())])), false).await?.done)
+                    Ok(self.restore(Box::pin(stream::iter([Ok(bytes.into())])), false).await?.done)
                 }
                 command => cluster_status::execute(self.pair()?, self.node(), command).await,
             }

@@ -7,11 +7,11 @@ use std::time::Duration;
 use tokio::sync::Mutex;
 use tracing::{error, info, warn};
 
-use super::alerts::{Alerts, of_file};
 use crate::config::{Config, Problem};
 use crate::directory::{ContactsFile, NewContacts};
+use crate::feature::Alerts;
+use crate::feature::alerts::file_alert;
 use crate::machine::dial_plan::DialPlan;
-use crate::supervision::child::Exit;
 use crate::supervision::spec::ChildSpec;
 use crate::users::{OwnContacts, UserList};
 
@@ -75,7 +75,7 @@ impl Contacts {
                     return Err(self.reject(vec![loss.fault("users.contacts_file", "contacts")]));
                 }
             } else {
-                self.alerts.set_file(WHAT, None);
+                self.alerts.set(WHAT, None);
                 local_file.used = Some(next);
             }
         }
@@ -85,7 +85,7 @@ impl Contacts {
 
     fn reject(&self, problems: Vec<Problem>) -> Vec<Problem> {
         let message = "the contacts file is rejected, the last good one stays in use";
-        self.alerts.set_file(WHAT, of_file(WHAT, message, &problems));
+        self.alerts.set(WHAT, file_alert(WHAT, message, &problems));
         error!(faults = problems.len(), "{message}: `lyncpin ctl status` names the fault");
         problems
     }
@@ -128,18 +128,10 @@ impl Contacts {
 }
 
 pub(super) fn contacts_child(config: &Config, contacts: Arc<Contacts>) -> ChildSpec {
-    let (period, is_used) = (Duration::from_secs(config.users.reload_s.into()), config.users.contacts_file.is_some());
-    ChildSpec::new("contacts", move |starter| {
-        let contacts = contacts.clone();
-        async move {
-            starter.local_task(move |mut stop, _| async move {
-                tokio::select! {
-                    () = stop.stopped() => Exit::Normal,
-                    () = contacts.withdraw(), if !is_used => Exit::Normal,
-                    never = contacts.follow(period), if is_used => match never {},
-                }
-            });
-            Ok(())
-        }
-    })
+    let period = Duration::from_secs(config.users.reload_s.into());
+    if config.users.contacts_file.is_some() {
+        ChildSpec::task("contacts", contacts, move |contacts| async move { contacts.follow(period).await })
+    } else {
+        ChildSpec::task("contacts", contacts, |contacts| async move { contacts.withdraw().await })
+    }
 }

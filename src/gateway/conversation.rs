@@ -8,8 +8,8 @@ use actix::{Actor, Addr, Context, Handler};
 use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep, timeout};
 
-use super::links::link_connector;
 use crate::actor::link::LinkActor;
+use crate::actor::link::connector::link_connector;
 use crate::actor::messages::{Bind, FromLink, Invoke, Recovered, Unbind};
 use crate::actor::node::link_status::{AskStatus, DrainLink};
 pub use crate::admin::Trouble;

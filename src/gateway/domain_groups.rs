@@ -1,6 +1,7 @@
 //! Domain accounts that sign in to the admin page and API: their groups give them a role.
 
 use std::collections::BTreeMap;
+use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -10,13 +11,12 @@ use tracing::{info, warn};
 
 use super::accounts::SiteAccounts;
 use super::domain_sign_ins::{Check, DomainSignIns, Review};
-use crate::admin::{AccountBook, AccountStore, DomainCheck, DomainRefusal, DomainRole, DomainSignIn, FoundAccount};
-use crate::admin::{NotDone, Role};
+use crate::admin::{
+    AccountBook, AccountStore, DomainCheck, DomainRefusal, DomainRole, DomainSignIn, FoundAccount, NotDone, Role,
+};
 use crate::clock::now_ms;
 use crate::config::{Config, Secret};
 use crate::directory::active_directory::{DomainAccount, NotSignedIn, Person};
-use crate::supervision::child::Exit;
-use crate::supervision::spec::ChildSpec;
 use crate::users::UserList;
 
 pub(super) struct DomainGroups {
@@ -71,38 +71,23 @@ impl DomainCheck for DomainGroups {
 
 /// Ends the sign-ins of people who have left their group, and changes the role of those in another one. The node that
 /// reads Active Directory does so for all.
-pub(super) fn domain_groups_child(
-    config: &Config,
-    domain: Option<Arc<DomainGroups>>,
-    list: Arc<UserList>,
-    accounts: Arc<SiteAccounts>,
-) -> ChildSpec {
-    let period = Duration::from_secs(u64::from(config.active_directory.poll_s.min(60)));
-    ChildSpec::new("domain_groups", move |starter| {
-        let (domain, list, accounts) = (domain.clone(), list.clone(), accounts.clone());
-        async move {
-            starter.local_task(move |mut stop, _| async move {
-                let checking = async {
-                    loop {
-                        if !list.reads_active_directory() {
-                            domain.iter().for_each(|domain| domain.sign_ins.forget_groups());
-                        } else if let Err(error) = check_again(domain.as_deref(), &accounts).await {
-                            warn!(reason = %error, "sign-ins with domain accounts cannot be updated yet");
-                        }
-                        if let Some(domain) = &domain {
-                            domain.sign_ins.look_up_unreadable().await;
-                        }
-                        sleep(period).await;
-                    }
-                };
-                tokio::select! {
-                    () = stop.stopped() => Exit::Normal,
-                    never = checking => never,
-                }
-            });
-            Ok(())
+pub(super) async fn follow_groups(
+    domain: Option<&DomainGroups>,
+    list: &UserList,
+    accounts: &SiteAccounts,
+    period: Duration,
+) -> Infallible {
+    loop {
+        if !list.reads_active_directory() {
+            domain.iter().for_each(|domain| domain.sign_ins.forget_groups());
+        } else if let Err(error) = check_again(domain, accounts).await {
+            warn!(reason = %error, "sign-ins with domain accounts cannot be updated yet");
         }
-    })
+        if let Some(domain) = domain {
+            domain.sign_ins.look_up_unreadable().await;
+        }
+        sleep(period).await;
+    }
 }
 
 async fn check_again(domain: Option<&DomainGroups>, accounts: &SiteAccounts) -> Result<(), NotDone> {

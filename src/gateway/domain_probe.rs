@@ -6,14 +6,12 @@ use std::time::Duration;
 
 use tokio::time::sleep;
 
-use super::alerts::Alerts;
 use super::domain_sign_ins::DomainSignIns;
 use crate::actor::node::Node;
 use crate::actor::node::recent_attempts::Attempt;
 use crate::admin::TroubleView;
-use crate::config::Config;
+use crate::feature::Alerts;
 use crate::machine::user_list::Source;
-use crate::supervision::child::Exit;
 use crate::supervision::spec::ChildSpec;
 use crate::users::UserList;
 
@@ -29,26 +27,17 @@ pub(super) struct DomainProbe {
     pub node: Arc<Node>,
     pub users: Arc<UserList>,
     pub alerts: Arc<Alerts>,
+    /// Of `[active_directory]`.
+    pub poll_s: u32,
 }
 
 impl DomainProbe {
-    pub fn child(self, config: &Config) -> ChildSpec {
-        let period = Duration::from_secs(config.active_directory.poll_s.min(EVERY_S).into());
-        ChildSpec::new("domain_probe", move |starter| {
-            let probe = self.clone();
-            async move {
-                starter.local_task(move |mut stop, _| async move {
-                    tokio::select! {
-                        () = stop.stopped() => Exit::Normal,
-                        never = probe.run(period) => match never {},
-                    }
-                });
-                Ok(())
-            }
-        })
+    pub fn child(self) -> ChildSpec {
+        ChildSpec::task("domain_probe", self, Self::run)
     }
 
-    async fn run(&self, period: Duration) -> Infallible {
+    async fn run(self) -> Infallible {
+        let period = Duration::from_secs(self.poll_s.min(EVERY_S).into());
         let mut has_failed = false;
         loop {
             // First, so that the node that reads the users can find a wrong password before this one sends it.
@@ -62,7 +51,7 @@ impl DomainProbe {
                 self.node.refusals.attempts.clear(&Attempt::PageSignIn);
             }
             has_failed = trouble.is_some();
-            self.alerts.set_file(ALERT, trouble);
+            self.alerts.set(ALERT, trouble);
         }
     }
 

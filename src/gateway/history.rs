@@ -10,8 +10,6 @@ use tokio::time::sleep;
 use crate::actor::node::Node;
 use crate::config::Config;
 use crate::history::{Entry, History, Kind};
-use crate::supervision::child::Exit;
-use crate::supervision::spec::ChildSpec;
 
 /// Below `[node] data_dir`.
 const FOLDER: &str = "history";
@@ -26,22 +24,7 @@ pub(super) fn open(config: &Config, has_files: bool) -> History {
     history
 }
 
-pub(super) fn history_child(node: Arc<Node>) -> ChildSpec {
-    ChildSpec::new("history", move |starter| {
-        let node = node.clone();
-        async move {
-            starter.local_task(move |mut stop, _| async move {
-                tokio::select! {
-                    () = stop.stopped() => Exit::Normal,
-                    never = follow(&node) => match never {},
-                }
-            });
-            Ok(())
-        }
-    })
-}
-
-async fn follow(node: &Node) -> Infallible {
+pub(super) async fn follow(node: Arc<Node>) -> Infallible {
     let mut others = Others::default();
     loop {
         node.history.sample(node.routes.sessions_count());

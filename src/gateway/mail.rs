@@ -6,27 +6,27 @@
 mod debounce;
 mod ledger;
 mod letter;
-mod mailer;
+pub(super) mod mailer;
 mod smtp;
 
 use std::convert::Infallible;
 use std::path::PathBuf;
 use std::sync::Arc;
+use std::sync::Weak;
 use std::time::Duration;
 
 use tokio::time::{Instant, MissedTickBehavior, interval};
-use tracing::{debug, info};
+use tracing::info;
 
 use self::debounce::Debounce;
 use self::ledger::Ledger;
-pub(super) use self::mailer::Mailer;
+use self::mailer::Mailer;
 use self::smtp::Request;
 use crate::actor::node::Node;
-use crate::admin::{Backend, Verdict};
+use crate::admin::{Backend, TroubleView, Verdict};
 use crate::clock::now_ms;
-use crate::store::Records;
+use crate::feature::{Context, Feature};
 use crate::store::job::Roster;
-use crate::supervision::child::Exit;
 use crate::supervision::spec::ChildSpec;
 
 /// A seat for each node that has a mail server.
@@ -38,26 +38,40 @@ const TICK: Duration = Duration::from_secs(1);
 /// A shorter time without a quorum is an election.
 const ELECTION_MAX: Duration = Duration::from_secs(3);
 
-/// `data_dir` is `None` if the node writes no files.
-pub(super) fn mail_child(
-    mailer: Arc<Mailer>,
+pub(crate) struct Mail {
+    pub mailer: Arc<Mailer>,
     node: Arc<Node>,
-    backend: Arc<dyn Backend>,
-    data_dir: Option<PathBuf>,
-) -> ChildSpec {
-    ChildSpec::new("mail", move |starter| {
-        let (mailer, node, backend) = (mailer.clone(), node.clone(), backend.clone());
-        let ledger = Ledger::open(data_dir.as_ref().map(|folder| folder.join(FILE)));
-        async move {
-            starter.local_task(move |mut stop, _| async move {
-                tokio::select! {
-                    () = stop.stopped() => Exit::Normal,
-                    never = follow(&mailer, &node, &*backend, ledger) => match never {},
-                }
-            });
-            Ok(())
+    backend: Weak<dyn Backend>,
+    /// `None`: the node writes no files.
+    ledger_file: Option<PathBuf>,
+}
+
+impl Feature for Mail {
+    fn children(self: Arc<Self>) -> Vec<ChildSpec> {
+        vec![ChildSpec::task("mail", self, Self::run)]
+    }
+
+    fn alerts(&self) -> Vec<TroubleView> {
+        self.mailer.trouble().into_iter().collect()
+    }
+}
+
+impl Mail {
+    /// `None`: no mail server is configured.
+    pub fn new(context: &Context<'_>) -> Option<Self> {
+        Some(Self {
+            mailer: Mailer::of(context.config)?,
+            node: context.node.clone(),
+            backend: context.backend.clone(),
+            ledger_file: context.data_dir().map(|folder| folder.join(FILE)),
+        })
+    }
+
+    async fn run(self: Arc<Self>) {
+        if let Some(backend) = self.backend.upgrade() {
+            follow(&self.mailer, &self.node, &*backend, Ledger::open(self.ledger_file.clone())).await;
         }
-    })
+    }
 }
 
 async fn follow(mailer: &Mailer, node: &Node, backend: &dyn Backend, mut ledger: Ledger) -> Infallible {
@@ -70,7 +84,7 @@ async fn follow(mailer: &Mailer, node: &Node, backend: &dyn Backend, mut ledger:
         ticks.tick().await;
         let is_sender = if has_quorum() {
             quorum_seen_at = Instant::now();
-            is_chosen(&node.records, &mailer.sender.node).await
+            ROSTER.stand(&node.records, true).await
         } else {
             quorum_seen_at.elapsed() > ELECTION_MAX
         };
@@ -92,14 +106,4 @@ async fn follow(mailer: &Mailer, node: &Node, backend: &dyn Backend, mut ledger:
             _ => {}
         }
     }
-}
-
-async fn is_chosen(records: &Records, name: &str) -> bool {
-    let this_node = records.incarnation();
-    if !ROSTER.candidates(records).iter().any(|member| member.incarnation == this_node)
-        && let Err(error) = ROSTER.enter(records, name).await
-    {
-        debug!(reason = %error, "this node cannot send alerts yet");
-    }
-    ROSTER.worker(records).is_some_and(|member| member.incarnation == this_node)
 }

@@ -7,11 +7,11 @@ use std::time::Instant;
 
 use super::backend::settings::NodeSettings;
 use super::backend::starting::StartingBackend;
-use super::start_error::StartError;
 use crate::actor::alone::Modes;
 use crate::actor::node::Node;
 use crate::clock::Clock;
 use crate::config::{Cluster, Config, WithoutQuorum};
+use crate::feature::start_error::StartError;
 use crate::id::Moment;
 use crate::machine::alone::Mode;
 use crate::store::cluster_node::ClusterNode;

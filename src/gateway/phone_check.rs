@@ -12,9 +12,27 @@ use tokio::sync::{Semaphore, oneshot};
 use self::asterisk::Findings;
 pub(crate) use self::function::ANSWER;
 use self::function::functions;
-use super::block_on;
+use crate::actor::node::Node;
+use crate::actor::worker_threads::block_on;
 use crate::admin::{self, LinkTestView, PhoneTestView};
 use crate::config::{Config, Cti};
+use crate::feature::{Context, Feature};
+use crate::users::UserList;
+
+/// An administrator's requests to the phone systems. Each uses a connection of its own.
+pub(crate) struct PhoneCheck {
+    pub link_tests: LinkTests,
+    pub node: Arc<Node>,
+    pub users: Arc<UserList>,
+}
+
+impl Feature for PhoneCheck {}
+
+impl PhoneCheck {
+    pub fn new(context: &Context<'_>, users: &Arc<UserList>) -> Self {
+        Self { link_tests: LinkTests::of(context.config), node: context.node.clone(), users: users.clone() }
+    }
+}
 
 /// Logs in, and lists what users can do with each phone. `ring_from`: also calls the phones from this one.
 pub async fn check_link(

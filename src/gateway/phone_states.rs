@@ -14,7 +14,8 @@ use crate::csta::LocalState;
 use crate::machine::directory::user_hash;
 use crate::machine::session::Session;
 use crate::presence::LyncPresences;
-use crate::store::{Notice, Records, Watch, Watched, part_of};
+use crate::store::changes::{Changed, Changes};
+use crate::store::{Records, part_of};
 
 /// The states of phones that have a session, and people's presence in Lync.
 #[derive(Default)]
@@ -28,7 +29,7 @@ pub(crate) struct PhoneStates {
 #[derive(Default)]
 struct Progress {
     /// `None`: nothing was read yet.
-    notices: Option<Watch>,
+    changes: Option<Changes>,
     /// By the key of the record.
     sessions: HashMap<Arc<str>, Seen>,
     count: u64,
@@ -79,15 +80,13 @@ impl PhoneSummary {
 impl Progress {
     /// The keys of the sessions that may have changed since the last call.
     fn changed(&mut self, records: &Records) -> BTreeSet<Arc<str>> {
-        let (mut keys, mut is_complete) = (BTreeSet::new(), self.notices.is_some());
-        let notices = self.notices.get_or_insert_with(|| records.store().watch());
-        while let Some(Some(watched)) = notices.next().now_or_never() {
-            match watched {
-                Watched::Notice(Notice::Put { key, .. } | Notice::Deleted { key, .. }) if key.starts_with(PREFIX) => {
-                    keys.insert(key);
-                }
-                Watched::Notice(Notice::Replaced) | Watched::Missed(_) => is_complete = false,
-                Watched::Notice(_) => {}
+        let mut keys = BTreeSet::new();
+        let mut is_complete = self.changes.is_some();
+        let changes = self.changes.get_or_insert_with(|| records.follow(PREFIX));
+        while let Some(Some(changed)) = changes.next().now_or_never() {
+            match changed {
+                Changed::Put(key) | Changed::Deleted(key) => _ = keys.insert(key),
+                Changed::All => is_complete = false,
             }
         }
         if !is_complete {

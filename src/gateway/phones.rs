@@ -19,6 +19,7 @@ mod view;
 
 use std::collections::HashMap;
 use std::sync::{Arc, Weak};
+use std::time::Duration;
 
 use parking_lot::{Mutex, MutexGuard};
 use tokio::runtime::Handle;
@@ -27,36 +28,76 @@ use tokio::task::AbortHandle;
 use tracing::warn;
 
 use self::client::PhoneClient;
-pub(super) use self::closed_pages::phones_child;
 use self::home::Home;
 pub(super) use self::inner::InnerFrontEnd;
 use self::mirror::Mirror;
 use super::accounts::SiteAccounts;
 use super::domain_sign_ins::DomainSignIns;
 use super::phone_states::PhoneStates;
-use super::worker_threads::WorkerThreads;
+use super::sign_ins::Accounts;
+use super::user_list::Users;
 use crate::actor::node::Node;
-use crate::actor::personal_phone::{choice, key};
+use crate::actor::personal_phone::{choice, follow_choices, key};
+use crate::actor::worker_threads::WorkerThreads;
 use crate::admin::{AccountStore, NotDone, PhoneProblem, PhoneStatus, may_control, may_use};
 use crate::client::{RccUser, SignInError};
 use crate::clock::now_ms;
+use crate::config::CallRecords;
 use crate::config::crm_url::CrmUrl;
-use crate::config::{CallRecords, Config};
+use crate::feature::{Context, Feature};
 use crate::machine::api_token::TokenScope;
 use crate::machine::directory::Appearance;
 use crate::machine::personal_phone::call_marks::{HandledCall, last_digits};
 use crate::machine::personal_phone::{AnsweredElsewhere, DismissedCall, MissedCall, PersonalPhone};
-use crate::machine::profile::is_phone_page;
 use crate::machine::refusal::Refusal;
-use crate::machine::session::Session;
 use crate::store::RecordBody;
 use crate::store::site::{Edit, EditError};
+use crate::supervision::spec::ChildSpec;
 use crate::users::UserList;
 
 /// User-Agent of the page's clients.
 const USER_AGENT: &str = concat!("Lyncpin-phone-page/", env!("CARGO_PKG_VERSION"));
 /// Their session interval. A session whose client is lost without a trace ends after it.
 const SESSION_S: u32 = 600;
+
+/// The feature. It also runs while the page is off, because the sessions of Lync follow the phones that people chose.
+pub(crate) struct PhoneChoices {
+    /// `None`: the phone page is off.
+    pub phones: Option<Arc<Phones>>,
+    node: Arc<Node>,
+    review_interval: Duration,
+}
+
+impl Feature for PhoneChoices {
+    fn children(self: Arc<Self>) -> Vec<ChildSpec> {
+        vec![ChildSpec::task("phones", self, Self::run)]
+    }
+}
+
+impl PhoneChoices {
+    pub fn new(context: &Context<'_>, users: &Users, accounts: &Accounts, inner: InnerFrontEnd) -> Self {
+        let phones = Phones::new(context, users, accounts, inner);
+        Self { phones, node: context.node.clone(), review_interval: accounts.review_interval }
+    }
+
+    async fn run(self: Arc<Self>) {
+        let Some(phones) = &self.phones else { return follow_choices(&self.node, |_| {}).await };
+        let serving = async {
+            tokio::join!(
+                phones.inner.stay_reachable(&self.node),
+                phones.follow_home(),
+                phones.follow_rights(),
+                phones.follow_calls(),
+                phones.follow_states(),
+                phones.keep_watch(self.review_interval)
+            )
+        };
+        tokio::select! {
+            () = follow_choices(&self.node, |key| phones.changed(key)) => {}
+            _ = serving => {}
+        }
+    }
+}
 
 pub(super) struct Phones {
     node: Arc<Node>,
@@ -97,29 +138,14 @@ struct Running {
     task: AbortHandle,
 }
 
-/// The kind of client that a session has.
-pub(super) fn client_name(session: &Session) -> &str {
-    if session.is_watch() {
-        return "watch";
-    }
-    if is_phone_page(&session.dialog.user_agent) { "phone_page" } else { session.profile.name() }
-}
-
 fn not_stored(reason: impl ToString) -> NotDone {
     NotDone::Failed(PhoneProblem::NotStored.text_with(&reason.to_string()))
 }
 
 impl Phones {
     /// `None`: the phone page is off.
-    pub fn of(
-        config: &Config,
-        node: &Arc<Node>,
-        threads: &WorkerThreads,
-        users: &Arc<UserList>,
-        inner: InnerFrontEnd,
-        accounts: Arc<SiteAccounts>,
-        domain: Option<Arc<DomainSignIns>>,
-    ) -> Option<Arc<Self>> {
+    fn new(context: &Context<'_>, users: &Users, accounts: &Accounts, inner: InnerFrontEnd) -> Option<Arc<Self>> {
+        let Context { config, node, threads, .. } = *context;
         if !config.phone_page.is_on() {
             return None;
         }
@@ -130,16 +156,16 @@ impl Phones {
         Some(Arc::new_cyclic(|itself| Self {
             node: node.clone(),
             threads: threads.for_others(),
-            users: users.clone(),
+            users: users.list.clone(),
             inner,
-            accounts,
-            domain,
+            accounts: accounts.local.clone(),
+            domain: accounts.domain.as_ref().map(|domain| domain.sign_ins.clone()),
             clients: Mutex::default(),
             home: Arc::new(Home::new()),
             mirror: Mirror::default(),
             runtime: Handle::current(),
             itself: itself.clone(),
-            states: Arc::default(),
+            states: users.states.clone(),
             crm_url: config.phone_page.crm_url.as_deref().and_then(|text| CrmUrl::parse(text).ok()),
             watches_all: config.calls.watch,
             systems: systems.collect(),

@@ -8,18 +8,18 @@ use tokio::sync::mpsc::{Receiver, Sender};
 use tokio::task::spawn_blocking;
 use tokio::time::{Instant, sleep};
 
-use super::settings::seconds;
-use super::start_error::StartError;
-use super::tls::Engines;
 use crate::actor::messages::AskCentre;
 use crate::actor::node::Node;
-use crate::admin::{PresencePoolView, PresenceView, TroubleView};
-use crate::config::{Config, LastGood, PresencePool};
+use crate::admin::{PresencePoolView, PresenceView, ServiceView, TroubleView};
+use crate::config::{Config, PresencePool};
 use crate::cti::centre::CentreAsk;
+use crate::feature::start_error::StartError;
+use crate::feature::tls::Engines;
+use crate::feature::{Context, Feature};
 use crate::machine::presence::pool::Delayed;
 use crate::presence::pool::{Control, PoolEvent, PoolRequest, connect_among};
 use crate::presence::{ConnectPool, PoolState, PresenceState, RulesFile, Setup, domains_without_pool, run_until};
-use crate::supervision::child::Exit;
+use crate::supervision::child::{Exit, StopSignal};
 use crate::supervision::spec::ChildSpec;
 use crate::transport::{ConnectOptions, Connector, Gate, TlsClient, TlsEngine, TlsError, chain, watch};
 
@@ -31,42 +31,30 @@ const DOMAINS_EVERY: Duration = Duration::from_secs(2);
 const PROBE_AFTER_S: u64 = 2;
 
 /// The synchronisation of a node that has Lync pools.
-#[derive(Clone)]
-pub(super) struct Presence {
+pub(crate) struct Presence {
+    config: Arc<Config>,
+    node: Arc<Node>,
+    /// For pools without certificates of their own.
+    engine: Option<Arc<dyn TlsEngine>>,
     rules: Arc<RulesFile>,
     state: PresenceState,
     control: Control,
 }
 
-impl Presence {
-    /// `None`: no pool is configured. `copies`: where this node keeps the last good rules.
-    pub fn of(config: &Config, copies: Option<&LastGood>) -> Option<Self> {
-        let open = || RulesFile::open(&config.presence, copies.cloned());
-        config.presence.is_used().then(|| Self {
-            rules: Arc::new(open()),
-            state: PresenceState::default(),
-            control: Control::default(),
-        })
+impl Feature for Presence {
+    /// The worker ends by itself at a stop, because it must first free its seat.
+    fn children(self: Arc<Self>) -> Vec<ChildSpec> {
+        vec![ChildSpec::new("presence", move |starter| {
+            starter.local_task(|stop, _| self.clone().run(stop));
+            std::future::ready(Ok(()))
+        })]
     }
 
-    /// Tries refused requests again.
-    pub fn retry(&self) {
-        self.control.retry();
+    fn describe(&self, service: &mut ServiceView) {
+        service.presence = Some(self.view());
     }
 
-    pub fn view(&self) -> PresenceView {
-        let state = self.state.get();
-        let pools = state.pools.into_iter().map(|pool| PresencePoolView {
-            name: pool.name,
-            is_up: pool.is_up,
-            why: pool.why,
-            people: pool.people,
-            refused: pool.refused,
-        });
-        PresenceView { works_here: state.works_here, people: state.people, pools: pools.collect() }
-    }
-
-    pub fn alerts(&self) -> Vec<TroubleView> {
+    fn alerts(&self) -> Vec<TroubleView> {
         let mut alerts = Vec::new();
         if let Some(first) = self.rules.problems().first() {
             let place = [first.file.clone(), first.line.map(|line| format!("line {line}"))];
@@ -86,6 +74,56 @@ impl Presence {
             alerts.push(TroubleView { what: what.to_owned(), says, remedy: hint.to_owned() });
         }
         alerts
+    }
+}
+
+impl Presence {
+    /// `None`: no pool is configured.
+    pub fn new(context: &Context<'_>) -> Option<Self> {
+        let Context { config, node, copies, engines, .. } = *context;
+        config.presence.is_used().then(|| Self {
+            config: Arc::new(config.clone()),
+            node: node.clone(),
+            engine: engines.client(),
+            rules: Arc::new(RulesFile::open(&config.presence, copies.cloned())),
+            state: PresenceState::default(),
+            control: Control::default(),
+        })
+    }
+
+    async fn run(self: Arc<Self>, mut stop: StopSignal) -> Exit {
+        tokio::select! {
+            () = run_until(setup(&self.config, &self.node, &self, self.engine.clone()), stop.stopped()) => Exit::Normal,
+            never = Self::check_domains(&self.node, &self.config.presence.pools) => match never {},
+            never = self.follow_rules() => match never {},
+        }
+    }
+
+    async fn follow_rules(&self) -> Infallible {
+        let Some(period) = seconds(self.config.presence.reload_s) else { return std::future::pending().await };
+        loop {
+            sleep(period).await;
+            let rules = self.rules.clone();
+            // Err: it has panicked. The former rules stay in force.
+            let _ = spawn_blocking(move || rules.look()).await;
+        }
+    }
+
+    /// Tries refused requests again.
+    pub fn retry(&self) {
+        self.control.retry();
+    }
+
+    fn view(&self) -> PresenceView {
+        let state = self.state.get();
+        let pools = state.pools.into_iter().map(|pool| PresencePoolView {
+            name: pool.name,
+            is_up: pool.is_up,
+            why: pool.why,
+            people: pool.people,
+            refused: pool.refused,
+        });
+        PresenceView { works_here: state.works_here, people: state.people, pools: pools.collect() }
     }
 
     fn alerts_of(&self, pool: PoolState) -> Vec<TroubleView> {
@@ -143,50 +181,6 @@ impl Presence {
 
 fn people(count: usize) -> String {
     format!("{count} {}", if count == 1 { "person" } else { "people" })
-}
-
-/// Faults that the contact centre reports over the CTI links.
-pub(super) fn centre_alerts(node: &Node) -> impl Iterator<Item = TroubleView> {
-    node.centre.faults().into_iter().map(|(link, fault)| TroubleView {
-        what: fault.name.to_owned(),
-        says: format!("CTI link {link}: {}", fault.text),
-        remedy: fault.remedy.to_owned(),
-    })
-}
-
-/// Synchronises presence while this node is the one that does so, and follows the file with the rules.
-pub(super) fn presence_child(
-    config: &Arc<Config>,
-    node: Arc<Node>,
-    presence: Presence,
-    engine: Option<Arc<dyn TlsEngine>>,
-) -> ChildSpec {
-    let (config, period) = (config.clone(), seconds(config.presence.reload_s));
-    ChildSpec::new("presence", move |starter| {
-        let (rules, setup) = (presence.rules.clone(), setup(&config, &node, &presence, engine.clone()));
-        let (node, pools) = (node.clone(), config.presence.pools.clone());
-        async move {
-            starter.local_task(move |mut stop, _| async move {
-                let reading = async {
-                    loop {
-                        match period {
-                            Some(period) => sleep(period).await,
-                            None => std::future::pending().await,
-                        }
-                        let rules = rules.clone();
-                        // Err: it has panicked. The former rules stay in force.
-                        let _ = spawn_blocking(move || rules.look()).await;
-                    }
-                };
-                tokio::select! {
-                    () = run_until(setup, stop.stopped()) => Exit::Normal,
-                    never = Presence::check_domains(&node, &pools) => match never {},
-                    () = reading => Exit::Failed,
-                }
-            });
-            Ok(())
-        }
-    })
 }
 
 fn setup(config: &Arc<Config>, node: &Arc<Node>, presence: &Presence, engine: Option<Arc<dyn TlsEngine>>) -> Setup {
@@ -289,4 +283,9 @@ pub fn check_pool_certificates(config: &Config) -> Vec<(usize, StartError)> {
     let has_pool_tls = |pool: &PresencePool| pool.is_secure() && (pool.cert.is_some() || pool.ca.is_some());
     let pools = config.presence.pools.iter().enumerate().filter(|(_, pool)| has_pool_tls(pool));
     pools.filter_map(|(at, pool)| Some((at, engines(config, pool).err()?))).collect()
+}
+
+/// A period of the configuration; 0: never.
+fn seconds(period_s: u32) -> Option<Duration> {
+    (period_s > 0).then(|| Duration::from_secs(period_s.into()))
 }

@@ -1,12 +1,11 @@
 //! Converts the configuration to settings of the machines and actors.
 
 use std::sync::Arc;
-use std::time::Duration;
 
-use super::start_error::StartError;
 use crate::actor::node::flows::FlowOptions;
-use crate::config::{self, Config, Secret, SecretError};
+use crate::config::{self, Config};
 use crate::csta::Features;
+use crate::feature::start_error::StartError;
 use crate::machine::dial_plan::DialPlan;
 use crate::machine::directory::Directory;
 use crate::machine::profile::Switches;
@@ -64,17 +63,6 @@ pub(super) fn flow_options(config: &Config) -> FlowOptions {
         },
         head_timeout_ms: u64::from(limits.head_timeout_s) * 1000,
     }
-}
-
-/// A period of the configuration; 0: never.
-pub(super) fn seconds(period_s: u32) -> Option<Duration> {
-    (period_s > 0).then(|| Duration::from_secs(u64::from(period_s)))
-}
-
-/// The password of a link. Empty if its phone system requires none.
-pub(super) fn link_password(link: &config::Cti) -> Result<Secret, SecretError> {
-    let password = link.password().map(|source| source.load()).transpose()?;
-    Ok(password.unwrap_or_else(|| Secret::new("")))
 }
 
 /// `None`: no collector is configured.

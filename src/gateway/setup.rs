@@ -3,15 +3,17 @@
 use std::convert::Infallible;
 use std::fmt::Display;
 use std::net::SocketAddr;
+use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::BoxFuture;
 
-use crate::actor::node::Node;
-use crate::admin::{BalancerView, JoinTokenView, NotDone, SetupBackend};
+use super::backend::renewal::Renewal;
+use crate::admin::{BalancerView, JoinTokenView, NotDone, SetupBackend, TroubleView};
 use crate::clock::now_ms;
 use crate::config::site::SettingsFolder;
 use crate::config::{Cluster, Config};
+use crate::feature::{Context, Feature};
 use crate::setup::VOTER_PORT;
 use crate::setup::admission::{
     Admission, JoinRefusal, JoinRequest, NodeSecrets, SharedKeys, check_reachable, choose_number,
@@ -24,18 +26,36 @@ use crate::store::Records;
 use crate::store::cluster_node::ClusterNode;
 use crate::store::pair_clock::Date;
 use crate::store::site::{Edit, EditError};
+use crate::supervision::spec::ChildSpec;
 
 pub(super) struct Setup {
     config: Config,
     pair: Option<ClusterNode>,
     /// `None`: the node serves alone, so it cannot store that a token is used.
     records: Option<Records>,
+    /// `None`: the administrator provides the certificates.
+    renewal: Option<Renewal>,
+}
+
+impl Feature for Setup {
+    fn children(self: Arc<Self>) -> Vec<ChildSpec> {
+        self.renewal.iter().map(|renewal| ChildSpec::task("renewal", renewal.clone(), Renewal::run)).collect()
+    }
+
+    fn alerts(&self) -> Vec<TroubleView> {
+        self.renewal.iter().filter_map(Renewal::alert).collect()
+    }
 }
 
 impl Setup {
-    pub fn of(config: &Config, node: &Node) -> Self {
-        let config = Config { user: Vec::new(), ..config.clone() };
-        Self { config, pair: node.pair.clone(), records: (!node.serves_alone).then(|| node.records.clone()) }
+    pub fn new(context: &Context<'_>) -> Self {
+        let Context { config, node, certificates, .. } = *context;
+        Self {
+            config: Config { user: Vec::new(), ..config.clone() },
+            pair: node.pair.clone(),
+            records: (!node.serves_alone).then(|| node.records.clone()),
+            renewal: Renewal::new(config, node.pair.as_ref(), certificates),
+        }
     }
 
     /// A new certificate for a member. `name` must come from the authenticated link between the voters.

@@ -6,7 +6,6 @@ use tokio::task::JoinHandle;
 use tokio::time::{sleep, timeout};
 use tracing::{info, warn};
 
-use super::trunk::Trunk;
 use super::{Gateway, Membership};
 
 /// Time-out for handing the users over to the other node.
@@ -37,7 +36,7 @@ impl Gateway {
             pair.clear_peer_handler();
         }
         self.stop_parts(CHILD_STOP_TIMEOUT_SHORT).await;
-        if let Some(phone_page) = &self.backend.phone_page {
+        if let Some(phone_page) = &self.backend.features.phone_page.phones {
             phone_page.close();
         }
         self.threads.stop();
@@ -45,15 +44,15 @@ impl Gateway {
 
     /// As [`Gateway::make_way`], for a gateway in the other mode. That one continues the trunk's connections.
     pub(crate) async fn change_mode(self, membership: &mut Membership) {
-        let trunk = self.backend.trunk.clone();
-        trunk.iter().for_each(Trunk::pause);
+        let trunk = self.backend.features.trunk.clone();
+        trunk.iter().for_each(|trunk| trunk.pause());
         self.make_way().await;
-        membership.trunk = trunk.map(Trunk::into_listeners);
+        membership.trunk = trunk.map(|trunk| trunk.take_listeners());
     }
 
     /// The only step of a node that exits at once: an emergency call that waits for the lease must not be left hanging.
     pub(crate) async fn refuse_held_calls(&self) {
-        if let Some(trunk) = self.backend.trunk.as_ref().filter(|trunk| trunk.calls.refuse_held()) {
+        if let Some(trunk) = self.backend.features.trunk.as_ref().filter(|trunk| trunk.calls.refuse_held()) {
             trunk.calls.close(CHILD_STOP_TIMEOUT_SHORT).await;
         }
     }
@@ -68,7 +67,7 @@ impl Gateway {
             Ok(Ok(done)) => {
                 info!(moved = done.moved, stayed = done.stayed, "users handed over");
                 let started_at = Instant::now();
-                if let Some(trunk) = &self.backend.trunk {
+                if let Some(trunk) = &self.backend.features.trunk {
                     trunk.until_quiet(&self.node, self.linger).await;
                 }
                 // Requests that arrive meanwhile are relayed to the other node.
@@ -79,7 +78,7 @@ impl Gateway {
             Ok(Err(error)) => {
                 warn!(reason = %error, "users are not handed over; the other node takes them over when it can");
                 // Its calls may have moved all the same.
-                if let Some(trunk) = self.backend.trunk.as_ref().filter(|_| self.node.is_draining()) {
+                if let Some(trunk) = self.backend.features.trunk.as_ref().filter(|_| self.node.is_draining()) {
                     trunk.until_quiet(&self.node, self.linger).await;
                 }
             }
@@ -109,7 +108,7 @@ impl Gateway {
         };
         // The threads end next. Messages that are not yet written are then lost.
         let _ = timeout(FLUSH_TIMEOUT.min(time_max), written).await;
-        if let Some(trunk) = &self.backend.trunk {
+        if let Some(trunk) = &self.backend.features.trunk {
             trunk.calls.close(FLUSH_TIMEOUT.min(time_max)).await;
         }
     }

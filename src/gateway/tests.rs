@@ -11,8 +11,9 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 use tokio::time::{sleep, timeout};
 
-use super::{Gateway, Options, block_on};
+use super::{Gateway, Options};
 use crate::actor::failover::takeover::planted::PANICS;
+use crate::actor::worker_threads::block_on;
 use crate::config::{Lines, check};
 use crate::directory::DirectoryWatch;
 use crate::lab::ports::free_address;

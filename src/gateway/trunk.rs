@@ -7,15 +7,15 @@ use parking_lot::Mutex;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep, timeout};
 
-use super::listeners::listen;
 use super::phones::Phones;
-use super::start_error::StartError;
-use super::tls::Engines;
 use crate::actor::node::Node;
-use crate::admin::{TroubleView, TrunkPeerView, TrunkView};
+use crate::admin::{ServiceView, TroubleView, TrunkPeerView, TrunkView};
 use crate::config::{self, Config, LastGood};
+use crate::feature::listen::listen;
+use crate::feature::start_error::StartError;
+use crate::feature::tls::Engines;
+use crate::feature::{Context, Feature};
 use crate::machine::trunk::AnsweredInLync;
-use crate::supervision::child::Exit;
 use crate::supervision::spec::ChildSpec;
 use crate::transport::{ConnectOptions, Connector, KeptEngine, Listener};
 use crate::trunk::{self, Inheritance, Moved, Options, PeerState, connect, is_in_set_up};
@@ -26,8 +26,7 @@ const MOVE_TIMEOUT: Duration = Duration::from_secs(30);
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// The trunk as the rest of the node sees it.
-#[derive(Clone)]
-pub(super) struct Trunk {
+pub(crate) struct Trunk {
     pub calls: Arc<trunk::Trunk>,
     config: Arc<config::Trunk>,
     /// Calls that have moved to another node before they were answered. Their answers may arrive here.
@@ -105,15 +104,46 @@ impl Listeners {
     }
 }
 
+impl Feature for Trunk {
+    /// Probes the peers, and follows the changes in the cluster.
+    fn children(self: Arc<Self>) -> Vec<ChildSpec> {
+        vec![ChildSpec::task("trunk", self.calls.clone(), trunk::Trunk::keep_up)]
+    }
+
+    fn describe(&self, service: &mut ServiceView) {
+        service.trunk = Some(self.view());
+    }
+
+    fn alerts(&self) -> Vec<TroubleView> {
+        let down = self.calls.state().peers.into_iter().filter(|peer| !peer.is_up);
+        let alert = |peer: PeerState| TroubleView {
+            what: "trunk_peer".to_owned(),
+            says: format!(
+                "{} gets no calls: {}",
+                peer.name,
+                peer.why.unwrap_or_else(|| "it does not answer OPTIONS".to_owned())
+            ),
+            remedy: "see docs/features/trunk.md#if-it-does-not-work; the node retries automatically".to_owned(),
+        };
+        let refusing = self.calls.distrusting_peers().into_iter().map(|(peer, reason)| TroubleView {
+            what: "trunk_peer".to_owned(),
+            says: format!("{peer} refuses the gateway's calls: {reason}"),
+            remedy: "enter the gateway there as a trunk, or set the peer's password here; see docs/features/trunk.md"
+                .to_owned(),
+        });
+        down.map(alert).chain(refusing).collect()
+    }
+}
+
 impl Trunk {
     /// `phones`: the phone page, if it is on.
-    pub fn install(
-        config: &Config,
-        node: &Arc<Node>,
+    pub fn new(
+        context: &Context<'_>,
         listeners: &Listeners,
         phones: Option<Arc<Phones>>,
         may_serve_alone: bool,
     ) -> Self {
+        let Context { config, node, .. } = *context;
         let endpoint = listeners.endpoint.clone();
         let config = Arc::new(config.trunk.clone());
         let (connector, peers) = (Connector::new(ConnectOptions::default(), endpoint.engines.client()), config.clone());
@@ -135,33 +165,16 @@ impl Trunk {
         Self { calls, config, in_set_up: Arc::default(), paused: Arc::default(), endpoint }
     }
 
-    /// Keeps the listeners and connections open while the gateway stops. [`Trunk::into_listeners`] follows the stop.
+    /// Keeps the listeners and connections open while the gateway stops. [`Trunk::take_listeners`] follows the stop.
     pub fn pause(&self) {
         *self.paused.lock() = Some(Vec::new());
         self.calls.pause();
     }
 
     /// The listeners and connections, for the gateway of the next mode.
-    pub fn into_listeners(self) -> Listeners {
+    pub fn take_listeners(&self) -> Listeners {
         let listeners = self.paused.lock().take().unwrap_or_default();
-        Listeners { listeners, endpoint: self.endpoint, inheritance: Some(self.calls.bequeath()) }
-    }
-
-    /// Probes the peers, and follows the changes in the cluster.
-    pub fn child(&self) -> ChildSpec {
-        let calls = self.calls.clone();
-        ChildSpec::new("trunk", move |starter| {
-            let upkeep = calls.clone().keep_up();
-            async move {
-                starter.local_task(move |mut stop, _| async move {
-                    tokio::select! {
-                        () = stop.stopped() => Exit::Normal,
-                        never = upkeep => match never {},
-                    }
-                });
-                Ok(())
-            }
-        })
+        Listeners { listeners, endpoint: self.endpoint.clone(), inheritance: Some(self.calls.bequeath()) }
     }
 
     /// Gives all calls to another node. Returns how many stay.
@@ -189,7 +202,7 @@ impl Trunk {
         }
     }
 
-    pub fn view(&self) -> TrunkView {
+    fn view(&self) -> TrunkView {
         let (state, config) = (self.calls.state(), &self.config);
         let peers = state.peers.into_iter().map(|peer| TrunkPeerView {
             side: config.peer(&peer.name).map(|configured| configured.side.keyword().to_owned()).unwrap_or_default(),
@@ -199,26 +212,6 @@ impl Trunk {
             calls: peer.calls,
         });
         TrunkView { calls: state.calls, peers: peers.collect() }
-    }
-
-    pub fn alerts(&self) -> Vec<TroubleView> {
-        let down = self.calls.state().peers.into_iter().filter(|peer| !peer.is_up);
-        let alert = |peer: PeerState| TroubleView {
-            what: "trunk_peer".to_owned(),
-            says: format!(
-                "{} gets no calls: {}",
-                peer.name,
-                peer.why.unwrap_or_else(|| "it does not answer OPTIONS".to_owned())
-            ),
-            remedy: "see docs/features/trunk.md#if-it-does-not-work; the node retries automatically".to_owned(),
-        };
-        let refusing = self.calls.distrusting_peers().into_iter().map(|(peer, reason)| TroubleView {
-            what: "trunk_peer".to_owned(),
-            says: format!("{peer} refuses the gateway's calls: {reason}"),
-            remedy: "enter the gateway there as a trunk, or set the peer's password here; see docs/features/trunk.md"
-                .to_owned(),
-        });
-        down.map(alert).chain(refusing).collect()
     }
 }
 

@@ -10,13 +10,13 @@ use serde::Deserialize;
 use serde::de::IgnoredAny;
 use tokio::time::{MissedTickBehavior, interval};
 
-use super::alerts::Alerts;
 use crate::actor::messages::SessionNotice;
 use crate::actor::node::Node;
 use crate::actor::record::resolve::{Expected, is_committed};
 use crate::actor::{personal_phone, record, router};
 use crate::admin::TroubleView;
 use crate::config::Config;
+use crate::feature::Alerts;
 use crate::id::{Moment, SessionId};
 use crate::machine::directory::{Appearance, Directory};
 use crate::machine::input::Retire;
@@ -25,7 +25,8 @@ use crate::machine::profile::is_phone_page;
 use crate::machine::session::Session;
 use crate::machine::watches::{Phones, Step, Watches, own_phones};
 use crate::runtime;
-use crate::store::{Notice, Watched, job, part_of};
+use crate::store::changes::Changed;
+use crate::store::{job, part_of};
 
 const ROUND: Duration = Duration::from_millis(100);
 /// Watches that begin in one round.
@@ -75,7 +76,8 @@ pub(super) struct Keeper {
 impl Keeper {
     /// Runs until the store is closed.
     pub async fn run(node: Arc<Node>, alerts: Arc<Alerts>, systems: Vec<Option<String>>) {
-        let mut notices = node.records.store().watch();
+        // Both sessions and the phones that people choose.
+        let mut changes = node.records.follow("");
         let (watches, is_page, choices) = Default::default();
         let keeper = Self { node, alerts, systems, watches, is_page, users: None, users_read_at: Moment(0), choices };
         let mut keeper = keeper.aside(Self::read_sessions).await;
@@ -83,12 +85,9 @@ impl Keeper {
         rounds.set_missed_tick_behavior(MissedTickBehavior::Delay);
         loop {
             tokio::select! {
-                watched = notices.next() => match watched {
-                    Some(Watched::Notice(Notice::Put { key, .. } | Notice::Deleted { key, .. })) => keeper.read(&key),
-                    Some(Watched::Notice(Notice::Replaced) | Watched::Missed(_)) => {
-                        keeper = keeper.aside(Self::read_sessions).await;
-                    }
-                    Some(Watched::Notice(_)) => {}
+                changed = changes.next() => match changed {
+                    Some(Changed::Put(key) | Changed::Deleted(key)) => keeper.read(&key),
+                    Some(Changed::All) => keeper = keeper.aside(Self::read_sessions).await,
                     None => return,
                 },
                 _ = rounds.tick() => {
@@ -104,11 +103,11 @@ impl Keeper {
 
     /// Works on another thread, because this one also serves users.
     async fn aside(mut self, work: fn(&mut Self)) -> Self {
-        let working = runtime::blocking(move || {
+        let working = runtime::run_blocking(move || {
             work(&mut self);
             self
         });
-        working.await.expect("a panic there is one here, too")
+        working.await
     }
 
     fn read_sessions(&mut self) {
@@ -170,7 +169,7 @@ impl Keeper {
             says: format!("only {max} of {} phones are watched", max + left_out),
             remedy: "raise [sip] sessions_max to twice the number of phones".to_owned(),
         });
-        self.alerts.set_file(TOO_MANY, alert);
+        self.alerts.set(TOO_MANY, alert);
         self.users_read_at = self.node.clock.now();
         self.watches.want(wanted, self.users_read_at);
         self.users = Some(users);

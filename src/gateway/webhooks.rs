@@ -10,6 +10,7 @@ mod status;
 #[cfg(test)]
 mod tests;
 
+use std::convert::Infallible;
 use std::sync::Arc;
 
 use futures_util::future::BoxFuture;
@@ -21,9 +22,9 @@ use self::status::Status;
 use crate::actor::node::Node;
 use crate::admin::{Done, NotDone, ReceiverView, TroubleView, WebhookBackend};
 use crate::clock::{now_ms, since_epoch, utc};
-use crate::config::{self, Config};
+use crate::config;
+use crate::feature::{Context, Feature};
 use crate::machine::webhook::Attempt;
-use crate::supervision::child::Exit;
 use crate::supervision::spec::ChildSpec;
 
 pub(crate) struct Webhooks {
@@ -34,33 +35,32 @@ pub(crate) struct Webhooks {
 }
 
 impl Webhooks {
-    pub fn of(config: &Config, node: &Arc<Node>) -> Arc<Self> {
+    pub fn new(context: &Context<'_>) -> Self {
+        let Context { config, node, .. } = *context;
         let settings = config.webhooks.clone();
         let endpoints = settings.receivers.iter().map(|receiver| Endpoint::new(receiver, node.gate())).collect();
-        Arc::new(Self { node: node.clone(), settings, endpoints })
+        Self { node: node.clone(), settings, endpoints }
     }
 
+    async fn run(self: Arc<Self>) -> Infallible {
+        job::run(&self.settings, &self.node.records, self.node.clock, &*self).await
+    }
+}
+
+impl Feature for Webhooks {
     /// It also runs without receivers, to remove the events of former ones.
-    pub fn child(self: Arc<Self>) -> ChildSpec {
-        ChildSpec::new("webhooks", move |starter| {
-            let this = self.clone();
-            async move {
-                starter.local_task(move |mut stop, _| async move {
-                    tokio::select! {
-                        () = stop.stopped() => Exit::Normal,
-                        never = job::run(&this.settings, &this.node.records, this.node.clock, &*this) => match never {},
-                    }
-                });
-                Ok(())
-            }
-        })
+    fn children(self: Arc<Self>) -> Vec<ChildSpec> {
+        vec![ChildSpec::task("webhooks", self, Self::run)]
     }
 
     /// Only the sending node reports them, so that the verdict has each once.
-    pub fn alerts(&self) -> Vec<TroubleView> {
-        let (records, now) = (&self.node.records, self.node.clock.now());
-        let receivers = self.settings.receivers.iter().filter(|_| job::is_sender(records));
-        receivers.flat_map(|receiver| Status::load(records, receiver).alerts(&receiver.name, now)).collect()
+    fn alerts(&self) -> Vec<TroubleView> {
+        let Node { records, clock, .. } = &*self.node;
+        if self.settings.receivers.is_empty() || !job::ROSTER.is_chosen(records) {
+            return Vec::new();
+        }
+        let receivers = self.settings.receivers.iter();
+        receivers.flat_map(|receiver| Status::load(records, receiver).alerts(&receiver.name, clock.now())).collect()
     }
 }
 

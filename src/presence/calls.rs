@@ -10,10 +10,11 @@ use super::person::address_of;
 use crate::csta::LocalState;
 use crate::id::WATCH_PREFIX;
 use crate::machine::session::Session;
-use crate::store::{Notice, Records, Watched, part_of};
+use crate::store::changes::Changed;
+use crate::store::{Records, part_of};
 
 /// Prefix of the keys of session records.
-const SESSIONS: &str = "session/";
+pub(super) const SESSIONS: &str = "session/";
 
 /// Whether this is the key of a session, and not of a watch.
 fn has_client(key: &str) -> bool {
@@ -85,9 +86,9 @@ impl Calls {
     }
 
     /// Reads what a change in the store concerns. Returns the people whose calls or sessions have changed.
-    pub fn noticed(&mut self, noticed: &Watched, records: &Records) -> Vec<Arc<str>> {
-        match noticed {
-            Watched::Notice(Notice::Put { key, .. }) if has_client(key) => {
+    pub(super) fn noticed(&mut self, changed: &Changed, records: &Records) -> Vec<Arc<str>> {
+        match changed {
+            Changed::Put(key) if has_client(key) => {
                 let outline = records.store().read(key).map(|record| part_of::<Session, Outline>(&record));
                 match outline {
                     Some(Ok(outline)) => self.set(key, Some(outline.signed_in())),
@@ -95,9 +96,9 @@ impl Calls {
                     None => self.set(key, None),
                 }
             }
-            Watched::Notice(Notice::Deleted { key, .. }) if key.starts_with(SESSIONS) => self.set(key, None),
-            Watched::Notice(Notice::Replaced) | Watched::Missed(_) => self.read_all(records),
-            Watched::Notice(_) => Vec::new(),
+            Changed::Put(_) => Vec::new(),
+            Changed::Deleted(key) => self.set(key, None),
+            Changed::All => self.read_all(records),
         }
     }
 

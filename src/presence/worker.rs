@@ -38,7 +38,8 @@ use crate::machine::directory::Directory;
 use crate::machine::presence::EndpointStates;
 use crate::machine::presence::rules::Rules;
 use crate::machine::presence::sync::{Input, Sync};
-use crate::store::{CommitRefused, Records, Watch};
+use crate::store::changes::Changes;
+use crate::store::{CommitRefused, Records};
 
 /// Requests and reports that wait for a pool's connection.
 const POOL_QUEUE_MAX: usize = 1_024;
@@ -128,7 +129,7 @@ type Stored = (Arc<str>, Result<u64, CommitRefused>);
 
 struct Worker<'s> {
     setup: &'s Setup,
-    changes: Watch,
+    changes: Changes,
     rules: Arc<Rules>,
     directory: Arc<Directory>,
     /// The person of each phone of a contact centre.
@@ -147,7 +148,7 @@ struct Worker<'s> {
 impl<'s> Worker<'s> {
     fn new(setup: &'s Setup) -> Self {
         // Before anything is read, so that no change is missed.
-        let changes = setup.records.store().watch();
+        let changes = setup.records.follow(super::calls::SESSIONS);
         let (report, events) = channel(POOL_QUEUE_MAX);
         let (mut pool_entries, mut connections) = (Vec::new(), JoinSet::new());
         for (at, pool) in setup.pools.iter().enumerate() {

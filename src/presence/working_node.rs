@@ -20,7 +20,7 @@ pub async fn until_chosen(records: &Records, may_work: impl Fn() -> bool) {
             {
                 tracing::debug!(reason = %error, "this node cannot synchronise presence yet");
             }
-            if ROSTER.worker(records).is_some_and(|node| node.incarnation == records.incarnation()) {
+            if ROSTER.is_chosen(records) {
                 return;
             }
         }

@@ -3,21 +3,19 @@
 //! Every node computes this from its copy of the store. A fenced node is no member any more, so its jobs move without
 //! a write. While the copies differ, two nodes may do a job, or none.
 //!
-//! | job | candidates |
-//! |---|---|
-//! | reading Active Directory; the phone page's clients | all members |
-//! | presence | the holder of the one seat in a [`Roster`]; it leaves the seat when it is drained |
-//! | Microsoft Teams | each node in a [`Roster`]: those that can sign in and are not drained |
-//! | alerts by mail | each node in a [`Roster`]: those that have a mail server |
-//! | webhooks | each node in a [`Roster`]: those that have receivers |
-//! | calls of the trunk | each node in a [`Roster`]. They share the job, so none is chosen |
+//! If every node can do a job, all members are its candidates. Otherwise a [`Roster`] lists them.
 
 use std::convert::Infallible;
+use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
+use tokio::time::sleep;
+use tracing::debug;
 
 use super::site::{Edit, EditError};
 use super::{Member, RecordBody, Records};
+
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 /// The node that does a job for which every member is a candidate.
 pub(crate) fn worker(records: &Records) -> Option<Member> {
@@ -58,6 +56,44 @@ impl<const KIND: u8> Roster<KIND> {
         oldest(self.candidates(records))
     }
 
+    pub fn is_chosen(self, records: &Records) -> bool {
+        self.worker(records).is_some_and(|member| member.incarnation == records.incarnation())
+    }
+
+    /// Runs `work` whenever this node is the chosen one, and drops it when it no longer is. The node is a candidate
+    /// while `is_fit` returns true.
+    pub async fn while_chosen(self, records: &Records, is_fit: impl Fn() -> bool, work: impl AsyncFn()) -> Infallible {
+        loop {
+            if self.stand(records, is_fit()).await {
+                let until_replaced = async {
+                    while self.stand(records, is_fit()).await {
+                        sleep(POLL_INTERVAL).await;
+                    }
+                };
+                tokio::select! {
+                    () = until_replaced => {}
+                    () = work() => {}
+                }
+            }
+            sleep(POLL_INTERVAL).await;
+        }
+    }
+
+    /// Takes or frees the seat with this node's name, and returns whether the node is chosen. Call it regularly: a seat
+    /// written while serving alone may be stale.
+    pub async fn stand(self, records: &Records, is_fit: bool) -> bool {
+        let this_node = records.incarnation();
+        let has_seat = self.candidates(records).iter().any(|member| member.incarnation == this_node);
+        if has_seat != is_fit {
+            let seat = records.node_of(this_node).unwrap_or_default();
+            let changed = if is_fit { self.enter(records, &seat).await } else { self.leave(records, &seat).await };
+            if let Err(error) = changed {
+                debug!(job = self.prefix, reason = %error, "the candidates of a job cannot be changed yet");
+            }
+        }
+        self.is_chosen(records)
+    }
+
     /// Takes a seat, unless a member holds it.
     pub async fn enter(self, records: &Records, seat: &str) -> Result<(), EditError<Infallible>> {
         let local_seat = Seat::<KIND> { incarnation: records.incarnation().0 };
@@ -78,6 +114,8 @@ impl<const KIND: u8> Roster<KIND> {
 
 #[cfg(test)]
 mod tests {
+    use std::cell::{Cell, RefCell};
+    use std::collections::BTreeSet;
     use std::sync::Arc;
 
     use super::*;
@@ -101,6 +139,39 @@ mod tests {
         assert_eq!(workers(), ["one", "two"], "a member keeps its seat");
         nodes[2].fence(nodes[1].incarnation()).await.unwrap();
         assert_eq!(workers(), ["one", "three"]);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn the_work_moves_when_its_node_becomes_unfit() {
+        let store = Arc::new(MemoryStore::new());
+        let one = Records::join(store.clone(), "one").await.unwrap();
+        let two = Records::join(store, "two").await.unwrap();
+        let is_one_fit = Cell::new(true);
+        let worked = RefCell::new(BTreeSet::new());
+        let work = async |name| {
+            loop {
+                worked.borrow_mut().insert(name);
+                sleep(POLL_INTERVAL).await;
+            }
+        };
+        let workers = async || {
+            sleep(4 * POLL_INTERVAL).await;
+            worked.take();
+            sleep(4 * POLL_INTERVAL).await;
+            Vec::from_iter(worked.take())
+        };
+        let test = async {
+            assert_eq!(workers().await, ["one"]);
+            is_one_fit.set(false);
+            assert_eq!(workers().await, ["two"]);
+            is_one_fit.set(true);
+            assert_eq!(workers().await, ["one"]);
+        };
+        tokio::select! {
+            () = test => {}
+            never = ROSTER.while_chosen(&one, || is_one_fit.get(), async || work("one").await) => match never {},
+            never = ROSTER.while_chosen(&two, || true, async || work("two").await) => match never {},
+        }
     }
 
     /// Nodes of an older release read and write the same records.

@@ -4,7 +4,7 @@ use std::error::Error;
 use std::future::Future;
 use std::pin::Pin;
 
-use super::child::Starter;
+use super::child::{Exit, Starter};
 
 /// When a child is restarted after it has ended by itself.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -61,6 +61,25 @@ impl ChildSpec {
             probe_every_ms: None,
             factory: Box::new(move |starter| Box::pin(factory(starter))),
         }
+    }
+
+    /// A permanent child that runs `work` on a clone of `state`. The work is dropped when the child is stopped.
+    pub(crate) fn task<S, W>(id: &'static str, state: S, work: impl Fn(S) -> W + 'static) -> Self
+    where
+        S: Clone + 'static,
+        W: Future + 'static,
+    {
+        Self::new(id, move |starter| {
+            let work = work(state.clone());
+            starter.local_task(|mut stop, _| async move {
+                tokio::select! {
+                    () = stop.stopped() => {}
+                    _ = work => {}
+                }
+                Exit::Normal
+            });
+            std::future::ready(Ok(()))
+        })
     }
 
     pub fn restart(self, restart: Restart) -> Self {

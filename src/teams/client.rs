@@ -34,8 +34,8 @@ pub(crate) struct Token {
 impl GraphClient {
     pub async fn new(settings: &Teams) -> Result<Self, GraphError> {
         let (authorities, proxy) = (settings.authorities.clone(), settings.proxy.clone());
-        let http = runtime::blocking(move || HttpClient::new(authorities.as_deref(), proxy, TIMEOUT));
-        Ok(Self { http: http.await.expect("a panic there is one here, too")?, settings: settings.clone() })
+        let http = runtime::run_blocking(move || HttpClient::new(authorities.as_deref(), proxy, TIMEOUT));
+        Ok(Self { http: http.await?, settings: settings.clone() })
     }
 
     pub fn behind(self, gate: Gate) -> Self {
@@ -47,8 +47,8 @@ impl GraphClient {
         let Teams { tenant, client_id, sign_in_url, graph_url, .. } = &self.settings;
         let url = format!("{}/{}/oauth2/v2.0/token", sign_in_url.origin(), tenant.as_deref().unwrap_or_default());
         let (settings, endpoint) = (self.settings.clone(), url.clone());
-        let credential = runtime::blocking(move || credential::fields(&settings, &endpoint));
-        let mut form = credential.await.expect("a panic there is one here, too")?;
+        let credential = runtime::run_blocking(move || credential::fields(&settings, &endpoint));
+        let mut form = credential.await?;
         form.extend([
             ("grant_type", "client_credentials".to_owned()),
             ("client_id", client_id.clone().unwrap_or_default()),

@@ -105,7 +105,7 @@ fn an_import_points_down_or_sideways_inside_one_folder() {
 fn the_folders_of_the_actors_form_no_cycle() {
     let list = std::fs::read_to_string(source::root().join("src/actor/mod.rs")).unwrap();
     let layers = layers::listed_in(&list);
-    let modules = list.lines().filter(|line| line.starts_with("pub mod ")).count();
+    let modules = list.lines().filter(|line| line.starts_with("pub") && line.contains(" mod ")).count();
     assert!(modules >= 8 && layers.len() == modules, "each module has a layer: {layers:?}");
     let wrong: Vec<String> =
         product().iter().flat_map(|source| layers::breaches(source, &["actor"], &layers)).collect();

@@ -137,7 +137,7 @@ impl Merge {
         }
         let (local, records) = (self.sessions.clone(), records.clone());
         let former = self.former.clone();
-        let comparing = runtime::blocking(move || {
+        let comparing = runtime::run_blocking(move || {
             let local_ids: BTreeSet<&SessionId> = local.iter().map(|session| &session.id).collect();
             let all = records.load_partial::<Session, Session>(record::PREFIX).flatten();
             let others =
@@ -149,7 +149,7 @@ impl Merge {
             let ended = [with_local(&inherited), with_local(&remote), superseded(&inherited, &remote)];
             ended.iter().flatten().map(record::key).collect()
         });
-        comparing.await.expect("a panic there is one here, too")
+        comparing.await
     }
 }
 

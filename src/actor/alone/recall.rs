@@ -42,7 +42,7 @@ struct Bye {
 pub(super) async fn run(node: &Arc<Node>, former: Vec<Record>, is_needed_for_quorum: bool) {
     until_certain(node, is_needed_for_quorum).await;
     let rules = node.rules.load_full();
-    let writing = runtime::blocking(move || {
+    let writing = runtime::run_blocking(move || {
         let mut by_hop: BTreeMap<_, Vec<Bye>> = BTreeMap::new();
         for mut session in former.iter().filter_map(client_session) {
             let (message, NextHop { host, port, secure }) = session.bye_from_copy(&rules);
@@ -51,7 +51,7 @@ pub(super) async fn run(node: &Arc<Node>, former: Vec<Record>, is_needed_for_quo
         }
         by_hop
     });
-    let by_hop = writing.await.expect("a panic there is one here, too");
+    let by_hop = writing.await;
     let sessions: usize = by_hop.values().map(Vec::len).sum();
     info!(sessions, "no other node serves the clients: ending their dialogs, so that they sign in again");
     let pace = PACE * by_hop.len() as u32;

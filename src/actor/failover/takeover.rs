@@ -86,9 +86,8 @@ pub(crate) async fn take_over(node: &Arc<Node>) -> Vec<SessionId> {
     let is_served =
         move |id: &SessionId| looking.routes_of(id).is_served(id) || (id.call().is_some() && looking.trunk().is_none());
     let records = node.records.clone();
-    let scanned = runtime::blocking(move || unserved(&records, is_served)).await;
-    let unserved: Vec<SessionId> =
-        scanned.expect("a panic there is one here, too").into_iter().map(|(_, id)| id).collect();
+    let scanned = runtime::run_blocking(move || unserved(&records, is_served)).await;
+    let unserved: Vec<SessionId> = scanned.into_iter().map(|(_, id)| id).collect();
     for some in unserved.chunks(AT_ONCE) {
         some.iter().for_each(|id| router::start(node, id));
         until_served(node, some, GROUP_TIMEOUT).await;

@@ -32,11 +32,7 @@ impl TroubleView {
             }
             _ => return None,
         };
-        let (what, remedy) = match section {
-            // No call depends on it, so it is never critical.
-            "teams" => ("teams_certificate", "upload a new one to Entra ID, then replace cert and key in [teams]"),
-            _ => (what, "replace its files, then run `lyncpin ctl reload`"),
-        };
+        let remedy = "replace its files, then run `lyncpin ctl reload`";
         let says = format!("the certificate of [{section}] {when}");
         Some(Self { what: what.to_owned(), says, remedy: remedy.to_owned() })
     }

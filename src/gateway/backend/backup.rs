@@ -15,7 +15,7 @@
 mod accounts;
 mod choices;
 mod contents;
-mod nightly;
+pub(crate) mod nightly;
 mod report;
 mod sessions;
 mod settings;
@@ -25,16 +25,49 @@ mod tokens;
 use std::sync::Arc;
 
 use self::contents::Contents;
-pub(crate) use self::nightly::{NightlyBackups, backup_child};
+use self::nightly::NightlyBackups;
 use self::report::Report;
-use super::NodeBackend;
-use crate::admin::{Backend, BackupParts, NotDone, RestoredView};
+use crate::actor::node::Node;
+use crate::admin::{BackupParts, NotDone, RestoredView, ServiceView, TroubleView};
 use crate::directory::{ListSize, MemoryLimit};
-use crate::gateway::user_list::use_list;
+use crate::feature::{Context, Feature};
+use crate::gateway::accounts::SiteAccounts;
+use crate::gateway::backend::settings::{NodeSettings, Settings};
+use crate::gateway::sign_ins::Accounts;
+use crate::gateway::user_list::Users;
 use crate::store::backup::{self, Snapshot};
 use crate::store::removals::{self, Removals};
 use crate::store::{Record, Records};
+use crate::supervision::spec::ChildSpec;
 use crate::users::UserList;
+
+pub(crate) struct Backups {
+    node: Arc<Node>,
+    users: Arc<Users>,
+    accounts: Arc<SiteAccounts>,
+    /// `None`: the node has no configuration file.
+    settings: Option<Arc<NodeSettings>>,
+    /// `None`: the node writes no nightly backups.
+    nightly: Option<Arc<NightlyBackups>>,
+    /// Locked during a restore, which holds the records of a backup in memory.
+    restoring: tokio::sync::Mutex<()>,
+}
+
+impl Feature for Backups {
+    fn children(self: Arc<Self>) -> Vec<ChildSpec> {
+        let Some(nightly) = self.nightly.clone() else { return Vec::new() };
+        let parts = (nightly, self.node.records.clone());
+        vec![ChildSpec::task("backup", parts, |(nightly, records)| async move { nightly.run(&records).await })]
+    }
+
+    fn alerts(&self) -> Vec<TroubleView> {
+        self.nightly.iter().filter_map(|nightly| nightly.alert()).collect()
+    }
+
+    fn describe(&self, service: &mut ServiceView) {
+        service.backup = self.nightly.as_ref().map(|nightly| nightly.view());
+    }
+}
 
 /// All records of this node's copy, and their approximate size.
 async fn snapshot(records: &Records) -> (Snapshot, usize) {
@@ -68,8 +101,19 @@ async fn if_they_fit(
     checking.await.map_err(interrupted)?
 }
 
-impl NodeBackend {
-    pub(super) async fn backup_file(&self) -> Result<Vec<u8>, NotDone> {
+impl Backups {
+    pub fn new(context: &Context<'_>, users: &Arc<Users>, accounts: &Accounts, settings: &Settings) -> Self {
+        Self {
+            node: context.node.clone(),
+            users: users.clone(),
+            accounts: accounts.local.clone(),
+            settings: settings.process.clone(),
+            nightly: NightlyBackups::of(context.config, context.data_dir().is_some()),
+            restoring: tokio::sync::Mutex::default(),
+        }
+    }
+
+    pub async fn backup_file(&self) -> Result<Vec<u8>, NotDone> {
         let records = &self.node.records;
         records.store().catch_up().await.map_err(|error| NotDone::Failed(error.to_string()))?;
         let (snapshot, _) = snapshot(records).await;
@@ -78,8 +122,13 @@ impl NodeBackend {
             .map_err(|error| NotDone::Failed(error.to_string()))
     }
 
-    /// Reads the whole file before it changes anything.
-    pub(super) async fn restore_file(&self, file: BackupParts, also_removed: bool) -> Result<RestoredView, NotDone> {
+    /// Reads the whole file before it changes anything. `memory_limits`: those of the other voters.
+    pub async fn restore_file(
+        &self,
+        file: BackupParts,
+        also_removed: bool,
+        memory_limits: impl Future<Output = Option<Vec<MemoryLimit>>>,
+    ) -> Result<RestoredView, NotDone> {
         if self.node.serves_alone {
             return Err(NotDone::Refused("nothing was restored: this node serves alone; wait for a quorum".to_owned()));
         }
@@ -89,7 +138,7 @@ impl NodeBackend {
         let contents = Contents::read(file).await.map_err(|error| refused(&error))?;
         let records = &self.node.records;
         records.store().catch_up().await.map_err(interrupted)?;
-        let saved_users = if_they_fit(self.users.clone(), contents.users, self.memory_limits().await).await?;
+        let saved_users = if_they_fit(self.users.list.clone(), contents.users, memory_limits.await).await?;
         let saved_removals = Arc::new(Removals::of(&contents.removals).map_err(|error| refused(&error))?);
         let removals = Removals::of(&records.store().scan(removals::PREFIX)).map_err(|error| refused(&error))?;
         let is_revoked = {
@@ -106,12 +155,12 @@ impl NodeBackend {
         // Before the users: a client that signs in as soon as its user is back must find the chosen phone.
         let choices = choices::restore(records, contents.choices, &is_revoked).await.map_err(interrupted)?;
         let tokens = tokens::restore(records, contents.tokens, &is_revoked).await.map_err(interrupted)?;
-        let users = self.users.restore(saved_users, is_removed).await.map_err(interrupted)?;
-        self.users.rebuild().await;
-        use_list(&self.node, &self.users);
+        let users = self.users.list.restore(saved_users, is_removed).await.map_err(interrupted)?;
+        self.users.list.rebuild().await;
+        self.users.use_list();
         let sessions = sessions::restore(&self.node, contents.dialogs, contents.mark).await?;
         // Last, because a new gateway replaces this one then.
-        let settings = settings::restore(self, contents.settings).await?;
+        let settings = settings::restore(records, self.settings.as_deref(), contents.settings).await?;
         Ok(Report { settings, accounts, users, choices, sessions, tokens, others: contents.others }.view())
     }
 }

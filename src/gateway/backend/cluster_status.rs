@@ -15,7 +15,7 @@ use crate::admin::{
     ServiceView, TakeoverView, TroubleView, missing_links,
 };
 use crate::directory::MemoryLimit;
-use crate::gateway::alerts::{correct_refusal_advice, users_differ};
+use crate::gateway::user_list::alerts::{correct_refusal_advice, users_differ};
 use crate::id::Moment;
 use crate::store::cluster_node::{ClusterNode, FEATURE_LEVEL, StatusSource};
 

@@ -120,7 +120,7 @@ impl NodeBackend {
 
     /// As [`Self::successor`]. If the users must stay, the trunk's calls move all the same: they need no CTI link.
     async fn successor_or_move_calls(&self, pair: &ClusterNode) -> Result<String, NotDone> {
-        let (reason, trunk) = match (self.successor(pair).await, &self.trunk) {
+        let (reason, trunk) = match (self.successor(pair).await, &self.features.trunk) {
             (Err(NotDone::Refused(reason)), Some(trunk)) => (reason, trunk),
             (found, _) => return found,
         };
@@ -184,7 +184,7 @@ impl NodeBackend {
                 tokio::time::sleep(ROUND_INTERVAL).await;
             }
         }
-        if let Some(trunk) = self.trunk.as_ref().filter(|_| is_wanted()) {
+        if let Some(trunk) = self.features.trunk.as_ref().filter(|_| is_wanted()) {
             all.stayed += trunk.hand_over(successor).await;
         }
         if is_wanted() {

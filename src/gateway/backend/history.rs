@@ -3,11 +3,11 @@
 use std::cmp::Reverse;
 use std::sync::Arc;
 
-use super::peer_requests::{PeerRequest, RequestError, request_all};
 use super::refusals::hint_of;
 use crate::actor::node::Node;
 use crate::admin::{HistoryEntryView, HistoryFiguresView, HistoryView, MissingNodeView, NodePointsView, TroubleView};
 use crate::clock::wall_ms;
+use crate::feature::peers::{PeerRequest, RequestError, request_all};
 use crate::history::{Entry, Kind, Query, Span};
 use crate::store::cluster_node::ClusterNode;
 

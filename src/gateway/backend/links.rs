@@ -8,12 +8,11 @@ use futures_util::future::join_all;
 use tokio::time::{sleep, timeout};
 
 use super::NodeBackend;
+use crate::actor::node::Node;
 use crate::actor::node::link_status::{AskStatus, LinkCheck, LinkStatus};
 use crate::actor::node::links::LinkEntry;
-use crate::admin::LinkView;
+use crate::admin::{LinkView, TroubleView};
 use crate::machine::directory::Directory;
-use crate::supervision::child::Exit;
-use crate::supervision::spec::ChildSpec;
 
 const LINK_STATUS_TIMEOUT: Duration = Duration::from_millis(500);
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
@@ -27,24 +26,9 @@ pub(crate) struct LinkReport {
     pub unlinked_systems: Vec<String>,
 }
 
-/// Keeps the [`LinkReport`] up to date.
-pub(crate) fn link_report_child(backend: Arc<NodeBackend>) -> ChildSpec {
-    ChildSpec::new("link_report", move |starter| {
-        let backend = backend.clone();
-        async move {
-            starter.local_task(move |mut stop, _| async move {
-                tokio::select! {
-                    () = stop.stopped() => Exit::Normal,
-                    never = backend.follow_links() => match never {},
-                }
-            });
-            Ok(())
-        }
-    })
-}
-
 impl NodeBackend {
-    async fn follow_links(&self) -> Infallible {
+    /// Keeps the [`LinkReport`] up to date.
+    pub(in crate::gateway) async fn follow_links(self: Arc<Self>) -> Infallible {
         let mut compared = Weak::new();
         loop {
             self.node.links.iter().for_each(|link| link.check_soon(LinkCheck::PingIfIdle));
@@ -76,7 +60,7 @@ impl NodeBackend {
     async fn link_view(&self, link: &LinkEntry) -> LinkView {
         let (name, system) = (link.name.clone(), link.system.clone());
         let Some(status) = status_of(link).await else {
-            let (state, error) = match self.alerts.of_link(&name) {
+            let (state, error) = match self.alerts.link_error(&name) {
                 Some(reason) => ("down", format!("its password cannot be read: {reason}")),
                 None => ("no answer", "its actor does not answer".to_owned()),
             };
@@ -105,4 +89,13 @@ impl NodeBackend {
 async fn status_of(link: &LinkEntry) -> Option<LinkStatus> {
     let link_handle = link.mail()?;
     timeout(LINK_STATUS_TIMEOUT, link_handle.status.send(AskStatus)).await.ok()?.ok()
+}
+
+/// Faults that the contact centre reports over the CTI links.
+pub(super) fn centre_alerts(node: &Node) -> impl Iterator<Item = TroubleView> {
+    node.centre.faults().into_iter().map(|(link, fault)| TroubleView {
+        what: fault.name.to_owned(),
+        says: format!("CTI link {link}: {}", fault.text),
+        remedy: fault.remedy.to_owned(),
+    })
 }

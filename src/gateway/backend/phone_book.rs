@@ -1,7 +1,7 @@
 //! The phone book, with the state of each phone.
 
-use super::NodeBackend;
 use crate::admin::{Availability, DirectoryColumn, DirectoryEntryView, PhoneState, ShownPresenceView};
+use crate::gateway::user_list::Users;
 use crate::machine::directory::{address_of_record, user_hash};
 use crate::machine::order::Order;
 use crate::machine::phone_book::{Contact, sort_key};
@@ -56,16 +56,16 @@ fn key(
     }
 }
 
-impl NodeBackend {
-    pub(super) fn phone_book_entries(
+impl Users {
+    pub(crate) fn phone_book_entries(
         &self,
         search: &str,
         order: Option<Order<DirectoryColumn>>,
         limit: usize,
     ) -> (Vec<DirectoryEntryView>, usize) {
-        self.phones.refresh(&self.node.records);
-        let book = self.users.phone_book();
-        let state = |contact: &Contact| self.phones.of(user_hash(&contact.sip));
+        self.states.refresh(&self.node.records);
+        let book = self.list.phone_book();
+        let state = |contact: &Contact| self.states.of(user_hash(&contact.sip));
         let (found, total) = match order {
             Some(order) => {
                 let place = |contact: &Contact| order.place(key(contact, order.column, state));
@@ -73,7 +73,7 @@ impl NodeBackend {
             }
             None => book.find(search, limit),
         };
-        let presences = self.phones.presences.all(&self.node.records);
+        let presences = self.states.presences.all(&self.node.records);
         let displayed = |contact: Contact| {
             let presence = user_key(&contact.sip).and_then(|user| presence_view(presences.get(user.as_str())?));
             let state = state(&contact);

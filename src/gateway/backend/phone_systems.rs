@@ -6,13 +6,13 @@ use std::time::Duration;
 
 use futures_util::future::BoxFuture;
 
-use super::NodeBackend;
 use crate::admin::{Done, ExtensionView, NotDone, PhoneSystemView, PhoneSystems, Trouble};
 use crate::config::Cti;
 use crate::csta::Service;
 use crate::cti::asterisk::{self, AsteriskDriver};
 use crate::cti::icws;
 use crate::gateway::conversation::{self, Conversation};
+use crate::gateway::phone_check::PhoneCheck;
 use crate::machine::dial_plan::DialPlan;
 use crate::machine::phone_book::NamedPhone;
 
@@ -20,7 +20,7 @@ use crate::machine::phone_book::NamedPhone;
 const LISTING_TIMEOUT: Duration = Duration::from_secs(45);
 const IMPORT_INSTEAD: &str = "export its extensions as a table, and import that file";
 
-impl PhoneSystems for NodeBackend {
+impl PhoneSystems for PhoneCheck {
     fn list(&self) -> Vec<PhoneSystemView> {
         let rules = self.node.rules.load();
         let mut systems: BTreeMap<Option<String>, Vec<String>> = BTreeMap::new();

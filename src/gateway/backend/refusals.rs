@@ -140,8 +140,9 @@ impl NodeBackend {
         if refusals.is_empty() {
             return refusals;
         }
-        let (entries, users): (Arc<NearestEntries>, Arc<UserList>) = (self.nearest.clone(), self.users.clone());
-        let (mut filled, page) = (refusals.clone(), self.phone_page.clone());
+        let (entries, users): (Arc<NearestEntries>, Arc<UserList>) =
+            (self.nearest.clone(), self.features.users.list.clone());
+        let (mut filled, page) = (refusals.clone(), self.features.phone_page.phones.clone());
         let filling = tokio::task::spawn_blocking(move || {
             entries.fill(&users, &mut filled);
             if let Some(page) = page {

@@ -6,21 +6,19 @@ use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use tokio::time::{Instant, sleep};
 use tracing::{info, warn};
 
-use super::peer_requests::{PeerRequest, request_all};
 use crate::admin::{NotDone, TroubleView};
 use crate::config::{Config, PairFile};
-use crate::gateway::alerts::{Alerts, VOTER_CERTIFICATE};
-use crate::gateway::certificates::Certificates;
+use crate::feature::certificates::Certificates;
+use crate::feature::peers::{PeerRequest, request_all};
 use crate::mutant::{Mutant, mutant};
 use crate::setup::authority::CertificateError;
 use crate::setup::credentials::{Credentials, page_names};
 use crate::store::cluster_node::ClusterNode;
 use crate::store::pair_clock::Date;
-use crate::supervision::child::Exit;
-use crate::supervision::spec::ChildSpec;
 
 /// Interval of the check of the membership, and of retries.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
@@ -46,32 +44,30 @@ pub(in crate::gateway) struct Renewal {
     number: u32,
     /// `None`: this is the witness.
     page_names: Option<Vec<String>>,
+    certificates: Arc<Certificates>,
+    alert: Arc<Mutex<Option<TroubleView>>>,
 }
 
 impl Renewal {
     /// `None`: the administrator provides the certificates.
-    pub fn of(config: &Config, pair: Option<&ClusterNode>) -> Option<Self> {
+    pub fn new(config: &Config, pair: Option<&ClusterNode>, certificates: &Arc<Certificates>) -> Option<Self> {
         let (pair, credentials) = (pair?.clone(), Credentials::of(config)?);
         let page_names = (!config.is_witness()).then(|| page_names(config, &pair.own_address().to_string()));
-        Some(Self { pair, credentials, number: config.node.id, page_names })
-    }
-
-    pub fn child(self, certificates: Arc<Certificates>, alerts: Arc<Alerts>) -> ChildSpec {
-        ChildSpec::new("renewal", move |starter| {
-            let (renewal, certificates, alerts) = (self.clone(), certificates.clone(), alerts.clone());
-            async move {
-                starter.local_task(move |mut stop, _| async move {
-                    tokio::select! {
-                        () = stop.stopped() => Exit::Normal,
-                        never = renewal.run(&certificates, &alerts) => match never {},
-                    }
-                });
-                Ok(())
-            }
+        Some(Self {
+            pair,
+            credentials,
+            number: config.node.id,
+            page_names,
+            certificates: certificates.clone(),
+            alert: Arc::default(),
         })
     }
 
-    pub async fn run(&self, certificates: &Certificates, alerts: &Alerts) -> Infallible {
+    pub fn alert(&self) -> Option<TroubleView> {
+        self.alert.lock().clone()
+    }
+
+    pub async fn run(self) -> Infallible {
         let (mut due_at, mut has_failed) = (Instant::now(), false);
         let mut kept = self.credentials.folder.machines().unwrap_or_default();
         loop {
@@ -84,14 +80,15 @@ impl Renewal {
                 kept = keeping.await.unwrap_or(kept);
             }
             if Instant::now() >= due_at && self.may_trust_clock() {
-                let failure = self.renew(certificates).await.err();
+                let failure = self.renew().await.err();
                 match &failure {
                     None => due_at = Instant::now() + RENEWAL_INTERVAL,
                     Some(reason) if !has_failed => warn!(%reason, "a certificate is not renewed yet; retrying"),
                     Some(_) => {}
                 }
                 has_failed = failure.is_some();
-                alerts.set_file("renewal", failure.and_then(|reason| self.alert(&reason)));
+                let alert = failure.and_then(|reason| self.failure_alert(&reason));
+                *self.alert.lock() = alert;
             }
             sleep(POLL_INTERVAL).await;
         }
@@ -107,7 +104,7 @@ impl Renewal {
         }
     }
 
-    async fn renew(&self, certificates: &Certificates) -> Result<(), RenewalError> {
+    async fn renew(&self) -> Result<(), RenewalError> {
         if self.credentials.is_voter_due() {
             let certificate = self.sign(self.credentials.key()?.public_key_pem()).await?;
             let install = move |this: Self| {
@@ -115,7 +112,7 @@ impl Renewal {
                 Ok(this.pair.reload_certificates()?)
             };
             self.on_disk(install).await?;
-            certificates.cluster_reloaded();
+            self.certificates.cluster_reloaded();
             info!("the certificate between the machines was renewed");
         }
         // The listeners of the pages watch this file.
@@ -140,9 +137,9 @@ impl Renewal {
         tokio::task::spawn_blocking(move || write(this)).await.map_err(std::io::Error::other)?
     }
 
-    fn alert(&self, reason: &RenewalError) -> Option<TroubleView> {
+    fn failure_alert(&self, reason: &RenewalError) -> Option<TroubleView> {
         (self.credentials.days_left(PairFile::VoterCertificate, &[]) < ALERT_DAYS).then(|| TroubleView {
-            what: VOTER_CERTIFICATE.to_owned(),
+            what: "voter_certificate".to_owned(),
             says: format!("the certificate between the machines cannot be renewed: {reason}"),
             remedy: "check that a node runs; otherwise join this machine again: \
                      docs/operate/recovery.md#replacing-a-machine"

@@ -6,7 +6,6 @@ use crate::actor::node::refused_phones::RefusedPhone;
 use crate::actor::record;
 use crate::admin::{CallView, RefusedPhoneView, RefusedPhonesView, SessionColumn, SessionView};
 use crate::directory::is_generated;
-use crate::gateway::phones;
 use crate::id::SessionId;
 use crate::machine::call::Call;
 use crate::machine::order::Order;
@@ -21,7 +20,7 @@ const NAMED_MAX: usize = 3;
 impl NodeBackend {
     pub(super) fn refused_phones(&self) -> RefusedPhonesView {
         let all = self.node.refused_phones.all();
-        let book = self.users.phone_book_at_hand();
+        let book = self.features.users.list.phone_book_at_hand();
         let name_of = |user: &str| book.name_of(user).filter(|_| is_generated(user)).unwrap_or(user).to_owned();
         let named = all.iter().take(NAMED_MAX).map(|phone| RefusedPhoneView {
             user: name_of(&phone.user),
@@ -38,7 +37,7 @@ impl NodeBackend {
         max: usize,
     ) -> (Vec<SessionView>, usize) {
         let like = like.to_ascii_lowercase();
-        let (records, book) = (&self.node.records, self.users.phone_book_at_hand());
+        let (records, book) = (&self.node.records, self.features.users.list.phone_book_at_hand());
         let place = |summary: &Loaded<SessionSummary>| {
             order.map(|order| order.place(self.session_key(summary, order.column, &book)))
         };
@@ -54,7 +53,7 @@ impl NodeBackend {
 
     pub(super) fn listed_session(&self, id: &str) -> Option<SessionView> {
         let loaded = self.node.records.load::<Session>(&record::key(&SessionId::new(id)));
-        loaded.ok().flatten().map(|loaded| self.session_view(&loaded, &self.users.phone_book_at_hand()))
+        loaded.ok().flatten().map(|loaded| self.session_view(&loaded, &self.features.users.list.phone_book_at_hand()))
     }
 
     /// A session's value in a column, in the form in which it is compared.
@@ -82,7 +81,7 @@ impl NodeBackend {
             line: session.line.clone(),
             link: session.link.clone(),
             node: owner.map_or_else(|| "no node".to_owned(), |node| node.to_string()),
-            client: phones::client_name(session).to_owned(),
+            client: session.client_name().to_owned(),
             since_ms: Some(session.began.0).filter(|at| *at > 0),
             is_out_of_service: session.is_out_of_service,
             problem: RefusedPhone::of(session).as_ref().map(RefusedPhone::problem),

@@ -21,21 +21,57 @@ pub(super) mod versions;
 mod visitors;
 
 pub(crate) use self::node_settings::NodeSettings;
-use super::NodeBackend;
+use std::sync::Arc;
+
+use crate::actor::node::Node;
 use crate::admin::settings::{
     DirectoryTestView, NodeSettingsView, SettingsChange, SettingsChangedView, SettingsVersionView, SettingsView,
 };
-use crate::admin::{LinkTestView, NotDone, SettingsBackend, SettingsResult};
+use crate::admin::{LinkTestView, NotDone, SettingsBackend, SettingsResult, TroubleView};
 use crate::config::site::{SECTIONS, Version};
+use crate::feature::{Context, Feature};
+use crate::gateway::phone_check::PhoneCheck;
+use crate::users::UserList;
 
-impl NodeBackend {
-    fn node_settings(&self) -> Result<&NodeSettings, NotDone> {
-        let no_file = || NotDone::Refused("this node runs without a configuration file, so it has no settings".into());
-        self.settings.as_deref().ok_or_else(no_file)
+pub(crate) struct Settings {
+    /// `None`: the node has no configuration file.
+    pub process: Option<Arc<NodeSettings>>,
+    node: Arc<Node>,
+    name: String,
+    users: Arc<UserList>,
+    phone_check: Arc<PhoneCheck>,
+}
+
+/// It has no child: the process follows the versions, because a new one replaces the gateway.
+impl Feature for Settings {
+    fn alerts(&self) -> Vec<TroubleView> {
+        self.process.iter().flat_map(|settings| settings.alerts(&self.name)).collect()
     }
 }
 
-impl SettingsBackend for NodeBackend {
+impl Settings {
+    pub fn new(
+        context: &Context<'_>,
+        process: Option<Arc<NodeSettings>>,
+        users: &Arc<UserList>,
+        phone_check: &Arc<PhoneCheck>,
+    ) -> Self {
+        Self {
+            process,
+            node: context.node.clone(),
+            name: context.node_name(),
+            users: users.clone(),
+            phone_check: phone_check.clone(),
+        }
+    }
+
+    fn node_settings(&self) -> Result<&NodeSettings, NotDone> {
+        let no_file = || NotDone::Refused("this node runs without a configuration file, so it has no settings".into());
+        self.process.as_deref().ok_or_else(no_file)
+    }
+}
+
+impl SettingsBackend for Settings {
     fn view(&self) -> SettingsResult<'_, SettingsView> {
         Box::pin(async {
             let settings = self.node_settings()?;
@@ -98,12 +134,12 @@ impl SettingsBackend for NodeBackend {
     ) -> SettingsResult<'_, LinkTestView> {
         Box::pin(async move {
             let draft = self.draft(&change).await?;
-            Ok(self.link_tests.with_links_of(draft.merged.config()).run(&link, phone).await?)
+            Ok(self.phone_check.link_tests.with_links_of(draft.merged.config()).run(&link, phone).await?)
         })
     }
 
     fn note_page_visitor(&self, address: std::net::IpAddr) {
-        if let Some(settings) = &self.settings {
+        if let Some(settings) = &self.process {
             settings.visitors.add(address);
         }
     }

@@ -1,16 +1,15 @@
 //! The administrators' requests that read and change the user list.
 
-use super::NodeBackend;
 use crate::admin::{Done, ListedUserView, NotDone, TroubleView, UserColumn, UserSourceView, is_masked_id};
-use crate::gateway::alerts::of_users;
-use crate::gateway::user_list::use_list;
+use crate::gateway::user_list::Users;
+use crate::gateway::user_list::alerts::users_file_alert;
 use crate::machine::order::Order;
 use crate::machine::phone_book::{Search, sort_key};
 use crate::machine::user_list::{ListedUser, Source};
 use crate::users::{Head, InUse, ListedEntry, SourceTrouble, UserList, UserRefused};
 
 /// Alerts about the sources that all nodes share.
-pub(super) fn alerts(users: &UserList) -> Vec<TroubleView> {
+pub(crate) fn source_alerts(users: &UserList) -> Vec<TroubleView> {
     let Head { count, trouble: failure, gaps, .. } = users.head(Source::ActiveDirectory).unwrap_or_default();
     let view = |state: &str, failure: SourceTrouble| TroubleView {
         what: "active_directory".to_owned(),
@@ -74,8 +73,8 @@ fn view(entry: ListedEntry, in_use: &InUse) -> ListedUserView {
     }
 }
 
-impl NodeBackend {
-    pub(super) fn listed_users(
+impl Users {
+    pub(crate) fn listed_users(
         &self,
         like: &str,
         source: Option<Source>,
@@ -85,7 +84,7 @@ impl NodeBackend {
         let (names, like) = (Search::new(like), like.to_lowercase());
         let (mut found, mut total) = (Vec::new(), 0);
         let is_requested = |entry: &ListedEntry| source.is_none_or(|source| source == entry.source);
-        for entry in self.users.entries().filter(|entry| is_requested(entry) && is_like(&entry.user, &like, &names)) {
+        for entry in self.list.entries().filter(|entry| is_requested(entry) && is_like(&entry.user, &like, &names)) {
             total += 1;
             found.push(entry);
             // Of many, only the first are kept.
@@ -95,17 +94,17 @@ impl NodeBackend {
             }
         }
         sort(&mut found, order);
-        let in_use = self.users.in_use();
+        let in_use = self.list.in_use();
         (found.into_iter().take(max).map(|entry| view(entry, &in_use)).collect(), total)
     }
 
-    pub(super) fn listed_user(&self, id: &str) -> Option<ListedUserView> {
-        let found = self.users.entries().find(|entry| entry.user.id == id || is_masked_id(id, &entry.user.id))?;
-        Some(view(found, &self.users.in_use()))
+    pub(crate) fn listed_user(&self, id: &str) -> Option<ListedUserView> {
+        let found = self.list.entries().find(|entry| entry.user.id == id || is_masked_id(id, &entry.user.id))?;
+        Some(view(found, &self.list.in_use()))
     }
 
-    pub(super) fn sources(&self) -> Vec<UserSourceView> {
-        let in_use = self.users.in_use();
+    pub(crate) fn sources(&self) -> Vec<UserSourceView> {
+        let in_use = self.list.in_use();
         let view = |source, head: Option<Head>, failure: Option<(String, String)>| {
             let (problem, remedy) = failure.unzip();
             let Head { read_at_ms, left_out, .. } = head.unwrap_or_default();
@@ -113,10 +112,10 @@ impl NodeBackend {
             let users = in_use.counts.get(&source).copied().unwrap_or_default();
             UserSourceView { source, users, read_at_ms, problem, remedy, left_out }
         };
-        let of_file = of_users(&self.users_file).map(|failure| (failure.says, failure.remedy));
+        let of_file = users_file_alert(&self.file).map(|failure| (failure.says, failure.remedy));
         let mut sources =
-            vec![view(Source::Entered, None, None), view(Source::File, self.users.head(Source::File), of_file)];
-        if let Some(head) = self.users.head(Source::ActiveDirectory) {
+            vec![view(Source::Entered, None, None), view(Source::File, self.list.head(Source::File), of_file)];
+        if let Some(head) = self.list.head(Source::ActiveDirectory) {
             let failure =
                 head.trouble.as_ref().or(head.gaps.first()).cloned().map(|failure| (failure.problem, failure.remedy));
             sources.push(view(Source::ActiveDirectory, Some(head), failure));
@@ -125,35 +124,35 @@ impl NodeBackend {
     }
 
     /// For the metrics.
-    pub(super) fn users_by_source(&self) -> Vec<(&'static str, u64)> {
-        let in_use = self.users.in_use();
+    pub(crate) fn users_by_source(&self) -> Vec<(&'static str, u64)> {
+        let in_use = self.list.in_use();
         let count = |source| in_use.counts.get(&source).copied().unwrap_or_default() as u64;
         [(Source::Entered, "entered"), (Source::File, "file"), (Source::ActiveDirectory, "active_directory")]
             .map(|(source, name)| (name, count(source)))
             .to_vec()
     }
 
-    pub(super) async fn save_user(&self, user: ListedUser, expected: u64) -> Result<Done, NotDone> {
+    pub(crate) async fn save_user(&self, user: ListedUser, expected: u64) -> Result<Done, NotDone> {
         let sip = user.appearance.sip.clone();
-        self.users.save(user, expected).await.map_err(not_done)?;
+        self.list.save(user, expected).await.map_err(not_done)?;
         Ok(self.changed(format!("{sip} is in the list")).await)
     }
 
-    pub(super) async fn remove_user(&self, id: String, expected: u64) -> Result<Done, NotDone> {
-        self.users.remove(&id, expected).await.map_err(not_done)?;
+    pub(crate) async fn remove_user(&self, id: String, expected: u64) -> Result<Done, NotDone> {
+        self.list.remove(&id, expected).await.map_err(not_done)?;
         Ok(self.changed(format!("{id} is removed from the entered users")).await)
     }
 
-    pub(super) async fn import_users(&self, users: Vec<ListedUser>, replaces: bool) -> Result<Done, NotDone> {
-        let done = self.users.import(users, replaces).await.map_err(not_done)?;
+    pub(crate) async fn import_users(&self, users: Vec<ListedUser>, replaces: bool) -> Result<Done, NotDone> {
+        let done = self.list.import(users, replaces).await.map_err(not_done)?;
         let done = format!("{} entries added, {} changed, {} removed", done.added, done.changed, done.removed);
         Ok(self.changed(done).await)
     }
 
     /// The administrator's next request, and the user's, find the change on this node.
     async fn changed(&self, done: String) -> Done {
-        self.users.rebuild().await;
-        use_list(&self.node, &self.users);
+        self.list.rebuild().await;
+        self.use_list();
         Done::new(done)
     }
 }

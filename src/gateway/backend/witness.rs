@@ -18,8 +18,8 @@ use crate::admin::{
     NodeView, NotDone, RefusalView, SessionColumn, SessionView, TroubleSource, TroubleView,
 };
 use crate::config::Config;
-use crate::gateway::alerts::{Alerts, VOTER_CERTIFICATE, of_voter_certificate};
-use crate::gateway::certificates::Certificates;
+use crate::feature::certificates::Certificates;
+use crate::gateway::alerts::{MachineAlerts, VOTER_CERTIFICATE};
 use crate::history::{Query, Span};
 use crate::machine::order::Order;
 use crate::store::cluster_node::ClusterNode;
@@ -31,8 +31,10 @@ const STARTING: Duration = Duration::from_secs(2);
 /// A witness votes and serves no users.
 pub struct WitnessBackend {
     pair: ClusterNode,
-    certificates: Certificates,
-    alerts: Alerts,
+    certificates: Arc<Certificates>,
+    alerts: MachineAlerts,
+    /// `None`: the administrator provides the certificates.
+    renewal: Option<Renewal>,
     data_dir: PathBuf,
     started_at: Instant,
 }
@@ -40,21 +42,19 @@ pub struct WitnessBackend {
 impl WitnessBackend {
     /// Also reports its status to the other nodes.
     pub fn of(pair: ClusterNode, config: &Config) -> Arc<Self> {
-        let certificates = Certificates::of(config, None);
-        let alerts = Alerts::default();
-        alerts.set_file(VOTER_CERTIFICATE, of_voter_certificate(&pair));
+        let certificates = Arc::new(Certificates::new(config, None));
+        let alerts = MachineAlerts::new(None, Some(&pair));
+        let renewal = Renewal::new(config, Some(&pair), &certificates);
         let data_dir = config.node.data_dir.clone();
-        let backend = Arc::new(Self { pair, certificates, alerts, data_dir, started_at: Instant::now() });
+        let backend = Arc::new(Self { pair, certificates, alerts, renewal, data_dir, started_at: Instant::now() });
         backend.pair.set_status_source(Arc::new(NodeStatusSource(Arc::downgrade(&backend))));
         backend
     }
-}
 
-impl WitnessBackend {
     /// Renews the certificate of `lyncpin join` whenever it is due.
-    pub(crate) async fn renew(&self, config: &Config) -> Infallible {
-        match Renewal::of(config, Some(&self.pair)) {
-            Some(renewal) => renewal.run(&self.certificates, &self.alerts).await,
+    pub(crate) async fn renew(&self) -> Infallible {
+        match self.renewal.clone() {
+            Some(renewal) => renewal.run().await,
             None => std::future::pending().await,
         }
     }
@@ -67,14 +67,15 @@ impl WitnessBackend {
             NotDone::Failed(format!("the certificates between voters are rejected, the old ones stay in use: {error}"))
         })?;
         self.certificates.cluster_reloaded();
-        self.alerts.set_file(VOTER_CERTIFICATE, None);
+        self.alerts.reported.set(VOTER_CERTIFICATE, None);
         Ok(Done::new("the certificates are reloaded. Other changes to the configuration file need a restart"))
     }
 }
 
 impl Backend for WitnessBackend {
     fn node(&self) -> NodeView {
-        let mut alerts = self.alerts.of_witness();
+        let mut alerts = self.alerts.all();
+        alerts.extend(self.renewal.iter().filter_map(Renewal::alert));
         alerts.extend(revert_troubles(&self.pair));
         alerts.extend(full_disk(&self.data_dir));
         alerts.extend(self.certificates.expiries().into_iter().filter_map(TroubleView::of_expiry));

@@ -8,14 +8,10 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep, timeout};
 use tracing::warn;
 
-use super::{InnerFrontEnd, Phones};
-use crate::actor::node::Node;
-use crate::actor::personal_phone::{PREFIX, follow_choices, key};
+use super::Phones;
+use crate::actor::personal_phone::{PREFIX, key};
 use crate::admin::AccountStore;
-use crate::config::Config;
 use crate::machine::personal_phone::PersonalPhone;
-use crate::supervision::child::Exit;
-use crate::supervision::spec::ChildSpec;
 
 /// A client ends this long after its last page was closed, unless this node keeps watch for all.
 const LINGER: Duration = Duration::from_secs(60);
@@ -26,48 +22,6 @@ const ACCOUNTS_DELAY_FACTOR: u32 = 20;
 /// Interval between two looks for another list of users, or other accounts.
 const RIGHTS_EVERY: Duration = Duration::from_millis(250);
 const EXPIRE_KEYS_EVERY: Duration = Duration::from_secs(3_600);
-
-/// Follows the phones that people choose, and their sign-ins.
-pub(in crate::gateway) fn phones_child(
-    config: &Config,
-    node: Arc<Node>,
-    inner: InnerFrontEnd,
-    phones: Option<Arc<Phones>>,
-) -> ChildSpec {
-    let period = Duration::from_secs(u64::from(config.active_directory.poll_s.min(60)));
-    ChildSpec::new("phones", move |starter| {
-        let (node, inner, phones) = (node.clone(), inner.clone(), phones.clone());
-        async move {
-            starter.local_task(move |mut stop, _| async move {
-                let following = follow_choices(&node, |key| phones.iter().for_each(|phones| phones.changed(key)));
-                let serving = async {
-                    match &phones {
-                        Some(phones) => {
-                            let (home, rights) = (phones.follow_home(), phones.follow_rights());
-                            let (calls, states) = (phones.follow_calls(), phones.follow_states());
-                            tokio::join!(
-                                inner.stay_reachable(&node),
-                                home,
-                                rights,
-                                calls,
-                                states,
-                                phones.keep_watch(period)
-                            )
-                        }
-                        None => std::future::pending().await,
-                    }
-                };
-                tokio::select! {
-                    () = stop.stopped() => {}
-                    () = following => {}
-                    _ = serving => {}
-                }
-                Exit::Normal
-            });
-            Ok(())
-        }
-    })
-}
 
 impl Phones {
     /// Records have changed; `None`: any of them.
@@ -80,7 +34,7 @@ impl Phones {
     }
 
     /// After a change of the users or the accounts, each client checks whether it may keep its phone.
-    async fn follow_rights(&self) -> Infallible {
+    pub(super) async fn follow_rights(&self) -> Infallible {
         let present = || (self.node.rules.load().directory.clone(), self.accounts.load().unwrap_or_default());
         let (mut users, mut book) = present();
         loop {
@@ -93,7 +47,7 @@ impl Phones {
         }
     }
 
-    async fn keep_watch(&self, period: Duration) {
+    pub(super) async fn keep_watch(&self, period: Duration) {
         let (mut next_check, mut is_home) = (Instant::now(), false);
         let mut next_expiry = Instant::now();
         loop {

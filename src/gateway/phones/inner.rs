@@ -8,8 +8,8 @@ use tokio::time::sleep;
 
 use crate::actor::flow::outbound::open_ahead;
 use crate::actor::node::{Connect, Node};
+use crate::actor::worker_threads::WorkerThreads;
 use crate::client::{FrontEnd, FrontEndOptions, RccUser, UserOptions};
-use crate::gateway::worker_threads::WorkerThreads;
 use crate::machine::effect::NextHop;
 use crate::store::Records;
 use crate::transport::{Accepted, Peer, Stream};

@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 use super::Phones;
 use super::mirror::Cursor;
 use crate::admin::PhoneOrder;
+use crate::feature::peers::is_unknown_request;
 
 /// Begins every request. The messages of sessions begin differently.
 pub(in crate::gateway) const BEGIN: &[u8] = b"{\"phone_page\":";
@@ -74,7 +75,7 @@ impl Phones {
         message.push(b'\n');
         match pair.send_within(node, message, time_max).await {
             Ok(reply) => serde_json::from_slice(&reply).unwrap_or(Err(PeerError::Unanswered)),
-            Err(error) if error.contains("unknown variant") => Err(PeerError::NotSupported),
+            Err(error) if is_unknown_request(&error) => Err(PeerError::NotSupported),
             Err(_) => Err(PeerError::Unanswered),
         }
     }

@@ -1,6 +1,5 @@
 //! Carries out the decisions of [`Statuses`] while this node is the chosen one.
 
-use std::convert::Infallible;
 use std::time::Duration;
 
 use futures_util::StreamExt;
@@ -28,31 +27,21 @@ struct Sender<'a> {
 }
 
 /// `rate`: requests per second.
-pub(super) async fn run(client: &GraphClient, node: &Node, access: &Access, health: &Health, rate: u32) -> Infallible {
-    let sender = Sender { client, node, access, health };
-    loop {
-        if sender.is_chosen() && node.records.store().catch_up().await.is_ok() {
-            info!("this node now shows calls in Teams");
-            sender.work(rate).await;
-            health.stopped_sending();
-        }
-        sleep(IDLE_TICK).await;
+pub(super) async fn run(client: &GraphClient, node: &Node, access: &Access, health: &Health, rate: u32) {
+    if node.records.store().catch_up().await.is_ok() {
+        info!("this node now shows calls in Teams");
+        Sender { client, node, access, health }.work(rate).await;
     }
 }
 
 impl Sender<'_> {
-    fn is_chosen(&self) -> bool {
-        let records = &self.node.records;
-        ROSTER.worker(records).is_some_and(|member| member.incarnation == records.incarnation())
-    }
-
     async fn work(&self, rate: u32) {
         let Node { records: store, call_feed: feed, clock, .. } = self.node;
         let (mut events, mut comparisons) = (feed.subscribe(), interval(COMPARE_INTERVAL));
         let (marks, paused_until) = (records::marks(store), records::paused_until(store));
         let mut statuses = Statuses::resume(marks, paused_until, &feed.users_in_call(), rate, clock.now());
         let (mut commits, mut requests) = (FuturesUnordered::new(), FuturesUnordered::new());
-        while self.is_chosen() {
+        while ROSTER.is_chosen(store) {
             if commits.is_empty() {
                 commits.extend(statuses.unsaved().map(|batch| self.save(batch)));
             }

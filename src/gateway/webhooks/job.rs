@@ -7,7 +7,7 @@ use tokio::time::sleep;
 use tracing::debug;
 
 use super::outbox::{self, BATCH_MAX};
-use super::sender::{Network, Sender, TICK};
+use super::sender::{Network, Sender};
 use super::status::{Status, Stored};
 use crate::clock::Clock;
 use crate::config::Webhooks;
@@ -17,10 +17,6 @@ use crate::store::job::Roster;
 /// A seat for each node that has receivers.
 pub(super) const ROSTER: Roster<87> = Roster { prefix: "site/calls/senders/" };
 const SWEEP_INTERVAL: Duration = Duration::from_secs(5);
-
-pub(super) fn is_sender(records: &Records) -> bool {
-    ROSTER.worker(records).is_some_and(|member| member.incarnation == records.incarnation())
-}
 
 pub(super) async fn run(settings: &Webhooks, records: &Records, clock: Clock, network: &dyn Network) -> Infallible {
     let seat = records.node_of(records.incarnation()).unwrap_or_default();
@@ -34,31 +30,8 @@ pub(super) async fn run(settings: &Webhooks, records: &Records, clock: Clock, ne
             }
         }
     }
-    loop {
-        until_sender(records, &seat).await;
-        let sender = Sender::new(settings, records, clock, network);
-        let until_replaced = async {
-            while is_sender(records) {
-                sleep(TICK).await;
-            }
-        };
-        tokio::select! {
-            () = until_replaced => {}
-            never = sender.run() => return never,
-        }
-    }
-}
-
-/// Entering once is not enough: a seat from a time alone may name the other node's incarnation, until that one ends.
-async fn until_sender(records: &Records, seat: &str) {
-    while !is_sender(records) {
-        if !ROSTER.candidates(records).iter().any(|member| member.incarnation == records.incarnation())
-            && let Err(error) = ROSTER.enter(records, seat).await
-        {
-            debug!(reason = %error, "this node cannot send webhooks yet");
-        }
-        sleep(TICK).await;
-    }
+    let send = async || match Sender::new(settings, records, clock, network).run().await {};
+    ROSTER.while_chosen(records, || true, send).await
 }
 
 /// Empties the outbox once no node has receivers. While a node with receivers is down, only expired events are removed.

@@ -23,12 +23,13 @@ use crate::clock::Clock;
 use crate::config::{WebhookReceiver, Webhooks};
 use crate::machine::transaction::fingerprint;
 use crate::machine::webhook::{Attempt, Event, Queue, ReceiverState};
-use crate::store::{Notice, Records, Watched};
+use crate::store::Records;
+use crate::store::changes::Changed;
 
 /// The precision of back-offs. Results are stored this often, so a takeover repeats the events of this time.
 pub(super) const TICK: Duration = Duration::from_millis(500);
 
-/// The way to the receivers. Tests in simulated time replace it.
+/// Posts to receivers. Tests in simulated time replace it.
 pub(super) trait Network {
     fn may_act(&self) -> bool;
 
@@ -58,12 +59,13 @@ impl<'a> Sender<'a> {
 
     pub async fn run(&self) -> Infallible {
         info!("this node sends the webhooks");
-        let (mut watch, mut known) = (self.records.store().watch(), BTreeSet::new());
+        let mut changes = self.records.follow(OUTBOX);
+        let mut known = BTreeSet::new();
         // Before the first report, which would show empty queues otherwise.
         self.scan(&mut known).await;
         let follow = async {
-            while let Some(watched) = watch.next().await {
-                self.apply(watched, &mut known).await;
+            while let Some(changed) = changes.next().await {
+                self.apply(changed, &mut known).await;
             }
             pending().await
         };
@@ -75,16 +77,17 @@ impl<'a> Sender<'a> {
     }
 
     /// `known`: the keys of the outbox that were read. Each is read once, although [`Self::save`] writes it again.
-    async fn apply(&self, watched: Watched, known: &mut BTreeSet<Arc<str>>) {
-        match watched {
-            Watched::Notice(Notice::Put { key, .. }) if key.starts_with(OUTBOX) && known.insert(key.clone()) => {
-                if let Some((event, receivers)) = self.read(&key) {
+    async fn apply(&self, changed: Changed, known: &mut BTreeSet<Arc<str>>) {
+        match changed {
+            Changed::Put(key) => {
+                if known.insert(key.clone())
+                    && let Some((event, receivers)) = self.read(&key)
+                {
                     self.push(&event, &receivers);
                 }
             }
-            Watched::Notice(Notice::Deleted { key, .. }) => _ = known.remove(&key),
-            Watched::Notice(Notice::Replaced) | Watched::Missed(_) => self.scan(known).await,
-            Watched::Notice(_) => {}
+            Changed::Deleted(key) => _ = known.remove(&key),
+            Changed::All => self.scan(known).await,
         }
     }
 

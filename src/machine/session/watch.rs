@@ -44,6 +44,14 @@ impl Session {
         self.id.is_watch()
     }
 
+    /// The kind of its client, as administrators see it.
+    pub(crate) fn client_name(&self) -> &str {
+        if self.is_watch() {
+            return "watch";
+        }
+        if is_phone_page(&self.dialog.user_agent) { "phone_page" } else { self.profile.name() }
+    }
+
     /// Whether its calls are entered in the phone's journal.
     pub(crate) fn feeds_journal(&self) -> bool {
         self.is_watch() || is_phone_page(&self.dialog.user_agent)

@@ -14,14 +14,11 @@ use tokio::time::sleep;
 use tracing::{error, info};
 
 use crate::admin::{BackupView, TroubleView};
-use crate::clock::utc;
-use crate::clock::wall_ms;
+use crate::clock::{utc, wall_ms};
 use crate::config::{Cluster, Config, create_private};
 use crate::disk_space::require_space;
 use crate::store::Records;
 use crate::store::backup::{self, Snapshot};
-use crate::supervision::child::Exit;
-use crate::supervision::spec::ChildSpec;
 
 /// Below `[node] data_dir`.
 const FOLDER: &str = "backups";
@@ -47,28 +44,6 @@ struct State {
     written_ms: Vec<u64>,
     /// Why the last attempt failed.
     failure: Option<String>,
-}
-
-/// Does nothing if there are no `backups`.
-pub(crate) fn backup_child(records: Records, backups: Option<Arc<NightlyBackups>>) -> ChildSpec {
-    ChildSpec::new("backup", move |starter| {
-        let (records, backups) = (records.clone(), backups.clone());
-        async move {
-            starter.local_task(move |mut stop, _| async move {
-                let writing = async {
-                    match backups {
-                        Some(backups) => backups.run(&records).await,
-                        None => std::future::pending().await,
-                    }
-                };
-                tokio::select! {
-                    () = stop.stopped() => Exit::Normal,
-                    never = writing => match never {},
-                }
-            });
-            Ok(())
-        }
-    })
 }
 
 fn modified_ms(path: &Path) -> io::Result<u64> {
@@ -111,7 +86,7 @@ impl NightlyBackups {
         self.state.lock()
     }
 
-    async fn run(self: Arc<Self>, records: &Records) -> Infallible {
+    pub(super) async fn run(self: Arc<Self>, records: &Records) -> Infallible {
         loop {
             let failure = self.write_if_due(records).await.err().map(|error| error.to_string());
             let previous = std::mem::replace(&mut self.state().failure, failure.clone());

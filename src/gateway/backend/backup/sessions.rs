@@ -11,7 +11,6 @@ use crate::actor::failover::takeover::take_over_soon;
 use crate::actor::node::Node;
 use crate::actor::record;
 use crate::admin::NotDone;
-use crate::gateway::phones::client_name;
 use crate::machine::personal_phone::Choice;
 use crate::machine::restore::{Skip, Tally};
 use crate::machine::session::Session;
@@ -85,7 +84,7 @@ fn objection(node: &Node, session: &Session, have_ended: bool, signed_in: &HashS
         (node.records.owner_of(&record::key(&session.id)).is_some(), Skip::Present),
         (signed_in.contains(&*user.to_ascii_lowercase()), Skip::SignedIn),
         // The phone page's session would hold the phone for a person who is no longer signed in.
-        (have_ended || client_name(session) == "phone_page", Skip::Ended),
+        (have_ended || session.client_name() == "phone_page", Skip::Ended),
         (node.rules.load().directory.entry_of(user, &phone).is_none(), Skip::NoRight),
     ];
     objections.into_iter().find(|(applies, _)| *applies).map(|(_, reason)| reason)

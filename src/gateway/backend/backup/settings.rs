@@ -3,16 +3,19 @@
 use crate::admin::NotDone;
 use crate::clock::now_ms;
 use crate::config::site::{Merged, Version};
-use crate::gateway::backend::NodeBackend;
-use crate::gateway::backend::settings::versions;
+use crate::gateway::backend::settings::{NodeSettings, versions};
 use crate::machine::restore::{Skip, Tally};
-use crate::store::Record;
+use crate::store::{Record, Records};
 
 /// `saved`: the newest version in the backup.
-pub(super) async fn restore(backend: &NodeBackend, saved: Option<Record>) -> Result<Tally, NotDone> {
-    let (mut tally, records) = (Tally::default(), &backend.node.records);
+pub(super) async fn restore(
+    records: &Records,
+    settings: Option<&NodeSettings>,
+    saved: Option<Record>,
+) -> Result<Tally, NotDone> {
+    let mut tally = Tally::default();
     let Some(record) = saved else { return Ok(tally) };
-    let (Some(saved), Some(settings)) = (versions::decode(&record), &backend.settings) else {
+    let (Some(saved), Some(settings)) = (versions::decode(&record), settings) else {
         tally.skip(Skip::Unreadable, &record.key);
         return Ok(tally);
     };

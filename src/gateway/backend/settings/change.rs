@@ -5,14 +5,13 @@ use std::sync::Arc;
 use tokio::task::spawn_blocking;
 
 use super::peers::Report;
-use super::versions;
+use super::{Settings, versions};
 use crate::admin::settings::{SettingsChange, SettingsChangedView};
 use crate::admin::{NotDone, SettingsError};
 use crate::clock::now_ms;
 use crate::config::site::{ConfigFile, KeyChange, Merged, SECTIONS, Version, is_within, set, three_way, value_at};
 use crate::config::{Checked, Config, Problem, Users};
-use crate::gateway::backend::NodeBackend;
-use crate::gateway::backend::peer_requests::RequestError;
+use crate::feature::peers::RequestError;
 
 /// A version with its encrypted files. It must fit into one record, with author and comment.
 const VERSION_BYTES_MAX: usize = 240 * 1024;
@@ -49,7 +48,7 @@ impl Draft {
     }
 }
 
-impl NodeBackend {
+impl Settings {
     pub(super) async fn draft(&self, change: &SettingsChange) -> Result<Draft, SettingsError> {
         let (settings, records) = (self.node_settings()?, &self.node.records);
         records.store().catch_up().await.map_err(|error| NotDone::Failed(error.to_string()))?;

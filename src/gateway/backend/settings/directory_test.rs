@@ -4,13 +4,13 @@ use std::sync::Arc;
 
 use tokio::sync::{Semaphore, oneshot};
 
+use crate::actor::worker_threads::block_on;
 use crate::admin::settings::DirectoryTestView;
 use crate::admin::{NotDone, Trouble};
 use crate::config::Config;
 use crate::config::site::Merged;
 use crate::directory::dial_plan;
 use crate::gateway::active_directory::active_directory;
-use crate::gateway::block_on;
 
 /// One at a time, on a thread of its own: each holds all users in memory.
 pub(super) async fn run(merged: Arc<Merged>) -> Result<DirectoryTestView, NotDone> {

@@ -6,16 +6,15 @@ use std::collections::BTreeSet;
 use std::net::IpAddr;
 use std::sync::Arc;
 
-use super::directory_test;
 use super::peers::Report;
+use super::{Settings, directory_test};
 use crate::admin::NotDone;
 use crate::config::site::Merged;
 use crate::config::{Config, Cti, ListenAddress, Network, PeerName, PhonePage, Problem, Security, Sip};
 use crate::cti::asterisk::CONTEXT_REMEDY;
-use crate::gateway::backend::NodeBackend;
 use crate::machine::user_list::Source;
 
-impl NodeBackend {
+impl Settings {
     /// `nodes`: all that answer, including this one.
     pub(super) async fn lock_outs(
         &self,
@@ -43,7 +42,8 @@ impl NodeBackend {
         if links_up.is_empty() || one_stays || old.cti == new.cti {
             return Ok(None);
         }
-        let (tests, mut reason) = (self.link_tests.with_links_of(new), "no phone system would be connected".to_owned());
+        let (tests, mut reason) =
+            (self.phone_check.link_tests.with_links_of(new), "no phone system would be connected".to_owned());
         for link in &new.cti {
             let result = tests.run(&link.name, None).await?;
             match result.trouble {
@@ -58,7 +58,7 @@ impl NodeBackend {
 
     /// Asks Asterisk for each new `dial_context`. If it cannot be asked, the status shows a wrong one later.
     async fn of_dial_contexts(&self, old: &Config, new: &Config) -> Result<Option<Problem>, NotDone> {
-        let tests = self.link_tests.with_links_of(new);
+        let tests = self.phone_check.link_tests.with_links_of(new);
         for (n, link) in new.cti.iter().enumerate() {
             let is_same = |other: &Cti| other.address == link.address && other.dial_context == link.dial_context;
             if link.context_for_all().is_none() || old.cti.iter().any(is_same) {

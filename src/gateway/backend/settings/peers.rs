@@ -9,12 +9,12 @@ use tokio::task::spawn_blocking;
 use tokio::time::{Instant, sleep};
 use tracing::warn;
 
+use super::Settings;
 use super::node_settings::NodeSettings;
 use crate::admin::NotDone;
 use crate::admin::settings::{DifferenceView, NodeSettingsView};
 use crate::config::site::{KeyChange, KeyRing, Values, changes, is_within};
-use crate::gateway::backend::NodeBackend;
-use crate::gateway::backend::peer_requests::{PeerRequest, RequestError, request_all};
+use crate::feature::peers::{PeerRequest, RequestError, request_all};
 use crate::store::peers::Peers;
 
 const COMPARE_EVERY: Duration = Duration::from_secs(2);
@@ -53,10 +53,10 @@ pub(super) fn node_view((name, answer): Answer) -> NodeSettingsView {
     }
 }
 
-impl NodeBackend {
+impl Settings {
     /// Answers another node. A witness gets no keys.
     pub(crate) async fn exchange_settings(&self, from: &str, keys: KeyRing) -> Result<Report, NotDone> {
-        if !self.pair()?.other_data_nodes().iter().any(|name| name == from) {
+        if !self.node.pair.iter().flat_map(|pair| pair.other_data_nodes()).any(|name| name == from) {
             return Err(NotDone::Refused(format!("{from} serves no users")));
         }
         let settings = self.node_settings()?;

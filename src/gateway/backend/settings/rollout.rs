@@ -9,10 +9,9 @@ use tokio::task::spawn_blocking;
 use tokio::time::{Instant, sleep};
 
 use super::node_settings::{Failure, NodeSettings};
-use super::{turn, versions};
+use super::{Settings, turn, versions};
 use crate::clock::now_ms;
 use crate::config::site::{ConfigFile, Merged, Version};
-use crate::gateway::backend::NodeBackend;
 use crate::history::{Entry, Kind};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
@@ -24,10 +23,10 @@ const BALANCER_DELAY: Duration = Duration::from_secs(3);
 /// Older changes are not rolled back: a node that returns after a week must not undo that week.
 const ROLLBACK_WITHIN_MS: u64 = 10 * 60_000;
 
-impl NodeBackend {
+impl Settings {
     /// Resolves when it is this node's turn to replace its gateway by one with these settings.
     pub(crate) async fn next_settings(&self) -> Arc<Merged> {
-        let Some(settings) = self.settings.as_deref().filter(|_| !self.node.serves_alone) else {
+        let Some(settings) = self.process.as_deref().filter(|_| !self.node.serves_alone) else {
             return std::future::pending().await;
         };
         tokio::select! {

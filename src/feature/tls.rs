@@ -11,14 +11,14 @@ use crate::transport::{
 
 /// TLS engines. `tls://` listeners request no client certificate, `mtls://` listeners require one.
 #[derive(Default)]
-pub(super) struct Engines {
+pub(crate) struct Engines {
     plain: Option<Arc<KeptEngine>>,
     mutual: Option<Arc<KeptEngine>>,
 }
 
 impl Engines {
     /// `copies`: the last good certificate, for a start with broken files.
-    pub(super) fn new(config: &Config, copies: Option<&LastGood>) -> Result<Self, StartError> {
+    pub(crate) fn new(config: &Config, copies: Option<&LastGood>) -> Result<Self, StartError> {
         let is_used = |security| config.sip.listen.iter().any(|address| address.security == security);
         let engine = |security, clients| match is_used(security) {
             true => tls_engine(config, clients, copies),
@@ -32,7 +32,7 @@ impl Engines {
         Ok(Self { plain, mutual })
     }
 
-    pub(super) fn of(&self, security: config::Security) -> Option<Arc<dyn TlsEngine>> {
+    pub(crate) fn of(&self, security: config::Security) -> Option<Arc<dyn TlsEngine>> {
         match security {
             config::Security::Tcp => None,
             config::Security::Tls => self.plain.clone().map(shared),
@@ -41,18 +41,18 @@ impl Engines {
     }
 
     /// For connections to front ends. Both engines send our certificate if the front end requests it.
-    pub(super) fn client(&self) -> Option<Arc<dyn TlsEngine>> {
+    pub(crate) fn client(&self) -> Option<Arc<dyn TlsEngine>> {
         self.first().map(shared)
     }
 
     /// An engine that reports on the certificate files. All engines use the same files.
-    pub(super) fn first(&self) -> Option<Arc<KeptEngine>> {
+    pub(crate) fn first(&self) -> Option<Arc<KeptEngine>> {
         self.mutual.clone().or_else(|| self.plain.clone())
     }
 
-    pub(super) fn all(self) -> impl Iterator<Item = (&'static str, Arc<KeptEngine>)> {
-        let mutual = self.mutual.map(|engine| ("certificates-mtls", engine));
-        mutual.into_iter().chain(self.plain.map(|engine| ("certificates", engine)))
+    pub(crate) fn all(&self) -> impl Iterator<Item = (&'static str, Arc<KeptEngine>)> + use<> {
+        let mutual = self.mutual.clone().map(|engine| ("certificates-mtls", engine));
+        mutual.into_iter().chain(self.plain.clone().map(|engine| ("certificates", engine)))
     }
 }
 

@@ -12,7 +12,7 @@ use crate::supervision::dynamic::Executor;
 use crate::transport::Accepted;
 
 #[derive(Clone)]
-pub(super) struct WorkerThreads {
+pub(crate) struct WorkerThreads {
     pub arbiters: Arc<[ArbiterHandle]>,
     next: Arc<AtomicUsize>,
 }
@@ -56,4 +56,9 @@ impl WorkerThreads {
             arbiter.stop();
         }
     }
+}
+
+/// Runs a future in an actix system of its own, which `Gateway::start` needs.
+pub fn block_on<T>(future: impl Future<Output = T>) -> T {
+    actix_rt::System::new().block_on(future)
 }
