@@ -3,38 +3,19 @@
 //! Call [`Gateway::start`] inside an actix system or a tokio `LocalSet`. Sessions run on [`Options::arbiters`]
 //! threads. If that is 0, they run on the calling thread, as in tests with a paused clock.
 
-mod accounts;
-mod active_directory;
 mod alerts;
+pub(crate) mod api;
 mod backend;
-mod calls;
-mod contacts;
-mod conversation;
-mod domain_groups;
-mod domain_probe;
-mod domain_sign_ins;
 mod features;
 mod history;
 mod links;
 mod listeners;
-mod mail;
 mod membership;
-mod phone_check;
-mod phone_states;
-mod phones;
-mod presence;
-mod settings;
-mod setup;
-mod sign_ins;
+mod rules;
 mod stopping;
 mod takeover;
-mod teams;
 #[cfg(test)]
 mod tests;
-mod trunk;
-mod user_list;
-mod watches;
-mod webhooks;
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -46,28 +27,19 @@ use futures_util::future::{OptionFuture, select_all};
 use tokio::sync::watch;
 use tracing::error;
 
-pub use self::accounts::SiteAccounts;
-pub use self::active_directory::active_directory;
 use self::alerts::{ADDRESS_BOOK_RULES, MachineAlerts, address_book_alert};
 pub use self::backend::NodeBackend;
 use self::backend::cluster_status::NodeStatusSource;
 use self::backend::peer_requests::PeerRequests;
-pub(crate) use self::backend::settings::NodeSettings;
 pub use self::backend::starting::StartingBackend;
 pub use self::backend::witness::WitnessBackend;
-pub use self::conversation::{Conversation, NotDone, Trouble};
 use self::features::{Features, Prepared};
 use self::links::add_links;
 use self::listeners::{accept, network};
 pub(crate) use self::membership::Membership;
-pub(crate) use self::phone_check::ANSWER;
-pub use self::phone_check::check_link;
-use self::phones::InnerFrontEnd;
-pub use self::presence::check_pool_certificates;
-pub use self::settings::rules;
-use self::settings::{collector, flow_options};
+pub use self::rules::rules;
+use self::rules::{collector, flow_options};
 use self::takeover::takeover_child;
-pub use self::trunk::check_trunk_certificates;
 use crate::actor::failover::takeover::{take_over, take_over_soon};
 pub use crate::actor::link::connector::link_tls;
 use crate::actor::node::links::Links;
@@ -80,7 +52,6 @@ use crate::calls::CallFeed;
 use crate::clock::Clock;
 use crate::config::{Cluster, Config, WithoutQuorum};
 use crate::cti::centre::CentreBoard;
-use crate::directory::{DirectoryWatch, dial_plan_at_start};
 use crate::feature::certificates::Certificates;
 use crate::feature::listen::{certificates_child, listen};
 pub use crate::feature::start_error::StartError;
@@ -88,6 +59,7 @@ use crate::feature::tls::Engines;
 pub use crate::feature::tls::check_certificates;
 use crate::feature::{Context, Feature};
 use crate::machine::alone::Mode;
+use crate::phone_page::InnerFrontEnd;
 use crate::store::peers::Peers;
 use crate::supervision::child::StopSignal;
 use crate::supervision::intensity::Intensity;
@@ -95,6 +67,7 @@ use crate::supervision::spec::ChildSpec;
 use crate::supervision::supervisor::{Ended, Strategy, Supervisor};
 use crate::trace::Tap;
 use crate::transport::{Accepted, Listener, Stream};
+use crate::users::files::{DirectoryWatch, dial_plan_at_start};
 use crate::users::{FileRead, UserList};
 
 #[doc(hidden)]
@@ -155,7 +128,7 @@ impl Gateway {
         let addresses: Vec<SocketAddr> = listeners.iter().map(Listener::address).collect();
         let trunk_listeners = match membership.trunk.take() {
             Some(kept) => Some(kept),
-            None => trunk::Listeners::bind(&config, users_file.copies()).await?,
+            None => crate::trunk::feature::Listeners::bind(&config, users_file.copies()).await?,
         };
         let bound_port = addresses.first().map_or(5060, SocketAddr::port);
         let connect = options.connect.unwrap_or_else(|| network(engines.client()));
@@ -196,7 +169,9 @@ impl Gateway {
         let plan =
             Supervisor::new(Strategy::OneForOne).intensity(Intensity { restarts_max: 10, ..Intensity::default() });
         let (mut plan, mut in_use) = add_links(plan, &config, options.cti_connector, &node, &alerts, &users);
-        for (child, engine) in engines.all().chain(trunk_listeners.iter().flat_map(trunk::Listeners::engines)) {
+        for (child, engine) in
+            engines.all().chain(trunk_listeners.iter().flat_map(crate::trunk::feature::Listeners::engines))
+        {
             in_use.push(engine.clone());
             plan = plan.child(certificates_child(child, &config, engine));
         }

@@ -19,6 +19,29 @@ const LEVELS: [&str; 6] = ["off", "error", "warn", "info", "debug", "trace"];
 /// Longest filter accepted.
 const FILTER_BYTES_MAX: usize = 1_024;
 
+/// Modules of released versions that have moved, each with its present place. Their names are log targets.
+const MOVED: [(&str, &str); 19] = [
+    ("admin::auth::phone_holders", "accounts::phone_holders"),
+    ("admin::routes::phone", "phone_page::routes"),
+    ("admin::routes::sign_in", "accounts::routes::sign_in"),
+    ("admin::server::join", "setup::join_listener"),
+    ("admin::server::phone", "phone_page::server"),
+    ("directory::active_directory", "users::active_directory"),
+    ("directory", "users::files"),
+    ("gateway::active_directory", "users::active_directory::poll"),
+    ("gateway::backend::backup", "backup"),
+    ("gateway::backend::renewal", "setup::renewal"),
+    ("gateway::backend::settings", "settings"),
+    ("gateway::children", "users::feature"),
+    ("gateway::contacts", "users::contacts_poll"),
+    ("gateway::domain_", "accounts::domain_"),
+    ("gateway::mail", "mail"),
+    ("gateway::phones", "phone_page"),
+    ("gateway::presence", "presence::feature"),
+    ("gateway::teams", "teams"),
+    ("gateway::webhooks", "webhooks"),
+];
+
 /// One for the process, as there is one standard error.
 static FILTER: OnceLock<Filter> = OnceLock::new();
 
@@ -172,7 +195,27 @@ fn parsed(filter: &str) -> Result<EnvFilter, BadFilter> {
         _ => "off",
     };
     let raft = if filter.contains("openraft") { String::new() } else { format!(",openraft={openraft}") };
-    EnvFilter::builder().parse(format!("{}{raft},{AUDIT}=info", pieces.join(","))).map_err(|_| BadFilter)
+    // First, so that a piece with the present name overrides them.
+    let moved: String = pieces.iter().flat_map(|piece| at_present_places(piece)).map(|piece| piece + ",").collect();
+    EnvFilter::builder().parse(format!("{moved}{}{raft},{AUDIT}=info", pieces.join(","))).map_err(|_| BadFilter)
+}
+
+/// Further pieces for the lines that a piece such as `lyncpin::gateway=debug` selected in a released version.
+fn at_present_places(piece: &str) -> Vec<String> {
+    let Some((target, level)) = piece.strip_prefix("lyncpin::").and_then(|rest| rest.split_once('=')) else {
+        return Vec::new();
+    };
+    let mut pieces = Vec::new();
+    for (released, present) in MOVED {
+        if let Some(inside) = target.strip_prefix(released) {
+            pieces.push(format!("lyncpin::{present}{inside}={level}"));
+            break;
+        }
+        if released.starts_with(target) {
+            pieces.push(format!("lyncpin::{present}={level}"));
+        }
+    }
+    pieces
 }
 
 #[cfg(test)]
@@ -194,6 +237,17 @@ mod tests {
         fn flush(&mut self) -> io::Result<()> {
             Ok(())
         }
+    }
+
+    #[test]
+    fn a_filter_of_a_released_version_selects_the_modules_that_have_moved() {
+        assert_eq!(at_present_places("lyncpin::gateway::phones::home=debug"), ["lyncpin::phone_page::home=debug"]);
+        assert_eq!(
+            at_present_places("lyncpin::directory=off"),
+            ["lyncpin::users::active_directory=off", "lyncpin::users::files=off"]
+        );
+        assert!(at_present_places("lyncpin::gateway=trace").contains(&"lyncpin::teams=trace".to_owned()));
+        assert!(at_present_places("lyncpin::actor=debug").is_empty());
     }
 
     #[test]

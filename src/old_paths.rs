@@ -1,4 +1,5 @@
-//! The public paths of version 0.1.0 whose items have moved or have another name. Each `use` names the present path.
+//! The public paths of released versions whose items have moved or have another name. Each `use` names the present
+//! path. Where that is not public, the released path is not deprecated.
 //!
 //! A module that still exists re-exports the one of its name here, and any such item that it uses itself.
 //! `CHANGELOG.md` lists the items that are gone.
@@ -144,11 +145,15 @@ pub(crate) mod actor {
 }
 
 pub(crate) mod admin {
+    pub use crate::accounts::routes::accounts::{AccountChange, AccountView, NewAccount};
+    pub use crate::accounts::routes::sign_in::{MeView, SignedInView};
     #[deprecated]
     pub use crate::admin::{
         AdminCommand as Act, Backend as Desk, LogLevelRequest as LogLevelWish, Readiness as Judgement,
         TraceRequest as TraceWish,
     };
+    pub use crate::gateway::api::metric_names;
+    pub use crate::users::view::{EnteredUser, ImportChangeView, ImportView, RowProblemView};
 }
 
 pub(crate) mod config {
@@ -199,9 +204,23 @@ pub(crate) mod cti {
     }
 }
 
+pub mod directory {
+    pub use crate::users::files::*;
+
+    pub mod active_directory {
+        pub use crate::users::active_directory::*;
+    }
+}
+
 pub(crate) mod gateway {
+    pub use crate::accounts::records::SiteAccounts;
     #[deprecated]
     pub use crate::gateway::{NodeBackend as NodeDesk, StartingBackend as StartingDesk, WitnessBackend as WitnessDesk};
+    pub use crate::phone_check::check_link;
+    pub use crate::phone_check::conversation::{Conversation, NotDone, Trouble};
+    pub use crate::presence::feature::check_pool_certificates;
+    pub use crate::trunk::feature::check_trunk_certificates;
+    pub use crate::users::active_directory::poll::active_directory;
 }
 
 pub(crate) mod lab {
@@ -237,6 +256,14 @@ pub(crate) mod lab {
 }
 
 pub(crate) mod machine {
+    pub mod presence {
+        pub use crate::presence::machine::*;
+    }
+
+    pub mod user_import {
+        pub use crate::users::machine::*;
+    }
+
     #[deprecated]
     pub mod ask {
         pub use crate::machine::service_request::{LinkFailed, ServiceId as AskId};
@@ -276,3 +303,28 @@ pub(crate) mod trace {
     #[deprecated]
     pub use crate::trace::Filter as Whom;
 }
+
+/// The methods of `Backend` that returned one feature each.
+macro_rules! features_of {
+    ($backend:ty: $($method:ident -> $feature:ty),*) => {
+        impl $backend {
+            $(
+                #[deprecated]
+                #[doc(hidden)]
+                pub fn $method(&self) -> Result<std::sync::Arc<$feature>, crate::admin::NotDone> {
+                    (self as &dyn crate::admin::Backend).feature()
+                }
+            )*
+        }
+    };
+    ($($backend:ty),*) => {
+        $(features_of!($backend:
+            phone_systems -> crate::phone_check::PhoneCheck,
+            settings -> crate::settings::Settings,
+            setup -> crate::setup::feature::Setup,
+            webhooks -> crate::webhooks::Webhooks
+        );)*
+    };
+}
+
+features_of!(dyn crate::admin::Backend, crate::gateway::NodeBackend);

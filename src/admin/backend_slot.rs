@@ -8,17 +8,17 @@ use parking_lot::Mutex;
 
 use super::auth::guesses::Guesses;
 use super::backend::Backend;
-use super::page_health::PageHealth;
+use super::backend::TroubleSource;
 use crate::transport::KeptEngine;
 
 pub struct BackendSlot {
     backend: ArcSwap<Arc<dyn Backend>>,
     /// Here because all listeners share the slot, whichever backend it has.
-    pub(super) guesses: Guesses,
+    pub(crate) guesses: Guesses,
     /// The certificate of the phone page's listeners, while they run.
-    pub(super) phone_certificate: Mutex<Weak<KeptEngine>>,
+    pub(crate) phone_certificate: Mutex<Weak<KeptEngine>>,
     /// `None`: the phone page is off.
-    pub(super) page_health: Mutex<Option<Arc<PageHealth>>>,
+    pub(crate) page_troubles: Mutex<Option<TroubleSource>>,
 }
 
 impl BackendSlot {
@@ -27,7 +27,7 @@ impl BackendSlot {
             backend: ArcSwap::from_pointee(first),
             guesses: Guesses::default(),
             phone_certificate: Mutex::default(),
-            page_health: Mutex::default(),
+            page_troubles: Mutex::default(),
         })
     }
 

@@ -8,32 +8,30 @@
 //! | module | content |
 //! |---|---|
 //! | `view` | the data of requests and responses |
-//! | `metrics`, `page` | the Prometheus text; the files of both pages |
+//! | `page` | the files of both pages |
 //! | `backend` | the traits that a node implements |
+//! | `metrics` | the Prometheus text, and the metrics of the core |
 //! | `verdict` | whether all is well |
 //! | `http` | error responses, bodies, streams, limits, masking |
 //! | `auth` | tokens, passwords, lock-out |
-//! | `page_health` | the results of the phone page's self-test |
 //! | `backend_slot` | the active backend |
 //! | `events` | the journal of changes |
-//! | `routes` | the handlers, their roles and the OpenAPI document |
+//! | `routes` | the core's handlers, the table of all routes with their roles, and the OpenAPI document |
 //! | `server` | listeners and connections |
 
-mod auth;
-mod backend;
-mod backend_slot;
+pub(crate) mod auth;
+pub(crate) mod backend;
+pub(crate) mod backend_slot;
 mod events;
-mod http;
-mod metrics;
-mod page;
-mod page_health;
-mod routes;
-mod server;
+pub(crate) mod http;
+pub(crate) mod metrics;
+pub(crate) mod page;
+pub(crate) mod routes;
+pub(crate) mod server;
 mod verdict;
-mod view;
+pub(crate) mod view;
 
 pub use self::auth::password::hash_of;
-pub(crate) use self::auth::phone_holders::{may_control, may_use};
 pub use self::backend::account_book::{Account, AccountBook, SignIn};
 pub use self::backend::account_store::{AccountStore, AccountsChange};
 pub(crate) use self::backend::domain_check::FoundAccount;
@@ -42,27 +40,20 @@ pub(crate) use self::backend::page_refusal::PageRefusal;
 pub(crate) use self::backend::phone::{PeopleChanges, TokensChange};
 pub use self::backend::phone::{PhoneBackend, PhoneChange};
 pub(crate) use self::backend::phone_order::{DialKey, NodeTime, OrderError, PhoneAction, PhoneOrder};
-pub(crate) use self::backend::phone_systems::PhoneSystems;
 pub use self::backend::restore::BackupParts;
-pub(crate) use self::backend::settings::{SettingsBackend, SettingsError, SettingsResult};
-pub(crate) use self::backend::setup::SetupBackend;
-pub(crate) use self::backend::webhooks::WebhookBackend;
 pub use self::backend::{
     AdminCommand, Author, Backend, NodeCommand, NotDone, TRACE_S_MAX, TraceRequest, TroubleSource,
 };
 pub use self::events::event::{Event, NodeEvent};
 pub use self::http::OPERATOR_HEADER;
 pub(crate) use self::http::masking::is_masked_id;
-pub(crate) use self::metrics::descriptions as metric_descriptions;
-pub use self::metrics::{Figures, names as metric_names, seconds_until};
-pub use self::routes::accounts::{AccountChange, AccountView, NewAccount};
+pub use self::metrics::seconds_until;
+pub(crate) use self::routes::Api;
 pub use self::routes::log_level::{LogLevelRequest, LogLevelView};
-pub(crate) use self::routes::openapi_document;
-pub use self::routes::sign_in::{MeView, SignedInView};
 pub use self::server::{AdminServer, StartError, check_certificate, check_secret};
 pub(crate) use self::verdict::phones::missing_links;
-pub(crate) use self::view::Revert;
 pub use self::view::backup::{BackupView, RestoredView, SkippedView};
+pub use self::view::figures::Figures;
 pub(crate) use self::view::health::{Finding, Level, RefusedPhoneView, RefusedPhonesView, Verdict};
 pub use self::view::history::{HistoryEntryView, HistoryFiguresView, HistoryView, MissingNodeView, NodePointsView};
 pub use self::view::link_test::{FunctionView, LinkTestView, PhoneTestView, Trouble, Works};
@@ -75,19 +66,11 @@ pub(crate) use self::view::phone::{
 };
 pub use self::view::phone_book::{Availability, DirectoryColumn, DirectoryEntryView, PhoneState, ShownPresenceView};
 pub(crate) use self::view::phone_problem::PhoneProblem;
-pub(crate) use self::view::phone_systems::{ExtensionView, PhoneSystemView};
 pub use self::view::presence::{PresencePoolView, PresenceView};
 pub use self::view::role::Role;
-pub(crate) use self::view::settings;
-pub(crate) use self::view::setup::{BalancerView, JoinTokenView};
-pub(crate) use self::view::token::{CreatedTokenView, TokenView};
 pub use self::view::trunk::{TrunkPeerView, TrunkView};
-pub(crate) use self::view::users::users_csv;
-pub use self::view::users::{
-    EnteredUser, ImportChangeView, ImportView, ListedUserView, RowProblemView, UserColumn, UserSourceView,
-};
-pub(crate) use self::view::webhooks::ReceiverView;
-pub(crate) use self::view::{CANNOT_STORE, DRAINING, EXPIRES_SOON_S, SERVES_ALONE, WITNESS_CANNOT_STORE};
+pub use self::view::users::{ListedUserView, UserColumn, UserSourceView};
+pub(crate) use self::view::{CANNOT_STORE, DRAINING, EXPIRES_SOON_S, Revert, SERVES_ALONE, WITNESS_CANNOT_STORE};
 pub use self::view::{
     CallView, ClusterView, Done, DrainEndedView, DrainedView, LinkView, NearestView, NodeView, Readiness, RefusalView,
     SeenNode, ServiceView, SessionColumn, SessionView, TakeoverView, TroubleView, UsersFileView, UsersView, VoterView,

@@ -1,6 +1,6 @@
 //! `lyncpin check-config`: reports every fault of a configuration, its users and the files it names.
 
-mod named_files;
+pub(super) mod named_files;
 
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
@@ -11,10 +11,10 @@ use serde::Serialize;
 
 use super::installed::usual_config;
 use crate::config::{Checked, Config, LastGood, NO_NAME, Problem, Severity, load, reference, sort};
-use crate::directory::active_directory::{attribute_faults, filter_fault};
-use crate::directory::{DirectoryWatch, contacts, dial_plan, unknown_groups};
 use crate::plural::counted;
 use crate::presence;
+use crate::users::active_directory::{attribute_faults, filter_fault};
+use crate::users::files::{DirectoryWatch, contacts, dial_plan, unknown_groups};
 
 #[derive(Debug, Args)]
 pub struct CheckConfig {

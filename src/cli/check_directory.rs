@@ -13,9 +13,10 @@ use clap::Args;
 use self::report::{Findings, Report, Server};
 use super::installed::usual_config;
 use crate::config::{Config, load, sort};
-use crate::directory::active_directory::{Cause, attribute_faults, filter_fault};
-use crate::directory::dial_plan;
-use crate::gateway::{self, Trouble};
+use crate::gateway;
+use crate::phone_check::conversation::Trouble;
+use crate::users::active_directory::{Cause, attribute_faults, filter_fault};
+use crate::users::files::dial_plan;
 
 /// Show which users Active Directory would add, and who is left out and why.
 #[derive(Debug, Args)]

@@ -13,8 +13,9 @@ use super::check_config;
 use super::installed::usual_config;
 use crate::admin::LinkTestView;
 use crate::config::Config;
-use crate::directory::DirectoryWatch;
-use crate::gateway::{self, check_link};
+use crate::gateway;
+use crate::phone_check::check_link;
+use crate::users::files::DirectoryWatch;
 
 /// Log in to each phone system, name missing permissions, and list what users will be able to do with a phone.
 #[derive(Debug, Args)]

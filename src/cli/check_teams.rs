@@ -8,11 +8,13 @@ use std::time::Duration;
 
 use clap::Args;
 
+use super::check_config::named_files::unreadable;
 use super::check_directory::UNREADABLE;
 use super::installed::usual_config;
 use crate::actor::worker_threads::block_on;
-use crate::config::{Problem, Teams, load};
-use crate::teams::{GraphClient, GraphError, Step};
+use crate::config::{Config, Problem, Teams, load};
+use crate::teams::graph::{GraphClient, GraphError, Step, signing_key};
+use crate::transport::TlsError;
 
 /// Check the tenant, the permissions and one person for "In a call" in Microsoft Teams.
 #[derive(Debug, Args)]
@@ -85,4 +87,18 @@ impl CheckTeams {
 
 fn failed(out: &mut dyn Write, what: &str, reason: &dyn Display, remedy: &str) -> io::Result<ExitCode> {
     writeln!(out, "FAILED  {what}: {reason}\n        -> {remedy}").map(|()| ExitCode::FAILURE)
+}
+
+/// For `lyncpin check-config`.
+pub(super) fn certificate_problem(config: &Config) -> Option<Problem> {
+    Some(match signing_key(&config.teams).err()? {
+        GraphError::File(TlsError::Read { path, source }) => {
+            let key = if config.teams.cert.as_ref() == Some(&path) { "teams.cert" } else { "teams.key" };
+            unreadable(key.to_owned(), &path, source.kind())
+        }
+        error => {
+            let problem = Problem::fault("certificate_unusable", "teams.cert");
+            problem.allowed(error.to_string()).remedy(error.remedy(Step::SignIn))
+        }
+    })
 }

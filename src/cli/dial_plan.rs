@@ -9,11 +9,11 @@ use clap::{Args, Subcommand};
 use super::check_config::Report;
 use super::installed::usual_config;
 use crate::config::Config;
-use crate::directory::dial_plan;
 use crate::machine::dial_plan::{DialPlan, Translated};
 use crate::machine::directory::Directory;
 use crate::machine::number::Numbers;
 use crate::machine::tel::Tel;
+use crate::users::files::dial_plan;
 
 #[derive(Debug, Subcommand)]
 pub enum DialPlanCommand {
@@ -58,7 +58,7 @@ impl Test {
             writeln!(err, "no [[cti]] link has this name -> choose one of: {}", names.join(", "))?;
             return Ok(ExitCode::FAILURE);
         };
-        for warning in report.problems.iter().filter(|problem| problem.rule == crate::directory::UNKNOWN_GROUP) {
+        for warning in report.problems.iter().filter(|problem| problem.rule == crate::users::files::UNKNOWN_GROUP) {
             writeln!(err, "{warning}\n")?;
         }
         let user_list = user_list.current();

@@ -305,7 +305,7 @@ mod tests {
         made.run(&mut std::fs::File::create(&path).expect("file")).expect("written");
         let mut config = Config::default();
         config.users.file = Some(path);
-        let loaded = crate::directory::load(&config, &Lines::default()).expect("good");
+        let loaded = crate::users::files::load(&config, &Lines::default()).expect("good");
         assert_eq!((loaded.users.directory.len(), loaded.warnings), (20_000, Vec::new()));
         let appearance = loaded.users.directory.appearance("sip:user30000@contoso.com", None).expect("the last one");
         assert_eq!((appearance.line.as_str(), appearance.device.as_str()), ("tel:+142555530000;ext=30000", "30000"));

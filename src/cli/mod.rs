@@ -159,7 +159,7 @@ pub fn run(cli: Cli) -> std::io::Result<ExitCode> {
         Command::Lab(command) => command.run(&mut out, &mut err),
         Command::Completions(command) => command.run(&mut out),
         Command::ExitWatch(command) => command.run(),
-        Command::Openapi => writeln!(out, "{}", crate::admin::openapi_document()).map(|()| ExitCode::SUCCESS),
+        Command::Openapi => writeln!(out, "{}", crate::gateway::api::API.document()).map(|()| ExitCode::SUCCESS),
         Command::Reference(command) => command.run(&mut err),
     }
 }

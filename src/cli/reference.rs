@@ -15,7 +15,7 @@ use std::process::ExitCode;
 use clap::Args;
 
 use self::page::{Page, code, prose};
-use crate::admin::metric_descriptions;
+use crate::gateway::api::API;
 
 #[derive(Debug, Args)]
 pub struct Reference {
@@ -55,7 +55,7 @@ fn metrics() -> Page {
          survive a restart.",
     );
     let mut rows: Vec<_> =
-        metric_descriptions().map(|[name, kind, help]| [code(name), prose(help), kind.to_owned()]).collect();
+        API.metrics().map(|metric| [code(metric.name), prose(metric.help), metric.kind.name().to_owned()]).collect();
     rows.sort();
     page.table(["metric", "meaning", "type"], rows);
     page

@@ -18,11 +18,12 @@ use super::opening::open_admin_api;
 use super::signals::Signals;
 use crate::config::site::Merged;
 use crate::config::{Checked, Config, LastGood, Lines, Problem, load};
-use crate::directory::{DirectoryWatch, NO_COPY};
-use crate::gateway::{self, Gateway, Membership, NodeSettings, StartingBackend};
+use crate::gateway::{self, Gateway, Membership, StartingBackend};
 use crate::lab::embedded;
 use crate::lab::pbx::PbxLab;
+use crate::settings::NodeSettings;
 use crate::transport::{RESERVE_MAX, raise_limit};
+use crate::users::files::{DirectoryWatch, NO_COPY};
 
 /// Run a node that serves users; without --config, a demo on loopback with a simulated phone system and demo users.
 #[derive(Debug, Default, Args)]

@@ -12,9 +12,10 @@ use serde_json::Value;
 
 use self::import::Import;
 use super::ctl::{Call, Failed, Method, NodeOptions, escaped, exit_status, print_json, read, table};
-use crate::admin::{EnteredUser, ListedUserView, users_csv};
-use crate::directory::workbook;
+use crate::admin::ListedUserView;
 use crate::machine::user_list::Source;
+use crate::users::files::workbook;
+use crate::users::view::{EnteredUser, users_csv};
 
 /// List, add, remove and import the users of a running node or pair.
 #[derive(Debug, Args)]

@@ -7,8 +7,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use parking_lot::Mutex;
 use tokio::sync::Notify;
 
-use crate::machine::presence::CentreStatus;
-use crate::machine::presence::rules::UserType;
+use crate::machine::centre::{CentreStatus, UserType};
 
 /// A request to the contact centre. Other phone systems ignore it.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -2,28 +2,23 @@
 
 pub(super) mod alone;
 mod attempts;
-pub(super) mod backup;
 mod clocks;
 pub(super) mod cluster_status;
 mod drain;
 mod history;
 pub(super) mod links;
 pub(super) mod peer_requests;
-mod phone_book;
-mod phone_systems;
 mod refusals;
 mod reload;
-pub(super) mod renewal;
 mod revert_troubles;
 mod session_summary;
 mod session_views;
-pub(super) mod settings;
 pub(super) mod starting;
 mod store_troubles;
 mod trace_target;
-pub(super) mod users;
 pub(super) mod witness;
 
+use std::any::{Any, TypeId};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
@@ -42,23 +37,21 @@ use self::refusals::NearestEntries;
 use self::trace_target::follow;
 use super::alerts::MachineAlerts;
 use super::features::Features;
-use super::mail::Mail;
-use super::webhooks::Webhooks;
 use crate::actor::node::Node;
 use crate::admin::{
     AccountStore, AdminCommand, Author, Backend, BackupParts, ClusterView, DRAINING, DirectoryColumn,
     DirectoryEntryView, DomainCheck, Done, Figures, HistoryFiguresView, HistoryView, LinkTestView, LinkView,
-    ListedUserView, NodeCommand, NodeView, NotDone, PhoneBackend, PhoneSystems, RefusalView, RestoredView,
-    SERVES_ALONE, ServiceView, SessionColumn, SessionView, SettingsBackend, SetupBackend, TraceRequest, TroubleSource,
-    TroubleView, UserColumn, UserSourceView, WebhookBackend,
+    ListedUserView, NodeCommand, NodeView, NotDone, PhoneBackend, RefusalView, RestoredView, SERVES_ALONE, ServiceView,
+    SessionColumn, SessionView, TraceRequest, TroubleSource, TroubleView, UserColumn, UserSourceView,
 };
 use crate::config::Users;
 use crate::config::site::Merged;
-use crate::directory::MemoryLimit;
 use crate::feature::certificates::Certificates;
 use crate::history::{Entry, Query, Span};
 use crate::machine::order::Order;
 use crate::machine::user_list::Source;
+use crate::mail::Mail;
+use crate::memory::MemoryLimit;
 use crate::store::Watch;
 use crate::store::cluster_node::ClusterNode;
 use crate::trace::Tracing;
@@ -266,14 +259,6 @@ impl Backend for NodeBackend {
         Ok(&*self.features.accounts.local)
     }
 
-    fn setup(&self) -> Result<&dyn SetupBackend, NotDone> {
-        Ok(&*self.features.setup)
-    }
-
-    fn settings(&self) -> Result<&dyn SettingsBackend, NotDone> {
-        Ok(&*self.features.settings)
-    }
-
     fn domain(&self) -> Option<&dyn DomainCheck> {
         Some(self.features.accounts.domain.as_deref().filter(|domain| domain.is_used())?)
     }
@@ -327,15 +312,11 @@ impl Backend for NodeBackend {
 
     fn test_mail(&self) -> BoxFuture<'_, Result<Done, NotDone>> {
         let off = || NotDone::Refused("no mail server is configured; set [mail] server".to_owned());
-        Box::pin(async move { self.features.get::<Mail>().ok_or_else(off)?.mailer.test().await })
+        Box::pin(async move { (self as &dyn Backend).feature::<Mail>().map_err(|_| off())?.mailer.test().await })
     }
 
-    fn webhooks(&self) -> Result<&dyn WebhookBackend, NotDone> {
-        Ok(self.features.get::<Webhooks>().expect("it is always on"))
-    }
-
-    fn phone_systems(&self) -> Result<&dyn PhoneSystems, NotDone> {
-        Ok(&*self.features.phone_check)
+    fn find_feature(&self, kind: TypeId) -> Result<Arc<dyn Any + Send + Sync>, NotDone> {
+        self.features.find(kind).ok_or_else(|| NotDone::Refused("this feature is off".to_owned()))
     }
 
     fn record(&self, entry: Entry) {

@@ -1,25 +1,25 @@
 //! The list of features. A new one is added here, and its routes and metrics in [`super::api`].
 
-use std::any::Any;
+use std::any::{Any, TypeId};
 use std::sync::Arc;
 
-use super::backend::backup::Backups;
-use super::backend::settings::Settings;
-use super::calls::WatchedCalls;
-use super::mail::Mail;
 use super::membership::Membership;
-use super::phone_check::PhoneCheck;
-use super::phones::{InnerFrontEnd, PhoneChoices};
-use super::presence::Presence;
-use super::setup::Setup;
-use super::sign_ins::Accounts;
-use super::teams::Teams;
-use super::trunk::{Listeners, Trunk};
-use super::user_list::Users;
-use super::webhooks::Webhooks;
-use crate::directory::DirectoryWatch;
+use crate::accounts::Accounts;
+use crate::backup::Backups;
 use crate::feature::{Context, Feature};
+use crate::mail::Mail;
+use crate::phone_check::PhoneCheck;
+use crate::phone_page::{InnerFrontEnd, PhoneChoices};
+use crate::presence::feature::Presence;
+use crate::settings::Settings;
+use crate::setup::feature::Setup;
+use crate::teams::Teams;
+use crate::trunk::feature::{Listeners, Trunk};
 use crate::users::UserList;
+use crate::users::feature::Users;
+use crate::users::files::DirectoryWatch;
+use crate::watches::WatchedCalls;
+use crate::webhooks::Webhooks;
 
 /// The parts of features that must exist before the node does.
 pub(super) struct Prepared<'a> {
@@ -72,8 +72,9 @@ impl Features {
     }
 
     /// `None`: the feature is off.
-    pub fn get<F: Feature>(&self) -> Option<&F> {
-        self.all.iter().find_map(|feature| (&**feature as &dyn Any).downcast_ref())
+    pub fn find(&self, kind: TypeId) -> Option<Arc<dyn Any + Send + Sync>> {
+        let mut all = self.all.iter().map(|feature| feature.clone() as Arc<dyn Any + Send + Sync>);
+        all.find(|feature| (**feature).type_id() == kind)
     }
 }
 

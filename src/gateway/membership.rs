@@ -5,7 +5,6 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Instant;
 
-use super::backend::settings::NodeSettings;
 use super::backend::starting::StartingBackend;
 use crate::actor::alone::Modes;
 use crate::actor::node::Node;
@@ -14,6 +13,7 @@ use crate::config::{Cluster, Config, WithoutQuorum};
 use crate::feature::start_error::StartError;
 use crate::id::Moment;
 use crate::machine::alone::Mode;
+use crate::settings::NodeSettings;
 use crate::store::cluster_node::ClusterNode;
 use crate::store::lone_store::LoneStore;
 use crate::store::voter::LocalVoter;
@@ -33,7 +33,7 @@ pub(crate) struct Membership {
     /// `None`: the node has no configuration file.
     pub settings: Option<Arc<NodeSettings>>,
     /// The trunk's listeners and connections, between the gateways of two modes.
-    pub(super) trunk: Option<super::trunk::Listeners>,
+    pub(super) trunk: Option<crate::trunk::feature::Listeners>,
 }
 
 impl Membership {

@@ -15,11 +15,11 @@ use super::{Gateway, Options};
 use crate::actor::failover::takeover::planted::PANICS;
 use crate::actor::worker_threads::block_on;
 use crate::config::{Lines, check};
-use crate::directory::DirectoryWatch;
 use crate::lab::ports::free_address;
 use crate::machine::dialog_kind::DialogKind;
 use crate::sip::reason_of;
 use crate::store::{Change, Claims, Command, Reply};
+use crate::users::files::DirectoryWatch;
 
 const TIMEOUT: Duration = Duration::from_secs(30);
 

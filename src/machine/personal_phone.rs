@@ -10,6 +10,7 @@ use self::call_marks::CallMarks;
 use self::holders::Holders;
 use super::api_token::Tokens;
 use super::appearance::{Appearance, AppearanceRef, split_phone};
+use super::directory::Directory;
 
 /// Missed calls in the record. Of more, the oldest are removed.
 pub const MISSED_MAX: usize = 50;
@@ -263,6 +264,20 @@ impl PersonalPhone {
     pub fn see_missed(&mut self) {
         self.missed.iter_mut().for_each(|call| call.is_seen = true);
     }
+}
+
+/// The phones whose calls are a user's own: the chosen one, or else one for each line.
+pub(crate) fn own_phones(users: &Directory, user: &str, chosen: Option<&Choice>) -> Vec<Appearance> {
+    if let Some(phone) = chosen.and_then(|chosen| users.entry_of(user, chosen)) {
+        return vec![phone];
+    }
+    let mut phones: Vec<Appearance> = Vec::new();
+    for entry in users.appearances_of(user).filter(|entry| entry.licensed) {
+        if phones.iter().all(|phone| phone.line != entry.line) {
+            phones.push(entry.into());
+        }
+    }
+    phones
 }
 
 #[cfg(test)]

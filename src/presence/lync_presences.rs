@@ -6,9 +6,9 @@ use std::sync::Arc;
 use parking_lot::Mutex;
 use serde::Deserialize;
 
+use super::machine::LyncPresence;
+use super::machine::sync::Sync;
 use super::person::{PREFIX, PersonRecord, address_of};
-use crate::machine::presence::LyncPresence;
-use crate::machine::presence::sync::Sync;
 use crate::store::{Parts, Records};
 
 #[derive(Default)]

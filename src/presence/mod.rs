@@ -12,8 +12,11 @@
 
 mod calls;
 mod domains;
+pub(crate) mod feature;
 mod home_pools;
 mod lync_presences;
+pub(crate) mod machine;
+pub(crate) mod metrics;
 mod notices;
 mod person;
 pub mod pool;

@@ -8,13 +8,14 @@ use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 
 use super::calls::SignedIn;
+use super::machine::rules::{Person, UserState};
+use super::machine::sync::{Effect, Input, Sync};
+use super::machine::{EndpointStates, Origin};
 use super::pool::PoolMemory;
 use super::worker::Setup;
 use crate::cti::centre::{CentreAccount, Phone};
+use crate::machine::centre::CentreStatus;
 use crate::machine::directory::address_of_record;
-use crate::machine::presence::rules::{Person, UserState};
-use crate::machine::presence::sync::{Effect, Input, Sync};
-use crate::machine::presence::{CentreStatus, EndpointStates, Origin};
 use crate::store::settle::Expected;
 use crate::store::{Claims, CommitRefused, RecordBody};
 

@@ -6,9 +6,9 @@ use std::sync::Arc;
 use tokio::sync::mpsc::Sender;
 use tokio::sync::mpsc::error::TrySendError;
 
+use super::machine::{EndpointStates, LyncPresence};
 use super::pool::PoolRequest;
 use super::state::PoolState;
-use crate::machine::presence::{EndpointStates, LyncPresence};
 
 /// How a person is known at the pool.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

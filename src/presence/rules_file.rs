@@ -9,8 +9,8 @@ use std::time::SystemTime;
 use arc_swap::ArcSwap;
 use parking_lot::Mutex;
 
+use super::machine::rules::{RULES_BYTES_MAX, Rules, read};
 use crate::config::{LastGood, Presence, Problem, SAVE_AS_UTF8, Text};
-use crate::machine::presence::rules::{RULES_BYTES_MAX, Rules, read};
 
 /// Name of the copy in the folder of the last good files.
 const COPY: &str = "presence.xml";
@@ -175,8 +175,8 @@ impl RulesFile {
 mod tests {
     use super::*;
     use crate::config::Config;
-    use crate::machine::presence::CentreStatus;
-    use crate::machine::presence::rules::Person;
+    use crate::machine::centre::CentreStatus;
+    use crate::presence::machine::rules::Person;
 
     fn rules(shown: u32) -> String {
         format!(

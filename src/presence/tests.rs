@@ -14,13 +14,14 @@ use tokio::sync::watch;
 use tokio::task::{JoinHandle, LocalSet, spawn_local};
 use tokio::time::{sleep, timeout};
 
+use super::machine::LyncPresence;
 use super::pool::{PoolEvent, PoolMemory, PoolRequest};
 use super::*;
 use crate::clock::Clock;
 use crate::config::{Presence, PresencePool};
 use crate::cti::centre::{CentreAccount, CentreAsk, CentreBoard, CentreReport};
+use crate::machine::centre::CentreStatus;
 use crate::machine::directory::{Appearance, Directory};
-use crate::machine::presence::{CentreStatus, LyncPresence};
 use crate::machine::session::Session;
 use crate::store::{Claims, MemoryStore, RecordBody, Records};
 

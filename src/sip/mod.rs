@@ -13,6 +13,7 @@ mod latin1;
 mod length;
 mod malformed;
 mod message;
+pub(crate) mod multipart;
 mod name_addr;
 mod parse;
 mod reply;

@@ -1,10 +1,126 @@
-//! The client for Microsoft Graph. `machine::teams` decides what it sends, and `gateway::teams` runs both.
+//! "In a call" in Microsoft Teams. Every node signs in, so a fault shows before a takeover; one of them sends.
 
-mod client;
-mod credential;
-mod error;
-mod person;
+mod access;
+pub(crate) mod graph;
+mod health;
+mod machine;
+pub(crate) mod metrics;
+mod records;
+mod sender;
 
-pub(crate) use self::client::{GraphClient, Token};
-pub(crate) use self::credential::signing_key;
-pub(crate) use self::error::{GraphError, Step};
+use std::cell::OnceCell;
+use std::convert::Infallible;
+use std::sync::Arc;
+use std::time::Duration;
+
+use tokio::time::sleep;
+
+use self::access::Access;
+use self::graph::{GraphClient, Step};
+use self::health::Health;
+use self::records::ROSTER;
+use crate::actor::node::Node;
+use crate::admin::{Figures, TroubleView};
+use crate::clock::seconds_until;
+use crate::config;
+use crate::feature::{Alerts, Context, Feature};
+use crate::supervision::spec::ChildSpec;
+use crate::transport::CertificateFacts;
+
+const REPORT_INTERVAL: Duration = Duration::from_millis(500);
+const FILES_RETRY_DELAY: Duration = Duration::from_secs(2);
+
+pub(crate) struct Teams {
+    settings: config::Teams,
+    node: Arc<Node>,
+    alerts: Arc<Alerts>,
+}
+
+impl Feature for Teams {
+    fn children(self: Arc<Self>) -> Vec<ChildSpec> {
+        vec![ChildSpec::task("teams", self, Self::run)]
+    }
+
+    /// No call depends on the certificate, so its alert has a name that is never critical.
+    fn alerts(&self) -> Vec<TroubleView> {
+        let reworded = |alert| TroubleView {
+            what: "teams_certificate".to_owned(),
+            remedy: "upload a new one to Entra ID, then replace cert and key in [teams]".to_owned(),
+            ..alert
+        };
+        self.expiry().and_then(TroubleView::of_expiry).map(reworded).into_iter().collect()
+    }
+
+    fn measure(&self, figures: &mut Figures) {
+        figures.certificates.extend(self.expiry());
+    }
+}
+
+impl Teams {
+    /// `None`: `[teams]` is off.
+    pub fn new(context: &Context<'_>) -> Option<Self> {
+        let Context { config, node, alerts, .. } = *context;
+        config.teams.is_on().then(|| Self {
+            settings: config.teams.clone(),
+            node: node.clone(),
+            alerts: alerts.clone(),
+        })
+    }
+
+    /// The section of the application's certificate, and the seconds until it expires.
+    fn expiry(&self) -> Option<(&'static str, i64)> {
+        let certificate = CertificateFacts::of_file(self.settings.cert.as_ref()?).ok()?;
+        Some(("teams", seconds_until(certificate.not_after_unix_s)))
+    }
+
+    async fn run(self: Arc<Self>) -> Infallible {
+        let access = Access::default();
+        let health = Health::default();
+        let client = OnceCell::new();
+        let sign_in = async {
+            let created = self.client(&health).await;
+            access.keep(client.get_or_init(|| created), &self.node, &health).await
+        };
+        // The other node may serve alone, too.
+        let rate = self.settings.requests_per_second / if self.node.serves_alone { 2 } else { 1 };
+        let send = async || {
+            if let Some(client) = client.get() {
+                sender::run(client, &self.node, &access, &health, rate).await;
+            }
+        };
+        tokio::select! {
+            never = sign_in => never,
+            never = ROSTER.while_chosen(&self.node.records, || self.is_fit(&access, &health), send) => never,
+            never = self.report(&health) => never,
+        }
+    }
+
+    /// Waits until the client's files can be read.
+    async fn client(&self, health: &Health) -> GraphClient {
+        loop {
+            match GraphClient::new(&self.settings).await {
+                Ok(client) => return client.behind(self.node.gate()),
+                Err(error) => health.note(Step::SignIn, Some(&error), &self.node.counters),
+            }
+            sleep(FILES_RETRY_DELAY).await;
+        }
+    }
+
+    /// A node that is drained, or fails to renew its token, sends only if no other one can.
+    fn is_fit(&self, access: &Access, health: &Health) -> bool {
+        let records = &self.node.records;
+        let is_needed = || ROSTER.candidates(records).iter().all(|member| member.incarnation == records.incarnation());
+        let is_well = !self.node.is_draining() && !health.is_failing(Step::SignIn);
+        access.token().is_some() && (is_well || is_needed())
+    }
+
+    async fn report(&self, health: &Health) -> Infallible {
+        loop {
+            sleep(REPORT_INTERVAL).await;
+            if !ROSTER.is_chosen(&self.node.records) {
+                health.stopped_sending();
+            }
+            self.alerts.set(health::ALERT, health.alert());
+        }
+    }
+}

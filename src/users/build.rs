@@ -4,12 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::file_source::{LocalFile, source_users, source_users_of};
+use super::files::{Directory, digest};
 use super::index::Index;
 use super::list::{InUse, UserList};
 use super::records::{
     Bucket, ENTERED, EnteredUser, Head, OutlineOfBucket, OutlineOfEntered, OutlineOfUser, SourceUser, head_key, prefix,
 };
-use crate::directory::{Directory, digest};
 use crate::machine::directory::Appearance;
 use crate::machine::user_list::merge::{CONFLICTS_MAX, Conflict, SourceEntry, merge};
 use crate::machine::user_list::{ListedUser, Source};

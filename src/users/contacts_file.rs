@@ -2,9 +2,9 @@
 
 use serde::Serialize;
 
+use super::files::Loss;
 use super::records::{CONTACTS_FILE, Head, contacts_head_key, stable_hash};
 use super::{UserList, UserRefused};
-use crate::directory::Loss;
 use crate::machine::phone_book::Contact;
 use crate::store::site::Edit;
 

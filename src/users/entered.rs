@@ -4,10 +4,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use super::files::unlinked_system;
 use super::records::{ENTERED, EnteredUser, OutlineOfEntered, entered_key, stable_hash};
 use super::{Difference, FaultyUser, UserList, UserRefused};
 use crate::config::Problem;
-use crate::directory::unlinked_system;
 use crate::machine::directory::{FIELD_BYTES_MAX, Fault, USERS_MAX, address_of_record, user_hash};
 use crate::machine::user_list::ListedUser;
 use crate::store::site::Edit;

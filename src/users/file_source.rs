@@ -4,9 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
+use super::files::{FileUsers, Loss, digest};
 use super::records::{Head, SourceUser, head_key, stable_hash};
 use super::{UserList, UserRefused};
-use crate::directory::{FileUsers, Loss, digest};
 use crate::machine::directory::{Appearance, AppearanceRef, address_of_record, user_hash};
 use crate::machine::user_list::{ListedUser, Person, Source};
 use crate::store::site::Edit;
@@ -210,7 +210,7 @@ fn nth_id(sip: &str, n: usize) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::directory::Directory;
+    use crate::users::files::Directory;
 
     #[test]
     fn the_newest_file_counts_and_an_old_one_at_a_start_does_not() {

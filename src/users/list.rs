@@ -12,6 +12,7 @@ use tokio::sync::Notify;
 use super::UserRefused;
 use super::build::Basis;
 use super::file_source::{FileRead, LocalFile};
+use super::files::{Directory, FileUsers, digest};
 use super::index::Index;
 use super::phone_book::BookSlot;
 use super::phone_names::PhoneNames;
@@ -19,13 +20,11 @@ use super::records::{PREFIX, head_key};
 use super::sources::Compared;
 use crate::clock::Clock;
 use crate::config::Config;
-use crate::directory::{Directory, FileUsers, digest};
 use crate::machine::directory::{AppearanceRef, user_hash};
 use crate::machine::user_list::Source;
 use crate::machine::user_list::merge::Conflict;
-use crate::store::job;
 use crate::store::site::{Edit, EditError};
-use crate::store::{Notice, RecordBody, Records, Watched};
+use crate::store::{Notice, RecordBody, Records, Watched, job};
 
 /// Changes that arrive within this time are merged together.
 const BURST: Duration = Duration::from_millis(100);

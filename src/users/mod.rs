@@ -13,21 +13,33 @@
 //! [`crate::machine::user_list`] has the rules.
 
 mod accounts;
+pub(crate) mod active_directory;
+pub(crate) mod alerts;
 mod build;
 mod contacts;
 mod contacts_file;
+mod contacts_poll;
 mod entered;
+pub(crate) mod feature;
 mod file_source;
+pub(crate) mod files;
 mod index;
 mod list;
+pub(crate) mod machine;
+pub(crate) mod metrics;
 mod phone_book;
+mod phone_book_view;
 mod phone_names;
+pub(crate) mod phone_states;
 mod records;
 mod refused;
+mod requests;
 mod restore;
+pub(crate) mod routes;
 mod sources;
 #[cfg(test)]
 mod tests;
+pub(crate) mod view;
 
 pub use build::ListedEntry;
 pub use contacts_file::OwnContacts;

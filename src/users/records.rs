@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use crate::directory::active_directory::LeftOutAccounts;
+use super::active_directory::LeftOutAccounts;
 use crate::machine::directory::Appearance;
 use crate::machine::user_list::{ListedUser, Source};
 use crate::store::RecordBody;
@@ -79,7 +79,7 @@ pub struct OutlineOfUser {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Head {
     pub count: usize,
-    /// See [`crate::directory::digest`].
+    /// See [`super::files::digest`].
     pub digest: u64,
     pub read_at_ms: u64,
     /// The node that has read it.

@@ -6,10 +6,10 @@ use std::sync::Arc;
 
 use parking_lot::Mutex;
 
+use super::active_directory::LeftOutAccounts;
+use super::files::digest;
 use super::records::{Bucket, Head, SourceTrouble, SourceUser, bucket_key, head_key, prefix};
 use super::{UserList, UserRefused};
-use crate::directory::active_directory::LeftOutAccounts;
-use crate::directory::digest;
 use crate::machine::directory::USERS_MAX;
 use crate::machine::user_list::{ListedUser, Source};
 use crate::store::site::Edit;

@@ -5,9 +5,9 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 
+use super::files::{Directory, FileUsers};
 use super::*;
 use crate::config::Config;
-use crate::directory::{Directory, FileUsers};
 use crate::machine::directory::{Appearance, AppearanceRef};
 use crate::machine::phone_book::{Contact, NamedPhone};
 use crate::machine::user_list::{ListedUser, People, Person, Source};

@@ -29,7 +29,16 @@ const LONG_FILES: &[(&str, &str)] = &[
 const RESERVED: &[(&[&str], &[&str], &str)] = &[
     (
         &["actix", "actix_rt"],
-        &["src/actor/", "src/trunk/", "src/supervision/", "src/gateway.rs", "src/gateway/"],
+        &[
+            "src/actor/",
+            "src/trunk/",
+            "src/supervision/",
+            "src/gateway.rs",
+            "src/gateway/",
+            "src/phone_check/conversation.rs",
+            "src/phone_page/backend.rs",
+            "src/phone_page/backend/",
+        ],
         "only actors and their supervisors depend on the actor library",
     ),
     (&["openssl", "tokio_openssl"], &["src/transport/legacy.rs", "src/transport/tests/legacy.rs"], "an optional build"),
@@ -48,14 +57,14 @@ const RESERVED: &[(&[&str], &[&str], &str)] = &[
     ),
     (
         &["rustls", "tokio_rustls", "webpki"],
-        &["src/transport/", "src/directory/active_directory/connection.rs"],
+        &["src/transport/", "src/users/active_directory/connection.rs"],
         "bytes in and out; the library for LDAP does its own TLS",
     ),
-    (&["lettre"], &["src/gateway/mail/smtp.rs", "src/config/mail.rs"], "its place can be taken by another library"),
-    (&["ldap3"], &["src/directory/active_directory/"], "its place can be taken by another library"),
+    (&["lettre"], &["src/mail/smtp.rs", "src/config/mail.rs"], "its place can be taken by another library"),
+    (&["ldap3"], &["src/users/active_directory/"], "its place can be taken by another library"),
     (
         &["quick_xml"],
-        &["src/csta/", "src/directory/workbook/xml.rs"],
+        &["src/csta/", "src/users/files/workbook/xml.rs"],
         "other folders read XML through csta; a workbook is too large for its tree",
     ),
 ];
@@ -80,7 +89,8 @@ const IMPURE: &[&str] = &[
     "TcpStream",
     "fs",
 ];
-const PURE: &[&str] = &["src/machine/", "src/sip/", "src/csta/", "src/id.rs"];
+/// Besides these, each module that is named `machine`.
+const PURE: &[&str] = &["src/sip/", "src/csta/", "src/id.rs"];
 
 fn fail_if_any(what: &str, found: &[String]) {
     assert!(found.is_empty(), "{what}:\n  {}\n", found.join("\n  "));
@@ -131,7 +141,7 @@ fn modules_of_these_folders_do_not_import_each_other_in_a_circle() {
     ] {
         let is_inside = |source: &&Source| !source.is_test && source.path.starts_with(path);
         let sources: Vec<&Source> = all.iter().copied().filter(is_inside).collect();
-        assert!(sources.len() > 5, "{path} is where this test looks");
+        assert!(sources.len() > 3, "{path} is where this test looks");
         let folder: Vec<&str> = path.split('/').skip_while(|name| *name != "src").skip(1).collect();
         fail_if_any(&format!("an import circle in {path}"), &layers::cycle(&sources, &folder));
     }
@@ -187,7 +197,8 @@ fn the_layer_check_sees_every_spelling_of_an_import() {
 #[test]
 fn decisions_use_no_clock_randomness_io_or_log() {
     let mut found = Vec::new();
-    for source in product().iter().filter(|source| source.is_under(PURE)) {
+    let is_machine = |source: &Source| source.path.contains("/machine/") || source.path.ends_with("/machine.rs");
+    for source in product().iter().filter(|source| source.is_under(PURE) || is_machine(source)) {
         for (line, word) in words(&source.code) {
             if IMPURE.contains(&word) {
                 found.push(format!("{}:{line}: {word}", source.path));
@@ -237,7 +248,7 @@ fn some_libraries_are_used_only_in_their_folder() {
 fn supervision_is_independent_of_the_product() {
     let mut found = Vec::new();
     for source in read_all(&["src/supervision"]) {
-        let code = source.code.replace("crate::supervision", "");
+        let code = source.code.replace("crate::supervision", "").replace("pub(crate)", "");
         let is_foreign = |word: &str| word == "crate" || word.to_ascii_lowercase().contains("session");
         found.extend(
             words(&code)

@@ -13,8 +13,8 @@ use crate::machine::call::Calls;
 use crate::machine::call_journal::sighting::{Sighting, Sightings};
 use crate::machine::call_journal::{Report, ReportedCall};
 use crate::machine::directory::Appearance;
+use crate::machine::personal_phone::own_phones;
 use crate::machine::session::Session;
-use crate::machine::watches::own_phones;
 
 /// Users of a shared phone to whom its calls are credited.
 const SHARERS_MAX: usize = 16;

@@ -1,9 +1,7 @@
 //! Authentication: the configured token, passwords, sign-ins, and the lock-out after wrong guesses.
 
-pub(super) mod api_token;
-pub(super) mod guesses;
-pub(super) mod identity;
+pub(crate) mod guesses;
+pub(crate) mod identity;
 mod lock_out;
-pub(super) mod password;
-pub(super) mod phone_holders;
+pub(crate) mod password;
 pub(super) mod token;

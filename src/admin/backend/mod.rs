@@ -1,17 +1,14 @@
 //! The interface between the admin API and a node.
 
-pub(super) mod account_book;
+pub(crate) mod account_book;
 pub(super) mod account_store;
-pub(super) mod domain_check;
-pub(super) mod page_refusal;
-pub(super) mod phone;
-pub(super) mod phone_order;
-pub(super) mod phone_systems;
+pub(crate) mod domain_check;
+pub(crate) mod page_refusal;
+pub(crate) mod phone;
+pub(crate) mod phone_order;
 pub(super) mod restore;
-pub(super) mod settings;
-pub(super) mod setup;
-pub(super) mod webhooks;
 
+use std::any::{Any, TypeId};
 use std::sync::Arc;
 
 use futures_util::future::BoxFuture;
@@ -21,23 +18,19 @@ use utoipa::ToSchema;
 use self::account_store::AccountStore;
 use self::domain_check::DomainCheck;
 use self::phone::PhoneBackend;
-use self::phone_systems::PhoneSystems;
 use self::restore::{BackupParts, restore_whole};
-use self::settings::SettingsBackend;
-use self::setup::SetupBackend;
-use self::webhooks::WebhookBackend;
-use super::metrics::Figures;
 use super::view::backup::RestoredView;
+use super::view::figures::Figures;
 use super::view::history::{HistoryFiguresView, HistoryView};
 use super::view::link_test::LinkTestView;
 use super::view::phone_book::{DirectoryColumn, DirectoryEntryView};
 use super::view::users::{ListedUserView, UserColumn, UserSourceView, entry_of};
 use super::view::{ClusterView, Done, LinkView, NodeView, RefusalView, SessionColumn, SessionView, TroubleView};
 use crate::config::Users;
-use crate::directory::MemoryLimit;
 use crate::history::{Entry, Query, Span};
 use crate::machine::order::Order;
 use crate::machine::user_list::{ListedUser, Source};
+use crate::memory::MemoryLimit;
 use crate::store::Watch;
 use crate::trace::Tracing;
 
@@ -245,16 +238,6 @@ pub trait Backend: Send + Sync + 'static {
         ))
     }
 
-    /// Err: this machine admits no others, or not yet.
-    fn setup(&self) -> Result<&dyn SetupBackend, NotDone> {
-        Err(NotDone::Refused("this machine serves no users; send the request to a node".into()))
-    }
-
-    /// The site's settings. Err: this machine has none, or cannot read them yet.
-    fn settings(&self) -> Result<&dyn SettingsBackend, NotDone> {
-        Err(NotDone::Refused("this machine has no settings of the site; ask a node that serves users".into()))
-    }
-
     /// Checks domain accounts. `None`: no group of the domain has a role here.
     fn domain(&self) -> Option<&dyn DomainCheck> {
         None
@@ -308,14 +291,10 @@ pub trait Backend: Send + Sync + 'static {
         Box::pin(async { Err(NotDone::Refused("only a running node sends mail".to_owned())) })
     }
 
-    /// Err: this machine serves no users, or not yet.
-    fn phone_systems(&self) -> Result<&dyn PhoneSystems, NotDone> {
-        Err(NotDone::Refused("this machine has no phone systems, or is still starting".into()))
-    }
-
-    /// Err: this machine serves no users, or not yet.
-    fn webhooks(&self) -> Result<&dyn WebhookBackend, NotDone> {
-        Err(NotDone::Refused("only a running node sends webhooks".into()))
+    /// The running feature of this type. Err: this machine serves no users, or not yet.
+    #[doc(hidden)]
+    fn find_feature(&self, _kind: TypeId) -> Result<Arc<dyn Any + Send + Sync>, NotDone> {
+        Err(NotDone::Refused("this machine serves no users; send the request to a node".into()))
     }
 
     /// Named counters: group, name, value.
@@ -341,4 +320,11 @@ pub trait Backend: Send + Sync + 'static {
     }
 
     fn execute(&self, command: AdminCommand) -> BoxFuture<'_, Result<Done, NotDone>>;
+}
+
+impl dyn Backend {
+    /// The running feature, for its routes and metrics.
+    pub(crate) fn feature<F: Any + Send + Sync>(&self) -> Result<Arc<F>, NotDone> {
+        Ok(self.find_feature(TypeId::of::<F>())?.downcast().expect("it was found by this type"))
+    }
 }

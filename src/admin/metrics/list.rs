@@ -1,15 +1,14 @@
-//! All metrics. Names end in their unit, counters in `_total`.
+//! The metrics of the core. Names end in their unit, counters in `_total`.
 
 use super::Kind::{Counter, Gauge};
 use super::inputs::INPUTS;
 use super::{Metric, Sample, Scrape};
-use crate::admin::view::presence::{PresencePoolView, PresenceView};
 use crate::admin::view::{ClusterView, ServiceView, VoterView};
 use crate::machine::effect::EndReason;
 use crate::machine::profile::Profile;
 use crate::machine::refusal::Refusal;
 
-pub(super) const LIST: &[Metric] = &[
+pub(crate) const LIST: &[Metric] = &[
     Metric {
         name: "lyncpin_build_info",
         kind: Gauge,
@@ -57,36 +56,6 @@ pub(super) const LIST: &[Metric] = &[
         kind: Gauge,
         help: "1 while this node is drained.",
         samples: |scrape| of_service(scrape, |service| u64::from(service.is_draining)),
-    },
-    Metric {
-        name: "lyncpin_users",
-        kind: Gauge,
-        help: "Users that may sign in here.",
-        samples: |scrape| of_service(scrape, |service| service.users.as_ref().map_or(0, |users| users.count as u64)),
-    },
-    Metric {
-        name: "lyncpin_listed_users",
-        kind: Gauge,
-        help: "Entries of the list of users, by `source`.",
-        samples: |scrape| {
-            let listed = scrape.figures.listed_users.iter();
-            listed.map(|(source, count)| Sample::labelled("source", source, *count)).collect()
-        },
-    },
-    Metric {
-        name: "lyncpin_listed_users_unused",
-        kind: Gauge,
-        help: "Entries that are faulty, or overruled by another source.",
-        samples: |scrape| scrape.figures.unused_entries.map(Sample::of).into_iter().collect(),
-    },
-    Metric {
-        name: "lyncpin_users_differ",
-        kind: Gauge,
-        help: "1 if the two nodes have different users files, or different users.",
-        samples: |scrape| {
-            let differ = |cluster: &ClusterView| cluster.troubles.iter().any(|trouble| trouble.what == "users_differ");
-            scrape.cluster.iter().map(|cluster| Sample::of(differ(cluster).into())).collect()
-        },
     },
     Metric {
         name: "lyncpin_input_broken",
@@ -263,36 +232,6 @@ pub(super) const LIST: &[Metric] = &[
         },
     },
     Metric {
-        name: "lyncpin_presence_people",
-        kind: Gauge,
-        help: "People whose presence this node synchronises.",
-        samples: |scrape| of_presence(scrape, |presence| vec![Sample::of(presence.people as u64)]),
-    },
-    Metric {
-        name: "lyncpin_presence_pool_up",
-        kind: Gauge,
-        help: "1 if the Lync `pool` accepts presence. Only the node that synchronises presence reports it.",
-        samples: |scrape| {
-            let up = |pool: &PresencePoolView| Sample::labelled("pool", &pool.name, pool.is_up.into());
-            of_presence(scrape, |presence| presence.pools.iter().map(up).collect())
-        },
-    },
-    Metric {
-        name: "lyncpin_presence_refused_people",
-        kind: Gauge,
-        help: "People for whom the Lync `pool` accepts no presence.",
-        samples: |scrape| {
-            let refused = |pool: &PresencePoolView| Sample::labelled("pool", &pool.name, pool.refused as u64);
-            of_presence(scrape, |presence| presence.pools.iter().map(refused).collect())
-        },
-    },
-    Metric {
-        name: "lyncpin_presence_changes_total",
-        kind: Counter,
-        help: "Changes of presence that were sent, by `way`: to_lync or to_centre.",
-        samples: |scrape| of_presence(scrape, |_| counted(scrape, "presence", "way", &["to_lync", "to_centre"])),
-    },
-    Metric {
         name: "lyncpin_traces",
         kind: Gauge,
         help: "Traces that are running.",
@@ -394,14 +333,8 @@ pub(super) const LIST: &[Metric] = &[
 const FLOW_ENDS: &[&str] =
     &["closed_by_peer", "closed_by_us", "malformed", "head_timeout", "write_timeout", "too_slow", "broken"];
 
-/// Samples of a node with Lync pools.
-fn of_presence(scrape: &Scrape, samples: impl Fn(&PresenceView) -> Vec<Sample>) -> Vec<Sample> {
-    let presence = scrape.node.service.as_ref().and_then(|service| service.presence.as_ref());
-    presence.map(samples).unwrap_or_default()
-}
-
 /// One sample of a node that serves users.
-fn of_service(scrape: &Scrape, value: impl Fn(&ServiceView) -> u64) -> Vec<Sample> {
+pub(crate) fn of_service(scrape: &Scrape, value: impl Fn(&ServiceView) -> u64) -> Vec<Sample> {
     scrape.node.service.iter().map(|service| Sample::of(value(service))).collect()
 }
 
@@ -410,7 +343,7 @@ fn of_voter(scrape: &Scrape, value: impl Fn(&VoterView) -> u64) -> Vec<Sample> {
 }
 
 /// The counters of a group. The `predefined` ones are reported as 0 before they first count.
-pub(super) fn counted(scrape: &Scrape, group: &str, label: &'static str, predefined: &[&'static str]) -> Vec<Sample> {
+pub(crate) fn counted(scrape: &Scrape, group: &str, label: &'static str, predefined: &[&'static str]) -> Vec<Sample> {
     if scrape.node.service.is_none() {
         return Vec::new();
     }

@@ -1,77 +1,36 @@
-//! Metrics in the Prometheus text format. [`list`] defines all of them. Alert rules, dashboard and tests follow
-//! it.
+//! Metrics in the Prometheus text format. [`list`] has those of the core, and each feature has its own.
 
 mod inputs;
-mod list;
-mod teams;
-mod trunk;
-mod webhooks;
+pub(crate) mod list;
 
 use std::fmt::Write;
+use std::sync::Arc;
 
-use super::view::webhooks::ReceiverView;
+use super::backend::Backend;
+use super::view::figures::Figures;
 use super::view::{ClusterView, LinkView, NodeView};
 pub use crate::clock::seconds_until;
-use crate::transport::OpenFiles;
 
 /// The data for one scrape.
-pub struct Scrape {
+pub(crate) struct Scrape {
     pub node: NodeView,
     pub cluster: Option<ClusterView>,
     pub links: Vec<LinkView>,
-    pub receivers: Vec<ReceiverView>,
+    /// For the metrics of features. `None` in tests.
+    pub backend: Option<Arc<dyn Backend>>,
     pub counters: Vec<(&'static str, &'static str, u64)>,
     pub figures: Figures,
     pub is_ready: bool,
 }
 
-/// Values that only the metrics contain.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Figures {
-    /// Services that the PBX was asked to execute for users: service, outcome, count.
-    pub services: Vec<(&'static str, &'static str, u64)>,
-    /// Events of the PBX that sessions received.
-    pub events: u64,
-    /// Duration of the last takeover. 0: there was none.
-    pub takeover_last_ms: u64,
-    /// Traces that are running.
-    pub traces: u64,
-    /// Trace lines and collector copies that were dropped.
-    pub trace_lost: u64,
-    /// How often each link came up again after the first time.
-    pub link_reconnects: Vec<(String, u64)>,
-    /// Entries of the user list that are in use, by source.
-    pub listed_users: Vec<(&'static str, u64)>,
-    /// Entries that are not, because another one counts or they are faulty. `None`: this node has no users.
-    pub unused_entries: Option<u64>,
-    /// Certificates in use: purpose, and seconds until they expire. Negative: expired.
-    pub certificates: Vec<(&'static str, i64)>,
-    /// The open files of this process.
-    pub files: OpenFiles,
-}
-
-/// The names of all metrics.
-pub fn names() -> impl Iterator<Item = &'static str> {
-    all().map(|metric| metric.name)
-}
-
-/// Name, type and description of each metric.
-pub(crate) fn descriptions() -> impl Iterator<Item = [&'static str; 3]> {
-    all().map(|metric| [metric.name, metric.kind.name(), metric.help])
-}
-
-fn all() -> impl Iterator<Item = &'static Metric> {
-    list::LIST.iter().chain(trunk::LIST).chain(teams::LIST).chain(webhooks::LIST)
-}
-
 #[derive(Clone, Copy)]
-enum Kind {
+pub(crate) enum Kind {
     Counter,
     Gauge,
 }
 
 impl Kind {
-    fn name(self) -> &'static str {
+    pub fn name(self) -> &'static str {
         match self {
             Self::Counter => "counter",
             Self::Gauge => "gauge",
@@ -80,40 +39,40 @@ impl Kind {
 }
 
 /// One metric: its description for the scraper, and the source of its samples.
-struct Metric {
-    name: &'static str,
-    kind: Kind,
+pub(crate) struct Metric {
+    pub name: &'static str,
+    pub kind: Kind,
     /// Names each label in backticks, because the manual shows this text.
-    help: &'static str,
+    pub help: &'static str,
     /// Empty if a node has no such value: a witness has no links.
-    samples: fn(&Scrape) -> Vec<Sample>,
+    pub samples: fn(&Scrape) -> Vec<Sample>,
 }
 
-struct Sample {
+pub(crate) struct Sample {
     labels: Vec<(&'static str, String)>,
     value: f64,
 }
 
 impl Sample {
-    fn of(value: u64) -> Self {
+    pub fn of(value: u64) -> Self {
         // Exact up to 2^53, as every sample of Prometheus is.
         Self { labels: Vec::new(), value: value as f64 }
     }
 
-    fn labelled(label: &'static str, name: &str, value: u64) -> Self {
+    pub fn labelled(label: &'static str, name: &str, value: u64) -> Self {
         Self::of(value).and(label, name)
     }
 
-    fn and(mut self, label: &'static str, name: &str) -> Self {
+    pub fn and(mut self, label: &'static str, name: &str) -> Self {
         self.labels.push((label, name.to_owned()));
         self
     }
 }
 
 impl Scrape {
-    pub fn text(&self) -> String {
+    pub fn text(&self, metrics: impl IntoIterator<Item = &'static Metric>) -> String {
         let mut page = String::new();
-        for Metric { name, kind, help, samples } in all() {
+        for Metric { name, kind, help, samples } in metrics {
             let samples = samples(self);
             if samples.is_empty() {
                 continue;
@@ -142,6 +101,7 @@ fn escaped(text: &str) -> String {
 mod tests {
     use super::*;
     use crate::admin::view::{ServiceView, TroubleView};
+    use crate::gateway::api::API;
 
     fn link(name: &str, state: &str) -> LinkView {
         LinkView {
@@ -165,7 +125,7 @@ mod tests {
     fn alone(service: Option<ServiceView>) -> Scrape {
         let node = NodeView { name: "node1".into(), version: "0.1.0".into(), service, ..NodeView::default() };
         let (counters, figures) = (Vec::new(), Figures::default());
-        Scrape { node, cluster: None, links: Vec::new(), receivers: Vec::new(), counters, figures, is_ready: true }
+        Scrape { node, cluster: None, links: Vec::new(), backend: None, counters, figures, is_ready: true }
     }
 
     fn serving() -> Option<ServiceView> {
@@ -186,7 +146,7 @@ mod tests {
         scrape.figures.certificates = vec![("sip", -5)];
         scrape.figures.takeover_last_ms = 41;
         scrape.figures.services = vec![("MakeCall", "ok", 7), ("MakeCall", "refused", 1)];
-        let text = scrape.text();
+        let text = scrape.text(API.metrics());
         assert!(text.contains("lyncpin_link_up{link=\"cm\\\"1\"} 1\nlyncpin_link_up{link=\"cm2\"} 0\n"), "{text}");
         assert!(text.contains("lyncpin_sign_in_refusals_total{reason=\"line_unknown\"} 3\n"), "{text}");
         assert!(text.contains("lyncpin_certificate_expiry_seconds{use=\"sip\"} -5\n"), "{text}");
@@ -208,12 +168,12 @@ mod tests {
         let trouble = |what: &str| TroubleView { what: what.into(), says: String::new(), remedy: String::new() };
         let mut scrape = alone(serving());
         scrape.cluster = Some(ClusterView::default());
-        let text = scrape.text();
+        let text = scrape.text(API.metrics());
         assert!(text.contains("lyncpin_input_broken{input=\"users_file\"} 0\n"), "{text}");
         assert!(text.contains("lyncpin_users_differ 0\n"), "{text}");
         scrape.node.troubles = vec![trouble("users_file"), trouble("link_password"), trouble("link_password")];
         scrape.cluster = Some(ClusterView { troubles: vec![trouble("users_differ")], ..ClusterView::default() });
-        let text = scrape.text();
+        let text = scrape.text(API.metrics());
         for sample in [
             "lyncpin_input_broken{input=\"users_file\"} 1",
             "lyncpin_input_broken{input=\"link_password\"} 2",
@@ -227,7 +187,7 @@ mod tests {
     #[test]
     fn a_counter_is_there_before_it_first_counts() {
         // `increase()` sees nothing of a counter whose first sample is 1.
-        let text = alone(serving()).text();
+        let text = alone(serving()).text(API.metrics());
         for sample in [
             "lyncpin_takeovers_total 0",
             "lyncpin_session_restarts_total 0",
@@ -244,7 +204,7 @@ mod tests {
     fn a_witness_does_not_count_as_a_node_that_serves() {
         // Regression: a witness reported `lyncpin_ready 1`. So the sum over all voters was never 0, and
         // LyncpinNobodyServes never fired.
-        let text = alone(None).text();
+        let text = alone(None).text(API.metrics());
         assert!(!text.contains("lyncpin_ready") && !text.contains("lyncpin_sessions"), "{text}");
         assert!(text.contains("lyncpin_build_info{version=\"0.1.0\"} 1\n"), "{text}");
     }

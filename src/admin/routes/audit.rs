@@ -10,7 +10,7 @@ use crate::history::{Entry, Kind};
 
 /// The entry that a route adds to the history. The text follows the operator's name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Audit {
+pub(crate) enum Audit {
     /// The route changes nothing, or other code records the change.
     None,
     /// The value of the path's parameter follows the text.

@@ -1,4 +1,4 @@
-//! Health checks, the verdict, metrics, and the test of alerts.
+//! Health checks, the verdict and metrics.
 
 use axum::Json;
 use axum::extract::State;
@@ -7,10 +7,8 @@ use axum::response::{IntoResponse, Response};
 use utoipa_axum::routes;
 
 use super::audit::Audit;
-use super::responses::{Executed, Failed, Refused};
 use super::state::{AdminState, Shared};
 use super::table::{Access, RouteTable};
-use crate::admin::http::response::answer;
 use crate::admin::metrics::Scrape;
 use crate::admin::view::SERVES_ALONE;
 use crate::admin::view::health::Verdict;
@@ -22,7 +20,6 @@ pub(super) fn declare(table: &mut RouteTable<AdminState>) {
     table.add(routes!(livez), Access::Public, Audit::None);
     table.add(routes!(readyz), Access::Public, Audit::None);
     table.add(routes!(health), Role::Viewer, Audit::None);
-    table.add(routes!(test_mail), Role::Operator, Audit::Change("sent a test mail"));
     table.add(routes!(metrics), Role::Viewer, Audit::None);
 }
 
@@ -67,18 +64,6 @@ async fn health(State(state): Shared) -> Response {
     Json(Verdict::ask(&*backend).await).into_response()
 }
 
-/// Send a test mail from this node to the recipients of alerts.
-#[utoipa::path(
-    post,
-    path = "/api/v1/mail/test",
-    operation_id = "testMail",
-    tag = "Act",
-    responses(Executed, Refused, Failed)
-)]
-async fn test_mail(State(state): Shared) -> Response {
-    answer(state.backend().test_mail().await)
-}
-
 /// Counters and gauges for Prometheus.
 #[utoipa::path(
     get, path = "/metrics", operation_id = "metrics", tag = "Health",
@@ -93,9 +78,9 @@ async fn metrics(State(state): Shared) -> Response {
         cluster: state.backend().cluster().await,
         links: state.backend().links().await,
         counters: state.backend().counters(),
-        receivers: state.backend().webhooks().map(|webhooks| webhooks.receivers()).unwrap_or_default(),
+        backend: Some(state.backend()),
         figures,
         is_ready: state.backend().readiness().await.is_ok(),
     };
-    ([(header::CONTENT_TYPE, "text/plain; version=0.0.4")], scrape.text()).into_response()
+    ([(header::CONTENT_TYPE, "text/plain; version=0.0.4")], scrape.text(state.api.metrics())).into_response()
 }

@@ -16,7 +16,7 @@ use crate::admin::view::history::{HistoryEntryView, HistoryFiguresView, HistoryV
 use crate::admin::view::role::Role;
 use crate::admin::view::schema;
 use crate::clock::utc;
-use crate::directory::csv_cell;
+use crate::csv_cell::csv_cell;
 use crate::history::{self, Kind, Span};
 
 const ENTRIES_USUAL: usize = 200;

@@ -1,60 +1,76 @@
-//! The routes of the admin API and of the phone page.
+//! The routes of the core, and the table that all routes enter.
 //!
 //! A route is declared once, in the file of its handler. The handler's `utoipa::path` attribute has the method, the
 //! path and the responses. The file's `declare` function adds the role and the audit text. The router, the guard and
 //! the OpenAPI document all follow from that declaration.
 
-pub(super) mod accounts;
-mod audit;
-mod backup;
+pub(crate) mod audit;
 mod commands;
 mod events;
 mod guard;
 mod health;
 mod history;
-mod import_queue;
-mod link_test;
 pub(super) mod log_level;
 mod nodes;
 mod openapi;
-mod own_password;
-mod people;
-pub(super) mod phone;
-mod phone_book;
-mod phone_systems;
-mod responses;
-mod settings;
-mod setup;
-pub(super) mod sign_in;
-pub(super) mod state;
+pub(crate) mod responses;
+pub(crate) mod state;
 mod status;
-mod table;
-mod tokens;
+pub(crate) mod table;
 mod trace;
-mod user_import;
-mod users;
-mod webhooks;
 
-use std::sync::{Arc, LazyLock};
+use std::sync::Arc;
+use std::sync::OnceLock;
 
-use axum::extract::DefaultBodyLimit;
+use axum::extract::{DefaultBodyLimit, State};
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use axum::{Router, middleware};
+use utoipa::openapi::OpenApi;
 use utoipa_axum::routes;
 
 use self::audit::Audit;
 use self::guard::guard;
-use self::phone::PhoneState;
 use self::state::AdminState;
+use self::state::Shared;
 use self::table::{Access, RouteTable};
+use super::backend_slot::BackendSlot;
 use super::http::response::problem;
+use super::metrics::{self, Metric};
 use super::page;
 
 /// Limit for the body of a request. A backup and an import have limits of their own.
 const BODY_BYTES_MAX: usize = 64 * 1024;
 
-fn table() -> RouteTable<AdminState> {
+/// The routes and metrics that features add to those of the core. It is static, because the admin server outlives a
+/// gateway. A handler asks the backend for its running feature.
+pub(crate) struct Api {
+    pub routes: &'static [fn(&mut RouteTable<AdminState>)],
+    /// The routes of the phone page, which have a guard of their own.
+    pub phone_router: fn(Arc<BackendSlot>) -> Router,
+    pub phone_paths: fn() -> OpenApi,
+    pub metrics: &'static [&'static [Metric]],
+    pub document: OnceLock<String>,
+}
+
+impl Api {
+    fn table(&self) -> RouteTable<AdminState> {
+        let mut table = core_table();
+        self.routes.iter().for_each(|declare| declare(&mut table));
+        table
+    }
+
+    /// The OpenAPI document of all routes, as JSON.
+    pub fn document(&self) -> &str {
+        self.document.get_or_init(|| openapi::document([self.table().into_openapi(), (self.phone_paths)()]))
+    }
+
+    pub fn metrics(&self) -> impl Iterator<Item = &'static Metric> {
+        metrics::list::LIST.iter().chain(self.metrics.iter().copied().flatten())
+    }
+}
+
+fn core_table() -> RouteTable<AdminState> {
     let mut table = RouteTable::new();
     // These contain no data of the node.
     table.add(routes!(page::index), Access::Public, Audit::None);
@@ -64,35 +80,21 @@ fn table() -> RouteTable<AdminState> {
     health::declare(&mut table);
     status::declare(&mut table);
     events::declare(&mut table);
-    sign_in::declare(&mut table);
-    own_password::declare(&mut table);
-    accounts::declare(&mut table);
-    tokens::declare(&mut table);
     commands::declare(&mut table);
     nodes::declare(&mut table);
-    setup::declare(&mut table);
-    settings::declare(&mut table);
-    users::declare(&mut table);
-    user_import::declare(&mut table);
-    people::declare(&mut table);
-    phone_systems::declare(&mut table);
-    phone_book::declare(&mut table);
-    backup::declare(&mut table);
     trace::declare(&mut table);
     history::declare(&mut table);
-    link_test::declare(&mut table);
-    webhooks::declare(&mut table);
     log_level::declare(&mut table);
     table
 }
 
 /// Everything that the admin port serves, including the phone page.
 pub(super) fn router(state: Arc<AdminState>) -> Router {
-    let router = table().into_router(|guarded, policies| {
+    let router = state.api.table().into_router(|guarded, policies| {
         let guard = middleware::from_fn_with_state((state.clone(), policies), guard);
         guarded.layer(DefaultBodyLimit::max(BODY_BYTES_MAX)).layer(guard)
     });
-    let phone = phone::router(PhoneState::new(state.slot()));
+    let phone = (state.api.phone_router)(state.slot());
     router.with_state(state).merge(phone).fallback(not_found)
 }
 
@@ -100,19 +102,12 @@ async fn not_found() -> Response {
     problem(StatusCode::NOT_FOUND, "there is no such address here; the API is under /api/v1")
 }
 
-/// The OpenAPI document of all routes, as JSON.
-pub(crate) fn openapi_document() -> &'static str {
-    static DOCUMENT: LazyLock<String> =
-        LazyLock::new(|| openapi::document([table().into_openapi(), phone::table().into_openapi()]));
-    &DOCUMENT
-}
-
 /// This document.
 #[utoipa::path(
     get, path = "/api/openapi.json", operation_id = "openapi", tag = "Page",
     responses((status = 200, body = Object, content_type = "application/json", description = "OpenAPI 3.1.")),
 )]
-async fn document() -> Response {
+async fn document(State(state): Shared) -> Response {
     let headers = [(header::CONTENT_TYPE, "application/json"), (header::CACHE_CONTROL, "no-cache")];
-    (headers, openapi_document()).into_response()
+    (headers, state.api.document()).into_response()
 }

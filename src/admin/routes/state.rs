@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use axum::extract::State;
 
-use super::import_queue::ImportQueue;
+use super::Api;
 use crate::admin::auth::token::Authenticator;
 use crate::admin::backend::Backend;
 use crate::admin::backend_slot::BackendSlot;
@@ -15,32 +15,33 @@ use crate::admin::view::TroubleView;
 use crate::clock::seconds_until;
 use crate::transport::KeptEngine;
 
-pub struct AdminState {
+pub(crate) struct AdminState {
+    pub(super) api: &'static Api,
     slot: Arc<BackendSlot>,
-    pub(super) authenticator: Authenticator,
+    pub(crate) authenticator: Authenticator,
     pub(super) rate_limit: RateLimit<Sender>,
     pub(crate) journal: Arc<Journal>,
     /// The certificate of the listeners that use TLS.
     pub(super) certificate: Option<Arc<KeptEngine>>,
-    pub(super) scans: ScanQueue,
-    pub(super) imports: ImportQueue,
+    pub(crate) scans: ScanQueue,
 }
 
 impl AdminState {
     pub fn new(
+        api: &'static Api,
         slot: Arc<BackendSlot>,
         authenticator: Authenticator,
         journal: Arc<Journal>,
         certificate: Option<Arc<KeptEngine>>,
     ) -> Self {
         Self {
+            api,
             slot,
             authenticator,
             rate_limit: RateLimit::default(),
             journal,
             certificate,
             scans: ScanQueue::default(),
-            imports: ImportQueue::default(),
         }
     }
 
@@ -74,7 +75,7 @@ impl AdminState {
             says: format!("the certificate files of [admin] cannot be used: {reason}"),
             remedy: "put a good certificate and its key in place; they are loaded within seconds".to_owned(),
         });
-        let page = self.slot.page_health.lock().as_ref().and_then(|health| health.trouble());
+        let page = self.slot.page_troubles.lock().as_ref().map(|troubles| troubles()).unwrap_or_default();
         let expiries = self.expiries().filter_map(TroubleView::of_expiry);
         secret.into_iter().chain(certificate).chain(page).chain(expiries).collect()
     }

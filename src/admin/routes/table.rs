@@ -18,7 +18,7 @@ use crate::machine::api_token::TokenScope;
 
 /// The clients that may use a route.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Access {
+pub(crate) enum Access {
     /// All, and the request does not pass the guard.
     Public,
     /// All, but the guard limits the rate and rejects pages of other sites. The handler checks the password.
@@ -38,7 +38,7 @@ impl From<Role> for Access {
 
 /// The guard's instructions for one route.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Policy {
+pub(crate) struct Policy {
     pub access: Access,
     pub audit: Audit,
 }
@@ -50,7 +50,7 @@ impl Policy {
 
 /// By path, with its parameters in braces, and by method.
 #[derive(Default)]
-pub(super) struct Policies(HashMap<String, HashMap<Method, Policy>>);
+pub(crate) struct Policies(HashMap<String, HashMap<Method, Policy>>);
 
 impl Policies {
     /// The router answers HEAD with the handler of GET, so HEAD has its policy.
@@ -62,7 +62,7 @@ impl Policies {
 }
 
 /// Routes whose handlers share a state `S`.
-pub(super) struct RouteTable<S> {
+pub(crate) struct RouteTable<S> {
     public: OpenApiRouter<Arc<S>>,
     guarded: OpenApiRouter<Arc<S>>,
     policies: Policies,

@@ -40,7 +40,7 @@ const LINGER: Duration = Duration::from_secs(5);
 const HEALTH_CHECKS: [&str; 2] = ["/livez", "/readyz"];
 
 /// Returns when the server is closed and its last connection has ended.
-pub(super) async fn serve(mut listener: Listener, app: Router, connections_max: usize, closed: watch::Receiver<bool>) {
+pub(crate) async fn serve(mut listener: Listener, app: Router, connections_max: usize, closed: watch::Receiver<bool>) {
     let (connections, streams) = (Connections::new(connections_max), StreamLimit::new(connections_max));
     let mut tasks = JoinSet::new();
     loop {

@@ -2,11 +2,7 @@
 
 mod body_timeout;
 mod connections;
-mod join;
-mod listener;
-mod other_nodes;
-mod page_check;
-mod phone;
+pub(crate) mod listener;
 mod write_timeout;
 
 use std::io;
@@ -27,6 +23,7 @@ use super::backend_slot::BackendSlot;
 use super::events::journal::Journal;
 use super::events::reporter::Reporter;
 use super::routes;
+use super::routes::Api;
 use super::routes::state::AdminState;
 use crate::config::{Admin, LastGood, Secret, SecretError, SecretSource};
 use crate::transport::{
@@ -35,7 +32,7 @@ use crate::transport::{
 };
 
 /// Interval between two checks of the certificate files. The same as the default of `[sip.tls] reload_s`.
-pub(super) const RELOAD_EVERY: Duration = Duration::from_secs(5);
+pub(crate) const RELOAD_EVERY: Duration = Duration::from_secs(5);
 
 /// Reserved for administrators, metrics and health checks: they must work when the node has no other descriptor
 /// left.
@@ -67,26 +64,20 @@ pub enum StartError {
 
 /// Serves until it is dropped.
 pub struct AdminServer {
-    pub(super) slot: Arc<BackendSlot>,
+    pub(crate) slot: Arc<BackendSlot>,
     troubles: TroubleSource,
     addresses: Vec<SocketAddr>,
-    pub(super) phone_addresses: Vec<SocketAddr>,
+    pub(crate) phone_addresses: Vec<SocketAddr>,
     /// Stops the phone page at once. It is closed when the ports are free.
-    phone_stop: Option<watch::Sender<bool>>,
-    pub(super) closing: watch::Sender<bool>,
+    pub(crate) phone_stop: Option<watch::Sender<bool>>,
+    pub(crate) closing: watch::Sender<bool>,
     thread: Option<JoinHandle<()>>,
 }
 
 impl AdminServer {
-    /// Returns when every listener is bound. `backend` answers until [another one is set](Self::switch_to).
-    /// Without a configured address, there is no admin API.
-    pub async fn start(config: &Admin, backend: Arc<dyn Backend>) -> Result<Self, StartError> {
-        Self::start_with(config, backend, None).await
-    }
-
-    /// As [`Self::start`], for a node that keeps copies of its last good files. After its first start, a broken
-    /// file stops neither the node nor this API. Without its token, the API answers health checks only.
-    pub async fn start_with(
+    /// Returns when every listener is bound.
+    pub(crate) async fn serve(
+        api: &'static Api,
         config: &Admin,
         backend: Arc<dyn Backend>,
         copies: Option<LastGood>,
@@ -105,7 +96,7 @@ impl AdminServer {
         let journal = Arc::new(Journal::new(u64::from_le_bytes(run_id)));
         let (slot, certificate) = (BackendSlot::of(backend), engine(config, copies, "admin")?);
         let reporter = Reporter::new(slot.clone(), journal.clone());
-        let state = Arc::new(AdminState::new(slot.clone(), authenticator, journal.clone(), certificate.clone()));
+        let state = Arc::new(AdminState::new(api, slot.clone(), authenticator, journal.clone(), certificate.clone()));
         let (closing, closed) = watch::channel(false);
         let (publish, receiver) = oneshot::channel();
         let (config, troubles) = (config.clone(), alerts_of(&state));
@@ -178,7 +169,7 @@ fn alerts_of(state: &Arc<AdminState>) -> TroubleSource {
     Arc::new(move || state.upgrade().map(|state| state.troubles()).unwrap_or_default())
 }
 
-pub(super) async fn bind(config: &Admin, certificate: Option<&Arc<KeptEngine>>) -> Result<Vec<Listener>, StartError> {
+pub(crate) async fn bind(config: &Admin, certificate: Option<&Arc<KeptEngine>>) -> Result<Vec<Listener>, StartError> {
     let mut listeners = Vec::new();
     for address in &config.listen {
         let failed = |source| StartError::Listen { address: address.to_string(), source };
@@ -204,7 +195,7 @@ pub(super) async fn bind(config: &Admin, certificate: Option<&Arc<KeptEngine>>) 
 }
 
 /// The TLS engine of all listeners. `None`: no listener uses TLS.
-pub(super) fn engine(
+pub(crate) fn engine(
     config: &Admin,
     copies: Option<LastGood>,
     name: &'static str,

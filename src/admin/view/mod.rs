@@ -1,24 +1,20 @@
 //! The data that administrators see, with the same names in the API, in `lyncpin ctl --json` and on the page.
 
 pub mod backup;
+pub(super) mod figures;
 pub mod health;
 pub mod history;
 pub mod link_test;
 pub mod phone;
 pub mod phone_book;
 pub mod phone_problem;
-pub mod phone_systems;
 pub mod presence;
 mod revert;
 pub mod role;
-pub(super) mod schema;
-pub(crate) mod settings;
-pub(super) mod setup;
-pub mod token;
+pub(crate) mod schema;
 mod trouble;
 pub mod trunk;
 pub mod users;
-pub(super) mod webhooks;
 
 use std::fmt;
 

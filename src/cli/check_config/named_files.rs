@@ -12,9 +12,8 @@ use crate::admin::EXPIRES_SOON_S;
 use crate::clock::seconds_until;
 use crate::config::{ActiveDirectory, Config, Cti, ListenAddress, Problem, SecretError, SecretSource};
 use crate::cti::icws::{Accounts, AccountsError};
-use crate::machine::webhook::SigningKey;
-use crate::teams::{GraphError, Step, signing_key};
 use crate::transport::{CertificateFacts, TlsError, TlsFiles, library_tls};
+use crate::webhooks::machine::SigningKey;
 use crate::{admin, gateway, store};
 
 /// A missing file is a fault. A file that this user cannot read is a warning, because the service may run as
@@ -31,7 +30,7 @@ pub(super) fn check(config: &Config) -> Vec<Problem> {
     problems.extend(pool_certificates(config));
     problems.extend(trunk_certificates(config));
     problems.extend(authorities("teams.authorities", config.teams.authorities.as_deref(), "proxy"));
-    problems.extend(teams_certificate(config));
+    problems.extend(crate::cli::check_teams::certificate_problem(config));
     problems.extend(config.webhooks.receivers.iter().enumerate().filter_map(|(n, receiver)| {
         authorities(&format!("webhooks.receivers[{n}].authorities"), receiver.authorities.as_deref(), "receiver")
     }));
@@ -195,19 +194,6 @@ fn trunk_certificates(config: &Config) -> Option<Problem> {
     Some(problem.remedy("check that cert, key and ca name PEM files that belong together"))
 }
 
-fn teams_certificate(config: &Config) -> Option<Problem> {
-    Some(match signing_key(&config.teams).err()? {
-        GraphError::File(TlsError::Read { path, source }) => {
-            let key = if config.teams.cert.as_ref() == Some(&path) { "teams.cert" } else { "teams.key" };
-            unreadable(key.to_owned(), &path, source.kind())
-        }
-        error => {
-            let problem = Problem::fault("certificate_unusable", "teams.cert");
-            problem.allowed(error.to_string()).remedy(error.remedy(Step::SignIn))
-        }
-    })
-}
-
 fn secrets(config: &Config) -> Vec<Problem> {
     let mut problems = Vec::new();
     let links = config.cti.iter().enumerate();
@@ -323,7 +309,7 @@ fn addresses(config: &Config) -> Vec<Problem> {
     elsewhere.collect()
 }
 
-fn unreadable(key: String, path: &Path, kind: ErrorKind) -> Problem {
+pub(crate) fn unreadable(key: String, path: &Path, kind: ErrorKind) -> Problem {
     let value = format!("{:?}", path.display().to_string());
     match kind {
         ErrorKind::NotFound => Problem::fault("unreadable", key)

@@ -5,11 +5,11 @@ use std::io::{self, Write};
 
 use serde::Serialize;
 
-use crate::directory::active_directory::{self, Survey};
-use crate::gateway::Trouble;
 use crate::machine::user_list::ListedUser;
+use crate::phone_check::conversation::Trouble;
 use crate::plural::counted;
 use crate::trace::masked;
+use crate::users::active_directory::{self, Survey};
 
 /// Users that are shown without `--all`, and accounts that are left out for the same reason.
 const ROWS_MAX: usize = 5;

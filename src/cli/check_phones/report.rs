@@ -5,7 +5,7 @@ use std::fmt;
 use serde::Serialize;
 
 use crate::admin::{FunctionView, LinkTestView, Works};
-use crate::gateway::ANSWER;
+use crate::phone_check::ANSWER;
 
 #[derive(Debug, Serialize)]
 pub struct Report {

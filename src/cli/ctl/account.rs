@@ -7,7 +7,8 @@ use clap::builder::{PossibleValuesParser, TypedValueParser};
 
 use super::call::{Call, Method, escaped};
 use super::{Ctl, Failed, print_json, read};
-use crate::admin::{AccountChange, AccountView, NewAccount, Role};
+use crate::accounts::routes::accounts::{AccountChange, AccountView, NewAccount};
+use crate::admin::Role;
 use crate::cli::password;
 
 const PATH: &str = "/api/v1/accounts";

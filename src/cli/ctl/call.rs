@@ -13,7 +13,8 @@ use ureq::typestate::WithBody;
 use ureq::{Agent, Body, RequestBuilder, SendBody, http::Response};
 
 use super::Failed;
-use crate::admin::{OPERATOR_HEADER, SignedInView};
+use crate::accounts::routes::sign_in::SignedInView;
+use crate::admin::OPERATOR_HEADER;
 use crate::cli::installed::configs;
 use crate::cli::password;
 use crate::config::{Problem, SecretError, SecretSource, load, pem};

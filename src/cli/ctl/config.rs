@@ -12,9 +12,9 @@ use clap::Subcommand;
 use serde_json::{Value, json};
 
 use super::{Call, Ctl, Failed, Method, print_json, read, table};
-use crate::admin::settings::{SettingsChange, SettingsChangedView, SettingsVersionView, SettingsView};
 use crate::clock::utc;
 use crate::config::site::{SECTIONS, set};
+use crate::settings::view::{SettingsChange, SettingsChangedView, SettingsVersionView, SettingsView};
 
 const SETTINGS: &str = "/api/v1/settings";
 const VERSIONS: &str = "/api/v1/settings/versions";

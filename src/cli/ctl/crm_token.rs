@@ -8,7 +8,7 @@ use serde_json::json;
 use super::call::{Call, Method};
 use super::table::table;
 use super::{Ctl, Failed, print_json, read};
-use crate::admin::{CreatedTokenView, TokenView};
+use crate::phone_page::token_view::{CreatedTokenView, TokenView};
 
 const PATH: &str = "/api/v1/tokens";
 

@@ -8,9 +8,9 @@ use serde_json::json;
 
 use super::call::{Call, Method};
 use super::{Failed, print_json, read};
-use crate::admin::{BalancerView, JoinTokenView};
 use crate::cli::duration;
 use crate::setup::token::MachineRole;
+use crate::setup::view::{BalancerView, JoinTokenView};
 
 #[derive(Debug, Args)]
 pub struct NewJoinToken {

@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 use super::page::{Page, code, prose};
-use crate::admin::openapi_document;
+use crate::gateway::api::API;
 
 const INTRODUCTION: &str = "\
 This page lists every route of the admin port. The admin page and `lyncpin ctl` use the same routes. Each node serves
@@ -13,7 +13,7 @@ A program sends a token in the header `Authorization: Bearer`. [Accounts](../ope
 roles. A route with a role answers 401 without a valid token, 403 if the role is too low, and 429 above the rate limit.";
 
 pub(super) fn page() -> Page {
-    let document: Value = serde_json::from_str(openapi_document()).expect("the document is JSON");
+    let document: Value = serde_json::from_str(API.document()).expect("the document is JSON");
     let mut page = Page::new("API");
     page.paragraph(INTRODUCTION);
     page.paragraph(&prose(text(&document["info"]["description"])));

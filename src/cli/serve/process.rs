@@ -16,7 +16,8 @@ use crate::cli::signals::{self, Request, Signals};
 use crate::cli::{end_at_once, notify};
 use crate::config::PhonePage;
 use crate::config::site::Merged;
-use crate::gateway::{Gateway, Membership, NodeBackend, NodeSettings, Options, StartingBackend};
+use crate::gateway::{Gateway, Membership, NodeBackend, Options, StartingBackend};
+use crate::settings::NodeSettings;
 
 pub(super) struct Process {
     pub in_use: Prepared,

@@ -12,7 +12,8 @@ use std::time::{Duration, Instant};
 use serde_json::json;
 
 use super::{crm, first_calls};
-use crate::admin::{AccountView, Role};
+use crate::accounts::routes::accounts::AccountView;
+use crate::admin::Role;
 use crate::cli::ctl::{Call, Failed, Method, NodeOptions, read};
 use crate::csta::LocalState;
 use crate::lab::accounts::{account, line_of};

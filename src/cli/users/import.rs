@@ -5,11 +5,11 @@ use std::fs::File;
 use std::io::{Read, Write};
 use std::path::Path;
 
-use crate::admin::{ImportChangeView, ImportView};
 use crate::cli::ctl::{Call, Failed, Method, escaped, print_json, read, table};
 use crate::config::NotText;
-use crate::directory::workbook;
 use crate::plural::counted;
+use crate::users::files::workbook;
+use crate::users::view::{ImportChangeView, ImportView};
 
 /// The highest value of `[users] file_bytes_max`.
 const FILE_BYTES_MAX: u64 = 256 * 1024 * 1024;

@@ -11,7 +11,7 @@ use serde::Deserialize;
 
 use crate::config::{NotText, Secret, Text};
 use crate::cti::centre::CentreAccount;
-use crate::machine::presence::rules::UserType;
+use crate::machine::centre::UserType;
 
 /// Limit of the file.
 const FILE_BYTES_MAX: u64 = 16 * 1024 * 1024;

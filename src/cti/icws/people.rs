@@ -11,7 +11,7 @@ use super::wire::{Arrival, Method, Reply, What, segment};
 use super::{IcwsDriver, Output, RequestKind};
 use crate::cti::centre::{CentreAccount, CentreAsk, CentreFault, CentreReport};
 use crate::id::Moment;
-use crate::machine::presence::CentreStatus;
+use crate::machine::centre::CentreStatus;
 use crate::mutant::{Mutant, mutant};
 
 /// The accounts file is read again after this time.

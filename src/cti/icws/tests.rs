@@ -11,8 +11,8 @@ use super::wire::written;
 use super::*;
 use crate::csta::LocalState;
 use crate::cti::centre::{CentreAccount, CentreReport};
+use crate::machine::centre::CentreStatus;
 use crate::machine::phone_book::NamedPhone;
-use crate::machine::presence::CentreStatus;
 
 const NOW: Moment = Moment(1_000_000);
 const GRANTED: Output = Output::Received(Received::Granted { duration_ms: 0, resumed: false });

@@ -14,10 +14,10 @@ use crate::admin::{
     AdminCommand, Backend, ClusterView, Done, DrainedView, NodeView, NotDone, Readiness, RefusalView, Revert, SeenNode,
     ServiceView, TakeoverView, TroubleView, missing_links,
 };
-use crate::directory::MemoryLimit;
-use crate::gateway::user_list::alerts::{correct_refusal_advice, users_differ};
 use crate::id::Moment;
+use crate::memory::MemoryLimit;
 use crate::store::cluster_node::{ClusterNode, FEATURE_LEVEL, StatusSource};
+use crate::users::alerts::{correct_refusal_advice, users_differ};
 
 /// A voter further behind than this does not count as a spare.
 const LAG_MAX: u64 = 10_000;

@@ -9,9 +9,9 @@ use super::NodeBackend;
 use crate::actor::peers::PeerReceiver;
 use crate::admin::{AdminCommand, Author, Backend, Done, NodeCommand, NotDone};
 use crate::feature::peers::{BEGIN, Envelope, PeerRequest, request_one};
-use crate::gateway::phones::peer as phone_page;
 use crate::history::{Entry, Kind};
 use crate::logging::AUDIT;
+use crate::phone_page;
 use crate::store::cluster_node::ClusterNode;
 use crate::store::peers::{PeerHandler, Peers};
 
@@ -23,11 +23,11 @@ pub(crate) struct PeerRequests {
 
 impl PeerHandler for PeerRequests {
     fn handle(&self, from: String, message: Vec<u8>) -> BoxFuture<'static, Result<Vec<u8>, String>> {
-        if message.starts_with(phone_page::BEGIN) {
+        if message.starts_with(phone_page::peer::BEGIN) {
             let answer = self
                 .backend
                 .upgrade()
-                .map(|backend| phone_page::answer(backend.features.phone_page.phones.clone(), &message));
+                .map(|backend| phone_page::peer::answer(backend.features.phone_page.phones.clone(), &message));
             return Box::pin(async { Ok(answer.ok_or("this node has stopped")?.await) });
         }
         if !message.starts_with(BEGIN) {

@@ -9,12 +9,12 @@ use super::NodeBackend;
 use crate::actor::node::refusals::RefusedSignIn;
 use crate::admin::{NearestView, PageRefusal, PhoneBackend, RefusalView};
 use crate::clock::now_ms;
-use crate::directory::active_directory::LeftOutAccounts;
 use crate::machine::directory::{Directory, user_hash};
 use crate::machine::nearest::nearest;
 use crate::machine::refusal::Refusal;
 use crate::machine::user_list::Source;
 use crate::users::UserList;
+use crate::users::active_directory::LeftOutAccounts;
 
 /// Entries looked for at a time, because each reads the whole list. The next request looks for more.
 const SEARCHES_MAX: usize = 16;
@@ -158,11 +158,11 @@ impl NodeBackend {
 mod tests {
     use super::*;
     use crate::config::Config;
-    use crate::directory::active_directory::{LeftOut, WhyLeftOut, by_reason};
-    use crate::directory::{Appearance, FileUsers};
     use crate::machine::user_list::{People, Person};
     use crate::store::{MemoryStore, Records};
     use crate::users::FileRead;
+    use crate::users::active_directory::{LeftOut, WhyLeftOut, by_reason};
+    use crate::users::files::{Appearance, FileUsers};
 
     fn refusal(user: String, line: &str) -> RefusalView {
         let (node, client, reason) = ("node1".into(), String::new(), "line_unknown".into());

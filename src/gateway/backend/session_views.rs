@@ -5,7 +5,6 @@ use super::session_summary::{SessionSummary, session_summaries};
 use crate::actor::node::refused_phones::RefusedPhone;
 use crate::actor::record;
 use crate::admin::{CallView, RefusedPhoneView, RefusedPhonesView, SessionColumn, SessionView};
-use crate::directory::is_generated;
 use crate::id::SessionId;
 use crate::machine::call::Call;
 use crate::machine::order::Order;
@@ -13,6 +12,7 @@ use crate::machine::phone_book::{PhoneBook, sort_key};
 use crate::machine::session::Session;
 use crate::store::Loaded;
 use crate::trace::{masked, masked_head};
+use crate::users::files::is_generated;
 
 /// Refused phones that the status names. The others are counted.
 const NAMED_MAX: usize = 3;

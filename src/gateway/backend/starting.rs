@@ -1,5 +1,6 @@
 //! The admin API's backend of a starting node, which reports the voters it waits for.
 
+use std::any::{Any, TypeId};
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
@@ -12,7 +13,7 @@ use super::cluster_status::{NodeStatusSource, node_view};
 use super::revert_troubles::{REPLACED, revert_troubles};
 use crate::admin::{
     AccountStore, AdminCommand, Backend, ClusterView, Done, LinkView, NodeView, NotDone, PhoneBackend, RefusalView,
-    ServiceView, SessionColumn, SessionView, SettingsBackend, SetupBackend,
+    ServiceView, SessionColumn, SessionView,
 };
 use crate::config::{Cluster, Config};
 use crate::machine::order::Order;
@@ -116,11 +117,7 @@ impl Backend for StartingBackend {
         self.not_yet()
     }
 
-    fn setup(&self) -> Result<&dyn SetupBackend, NotDone> {
-        self.not_yet()
-    }
-
-    fn settings(&self) -> Result<&dyn SettingsBackend, NotDone> {
+    fn find_feature(&self, _: TypeId) -> Result<Arc<dyn Any + Send + Sync>, NotDone> {
         self.not_yet()
     }
 

@@ -10,7 +10,6 @@ use futures_util::future::BoxFuture;
 use super::cluster_status::{self, NodeStatusSource, cluster_view, node_view};
 use super::history;
 use super::peer_requests::execute_at;
-use super::renewal::Renewal;
 use super::revert_troubles::revert_troubles;
 use super::store_troubles::full_disk;
 use crate::admin::{
@@ -22,6 +21,7 @@ use crate::feature::certificates::Certificates;
 use crate::gateway::alerts::{MachineAlerts, VOTER_CERTIFICATE};
 use crate::history::{Query, Span};
 use crate::machine::order::Order;
+use crate::setup::renewal::Renewal;
 use crate::store::cluster_node::ClusterNode;
 use crate::store::peers::Peers;
 

@@ -9,7 +9,7 @@ use clap::ValueEnum;
 use super::options::{UsersOptions, fill};
 use crate::client::{Product, UserOptions};
 use crate::config::{Problem, Text};
-use crate::directory::{Column, LINE_COLUMN, SIP_COLUMN, Table};
+use crate::users::files::{Column, LINE_COLUMN, SIP_COLUMN, Table};
 
 /// Limit of users in one process. A higher number is probably a mistake in the options.
 pub const USERS_MAX: usize = 200_000;

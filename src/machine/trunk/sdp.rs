@@ -7,8 +7,8 @@ use std::ops::Range;
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
-use crate::machine::presence::document::parts;
 use crate::sip::Message;
+use crate::sip::multipart::parts;
 
 pub(super) const SDP_TYPE: &str = "application/sdp";
 
@@ -263,7 +263,7 @@ fn find<'b>(content_type: &str, body: &'b [u8], depth: usize, found: &mut Vec<&'
     let is_multipart = begins(content_type, &["multipart/"]);
     if is_multipart
         && depth < DEPTH_MAX
-        && let Ok(parts) = parts(content_type, body)
+        && let Some(parts) = parts(content_type, body)
     {
         parts.iter().for_each(|part| find(part.content_type, part.body, depth + 1, found));
     } else if !body.is_empty() && (is_multipart || content_type.is_empty() || is_description(content_type)) {

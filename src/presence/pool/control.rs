@@ -7,7 +7,7 @@ use parking_lot::Mutex;
 use tokio::sync::watch;
 use tokio::time::Instant;
 
-use crate::machine::presence::pool::Delayed;
+use crate::presence::machine::pool::Delayed;
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Progress {

@@ -8,7 +8,7 @@ use parking_lot::{Mutex, MutexGuard};
 use super::trust::Trust;
 use crate::config::PresencePool;
 use crate::dns::DnsError;
-use crate::machine::presence::pool::Server;
+use crate::presence::machine::pool::Server;
 use crate::transport::{Connector, Stream, lookup_srv};
 
 /// More records are not used.

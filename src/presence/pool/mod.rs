@@ -1,5 +1,5 @@
 //! The connections to a Lync pool, as its trusted application. Carries out what
-//! [`machine::presence::pool`](crate::machine::presence::pool) decides.
+//! [`machine::presence::pool`](super::machine::pool) decides.
 
 mod connection;
 mod control;
@@ -22,16 +22,14 @@ use self::connection::{Connection, Ended};
 use self::control::Progress;
 use self::discovery::Discovery;
 use self::trust::Trust;
+use super::machine::pool::{Delayed, Effect, Effects, FrontEnd, FrontEnds, Input, Server, Settings, Topology};
 use crate::clock::Clock;
 use crate::config::PresencePool;
 use crate::id::Moment;
-use crate::machine::presence::pool::{
-    Delayed, Effect, Effects, FrontEnd, FrontEnds, Input, Server, Settings, Topology,
-};
 use crate::transport::{Connector, Stream};
 
 pub(crate) use self::control::Control;
-pub use crate::machine::presence::pool::{PoolEvent, PoolMemory, PoolRequest};
+pub use super::machine::pool::{PoolEvent, PoolMemory, PoolRequest};
 
 /// While more events wait for their receiver, nothing is read from the pool.
 const EVENTS_WAITING_MAX: usize = 1_000;

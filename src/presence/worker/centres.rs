@@ -7,7 +7,7 @@ use tracing::warn;
 
 use super::Worker;
 use crate::cti::centre::{CentreAsk, CentreReport, Phone};
-use crate::machine::presence::sync::Input;
+use crate::presence::machine::sync::Input;
 use crate::presence::person::address_of;
 
 impl Worker<'_> {

@@ -7,7 +7,7 @@ use tracing::{error, warn};
 
 use super::Worker;
 use crate::cti::centre::CentreAsk;
-use crate::machine::presence::sync::{Context, Effect, Input};
+use crate::presence::machine::sync::{Context, Effect, Input};
 use crate::presence::person::{Step, remove, store};
 use crate::presence::pool_entry::PoolRole;
 use crate::store::CommitRefused;
@@ -28,7 +28,7 @@ impl Worker<'_> {
         let mut record = member.record.clone();
         let decided = catch_unwind(AssertUnwindSafe(|| {
             #[cfg(test)]
-            crate::machine::presence::crash::if_planted("sync", address);
+            crate::presence::machine::crash::if_planted("sync", address);
             let inputs = member.inputs.iter().cloned();
             let mut effects: Vec<Effect> = inputs.flat_map(|input| record.sync.step(input, &context)).collect();
             effects.retain(|effect| !record.sync.is_obsolete(effect));

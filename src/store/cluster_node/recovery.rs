@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use lyncpin_cluster::recover;
+pub(crate) use lyncpin_cluster::recover;
 pub use lyncpin_cluster::recover::RecoverError;
 
 use super::super::part_of;

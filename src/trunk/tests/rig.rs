@@ -13,7 +13,6 @@ use tokio::task::{AbortHandle, LocalSet};
 use super::super::{PREFIX, PeerMessage, REQUESTS_MAX, Reading, Request, Setup, TrunkState, connect, run};
 use crate::clock::Clock;
 use crate::config::{Config, check};
-use crate::directory::dial_plan;
 use crate::lab::trunk::{Answering, PeerOptions, Phase, SeenCall, TrunkPeer};
 use crate::machine::directory::Directory;
 use crate::machine::trunk::{AnsweredInLync, Call};
@@ -21,6 +20,7 @@ use crate::sip::stream::Limits;
 use crate::store::{FencedStore, MemoryStore, Records};
 use crate::trace::Tap;
 use crate::transport::{Connector, ListenOptions, Listener};
+use crate::users::files::dial_plan;
 
 pub const PATIENCE: Duration = Duration::from_secs(30);
 

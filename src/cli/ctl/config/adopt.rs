@@ -10,10 +10,10 @@ use toml_edit::{DocumentMut, Item};
 
 use super::{SETTINGS, post, until_in_use, upload};
 use crate::admin::Done;
-use crate::admin::settings::SettingsChange;
 use crate::cli::ctl::{Call, Failed, NodeOptions};
 use crate::config::site::MACHINE_KEYS;
 use crate::config::{Text, write_private_with};
+use crate::settings::view::SettingsChange;
 
 const INSTALLED: &str = "/etc/lyncpin/lyncpin.toml";
 

@@ -1,0 +1,67 @@
+//! The accounts of both pages: those of the gateway, and those of Active Directory.
+
+mod domain_groups;
+mod domain_probe;
+pub(crate) mod domain_sign_ins;
+pub(crate) mod phone_holders;
+pub(crate) mod records;
+pub(crate) mod routes;
+
+use std::convert::Infallible;
+use std::sync::Arc;
+use std::time::Duration;
+
+use self::domain_groups::{DomainGroups, follow_groups};
+use self::domain_probe::DomainProbe;
+use self::records::SiteAccounts;
+use crate::admin::TroubleView;
+use crate::feature::{Context, Feature};
+use crate::supervision::spec::ChildSpec;
+use crate::users::UserList;
+
+/// Sign-ins are compared with Active Directory at least this often.
+const REVIEW_INTERVAL_S_MAX: u32 = 60;
+
+pub(crate) struct Accounts {
+    pub local: Arc<SiteAccounts>,
+    /// `None`: there is no Active Directory.
+    pub domain: Option<Arc<DomainGroups>>,
+    pub review_interval: Duration,
+    /// `None`: domain accounts sign in to neither page.
+    probe: Option<DomainProbe>,
+    users: Arc<UserList>,
+}
+
+impl Feature for Accounts {
+    fn children(self: Arc<Self>) -> Vec<ChildSpec> {
+        let probe = self.probe.clone().map(DomainProbe::child);
+        [ChildSpec::task("domain_groups", self, Self::review)].into_iter().chain(probe).collect()
+    }
+
+    fn alerts(&self) -> Vec<TroubleView> {
+        self.domain.iter().flat_map(|domain| domain.sign_ins.alerts()).collect()
+    }
+}
+
+impl Accounts {
+    pub fn new(context: &Context<'_>, users: &Arc<UserList>) -> Self {
+        let Context { config, node, alerts, .. } = *context;
+        let local = Arc::new(SiteAccounts::new(node.records.clone()).sign_ins_only(node.serves_alone));
+        let domain = DomainGroups::of(config, local.clone());
+        let poll_s = config.active_directory.poll_s;
+        let used = domain.as_ref().filter(|domain| domain.is_used() || config.phone_page.is_on());
+        let probe = used.map(|domain| DomainProbe {
+            sign_ins: domain.sign_ins.clone(),
+            node: node.clone(),
+            users: users.clone(),
+            alerts: alerts.clone(),
+            poll_s,
+        });
+        let review_interval = Duration::from_secs(poll_s.min(REVIEW_INTERVAL_S_MAX).into());
+        Self { local, domain, review_interval, probe, users: users.clone() }
+    }
+
+    async fn review(self: Arc<Self>) -> Infallible {
+        follow_groups(self.domain.as_deref(), &self.users, &self.local, self.review_interval).await
+    }
+}

@@ -1,0 +1,93 @@
+//! `PUT /api/v1/me/password`: people change the password of their own account.
+
+use axum::Extension;
+use axum::extract::{ConnectInfo, State};
+use axum::http::StatusCode;
+use axum::response::Response;
+use serde::Deserialize;
+use utoipa::ToSchema;
+use utoipa_axum::routes;
+
+use super::accounts::hashed;
+use crate::admin::auth::guesses::{Guesser, Page, locked_out};
+use crate::admin::auth::identity::{Identity, Proof};
+use crate::admin::auth::password::Verdict;
+use crate::admin::backend::account_book::{Account, AccountBook};
+use crate::admin::backend_slot::BackendSlot;
+use crate::admin::http::Caller;
+use crate::admin::http::json_body::{JsonBody, RequestBody};
+use crate::admin::http::response::{answer, problem};
+use crate::admin::routes::audit::Audit;
+use crate::admin::routes::responses::{Executed, Failed, Refused};
+use crate::admin::routes::state::{AdminState, Shared};
+use crate::admin::routes::table::RouteTable;
+use crate::admin::view::Done;
+use crate::admin::view::phone_problem::PhoneProblem;
+use crate::admin::view::role::Role;
+
+pub(super) fn declare(table: &mut RouteTable<AdminState>) {
+    table.add(routes!(change), Role::Viewer, Audit::Change("changed their own password"));
+}
+
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct OwnPassword {
+    old: String,
+    #[schema(min_length = 12)]
+    new: String,
+}
+
+impl RequestBody for OwnPassword {
+    const EXAMPLE: &str = r#"{"old": "...", "new": "..."}"#;
+}
+
+/// The answer to a domain account.
+pub(crate) const IS_OF_DOMAIN: &str = PhoneProblem::DomainPassword.text();
+pub(crate) const CHANGED: &str = "you have a new password; other pages must sign in again";
+
+impl OwnPassword {
+    /// Checks the old password, too: a page that was left open must not be enough. Returns the account as it was
+    /// checked, and the hash of the new password. Err: the answer to the request.
+    pub(crate) async fn check(
+        self,
+        slot: &BackendSlot,
+        by: Guesser,
+        name: &str,
+    ) -> Result<(Account, String), Response> {
+        let refused = |error| answer(Err(error));
+        let book = slot.backend().accounts().and_then(|store| store.load()).map_err(refused)?;
+        let account = book.account(name);
+        match (slot.guesses.check_local(by, name, account, self.old).await, account) {
+            (Verdict::Granted, Some(account)) => Ok((account.clone(), hashed(self.new).await.map_err(refused)?)),
+            (Verdict::LockedOut, _) => Err(locked_out()),
+            _ => Err(refused(PhoneProblem::WrongOldPassword.refused())),
+        }
+    }
+}
+
+/// Change the password of the account that sends this request. Its other sign-ins end.
+#[utoipa::path(
+    put, path = "/api/v1/me/password", operation_id = "changeOwnPassword", tag = "Account",
+    request_body = OwnPassword,
+    responses(Executed, Refused, Failed),
+)]
+async fn change(
+    State(state): Shared,
+    ConnectInfo(Caller(from)): ConnectInfo<Caller>,
+    Extension(Identity { name, proof, .. }): Extension<Identity>,
+    JsonBody(passwords): JsonBody<OwnPassword>,
+) -> Response {
+    let sign_in = match proof {
+        Proof::SignIn(sign_in) => sign_in,
+        Proof::Domain(_) => return problem(StatusCode::CONFLICT, IS_OF_DOMAIN),
+        _ => return problem(StatusCode::CONFLICT, "this request was not signed in with name and password"),
+    };
+    let by = Guesser { from: from.ip(), page: Page::Admin };
+    let (account, hash) = match passwords.check(&state.slot(), by, &name).await {
+        Ok(checked) => checked,
+        Err(refused) => return refused,
+    };
+    let change = move |book: &mut AccountBook| book.change_own_password(&sign_in, &account, hash.clone());
+    let changed = async { state.backend().accounts()?.change(Box::new(change)).await };
+    answer(changed.await.map(|()| Done::new(CHANGED)))
+}

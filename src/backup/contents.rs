@@ -1,0 +1,117 @@
+//! Reads a backup as it arrives, and keeps only the records that a restore can use.
+
+use std::io;
+
+use futures_util::TryStreamExt;
+
+use super::store_mark;
+use crate::accounts;
+use crate::actor::{personal_phone, record};
+use crate::admin::BackupParts;
+use crate::machine::alone::RecordKind;
+use crate::machine::restore::{Skip, Tally};
+use crate::phone_page::{dialling, tokens};
+use crate::settings::versions;
+use crate::setup::issued_tokens;
+use crate::store::backup::{Reader, bytes_of};
+use crate::store::{Record, removals};
+use crate::users::UserList;
+
+/// Memory for accounts, entered users and choices. 200,000 entered users need about 100 MiB.
+const SITE_BYTES_MAX: usize = 192 * 1024 * 1024;
+/// Memory for sessions and calls. Further ones are skipped: their clients sign in again.
+const DIALOGS_BYTES_MAX: usize = 64 * 1024 * 1024;
+/// State that the nodes build again by themselves, idempotency keys, join tokens, and past calls.
+const REBUILT: [&str; 7] = [
+    dialling::PREFIX,
+    issued_tokens::KEY,
+    "site/calls/",
+    "site/mail/",
+    "site/presence/",
+    "site/settings/turn",
+    "site/trunk/",
+];
+
+#[derive(Debug, thiserror::Error)]
+pub(super) enum ReadError {
+    #[error("the upload was cut off, or is too long: {0}")]
+    Upload(io::Error),
+    #[error("the file is {0}. Use another backup")]
+    Damaged(io::Error),
+    #[error("the accounts, entered users and choices in the file exceed {} MiB", SITE_BYTES_MAX >> 20)]
+    TooLarge,
+}
+
+#[derive(Default)]
+pub(super) struct Contents {
+    pub accounts: Option<Record>,
+    pub tokens: Option<Record>,
+    pub users: Vec<Record>,
+    pub choices: Vec<Record>,
+    pub removals: Vec<Record>,
+    pub mark: Option<Record>,
+    /// The newest version.
+    pub settings: Option<Record>,
+    pub dialogs: Dialogs,
+    /// Records of a kind that this version does not have.
+    pub others: Tally,
+    site_bytes: usize,
+}
+
+/// Sessions, and calls of the trunk.
+#[derive(Default)]
+pub(super) struct Dialogs {
+    pub records: Vec<Record>,
+    /// Those for which there was no room.
+    pub tally: Tally,
+    bytes: usize,
+}
+
+impl Contents {
+    pub async fn read(mut file: BackupParts) -> Result<Self, ReadError> {
+        let (mut reader, mut contents) = (Reader::default(), Self::default());
+        while let Some(part) = file.try_next().await.map_err(ReadError::Upload)? {
+            reader.push(&part).map_err(ReadError::Damaged)?;
+            reader.take_records().into_iter().try_for_each(|record| contents.add(record))?;
+        }
+        reader.finish().map_err(ReadError::Damaged)?;
+        Ok(contents)
+    }
+
+    fn add(&mut self, record: Record) -> Result<(), ReadError> {
+        let (key, bytes) = (record.key.clone(), bytes_of(&record));
+        match &*key {
+            accounts::records::KEY => self.accounts = Some(record),
+            tokens::KEY => self.tokens = Some(record),
+            store_mark::KEY => self.mark = Some(record),
+            key if key.starts_with(versions::PREFIX) => {
+                self.settings = self.settings.take().filter(|newer| *newer.key > *key).or(Some(record));
+            }
+            key if UserList::is_entered(key) => self.users.push(record),
+            key if key.starts_with(personal_phone::PREFIX) => self.choices.push(record),
+            key if key.starts_with(removals::PREFIX) => self.removals.push(record),
+            key if key.starts_with(record::WATCHES) => return Ok(()),
+            key => {
+                match RecordKind::of(key) {
+                    RecordKind::Session | RecordKind::Call => self.dialogs.add(record, bytes),
+                    RecordKind::Imported => {}
+                    _ if REBUILT.iter().any(|prefix| key.starts_with(prefix)) => {}
+                    _ => self.others.skip(Skip::Unreadable, key),
+                }
+                return Ok(());
+            }
+        }
+        self.site_bytes += bytes;
+        if self.site_bytes > SITE_BYTES_MAX { Err(ReadError::TooLarge) } else { Ok(()) }
+    }
+}
+
+impl Dialogs {
+    fn add(&mut self, record: Record, bytes: usize) {
+        if self.bytes + bytes > DIALOGS_BYTES_MAX {
+            return self.tally.skip(Skip::Ended, &record.key);
+        }
+        self.bytes += bytes;
+        self.records.push(record);
+    }
+}

@@ -1,0 +1,167 @@
+//! Backup and restore of a node that serves users.
+//!
+//! A backup has all records. A restore adds by meaning, and changes nothing that is here:
+//!
+//! | in the backup | restored |
+//! |---|---|
+//! | accounts, entered users | if they are missing, and were not removed after the backup |
+//! | chosen phones, missed calls, favourites | if the person has none here |
+//! | tokens of people and of the site | if they are missing, and were not revoked after the backup |
+//! | sessions of Lync clients, calls of the trunk | once, into a pair that has lost its store |
+//! | the site's settings | the newest version, if this site is not set up yet and has its key |
+//! | sign-ins at the pages | never |
+//! | users and contacts of files and Active Directory, presence | never: their sources are read again |
+
+mod accounts;
+mod choices;
+mod contents;
+pub(crate) mod nightly;
+mod report;
+pub(crate) mod routes;
+mod sessions;
+mod settings;
+mod store_mark;
+mod tokens;
+
+use std::sync::Arc;
+
+use self::contents::Contents;
+use self::nightly::NightlyBackups;
+use self::report::Report;
+use crate::accounts::Accounts;
+use crate::accounts::records::SiteAccounts;
+use crate::actor::node::Node;
+use crate::admin::{BackupParts, NotDone, RestoredView, ServiceView, TroubleView};
+use crate::feature::{Context, Feature};
+use crate::memory::{ListSize, MemoryLimit};
+use crate::settings::{NodeSettings, Settings};
+use crate::store::backup::{self, Snapshot};
+use crate::store::removals::{self, Removals};
+use crate::store::{Record, Records};
+use crate::supervision::spec::ChildSpec;
+use crate::users::UserList;
+use crate::users::feature::Users;
+
+pub(crate) struct Backups {
+    node: Arc<Node>,
+    users: Arc<Users>,
+    accounts: Arc<SiteAccounts>,
+    /// `None`: the node has no configuration file.
+    settings: Option<Arc<NodeSettings>>,
+    /// `None`: the node writes no nightly backups.
+    nightly: Option<Arc<NightlyBackups>>,
+    /// Locked during a restore, which holds the records of a backup in memory.
+    restoring: tokio::sync::Mutex<()>,
+}
+
+impl Feature for Backups {
+    fn children(self: Arc<Self>) -> Vec<ChildSpec> {
+        let Some(nightly) = self.nightly.clone() else { return Vec::new() };
+        let parts = (nightly, self.node.records.clone());
+        vec![ChildSpec::task("backup", parts, |(nightly, records)| async move { nightly.run(&records).await })]
+    }
+
+    fn alerts(&self) -> Vec<TroubleView> {
+        self.nightly.iter().filter_map(|nightly| nightly.alert()).collect()
+    }
+
+    fn describe(&self, service: &mut ServiceView) {
+        service.backup = self.nightly.as_ref().map(|nightly| nightly.view());
+    }
+}
+
+/// All records of this node's copy, and their approximate size.
+async fn snapshot(records: &Records) -> (Snapshot, usize) {
+    // Err: there is no quorum. An earlier backup has usually marked the store.
+    let _ = store_mark::set(records).await;
+    records.snapshot()
+}
+
+/// A restore has stopped half-way.
+fn interrupted(error: impl std::fmt::Display) -> NotDone {
+    NotDone::Failed(format!("the restore is not complete; run it again: {error}"))
+}
+
+/// The same records, if the voters have the memory for their users.
+async fn if_they_fit(
+    list: Arc<UserList>,
+    saved: Vec<Record>,
+    voters: Option<Vec<MemoryLimit>>,
+) -> Result<Vec<Record>, NotDone> {
+    let checking = tokio::task::spawn_blocking(move || {
+        let (mut size, mut written) = (ListSize::default(), 0);
+        for (user, is_saved) in list.entered_with(&saved) {
+            size.add_user(&user.appearance, &user.person);
+            written += usize::from(is_saved);
+        }
+        size.too_large(written, 0, voters.as_deref()).map_or(Ok(saved), |problem| {
+            let hint = "raise the memory limit of each node and of the witness";
+            Err(NotDone::Refused(format!("nothing was restored: {}; {hint}", problem.allowed)))
+        })
+    });
+    checking.await.map_err(interrupted)?
+}
+
+impl Backups {
+    pub fn new(context: &Context<'_>, users: &Arc<Users>, accounts: &Accounts, settings: &Settings) -> Self {
+        Self {
+            node: context.node.clone(),
+            users: users.clone(),
+            accounts: accounts.local.clone(),
+            settings: settings.process.clone(),
+            nightly: NightlyBackups::of(context.config, context.data_dir().is_some()),
+            restoring: tokio::sync::Mutex::default(),
+        }
+    }
+
+    pub async fn backup_file(&self) -> Result<Vec<u8>, NotDone> {
+        let records = &self.node.records;
+        records.store().catch_up().await.map_err(|error| NotDone::Failed(error.to_string()))?;
+        let (snapshot, _) = snapshot(records).await;
+        tokio::task::spawn_blocking(|| backup::write(snapshot))
+            .await
+            .map_err(|error| NotDone::Failed(error.to_string()))
+    }
+
+    /// Reads the whole file before it changes anything. `memory_limits`: those of the other voters.
+    pub async fn restore_file(
+        &self,
+        file: BackupParts,
+        also_removed: bool,
+        memory_limits: impl Future<Output = Option<Vec<MemoryLimit>>>,
+    ) -> Result<RestoredView, NotDone> {
+        if self.node.serves_alone {
+            return Err(NotDone::Refused("nothing was restored: this node serves alone; wait for a quorum".to_owned()));
+        }
+        let busy = |_| NotDone::Refused("nothing was restored: another restore runs at this node".to_owned());
+        let _only_one = self.restoring.try_lock().map_err(busy)?;
+        let refused = |error: &dyn std::fmt::Display| NotDone::Refused(format!("nothing was restored: {error}"));
+        let contents = Contents::read(file).await.map_err(|error| refused(&error))?;
+        let records = &self.node.records;
+        records.store().catch_up().await.map_err(interrupted)?;
+        let saved_users = if_they_fit(self.users.list.clone(), contents.users, memory_limits.await).await?;
+        let saved_removals = Arc::new(Removals::of(&contents.removals).map_err(|error| refused(&error))?);
+        let removals = Removals::of(&records.store().scan(removals::PREFIX)).map_err(|error| refused(&error))?;
+        let is_revoked = {
+            let (removals, saved) = (Arc::new(removals), saved_removals.clone());
+            move |right: &str| removals.has_since(&saved, right)
+        };
+        let is_removed = {
+            let is_revoked = is_revoked.clone();
+            move |right: &str| !also_removed && is_revoked(right)
+        };
+
+        records.add_removals(&saved_removals).await.map_err(interrupted)?;
+        let accounts = accounts::restore(&self.accounts, contents.accounts, is_removed.clone()).await?;
+        // Before the users: a client that signs in as soon as its user is back must find the chosen phone.
+        let choices = choices::restore(records, contents.choices, &is_revoked).await.map_err(interrupted)?;
+        let tokens = tokens::restore(records, contents.tokens, &is_revoked).await.map_err(interrupted)?;
+        let users = self.users.list.restore(saved_users, is_removed).await.map_err(interrupted)?;
+        self.users.list.rebuild().await;
+        self.users.use_list();
+        let sessions = sessions::restore(&self.node, contents.dialogs, contents.mark).await?;
+        // Last, because a new gateway replaces this one then.
+        let settings = settings::restore(records, self.settings.as_deref(), contents.settings).await?;
+        Ok(Report { settings, accounts, users, choices, sessions, tokens, others: contents.others }.view())
+    }
+}

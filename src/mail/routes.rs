@@ -1,0 +1,28 @@
+//! `POST /api/v1/mail/test`.
+
+use axum::extract::State;
+use axum::response::Response;
+use utoipa_axum::routes;
+
+use crate::admin::http::response::answer;
+use crate::admin::routes::audit::Audit;
+use crate::admin::routes::responses::{Executed, Failed, Refused};
+use crate::admin::routes::state::{AdminState, Shared};
+use crate::admin::routes::table::RouteTable;
+use crate::admin::view::role::Role;
+
+pub(crate) fn declare(table: &mut RouteTable<AdminState>) {
+    table.add(routes!(test_mail), Role::Operator, Audit::Change("sent a test mail"));
+}
+
+/// Send a test mail from this node to the recipients of alerts.
+#[utoipa::path(
+    post,
+    path = "/api/v1/mail/test",
+    operation_id = "testMail",
+    tag = "Act",
+    responses(Executed, Refused, Failed)
+)]
+async fn test_mail(State(state): Shared) -> Response {
+    answer(state.backend().test_mail().await)
+}

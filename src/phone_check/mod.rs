@@ -1,0 +1,133 @@
+//! Tests phones over one link, with the same driver as a serving node: for `lyncpin check-phones` and the admin page.
+
+mod asterisk;
+pub(crate) mod conversation;
+mod function;
+mod phone_systems;
+pub(crate) mod routes;
+mod trial;
+mod view;
+
+use std::sync::Arc;
+use std::time::Instant;
+
+use tokio::sync::{Semaphore, oneshot};
+
+use self::asterisk::Findings;
+pub(crate) use self::function::ANSWER;
+use self::function::functions;
+use crate::actor::node::Node;
+use crate::actor::worker_threads::block_on;
+use crate::admin::{self, LinkTestView, PhoneTestView};
+use crate::config::{Config, Cti};
+use crate::feature::{Context, Feature};
+use crate::users::UserList;
+
+/// An administrator's requests to the phone systems. Each uses a connection of its own.
+pub struct PhoneCheck {
+    pub(crate) link_tests: LinkTests,
+    pub(crate) node: Arc<Node>,
+    pub(crate) users: Arc<UserList>,
+}
+
+impl Feature for PhoneCheck {}
+
+impl PhoneCheck {
+    pub(crate) fn new(context: &Context<'_>, users: &Arc<UserList>) -> Self {
+        Self { link_tests: LinkTests::of(context.config), node: context.node.clone(), users: users.clone() }
+    }
+}
+
+/// Logs in, and lists what users can do with each phone. `ring_from`: also calls the phones from this one.
+pub async fn check_link(
+    link: &Cti,
+    system: Option<String>,
+    phones: impl Iterator<Item = &String>,
+    ring_from: Option<&str>,
+) -> LinkTestView {
+    let mut found = LinkTestView {
+        link: link.name.clone(),
+        system,
+        address: link.address_shown(),
+        logged_in_ms: None,
+        trouble: None,
+        advice: None,
+        phones: Vec::new(),
+    };
+    let started_at = Instant::now();
+    let (mut conversation, mut findings) = match Findings::begin(link).await {
+        Ok(begun) => begun,
+        Err(problem) => return LinkTestView { trouble: Some(problem), ..found },
+    };
+    found.logged_in_ms = Some(started_at.elapsed().as_millis() as u64);
+    found.trouble = findings.of_link().await;
+    let mut offered = conversation.features().await;
+    for phone in phones {
+        if link.has_features_by_phone() {
+            offered = conversation.features_of(Some(phone.clone())).await;
+        }
+        let mut functions = functions(&mut conversation, phone, offered.as_ref()).await;
+        findings.of_phone(&mut functions);
+        if let Some(caller) =
+            ring_from.filter(|caller| caller != phone && functions.iter().all(|one| one.is_possible()))
+        {
+            trial::run(&mut conversation, caller, phone, &mut functions).await;
+        }
+        found.phones.push(PhoneTestView { phone: phone.clone(), functions });
+    }
+    found.advice = findings.advice(conversation.advice);
+    conversation.end().await;
+    found
+}
+
+/// Tests for the admin page, one at a time: each takes a login of the phone system.
+pub(super) struct LinkTests {
+    links: Vec<(Cti, Option<String>)>,
+    permit: Arc<Semaphore>,
+}
+
+impl LinkTests {
+    pub fn of(config: &Config) -> Self {
+        let links = config.cti.iter().map(|link| (link.clone(), config.system_of(link))).collect();
+        Self { links, permit: Arc::new(Semaphore::new(1)) }
+    }
+
+    /// For other links, with the same limit of one test at a time.
+    pub fn with_links_of(&self, config: &Config) -> Self {
+        Self { permit: self.permit.clone(), ..Self::of(config) }
+    }
+
+    pub async fn run(&self, link: &str, phone: Option<String>) -> Result<LinkTestView, admin::NotDone> {
+        let (config, system) = self.link(link)?;
+        self.exclusively(move || async move { check_link(&config, system, phone.iter(), None).await }).await
+    }
+
+    /// The settings of a link, and its phone system.
+    pub fn link(&self, name: &str) -> Result<(Cti, Option<String>), admin::NotDone> {
+        let found = self.links.iter().find(|(config, _)| config.name == name).cloned();
+        found.ok_or_else(|| admin::NotDone::Refused(format!("this node has no link {name}")))
+    }
+
+    /// Runs a conversation with a phone system, unless another one is running.
+    pub async fn exclusively<T: Send + 'static, F: Future<Output = T>>(
+        &self,
+        converse: impl FnOnce() -> F + Send + 'static,
+    ) -> Result<T, admin::NotDone> {
+        let busy = |_| admin::NotDone::Refused("another test is running; try again in a moment".to_owned());
+        let permit = self.permit.clone().try_acquire_owned().map_err(busy)?;
+        let (reply, receiver) = oneshot::channel();
+        // On a thread of its own: the threads of the users have other work.
+        let test = move || {
+            let result = block_on(converse());
+            // Before the reply, which the next test may follow at once.
+            drop(permit);
+            // Err: the administrator no longer waits.
+            let _ = reply.send(result);
+        };
+        let begun = std::thread::Builder::new().name("link-test".into()).spawn(test);
+        begun.map_err(|reason| admin::NotDone::Failed(format!("the test cannot be started: {reason}")))?;
+        receiver.await.map_err(|_| {
+            admin::NotDone::Failed("the test failed internally; please report the panic in the log".into())
+        })
+    }
+}

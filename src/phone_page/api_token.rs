@@ -1,0 +1,80 @@
+//! Issues and revokes the tokens of programs. A person's token names its user, whose record has its hash.
+
+use base64::Engine;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+
+use super::token_view::{CreatedTokenView, NewToken};
+use crate::accounts::phone_holders::has_ended;
+use crate::admin::auth::identity::{hashed_token, random_text};
+use crate::admin::backend::{Backend, NotDone};
+use crate::admin::http::json_body::RequestBody;
+use crate::admin::view::Done;
+use crate::admin::view::phone_problem::PhoneProblem;
+use crate::clock::now_ms;
+use crate::machine::api_token::{ApiToken, TokenHolder, TokenRefusal, Tokens};
+use crate::machine::personal_phone::PhoneAccount;
+
+pub(crate) const PERSONAL_PREFIX: &str = "lyncpin-personal-";
+pub(crate) const SITE_PREFIX: &str = "lyncpin-site-";
+
+impl RequestBody for NewToken {
+    const EXAMPLE: &str = r#"{"name": "CRM", "scope": "dial"}, with the scope dial or events"#;
+}
+
+/// A random token that names its user. `None`: the kernel provides no random numbers.
+pub(crate) fn token_naming(prefix: &str, user: &str) -> Option<String> {
+    Some(format!("{prefix}{}.{}", URL_SAFE_NO_PAD.encode(user), random_text()?))
+}
+
+pub(crate) fn user_of(prefix: &str, token: &str) -> Option<String> {
+    let (user, _) = token.strip_prefix(prefix)?.split_once('.')?;
+    String::from_utf8(URL_SAFE_NO_PAD.decode(user).ok()?).ok()
+}
+
+/// `person`: the user and the account; `None` for a token of the site.
+pub(crate) async fn issue(
+    node: &dyn Backend,
+    person: Option<(String, PhoneAccount)>,
+    NewToken { name, scope }: NewToken,
+) -> Result<CreatedTokenView, NotDone> {
+    let (user, account) = person.unzip();
+    let token = match &user {
+        Some(user) => token_naming(PERSONAL_PREFIX, user),
+        None => random_text().map(|random| format!("{SITE_PREFIX}{random}")),
+    };
+    let token = token.ok_or_else(|| PhoneProblem::Internal.failed())?;
+    let (id, book, address) = (hashed_token(&token), node.accounts()?.load()?, user.clone());
+    let holder = account.map(|account| TokenHolder { account, next_account: None, is_suspended: false });
+    let stored = ApiToken { id: id.clone(), name: name.trim().to_owned(), scope, created_ms: now_ms(), holder };
+    let add = move |tokens: &mut Tokens| {
+        if let Some(user) = &address {
+            tokens.all.retain(|token| !has_ended(&book, user, token));
+        }
+        tokens.add(&stored).map_err(|refusal| match refusal {
+            TokenRefusal::Name => PhoneProblem::TokenName.refused(),
+            TokenRefusal::NameTaken => PhoneProblem::TokenNameTaken.refused(),
+            TokenRefusal::Limit => PhoneProblem::TooManyTokens.refused(),
+        })
+    };
+    node.phone()?.change_tokens(user, Box::new(add)).await?;
+    Ok(CreatedTokenView { id, token })
+}
+
+/// Succeeds also if the token is gone already, so that the request can be repeated.
+pub(crate) async fn revoke(node: &dyn Backend, user: Option<String>, id: String) -> Result<Done, NotDone> {
+    let backend = node.phone()?;
+    let tokens = match &user {
+        Some(user) => backend.load(user)?.tokens,
+        None => backend.site_tokens()?,
+    };
+    let done = match tokens.find(&id) {
+        Some(token) => format!("the token {} is revoked", token.name),
+        None => "there is no such token".to_owned(),
+    };
+    let remove = move |tokens: &mut Tokens| {
+        tokens.all.retain(|token| token.id != id);
+        Ok(())
+    };
+    backend.change_tokens(user, Box::new(remove)).await?;
+    Ok(Done::new(done))
+}

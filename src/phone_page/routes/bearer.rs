@@ -1,0 +1,70 @@
+//! The sender of a request: a page with its sign-in, or a program with a token.
+
+use std::sync::Arc;
+
+use axum::http::{HeaderMap, header};
+
+use super::identity::{self, Owner};
+use super::state::PhoneState;
+use crate::accounts::phone_holders::may_use;
+use crate::admin::auth::identity::hashed_token;
+use crate::admin::backend::NotDone;
+use crate::admin::view::phone_problem::PhoneProblem;
+use crate::machine::api_token::TokenScope;
+use crate::phone_page::api_token::{PERSONAL_PREFIX, SITE_PREFIX, user_of};
+
+#[derive(Clone)]
+pub(super) enum Bearer {
+    SignIn(Arc<Owner>),
+    Personal { user: String, id: String },
+    Site { id: String },
+}
+
+impl Bearer {
+    /// The sender as the request claims it. [`Self::refusal`] checks the claim.
+    pub fn of(headers: &HeaderMap) -> Option<Self> {
+        let token = headers.get(header::AUTHORIZATION)?.to_str().ok()?.strip_prefix("Bearer ")?;
+        let id = hashed_token(token);
+        Some(match user_of(PERSONAL_PREFIX, token) {
+            Some(user) => Self::Personal { user, id },
+            None if token.starts_with(SITE_PREFIX) => Self::Site { id },
+            None => Self::SignIn(Arc::new(Owner { user: identity::user_of(token)?, sign_in: id })),
+        })
+    }
+
+    /// The hash of its token.
+    pub fn id(&self) -> &str {
+        match self {
+            Self::SignIn(owner) => &owner.sign_in,
+            Self::Personal { id, .. } | Self::Site { id } => id,
+        }
+    }
+
+    /// `None`: it acts for all people.
+    pub fn user(&self) -> Option<&str> {
+        match self {
+            Self::SignIn(owner) => Some(&owner.user),
+            Self::Personal { user, .. } => Some(user),
+            Self::Site { .. } => None,
+        }
+    }
+
+    /// Why it may not use a route now. `needed`: `None` if the route requires a sign-in. Err: the node cannot check it.
+    pub fn refusal(&self, state: &PhoneState, needed: Option<TokenScope>) -> Result<Option<PhoneProblem>, NotDone> {
+        let node = state.backend();
+        let backend = node.phone()?;
+        let scope = match self {
+            Self::SignIn(owner) => return Ok((!state.is_valid(owner)?).then_some(PhoneProblem::SignedOut)),
+            Self::Personal { user, id } => {
+                let (phone, book) = (backend.load(user)?, node.accounts()?.load()?);
+                let token = phone.tokens.find(id).filter(|token| may_use(backend, &book, user, &phone, token));
+                token.filter(|_| backend.has_phone(user)).map(|token| token.scope)
+            }
+            Self::Site { id } => backend.site_tokens()?.find(id).map(|token| token.scope),
+        };
+        Ok(match scope {
+            None => Some(PhoneProblem::TokenInvalid),
+            Some(_) => (scope != needed).then_some(PhoneProblem::TokenScope),
+        })
+    }
+}

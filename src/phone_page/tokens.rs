@@ -1,0 +1,46 @@
+//! Stores the tokens of programs: those of the site in one record, and a person's own in the person's record.
+
+use super::{Phones, not_stored};
+use crate::actor::personal_phone::key;
+use crate::admin::{NotDone, TokensChange};
+use crate::clock::now_ms;
+use crate::machine::api_token::{ApiToken, Tokens};
+use crate::machine::personal_phone::PersonalPhone;
+use crate::store::RecordBody;
+
+pub(crate) const KEY: &str = "site/tokens/all";
+
+impl RecordBody for Tokens {
+    const KIND: u8 = 83;
+    const KEYS: &'static [&'static str] = &["/id"];
+}
+
+impl Phones {
+    /// `None`: those of the site.
+    pub(super) fn tokens_of(&self, user: Option<&str>) -> Result<Tokens, NotDone> {
+        if let Some(user) = user {
+            return Ok(self.record(user).tokens);
+        }
+        let loaded = self.node.records.load::<Tokens>(KEY).map_err(|error| NotDone::Failed(error.to_string()))?;
+        Ok(loaded.map(|loaded| loaded.value).unwrap_or_default())
+    }
+
+    pub(super) async fn edit_tokens(&self, user: Option<&str>, change: TokensChange) -> Result<(), NotDone> {
+        // The change could be lost when the node rejoins.
+        if self.node.serves_alone {
+            return Err(not_stored("this node serves alone"));
+        }
+        self.node.records.store().catch_up().await.map_err(not_stored)?;
+        let before = self.tokens_of(user)?;
+        let mut after = before.clone();
+        change(&mut after)?;
+        // A removal is noted before it is made, so that no restore undoes it.
+        let removed: Vec<String> =
+            before.all.iter().filter(|token| after.find(&token.id).is_none()).map(ApiToken::right).collect();
+        self.node.records.note_removed(&removed, now_ms()).await.map_err(not_stored)?;
+        match user {
+            Some(user) => self.edit(&key(user), &|phone: &mut PersonalPhone| change(&mut phone.tokens)).await,
+            None => self.edit::<Tokens>(KEY, &change).await,
+        }
+    }
+}

@@ -1,0 +1,291 @@
+//! The node's child that synchronises presence, and what administrators see of it.
+
+use std::convert::Infallible;
+use std::sync::{Arc, Weak};
+use std::time::Duration;
+
+use tokio::sync::mpsc::{Receiver, Sender};
+use tokio::task::spawn_blocking;
+use tokio::time::{Instant, sleep};
+
+use super::machine::pool::Delayed;
+use crate::actor::messages::AskCentre;
+use crate::actor::node::Node;
+use crate::admin::{PresencePoolView, PresenceView, ServiceView, TroubleView};
+use crate::config::{Config, PresencePool};
+use crate::cti::centre::CentreAsk;
+use crate::feature::start_error::StartError;
+use crate::feature::tls::Engines;
+use crate::feature::{Context, Feature};
+use crate::presence::pool::{Control, PoolEvent, PoolRequest, connect_among};
+use crate::presence::{ConnectPool, PoolState, PresenceState, RulesFile, Setup, domains_without_pool, run_until};
+use crate::supervision::child::{Exit, StopSignal};
+use crate::supervision::spec::ChildSpec;
+use crate::transport::{ConnectOptions, Connector, Gate, TlsClient, TlsEngine, TlsError, chain, watch};
+
+/// Pause before a pool's certificate is loaded again.
+const CERTIFICATE_RETRY_DELAY: Duration = Duration::from_secs(5);
+/// How often the list of users is checked for a change.
+const DOMAINS_EVERY: Duration = Duration::from_secs(2);
+/// Silence after which the kernel probes a front end. An idle connection carries the choices that people make in Lync.
+const PROBE_AFTER_S: u64 = 2;
+
+/// The synchronisation of a node that has Lync pools.
+pub(crate) struct Presence {
+    config: Arc<Config>,
+    node: Arc<Node>,
+    /// For pools without certificates of their own.
+    engine: Option<Arc<dyn TlsEngine>>,
+    rules: Arc<RulesFile>,
+    state: PresenceState,
+    control: Control,
+}
+
+impl Feature for Presence {
+    /// The worker ends by itself at a stop, because it must first free its seat.
+    fn children(self: Arc<Self>) -> Vec<ChildSpec> {
+        vec![ChildSpec::new("presence", move |starter| {
+            starter.local_task(|stop, _| self.clone().run(stop));
+            std::future::ready(Ok(()))
+        })]
+    }
+
+    fn describe(&self, service: &mut ServiceView) {
+        service.presence = Some(self.view());
+    }
+
+    fn alerts(&self) -> Vec<TroubleView> {
+        let mut alerts = Vec::new();
+        if let Some(first) = self.rules.problems().first() {
+            let place = [first.file.clone(), first.line.map(|line| format!("line {line}"))];
+            let place: Vec<String> = place.into_iter().flatten().collect();
+            alerts.push(TroubleView {
+                what: "presence_rules".to_owned(),
+                says: format!(
+                    "the rules of presence cannot be used, the last good ones stay in force: {}: {}",
+                    place.join(", "),
+                    first.allowed
+                ),
+                remedy: format!("{}; `lyncpin check-config` lists every fault", first.remedy),
+            });
+        }
+        alerts.extend(self.state.get().pools.into_iter().flat_map(|pool| self.alerts_of(pool)));
+        for (what, says, hint) in self.state.notices().lines() {
+            alerts.push(TroubleView { what: what.to_owned(), says, remedy: hint.to_owned() });
+        }
+        alerts
+    }
+}
+
+impl Presence {
+    /// `None`: no pool is configured.
+    pub fn new(context: &Context<'_>) -> Option<Self> {
+        let Context { config, node, copies, engines, .. } = *context;
+        config.presence.is_used().then(|| Self {
+            config: Arc::new(config.clone()),
+            node: node.clone(),
+            engine: engines.client(),
+            rules: Arc::new(RulesFile::open(&config.presence, copies.cloned())),
+            state: PresenceState::default(),
+            control: Control::default(),
+        })
+    }
+
+    async fn run(self: Arc<Self>, mut stop: StopSignal) -> Exit {
+        tokio::select! {
+            () = run_until(setup(&self.config, &self.node, &self, self.engine.clone()), stop.stopped()) => Exit::Normal,
+            never = Self::check_domains(&self.node, &self.config.presence.pools) => match never {},
+            never = self.follow_rules() => match never {},
+        }
+    }
+
+    async fn follow_rules(&self) -> Infallible {
+        let Some(period) = seconds(self.config.presence.reload_s) else { return std::future::pending().await };
+        loop {
+            sleep(period).await;
+            let rules = self.rules.clone();
+            // Err: it has panicked. The former rules stay in force.
+            let _ = spawn_blocking(move || rules.look()).await;
+        }
+    }
+
+    /// Tries refused requests again.
+    pub fn retry(&self) {
+        self.control.retry();
+    }
+
+    fn view(&self) -> PresenceView {
+        let state = self.state.get();
+        let pools = state.pools.into_iter().map(|pool| PresencePoolView {
+            name: pool.name,
+            is_up: pool.is_up,
+            why: pool.why,
+            people: pool.people,
+            refused: pool.refused,
+        });
+        PresenceView { works_here: state.works_here, people: state.people, pools: pools.collect() }
+    }
+
+    fn alerts_of(&self, pool: PoolState) -> Vec<TroubleView> {
+        let (name, progress) = (&pool.name, self.control.progress(&pool.name));
+        let down = pool.why.filter(|_| !pool.is_up).map(|reason| {
+            let wait_s = progress.next_attempt.map_or(0, |at| (at - Instant::now()).as_millis().div_ceil(1_000));
+            TroubleView {
+                what: "presence_pool".to_owned(),
+                says: format!("the Lync pool {name} gets no presence: {reason}"),
+                remedy: format!(
+                    "see docs/features/presence.md#if-it-does-not-work; the next attempt is in {wait_s} s, or at once \
+                     after `lyncpin ctl reload`"
+                ),
+            }
+        });
+        let refused = pool.last_refusal.map(|reason| TroubleView {
+            what: "presence_person".to_owned(),
+            says: format!(
+                "the Lync pool {name} accepts no presence for {}, the last one because {reason}",
+                people(pool.refused)
+            ),
+            remedy: "remove that cause, then run `lyncpin ctl reload`; otherwise the next attempt is within an hour"
+                .to_owned(),
+        });
+        let delayed = progress.delayed.map(|Delayed { count, sip, why: reason }| TroubleView {
+            what: "presence_delayed".to_owned(),
+            says: format!(
+                "the presence of {} is delayed at the Lync pool {name}, that of {sip} because {reason}",
+                people(count)
+            ),
+            remedy: "the node retries automatically; if this lasts, see the event log of the pool".to_owned(),
+        });
+        [down, refused, delayed].into_iter().flatten().collect()
+    }
+
+    /// Logs the users without a pool whenever they change. A site may intend that, so it is no trouble of the status:
+    /// a trouble forbids upgrades.
+    async fn check_domains(node: &Node, pools: &[PresencePool]) -> Infallible {
+        let (mut checked, mut logged) = (Weak::new(), None);
+        loop {
+            let (users, pools) = (node.rules.load().directory.clone(), pools.to_vec());
+            if !Weak::ptr_eq(&checked, &Arc::downgrade(&users)) {
+                checked = Arc::downgrade(&users);
+                // Err: it has panicked.
+                let found = spawn_blocking(move || domains_without_pool(&users, &pools)).await.unwrap_or_default();
+                if let Some(new) = found.as_ref().filter(|new| logged.as_ref() != Some(*new)) {
+                    tracing::warn!("{}; {}", new.allowed, new.remedy);
+                }
+                logged = found;
+            }
+            sleep(DOMAINS_EVERY).await;
+        }
+    }
+}
+
+fn people(count: usize) -> String {
+    format!("{count} {}", if count == 1 { "person" } else { "people" })
+}
+
+fn setup(config: &Arc<Config>, node: &Arc<Node>, presence: &Presence, engine: Option<Arc<dyn TlsEngine>>) -> Setup {
+    let centres = config.cti.iter().filter(|link| link.address.system.facts().is_contact_centre);
+    let centres = centres.map(|link| config.system_of(link).map(Arc::from)).collect();
+    let shared = || node.clone();
+    let (listing, asking, acting, leaving, counting) = (shared(), shared(), shared(), shared(), shared());
+    Setup {
+        records: node.records.clone(),
+        clock: node.clock,
+        pools: config.presence.pools.clone(),
+        rules: presence.rules.clone(),
+        board: node.centre.clone(),
+        centres,
+        directory: Box::new(move || listing.rules.load().directory.clone()),
+        ask_centre: Box::new(move |system, ask| {
+            // Every link may report statuses. One that is up sets them.
+            let is_for_all = ask == CentreAsk::Follow;
+            let links = asking.links.iter().filter(|entry| entry.system.as_deref() == system.as_deref());
+            let links = links.filter(|entry| is_for_all || entry.is_up());
+            for link_handle in links.take(if is_for_all { usize::MAX } else { 1 }).filter_map(|entry| entry.mail()) {
+                // Err: the mailbox is full. A status that does not appear is set again.
+                let _ = link_handle.centre.try_send(AskCentre(ask.clone()));
+            }
+        }),
+        connect: connect_pool(config.clone(), engine, node.gate(), presence.control.clone()),
+        may_act: Box::new(move || acting.may_act()),
+        is_leaving: Box::new(move || leaving.is_draining() && leaving.records.store().members().len() > 1),
+        count: Box::new(move |direction| counting.counters.count("presence", direction)),
+        state: presence.state.clone(),
+    }
+}
+
+fn connect_pool(config: Arc<Config>, shared: Option<Arc<dyn TlsEngine>>, gate: Gate, control: Control) -> ConnectPool {
+    Box::new(move |pool, requests, events| {
+        Box::pin(serve(config.clone(), shared.clone(), gate.clone(), control.clone(), pool, requests, events))
+    })
+}
+
+async fn serve(
+    config: Arc<Config>,
+    shared: Option<Arc<dyn TlsEngine>>,
+    gate: Gate,
+    control: Control,
+    pool: PresencePool,
+    requests: Receiver<PoolRequest>,
+    events: Sender<PoolEvent>,
+) {
+    let has_pool_tls = pool.cert.is_some() || pool.ca.is_some();
+    let (engine, pool_tls) = match has_pool_tls && pool.is_secure() {
+        false => (shared, None),
+        true => loop {
+            match engines(&config, &pool) {
+                Ok(engines) => break (engines.client(), engines.first()),
+                Err(reason) => {
+                    let reason = format!("its certificates cannot be used: {}", chain(&reason));
+                    // Err: the worker has ended, and with it this task.
+                    let _ = events.send(PoolEvent::Down { why: reason }).await;
+                    sleep(CERTIFICATE_RETRY_DELAY).await;
+                }
+            }
+        },
+    };
+    let renewing = async {
+        match (pool_tls, seconds(config.sip.tls.reload_s)) {
+            (Some(pool_tls), Some(period)) => {
+                let pool_tls: Arc<dyn TlsClient> = pool_tls;
+                let name = pool.name.clone();
+                let report = move |outcome: Result<(), TlsError>| match outcome {
+                    Ok(()) => tracing::info!(pool = name, "certificates reloaded; connections from now on use them"),
+                    Err(reason) => tracing::error!(pool = name, "the new certificates are rejected: {reason}"),
+                };
+                watch(pool_tls, period, report).await;
+            }
+            _ => std::future::pending().await,
+        }
+    };
+    let options = ConnectOptions { keepalive_s: PROBE_AFTER_S, ..ConnectOptions::default() };
+    let connector = Connector::new(options, engine).behind(gate);
+    tokio::select! {
+        () = connect_among(&config.presence.pools, &pool, connector, &control, requests, events) => {}
+        () = renewing => {}
+    }
+}
+
+/// The engines for a pool with certificates of its own.
+fn engines(config: &Config, pool: &PresencePool) -> Result<Engines, StartError> {
+    let mut of_pool = Config { sip: config.sip.clone(), ..Config::default() };
+    of_pool.sip.listen.clear();
+    let tls = &mut of_pool.sip.tls;
+    if pool.cert.is_some() {
+        (tls.cert, tls.key) = (pool.cert.clone(), pool.key.clone());
+    }
+    tls.ca = pool.ca.clone().or(tls.ca.take());
+    Engines::new(&of_pool, None)
+}
+
+/// Loads the certificates of every pool, as the connections do.
+pub fn check_pool_certificates(config: &Config) -> Vec<(usize, StartError)> {
+    let has_pool_tls = |pool: &PresencePool| pool.is_secure() && (pool.cert.is_some() || pool.ca.is_some());
+    let pools = config.presence.pools.iter().enumerate().filter(|(_, pool)| has_pool_tls(pool));
+    pools.filter_map(|(at, pool)| Some((at, engines(config, pool).err()?))).collect()
+}
+
+/// A period of the configuration; 0: never.
+fn seconds(period_s: u32) -> Option<Duration> {
+    (period_s > 0).then(|| Duration::from_secs(period_s.into()))
+}

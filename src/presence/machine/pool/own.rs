@@ -1,0 +1,308 @@
+//! One person's presence: what Lync has, what we want there, and what we have reported.
+
+use std::sync::Arc;
+
+use super::changes::{Changes, is_shown_as};
+use super::io::{Choice, PoolEvent, PoolMemory};
+use super::table::{SELF, Table};
+use crate::id::Moment;
+use crate::presence::machine::document::{
+    Categories, Fault, Publication, Publish, USER_STATE, WRONG_VERSION, class_of,
+};
+use crate::presence::machine::rules::CALL_TOKEN;
+use crate::presence::machine::{EndpointStates, LyncPresence, Origin};
+
+/// Consecutive conflicts after which the table is read again.
+const CONFLICTS_MAX: u32 = 3;
+/// After a publication, a different presence is only reported if it stays. The server computes what it shows, and can
+/// still show the former one.
+const SETTLE_MS: u64 = 2_000;
+
+/// ```text
+///           want                  changes of the table
+///  wanted ────────▶ open request ─────────────────────▶ published
+///     ▲                  │  ▲
+///     └── connection lost┘  └─ conflict: with the present versions, and a newer wish if there is one
+/// ```
+#[derive(Debug)]
+pub(super) struct OwnPresence {
+    /// The instance of our own device.
+    device: u32,
+    table: Table,
+    pub memory: PoolMemory,
+    /// The memory that was reported last.
+    remembered: PoolMemory,
+    /// Choices that the pool has lost, until it has them again or the person has chosen something else.
+    lost: Vec<Choice>,
+    /// A lost choice was published again, and nothing after it. Until Lync shows it, what it shows can look like ours.
+    is_restored: bool,
+    /// The pool does not accept our device, or a lost choice. Both wait until the table is read again.
+    is_refused: bool,
+    /// Our text was published again with its range. That is tried once, because a pool may ignore the range.
+    is_text_limited: bool,
+    /// The newest presence that has not been sent.
+    wanted: Option<LyncPresence>,
+    /// The wanted states of our endpoint. `None`: not known yet.
+    states: Option<EndpointStates>,
+    open: Option<Open>,
+    settled_at: Moment,
+    reported: Option<Reported>,
+    /// The choice that was in force at the last report.
+    reported_choice: Option<Choice>,
+}
+
+/// The presence that others see, and our part in it.
+#[derive(Debug, PartialEq, Eq)]
+struct Reported {
+    presence: LyncPresence,
+    is_own: bool,
+    /// `None`: the person's own client has caused it.
+    origin: Option<Origin>,
+}
+
+#[derive(Debug)]
+struct Open {
+    /// `None`: only our endpoint's states change, or a lost choice comes back.
+    presence: Option<LyncPresence>,
+    sent: Vec<Publication>,
+    conflicts: u32,
+}
+
+/// The next step towards the wanted presence.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) enum Next {
+    Nothing,
+    Send(Publish),
+    /// Lync has it.
+    Published(LyncPresence),
+}
+
+/// The next step after a conflict.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) enum Repair {
+    Continue(Next),
+    ReadTable,
+    Refused { reason: String },
+}
+
+impl OwnPresence {
+    pub fn new(device: u32, memory: PoolMemory) -> Self {
+        Self {
+            device,
+            table: Table::default(),
+            remembered: memory.clone(),
+            memory,
+            lost: Vec::new(),
+            is_restored: false,
+            is_refused: false,
+            is_text_limited: false,
+            wanted: None,
+            states: None,
+            open: None,
+            settled_at: Moment(0),
+            reported: None,
+            reported_choice: None,
+        }
+    }
+
+    pub fn want(&mut self, presence: LyncPresence) {
+        self.wanted = Some(presence);
+    }
+
+    pub fn want_states(&mut self, states: EndpointStates) {
+        self.is_refused &= self.states.as_ref() == Some(&states);
+        self.states = Some(states);
+    }
+
+    /// The whole table, or a change of it.
+    pub fn notified(&mut self, categories: &Categories, is_whole: bool) {
+        if is_whole {
+            self.table = Table::default();
+        }
+        self.table.replace(categories);
+        if is_whole {
+            self.lost = self.table.lost(&self.memory.chosen, categories);
+            self.lost.retain(|choice| choice.presence.token != CALL_TOKEN);
+            self.is_refused = false;
+            self.take_back_chosen_call();
+        }
+        self.note_choices();
+    }
+
+    /// An earlier release published calls as choices, which outlast the call. No Lync client does that.
+    fn take_back_chosen_call(&mut self) {
+        if let Some(state) = self.table.state(SELF, USER_STATE).filter(|state| state.presence.token == CALL_TOKEN) {
+            self.memory.published = Some(state.presence.clone());
+            self.wanted.get_or_insert_default();
+        }
+    }
+
+    /// Remembers what is chosen. While the pool lacks a lost choice, that one stays remembered.
+    fn note_choices(&mut self) {
+        if self.lost.iter().any(|choice| self.table.has_choice(choice.container)) {
+            self.lost.clear();
+        }
+        if self.lost.is_empty() {
+            self.memory.chosen = self.table.choices();
+        }
+    }
+
+    /// The memory, if it has changed since the last time.
+    pub fn new_memory(&mut self) -> Option<PoolMemory> {
+        if self.remembered == self.memory {
+            return None;
+        }
+        self.remembered.clone_from(&self.memory);
+        Some(self.memory.clone())
+    }
+
+    /// The next publication, if one is needed. One is open at a time.
+    pub fn next(&mut self, uri: &str) -> Next {
+        if self.open.is_some() {
+            return Next::Nothing;
+        }
+        // A newer presence replaces a lost one. Availability 0 only deletes what is ours, so the lost one comes first.
+        if let Some(presence) = self.wanted.take_if(|wanted| wanted.availability > 0 || self.lost.is_empty()) {
+            return self.send(uri, presence, 0);
+        }
+        let mut sent = self.changes().to_maintain(&self.lost);
+        if sent.is_empty() && !self.is_text_limited {
+            sent = self.changes().to_limit_text();
+            self.is_text_limited = !sent.is_empty();
+        }
+        if sent.is_empty() || self.is_refused {
+            return Next::Nothing;
+        }
+        self.is_restored |= !self.lost.is_empty();
+        self.open = Some(Open { presence: None, sent: sent.clone(), conflicts: 0 });
+        Next::Send(Publish { uri: uri.to_owned(), all: sent })
+    }
+
+    fn changes(&self) -> Changes<'_> {
+        let (published, states) = (self.memory.published.as_ref(), self.states.as_ref());
+        Changes { table: &self.table, device: self.device, published, states }
+    }
+
+    fn send(&mut self, uri: &str, presence: LyncPresence, conflicts: u32) -> Next {
+        self.is_restored = false;
+        let sent = self.changes().to_publish(&presence);
+        if presence.availability == 0 {
+            // The next report shows what Lync has without us, also if that is the same.
+            self.reported = None;
+        }
+        if sent.is_empty() {
+            self.memory.published = Some(presence.clone());
+            return Next::Published(presence);
+        }
+        self.open = Some(Open { presence: Some(presence), sent: sent.clone(), conflicts });
+        Next::Send(Publish { uri: uri.to_owned(), all: sent })
+    }
+
+    /// The pool has taken the publication. Returns the presence that is now published.
+    pub fn published(&mut self, answer: Option<&Categories>, now: Moment) -> Option<LyncPresence> {
+        let open = self.open.take()?;
+        open.sent.iter().for_each(|publication| self.table.published(publication));
+        if let Some(categories) = answer {
+            self.table.add(categories);
+        }
+        self.note_choices();
+        if open.presence.is_some() {
+            self.reported_choice = self.table.choice(SELF);
+        }
+        self.is_refused = false;
+        self.settled_at = now.after_ms(SETTLE_MS);
+        if open.presence.is_some() {
+            self.memory.published.clone_from(&open.presence);
+        }
+        open.presence
+    }
+
+    /// The pool has other versions: the person's own client publishes, too. The newest wish counts.
+    pub fn conflict(&mut self, fault: &Fault, uri: &str) -> Repair {
+        let Some(open) = self.open.take() else { return Repair::Continue(Next::Nothing) };
+        if fault.code != WRONG_VERSION || fault.versions.is_empty() {
+            self.refused(&open);
+            return Repair::Refused { reason: format!("the pool does not accept the publication: {}", fault.code) };
+        }
+        for wrong in &fault.versions {
+            let at = (wrong.index as usize).checked_sub(1);
+            if let Some(publication) = at.and_then(|at| open.sent.get(at)) {
+                self.table.correct(publication, wrong.current);
+            }
+        }
+        let presence = self.wanted.take().or(open.presence);
+        // The person has chosen something else instead of the lost choice. The table shows what.
+        let is_overtaken = self.lost.iter().any(|choice| self.table.has_choice(choice.container));
+        if open.conflicts + 1 >= CONFLICTS_MAX || (is_overtaken && presence.is_none()) {
+            self.wanted = presence;
+            return Repair::ReadTable;
+        }
+        Repair::Continue(match presence {
+            Some(presence) => self.send(uri, presence, open.conflicts + 1),
+            None => self.next(uri),
+        })
+    }
+
+    /// The open request has no result: the presence must be sent again. `is_refused`: never.
+    pub fn failed(&mut self, is_refused: bool) {
+        match self.open.take() {
+            Some(open) if is_refused => self.refused(&open),
+            Some(open) => self.wanted = self.wanted.take().or(open.presence),
+            None => {}
+        }
+    }
+
+    /// A refused presence is dropped. The rest would follow from the table at once, and is held back.
+    fn refused(&mut self, open: &Open) {
+        if open.presence.is_none() {
+            self.is_refused = true;
+            self.lost.clear();
+            self.note_choices();
+        }
+    }
+
+    /// Deletes what we published. The person's choice since then stays.
+    pub fn withdrawal(&self, uri: &str) -> Option<Publish> {
+        let all =
+            Changes { states: Some(&EndpointStates::default()), ..self.changes() }.to_publish(&LyncPresence::default());
+        (!all.is_empty()).then(|| Publish { uri: uri.to_owned(), all })
+    }
+
+    /// The person's presence in Lync, after its cause. `None`: it has been reported, or could still change.
+    pub fn report(&mut self, sip: &Arc<str>, now: Moment) -> Option<[PoolEvent; 2]> {
+        let current = self.unreported()?;
+        let is_certain = current.is_own && !self.is_restored && self.lost.is_empty();
+        if !is_certain && (self.open.is_some() || now < self.settled_at) {
+            return None;
+        }
+        let choice = self.table.choice(SELF);
+        let is_in_effect =
+            |choice: &Choice| class_of(choice.presence.availability) == class_of(current.presence.availability);
+        let is_chosen = choice != self.reported_choice && choice.as_ref().is_none_or(is_in_effect);
+        let origin = current.origin.unwrap_or(if is_chosen { Origin::Choice } else { Origin::Automatic });
+        let presence =
+            PoolEvent::Presence { sip: sip.clone(), presence: current.presence.clone(), is_own: current.is_own };
+        (self.reported, self.reported_choice) = (Some(current), choice);
+        Some([PoolEvent::Origin { sip: sip.clone(), origin }, presence])
+    }
+
+    /// When to ask for the report again.
+    pub fn report_at(&self) -> Option<Moment> {
+        self.unreported().filter(|_| self.open.is_none()).map(|_| self.settled_at)
+    }
+
+    fn unreported(&self) -> Option<Reported> {
+        let presence = self.table.aggregate()?.clone();
+        let sent = self.open.as_ref().and_then(|open| open.presence.as_ref());
+        let is_our_choice = sent.into_iter().chain(&self.memory.published).any(|ours| is_shown_as(ours, &presence));
+        let is_our_call = presence.token == CALL_TOKEN && self.changes().has_call();
+        let origin = match (self.table.has_other_device(self.device), is_our_call) {
+            (false, _) => Some(Origin::NoClient),
+            (true, true) => Some(Origin::OwnCall),
+            (true, false) => None,
+        };
+        // After our call is deleted, the server or the person's client can show it a little longer.
+        let is_own = if presence.token == CALL_TOKEN { is_our_call } else { is_our_choice };
+        Some(Reported { presence, is_own, origin }).filter(|current| self.reported.as_ref() != Some(current))
+    }
+}

@@ -1,0 +1,440 @@
+//! One registered person: sign-in, refreshes and publications.
+
+mod recovery;
+
+use std::sync::Arc;
+
+use self::recovery::Failures;
+use super::answer::Verdict;
+use super::connection::{Connection, Owner, RequestKind, Timer};
+use super::endpoint::Endpoint;
+use super::io::{PoolEvent, PoolMemory};
+use super::own::{Next, OwnPresence, Repair};
+use super::series::{Series, add_notification_extensions, expires_s};
+use crate::id::Moment;
+use crate::presence::machine::document::{
+    Fault, PUBLISH_TYPE, Publish, ROAMING_SELF, ROAMING_SELF_TYPE, RoamingData, roaming_list,
+};
+use crate::presence::machine::{EndpointStates, LyncPresence};
+use crate::sip::{Message, NameAddr};
+
+const REGISTRATION_S: u64 = 600;
+/// The first notification must arrive in this time.
+const TABLE_MS_MAX: u64 = 32_000;
+/// The methods that this endpoint receives. Without INVITE and MESSAGE, the pool offers it no calls and no conversations.
+const METHODS: &str = "OPTIONS, NOTIFY, BENOTIFY";
+
+/// ```text
+///             free place             200            the table
+///  Waiting ─▶ Queued ─▶ Registering ─────▶ Reading ──────────▶ Ready
+///     ▲                      │                │                  │
+///     └────── trouble ───────┴────────────────┴──────────────────┤ forgotten
+///                                                                ▼
+///                                                    Leaving ──▶ gone
+/// ```
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Phase {
+    Waiting {
+        until: Moment,
+    },
+    Queued,
+    Registering,
+    /// The table of publications is requested.
+    Reading {
+        until: Moment,
+    },
+    Ready,
+    /// Publications are cleared, then the registration ends.
+    Leaving,
+    Gone,
+}
+
+pub(super) struct Person {
+    sip: Arc<str>,
+    owner: Owner,
+    endpoint: Endpoint,
+    /// The application's own endpoint: registered, but without a presence of its own.
+    is_watcher: bool,
+    phase: Phase,
+    registration: Option<Series>,
+    /// The registrar's address for this endpoint.
+    gruu: Option<String>,
+    register_at: Option<Moment>,
+    subscription: Option<Series>,
+    /// The pool has accepted the subscription.
+    is_subscribed: bool,
+    /// The subscription's refresh is open. Its answer has the whole table, so notifications before it are outdated.
+    is_refreshing: bool,
+    subscribe_at: Option<Moment>,
+    /// The pool has refused the extension for notifications without answers.
+    is_plain: bool,
+    own: OwnPresence,
+    failures: Failures,
+    is_leaving: bool,
+}
+
+impl Person {
+    pub fn new(sip: Arc<str>, key: Arc<str>, pool: &str, memory: PoolMemory) -> Self {
+        let endpoint = Endpoint::new(pool, &sip);
+        Self {
+            sip,
+            owner: Owner::Person(key),
+            own: OwnPresence::new(endpoint.device, memory),
+            endpoint,
+            is_watcher: false,
+            phase: Phase::Queued,
+            registration: None,
+            gruu: None,
+            register_at: None,
+            subscription: None,
+            is_subscribed: false,
+            is_refreshing: false,
+            subscribe_at: None,
+            is_plain: false,
+            failures: Failures::default(),
+            is_leaving: false,
+        }
+    }
+
+    pub fn watcher(sip: Arc<str>, key: Arc<str>, pool: &str) -> Self {
+        Self { is_watcher: true, ..Self::new(sip, key, pool, PoolMemory::default()) }
+    }
+
+    pub fn is_gone(&self) -> bool {
+        self.phase == Phase::Gone
+    }
+
+    /// Whether it can subscribe to others.
+    pub fn is_ready(&self) -> bool {
+        self.phase == Phase::Ready
+    }
+
+    /// From and Contact of its requests.
+    pub fn identity(&self, connection: &Connection) -> (&str, &str, String) {
+        let contact = self.gruu.clone().unwrap_or_else(|| connection.contact(&self.endpoint.id));
+        (&self.sip, &self.endpoint.id, contact)
+    }
+
+    fn key(&self) -> Arc<str> {
+        match &self.owner {
+            Owner::Person(key) | Owner::Batch(key) => Arc::clone(key),
+        }
+    }
+
+    fn enter(&mut self, phase: Phase, connection: &mut Connection) {
+        self.phase = phase;
+        match phase {
+            Phase::Registering | Phase::Reading { .. } => connection.signing_in.insert(self.key()),
+            _ => connection.signing_in.remove(&self.key()),
+        };
+        if phase == Phase::Queued {
+            connection.queue.push_back(self.key());
+        }
+        self.set_timer(connection);
+    }
+
+    fn set_timer(&self, connection: &mut Connection) {
+        let refresh = || self.register_at.into_iter().chain(self.subscribe_at).min();
+        let at = match self.phase {
+            Phase::Waiting { until } => Some(until),
+            Phase::Reading { until } => refresh().into_iter().chain([until]).min(),
+            Phase::Ready => refresh().into_iter().chain(self.own.report_at()).min(),
+            Phase::Queued | Phase::Registering | Phase::Leaving | Phase::Gone => None,
+        };
+        connection.timers.set(Timer::Owner(self.owner.clone()), at);
+    }
+
+    /// The connection is open.
+    pub fn connected(&mut self, connection: &mut Connection) {
+        self.enter(Phase::Queued, connection);
+    }
+
+    /// The connection has ended, and all dialogs with it.
+    pub fn disconnected(&mut self, connection: &mut Connection) {
+        (self.registration, self.gruu) = (None, None);
+        self.drop_subscription(connection);
+        (self.register_at, self.subscribe_at) = (None, None);
+        self.own.failed(false);
+        self.phase = if self.is_leaving && self.own.memory.published.is_none() { Phase::Gone } else { Phase::Queued };
+        self.set_timer(connection);
+    }
+
+    /// There is a place for this sign-in.
+    pub fn sign_in(&mut self, connection: &mut Connection) {
+        if self.phase == Phase::Queued {
+            self.enter(Phase::Registering, connection);
+            self.register(REGISTRATION_S, RequestKind::Register, connection);
+        }
+    }
+
+    pub fn want(&mut self, presence: LyncPresence, connection: &mut Connection) {
+        self.own.want(presence);
+        self.proceed(connection);
+    }
+
+    pub fn want_states(&mut self, states: EndpointStates, connection: &mut Connection) {
+        self.own.want_states(states);
+        self.proceed(connection);
+    }
+
+    pub fn forget(&mut self, connection: &mut Connection) {
+        self.is_leaving = true;
+        let is_signed_out = matches!(self.phase, Phase::Waiting { .. } | Phase::Queued);
+        if is_signed_out && self.own.memory.published.is_none() {
+            self.enter(Phase::Gone, connection);
+        }
+        self.proceed(connection);
+    }
+
+    /// The person is followed again before they have left.
+    pub fn stay(&mut self) {
+        self.is_leaving = false;
+    }
+
+    fn register(&mut self, seconds: u64, purpose: RequestKind, connection: &mut Connection) {
+        let contact = format!(
+            "<{}>;methods=\"{METHODS}\";proxy=replace;+sip.instance=\"<urn:uuid:{}>\"",
+            connection.contact(&self.endpoint.id),
+            self.endpoint.instance
+        );
+        let owner = self.owner.clone();
+        let registration = self.registration.get_or_insert_with(|| connection.series(owner));
+        let domain = format!("sip:{}", self.sip.split_once('@').map_or(&*self.sip, |(_, domain)| domain));
+        let mut request = registration.request("REGISTER", &domain, (&self.sip, &self.endpoint.id), &self.sip);
+        request.headers.push("Contact", contact);
+        request.headers.push("Supported", "gruu-10, adhoclist, msrtc-event-categories");
+        request.headers.push("Event", "registration");
+        request.headers.push("ms-keep-alive", "UAC;hop-hop=yes");
+        request.headers.push("Expires", seconds.to_string());
+        self.register_at = None;
+        connection.send(request, self.owner.clone(), purpose);
+    }
+
+    fn subscribe_request(&mut self, connection: &mut Connection) -> Message {
+        let contact = format!("<{}>", self.identity(connection).2);
+        let owner = self.owner.clone();
+        let subscription = self.subscription.get_or_insert_with(|| connection.series(owner));
+        let mut request = subscription.request("SUBSCRIBE", &self.sip, (&self.sip, &self.endpoint.id), &self.sip);
+        let headers = &mut request.headers;
+        headers.push("Contact", contact);
+        headers.push("Event", ROAMING_SELF);
+        headers.push("Accept", ROAMING_SELF_TYPE);
+        request
+    }
+
+    /// Subscribes to the person's own data, or refreshes that subscription. The answer holds the whole table.
+    fn read_table(&mut self, connection: &mut Connection) {
+        let mut request = self.subscribe_request(connection);
+        self.is_refreshing = self.is_subscribed;
+        add_notification_extensions(&mut request, self.is_plain);
+        request.headers.push("Content-Type", ROAMING_SELF_TYPE);
+        request.body = roaming_list(&["categories"]).into();
+        self.subscribe_at = None;
+        connection.send(request, self.owner.clone(), RequestKind::Subscribe);
+        self.enter(Phase::Reading { until: connection.now.after_ms(TABLE_MS_MAX) }, connection);
+    }
+
+    pub fn answered(&mut self, purpose: RequestKind, answer: &Message, connection: &mut Connection) {
+        let verdict = match Verdict::of(answer, &connection.settings.host) {
+            // The answer to a REGISTER shows where the person is at home.
+            Verdict::Elsewhere { reason, .. } if purpose != RequestKind::Register => Verdict::Lost { reason },
+            verdict => verdict,
+        };
+        match (purpose, verdict) {
+            (RequestKind::Register, Verdict::Done) => self.registered(answer, connection),
+            (RequestKind::Subscribe, Verdict::Done) => self.subscribed(answer, connection),
+            (RequestKind::Subscribe, Verdict::Simpler) if !self.is_plain => {
+                self.is_plain = true;
+                self.read_table(connection);
+            }
+            (RequestKind::Subscribe, Verdict::Lost { reason }) if self.is_subscribed => {
+                self.subscription_lost(reason, answer, connection);
+            }
+            (RequestKind::Unsubscribe, _) => {}
+            (RequestKind::Publish, verdict) => self.publish_answered(verdict, answer, connection),
+            (RequestKind::Clear, _) => self.register(0, RequestKind::Unregister, connection),
+            (RequestKind::Unregister, _) => self.left(connection),
+            (_, verdict) => self.on_failure(verdict, connection),
+        }
+        self.set_timer(connection);
+    }
+
+    fn registered(&mut self, answer: &Message, connection: &mut Connection) {
+        connection.keep_alive_as(answer);
+        let mut contacts = answer.headers.values("Contact").filter_map(|contact| NameAddr::parse(contact).ok());
+        let ours = |contact: &NameAddr| {
+            contact.param("+sip.instance").is_some_and(|instance| instance.contains(&self.endpoint.instance))
+        };
+        let contact = contacts.find(ours);
+        let param = |name| contact.as_ref().and_then(|contact| contact.param(name));
+        self.gruu = param("gruu").map(|gruu| gruu.trim_matches('"').to_owned()).filter(|gruu| !gruu.is_empty());
+        let expires =
+            param("expires").or(answer.headers.get("Expires")).and_then(|seconds| seconds.trim().parse().ok());
+        let expires_s: u64 = expires.filter(|seconds| *seconds > 0).unwrap_or(REGISTRATION_S);
+        self.register_at = Some(connection.now.after_ms(expires_s.saturating_mul(750)));
+        if self.phase != Phase::Registering {
+            // A refresh.
+            return;
+        }
+        if self.is_watcher {
+            self.failures.signed_in();
+            self.enter(Phase::Ready, connection);
+        } else {
+            self.read_table(connection);
+        }
+    }
+
+    fn subscribed(&mut self, answer: &Message, connection: &mut Connection) {
+        if let Some(subscription) = &mut self.subscription {
+            subscription.established_by(answer);
+        }
+        (self.is_subscribed, self.is_refreshing) = (self.subscription.is_some(), false);
+        let expires_s = expires_s(answer).filter(|seconds| *seconds > 0).unwrap_or(REGISTRATION_S);
+        self.subscribe_at = Some(connection.now.after_ms(expires_s.saturating_mul(750)));
+        if !answer.body.is_empty() {
+            self.take_table(answer, connection);
+        }
+    }
+
+    /// A notification of this person's subscription.
+    pub fn notified(&mut self, notification: &Message, connection: &mut Connection) {
+        let state = notification.headers.get("Subscription-State").unwrap_or_default();
+        if state.trim().to_ascii_lowercase().starts_with("terminated") {
+            self.drop_subscription(connection);
+            if matches!(self.phase, Phase::Reading { .. } | Phase::Ready) {
+                self.on_failure(Verdict::Lost { reason: "the pool has ended the subscription".to_owned() }, connection);
+            }
+        } else if !self.is_refreshing && matches!(self.phase, Phase::Reading { .. } | Phase::Ready) {
+            self.take_table(notification, connection);
+        }
+    }
+
+    fn take_table(&mut self, message: &Message, connection: &mut Connection) {
+        let Ok(data) = RoamingData::read(&message.body) else {
+            // The versions in it are needed. Reading them again also finds out whether that helps.
+            let reason = "the pool's list of publications cannot be read".to_owned();
+            return self.on_failure(Verdict::Later { reason, after_ms: None }, connection);
+        };
+        let is_first = matches!(self.phase, Phase::Reading { .. });
+        self.own.notified(&data.categories, is_first);
+        if is_first {
+            self.failures.signed_in();
+            self.enter(Phase::Ready, connection);
+        }
+        self.proceed(connection);
+    }
+
+    /// Reports and publishes what is due.
+    fn proceed(&mut self, connection: &mut Connection) {
+        if self.phase != Phase::Ready || self.is_watcher {
+            return;
+        }
+        if self.is_leaving {
+            self.enter(Phase::Leaving, connection);
+            match self.own.withdrawal(&self.sip) {
+                Some(publish) => self.send(&publish, RequestKind::Clear, connection),
+                None => self.register(0, RequestKind::Unregister, connection),
+            }
+            return;
+        }
+        if !self.failures.is_paused {
+            let next = self.own.next(&self.sip);
+            self.act(next, connection);
+        }
+        self.own.report(&self.sip, connection.now).into_iter().flatten().for_each(|event| connection.report(event));
+        self.report_memory(connection);
+        self.set_timer(connection);
+    }
+
+    fn act(&mut self, next: Next, connection: &mut Connection) {
+        match next {
+            Next::Nothing => {}
+            Next::Send(publish) => self.send(&publish, RequestKind::Publish, connection),
+            Next::Published(presence) => self.report_published(presence, connection),
+        }
+    }
+
+    fn report_memory(&mut self, connection: &mut Connection) {
+        if let Some(memory) = self.own.new_memory() {
+            connection.report(PoolEvent::Remember { sip: Arc::clone(&self.sip), memory });
+        }
+    }
+
+    fn report_published(&mut self, presence: LyncPresence, connection: &mut Connection) {
+        self.failures.published();
+        self.report_memory(connection);
+        connection.report(PoolEvent::Published { sip: Arc::clone(&self.sip), presence });
+    }
+
+    fn send(&self, publish: &Publish, purpose: RequestKind, connection: &mut Connection) {
+        let mut request = connection.single().request("SERVICE", &self.sip, (&self.sip, &self.endpoint.id), &self.sip);
+        request.headers.push("Contact", format!("<{}>", self.identity(connection).2));
+        request.headers.push("Content-Type", PUBLISH_TYPE);
+        request.body = publish.write().into();
+        connection.send(request, self.owner.clone(), purpose);
+    }
+
+    fn publish_answered(&mut self, verdict: Verdict, answer: &Message, connection: &mut Connection) {
+        match verdict {
+            Verdict::Done => {
+                self.failures.published();
+                let data = RoamingData::read(&answer.body).ok();
+                if let Some(presence) = self.own.published(data.as_ref().map(|data| &data.categories), connection.now) {
+                    self.report_published(presence, connection);
+                }
+            }
+            Verdict::Conflict if self.back_off_if_contested(connection) => {}
+            Verdict::Conflict => match self.own.conflict(&Fault::read(&answer.body).unwrap_or_default(), &self.sip) {
+                Repair::Continue(next) => return self.act(next, connection),
+                Repair::ReadTable => return self.read_table(connection),
+                Repair::Refused { reason } => self.report_refused(reason, connection),
+            },
+            Verdict::Refused { reason } => {
+                self.own.failed(true);
+                self.report_refused(reason, connection);
+            }
+            verdict => {
+                self.failures.not_published();
+                return self.on_failure(verdict, connection);
+            }
+        }
+        self.proceed(connection);
+    }
+
+    fn report_refused(&self, reason: String, connection: &mut Connection) {
+        connection.report(PoolEvent::Refused { sip: Arc::clone(&self.sip), why: reason });
+    }
+
+    fn left(&mut self, connection: &mut Connection) {
+        if let Some(registration) = self.registration.take() {
+            connection.end(&registration);
+        }
+        self.drop_subscription(connection);
+        (self.register_at, self.subscribe_at) = (None, None);
+        self.own.memory = PoolMemory::default();
+        self.enter(if self.is_leaving { Phase::Gone } else { Phase::Queued }, connection);
+    }
+
+    /// A deadline has passed.
+    pub fn due(&mut self, connection: &mut Connection) {
+        let now = connection.now;
+        let is_due = |at: Option<Moment>| at.is_some_and(|at| at <= now);
+        match self.phase {
+            Phase::Waiting { .. } => return self.enter(Phase::Queued, connection),
+            Phase::Reading { until } if until <= now => {
+                let reason = "the pool does not send the list of publications".to_owned();
+                self.end_subscription(connection);
+                return self.on_failure(Verdict::Lost { reason }, connection);
+            }
+            _ => {}
+        }
+        if is_due(self.register_at) {
+            self.register(REGISTRATION_S, RequestKind::Register, connection);
+        }
+        if is_due(self.subscribe_at) {
+            self.read_table(connection);
+        }
+        self.proceed(connection);
+        self.set_timer(connection);
+    }
+}

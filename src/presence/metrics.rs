@@ -1,0 +1,45 @@
+//! The metrics of presence.
+
+use crate::admin::metrics::Kind::{Counter, Gauge};
+use crate::admin::metrics::list::counted;
+use crate::admin::metrics::{Metric, Sample, Scrape};
+use crate::admin::view::presence::{PresencePoolView, PresenceView};
+
+pub(crate) const LIST: &[Metric] = &[
+    Metric {
+        name: "lyncpin_presence_people",
+        kind: Gauge,
+        help: "People whose presence this node synchronises.",
+        samples: |scrape| of_presence(scrape, |presence| vec![Sample::of(presence.people as u64)]),
+    },
+    Metric {
+        name: "lyncpin_presence_pool_up",
+        kind: Gauge,
+        help: "1 if the Lync `pool` accepts presence. Only the node that synchronises presence reports it.",
+        samples: |scrape| {
+            let up = |pool: &PresencePoolView| Sample::labelled("pool", &pool.name, pool.is_up.into());
+            of_presence(scrape, |presence| presence.pools.iter().map(up).collect())
+        },
+    },
+    Metric {
+        name: "lyncpin_presence_refused_people",
+        kind: Gauge,
+        help: "People for whom the Lync `pool` accepts no presence.",
+        samples: |scrape| {
+            let refused = |pool: &PresencePoolView| Sample::labelled("pool", &pool.name, pool.refused as u64);
+            of_presence(scrape, |presence| presence.pools.iter().map(refused).collect())
+        },
+    },
+    Metric {
+        name: "lyncpin_presence_changes_total",
+        kind: Counter,
+        help: "Changes of presence that were sent, by `way`: to_lync or to_centre.",
+        samples: |scrape| of_presence(scrape, |_| counted(scrape, "presence", "way", &["to_lync", "to_centre"])),
+    },
+];
+
+/// Samples of a node with Lync pools.
+fn of_presence(scrape: &Scrape, samples: impl Fn(&PresenceView) -> Vec<Sample>) -> Vec<Sample> {
+    let presence = scrape.node.service.as_ref().and_then(|service| service.presence.as_ref());
+    presence.map(samples).unwrap_or_default()
+}

@@ -1,0 +1,158 @@
+//! The site's settings at a running node.
+//!
+//! ```text
+//! change ─▶ merge and check ─▶ lock_out ─▶ store version n + 1
+//!                                                │ on each node, one at a time
+//!             rollout: take the turn ─▶ switchover ─▶ replace the gateway ─▶ pass the turn on
+//!                                                            │ it does not start
+//!                                          the previous gateway, and version n + 2 as a rollback
+//! ```
+//!
+//! A gateway never changes its configuration. Its successor continues from the records, as after a takeover.
+
+mod change;
+mod directory_test;
+mod error;
+mod lock_out;
+mod node_settings;
+mod peers;
+mod rollout;
+pub(crate) mod routes;
+mod turn;
+pub(super) mod versions;
+pub(crate) mod view;
+mod visitors;
+
+pub(crate) use self::node_settings::NodeSettings;
+use std::sync::Arc;
+
+use self::error::SettingsError;
+use self::view::{
+    DirectoryTestView, NodeSettingsView, SettingsChange, SettingsChangedView, SettingsVersionView, SettingsView,
+};
+use crate::actor::node::Node;
+use crate::admin::{LinkTestView, NotDone, TroubleView};
+use crate::config::site::{SECTIONS, Version};
+use crate::feature::{Context, Feature};
+use crate::phone_check::PhoneCheck;
+use crate::users::UserList;
+
+pub struct Settings {
+    /// `None`: the node has no configuration file.
+    pub(crate) process: Option<Arc<NodeSettings>>,
+    node: Arc<Node>,
+    name: String,
+    users: Arc<UserList>,
+    phone_check: Arc<PhoneCheck>,
+}
+
+/// It has no child: the process follows the versions, because a new one replaces the gateway.
+impl Feature for Settings {
+    fn alerts(&self) -> Vec<TroubleView> {
+        self.process.iter().flat_map(|settings| settings.alerts(&self.name)).collect()
+    }
+}
+
+impl Settings {
+    pub(crate) fn new(
+        context: &Context<'_>,
+        process: Option<Arc<NodeSettings>>,
+        users: &Arc<UserList>,
+        phone_check: &Arc<PhoneCheck>,
+    ) -> Self {
+        Self {
+            process,
+            node: context.node.clone(),
+            name: context.node_name(),
+            users: users.clone(),
+            phone_check: phone_check.clone(),
+        }
+    }
+
+    fn node_settings(&self) -> Result<&NodeSettings, NotDone> {
+        let no_file = || NotDone::Refused("this node runs without a configuration file, so it has no settings".into());
+        self.process.as_deref().ok_or_else(no_file)
+    }
+}
+
+impl Settings {
+    pub async fn view(&self) -> Result<SettingsView, SettingsError> {
+        let settings = self.node_settings()?;
+        let (in_use, error) = (settings.in_use(), settings.error());
+        let mut nodes = vec![NodeSettingsView { name: self.name.clone(), version: Some(in_use.version.number), error }];
+        nodes.extend(self.settings_of_peers(settings).await.into_iter().map(peers::node_view));
+        nodes.sort_by(|one, other| one.name.cmp(&other.name));
+        let newest = versions::newest(&self.node.records).unwrap_or_else(|| in_use.version.clone());
+        Ok(SettingsView {
+            version: newest.number,
+            sections: in_use.file.over(newest.sections),
+            in_file: in_use.file.overrides(),
+            nodes,
+            differences: settings.differences.lock().clone(),
+        })
+    }
+
+    /// Newest first.
+    pub fn versions(&self) -> Vec<SettingsVersionView> {
+        let (all, none) = (versions::all(&self.node.records), Version::default());
+        let view = |(n, version): (usize, &Version)| SettingsVersionView {
+            version: version.number,
+            author: version.author.clone(),
+            at_ms: version.at_ms,
+            comment: version.comment.clone(),
+            is_rollback: version.is_rollback,
+            changes: version.changes_since(all[..n].last().unwrap_or(&none)),
+        };
+        all.iter().enumerate().rev().map(view).collect()
+    }
+
+    /// The result of a change, without storing it and without a connection to a phone system.
+    pub async fn check(&self, change: SettingsChange) -> Result<SettingsChangedView, SettingsError> {
+        Ok(self.draft(&change).await?.view())
+    }
+
+    /// Returns when the change is stored. The nodes apply it afterwards.
+    pub async fn change(&self, change: SettingsChange, author: String) -> Result<SettingsChangedView, SettingsError> {
+        self.store_settings(change, author).await
+    }
+
+    /// Stores the content of an earlier version as a new one.
+    pub async fn restore_version(
+        &self,
+        number: u64,
+        force: bool,
+        author: String,
+    ) -> Result<SettingsChangedView, SettingsError> {
+        let all = versions::all(&self.node.records);
+        let (Some(earlier), Some(newest)) = (all.iter().find(|one| one.number == number), all.last()) else {
+            return Err(NotDone::Refused(format!("there is no version {number} of the settings")).into());
+        };
+        let section = |name: &str| (name.to_owned(), earlier.sections.get(name).cloned().unwrap_or_default());
+        let (sections, comment) = (SECTIONS.into_iter().map(section).collect(), format!("restored version {number}"));
+        let change = SettingsChange { base: newest.number, sections, comment, force, is_adoption: false };
+        self.store_settings(change, author).await
+    }
+
+    /// Tests a link as it would be after a change.
+    pub async fn try_link(
+        &self,
+        change: SettingsChange,
+        link: String,
+        phone: Option<String>,
+    ) -> Result<LinkTestView, SettingsError> {
+        let draft = self.draft(&change).await?;
+        Ok(self.phone_check.link_tests.with_links_of(draft.merged.config()).run(&link, phone).await?)
+    }
+
+    /// A person has used the phone page from this address. A change must not exclude it by mistake.
+    pub fn note_page_visitor(&self, address: std::net::IpAddr) {
+        if let Some(settings) = &self.process {
+            settings.visitors.add(address);
+        }
+    }
+
+    /// Reads Active Directory as after a change.
+    pub async fn try_directory(&self, change: SettingsChange) -> Result<DirectoryTestView, SettingsError> {
+        Ok(directory_test::run(self.draft(&change).await?.merged).await?)
+    }
+}

@@ -1,0 +1,163 @@
+//! A node's part in the set-up: it issues join tokens, admits machines, and describes the balancer.
+
+use std::convert::Infallible;
+use std::fmt::Display;
+use std::net::SocketAddr;
+use std::sync::Arc;
+use std::time::Duration;
+
+use super::renewal::Renewal;
+use super::view::{BalancerView, JoinTokenView};
+use crate::admin::{NotDone, TroubleView};
+use crate::clock::now_ms;
+use crate::config::site::SettingsFolder;
+use crate::config::{Cluster, Config};
+use crate::feature::{Context, Feature};
+use crate::setup::VOTER_PORT;
+use crate::setup::admission::{
+    Admission, JoinRefusal, JoinRequest, NodeSecrets, SharedKeys, check_reachable, choose_number,
+};
+use crate::setup::balancer::Balancer;
+use crate::setup::credentials::Credentials;
+use crate::setup::issued_tokens::{IssuedTokens, KEY};
+use crate::setup::token::{Fingerprint, JoinToken, MachineRole};
+use crate::store::Records;
+use crate::store::cluster_node::ClusterNode;
+use crate::store::pair_clock::Date;
+use crate::store::site::{Edit, EditError};
+use crate::supervision::spec::ChildSpec;
+
+pub struct Setup {
+    config: Config,
+    pair: Option<ClusterNode>,
+    /// `None`: the node serves alone, so it cannot store that a token is used.
+    records: Option<Records>,
+    /// `None`: the administrator provides the certificates.
+    renewal: Option<Renewal>,
+}
+
+impl Feature for Setup {
+    fn children(self: Arc<Self>) -> Vec<ChildSpec> {
+        self.renewal.iter().map(|renewal| ChildSpec::task("renewal", renewal.clone(), Renewal::run)).collect()
+    }
+
+    fn alerts(&self) -> Vec<TroubleView> {
+        self.renewal.iter().filter_map(Renewal::alert).collect()
+    }
+}
+
+impl Setup {
+    pub(crate) fn new(context: &Context<'_>) -> Self {
+        let Context { config, node, certificates, .. } = *context;
+        Self {
+            config: Config { user: Vec::new(), ..config.clone() },
+            pair: node.pair.clone(),
+            records: (!node.serves_alone).then(|| node.records.clone()),
+            renewal: Renewal::new(config, node.pair.as_ref(), certificates),
+        }
+    }
+
+    /// A new certificate for a member. `name` must come from the authenticated link between the voters.
+    pub fn certify(&self, name: &str, public_key: &str) -> Result<String, NotDone> {
+        let member = self.pair()?.machines().into_iter().find(|machine| Cluster::voter_name(machine.number) == name);
+        let member = member.ok_or_else(|| refused(format!("{name} was removed from the pair")))?;
+        if self.pair()?.date() == Date::Contradicted {
+            return Err(failed("the other machines contradict this node's clock"));
+        }
+        self.credentials()?.certify_voter(member.number, public_key).map_err(failed)
+    }
+
+    fn pair(&self) -> Result<&ClusterNode, NotDone> {
+        self.pair.as_ref().ok_or_else(|| refused("this is a single node; `lyncpin init` sets up one that can grow"))
+    }
+
+    fn credentials(&self) -> Result<Credentials, NotDone> {
+        let by_files =
+            || refused("this node was set up by files, so further machines are too: see docs/install/by-files.md");
+        Credentials::of(&self.config).ok_or_else(by_files)
+    }
+
+    fn records(&self) -> Result<&Records, NotDone> {
+        let alone = || failed("no machine can join without a quorum: see docs/operate/recovery.md#a-lost-quorum");
+        self.records.as_ref().ok_or_else(alone)
+    }
+
+    /// Changes nothing.
+    async fn admission(&self, role: MachineRole, request: &JoinRequest) -> Result<Admission, NotDone> {
+        let (pair, credentials) = (self.pair()?, self.credentials()?);
+        let level = pair.status().feature_level;
+        if request.feature_level < level {
+            return Err(refused(JoinRefusal::TooOld(level)));
+        }
+        let (answering, mut others) = (pair.answering_numbers().await, pair.machines());
+        let number = choose_number(role, request.address, &others, &answering).map_err(refused)?;
+        if request.is_listening {
+            check_reachable(SocketAddr::new(request.address, VOTER_PORT)).await.map_err(refused)?;
+        }
+        others.retain(|machine| machine.number != number);
+        let secrets = match role {
+            MachineRole::Witness => None,
+            MachineRole::Node => Some(NodeSecrets {
+                authority_key: credentials.authority().map_err(failed)?.key,
+                settings: SettingsFolder::of(&self.config.node.data_dir).export().map_err(failed)?,
+            }),
+        };
+        let Config { cluster, admin, .. } = &self.config;
+        let shared = SharedKeys {
+            cluster: cluster.name.clone(),
+            pace: cluster.pace.keyword().to_owned(),
+            without_quorum: cluster.without_quorum.keyword().to_owned(),
+            trusted_peers: admin.trusted_peers.iter().map(ToString::to_string).collect(),
+        };
+        let certificate = credentials.certify_voter(number, &request.public_key).map_err(refused)?;
+        Ok(Admission { number, certificate, others, shared, secrets })
+    }
+}
+
+impl Setup {
+    pub async fn create_token(&self, role: MachineRole, valid_for: Duration) -> Result<JoinTokenView, NotDone> {
+        let authority = self.credentials()?.authority().map_err(failed)?.certificate;
+        let token = JoinToken::new(role, self.pair()?.own_address(), &authority).map_err(failed)?;
+        let expires_at_ms = now_ms() + valid_for.as_secs() * 1_000;
+        let add = |tokens: Option<&IssuedTokens>| {
+            let mut tokens = tokens.cloned().unwrap_or_default();
+            tokens.add(token.fingerprint(), expires_at_ms);
+            Ok::<_, Infallible>(Edit::Put(tokens))
+        };
+        self.records()?.edit(KEY, add).await.map_err(failed)?;
+        Ok(JoinTokenView { command: format!("lyncpin join {token}"), expires_at_ms })
+    }
+
+    /// Uses up the request's token.
+    pub async fn admit(&self, request: JoinRequest) -> Result<Admission, NotDone> {
+        let token: JoinToken = request.token.parse().map_err(refused)?;
+        let machine = Fingerprint::of([request.retry_secret.as_ref(), request.public_key.as_bytes()].concat());
+        let redeem = |tokens: Option<&IssuedTokens>| {
+            let mut tokens = tokens.cloned().unwrap_or_default();
+            tokens.redeem(token.fingerprint(), machine, now_ms()).map(|()| Edit::Put(tokens))
+        };
+        // On a copy first: a client without a valid token causes no work, and gets no facts about the pair.
+        let stored = self.records()?.load::<IssuedTokens>(KEY).map_err(failed)?;
+        redeem(stored.as_ref().map(|stored| &stored.value)).map_err(refused)?;
+        let admission = self.admission(token.role, &request).await?;
+        match self.records()?.edit(KEY, redeem).await {
+            Ok(()) => Ok(admission),
+            Err(EditError::Rejected(refusal)) => Err(refused(refusal)),
+            Err(error) => Err(failed(error)),
+        }
+    }
+
+    pub fn balancer(&self) -> Result<BalancerView, NotDone> {
+        let machines = self.pair()?.machines();
+        let balancer = Balancer::of(&self.config, &machines).map_err(refused)?;
+        Ok(BalancerView { haproxy: balancer.haproxy(), address: balancer.address() })
+    }
+}
+
+fn refused(reason: impl Display) -> NotDone {
+    NotDone::Refused(reason.to_string())
+}
+
+fn failed(reason: impl Display) -> NotDone {
+    NotDone::Failed(reason.to_string())
+}

@@ -1,0 +1,40 @@
+//! The parts of `lyncpin init` and `lyncpin join` that both the commands and a running node use.
+//!
+//! ```text
+//!   new machine                                     node, on JOIN_PORT
+//!       │── GET /authority, TLS not verified ─────────▶│
+//!       │   compares it with the token's fingerprint   │
+//!       │── POST /join, TLS verified: token, key ─────▶│ stores that the token is used
+//!       │◀─ number, certificate, the other machines ───│ to a node also: authority's key, settings
+//!       │── starts with an empty store, on VOTER_PORT ▶│ the leader adds it when it has caught up
+//! ```
+
+pub mod admission;
+pub mod authority;
+pub mod balancer;
+pub mod credentials;
+pub(crate) mod feature;
+pub mod issued_tokens;
+mod join_listener;
+pub(crate) mod renewal;
+pub(crate) mod routes;
+pub mod token;
+pub(crate) mod view;
+
+pub const VOTER_PORT: u16 = 7400;
+/// Not the admin port: that may have a certificate of the company, which a token does not pin.
+pub const JOIN_PORT: u16 = 7401;
+pub const ADMIN_PORT: u16 = 8480;
+pub const PHONE_PAGE_PORT: u16 = 8443;
+pub const SIP_PORT: u16 = 5065;
+
+/// With brackets around an IPv6 address.
+pub fn host_and_port(host: &str, port: u16) -> String {
+    if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") }
+}
+
+pub fn random_bytes<const N: usize>() -> std::io::Result<[u8; N]> {
+    let mut bytes = [0; N];
+    getrandom::fill(&mut bytes).map_err(|error| std::io::Error::other(error.to_string()))?;
+    Ok(bytes)
+}

@@ -1,0 +1,86 @@
+//! Turns the results of requests into counters, log lines and one alert.
+
+use std::cell::{Cell, RefCell};
+use std::time::Duration;
+
+use tokio::time::Instant;
+use tracing::{debug, error, info};
+
+use super::graph::{GraphError, Step};
+use crate::admin::TroubleView;
+use crate::telemetry::Counters;
+
+pub(super) const ALERT: &str = "teams";
+/// Fewer failures in a row are only retried.
+const FAILURES_MIN: u32 = 3;
+/// Without calls, no request shows that a fault is fixed. So its alert ends after this time.
+const ALERT_LIFETIME: Duration = Duration::from_secs(3_600);
+const LAG_MS_MAX: u64 = 60_000;
+
+#[derive(Default)]
+pub(super) struct Health {
+    /// One for each [`Step`].
+    streaks: RefCell<[Option<Streak>; 3]>,
+    pub lag_ms: Cell<u64>,
+}
+
+/// Failures in a row.
+struct Streak {
+    failures: u32,
+    last_at: Instant,
+    alert: TroubleView,
+}
+
+impl Streak {
+    fn is_alarming(&self) -> bool {
+        self.failures >= FAILURES_MIN && self.last_at.elapsed() < ALERT_LIFETIME
+    }
+}
+
+impl Health {
+    pub fn note(&self, step: Step, error: Option<&GraphError>, counters: &Counters) {
+        let (group, request) = match step {
+            Step::SignIn => ("teams_sign_in", "the sign-in at Entra ID"),
+            Step::Lookup => ("teams_lookup", "the search for people"),
+            Step::Presence => ("teams_presence", "the change of presence"),
+        };
+        let streak = &mut self.streaks.borrow_mut()[step as usize];
+        let before = streak.take().map_or(0, |streak| streak.failures);
+        let Some(error) = error else {
+            if before >= FAILURES_MIN {
+                info!("for Teams, {request} works again");
+            }
+            return counters.count(group, "ok");
+        };
+        counters.count(group, if error.status() == Some(429) { "throttled" } else { "failed" });
+        let alert = alert(format!("for Teams, {request} fails: {error}"), error.remedy(step));
+        let failures = before.saturating_add(1);
+        match failures {
+            FAILURES_MIN => error!("{}; {}", alert.says, alert.remedy),
+            _ => debug!("{}", alert.says),
+        }
+        *streak = Some(Streak { failures, last_at: Instant::now(), alert });
+    }
+
+    pub fn is_failing(&self, step: Step) -> bool {
+        self.streaks.borrow()[step as usize].as_ref().is_some_and(Streak::is_alarming)
+    }
+
+    /// The other node sends now, and reports these faults if they last.
+    pub fn stopped_sending(&self) {
+        self.streaks.borrow_mut()[Step::Lookup as usize..].fill_with(|| None);
+        self.lag_ms.set(0);
+    }
+
+    pub fn alert(&self) -> Option<TroubleView> {
+        if let Some(streak) = self.streaks.borrow().iter().flatten().find(|streak| streak.is_alarming()) {
+            return Some(streak.alert.clone());
+        }
+        let remedy = "if Microsoft does not throttle the requests, raise [teams] requests_per_second";
+        (self.lag_ms.get() > LAG_MS_MAX).then(|| alert("calls reach Teams more than a minute late".to_owned(), remedy))
+    }
+}
+
+fn alert(says: String, remedy: &str) -> TroubleView {
+    TroubleView { what: ALERT.to_owned(), says, remedy: remedy.to_owned() }
+}

@@ -1,0 +1,241 @@
+//! The trunk of a node: its listeners, its place among the node's parts, and what administrators see of it.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use parking_lot::Mutex;
+use tokio::sync::watch;
+use tokio::time::{Instant, sleep, timeout};
+
+use crate::actor::node::Node;
+use crate::admin::{ServiceView, TroubleView, TrunkPeerView, TrunkView};
+use crate::config::{self, Config, LastGood};
+use crate::feature::listen::listen;
+use crate::feature::start_error::StartError;
+use crate::feature::tls::Engines;
+use crate::feature::{Context, Feature};
+use crate::machine::trunk::AnsweredInLync;
+use crate::phone_page::Phones;
+use crate::supervision::spec::ChildSpec;
+use crate::transport::{ConnectOptions, Connector, KeptEngine, Listener};
+use crate::trunk::{self, Inheritance, Moved, Options, PeerState, connect, is_in_set_up};
+
+/// The calls of a node move within this time, or stay.
+const MOVE_TIMEOUT: Duration = Duration::from_secs(30);
+/// Interval at which a node that is being stopped looks whether the last calls were answered.
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
+
+/// The trunk as the rest of the node sees it.
+pub(crate) struct Trunk {
+    pub calls: Arc<trunk::Trunk>,
+    config: Arc<config::Trunk>,
+    /// Calls that have moved to another node before they were answered. Their answers may arrive here.
+    in_set_up: Arc<Mutex<Vec<String>>>,
+    /// During a change of mode: the listeners, as they stop accepting.
+    paused: Arc<Mutex<Option<Vec<Listener>>>>,
+    endpoint: Endpoint,
+}
+
+/// The bound listeners of a trunk.
+pub(crate) struct Listeners {
+    listeners: Vec<Listener>,
+    endpoint: Endpoint,
+    /// The connections of the previous mode.
+    inheritance: Option<Inheritance>,
+}
+
+/// The certificates and addresses by which the peers know this node.
+#[derive(Clone)]
+struct Endpoint {
+    /// Of the listeners and of connections to peers.
+    engines: Arc<Engines>,
+    tcp: String,
+    tls: String,
+}
+
+impl Listeners {
+    /// `None`: there is no trunk.
+    pub async fn bind(config: &Config, copies: Option<&LastGood>) -> Result<Option<Self>, StartError> {
+        if !config.trunk.is_on() {
+            return Ok(None);
+        }
+        let trunk_settings = settings(config);
+        // The copies belong to the certificate of [sip.tls].
+        let engines = Engines::new(&trunk_settings, copies.filter(|_| config.trunk.cert.is_none()))?;
+        let (mut listeners, mut ports) = (Vec::new(), [None, None]);
+        for address in &trunk_settings.sip.listen {
+            let listener = listen(&trunk_settings, address, engines.of(address.security)).await?;
+            ports[usize::from(address.security.is_secure())].get_or_insert(listener.address().port());
+            listeners.push(listener);
+        }
+        let [tcp, tls] = ports.map(|port| port.map(|port| trunk_settings.sip.sent_by(port)).unwrap_or_default());
+        Ok(Some(Self { listeners, endpoint: Endpoint { engines: Arc::new(engines), tcp, tls }, inheritance: None }))
+    }
+
+    pub fn engines(&self) -> impl Iterator<Item = (&'static str, Arc<KeptEngine>)> {
+        self.endpoint.engines.first().map(|engine| ("certificates-trunk", engine)).into_iter()
+    }
+
+    /// Continues the connections of the previous mode, and accepts new ones until `closing` changes.
+    pub fn accept(self, trunk: &Trunk, closing: &watch::Sender<bool>) -> Vec<tokio::task::JoinHandle<()>> {
+        if let Some(inheritance) = self.inheritance {
+            trunk.calls.inherit(inheritance);
+        }
+        let accept = |mut listener: Listener| {
+            let (calls, paused, mut closing) = (trunk.calls.clone(), trunk.paused.clone(), closing.subscribe());
+            tokio::spawn(async move {
+                loop {
+                    tokio::select! {
+                        next = listener.accept() => {
+                            let Some(accepted) = next else { return };
+                            tokio::spawn(calls.clone().accept(accepted));
+                        }
+                        // Err: the gateway was dropped without a stop.
+                        Ok(()) = closing.changed() => break,
+                    }
+                }
+                if let Some(kept) = paused.lock().as_mut() {
+                    return kept.push(listener);
+                }
+                listener.close().await;
+            })
+        };
+        self.listeners.into_iter().map(accept).collect()
+    }
+}
+
+impl Feature for Trunk {
+    /// Probes the peers, and follows the changes in the cluster.
+    fn children(self: Arc<Self>) -> Vec<ChildSpec> {
+        vec![ChildSpec::task("trunk", self.calls.clone(), trunk::Trunk::keep_up)]
+    }
+
+    fn describe(&self, service: &mut ServiceView) {
+        service.trunk = Some(self.view());
+    }
+
+    fn alerts(&self) -> Vec<TroubleView> {
+        let down = self.calls.state().peers.into_iter().filter(|peer| !peer.is_up);
+        let alert = |peer: PeerState| TroubleView {
+            what: "trunk_peer".to_owned(),
+            says: format!(
+                "{} gets no calls: {}",
+                peer.name,
+                peer.why.unwrap_or_else(|| "it does not answer OPTIONS".to_owned())
+            ),
+            remedy: "see docs/features/trunk.md#if-it-does-not-work; the node retries automatically".to_owned(),
+        };
+        let refusing = self.calls.distrusting_peers().into_iter().map(|(peer, reason)| TroubleView {
+            what: "trunk_peer".to_owned(),
+            says: format!("{peer} refuses the gateway's calls: {reason}"),
+            remedy: "enter the gateway there as a trunk, or set the peer's password here; see docs/features/trunk.md"
+                .to_owned(),
+        });
+        down.map(alert).chain(refusing).collect()
+    }
+}
+
+impl Trunk {
+    /// `phones`: the phone page, if it is on.
+    pub fn new(
+        context: &Context<'_>,
+        listeners: &Listeners,
+        phones: Option<Arc<Phones>>,
+        may_serve_alone: bool,
+    ) -> Self {
+        let Context { config, node, .. } = *context;
+        let endpoint = listeners.endpoint.clone();
+        let config = Arc::new(config.trunk.clone());
+        let (connector, peers) = (Connector::new(ConnectOptions::default(), endpoint.engines.client()), config.clone());
+        let for_pools = Some(connector.clone());
+        let answered_in_lync = move |call: AnsweredInLync| {
+            if let Some(phones) = phones.as_ref().filter(|_| peers.same_call_ms > 0) {
+                let link = peers.peer(&call.peer).and_then(|peer| peer.link.as_deref()).unwrap_or(&call.peer);
+                phones.answered_in_lync(link, &call.called, &call.caller, peers.same_call_ms);
+            }
+        };
+        let options = Options {
+            config: config::Trunk::clone(&config),
+            tcp: endpoint.tcp.clone(),
+            tls: endpoint.tls.clone(),
+            connect: Box::new(move |peer, hop| Box::pin(connect(connector.clone(), peer, hop))),
+            answered_in_lync: Box::new(answered_in_lync),
+        };
+        let calls = trunk::Trunk::install_with(node, options, for_pools, may_serve_alone);
+        Self { calls, config, in_set_up: Arc::default(), paused: Arc::default(), endpoint }
+    }
+
+    /// Keeps the listeners and connections open while the gateway stops. [`Trunk::take_listeners`] follows the stop.
+    pub fn pause(&self) {
+        *self.paused.lock() = Some(Vec::new());
+        self.calls.pause();
+    }
+
+    /// The listeners and connections, for the gateway of the next mode.
+    pub fn take_listeners(&self) -> Listeners {
+        let listeners = self.paused.lock().take().unwrap_or_default();
+        Listeners { listeners, endpoint: self.endpoint.clone(), inheritance: Some(self.calls.bequeath()) }
+    }
+
+    /// Gives all calls to another node. Returns how many stay.
+    pub async fn hand_over(&self, successor: &str) -> usize {
+        match timeout(MOVE_TIMEOUT, self.calls.hand_over(successor)).await {
+            Ok(Moved { stayed, in_set_up, .. }) => {
+                self.in_set_up.lock().extend(in_set_up);
+                stayed
+            }
+            Err(_) => self.calls.state().calls,
+        }
+    }
+
+    /// Waits until the calls that have moved are answered, and no peer is exchanging messages. Until then this node
+    /// passes them on.
+    pub async fn until_quiet(&self, node: &Node, time_max: Duration) {
+        let started_at = Instant::now();
+        let mut waiting = std::mem::take(&mut *self.in_set_up.lock());
+        while started_at.elapsed() < time_max {
+            waiting.retain(|key| is_in_set_up(&node.records, key));
+            if waiting.is_empty() && !self.calls.state().is_busy {
+                return;
+            }
+            sleep(POLL_INTERVAL).await;
+        }
+    }
+
+    fn view(&self) -> TrunkView {
+        let (state, config) = (self.calls.state(), &self.config);
+        let peers = state.peers.into_iter().map(|peer| TrunkPeerView {
+            side: config.peer(&peer.name).map(|configured| configured.side.keyword().to_owned()).unwrap_or_default(),
+            name: peer.name,
+            is_up: peer.is_up,
+            why: peer.why,
+            calls: peer.calls,
+        });
+        TrunkView { calls: state.calls, peers: peers.collect() }
+    }
+}
+
+/// The settings for listeners and certificates, in the place where those for users are.
+fn settings(config: &Config) -> Config {
+    let trunk = &config.trunk;
+    let names = trunk.peers.iter().filter(|peer| peer.address.secure).map(|peer| &peer.address.host);
+    let sip = config::Sip {
+        fqdn: trunk.fqdn.clone().unwrap_or_else(|| config.sip.fqdn.clone()),
+        listen: trunk.listen.clone(),
+        trusted_peers: trunk.peers.iter().flat_map(config::TrunkPeer::sources).collect(),
+        peer_names: names.filter_map(|name| name.parse().ok()).collect(),
+        balancers: Vec::new(),
+        limits: config.sip.limits.clone(),
+        tls: trunk.tls(&config.sip.tls),
+        ..config::Sip::default()
+    };
+    Config { sip, ..Config::default() }
+}
+
+/// Loads the certificates of the trunk, as a start does.
+pub fn check_trunk_certificates(config: &Config) -> Result<(), StartError> {
+    match config.trunk.is_on() {
+        true => Engines::new(&settings(config), None).map(drop),
+        false => Ok(()),
+    }
+}

@@ -1,0 +1,323 @@
+//! Turns an account with remote call control into a user, or returns why it cannot be one.
+
+use std::fmt;
+use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
+use std::sync::Arc;
+
+use super::attributes::{AttributeFile, Attributes, Field};
+use super::entry::Entry;
+use super::forest::domain_of;
+use crate::config::{Config, EXTENSION, Text};
+use crate::machine::dial_plan::DialPlan;
+use crate::machine::directory::{Appearance, Fault};
+use crate::machine::phone_book::{Contact, uri_of_number};
+use crate::machine::tel::Tel;
+use crate::machine::user_list::ListedUser;
+use crate::users::files::boolean::parse_boolean;
+
+pub(super) const FLAGS: &str = "msRTCSIP-OptionFlags";
+pub(super) const SIP: &str = "msRTCSIP-PrimaryUserAddress";
+const LINE: &str = "msRTCSIP-Line";
+const ENABLED: &str = "msRTCSIP-UserEnabled";
+/// The account in another forest that this one stands for.
+pub(super) const ORIGINATOR: &str = "msRTCSIP-OriginatorSid";
+pub(super) const CONTROL: &str = "userAccountControl";
+const NUMBER: &str = "telephoneNumber";
+const HIDDEN: &str = "msExchHideFromAddressLists";
+
+/// In `userAccountControl`.
+const ACCOUNT_DISABLED: i64 = 2;
+
+/// An account with remote call control that cannot control a phone.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct LeftOut {
+    /// Its SIP address.
+    pub user: String,
+    pub why: WhyLeftOut,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum WhyLeftOut {
+    AccountDisabled,
+    LyncDisabled,
+    NoLine,
+    /// The attribute that names the phone is empty.
+    NoDevice {
+        attribute: String,
+    },
+    Fault(Fault),
+    /// The account may be disabled: the gateway cannot read that.
+    StateHidden,
+    /// A contact that stands for no account.
+    NotLinked,
+    /// Without Lync: the attribute with the line has no number.
+    NoNumber {
+        attribute: String,
+    },
+}
+
+impl WhyLeftOut {
+    pub fn remedy(&self) -> String {
+        match self {
+            Self::AccountDisabled => "enable it in Active Directory if this person still needs a phone".to_owned(),
+            Self::LyncDisabled => "enable the user in the Lync control panel".to_owned(),
+            Self::NoLine => "enter the Line URI in the Lync control panel: tel:+14255550101;ext=5101".to_owned(),
+            Self::NoDevice { attribute } => format!("enter the name of the user's phone in {attribute}"),
+            Self::StateHidden => {
+                format!("let the gateway's account read {CONTROL}: docs/reference/active-directory.md#hardened-domains")
+            }
+            Self::NotLinked => {
+                format!("copy the SID of the person's account to {ORIGINATOR}, and let the gateway read it")
+            }
+            Self::NoNumber { attribute } => format!("enter the user's telephone number in {attribute}"),
+            Self::Fault(fault) => match fault.field() {
+                Some("line") => "correct the Line URI in the Lync control panel: tel:+14255550101;ext=5101".to_owned(),
+                Some("sip") => "correct the SIP address in the Lync control panel".to_owned(),
+                _ => "shorten the text".to_owned(),
+            },
+        }
+    }
+}
+
+impl fmt::Display for WhyLeftOut {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::AccountDisabled => f.write_str("the account is disabled"),
+            Self::LyncDisabled => f.write_str("the user is disabled in Lync"),
+            Self::NoLine => f.write_str("there is no Line URI"),
+            Self::NoDevice { attribute } => write!(f, "the attribute {attribute} is empty"),
+            Self::StateHidden => write!(f, "{CONTROL} cannot be read, so the account may be disabled"),
+            Self::NotLinked => f.write_str("the contact is not linked to an account"),
+            Self::NoNumber { attribute } => write!(f, "the attribute {attribute} has no telephone number"),
+            Self::Fault(fault) => match fault.field() {
+                Some("line") => write!(f, "the Line URI {fault}"),
+                Some("sip") => f.write_str("the SIP address is invalid"),
+                field => write!(f, "the {} {fault}", field.unwrap_or("entry")),
+            },
+        }
+    }
+}
+
+/// An account as it was read.
+#[derive(Clone, Debug, PartialEq)]
+pub(super) struct Account {
+    pub found: Result<ListedUser, LeftOut>,
+    /// The attribute without which it is left out.
+    pub lacks: Option<Box<str>>,
+    /// See [`name_hash`].
+    pub name_hash: u64,
+    /// It shows `uSNChanged`.
+    pub shows_changes: bool,
+    /// It shows a value in `licensed_attribute`.
+    pub shows_license: bool,
+    /// It has a license also outside `licensed_group`.
+    has_own_license: bool,
+    is_member: bool,
+}
+
+impl Account {
+    /// Whether it is in `licensed_group`.
+    pub fn is_member(&self) -> bool {
+        self.is_member
+    }
+
+    /// Returns whether that is new.
+    pub fn set_member(&mut self, is_member: bool) -> bool {
+        if let Ok(user) = &mut self.found {
+            user.appearance.licensed = self.has_own_license || is_member;
+        }
+        std::mem::replace(&mut self.is_member, is_member) != is_member
+    }
+}
+
+/// How accounts become users.
+pub(super) struct Mapping {
+    /// `false`: address and line are not in Lync's attributes.
+    pub has_lync: bool,
+    /// Makes a line of a telephone number.
+    pub plan: Arc<DialPlan>,
+    /// Without Lync: the attribute with the telephone number.
+    line: Option<String>,
+    /// The attribute that names the phone; `None`: the Line URI does.
+    device: Option<String>,
+    /// The company's number without extension.
+    company_number: Option<String>,
+    system: Option<String>,
+    has_licensed_group: bool,
+    /// The attribute that gives a license.
+    licensed_attribute: Option<String>,
+    pub people: AttributeFile,
+}
+
+impl Mapping {
+    pub fn of(config: &Config) -> Self {
+        let settings = &config.active_directory;
+        Self {
+            has_lync: settings.lync,
+            plan: Arc::new(DialPlan::new(config.dial_plan.clone(), Vec::new(), Vec::new())),
+            line: settings.line.clone(),
+            device: Some(settings.device.clone()).filter(|name| !name.eq_ignore_ascii_case(EXTENSION)),
+            company_number: config.dial_plan.company_number.clone(),
+            system: config.system_named(settings.system.as_deref()),
+            has_licensed_group: settings.licensed_group.is_some(),
+            licensed_attribute: settings.licensed_attribute.clone(),
+            people: AttributeFile::new(settings.attribute_file.clone()),
+        }
+    }
+
+    /// Without Lync: the attribute that makes an account a user. `None`: no account is one.
+    pub fn phone_attribute(&self) -> Option<&str> {
+        self.line.as_deref().or(self.device.as_deref())
+    }
+
+    /// The attributes that [`Self::account`] reads.
+    pub fn attributes(&self) -> Vec<&str> {
+        let mut names = vec!["objectGUID", "uSNChanged", CONTROL];
+        match self.has_lync {
+            true => names.extend([SIP, LINE, ENABLED, ORIGINATOR, "objectClass"]),
+            false => names.extend(["userPrincipalName", "sAMAccountName", self.line.as_deref().unwrap_or(NUMBER)]),
+        }
+        names.extend(self.people.attributes.names());
+        names.extend(self.device.as_deref());
+        names.extend(self.licensed_attribute.as_deref());
+        names
+    }
+
+    /// The account, as if it were not in `licensed_group`. `id` identifies it.
+    pub fn account(&self, entry: &Entry, id: String) -> Account {
+        let found = self.user(entry, id);
+        let needed = found.as_ref().err().and_then(|left_out| match &left_out.why {
+            WhyLeftOut::StateHidden => Some(CONTROL),
+            WhyLeftOut::AccountDisabled | WhyLeftOut::NotLinked => self.has_lync.then_some(ORIGINATOR),
+            WhyLeftOut::LyncDisabled => Some(ENABLED),
+            WhyLeftOut::NoLine => Some(LINE),
+            WhyLeftOut::NoDevice { attribute } | WhyLeftOut::NoNumber { attribute } => Some(attribute.as_str()),
+            WhyLeftOut::Fault(_) => None,
+        });
+        Account {
+            lacks: needed.filter(|attribute| entry.text(attribute).is_none()).map(Box::from),
+            name_hash: name_hash(entry.text("distinguishedName").unwrap_or_default()),
+            shows_changes: entry.number("uSNChanged").is_some(),
+            shows_license: self.licensed_attribute.as_ref().is_some_and(|name| entry.text(name).is_some()),
+            has_own_license: self.has_own_license(entry),
+            is_member: false,
+            found,
+        }
+    }
+
+    fn user(&self, entry: &Entry, id: String) -> Result<ListedUser, LeftOut> {
+        let sip = if self.has_lync { entry.text(SIP).unwrap_or_default().to_owned() } else { log_on_address(entry) };
+        let left_out = |reason| LeftOut { user: sip.clone(), why: reason };
+        let is_contact = entry.texts("objectClass").any(|class| class.eq_ignore_ascii_case("contact"));
+        match entry.number(CONTROL) {
+            _ if is_linked(entry) => {}
+            None if is_contact => return Err(left_out(WhyLeftOut::NotLinked)),
+            None => return Err(left_out(WhyLeftOut::StateHidden)),
+            Some(control) if control & ACCOUNT_DISABLED != 0 => return Err(left_out(WhyLeftOut::AccountDisabled)),
+            Some(_) => {}
+        }
+        let line = self.line_of(entry).map_err(left_out)?;
+        let line = line.as_str();
+        let tel = Tel::parse(line).ok();
+        let device = match (&tel, &self.device) {
+            // Cisco's form of a Line URI names the phone.
+            (Some(Tel { device: Some(device), .. }), _) => device.clone(),
+            (_, Some(attribute)) => match entry.text(attribute) {
+                Some(device) => device.to_owned(),
+                None => return Err(left_out(WhyLeftOut::NoDevice { attribute: attribute.clone() })),
+            },
+            (Some(tel), None) => self.extension(tel),
+            // The fault of the line is found below.
+            (None, None) => line.to_owned(),
+        };
+        let mut appearance = Appearance::new(sip.as_str(), line, device);
+        appearance.partition = tel.and_then(|tel| tel.partition);
+        appearance.system = self.system.clone();
+        appearance.licensed = self.has_own_license(entry);
+        if let Some(fault) = appearance.faults().next() {
+            return Err(left_out(WhyLeftOut::Fault(fault)));
+        }
+        Ok(ListedUser { id, appearance, person: self.people.attributes.person(entry) })
+    }
+
+    fn line_of(&self, entry: &Entry) -> Result<String, WhyLeftOut> {
+        if !self.has_lync {
+            let attribute = self.line.as_deref().unwrap_or(NUMBER);
+            // The name of a phone is often its extension.
+            let extension = || entry.text(self.device.as_deref()?).filter(|name| !name.contains(char::is_alphabetic));
+            let line = entry.text(attribute).or_else(extension).and_then(|number| uri_of_number(&self.plan, number));
+            return line.ok_or_else(|| WhyLeftOut::NoNumber { attribute: attribute.to_owned() });
+        }
+        if !entry.is_true(ENABLED) {
+            return Err(WhyLeftOut::LyncDisabled);
+        }
+        entry.text(LINE).map(str::to_owned).ok_or(WhyLeftOut::NoLine)
+    }
+
+    /// Without a group and an attribute, all users have a licence.
+    fn has_own_license(&self, entry: &Entry) -> bool {
+        match &self.licensed_attribute {
+            Some(name) => entry.text(name).is_some_and(|value| !is_no(value)),
+            None => !self.has_licensed_group,
+        }
+    }
+
+    /// The person's entry in the phone book. `None`: the account is disabled or hidden, or has no number.
+    pub fn contact(&self, entry: &Entry) -> Option<Contact> {
+        let is_lync_user = self.has_lync && entry.is_true(ENABLED);
+        let is_disabled = entry.number(CONTROL).unwrap_or_default() & ACCOUNT_DISABLED != 0;
+        let is_disabled = is_disabled && !(is_lync_user && is_linked(entry));
+        let is_hidden = entry.is_true(HIDDEN);
+        let attributes: &Attributes = &self.people.attributes;
+        let numbers = [Field::BusinessPhone, Field::MobilePhone].map(|field| attributes.text(entry, field));
+        let numbers: Vec<String> = numbers.into_iter().filter(|number| !number.is_empty()).collect();
+        let is_shown = !is_disabled && !is_hidden && !numbers.is_empty();
+        let sip = entry.text(SIP).filter(|_| is_lync_user).unwrap_or_default().to_owned();
+        is_shown.then(|| Contact { person: attributes.person(entry), sip, numbers, phones: Vec::new() })
+    }
+
+    /// The attributes that [`Self::contact`] reads.
+    pub fn contact_attributes(&self) -> Vec<&str> {
+        let mut names = vec!["objectGUID", SIP, ENABLED, ORIGINATOR, CONTROL, HIDDEN];
+        names.extend(self.people.attributes.names());
+        names
+    }
+
+    /// The extension of a line: `;ext=`, else the digits after the company's number, else all digits.
+    fn extension(&self, tel: &Tel) -> String {
+        let behind_company = || {
+            let company = self.company_number.as_deref()?;
+            tel.number.strip_prefix(company).filter(|extension| !extension.is_empty())
+        };
+        let extension = tel.ext.as_deref().or_else(behind_company);
+        extension.unwrap_or_else(|| tel.number.trim_start_matches('+')).to_owned()
+    }
+}
+
+/// Stands for a distinguished name, which would need ten times the memory. No right depends on it.
+pub(super) fn name_hash(distinguished_name: &str) -> u64 {
+    BuildHasherDefault::<DefaultHasher>::default().hash_one(distinguished_name.to_lowercase())
+}
+
+/// Whether it stands for an account of another forest. In a resource forest it is then a disabled account, in a central
+/// forest a contact. Lync checks the other account at each sign-in.
+fn is_linked(entry: &Entry) -> bool {
+    entry.bytes(ORIGINATOR).is_some_and(|sid| !sid.is_empty())
+}
+
+/// The address of a person without Lync: `sip:` and the name with which the account logs on.
+fn log_on_address(entry: &Entry) -> String {
+    let [principal, short, full] =
+        ["userPrincipalName", "sAMAccountName", "distinguishedName"].map(|name| entry.text(name));
+    let implicit = || format!("{}@{}", short.unwrap_or_default(), domain_of(full.unwrap_or_default()));
+    format!("sip:{}", principal.map_or_else(implicit, str::to_owned)).to_lowercase()
+}
+
+/// "FALSE", "nein", "0": as in the column `licensed` of a users file.
+fn is_no(value: &str) -> bool {
+    Text::of(value.as_bytes()).is_ok_and(|text| parse_boolean(value, &text) == Some(false))
+}
+
+#[cfg(test)]
+#[path = "account_tests.rs"]
+mod tests;

@@ -1,0 +1,238 @@
+//! Active Directory as a source of users: one node of a pair reads it for all.
+
+use std::convert::Infallible;
+use std::sync::Arc;
+use std::time::Duration;
+
+use tokio::time::{Instant, sleep, timeout};
+use tracing::{error, info, warn};
+
+use super::{ActiveDirectory, LoadTls, NotRead, attribute_faults, by_reason};
+use crate::config::{Config, LastGood};
+use crate::feature::Alerts;
+use crate::feature::alerts::file_alert;
+use crate::machine::dial_plan::DialPlan;
+use crate::machine::phone_book::{Contact, uri_of_number};
+use crate::machine::user_list::{ListedUser, Source};
+use crate::supervision::spec::ChildSpec;
+use crate::transport::{chain, library_tls};
+use crate::users::{Head, SourceTrouble, UserList};
+
+const SOURCE: Source = Source::ActiveDirectory;
+/// The name of this trouble in metrics and alerts.
+const ATTRIBUTE_FILE: &str = "attribute_file";
+/// A list that stays the same is stored again after this time, which shows that it is still read.
+const STORE_EVERY: Duration = Duration::from_secs(600);
+const READER_CHECK_EVERY: Duration = Duration::from_millis(500);
+
+/// The users in the Active Directory of a configuration. Nothing is read yet.
+pub fn active_directory(config: &Config) -> ActiveDirectory {
+    ActiveDirectory::new(config, tls(config))
+}
+
+/// TLS to the domain controllers, with the authorities that the file contains then.
+pub(crate) fn tls(config: &Config) -> LoadTls {
+    let authorities = config.active_directory.authorities.clone();
+    Arc::new(move || library_tls(authorities.as_deref()).map_err(|error| chain(&error)))
+}
+
+/// Reads Active Directory every `poll_s`, while this node is the one that does so.
+///
+/// `copies`: where this node keeps the last good attribute file. `None`: nowhere.
+pub(crate) fn active_directory_child(
+    config: Arc<Config>,
+    list: Arc<UserList>,
+    copies: Option<LastGood>,
+    alerts: Arc<Alerts>,
+    plan: Arc<DialPlan>,
+) -> ChildSpec {
+    ChildSpec::task("active_directory", (config, list, copies, plan, alerts), |parts| async move {
+        let (config, list, copies, plan, alerts) = parts;
+        Poll { config, list, copies, plan, alerts, reading: None }.run().await
+    })
+}
+
+struct Poll {
+    config: Arc<Config>,
+    list: Arc<UserList>,
+    copies: Option<LastGood>,
+    plan: Arc<DialPlan>,
+    alerts: Arc<Alerts>,
+    /// `None`: another node reads.
+    reading: Option<Reading>,
+}
+
+struct Reading {
+    directory: ActiveDirectory,
+    has_users: bool,
+    /// When the list was stored. `None`: the present one is not stored yet.
+    stored: Option<Instant>,
+    /// The trouble that was reported last.
+    trouble: Option<SourceTrouble>,
+    gaps: Vec<SourceTrouble>,
+    /// The users of the whole domain while `base` is missing, until the list is narrowed to them.
+    anywhere: Option<Vec<ListedUser>>,
+}
+
+impl Poll {
+    async fn run(&mut self) -> Infallible {
+        let period = Duration::from_secs(u64::from(self.config.active_directory.poll_s));
+        loop {
+            self.check_attribute_file().await;
+            if !self.list.reads_active_directory() {
+                self.reading = None;
+                // Err: another node still reads.
+                let _ = timeout(period, self.until_reader()).await;
+                continue;
+            }
+            if self.config.active_directory.is_used() {
+                self.read().await;
+                if !self.config.active_directory.all_people && self.list.has_contacts() {
+                    store_contacts(&self.list, &self.plan, Vec::new()).await;
+                }
+            } else {
+                self.leave().await;
+            }
+            sleep(period).await;
+        }
+    }
+
+    /// The next reader must not wait for a whole period: it may have new settings.
+    async fn until_reader(&self) {
+        while !self.list.reads_active_directory() {
+            sleep(READER_CHECK_EVERY).await;
+        }
+    }
+
+    /// On each node, because any of them may be the next to read Active Directory.
+    async fn check_attribute_file(&self) {
+        let config = self.config.clone();
+        let checking = tokio::task::spawn_blocking(move || attribute_faults(&config));
+        // Err: it has panicked. The reader reports it again.
+        let faults = checking.await.unwrap_or_default();
+        let message = "the attribute file of Active Directory is rejected, the last good attributes stay in use";
+        self.alerts.set(ATTRIBUTE_FILE, file_alert(ATTRIBUTE_FILE, message, &faults));
+    }
+
+    async fn read(&mut self) {
+        let (config, list) = (&self.config, &self.list);
+        let reading = self.reading.get_or_insert_with(|| {
+            let mut directory = active_directory(config);
+            directory.use_dial_plan(self.plan.clone());
+            directory.expect(list.head(SOURCE).map_or(0, |head| head.count));
+            if let Some(copies) = &self.copies {
+                directory.keep_copies(copies.clone());
+            }
+            Reading { directory, has_users: false, stored: None, trouble: None, gaps: Vec::new(), anywhere: None }
+        });
+        match reading.directory.poll().await {
+            Ok(is_new) => {
+                reading.has_users |= is_new;
+                reading.anywhere = None;
+                let has_other_gaps = reading.note_gaps();
+                if is_new || has_other_gaps || reading.trouble.is_some() {
+                    reading.stored = None;
+                }
+                reading.store(list).await;
+                if let Some(contacts) = reading.directory.read_contacts().await {
+                    store_contacts(list, &self.plan, contacts).await;
+                }
+            }
+            Err(error) => {
+                let failure = SourceTrouble { problem: error.to_string(), remedy: error.remedy().to_owned() };
+                reading.report(list, failure.clone()).await;
+                reading.narrow(list, &error, failure).await;
+            }
+        }
+    }
+
+    /// This node has no Active Directory any more. Its users stay until an administrator confirms that: perhaps
+    /// only this node's file lacks the section.
+    async fn leave(&mut self) {
+        let Some(head) = self.list.head(SOURCE).filter(|head| head.count > 0) else { return };
+        if self.config.active_directory.servers.is_some() {
+            match self.list.replace(SOURCE, Vec::new(), Vec::new()).await {
+                Ok(_) => {
+                    info!(users = head.count, "the users of Active Directory are removed, as servers = [] demands")
+                }
+                Err(error) => warn!(reason = %error, "the users of Active Directory cannot be removed yet"),
+            }
+            store_contacts(&self.list, &self.plan, Vec::new()).await;
+            return;
+        }
+        let failure = SourceTrouble {
+            problem: "lyncpin.toml has no [active_directory] any more".to_owned(),
+            remedy: "add the section on both nodes, or write servers = [] in it to remove these users".to_owned(),
+        };
+        if head.trouble.as_ref() != Some(&failure)
+            && let Err(error) = self.list.report_trouble(SOURCE, failure).await
+        {
+            warn!(reason = %error, "a trouble with Active Directory cannot be stored yet");
+        }
+    }
+}
+
+async fn store_contacts(list: &UserList, plan: &DialPlan, mut contacts: Vec<(String, Contact)>) {
+    for (_, contact) in &mut contacts {
+        contact.numbers = contact.numbers.iter().filter_map(|number| uri_of_number(plan, number)).collect();
+    }
+    let count = contacts.len();
+    match list.replace_contacts(contacts).await {
+        Ok(0) => {}
+        Ok(_) => info!(people = count, "people for the phone book read from Active Directory"),
+        Err(error) => warn!(reason = %error, "the people of Active Directory cannot be stored; this is tried again"),
+    }
+}
+
+impl Reading {
+    /// Logs new gaps. Returns whether the gaps have changed.
+    fn note_gaps(&mut self) -> bool {
+        let gaps = self.directory.gaps().into_iter();
+        let gaps: Vec<_> = gaps.map(|gap| SourceTrouble { problem: gap.to_string(), remedy: gap.remedy() }).collect();
+        for gap in gaps.iter().filter(|gap| !self.gaps.contains(gap)) {
+            error!(reason = gap.problem, "Active Directory does not show all that users need: {}", gap.remedy);
+        }
+        std::mem::replace(&mut self.gaps, gaps) != self.gaps
+    }
+
+    /// While `base` is missing, removes the users whom the rest of the domain does not confirm.
+    async fn narrow(&mut self, list: &Arc<UserList>, error: &NotRead, problem: SourceTrouble) {
+        let Some(users) = self.directory.users_anywhere(error).await.or(self.anywhere.take()) else { return };
+        self.stored = None;
+        if let Err(error) = list.narrow(SOURCE, users.clone(), problem).await {
+            warn!(reason = %error, "the users of Active Directory cannot be stored; this is tried again");
+            self.anywhere = Some(users);
+        }
+    }
+
+    async fn store(&mut self, list: &UserList) {
+        // Without a first list, a smaller one waits for its confirmation.
+        if !self.has_users || self.stored.is_some_and(|at| at.elapsed() < STORE_EVERY) {
+            return;
+        }
+        let users: Vec<_> = self.directory.users().cloned().collect();
+        let (count, reasons) = (users.len(), by_reason(self.directory.left_out()));
+        let notes = Head { left_out: reasons, gaps: self.gaps.clone(), ..Head::default() };
+        match list.replace_with(SOURCE, users, notes).await {
+            Ok(changed) => {
+                (self.stored, self.trouble) = (Some(Instant::now()), None);
+                if changed > 0 {
+                    let left_out = self.directory.left_out().count();
+                    info!(users = count, left_out, "users read from Active Directory");
+                }
+            }
+            Err(error) => warn!(reason = %error, "the users of Active Directory cannot be stored; this is tried again"),
+        }
+    }
+
+    async fn report(&mut self, list: &UserList, failure: SourceTrouble) {
+        if self.trouble.as_ref() == Some(&failure) {
+            return;
+        }
+        error!(reason = failure.problem, "Active Directory cannot be read, its users stay in use: {}", failure.remedy);
+        match list.report_trouble(SOURCE, failure.clone()).await {
+            Ok(()) => self.trouble = Some(failure),
+            Err(error) => warn!(reason = %error, "a trouble with Active Directory cannot be stored yet"),
+        }
+    }
+}

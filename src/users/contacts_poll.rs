@@ -1,0 +1,137 @@
+//! The contacts file of a node: read again after each change, and sent to the other nodes.
+
+use std::convert::Infallible;
+use std::sync::Arc;
+use std::time::Duration;
+
+use tokio::sync::Mutex;
+use tracing::{error, info, warn};
+
+use super::files::{ContactsFile, NewContacts};
+use crate::config::{Config, Problem};
+use crate::feature::Alerts;
+use crate::feature::alerts::file_alert;
+use crate::machine::dial_plan::DialPlan;
+use crate::supervision::spec::ChildSpec;
+use crate::users::{OwnContacts, UserList};
+
+const WHAT: &str = "contacts_file";
+/// Pause after a failed attempt to reach the other nodes, if the file is not checked for changes.
+const RETRY: Duration = Duration::from_secs(5);
+
+pub(super) struct Contacts {
+    list: Arc<UserList>,
+    alerts: Arc<Alerts>,
+    file: Arc<parking_lot::Mutex<ContactsFile>>,
+    local_file: Mutex<LocalFile>,
+}
+
+/// The content of this node's file.
+#[derive(Default)]
+struct LocalFile {
+    /// The last one that was valid and not held back.
+    used: Option<OwnContacts>,
+    /// A newer one, which loses most people.
+    held: Option<OwnContacts>,
+    /// The next read may lose most people.
+    is_loss_accepted: bool,
+}
+
+impl Contacts {
+    pub fn new(config: &Config, plan: Arc<DialPlan>, list: Arc<UserList>, alerts: Arc<Alerts>) -> Arc<Self> {
+        let file = Arc::new(parking_lot::Mutex::new(ContactsFile::new(config, plan)));
+        Arc::new(Self { list, alerts, file, local_file: Mutex::default() })
+    }
+
+    /// An administrator has confirmed that the file may lose most people. It applies to the next read.
+    pub async fn accept_loss(&self) {
+        self.local_file.lock().await.is_loss_accepted = true;
+    }
+
+    /// Reads the file if it has changed; `is_ordered`: in any case. Returns the number of people in it, or the faults
+    /// of a new file.
+    pub async fn poll(&self, is_ordered: bool) -> Result<usize, Vec<Problem>> {
+        let (file, in_use) = (self.file.clone(), self.list.people_of_contacts_file());
+        let reading = tokio::task::spawn_blocking(move || file.lock().poll_replacing(is_ordered, in_use));
+        // Err: it has panicked. The people of before stay.
+        let read = reading.await.unwrap_or_default();
+        let mut local_file = self.local_file.lock().await;
+        let is_new = read.is_some();
+        let is_loss_accepted = is_new && std::mem::take(&mut local_file.is_loss_accepted);
+        let next = match (read, local_file.held.take()) {
+            // Its loss may have been accepted at another node.
+            (None, held) => held,
+            (Some(Ok(NewContacts { loaded, modified_ms })), _) => {
+                let (people, warnings) = (loaded.people.len(), loaded.warnings.len());
+                info!(people, unusable = warnings, "contacts file read; check-config lists unusable numbers");
+                Some(OwnContacts::new(loaded.people, modified_ms, local_file.used.as_ref()))
+            }
+            (Some(Err(problems)), _) => return Err(self.reject(problems)),
+        };
+        if let Some(next) = next {
+            if let Some(loss) = self.list.loss_of_contacts(&next).filter(|_| !is_loss_accepted) {
+                local_file.held = Some(next);
+                if is_new {
+                    return Err(self.reject(vec![loss.fault("users.contacts_file", "contacts")]));
+                }
+            } else {
+                self.alerts.set(WHAT, None);
+                local_file.used = Some(next);
+            }
+        }
+        drop(local_file);
+        Ok(self.send().await)
+    }
+
+    fn reject(&self, problems: Vec<Problem>) -> Vec<Problem> {
+        let message = "the contacts file is rejected, the last good one stays in use";
+        self.alerts.set(WHAT, file_alert(WHAT, message, &problems));
+        error!(faults = problems.len(), "{message}: `lyncpin ctl status` names the fault");
+        problems
+    }
+
+    /// Sends the people to the other nodes, if that is still to do. Returns their number.
+    async fn send(&self) -> usize {
+        let mut local_file = self.local_file.lock().await;
+        let Some(local_file) = &mut local_file.used else { return 0 };
+        if let Err(error) = self.list.publish_contacts(local_file).await {
+            warn!(reason = %error, "the contacts are not sent to the other nodes yet");
+        }
+        local_file.len()
+    }
+
+    /// The setting is gone, and with it the people of the file.
+    async fn withdraw(&self) {
+        while let Err(error) = self.list.withdraw_contacts().await {
+            warn!(reason = %error, "the people of the former contacts file are not removed yet");
+            tokio::time::sleep(RETRY).await;
+        }
+        std::future::pending().await
+    }
+
+    async fn follow(&self, period: Duration) -> Infallible {
+        // In any case: a file that is missing from the beginning does not change. Its faults are reported by then.
+        let _ = self.poll(true).await;
+        loop {
+            match period.is_zero() {
+                true => {
+                    tokio::time::sleep(RETRY).await;
+                    self.send().await;
+                }
+                false => {
+                    tokio::time::sleep(period).await;
+                    let _ = self.poll(false).await;
+                }
+            }
+        }
+    }
+}
+
+pub(super) fn contacts_child(config: &Config, contacts: Arc<Contacts>) -> ChildSpec {
+    let period = Duration::from_secs(config.users.reload_s.into());
+    if config.users.contacts_file.is_some() {
+        ChildSpec::task("contacts", contacts, move |contacts| async move { contacts.follow(period).await })
+    } else {
+        ChildSpec::task("contacts", contacts, |contacts| async move { contacts.withdraw().await })
+    }
+}

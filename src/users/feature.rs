@@ -1,0 +1,177 @@
+//! The users of a running node: the tasks that read their sources, and the list with which they sign in.
+
+use std::convert::Infallible;
+use std::future::pending;
+use std::sync::Arc;
+use std::time::Duration;
+
+use tokio::task::spawn_blocking;
+use tokio::time::sleep;
+use tracing::{error, info, warn};
+
+use super::active_directory::poll::active_directory_child;
+use super::alerts::{users_file_alert, users_view};
+use super::contacts_poll::{Contacts, contacts_child};
+use super::files::{DirectoryWatch, Reload};
+use super::phone_states::PhoneStates;
+use super::requests::source_alerts;
+use crate::actor::node::Node;
+use crate::admin::{Figures, NotDone, ServiceView, TroubleView};
+use crate::config::{Config, Problem};
+use crate::feature::{Alerts, Context, Feature};
+use crate::machine::dial_plan::DialPlan;
+use crate::machine::rules::Rules;
+use crate::plural::counted;
+use crate::supervision::spec::ChildSpec;
+use crate::users::{FileRead, UserList};
+
+pub(crate) struct Users {
+    pub list: Arc<UserList>,
+    pub file: Arc<DirectoryWatch>,
+    pub states: Arc<PhoneStates>,
+    pub node: Arc<Node>,
+    pub config: Arc<Config>,
+    contacts: Arc<Contacts>,
+    alerts: Arc<Alerts>,
+}
+
+impl Feature for Users {
+    fn children(self: Arc<Self>) -> Vec<ChildSpec> {
+        let copies = self.file.copies().cloned();
+        vec![
+            ChildSpec::task("users", self.clone(), Self::follow_file),
+            ChildSpec::task("user_list", self.clone(), Self::follow_list),
+            contacts_child(&self.config, self.contacts.clone()),
+            active_directory_child(
+                self.config.clone(),
+                self.list.clone(),
+                copies,
+                self.alerts.clone(),
+                self.dial_plan(),
+            ),
+        ]
+    }
+
+    fn alerts(&self) -> Vec<TroubleView> {
+        users_file_alert(&self.file).into_iter().chain(source_alerts(&self.list)).collect()
+    }
+
+    fn describe(&self, service: &mut ServiceView) {
+        service.users = Some(users_view(&self.file, &self.list));
+    }
+
+    fn measure(&self, figures: &mut Figures) {
+        figures.listed_users = self.users_by_source();
+        figures.unused_entries = Some(self.list.in_use().conflicts_count as u64);
+    }
+}
+
+impl Users {
+    pub fn new(context: &Context<'_>, list: Arc<UserList>, file: Arc<DirectoryWatch>) -> Self {
+        let Context { config, node, alerts, .. } = *context;
+        Self {
+            contacts: Contacts::new(config, node.rules.load().dial_plan.clone(), list.clone(), alerts.clone()),
+            list,
+            file,
+            states: Arc::default(),
+            node: node.clone(),
+            config: Arc::new(config.clone()),
+            alerts: alerts.clone(),
+        }
+    }
+
+    pub fn dial_plan(&self) -> Arc<DialPlan> {
+        self.node.rules.load().dial_plan.clone()
+    }
+
+    /// From now on users sign in with the present list.
+    pub fn use_list(&self) {
+        self.node.rules.rcu(|rules| match self.list.in_use().directory.clone() {
+            same if Arc::ptr_eq(&same, &rules.directory) => rules.clone(),
+            list => Arc::new(Rules { directory: list, ..(**rules).clone() }),
+        });
+    }
+
+    /// The next reload accepts files that lose most of their people.
+    pub async fn accept_loss(&self) -> Result<(), NotDone> {
+        let file = self.file.clone();
+        // It waits for a read in progress.
+        spawn_blocking(move || file.accept_loss()).await.map_err(|error| NotDone::Failed(error.to_string()))?;
+        self.contacts.accept_loss().await;
+        Ok(())
+    }
+
+    /// Reads the users file and the contacts file now. Returns what they contain, such as `41 users`.
+    pub async fn reload(&self) -> Result<Vec<String>, NotDone> {
+        let outcome = self.read_file(DirectoryWatch::reload).await?;
+        let lines = |faults: &[Problem]| Vec::from_iter(faults.iter().map(ToString::to_string)).join("\n");
+        let users = match &outcome {
+            Reload::Kept { problems } => Err(lines(problems)),
+            Reload::Settling => Err("it is being written at this moment".to_owned()),
+            Reload::Loaded { .. } | Reload::Unchanged => Ok(self.file.current().len()),
+        };
+        self.apply(outcome).await;
+        let contacts = self.contacts.poll(true).await;
+        let rejected = |file: &str, faults: String| {
+            NotDone::Failed(format!("the {file} file is rejected, the old one stays in use:\n{faults}"))
+        };
+        let users = users.map_err(|faults| rejected("users", faults))?;
+        let contacts = contacts.map_err(|faults| rejected("contacts", lines(&faults)))?;
+        let counts = [(users, "user"), (contacts, "contact")].into_iter().filter(|(count, _)| *count > 0);
+        Ok(counts.map(|(count, noun)| counted(count, noun)).collect())
+    }
+
+    /// Follows the list, and sends this node's users file to the others.
+    async fn follow_list(self: Arc<Self>) {
+        let publishing = async {
+            self.list.keep_file_published().await;
+            pending::<()>().await;
+        };
+        tokio::select! {
+            () = self.list.follow(|| self.use_list()) => {}
+            () = publishing => {}
+            () = self.list.keep_phone_book() => {}
+        }
+    }
+
+    async fn follow_file(self: Arc<Self>) -> Infallible {
+        let period = Duration::from_secs(self.config.users.reload_s.into());
+        if period.is_zero() {
+            return pending().await;
+        }
+        loop {
+            sleep(period).await;
+            // Err: the read has panicked. The previous users stay in use.
+            if let Ok(outcome) = self.read_file(DirectoryWatch::look).await {
+                self.apply(outcome).await;
+            }
+        }
+    }
+
+    async fn read_file(&self, read: fn(&DirectoryWatch) -> Reload) -> Result<Reload, NotDone> {
+        let file = self.file.clone();
+        let shared = self.list.users_of_newer_file();
+        let reading = spawn_blocking(move || {
+            file.expect(shared);
+            read(&file)
+        });
+        reading.await.map_err(|error| NotDone::Failed(error.to_string()))
+    }
+
+    async fn apply(&self, outcome: Reload) {
+        match outcome {
+            Reload::Unchanged | Reload::Settling => {}
+            Reload::Loaded { users, warnings } => {
+                warnings.iter().for_each(|warning| warn!("{warning}"));
+                self.list.take_file(self.file.users(), FileRead::WhileRunning).await;
+                self.use_list();
+                info!(users, "users reloaded");
+            }
+            Reload::Kept { problems } => {
+                for problem in problems {
+                    error!("the users file is rejected, the previous users stay in use until it is fixed: {problem}");
+                }
+            }
+        }
+    }
+}

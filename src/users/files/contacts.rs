@@ -1,0 +1,339 @@
+//! The contacts file: people without Lync and without a phone of this site, such as suppliers. It is a table like the
+//! users file, or an export of Outlook or Google Contacts.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use super::contact_columns::{
+    COLUMNS, COMPANY, DEPARTMENT, FIRST_NAME, LAST_NAME, MAIL, NAME, PHONES, TITLES, label_of,
+};
+use super::load::{PROBLEMS_MAX, content, fault_of_file, no_room, shortened, text_of};
+use super::records::Record;
+use super::seen_file::{PollOutcome, SeenFile};
+use super::spreadsheet::Damage;
+use super::table::{Table, uncertain_name};
+use crate::config::{Config, Problem, Text};
+use crate::machine::dial_plan::DialPlan;
+use crate::machine::directory::USERS_MAX;
+use crate::machine::phone_book::{Contact, uri_of_number};
+use crate::machine::user_list::{PERSON_CHARS_MAX, Person};
+use crate::memory::{FILE_CONTACT, ListSize, Room};
+
+/// The setting that names the file.
+const KEY: &str = "users.contacts_file";
+
+/// A file with more wrong numbers has none in this column.
+const WARNINGS_MAX: usize = 10_000;
+/// Most numbers of a person.
+const NUMBERS_MAX: usize = 8;
+/// Names of a header that a message lists.
+const SHOWN_NAMES_MAX: usize = 100;
+
+/// The people of a valid file, with warnings for the administrator.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct LoadedContacts {
+    /// Each with an id that stays the same while name and first number do.
+    pub people: Vec<(String, Contact)>,
+    pub warnings: Vec<Problem>,
+}
+
+/// Reads the contacts file of a configuration, if it names one. Blocks while it reads the file.
+pub fn contacts(config: &Config, plan: &DialPlan) -> Result<LoadedContacts, Vec<Problem>> {
+    contacts_within(config, plan, Room::now())
+}
+
+/// As [`contacts`]. A file whose people do not fit into `room` is a fault.
+fn contacts_within(config: &Config, plan: &DialPlan, room: Room) -> Result<LoadedContacts, Vec<Problem>> {
+    let Some(path) = &config.users.contacts_file else { return Ok(LoadedContacts::default()) };
+    let bytes = content(path, KEY, config.users.file_bytes_max, USERS_MAX, room)?;
+    let whole = |rule, allowed: String, hint: &str| vec![fault_of_file(path, KEY, rule, allowed, hint)];
+    let text = text_of(path, KEY, bytes, config.users.file_bytes_max)?;
+    let name = path.file_name().unwrap_or_default().to_string_lossy();
+    let loaded = read(text, plan);
+    let in_file = |problem: Problem| Problem { file: Some(name.to_string()), ..problem };
+    let loaded = loaded.map_err(|faults| shortened(faults.into_iter().map(in_file).collect()))?;
+    if loaded.people.len() > USERS_MAX {
+        let allowed = format!("the file has more than {USERS_MAX} people");
+        return Err(whole("too_many_contacts", allowed, "remove some"));
+    }
+    let mut size = ListSize::default();
+    loaded.people.iter().for_each(|(_, contact)| size.add_contact(contact));
+    room.check_list(size, FILE_CONTACT, config).map_err(|error| no_room(path, KEY, error))?;
+    Ok(LoadedContacts { warnings: shortened(loaded.warnings.into_iter().map(in_file).collect()), ..loaded })
+}
+
+fn read(text: Text, plan: &DialPlan) -> Result<LoadedContacts, Vec<Problem>> {
+    // Outlook exports in the code page of Windows. The names of its columns show which one that is.
+    let text = text.settled_by(|head| Table::find(head, &COLUMNS).map_or(0, |table| table.known()));
+    // Not `open`: among the hundred columns of an export, `Photo` is no misspelt `phone`.
+    let mut table = Table::find(&text.text, &COLUMNS)?;
+    if let Some(fault) = missing_columns(&table) {
+        return Err(vec![fault]);
+    }
+    let (mut people, mut faults, mut warnings) = (BTreeMap::new(), Vec::new(), Vec::new());
+    let (mut uncertain, mut left_out, mut first_left_out) = (None, 0, None);
+    while people.len() <= USERS_MAX && faults.len() <= PROBLEMS_MAX {
+        match table.next_row() {
+            None => break,
+            Some(Err(fault)) => faults.push(fault),
+            Some(Ok(record)) => {
+                let numbers = numbers(&record, &table, plan, &mut warnings);
+                let Some(first) = numbers.first() else {
+                    (left_out, first_left_out) = (left_out + 1, first_left_out.or(Some(record.line)));
+                    continue;
+                };
+                let person = person(&record, &table);
+                uncertain = uncertain.or_else(|| uncertain_name(&text, person.texts(), record.line));
+                // A row that is there twice is one person.
+                let id = format!("{} {first}", person.name.to_lowercase());
+                people.entry(id).or_insert(Contact { person, numbers, ..Contact::default() });
+            }
+        }
+    }
+    if !faults.is_empty() {
+        return Err(faults);
+    }
+    warnings.extend(uncertain);
+    warnings.extend(first_left_out.map(|line| without_number(&table, left_out).at(Some(line))));
+    Ok(LoadedContacts { people: people.into_iter().collect(), warnings })
+}
+
+fn missing_columns(table: &Table<'_>) -> Option<Problem> {
+    let has = |column: usize| table.field(column).is_some();
+    let missing = match ([NAME, FIRST_NAME, LAST_NAME, COMPANY].into_iter().any(has), { PHONES }.any(has)) {
+        (true, true) => return None,
+        (false, true) => "the column `name` is missing",
+        (true, false) => "the column `phone` is missing",
+        (false, false) => "the columns `name` and `phone` are missing",
+    };
+    let found = table.header.iter().filter(|name| !name.is_empty()).take(SHOWN_NAMES_MAX);
+    let found = found.map(String::as_str).collect::<Vec<_>>().join(", ");
+    let problem = Problem::fault("csv_header", "header").at(Some(table.line)).value(format!("{found:?}"));
+    let hint = "rename the columns in this line to name, phone, mobile, company, department, title and mail; \
+                  if the file has no header, add one";
+    Some(problem.allowed(missing).remedy(hint))
+}
+
+fn without_number(table: &Table<'_>, rows: usize) -> Problem {
+    let columns: Vec<&str> = PHONES.filter_map(|column| Some(table.header[table.field(column)?].as_str())).collect();
+    let left_out =
+        if rows == 1 { "1 row is left out".to_owned() } else { format!("{rows} rows are left out, first this one") };
+    Problem::warning("contact_without_number", "entry")
+        .allowed(format!("{left_out}: there is no usable number in the columns {columns:?}"))
+        .remedy("add the numbers; if another column has them, rename it to `phone` or `mobile`")
+}
+
+fn person(record: &Record, table: &Table<'_>) -> Person {
+    let value = |column: usize| table.value(record, column);
+    let joined = |texts: [&str; 2], between: &str| {
+        texts.into_iter().filter(|text| !text.is_empty()).collect::<Vec<_>>().join(between)
+    };
+    let short = |text: &str| text.chars().take(PERSON_CHARS_MAX).collect::<String>();
+    let (first, last) = match (value(NAME), value(FIRST_NAME)) {
+        ("", first) => (first, value(LAST_NAME)),
+        // In German lists, `Name` beside `Vorname` is the last name.
+        (name, first) if table.field(LAST_NAME).is_none() && !name.contains(first) => (first, name),
+        (name, _) => ("", name),
+    };
+    // Chinese, Japanese and Korean names begin with the family name.
+    let is_east_asian = last.starts_with(|c: char| ('\u{3040}'..='\u{d7af}').contains(&c));
+    let name = joined(if is_east_asian { [last, first] } else { [first, last] }, " ");
+    let company = joined([value(COMPANY), value(DEPARTMENT)], ", ");
+    Person {
+        // A supplier's switchboard has no name but the company's.
+        name: short(if name.is_empty() { &company } else { &name }),
+        department: short(&company),
+        title: short(TITLES.map(value).into_iter().find(|title| !title.is_empty()).unwrap_or_default()),
+        mail: short(values(value(MAIL)).next().unwrap_or_default()),
+    }
+}
+
+/// Google puts several values into one cell.
+fn values(cell: &str) -> impl Iterator<Item = &str> {
+    cell.split(":::").map(str::trim).filter(|value| !value.is_empty()).take(NUMBERS_MAX)
+}
+
+/// The numbers of a row as `tel:` URIs, without those of fax machines.
+fn numbers(record: &Record, table: &Table<'_>, plan: &DialPlan, warnings: &mut Vec<Problem>) -> Vec<String> {
+    let is_fax =
+        |column: usize| label_of(column).is_some_and(|label| table.value(record, label).to_lowercase().contains("fax"));
+    let mut numbers = Vec::new();
+    for column in PHONES.filter(|column| !is_fax(*column)) {
+        for number in values(table.value(record, column)) {
+            let damage = Damage::of_text(number);
+            match uri_of_number(plan, number).filter(|_| damage.is_none()) {
+                Some(uri) if numbers.len() < NUMBERS_MAX && !numbers.contains(&uri) => numbers.push(uri),
+                None if warnings.len() < WARNINGS_MAX => {
+                    let allowed =
+                        damage.map_or("this number cannot be dialled".to_owned(), |reason| reason.to_string());
+                    let problem = Problem::warning("contact_number", "phone").value(format!("{number:?}"));
+                    let problem =
+                        problem.allowed(allowed).remedy(damage.map_or("write e.g. +49 89 1234-5130", Damage::remedy));
+                    let column = table.field(column).map(|field| field + 1);
+                    warnings.push(Problem { column, ..problem.at(Some(record.line)) });
+                }
+                _ => {}
+            }
+        }
+    }
+    numbers.shrink_to_fit();
+    numbers
+}
+
+/// Follows the contacts file of a node.
+#[derive(Debug)]
+pub struct ContactsFile {
+    config: Config,
+    plan: Arc<DialPlan>,
+    seen: SeenFile,
+}
+
+/// A new, valid file.
+#[derive(Debug)]
+pub struct NewContacts {
+    pub loaded: LoadedContacts,
+    /// When the file was changed, in milliseconds since 1970.
+    pub modified_ms: u64,
+}
+
+impl ContactsFile {
+    pub fn new(config: &Config, plan: Arc<DialPlan>) -> Self {
+        Self { config: config.clone(), plan, seen: SeenFile::default() }
+    }
+
+    /// Reads the file if it has changed since the last call; `is_ordered`: in any case. `None`: nothing new. Blocks
+    /// while it reads.
+    pub fn look(&mut self, is_ordered: bool) -> Option<Result<NewContacts, Vec<Problem>>> {
+        self.poll_replacing(is_ordered, 0)
+    }
+
+    /// As [`Self::look`], at a node that holds this many people of a former file.
+    pub(crate) fn poll_replacing(
+        &mut self,
+        is_ordered: bool,
+        people: usize,
+    ) -> Option<Result<NewContacts, Vec<Problem>>> {
+        let path = self.config.users.contacts_file.as_deref()?;
+        let read = || contacts_within(&self.config, &self.plan, Room::now().replacing(people));
+        let polled = match is_ordered {
+            true => self.seen.read(Some(path), read),
+            false => self.seen.poll(Some(path), read),
+        };
+        let PollOutcome::Read(content) = polled else { return None };
+        let modified_ms = self.seen.modified_ms().unwrap_or_default();
+        Some(content.map(|loaded| NewContacts { loaded, modified_ms }))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// `name, department, title, mail: numbers` of each person, and `line rule` of each problem.
+    fn read_text(bytes: &[u8]) -> (Vec<String>, Vec<String>) {
+        let describe = |problems: &[Problem]| {
+            let describe = |problem: &Problem| format!("{} {}", problem.line.unwrap_or_default(), problem.rule);
+            problems.iter().map(describe).collect()
+        };
+        match read(Text::of(bytes).unwrap(), &DialPlan::default()) {
+            Ok(LoadedContacts { people, warnings }) => {
+                let person = |(_, contact): &(String, Contact)| {
+                    format!("{}: {}", contact.person.texts().join(", "), contact.numbers.join(" "))
+                };
+                (people.iter().map(person).collect(), describe(&warnings))
+            }
+            Err(faults) => (Vec::new(), describe(&faults)),
+        }
+    }
+
+    #[test]
+    fn a_table_of_a_spreadsheet_is_read_however_it_was_saved() {
+        let text = "Suppliers 2026;;;\n\nName;Phone;Mobile;Company;Mail\nZoë Lang;+49 (0)89 1234-0;0170 5550101;Acme;zoe@acme.example\n\
+                    ;\"+49 30 5550100\";;Acme;\nNo Number;;;Acme;\n";
+        let expected =
+            ["Acme, Acme, , : tel:+49305550100", "Zoë Lang, Acme, , zoe@acme.example: tel:+498912340 tel:01705550101"]
+                .map(str::to_owned);
+        let utf16: Vec<u8> = "\u{feff}".encode_utf16().chain(text.encode_utf16()).flat_map(u16::to_le_bytes).collect();
+        for bytes in [text.as_bytes(), &utf16, text.replace(';', "\t").as_bytes()] {
+            assert_eq!(read_text(bytes), (expected.to_vec(), vec!["6 contact_without_number".to_owned()]));
+        }
+    }
+
+    #[test]
+    fn an_export_of_outlook_is_read() {
+        let text = "\"Title\",\"First Name\",\"Last Name\",\"Company\",\"Department\",\"Job Title\",\"Business Fax\",\"Business Phone\",\
+                    \"Mobile Phone\",\"E-mail Address\"\r\n\
+                    \"Dr.\",\"Eve\",\"Lang\",\"Acme\",\"Sales\",\"Head of Sales\",\"+4989999\",\"+49 89 5550101\",\"\",\"eve@acme.example\"\r\n";
+        let expected = "Eve Lang, Acme, Sales, Head of Sales, eve@acme.example: tel:+49895550101";
+        assert_eq!(read_text(text.as_bytes()), (vec![expected.to_owned()], vec![]));
+    }
+
+    #[test]
+    fn outlook_is_read_in_its_language_and_code_page() {
+        use encoding_rs::{SHIFT_JIS, UTF_8, WINDOWS_1252};
+        for (page, header, row, name) in [
+            (WINDOWS_1252, "Vorname,Nachname,Firma,Fax geschäftlich,Telefon geschäftlich", "Jörg,Weiß", "Jörg Weiß"),
+            (WINDOWS_1252, "Prénom,Nom,Société ,Télécopie (bureau),Téléphone (domicile)", "Zoé,Noël", "Zoé Noël"),
+            (WINDOWS_1252, "Nombre,Apellidos,Organización,Fax del trabajo,Teléfono movil", "José,Peña", "José Peña"),
+            (SHIFT_JIS, "名,姓,会社名,会社 FAX,会社電話", "太郎,山田", "山田 太郎"),
+            (UTF_8, "Vorname,Name,Firma,Fax,Telefon", "Jörg,Weiß", "Jörg Weiß"),
+        ] {
+            let text = format!("{header}\r\n{row},Acme,+4989999,+49 89 5550101\r\n");
+            let expected = (vec![format!("{name}, Acme, , : tel:+49895550101")], vec![]);
+            assert_eq!(read_text(&page.encode(&text).0), expected, "{header}");
+            assert_eq!(read_text(text.as_bytes()), expected, "{header}");
+        }
+        let (_, warnings) = read_text(b"name,phone\n\xc8\xe2\xe0\xed,+74955550101\n\xc0\xed\xff,+74955550102\n");
+        assert_eq!(warnings, ["2 name_encoding"], "these columns do not show the code page");
+    }
+
+    #[test]
+    fn an_export_of_google_is_read() {
+        let text = "First Name,Last Name,Photo,Organization Name,E-mail 1 - Value,Phone 1 - Label,Phone 1 - Value,Phone 2 - Label,Phone 2 - Value\n\
+                    Eve,Lang,,Acme,e@acme.example ::: e@home.example,Work Fax,+4989999,Mobile,+49 170 5550101 ::: +49 170 5550102\n";
+        let expected = "Eve Lang, Acme, , e@acme.example: tel:+491705550101 tel:+491705550102";
+        assert_eq!(read_text(text.as_bytes()), (vec![expected.to_owned()], vec![]));
+    }
+
+    #[test]
+    fn a_damaged_number_costs_itself_and_a_damaged_table_everything() {
+        let text = "name,phone\nA,4.93012E+11\nB,see intranet\nC,+49 89 5550103\nC,+49 89 5550103\n";
+        let good = "C, , , : tel:+49895550103".to_owned();
+        assert_eq!(
+            read_text(text.as_bytes()),
+            (
+                vec![good],
+                ["2 contact_number", "3 contact_number", "2 contact_without_number"].map(String::from).to_vec()
+            )
+        );
+        for (text, fault) in [
+            ("name,phone\n\"A,+49 89 5550101\n", "2 csv_quote"),
+            ("name,mail\nA,a@acme.example\n", "1 csv_header"),
+            ("phone,mail\n+49895550101,a@acme.example\n", "1 csv_header"),
+            ("", "1 csv_header"),
+        ] {
+            assert_eq!(read_text(text.as_bytes()), (vec![], vec![fault.to_owned()]), "{text}");
+        }
+    }
+
+    #[test]
+    fn a_file_is_read_again_when_it_has_changed_and_is_at_rest() {
+        let folder = tempfile::tempdir().unwrap();
+        let mut config = Config::default();
+        let path = folder.path().join("contacts.csv");
+        config.users.contacts_file = Some(path.clone());
+        let mut file = ContactsFile::new(&config, Arc::default());
+        let names = |read: Option<Result<NewContacts, Vec<Problem>>>| {
+            let people = |new: NewContacts| new.loaded.people.into_iter().map(|(_, one)| one.person.name).collect();
+            read.map(|read| read.map(people).map_err(|faults| faults[0].rule))
+        };
+        let people = |names: &[&str]| Some(Ok(names.iter().map(ToString::to_string).collect::<Vec<String>>()));
+        assert_eq!(names(file.look(true)), Some(Err("unreadable")));
+        std::fs::write(&path, "name,phone\nA,+49895550101\n").unwrap();
+        assert_eq!([names(file.look(false)), names(file.look(false))], [None, people(&["A"])]);
+        assert_eq!(names(file.look(false)), None);
+        assert_eq!(names(file.look(true)), people(&["A"]));
+        config.users.file_bytes_max = 10;
+        assert_eq!(contacts(&config, &DialPlan::default()).unwrap_err()[0].rule, "too_long");
+    }
+}

@@ -1,0 +1,315 @@
+//! Reloads the user list when its file changes, without a restart.
+
+use std::io;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::{Duration, Instant};
+
+use arc_swap::ArcSwap;
+use parking_lot::{Mutex, MutexGuard};
+
+use super::copy;
+use super::file_users::FileUsers;
+use super::load::{KEY, Loaded, load, load_within};
+use super::loss::Loss;
+use super::seen_file::{PollOutcome, SeenFile};
+use crate::config::{Config, LastGood, Lines, Problem};
+use crate::machine::directory::Directory;
+use crate::memory::Room;
+
+/// Result of one check of the file.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Reload {
+    Unchanged,
+    /// The file has just changed. It is read when the next check finds it unchanged, so that no half-written
+    /// file is used.
+    Settling,
+    Loaded {
+        users: usize,
+        warnings: Vec<Problem>,
+    },
+    /// The new file has faults, or loses most users. The present user list stays in use until the file is fixed.
+    Kept {
+        problems: Vec<Problem>,
+    },
+}
+
+/// The rule of the warning that no copy can be written.
+pub const NO_COPY: &str = "no_copy";
+/// File name of the copy of the last valid users.
+const COPY: &str = "users.csv";
+/// For this time after a change, the other node may not have read its file yet.
+const NEW: Duration = Duration::from_secs(30);
+
+#[derive(Debug, Default)]
+struct Seen {
+    file: SeenFile,
+    /// When the user list was last replaced while the node ran.
+    replaced: Option<Instant>,
+    /// Number of users in the file, if it is held back for their loss.
+    held: Option<usize>,
+    /// Number of users in the file that all nodes use, if that is another node's.
+    shared: Option<usize>,
+    /// The next read may lose most users.
+    is_loss_accepted: bool,
+}
+
+/// Users' count and digest, for the comparison between two nodes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct UsersList {
+    pub count: usize,
+    /// Does not depend on the order of users.
+    pub digest: u64,
+    /// The list changed less than 30 s ago.
+    pub is_new: bool,
+}
+
+/// Publishes the newest valid user list. Readers call [`DirectoryWatch::current`] for each sign-in or event
+/// and never wait. An older user list stays in memory while a reader uses it.
+#[derive(Debug)]
+pub struct DirectoryWatch {
+    current: ArcSwap<FileUsers>,
+    digest: AtomicU64,
+    /// Faults of the present file; empty if it is in use.
+    problems: ArcSwap<Vec<Problem>>,
+    copies: Option<LastGood>,
+    config: Config,
+    seen: Mutex<Seen>,
+}
+
+impl DirectoryWatch {
+    /// Loads the user list for the first time. After an `Err` the gateway should not start.
+    pub fn open(config: &Config, lines: &Lines) -> Result<(Self, Vec<Problem>), Vec<Problem>> {
+        let seen = SeenFile::before_reading(config.users.file.as_deref());
+        let Loaded { users, warnings } = load(config, lines)?;
+        Ok((Self::of(config, seen, users, Vec::new()), warnings))
+    }
+
+    /// Like `open`, for a node that has a copy of its last valid users. If the file has faults, the node
+    /// starts with that copy, returns the faults and keeps them in `problems`. An `Err` means that there is
+    /// no copy either.
+    pub fn begin(config: &Config, lines: &Lines, copies: LastGood) -> Result<(Self, Vec<Problem>), Vec<Problem>> {
+        let seen = SeenFile::before_reading(config.users.file.as_deref());
+        let (watch, mut reported) = match load(config, lines) {
+            Ok(Loaded { users, warnings }) => (Self::of(config, seen, users, Vec::new()), warnings),
+            Err(problems) => {
+                let copy = copies.read(COPY).ok().and_then(|bytes| copy::read(&bytes));
+                let Some(copy) = copy else { return Err(problems) };
+                (Self::of(config, seen, copy, problems.clone()), problems)
+            }
+        };
+        let (watch, problem) = watch.keeping(copies);
+        reported.extend(problem);
+        Ok((watch, reported))
+    }
+
+    /// Writes a copy of the users into this folder now and after each change. Returns a warning if that fails.
+    ///
+    /// If the file has lost most users of the copy, the copy is used instead, and the fault is returned.
+    pub fn keeping(mut self, copies: LastGood) -> (Self, Option<Problem>) {
+        let lost = self.loss_since(&copies);
+        self.copies = Some(copies);
+        if let Some((loss, copy)) = lost {
+            self.digest = AtomicU64::new(copy::digest(copy.directory.iter()));
+            self.current.store(Arc::new(copy));
+            let fault = self.hold_back(&mut self.seen(), loss);
+            return (self, Some(fault));
+        }
+        let problem = self.keep_copy().err().map(|reason| {
+            Problem::warning(NO_COPY, "node.data_dir")
+                .value(format!("{:?}", self.config.node.data_dir.display().to_string()))
+                .allowed(format!("no copy of the users can be kept there for a start with a broken file: {reason}"))
+                .remedy("name a folder that the gateway can write to")
+        });
+        (self, problem)
+    }
+
+    /// The fault for which a node with these copies holds the file back.
+    pub(crate) fn loss_fault(&self, copies: &LastGood) -> Option<Problem> {
+        self.loss_since(copies).map(|(loss, _)| loss.fault(KEY, "users"))
+    }
+
+    /// The loss since the copy was written, and the copy. Removing `[users] file` is intent, not a loss.
+    fn loss_since(&self, copies: &LastGood) -> Option<(Loss, FileUsers)> {
+        let bytes = self.config.users.file.as_ref().and_then(|_| copies.read(COPY).ok())?;
+        let after = self.current().len();
+        // Each user has a line at least. Counting them keeps a start short.
+        Loss::of(memchr::memchr_iter(b'\n', &bytes).count(), after)?;
+        let copy = copy::read(&bytes)?;
+        Some((Loss::of(copy.directory.len(), after)?, copy))
+    }
+
+    fn hold_back(&self, seen: &mut Seen, loss: Loss) -> Problem {
+        let fault = loss.fault(KEY, "users");
+        seen.held = Some(loss.after);
+        self.problems.store(Arc::new(vec![fault.clone()]));
+        fault
+    }
+
+    /// An administrator has confirmed that the file may lose most users. It applies to the next read.
+    pub(crate) fn accept_loss(&self) {
+        self.seen().is_loss_accepted = true;
+    }
+
+    /// Sets the number of users against which a loss is measured, if all nodes use the file of another node.
+    pub(crate) fn expect(&self, shared: Option<usize>) {
+        self.seen().shared = shared;
+    }
+
+    fn loss(&self, seen: &Seen, after: usize) -> Option<Loss> {
+        Loss::of(seen.shared.unwrap_or_else(|| self.current().len()), after).filter(|_| !seen.is_loss_accepted)
+    }
+
+    fn seen(&self) -> MutexGuard<'_, Seen> {
+        self.seen.lock()
+    }
+
+    fn of(config: &Config, file: SeenFile, users: FileUsers, problems: Vec<Problem>) -> Self {
+        Self {
+            digest: AtomicU64::new(copy::digest(users.directory.iter())),
+            current: ArcSwap::from_pointee(users),
+            problems: ArcSwap::from_pointee(problems),
+            copies: None,
+            config: config.clone(),
+            seen: Mutex::new(Seen { file, ..Seen::default() }),
+        }
+    }
+
+    fn keep_copy(&self) -> io::Result<()> {
+        match &self.copies {
+            Some(copies) if self.problems.load().is_empty() => copies.keep(COPY, &copy::write(&self.users())),
+            _ => Ok(()),
+        }
+    }
+
+    pub fn current(&self) -> Arc<Directory> {
+        self.current.load().directory.clone()
+    }
+
+    /// The present user list, and the people in it.
+    pub fn users(&self) -> FileUsers {
+        (**self.current.load()).clone()
+    }
+
+    /// Faults of the present file while an older user list is in use; empty if there are none.
+    pub fn problems(&self) -> Arc<Vec<Problem>> {
+        self.problems.load_full()
+    }
+
+    /// The folder of the last valid files; `None`: this node writes no copies.
+    pub fn copies(&self) -> Option<&LastGood> {
+        self.copies.as_ref()
+    }
+
+    /// When the file was changed last, in milliseconds since 1970. `None`: the configuration has users itself, or
+    /// the time is unknown.
+    pub fn modified_ms(&self) -> Option<u64> {
+        self.seen().file.modified_ms().filter(|_| self.config.user.is_empty())
+    }
+
+    pub fn list(&self) -> UsersList {
+        let replaced = self.seen().replaced;
+        UsersList {
+            count: self.current.load().directory.len(),
+            digest: self.digest.load(Ordering::Relaxed),
+            is_new: replaced.is_some_and(|at| at.elapsed() < NEW),
+        }
+    }
+
+    /// Checks the file once, and reads it if it has changed and is no longer being written. Blocks while it reads.
+    pub fn look(&self) -> Reload {
+        let mut seen = self.seen();
+        if seen.held.is_some_and(|after| self.loss(&seen, after).is_none()) {
+            // The loss was accepted at another node.
+            seen.file.forget();
+        }
+        let polled = seen.file.poll(self.config.users.file.as_deref(), || self.load_next());
+        self.take(&mut seen, polled)
+    }
+
+    /// Reads the file now, changed or not, because an administrator asked for it. Blocks while it reads.
+    pub fn reload(&self) -> Reload {
+        let mut seen = self.seen();
+        let polled = seen.file.read(self.config.users.file.as_deref(), || self.load_next());
+        self.take(&mut seen, polled)
+    }
+
+    fn load_next(&self) -> Result<Loaded, Vec<Problem>> {
+        load_within(&self.config, &Lines::default(), Room::now().replacing(self.current().len()))
+    }
+
+    fn take(&self, seen: &mut Seen, polled: PollOutcome<Result<Loaded, Vec<Problem>>>) -> Reload {
+        let loaded = match polled {
+            PollOutcome::Unchanged => return Reload::Unchanged,
+            PollOutcome::Settling => return Reload::Settling,
+            PollOutcome::Read(loaded) => loaded,
+        };
+        let loss = loaded.as_ref().ok().and_then(|loaded| self.loss(seen, loaded.users.directory.len()));
+        (seen.held, seen.is_loss_accepted) = (None, false);
+        match loaded {
+            Ok(Loaded { users: read, warnings }) => {
+                let (users, digest) = (read.directory.len(), copy::digest(read.directory.iter()));
+                if let Some(loss) = loss.filter(|_| digest != self.digest.load(Ordering::Relaxed)) {
+                    return Reload::Kept { problems: vec![self.hold_back(seen, loss)] };
+                }
+                self.current.store(Arc::new(read));
+                self.problems.store(Arc::default());
+                if self.digest.swap(digest, Ordering::Relaxed) != digest {
+                    seen.replaced = Some(Instant::now());
+                }
+                if let Err(error) = self.keep_copy() {
+                    tracing::warn!(reason = %error, "no copy of the users can be kept for a start with a broken file");
+                }
+                Reload::Loaded { users, warnings }
+            }
+            Err(problems) => {
+                self.problems.store(Arc::new(problems.clone()));
+                Reload::Kept { problems }
+            }
+        }
+    }
+
+    /// Checks the file every `[users] reload_s` until dropped. Returns at once if there is no file or
+    /// `reload_s` is 0.
+    pub async fn run(self: Arc<Self>) {
+        let reload_s = self.config.users.reload_s;
+        if reload_s == 0 || self.config.users.file.is_none() {
+            return;
+        }
+        let mut ticks = tokio::time::interval(Duration::from_secs(reload_s.into()));
+        ticks.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
+        loop {
+            ticks.tick().await;
+            let watch = self.clone();
+            // A panic while reading must not stop these checks. The old user list stays in use.
+            if let Ok(reload) = tokio::task::spawn_blocking(move || watch.look()).await {
+                record(&reload);
+            }
+        }
+    }
+}
+
+/// Log lines name places and rules, never the telephone numbers found there.
+fn record(reload: &Reload) {
+    match reload {
+        Reload::Unchanged | Reload::Settling => {}
+        Reload::Loaded { users, warnings } => {
+            tracing::info!(users, warnings = warnings.len(), "users file reloaded");
+        }
+        Reload::Kept { problems } => {
+            let first = problems.first();
+            tracing::error!(
+                problems = problems.len(),
+                file = first.and_then(|problem| problem.file.as_deref()),
+                line = first.and_then(|problem| problem.line),
+                key = first.map(|problem| problem.key.as_str()),
+                rule = first.map(|problem| problem.rule),
+                "the users file is broken and the user list stays as it was: run check-config and fix the file"
+            );
+        }
+    }
+}
+
+#[cfg(test)]
+#[path = "watch_tests.rs"]
+mod tests;

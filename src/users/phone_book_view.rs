@@ -1,0 +1,101 @@
+//! The phone book, with the state of each phone.
+
+use super::feature::Users;
+use crate::admin::{Availability, DirectoryColumn, DirectoryEntryView, PhoneState, ShownPresenceView};
+use crate::machine::directory::{address_of_record, user_hash};
+use crate::machine::order::Order;
+use crate::machine::phone_book::{Contact, sort_key};
+use crate::presence::machine::LyncPresence;
+use crate::presence::machine::document::class_of;
+
+fn user_key(sip: &str) -> Option<String> {
+    address_of_record(sip).map(|(user, host)| format!("{user}@{host}").to_lowercase())
+}
+
+fn presence_view(displayed: &LyncPresence) -> Option<ShownPresenceView> {
+    let availability = match class_of(displayed.availability) {
+        3_000 => Availability::Available,
+        6_000 => Availability::Busy,
+        9_000 => Availability::DoNotDisturb,
+        12_000 => Availability::BeRightBack,
+        15_000 => Availability::Away,
+        18_000 => Availability::Offline,
+        _ => return None,
+    };
+    Some(ShownPresenceView { availability, text: displayed.text.clone() })
+}
+
+fn view(contact: Contact, state: PhoneState, presence: Option<ShownPresenceView>) -> DirectoryEntryView {
+    let Contact { person, sip: user, numbers, .. } = contact;
+    DirectoryEntryView {
+        name: person.name,
+        department: person.department,
+        title: person.title,
+        mail: person.mail,
+        user,
+        numbers,
+        state,
+        presence,
+    }
+}
+
+/// A person's value in a column, in the form in which it is compared.
+fn key(
+    contact: &Contact,
+    column: DirectoryColumn,
+    state: impl Fn(&Contact) -> PhoneState,
+) -> Option<(PhoneState, String)> {
+    let text = |text: &str| Some((PhoneState::Unknown, sort_key(text)?));
+    match column {
+        DirectoryColumn::Name => text(&contact.person.name).or_else(|| text(contact.sip.trim_start_matches("sip:"))),
+        DirectoryColumn::Department => text(&contact.person.department),
+        DirectoryColumn::Number => text(contact.numbers.first()?),
+        DirectoryColumn::State => {
+            Some(state(contact)).filter(|state| *state != PhoneState::Unknown).map(|state| (state, String::new()))
+        }
+    }
+}
+
+impl Users {
+    pub(crate) fn phone_book_entries(
+        &self,
+        search: &str,
+        order: Option<Order<DirectoryColumn>>,
+        limit: usize,
+    ) -> (Vec<DirectoryEntryView>, usize) {
+        self.states.refresh(&self.node.records);
+        let book = self.list.phone_book();
+        let state = |contact: &Contact| self.states.of(user_hash(&contact.sip));
+        let (found, total) = match order {
+            Some(order) => {
+                let place = |contact: &Contact| order.place(key(contact, order.column, state));
+                book.find_in_order(search, limit, place)
+            }
+            None => book.find(search, limit),
+        };
+        let presences = self.states.presences.all(&self.node.records);
+        let displayed = |contact: Contact| {
+            let presence = user_key(&contact.sip).and_then(|user| presence_view(presences.get(user.as_str())?));
+            let state = state(&contact);
+            view(contact, state, presence)
+        };
+        (found.into_iter().map(displayed).collect(), total)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_presence_has_an_availability_and_a_text() {
+        let displayed = |availability: u32, text: &str| {
+            let displayed = LyncPresence { availability, text: text.to_owned(), ..LyncPresence::default() };
+            presence_view(&displayed).map(|view| (view.availability, view.text))
+        };
+        // Lync shows 7500 instead of 6500 while the computer is idle.
+        assert_eq!(displayed(7_500, ""), Some((Availability::Busy, String::new())));
+        assert_eq!(displayed(15_500, "At Lunch"), Some((Availability::Away, "At Lunch".to_owned())));
+        assert_eq!(displayed(0, ""), None);
+    }
+}

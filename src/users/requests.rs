@@ -1,0 +1,194 @@
+//! The administrators' requests that read and change the user list.
+
+use super::alerts::users_file_alert;
+use super::feature::Users;
+use crate::admin::{Done, ListedUserView, NotDone, TroubleView, UserColumn, UserSourceView, is_masked_id};
+use crate::machine::order::Order;
+use crate::machine::phone_book::{Search, sort_key};
+use crate::machine::user_list::{ListedUser, Source};
+use crate::users::{Head, InUse, ListedEntry, SourceTrouble, UserList, UserRefused};
+
+/// Alerts about the sources that all nodes share.
+pub(crate) fn source_alerts(users: &UserList) -> Vec<TroubleView> {
+    let Head { count, trouble: failure, gaps, .. } = users.head(Source::ActiveDirectory).unwrap_or_default();
+    let view = |state: &str, failure: SourceTrouble| TroubleView {
+        what: "active_directory".to_owned(),
+        says: format!("{state}: {}", failure.problem),
+        remedy: failure.remedy,
+    };
+    match failure {
+        Some(failure) => {
+            vec![view(&format!("Active Directory cannot be read, its last {count} users stay in use"), failure)]
+        }
+        None => gaps.into_iter().map(|gap| view("Active Directory", gap)).collect(),
+    }
+}
+
+/// `like`: in lower case. Names are found as in the phone book: `weiss zoe` finds "Weiß, Zoë".
+fn is_like(user: &ListedUser, like: &str, names: &Search) -> bool {
+    let (appearance, name) = (&user.appearance, &user.person.name);
+    let texts = [&appearance.sip, &appearance.line, &appearance.device, name];
+    like.is_empty() || texts.into_iter().any(|text| text.to_lowercase().contains(like)) || names.finds_name(name)
+}
+
+/// In the wanted order, then in that of addresses.
+fn sort(entries: &mut [ListedEntry], order: Option<Order<UserColumn>>) {
+    entries.sort_by_cached_key(|entry| {
+        let address = entry.user.appearance.sip.to_lowercase();
+        (order.map(|order| order.place(key(entry, order.column))), address, entry.source, entry.user.id.clone())
+    });
+}
+
+/// An entry's value in a column, in the form in which it is compared.
+fn key(entry: &ListedEntry, column: UserColumn) -> Option<String> {
+    let ListedUser { appearance, person, .. } = &entry.user;
+    match column {
+        UserColumn::User => sort_key(&person.name).or_else(|| sort_key(appearance.sip.trim_start_matches("sip:"))),
+        UserColumn::Line => sort_key(&appearance.line),
+        UserColumn::Device => sort_key(&appearance.device),
+        UserColumn::Source => Some(format!("{:?}", entry.source)),
+    }
+}
+
+fn view(entry: ListedEntry, in_use: &InUse) -> ListedUserView {
+    let ListedEntry { source, user, revision } = entry;
+    let at = in_use.conflicts.binary_search_by(|one| (one.source, &one.id).cmp(&(source, &user.id)));
+    let conflict = at.ok().map(|at| &in_use.conflicts[at]);
+    ListedUserView {
+        id: user.id,
+        version: revision,
+        source,
+        user: user.appearance.sip,
+        name: user.person.name,
+        department: user.person.department,
+        title: user.person.title,
+        mail: user.person.mail,
+        line: user.appearance.line,
+        device: user.appearance.device,
+        partition: user.appearance.partition,
+        system: user.appearance.system,
+        is_licensed: user.appearance.licensed,
+        problem: conflict.map(|conflict| conflict.problem()),
+        remedy: conflict.map(|conflict| conflict.remedy()),
+    }
+}
+
+impl Users {
+    pub(crate) fn listed_users(
+        &self,
+        like: &str,
+        source: Option<Source>,
+        order: Option<Order<UserColumn>>,
+        max: usize,
+    ) -> (Vec<ListedUserView>, usize) {
+        let (names, like) = (Search::new(like), like.to_lowercase());
+        let (mut found, mut total) = (Vec::new(), 0);
+        let is_requested = |entry: &ListedEntry| source.is_none_or(|source| source == entry.source);
+        for entry in self.list.entries().filter(|entry| is_requested(entry) && is_like(&entry.user, &like, &names)) {
+            total += 1;
+            found.push(entry);
+            // Of many, only the first are kept.
+            if found.len() >= max.saturating_mul(2).max(1_000) {
+                sort(&mut found, order);
+                found.truncate(max);
+            }
+        }
+        sort(&mut found, order);
+        let in_use = self.list.in_use();
+        (found.into_iter().take(max).map(|entry| view(entry, &in_use)).collect(), total)
+    }
+
+    pub(crate) fn listed_user(&self, id: &str) -> Option<ListedUserView> {
+        let found = self.list.entries().find(|entry| entry.user.id == id || is_masked_id(id, &entry.user.id))?;
+        Some(view(found, &self.list.in_use()))
+    }
+
+    pub(crate) fn sources(&self) -> Vec<UserSourceView> {
+        let in_use = self.list.in_use();
+        let view = |source, head: Option<Head>, failure: Option<(String, String)>| {
+            let (problem, remedy) = failure.unzip();
+            let Head { read_at_ms, left_out, .. } = head.unwrap_or_default();
+            let read_at_ms = Some(read_at_ms).filter(|at| *at > 0);
+            let users = in_use.counts.get(&source).copied().unwrap_or_default();
+            UserSourceView { source, users, read_at_ms, problem, remedy, left_out }
+        };
+        let of_file = users_file_alert(&self.file).map(|failure| (failure.says, failure.remedy));
+        let mut sources =
+            vec![view(Source::Entered, None, None), view(Source::File, self.list.head(Source::File), of_file)];
+        if let Some(head) = self.list.head(Source::ActiveDirectory) {
+            let failure =
+                head.trouble.as_ref().or(head.gaps.first()).cloned().map(|failure| (failure.problem, failure.remedy));
+            sources.push(view(Source::ActiveDirectory, Some(head), failure));
+        }
+        sources
+    }
+
+    /// For the metrics.
+    pub(crate) fn users_by_source(&self) -> Vec<(&'static str, u64)> {
+        let in_use = self.list.in_use();
+        let count = |source| in_use.counts.get(&source).copied().unwrap_or_default() as u64;
+        [(Source::Entered, "entered"), (Source::File, "file"), (Source::ActiveDirectory, "active_directory")]
+            .map(|(source, name)| (name, count(source)))
+            .to_vec()
+    }
+
+    pub(crate) async fn save_user(&self, user: ListedUser, expected: u64) -> Result<Done, NotDone> {
+        let sip = user.appearance.sip.clone();
+        self.list.save(user, expected).await.map_err(not_done)?;
+        Ok(self.changed(format!("{sip} is in the list")).await)
+    }
+
+    pub(crate) async fn remove_user(&self, id: String, expected: u64) -> Result<Done, NotDone> {
+        self.list.remove(&id, expected).await.map_err(not_done)?;
+        Ok(self.changed(format!("{id} is removed from the entered users")).await)
+    }
+
+    pub(crate) async fn import_users(&self, users: Vec<ListedUser>, replaces: bool) -> Result<Done, NotDone> {
+        let done = self.list.import(users, replaces).await.map_err(not_done)?;
+        let done = format!("{} entries added, {} changed, {} removed", done.added, done.changed, done.removed);
+        Ok(self.changed(done).await)
+    }
+
+    /// The administrator's next request, and the user's, find the change on this node.
+    async fn changed(&self, done: String) -> Done {
+        self.list.rebuild().await;
+        self.use_list();
+        Done::new(done)
+    }
+}
+
+fn not_done(error: UserRefused) -> NotDone {
+    match error {
+        UserRefused::Store(_) | UserRefused::Unreadable(_) => NotDone::Failed(error.to_string()),
+        _ => NotDone::Refused(error.to_string()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::machine::directory::Appearance;
+    use crate::machine::user_list::Person;
+
+    #[test]
+    fn the_list_is_sorted_by_any_column_and_then_by_address() {
+        let entry = |source: Source, sip: &str, name: &str, device: &str| {
+            let appearance = Appearance::new(format!("sip:{sip}@contoso.com"), "tel:5101", device);
+            let person = Person { name: name.to_owned(), ..Person::default() };
+            ListedEntry { source, user: ListedUser { id: sip.to_owned(), appearance, person }, revision: 0 }
+        };
+        let mut entries = [
+            entry(Source::File, "zoe", "Österberg, Zoe", "5103"),
+            entry(Source::Entered, "bob", "Pauli, Bob", "5101"),
+            entry(Source::File, "anna", "", "5103"),
+        ];
+        let mut sorted = |column: Option<(UserColumn, bool)>| {
+            sort(&mut entries, column.map(|(column, is_descending)| Order { column, is_descending }));
+            entries.each_ref().map(|entry| entry.user.id.clone())
+        };
+        assert_eq!(sorted(None), ["anna", "bob", "zoe"]);
+        assert_eq!(sorted(Some((UserColumn::User, false))), ["anna", "zoe", "bob"]);
+        assert_eq!(sorted(Some((UserColumn::Device, true))), ["anna", "zoe", "bob"]);
+        assert_eq!(sorted(Some((UserColumn::Source, false))), ["bob", "anna", "zoe"]);
+    }
+}

@@ -1,0 +1,360 @@
+//! Compares the rows of an import with the user list, one user at a time. The list is never in memory as a whole.
+
+use std::collections::BTreeMap;
+use std::mem;
+
+use super::phones;
+use crate::admin::backend::Backend;
+use crate::config::Problem;
+use crate::machine::directory::user_hash;
+use crate::machine::tel::Tel;
+use crate::machine::user_list::{ListedUser, Source};
+use crate::memory::{ListSize, MemoryLimit};
+use crate::users::files::{Appearance, ImportedRow, Loss, USERS_LOST, is_generated};
+use crate::users::machine::UserImport;
+use crate::users::view::{ImportChangeView, ImportView, RowProblemView};
+
+/// Changes and problems in one answer.
+const REPORTED_MAX: usize = 200;
+/// Lines of one user that are compared with other sources. Further rows count as different.
+const LINES_COMPARED_MAX: usize = 64;
+
+/// What an import changes.
+pub(crate) struct Plan {
+    /// The entries that its users have afterwards.
+    pub users: Vec<ListedUser>,
+    pub view: ImportView,
+    pub entered_after: usize,
+    /// Why it must not be carried out: the users do not fit into memory, or most would be removed without consent.
+    pub obstacle: Option<Problem>,
+}
+
+/// How an import is carried out.
+#[derive(Clone, Copy)]
+pub(crate) struct Terms<'v> {
+    /// Entered users that are not in the file are removed.
+    pub replace: bool,
+    /// Even if those are most of them.
+    pub accept_loss: bool,
+    /// See [`Backend::memory_limits`].
+    pub voters: Option<&'v [MemoryLimit]>,
+}
+
+impl Plan {
+    pub fn of(backend: &dyn Backend, mut rows: Vec<ImportedRow>, mut problems: Vec<Problem>, terms: Terms<'_>) -> Self {
+        phones::identify(backend, &mut rows);
+        problems.extend(phones::shared(backend, &rows, terms.replace, REPORTED_MAX));
+        let mut users: BTreeMap<u64, User> = BTreeMap::new();
+        rows.iter().enumerate().for_each(|(at, row)| users.entry(key(&row.user)).or_default().rows.push(at));
+        let mut comparison = Comparison::new(rows, problems);
+        comparison.check_systems(backend);
+        let (mut before, mut others) = (0, ListSize::default());
+        backend.visit_users(&mut |source, entry| {
+            before += usize::from(source == Source::Entered);
+            match users.get_mut(&key(&entry)) {
+                Some(user) => comparison.notice(user, source, &entry),
+                None if source != Source::Entered => {}
+                None if terms.replace => comparison.removed.add(|| change("removed", &entry, place(&entry))),
+                None => others.add_user(&entry.appearance, &entry.person),
+            }
+        });
+        // A user is compared as soon as all entered lines have come, so few of them wait in memory.
+        if users.values().any(|user| user.entered > 0) {
+            let mut waiting: BTreeMap<u64, Vec<ListedUser>> = BTreeMap::new();
+            backend.visit_users(&mut |source, entry| {
+                let key = key(&entry);
+                let Some(user) = users.get(&key).filter(|_| source == Source::Entered) else { return };
+                let entries = waiting.entry(key).or_default();
+                entries.push(entry);
+                if entries.len() >= user.entered {
+                    comparison.compare(user, entries);
+                    users.remove(&key);
+                    waiting.remove(&key);
+                }
+            });
+        }
+        for at in 0..comparison.rows.len() {
+            if let Some(user) = users.remove(&key(&comparison.rows[at].user)) {
+                comparison.compare(&user, &[]);
+            }
+        }
+        comparison.finish(before, others, terms)
+    }
+}
+
+fn key(user: &ListedUser) -> u64 {
+    user_hash(&user.appearance.sip).unwrap_or_default()
+}
+
+/// A user of the file.
+#[derive(Default)]
+struct User {
+    rows: Vec<usize>,
+    /// Number of entered lines.
+    entered: usize,
+    /// The source that counts for the user now.
+    source: Option<Source>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum RowState {
+    Own,
+    /// The users file or Active Directory has the same entry.
+    Existing,
+    /// It is not entered, so that its source stays in charge.
+    Skipped,
+}
+
+/// Changes of one kind: their number, and the first ones.
+#[derive(Default)]
+struct Changes {
+    count: usize,
+    reported: Vec<ImportChangeView>,
+}
+
+impl Changes {
+    fn add(&mut self, change: impl FnOnce() -> ImportChangeView) {
+        self.count += 1;
+        if self.reported.len() < REPORTED_MAX {
+            self.reported.push(change());
+        }
+    }
+}
+
+struct Comparison {
+    rows: Vec<ImportedRow>,
+    states: Vec<RowState>,
+    problems: Vec<Problem>,
+    has_faults: bool,
+    /// Lines that the file does not have, and that stay because a faulty row may be one of them.
+    retained: Vec<ListedUser>,
+    /// Warnings that a row overrules another source.
+    overruling: Vec<Problem>,
+    new: Changes,
+    changed: Changes,
+    removed: Changes,
+}
+
+impl Comparison {
+    fn new(rows: Vec<ImportedRow>, problems: Vec<Problem>) -> Self {
+        Self {
+            states: vec![RowState::Own; rows.len()],
+            rows,
+            has_faults: problems.iter().any(Problem::is_fault),
+            problems,
+            retained: Vec::new(),
+            overruling: Vec::new(),
+            new: Changes::default(),
+            changed: Changes::default(),
+            removed: Changes::default(),
+        }
+    }
+
+    fn check_systems(&mut self, backend: &dyn Backend) {
+        let unlinked =
+            |row: &ImportedRow| Some(backend.unlinked_system(row.user.appearance.system.as_ref()?)?.at(row.line));
+        self.problems.extend(self.rows.iter().filter_map(unlinked).take(REPORTED_MAX));
+    }
+
+    /// The list has this entry of a user of the file.
+    fn notice(&mut self, user: &mut User, source: Source, entry: &ListedUser) {
+        if user.source.is_none() {
+            user.source = Some(source);
+            for at in &user.rows {
+                let row = &mut self.rows[*at];
+                match source {
+                    // A further line does not give a licence back. Its partition may be another one.
+                    Source::Entered if row.absent.licensed => row.user.appearance.licensed = entry.appearance.licensed,
+                    Source::Entered => {}
+                    _ => complete(row, &entry.appearance),
+                }
+            }
+        }
+        if source == Source::Entered {
+            user.entered += 1;
+            return;
+        }
+        for at in user.rows.iter().take(LINES_COMPARED_MAX).filter(|at| is_same(&self.rows[**at], &entry.appearance)) {
+            self.states[*at] = RowState::Existing;
+        }
+    }
+
+    /// Compares the rows of a user with all lines that were entered for the user.
+    fn compare(&mut self, user: &User, entered: &[ListedUser]) {
+        let rows = self.rows_to_enter(user, entered);
+        let take = |at: &usize| {
+            let ListedUser { appearance, person, .. } = &mut self.rows[*at].user;
+            (mem::replace(appearance, Appearance::new("", "", "")), mem::take(person))
+        };
+        let import = UserImport::compare(entered, rows.iter().map(take).collect());
+        rows.iter().zip(import.users).for_each(|(at, user)| self.rows[*at].user = user);
+        for row in import.new.iter().map(|n| &self.rows[rows[*n]]) {
+            self.new.add(|| change("new", &row.user, place(&row.user)));
+        }
+        for (n, before) in import.changed {
+            let (row, before) = (&mut self.rows[rows[n]], &entered[before]);
+            complete(row, &before.appearance);
+            if row.user != *before {
+                self.changed.add(|| change("changed", &row.user, differences(before, &row.user)));
+            }
+        }
+        for surplus in import.surplus.iter().chain(&import.others).map(|at| &entered[*at]) {
+            match self.has_faults {
+                true => self.retained.push(surplus.clone()),
+                false => self.removed.add(|| change("removed", surplus, place(surplus))),
+            }
+        }
+    }
+
+    /// Skips rows that another source has, too. An entered copy would outlive the entry there, such as a disabled account.
+    fn rows_to_enter(&mut self, user: &User, entered: &[ListedUser]) -> Vec<usize> {
+        let is_entered = |row| entered.iter().take(LINES_COMPARED_MAX).any(|entry| is_same(row, &entry.appearance));
+        let is_foreign = |at: &usize| self.states[*at] == RowState::Existing && !is_entered(&self.rows[*at]);
+        let (foreign, imported): (Vec<usize>, Vec<usize>) = user.rows.iter().copied().partition(is_foreign);
+        // Either the other source stays in charge, or an export has listed its overruled entries beside the entered ones.
+        if imported.is_empty() == entered.is_empty() {
+            foreign.iter().for_each(|at| self.states[*at] = RowState::Skipped);
+            return imported;
+        }
+        // One source counts with all lines of a user, so all rows are needed.
+        if let Some(source) = user.source.filter(|source| *source != Source::Entered)
+            && self.overruling.len() < REPORTED_MAX
+        {
+            let (row, source) = (&self.rows[imported.first().copied().unwrap_or(user.rows[0])], source.name());
+            let problem = Problem::warning("overrules", "sip").at(row.line).value(&row.user.appearance.sip);
+            let problem = problem.allowed(format!(
+                "this row overrules {source}: the user keeps this phone, even if removed or disabled there"
+            ));
+            self.overruling.push(problem.remedy(format!("if that is not meant, remove the row and change {source}")));
+        }
+        user.rows.clone()
+    }
+
+    /// `before`: entered lines before the import. `others`: those that stay, of users who are not in the file.
+    fn finish(self, before: usize, others: ListSize, terms: Terms<'_>) -> Plan {
+        let Self { rows, states, problems, retained, overruling, new, changed, removed, .. } = self;
+        let (valid, mut states) = (rows.len(), states.into_iter());
+        let rows = rows.into_iter().filter(|_| states.next() != Some(RowState::Skipped));
+        let mut users: Vec<ListedUser> = rows.map(|row| row.user).collect();
+        let skipped = Some(valid - users.len()).filter(|rows| *rows > 0).map(skipped);
+        users.extend(retained);
+        let mut after = others;
+        users.iter().for_each(|user| after.add_user(&user.appearance, &user.person));
+        let entered_after = after.people;
+        let loss = Loss::of(before, entered_after).filter(|_| !terms.accept_loss).map(held_back);
+        let obstacle = after.too_large(new.count, changed.count, terms.voters).or(loss);
+        let (faults, warnings): (Vec<&Problem>, Vec<&Problem>) = problems.iter().partition(|one| one.is_fault());
+        let problems = faults.iter().copied().chain(&obstacle).chain(&skipped).chain(&overruling).chain(warnings);
+        let view = ImportView {
+            is_entered: false,
+            users: valid,
+            new: new.count,
+            changed: changed.count,
+            unchanged: valid - new.count - changed.count,
+            removed: removed.count,
+            // Losses are listed first.
+            changes: [removed, changed, new]
+                .into_iter()
+                .flat_map(|changes| changes.reported)
+                .take(REPORTED_MAX)
+                .collect(),
+            // A row may have several.
+            faults: faults.chunk_by(|one, next| one.line == next.line).count(),
+            problems: problems.take(REPORTED_MAX).map(row_problem).collect(),
+            ..ImportView::default()
+        };
+        Plan { users, view, entered_after, obstacle }
+    }
+}
+
+/// A column that the file does not have changes nothing.
+fn complete(row: &mut ImportedRow, before: &Appearance) {
+    let appearance = &mut row.user.appearance;
+    // Lync sends the same line, whichever phone its user has.
+    if row.absent.line && (appearance.device == before.device || !is_generated(&before.sip)) {
+        appearance.line.clone_from(&before.line);
+    }
+    if row.absent.licensed {
+        appearance.licensed = before.licensed;
+    }
+    if row.absent.partition {
+        appearance.partition.clone_from(&before.partition);
+    }
+    if row.absent.system {
+        appearance.system.clone_from(&before.system);
+    }
+}
+
+/// Whether a row of the same user gives the same right as an entry. Names do not count: they grant nothing.
+fn is_same(row: &ImportedRow, entry: &Appearance) -> bool {
+    let (imported, absent) = (&row.user.appearance, row.absent);
+    let folded = |text: &Option<String>| text.as_deref().unwrap_or_default().trim().to_lowercase();
+    let lines = || Tel::parse(&imported.line).ok().zip(Tel::parse(&entry.line).ok());
+    imported.device.eq_ignore_ascii_case(&entry.device)
+        && (absent.licensed || imported.licensed == entry.licensed)
+        && (absent.partition || folded(&imported.partition) == folded(&entry.partition))
+        && (absent.system || folded(&imported.system) == folded(&entry.system))
+        && (absent.line
+            || imported.line == entry.line
+            || lines().is_some_and(|(imported, entry)| imported.is_same_line(&entry)))
+}
+
+fn skipped(rows: usize) -> Problem {
+    let rows = if rows == 1 { "1 row is".to_owned() } else { format!("{rows} rows are") };
+    Problem::warning("other_source", "entry")
+        .allowed(format!("{rows} skipped: Active Directory or the users file has the same user, line and phone"))
+        .remedy("change these users and their names there")
+}
+
+fn held_back(Loss { before, after }: Loss) -> Problem {
+    Problem::warning(USERS_LOST, "accept_loss")
+        .allowed(format!("the import is held back, because it would leave {after} of {before} entered users"))
+        .remedy("check that the file is complete; if the loss is meant, confirm it (--accept-loss, accept_loss=true)")
+}
+
+fn change(change: &str, user: &ListedUser, details: Vec<String>) -> ImportChangeView {
+    ImportChangeView {
+        change: change.to_owned(),
+        user: user.appearance.sip.clone(),
+        name: user.person.name.clone(),
+        details,
+    }
+}
+
+fn place(user: &ListedUser) -> Vec<String> {
+    vec![format!("{} at {}", user.appearance.line, user.appearance.device)]
+}
+
+fn row_problem(problem: &Problem) -> RowProblemView {
+    RowProblemView {
+        is_warning: !problem.is_fault(),
+        line: problem.line,
+        field: problem.key.clone(),
+        value: problem.value.clone(),
+        says: problem.allowed.clone(),
+        remedy: problem.remedy.clone(),
+    }
+}
+
+/// "device: 5101 → 5102"
+fn differences(before: &ListedUser, after: &ListedUser) -> Vec<String> {
+    let fields = |user: &ListedUser| {
+        let or_none = |text: &Option<String>| text.clone().unwrap_or_default();
+        let (appearance, person) = (&user.appearance, &user.person);
+        [
+            ("address", appearance.sip.clone()),
+            ("line", appearance.line.clone()),
+            ("device", appearance.device.clone()),
+            ("partition", or_none(&appearance.partition)),
+            ("phone system", or_none(&appearance.system)),
+            ("licence", if appearance.licensed { "yes" } else { "no" }.to_owned()),
+            ("name", person.name.clone()),
+            ("department", person.department.clone()),
+            ("title", person.title.clone()),
+            ("mail", person.mail.clone()),
+        ]
+    };
+    let pairs = fields(before).into_iter().zip(fields(after)).filter(|((_, before), (_, after))| before != after);
+    let or_none = |text: String| if text.is_empty() { "none".to_owned() } else { text };
+    pairs.map(|((name, before), (_, after))| format!("{name}: {} → {}", or_none(before), or_none(after))).collect()
+}

@@ -1,0 +1,332 @@
+//! `/api/v1/users`: the pair's user list. Entries of the users file and of Active Directory are read only.
+
+use std::sync::Arc;
+
+use axum::extract::{Path, Query, State};
+use axum::http::{StatusCode, header};
+use axum::response::{IntoResponse, Response};
+use axum::{Extension, Json};
+use serde::{Deserialize, Serialize};
+use utoipa::{IntoParams, ToSchema};
+use utoipa_axum::routes;
+
+use crate::admin::backend::{AdminCommand, Backend, NotDone};
+use crate::admin::http::json_body::{JsonBody, RequestBody};
+use crate::admin::http::response::{AuditTarget, Problem, problem};
+use crate::admin::routes::audit::Audit;
+use crate::admin::routes::responses::Failed;
+use crate::admin::routes::state::{AdminState, Shared};
+use crate::admin::routes::table::RouteTable;
+use crate::admin::view::role::Role;
+use crate::admin::view::users::{ListedUserView, UserColumn, UserSourceView, entry_of};
+use crate::machine::dial_plan::DialPlan;
+use crate::machine::order::Order;
+use crate::machine::user_list::{ListedUser, PERSON_CHARS_MAX, Person, Source};
+use crate::users::files::{Appearance, complete_line, faults_of, is_generated};
+use crate::users::view::{EnteredUser, FieldProblemView, users_csv};
+
+/// Users in one answer. An export has all of them.
+const USERS_MAX: usize = 200_000;
+const USERS_USUAL: usize = 100;
+
+pub(super) fn declare(table: &mut RouteTable<AdminState>) {
+    table.add(routes!(list), Role::Viewer, Audit::None);
+    table.add(routes!(sources), Role::Viewer, Audit::None);
+    table.add(routes!(show), Role::Viewer, Audit::None);
+    table.add(routes!(export), Role::Operator, Audit::Download("exported the users"));
+    table.add(routes!(enter), Role::Operator, Audit::UserChange("entered a user"));
+    table.add(routes!(change), Role::Operator, Audit::UserChange("changed a user"));
+    table.add(routes!(remove), Role::Operator, Audit::UserChange("removed a user"));
+}
+
+#[derive(Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+struct Parameters {
+    /// Part of an address, a name, a line or a device.
+    #[serde(default)]
+    #[param(default = "", example = "bob")]
+    like: String,
+    /// Only entries of this source.
+    #[param(example = "entered")]
+    source: Option<Source>,
+    /// A column by which the list is sorted; -user: from its last value. Without it, the order is that of addresses.
+    #[param(value_type = Option<String>, pattern = "^-?(user|line|device|source)$", example = "-line")]
+    sort: Option<Order<UserColumn>>,
+    #[param(default = json!(USERS_USUAL), maximum = 200_000)]
+    max: Option<usize>,
+}
+
+#[derive(Serialize, ToSchema)]
+#[schema(as = Users)]
+struct UserList {
+    /// The number of matches.
+    total: usize,
+    users: Vec<ListedUserView>,
+}
+
+/// The pair's user list.
+#[utoipa::path(
+    get, path = "/api/v1/users", operation_id = "users", tag = "Look",
+    params(Parameters),
+    responses((status = 200, body = UserList, description = "The first of them.")),
+)]
+async fn list(State(state): Shared, Query(parameters): Query<Parameters>) -> Response {
+    let max = parameters.max.unwrap_or(USERS_USUAL).min(USERS_MAX);
+    let found = state.scans.run(state.backend(), move |backend| {
+        let (users, total) = backend.users(&parameters.like, parameters.source, parameters.sort, max);
+        // A long list is written here, off the thread that answers health checks. Err: never, every field can be
+        // written.
+        serde_json::to_vec(&UserList { total, users }).unwrap_or_default()
+    });
+    match found.await {
+        Ok(json) => ([(header::CONTENT_TYPE, "application/json")], json).into_response(),
+        Err(unanswered) => unanswered.into_response(),
+    }
+}
+
+/// All users as a table that a spreadsheet opens and an import reads again.
+#[utoipa::path(
+    get, path = "/api/v1/users.csv", operation_id = "exportUsers", tag = "Look",
+    responses((status = 200, body = String, content_type = "text/csv", description = "No cell is a formula.")),
+)]
+async fn export(State(state): Shared) -> Response {
+    let headers = [
+        (header::CONTENT_TYPE, "text/csv; charset=utf-8"),
+        (header::CONTENT_DISPOSITION, "attachment; filename=\"users.csv\""),
+    ];
+    match state.scans.run(state.backend(), |backend| users_csv(backend.users("", None, None, USERS_MAX).0)).await {
+        Ok(table) => (headers, table).into_response(),
+        Err(unanswered) => unanswered.into_response(),
+    }
+}
+
+/// Where the users come from, and whether each source can be read.
+#[utoipa::path(
+    get, path = "/api/v1/users/sources", operation_id = "userSources", tag = "Look",
+    responses((status = 200, body = Vec<UserSourceView>, description = "Every source in use.")),
+)]
+async fn sources(State(state): Shared) -> Response {
+    match state.scans.run(state.backend(), |backend| backend.user_sources()).await {
+        Ok(sources) => Json(sources).into_response(),
+        Err(unanswered) => unanswered.into_response(),
+    }
+}
+
+/// One entry of the list.
+#[utoipa::path(
+    get, path = "/api/v1/users/{id}", operation_id = "user", tag = "Look",
+    params(("id" = String, Path, example = "5f0c27d1a3b94e66")),
+    responses(
+        (status = 200, body = ListedUserView, description = "The entry."),
+        (status = 404, body = Problem, description = "There is none with this id."),
+    ),
+)]
+async fn show(State(state): Shared, Path(id): Path<String>) -> Response {
+    match current(&state, id).await {
+        Some(user) => Json(user).into_response(),
+        None => problem(StatusCode::NOT_FOUND, "there is no such user; it may have been removed"),
+    }
+}
+
+async fn current(state: &AdminState, id: String) -> Option<ListedUserView> {
+    state.scans.run(state.backend(), move |backend| backend.user(&id)).await.ok().flatten()
+}
+
+fn example_user() -> serde_json::Value {
+    serde_json::json!({
+        "user": "sip:erin@contoso.com",
+        "line": "tel:+14255550105;ext=5105",
+        "device": "5105",
+        "name": "Erin Ager",
+        "department": "Sales",
+    })
+}
+
+impl RequestBody for EnteredUser {
+    const EXAMPLE: &str = r#"{"user": "sip:alice@contoso.com", "line": "tel:+14255550101;ext=5101", "device": "5101", "name": "Alice Ager"}"#;
+}
+
+/// The version that the administrator saw.
+#[derive(Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+struct Expected {
+    /// The version that the change was made from.
+    #[param(example = 3)]
+    version: u64,
+}
+
+#[derive(Serialize, ToSchema)]
+struct SavedUser {
+    id: String,
+    done: String,
+}
+
+/// Enter a user.
+#[utoipa::path(
+    post, path = "/api/v1/users", operation_id = "enterUser", tag = "Act",
+    request_body(content = EnteredUser, example = json!(example_user())),
+    responses(
+        (status = 200, body = SavedUser, description = "The user was entered."),
+        (status = 409, body = Conflict, description = "The entry has changed since, or its source does not allow it."),
+        (status = 422, body = Invalid, description = "A field is wrong."),
+        Failed,
+    ),
+)]
+async fn enter(State(state): Shared, JsonBody(user): JsonBody<EnteredUser>) -> Response {
+    // The node chooses the id.
+    save(&state, String::new(), 0, user).await
+}
+
+/// Change an entered user.
+#[utoipa::path(
+    put, path = "/api/v1/users/{id}", operation_id = "changeUser", tag = "Act",
+    params(("id" = String, Path, example = "5f0c27d1a3b94e66"), Expected),
+    request_body(content = EnteredUser, example = json!(example_user())),
+    responses(
+        (status = 200, body = SavedUser, description = "The entry was changed."),
+        (status = 409, body = Conflict, description = "The entry has changed since, or its source does not allow it."),
+        (status = 422, body = Invalid, description = "A field is wrong."),
+        Failed,
+    ),
+)]
+async fn change(
+    State(state): Shared,
+    Path(id): Path<String>,
+    Query(Expected { version }): Query<Expected>,
+    JsonBody(user): JsonBody<EnteredUser>,
+) -> Response {
+    save(&state, id, version, user).await
+}
+
+async fn save(state: &AdminState, id: String, expected: u64, user: EnteredUser) -> Response {
+    let mut user = listed(id.clone(), user);
+    // The line of a Lync user is not guessed.
+    if !user.appearance.line.is_empty() || is_generated(&user.appearance.sip) {
+        complete_line(&mut user.appearance, &dial_plan(&*state.backend()));
+    }
+    let faults = field_problems(&user, &*state.backend());
+    if !faults.is_empty() {
+        return unfit(faults);
+    }
+    let appearance = user.appearance.clone();
+    let concerned = Extension(AuditTarget(appearance.sip.clone()));
+    match state.backend().execute(AdminCommand::SaveUser { user: Box::new(user), expected }).await {
+        Ok(done) if id.is_empty() => {
+            (concerned, Json(SavedUser { id: id_of(state, appearance).await, done: done.done })).into_response()
+        }
+        Ok(done) => (concerned, Json(SavedUser { id, done: done.done })).into_response(),
+        Err(reason) => not_done(state, id, reason).await,
+    }
+}
+
+/// Remove an entered user.
+#[utoipa::path(
+    delete, path = "/api/v1/users/{id}", operation_id = "removeUser", tag = "Act",
+    params(("id" = String, Path, example = "5f0c27d1a3b94e66"), Expected),
+    responses(
+        (status = 200, body = SavedUser, description = "The entry was removed."),
+        (status = 409, body = Conflict, description = "The entry has changed since, or its source does not allow it."),
+        Failed,
+    ),
+)]
+async fn remove(
+    State(state): Shared,
+    Path(id): Path<String>,
+    Query(Expected { version }): Query<Expected>,
+) -> Response {
+    let user = current(&state, id.clone()).await.map(|user| user.user).unwrap_or_default();
+    match state.backend().execute(AdminCommand::RemoveUser { id: id.clone(), expected: version }).await {
+        Ok(done) => (Extension(AuditTarget(user)), Json(SavedUser { id, done: done.done })).into_response(),
+        Err(reason) => not_done(&state, id, reason).await,
+    }
+}
+
+/// The entry as it is now. If its version is another one, another administrator has changed it.
+#[derive(Serialize, ToSchema)]
+#[schema(as = UserConflict)]
+struct Conflict {
+    error: String,
+    /// The entry as it is now. `None`: there is none.
+    #[schema(required)]
+    current: Option<ListedUserView>,
+}
+
+async fn not_done(state: &AdminState, id: String, reason: NotDone) -> Response {
+    match reason {
+        NotDone::Refused(error) => {
+            (StatusCode::CONFLICT, Json(Conflict { error, current: current(state, id).await })).into_response()
+        }
+        NotDone::Failed(reason) => problem(StatusCode::SERVICE_UNAVAILABLE, reason),
+    }
+}
+
+/// The id of a user that was just entered. Empty: an administrator has removed the user meanwhile.
+async fn id_of(state: &AdminState, appearance: Appearance) -> String {
+    entered(state, appearance).await.map(|user| user.id).unwrap_or_default()
+}
+
+pub(crate) async fn entered(state: &AdminState, appearance: Appearance) -> Option<ListedUserView> {
+    let find = move |backend: &dyn Backend| {
+        let (found, _) = backend.users(&appearance.sip, Some(Source::Entered), None, USERS_MAX);
+        found.into_iter().find(|user| entry_of(user.clone()).appearance == appearance)
+    };
+    state.scans.run(state.backend(), find).await.ok().flatten()
+}
+
+pub(crate) fn dial_plan(backend: &dyn Backend) -> Arc<DialPlan> {
+    backend.feature::<crate::users::feature::Users>().map(|users| users.dial_plan()).unwrap_or_default()
+}
+
+/// Without blanks around the texts. An address may lack its `sip:`.
+pub(crate) fn listed(id: String, entered: EnteredUser) -> ListedUser {
+    let trimmed = |text: String| text.trim().to_owned();
+    let or_none = |text: Option<String>| text.map(trimmed).filter(|text| !text.is_empty());
+    let user = trimmed(entered.user);
+    let is_bare = user.contains('@') && !user.contains(':');
+    let appearance = Appearance {
+        sip: if is_bare { format!("sip:{user}") } else { user },
+        line: trimmed(entered.line),
+        device: trimmed(entered.device),
+        partition: or_none(entered.partition),
+        licensed: entered.is_licensed,
+        system: or_none(entered.system),
+    };
+    let person = Person {
+        name: trimmed(entered.name),
+        department: trimmed(entered.department),
+        title: trimmed(entered.title),
+        mail: trimmed(entered.mail),
+    };
+    ListedUser { id, appearance, person }
+}
+
+pub(crate) fn field_problems(user: &ListedUser, backend: &dyn Backend) -> Vec<FieldProblemView> {
+    let unlinked = user.appearance.system.as_deref().and_then(|system| backend.unlinked_system(system));
+    let faults = faults_of(&user.appearance).into_iter().chain(unlinked).map(|fault| FieldProblemView {
+        field: if fault.key == "sip" { "user".to_owned() } else { fault.key },
+        says: fault.allowed,
+        remedy: fault.remedy,
+    });
+    let Person { name, department, title, mail } = &user.person;
+    let texts = [("name", name), ("department", department), ("title", title), ("mail", mail)];
+    let long = texts.into_iter().filter(|(_, text)| text.chars().count() > PERSON_CHARS_MAX);
+    let long = long.map(|(field, _)| FieldProblemView {
+        field: field.to_owned(),
+        says: format!("the text has more than {PERSON_CHARS_MAX} characters"),
+        remedy: "shorten it".to_owned(),
+    });
+    faults.chain(long).collect()
+}
+
+#[derive(Serialize, ToSchema)]
+#[schema(as = UnfitUser)]
+pub(crate) struct Invalid {
+    error: String,
+    fields: Vec<FieldProblemView>,
+}
+
+pub(crate) fn unfit(fields: Vec<FieldProblemView>) -> Response {
+    let details: Vec<String> =
+        fields.iter().map(|one| format!("{}: {}; {}", one.field, one.says, one.remedy)).collect();
+    (StatusCode::UNPROCESSABLE_ENTITY, Json(Invalid { error: details.join(". "), fields })).into_response()
+}

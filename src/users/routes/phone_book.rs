@@ -1,0 +1,64 @@
+//! `GET /api/v1/directory`: the phone book.
+
+use axum::Json;
+use axum::extract::{Query, State};
+use axum::response::{IntoResponse, Response};
+use serde::{Deserialize, Serialize};
+use utoipa::{IntoParams, ToSchema};
+use utoipa_axum::routes;
+
+use crate::admin::backend::Backend;
+use crate::admin::routes::audit::Audit;
+use crate::admin::routes::state::{AdminState, Shared};
+use crate::admin::routes::table::RouteTable;
+use crate::admin::view::phone_book::{DirectoryColumn, DirectoryEntryView};
+use crate::admin::view::role::Role;
+use crate::machine::order::Order;
+
+/// Entries in one answer.
+const LIMIT_MAX: usize = 1_000;
+const LIMIT_USUAL: usize = 50;
+
+pub(super) fn declare(table: &mut RouteTable<AdminState>) {
+    table.add(routes!(find), Role::Viewer, Audit::None);
+}
+
+#[derive(Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+struct Parameters {
+    /// Parts of names, departments, addresses and numbers, in any order, without regard to case and accents. Numbers
+    /// may be written in any notation.
+    #[serde(default)]
+    #[param(default = "", example = "ager")]
+    search: String,
+    /// A column by which the list is sorted; -name: from its last value. Without it, those with words that begin as the
+    /// search does come first, each in order of names.
+    #[param(value_type = Option<String>, pattern = "^-?(name|department|number|state)$", example = "department")]
+    sort: Option<Order<DirectoryColumn>>,
+    #[param(default = json!(LIMIT_USUAL), maximum = 1_000)]
+    limit: Option<usize>,
+}
+
+#[derive(Serialize, ToSchema)]
+#[schema(as = Directory)]
+struct PhoneBookEntries {
+    /// The number of matches.
+    total: usize,
+    entries: Vec<DirectoryEntryView>,
+}
+
+/// The phone book: people with their numbers, and what their phones do.
+#[utoipa::path(
+    get, path = "/api/v1/directory", operation_id = "directory", tag = "Look",
+    params(Parameters),
+    responses((status = 200, body = PhoneBookEntries, description = "The first of them.")),
+)]
+async fn find(State(state): Shared, Query(parameters): Query<Parameters>) -> Response {
+    let limit = parameters.limit.unwrap_or(LIMIT_USUAL).min(LIMIT_MAX);
+    let find = move |backend: &dyn Backend| backend.directory(&parameters.search, parameters.sort, limit);
+    let found = state.scans.run(state.backend(), find);
+    match found.await {
+        Ok((entries, total)) => Json(PhoneBookEntries { total, entries }).into_response(),
+        Err(unanswered) => unanswered.into_response(),
+    }
+}

@@ -1,0 +1,130 @@
+//! Users as administrators enter, import and export them.
+
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use super::files::{ImportColumn, csv_of};
+use crate::admin::view::schema;
+use crate::admin::view::users::{ListedUserView, entry_of};
+use crate::machine::user_list::ListedUser;
+
+/// A user as an administrator enters it.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct EnteredUser {
+    /// The SIP address.
+    pub user: String,
+    /// The Line URI of the account.
+    pub line: String,
+    /// The phone's name in the phone system.
+    pub device: String,
+    #[serde(default)]
+    pub partition: Option<String>,
+    #[serde(default)]
+    pub system: Option<String>,
+    #[serde(default = "yes")]
+    #[schema(default = true)]
+    pub is_licensed: bool,
+    #[serde(default)]
+    pub name: String,
+    #[serde(default)]
+    pub department: String,
+    #[serde(default)]
+    pub title: String,
+    #[serde(default)]
+    pub mail: String,
+}
+
+/// A fault in one field of an entered user.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct FieldProblemView {
+    /// The field's name in `EnteredUser`.
+    pub field: String,
+    pub says: String,
+    pub remedy: String,
+}
+
+/// The result of an import, or its preview.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct ImportView {
+    /// The users were entered. `false`: this is a preview.
+    pub is_entered: bool,
+    /// Valid users of the file.
+    pub users: usize,
+    pub new: usize,
+    pub changed: usize,
+    pub unchanged: usize,
+    /// Entries that the import removes: lines that its users no longer have, and other users if it replaces all.
+    pub removed: usize,
+    /// The first changes.
+    pub changes: Vec<ImportChangeView>,
+    /// Rows that are left out.
+    pub faults: usize,
+    /// The first faults and warnings, faults first.
+    pub problems: Vec<RowProblemView>,
+    /// The columns of the table, in order.
+    #[serde(default)]
+    #[schema(required)]
+    pub columns: Vec<ImportColumnView>,
+    /// The sheets of a workbook. The first one was read.
+    #[serde(default)]
+    #[schema(required)]
+    pub sheets: Vec<String>,
+    /// How a workbook was read, and what was left out.
+    #[serde(default)]
+    #[schema(required)]
+    pub workbook: Vec<String>,
+}
+
+/// A column of an imported table.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct ImportColumnView {
+    pub name: String,
+    /// The fields that it fills, such as `device`. Empty: it is ignored.
+    pub fields: Vec<String>,
+}
+
+impl ImportColumnView {
+    pub(crate) fn of(column: ImportColumn) -> Self {
+        Self { name: column.name, fields: column.fields.into_iter().map(str::to_owned).collect() }
+    }
+}
+
+/// One user that an import enters, changes or removes.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct ImportChangeView {
+    /// `new`, `changed` or `removed`.
+    #[schema(schema_with = schema::import_change)]
+    pub change: String,
+    pub user: String,
+    /// Empty: the user has none.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub name: String,
+    /// "tel:5101 at 5101", and for a change the differences: "device: 5101 → 5102".
+    pub details: Vec<String>,
+}
+
+/// A row of a file that cannot be used as it stands.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct RowProblemView {
+    /// The row is used all the same.
+    pub is_warning: bool,
+    /// `None`: the file as a whole.
+    #[schema(required)]
+    pub line: Option<usize>,
+    pub field: String,
+    #[schema(required)]
+    pub value: Option<String>,
+    pub says: String,
+    pub remedy: String,
+}
+
+/// The table of an export.
+pub(crate) fn users_csv(users: Vec<ListedUserView>) -> String {
+    let users: Vec<ListedUser> = users.into_iter().map(entry_of).collect();
+    csv_of(users.iter().map(|user| (&user.appearance, &user.person)))
+}
+
+fn yes() -> bool {
+    true
+}

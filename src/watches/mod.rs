@@ -1,0 +1,41 @@
+//! Follows the calls of all phones, also of those without a client: watches, journals and their feed.
+
+mod machine;
+mod scheduler;
+
+use std::sync::Arc;
+
+use self::scheduler::{Keeper, watched_systems};
+use crate::actor::node::Node;
+use crate::actor::record;
+use crate::feature::{Alerts, Context, Feature};
+use crate::supervision::spec::ChildSpec;
+
+pub(crate) struct WatchedCalls {
+    node: Arc<Node>,
+    alerts: Arc<Alerts>,
+    /// The phone systems whose phones are watched.
+    systems: Vec<Option<String>>,
+}
+
+impl Feature for WatchedCalls {
+    fn children(self: Arc<Self>) -> Vec<ChildSpec> {
+        vec![ChildSpec::task("calls", self, Self::run)]
+    }
+}
+
+impl WatchedCalls {
+    pub fn new(context: &Context<'_>) -> Self {
+        Self { node: context.node.clone(), alerts: context.alerts.clone(), systems: watched_systems(context.config) }
+    }
+
+    async fn run(self: Arc<Self>) {
+        let feed = &self.node.call_feed;
+        tokio::select! {
+            () = Keeper::run(self.node.clone(), self.alerts.clone(), self.systems.clone()) => {}
+            () = feed.follow() => {}
+            never = feed.write_reports() => match never {},
+            never = feed.keep_up(record::has_call) => match never {},
+        }
+    }
+}
