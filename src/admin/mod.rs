@@ -39,6 +39,7 @@ pub use self::backend::domain_check::{DomainCheck, DomainRefusal, DomainRole, Do
 pub(crate) use self::backend::page_refusal::PageRefusal;
 pub(crate) use self::backend::phone::{PeopleChanges, TokensChange};
 pub use self::backend::phone::{PhoneBackend, PhoneChange};
+pub(crate) use self::backend::phone_error::PhoneError;
 pub(crate) use self::backend::phone_order::{DialKey, NodeTime, OrderError, PhoneAction, PhoneOrder};
 pub use self::backend::restore::BackupParts;
 pub use self::backend::{

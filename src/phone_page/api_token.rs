@@ -5,8 +5,9 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 
 use super::token_view::{CreatedTokenView, NewToken};
 use crate::accounts::phone_holders::has_ended;
+use crate::admin::PhoneError;
 use crate::admin::auth::identity::{hashed_token, random_text};
-use crate::admin::backend::{Backend, NotDone};
+use crate::admin::backend::Backend;
 use crate::admin::http::json_body::RequestBody;
 use crate::admin::view::Done;
 use crate::admin::view::phone_problem::PhoneProblem;
@@ -36,7 +37,7 @@ pub(crate) async fn issue(
     node: &dyn Backend,
     person: Option<(String, PhoneAccount)>,
     NewToken { name, scope }: NewToken,
-) -> Result<CreatedTokenView, NotDone> {
+) -> Result<CreatedTokenView, PhoneError> {
     let (user, account) = person.unzip();
     let token = match &user {
         Some(user) => token_naming(PERSONAL_PREFIX, user),
@@ -61,7 +62,7 @@ pub(crate) async fn issue(
 }
 
 /// Succeeds also if the token is gone already, so that the request can be repeated.
-pub(crate) async fn revoke(node: &dyn Backend, user: Option<String>, id: String) -> Result<Done, NotDone> {
+pub(crate) async fn revoke(node: &dyn Backend, user: Option<String>, id: String) -> Result<Done, PhoneError> {
     let backend = node.phone()?;
     let tokens = match &user {
         Some(user) => backend.load(user)?.tokens,

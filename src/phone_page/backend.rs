@@ -21,7 +21,8 @@ use crate::actor::node::recent_attempts::Attempt;
 use crate::actor::record;
 use crate::admin::{
     AppearanceView, DomainRefusal, Done, FoundAccount, NodeTime, NotDone, OrderError, PageRefusal, PeopleChanges,
-    PhoneAction, PhoneBackend, PhoneChange, PhoneCommand, PhoneOrder, PhoneProblem, PhoneView, TokensChange,
+    PhoneAction, PhoneBackend, PhoneChange, PhoneCommand, PhoneError, PhoneOrder, PhoneProblem, PhoneView,
+    TokensChange,
 };
 use crate::config::Secret;
 use crate::csta::{Features, Outcome, Service};
@@ -36,6 +37,28 @@ use crate::users::active_directory::{LogOn, NotSignedIn, Person, Refusal};
 
 /// Phones of one person that are asked whether they are registered.
 const PROBED_MAX: usize = 16;
+
+impl Phones {
+    pub(super) async fn choose_phone(&self, user: String, choice: Choice) -> Result<Done, PhoneError> {
+        let not_yours = || PhoneProblem::NotYourPhone.refused();
+        let user_list = self.node.rules.load().directory.clone();
+        let appearance = user_list.entry_of(&user, &choice).ok_or_else(not_yours)?;
+        let (entry, phone) = (appearance.without_phone(), split_phone(&appearance.device).1);
+        let listing = match (self.listing(&entry).await, phone) {
+            (None, Some(_)) => return Err(PhoneProblem::SystemUnreachable.failed()),
+            (Some(listing), Some(phone)) if !listing.has(phone) => return Err(not_yours()),
+            (listing, _) => listing.unwrap_or_default(),
+        };
+        // The default is stored without its name. It stays the default after a swap, and has one claim.
+        let is_default = phone.is_some_and(|phone| listing.is_default(phone));
+        let stored = Choice::of(if is_default { &entry } else { &appearance });
+        if self.is_taken(&user, &appearance, listing).await {
+            return Err(PhoneProblem::PhoneTaken.refused());
+        }
+        self.change_record(&user, |record| record.chosen = Some(stored.clone())).await?;
+        Ok(Done::new(format!("you control {} now", phone.unwrap_or(&choice.device))))
+    }
+}
 
 impl PhoneBackend for Phones {
     fn check_domain_account(
@@ -94,11 +117,11 @@ impl PhoneBackend for Phones {
     }
 
     fn change(&self, user: String, change: PhoneChange) -> BoxFuture<'_, Result<(), NotDone>> {
-        Box::pin(async move { self.change_record(&user, change).await })
+        Box::pin(async move { self.change_record(&user, change).await.map_err(|error| error.reason) })
     }
 
     fn watch(&self, user: &str) -> Result<watch::Receiver<Arc<PhoneView>>, NotDone> {
-        Ok(self.client(user)?.watch())
+        Ok(self.client(user).map_err(|error| error.reason)?.watch())
     }
 
     fn appearances(&self, user: String) -> BoxFuture<'_, Vec<AppearanceView>> {
@@ -135,34 +158,13 @@ impl PhoneBackend for Phones {
     }
 
     fn choose(&self, user: String, choice: Choice) -> BoxFuture<'_, Result<Done, NotDone>> {
-        Box::pin(async move {
-            let not_yours = || PhoneProblem::NotYourPhone.refused();
-            let user_list = self.node.rules.load().directory.clone();
-            let appearance = user_list.entry_of(&user, &choice).ok_or_else(not_yours)?;
-            let (entry, phone) = (appearance.without_phone(), split_phone(&appearance.device).1);
-            let listing = match (self.listing(&entry).await, phone) {
-                (None, Some(_)) => return Err(PhoneProblem::SystemUnreachable.failed()),
-                (Some(listing), Some(phone)) if !listing.has(phone) => return Err(not_yours()),
-                (listing, _) => listing.unwrap_or_default(),
-            };
-            // The default is stored without its name. It stays the default after a swap, and has one claim.
-            let is_default = phone.is_some_and(|phone| listing.is_default(phone));
-            let stored = Choice::of(if is_default { &entry } else { &appearance });
-            if self.is_taken(&user, &appearance, listing).await {
-                return Err(PhoneProblem::PhoneTaken.refused());
-            }
-            self.change_record(&user, |record| record.chosen = Some(stored.clone())).await?;
-            Ok(Done::new(format!("you control {} now", phone.unwrap_or(&choice.device))))
-        })
+        Box::pin(async { self.choose_phone(user, choice).await.map_err(|error| error.reason) })
     }
 
     fn execute(&self, user: String, command: PhoneCommand) -> BoxFuture<'_, Result<Done, NotDone>> {
         Box::pin(async move {
             let order = PhoneOrder { action: PhoneAction::Command(command), id: None, deadline: None };
-            self.order_anywhere(&user, order).await.map_err(|error| match error {
-                OrderError::NotDone(error) => error,
-                error => NotDone::Failed(error.to_string()),
-            })
+            self.order_anywhere(&user, order).await.map_err(|error| PhoneError::from(error).reason)
         })
     }
 
@@ -178,7 +180,7 @@ impl PhoneBackend for Phones {
         self.tokens_of(None)
     }
 
-    fn change_tokens(&self, user: Option<String>, change: TokensChange) -> BoxFuture<'_, Result<(), NotDone>> {
+    fn change_tokens(&self, user: Option<String>, change: TokensChange) -> BoxFuture<'_, Result<(), PhoneError>> {
         Box::pin(async move { self.edit_tokens(user.as_deref(), change).await })
     }
 

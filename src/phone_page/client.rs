@@ -18,7 +18,7 @@ use tracing::debug;
 use super::Phones;
 use super::recent::SAME_END_MS;
 use super::view::other_party;
-use crate::admin::{Done, NotDone, OrderError, PhoneStatus, PhoneView};
+use crate::admin::{Done, OrderError, PhoneError, PhoneProblem, PhoneStatus, PhoneView};
 use crate::backoff::Backoff;
 use crate::client::{CallView, Missed, Phase, RccUser, Reply, SignInError, Unanswered};
 use crate::csta::Features;
@@ -73,7 +73,7 @@ struct State {
     /// The last failed call is shown until then.
     failure_until: Option<Instant>,
     status: PhoneStatus,
-    problem: Option<String>,
+    problem: Option<PhoneError>,
     /// When each call was first seen, in milliseconds since 1970.
     started_at: BTreeMap<String, u64>,
     /// Calls that the person has declined or sent elsewhere on the page: they are not missed.
@@ -143,7 +143,7 @@ impl PhoneClient {
 
     /// As [`Phones::own_phone`], while the person is signed in or a program dials. The first page may be faster than its
     /// sign-in's record.
-    fn phone_to_control(&self, phones: &Phones) -> Result<Appearance, (PhoneStatus, Option<String>)> {
+    fn phone_to_control(&self, phones: &Phones) -> Result<Appearance, (PhoneStatus, Option<PhoneProblem>)> {
         let is_lent = self.state(|state| state.lent_until > Some(Instant::now()));
         match is_lent || phones.is_signed_in(&self.user, &phones.record(&self.user)) {
             true => phones.own_phone(&self.user),
@@ -215,7 +215,7 @@ impl PhoneClient {
                         );
                     }
                 },
-                Err((status, problem)) => self.set_status(status, problem),
+                Err((status, problem)) => self.set_status(status, problem.map(PhoneProblem::failed)),
             }
             drop(phones);
             if let Some((session, phone)) = self.state(|state| state.refused.clone().zip(state.controlled.clone())) {
@@ -317,7 +317,7 @@ impl PhoneClient {
         }
     }
 
-    fn set_status(&self, status: PhoneStatus, problem: Option<String>) {
+    fn set_status(&self, status: PhoneStatus, problem: Option<PhoneError>) {
         self.state(|state| {
             (state.status, state.problem) = (status, problem);
             if status != PhoneStatus::Ready {
@@ -396,7 +396,7 @@ impl PhoneClient {
         let session = timeout(time_max, waiting).await.ok().flatten();
         session.ok_or_else(|| {
             let problem = self.state(|state| state.problem.clone());
-            problem.map_or(OrderError::Late, |problem| NotDone::Failed(problem).into())
+            problem.map_or(OrderError::Late, OrderError::Problem)
         })
     }
 

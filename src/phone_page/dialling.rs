@@ -16,7 +16,7 @@ use super::Phones;
 use super::client::PhoneClient;
 use super::orders::checked;
 use crate::actor::personal_phone;
-use crate::admin::{DialKey, NotDone, OrderError, PhoneCommand, PhoneProblem};
+use crate::admin::{DialKey, NotDone, OrderError, PhoneCommand, PhoneError, PhoneProblem};
 use crate::clock::now_ms;
 use crate::id::Moment;
 use crate::machine::transaction::fingerprint;
@@ -53,17 +53,17 @@ impl UsedKey {
 
 impl UsedKeys {
     /// The answer to a copy. `None`: the key is unused.
-    fn result_of(&self, key: DialKey, now_ms: u64) -> Option<Result<(), NotDone>> {
+    fn result_of(&self, key: DialKey, now_ms: u64) -> Option<Result<(), PhoneError>> {
         let used = self.all.iter().find(|used| used.key.id == key.id && used.is_kept(now_ms))?;
         Some(match &used.result {
             _ if used.key != key => Err(PhoneProblem::KeyReused.refused()),
-            Some(result) => result.clone(),
+            Some(result) => result.clone().map_err(PhoneError::from_released_form),
             None => Err(PhoneProblem::MaybeDialled.failed()),
         })
     }
 
     /// Ok: the caller may dial.
-    fn begin(&mut self, key: DialKey, now_ms: u64) -> Result<(), NotDone> {
+    fn begin(&mut self, key: DialKey, now_ms: u64) -> Result<(), PhoneError> {
         if let Some(result) = self.result_of(key, now_ms) {
             return result.and(Err(PhoneProblem::MaybeDialled.failed()));
         }
@@ -95,7 +95,7 @@ impl Phones {
             return Ok(result?);
         }
         if let Err((_, problem)) = self.own_phone(&client.user) {
-            return Err(problem.map_or_else(|| PhoneProblem::PhoneNotChosen.refused(), NotDone::Refused).into());
+            return Err(problem.unwrap_or(PhoneProblem::PhoneNotChosen).refused().into());
         }
         client.lend_to_program();
         let Some(key) = key else { return self.execute(client, &command, id, deadline).await };
@@ -103,11 +103,12 @@ impl Phones {
         client.session(Duration::from_millis(deadline.ms_from(self.node.clock.now()))).await?;
         self.edit(&record, &|keys: &mut UsedKeys| keys.begin(key, now_ms())).await?;
         let result = self.execute(client, &command, None, deadline).await.map_err(|error| match error {
-            OrderError::NotDone(error) => error,
             OrderError::Late | OrderError::Unanswered => PhoneProblem::MaybeDialled.failed(),
+            error => error.into(),
         });
+        let stored = result.clone().map_err(|error| error.reason);
         let settle = |keys: &mut UsedKeys| {
-            keys.all.iter_mut().filter(|used| used.key == key).for_each(|used| used.result = Some(result.clone()));
+            keys.all.iter_mut().filter(|used| used.key == key).for_each(|used| used.result = Some(stored.clone()));
             Ok(())
         };
         // Err: a copy gets "maybe dialled".

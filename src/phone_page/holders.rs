@@ -7,7 +7,7 @@ use tracing::{info, warn};
 use super::{Phones, now_ms};
 use crate::accounts::domain_sign_ins::{Check, Review};
 use crate::actor::personal_phone::key;
-use crate::admin::{AccountStore, NotDone, PhoneBackend};
+use crate::admin::{AccountStore, PhoneBackend, PhoneError};
 use crate::machine::api_token::ApiToken;
 use crate::machine::personal_phone::{PersonalPhone, PhoneAccount, PhoneSignIn};
 use crate::users::active_directory::Person;
@@ -61,7 +61,7 @@ impl Phones {
     }
 
     /// Releases the accounts that no longer have this address.
-    async fn follow_accounts(&self, user: &str, phone: &PersonalPhone, review: &Review) -> Result<(), NotDone> {
+    async fn follow_accounts(&self, user: &str, phone: &PersonalPhone, review: &Review) -> Result<(), PhoneError> {
         let has_address = |id: &&str| {
             review.person(id).is_some_and(|person| person.addresses().any(|candidate| key(&candidate) == key(user)))
         };
@@ -83,7 +83,7 @@ impl Phones {
     }
 
     /// Moves what was set aside to its account's present address. `ids`: the reviewed accounts, sorted.
-    async fn pass_belongings_on(&self, user: &str, ids: &[String], review: &Review) -> Result<(), NotDone> {
+    async fn pass_belongings_on(&self, user: &str, ids: &[String], review: &Review) -> Result<(), PhoneError> {
         let phone = self.record(user);
         for belongings in phone.set_aside().iter().filter(|belongings| ids.binary_search(&belongings.id).is_ok()) {
             // Those of a deleted account are only removed.
@@ -98,7 +98,7 @@ impl Phones {
 
     /// Names the holders of a record that an older version has written. [`Self::follow_accounts`] does so for domain
     /// accounts that are signed in.
-    async fn adopt(&self, user: &str, phone: &PersonalPhone) -> Result<(), NotDone> {
+    async fn adopt(&self, user: &str, phone: &PersonalPhone) -> Result<(), PhoneError> {
         let is_unheld = |phone: &PersonalPhone| {
             phone.domain_holder().is_none() && phone.local_holders().count() == 0 && holders_of(phone).count() == 0
         };
@@ -121,7 +121,7 @@ impl Phones {
     }
 
     /// A token pauses where a sign-in would end, because a program cannot sign in again. It survives a new password.
-    async fn suspend_tokens(&self, user: &str, phone: &PersonalPhone, review: &Review) -> Result<(), NotDone> {
+    async fn suspend_tokens(&self, user: &str, phone: &PersonalPhone, review: &Review) -> Result<(), PhoneError> {
         for token in &phone.tokens.all {
             let (Some(holder), Some(id)) = (&token.holder, token.domain()) else { continue };
             let is_suspended = !review.keeps(id, token.created_ms, Some(u64::MAX));
@@ -136,7 +136,7 @@ impl Phones {
         Ok(())
     }
 
-    async fn end_sign_ins(&self, user: &str, phone: &PersonalPhone, review: &Review) -> Result<(), NotDone> {
+    async fn end_sign_ins(&self, user: &str, phone: &PersonalPhone, review: &Review) -> Result<(), PhoneError> {
         let has_ended = |sign_in: &&PhoneSignIn| match &sign_in.account {
             PhoneAccount::Domain(id) => !review.keeps(id, sign_in.began_ms, sign_in.password_set_ms),
             // Each request compares it with its account.

@@ -13,7 +13,7 @@ use tokio::time::{sleep, timeout};
 
 use super::Phones;
 use super::peer::{PeerError, Request};
-use crate::admin::{NodeTime, PhoneProblem, PhoneView};
+use crate::admin::{NodeTime, PhoneView};
 
 /// Changes that the home node remembers. A node that has missed more reads all its views again.
 const CHANGES_MAX: usize = 4_096;
@@ -108,7 +108,7 @@ impl Phones {
                 user: user.clone(),
                 status: crate::admin::PhoneStatus::Refused,
                 problem: Some(error.to_string()),
-                problem_code: PhoneProblem::of_text(&error.to_string()),
+                problem_code: error.code,
                 ..PhoneView::default()
             },
         };

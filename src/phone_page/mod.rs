@@ -43,7 +43,7 @@ use crate::accounts::records::SiteAccounts;
 use crate::actor::node::Node;
 use crate::actor::personal_phone::{choice, follow_choices, key};
 use crate::actor::worker_threads::WorkerThreads;
-use crate::admin::{AccountStore, NotDone, PhoneProblem, PhoneStatus};
+use crate::admin::{AccountStore, PhoneError, PhoneProblem, PhoneStatus};
 use crate::client::{RccUser, SignInError};
 use crate::clock::now_ms;
 use crate::config::CallRecords;
@@ -144,8 +144,8 @@ struct Running {
     task: AbortHandle,
 }
 
-fn not_stored(reason: impl ToString) -> NotDone {
-    NotDone::Failed(PhoneProblem::NotStored.text_with(&reason.to_string()))
+fn not_stored(reason: impl ToString) -> PhoneError {
+    PhoneProblem::NotStored.failed_with(&reason.to_string())
 }
 
 impl Phones {
@@ -185,7 +185,7 @@ impl Phones {
     }
 
     /// The client of a person, which is started if there is none. Call it on the runtime that will run the client.
-    fn client(&self, user: &str) -> Result<Arc<PhoneClient>, NotDone> {
+    fn client(&self, user: &str) -> Result<Arc<PhoneClient>, PhoneError> {
         let key = key(user);
         let mut clients = self.clients();
         if let Some(running) = clients.get(&key) {
@@ -242,7 +242,7 @@ impl Phones {
             || readers.any(|token| may_use(self, &book, user, phone, token))
     }
 
-    async fn change_record(&self, user: &str, change: impl Fn(&mut PersonalPhone) + Sync) -> Result<(), NotDone> {
+    async fn change_record(&self, user: &str, change: impl Fn(&mut PersonalPhone) + Sync) -> Result<(), PhoneError> {
         let change = |phone: &mut PersonalPhone| {
             change(phone);
             Ok(())
@@ -251,7 +251,11 @@ impl Phones {
     }
 
     /// Changes a record, unless `change` refuses. An empty record is not stored.
-    async fn edit<T>(&self, key: &str, change: &(dyn Fn(&mut T) -> Result<(), NotDone> + Sync)) -> Result<(), NotDone>
+    async fn edit<T>(
+        &self,
+        key: &str,
+        change: &(dyn Fn(&mut T) -> Result<(), PhoneError> + Sync),
+    ) -> Result<(), PhoneError>
     where
         T: RecordBody + Clone + Default + PartialEq,
     {
@@ -321,18 +325,18 @@ impl Phones {
     }
 
     /// The phone that this person controls: the chosen one, or the only one. Err: what the page shows instead.
-    fn own_phone(&self, user: &str) -> Result<Appearance, (PhoneStatus, Option<String>)> {
+    fn own_phone(&self, user: &str) -> Result<Appearance, (PhoneStatus, Option<PhoneProblem>)> {
         let user_list = self.node.rules.load().directory.clone();
         let chosen = choice(&self.node.records, user);
         user_list.chosen_appearance(user, None, chosen.as_ref()).map_err(|refusal| match refusal {
             Refusal::UserAmbiguous => (PhoneStatus::NotChosen, None),
-            Refusal::NoClientLicense => (PhoneStatus::Refused, Some(PhoneProblem::NoLicence.text().to_owned())),
-            _ => (PhoneStatus::Refused, Some(PhoneProblem::NoPhone.text().to_owned())),
+            Refusal::NoClientLicense => (PhoneStatus::Refused, Some(PhoneProblem::NoLicence)),
+            _ => (PhoneStatus::Refused, Some(PhoneProblem::NoPhone)),
         })
     }
 
     /// Why a sign-in failed, for the person.
-    fn explain(&self, user: &str, device: &str, error: &SignInError) -> String {
+    fn explain(&self, user: &str, device: &str, error: &SignInError) -> PhoneError {
         let refusals = self.node.refusals.latest();
         let is_taken = refusals
             .iter()
@@ -345,7 +349,7 @@ impl Phones {
             SignInError::Refused { .. } => PhoneProblem::PhoneRefused,
             SignInError::Invite(_) | SignInError::Service { .. } => PhoneProblem::PhoneUnreachable,
         };
-        problem.text_with(device)
+        problem.failed_with(device)
     }
 
     /// Callers are shown by name. If the list of users is the same, this costs nothing.

@@ -9,8 +9,7 @@ use super::client::PhoneClient;
 use super::home::Location;
 use super::peer::{PeerError, Request};
 use crate::actor::personal_phone::key;
-use crate::admin::PhoneProblem;
-use crate::admin::{Done, NodeTime, NotDone, OrderError, PhoneAction, PhoneBackend, PhoneCommand, PhoneOrder};
+use crate::admin::{Done, NodeTime, OrderError, PhoneAction, PhoneCommand, PhoneError, PhoneOrder, PhoneProblem};
 use crate::client::{Phase, RccUser, Reply, Unanswered};
 use crate::clock::now_ms;
 use crate::id::Moment;
@@ -24,7 +23,7 @@ const RETRY_AFTER: Duration = Duration::from_millis(100);
 /// Longest number, address or digits in a command.
 const TEXT_BYTES_MAX: usize = 256;
 
-pub(super) fn checked(text: &str) -> Result<&str, NotDone> {
+pub(super) fn checked(text: &str) -> Result<&str, PhoneError> {
     match text.trim() {
         "" => Err(PhoneProblem::NumberMissing.refused()),
         text if text.len() > TEXT_BYTES_MAX => Err(PhoneProblem::NumberTooLong.refused()),
@@ -64,7 +63,7 @@ impl Phones {
         match place {
             Location::Here => self.order_here(user, order).await,
             Location::At(node) if self.node.may_act() => tokio::select! {
-                reply = self.ask(&node, Request::Order { user: user.to_owned(), order }) => match reply {
+                reply = self.ask(&node, Request::Order { user: user.to_owned(), order, knows_codes: true }) => match reply {
                     Ok(result) => result,
                     Err(PeerError::NotSupported | PeerError::NotNow) => Err(OrderError::Late),
                     Err(PeerError::Unanswered) => Err(OrderError::Unanswered),
@@ -84,7 +83,7 @@ impl Phones {
         let deadline = deadline.at.min(now.after_ms(SEND_TIMEOUT_MS));
         let client = self.client(user)?;
         let carrying_out = async || match action {
-            PhoneAction::Choose(choice) => Ok(self.choose(user.to_owned(), choice).await?),
+            PhoneAction::Choose(choice) => Ok(self.choose_phone(user.to_owned(), choice).await?),
             PhoneAction::Dial { number, key } => {
                 self.dial(&client, &number, key, id.as_deref(), deadline).await.map(|()| Done::new("dialled"))
             }
@@ -158,7 +157,7 @@ impl Phones {
 
     /// Stores the id of a command that dials, so that the next home node does not dial for a copy of it. Other commands
     /// name the state that they want, so a copy does no harm. Digits are never sent again.
-    async fn record_call(&self, user: &str, id: &str) -> Result<(), NotDone> {
+    async fn record_call(&self, user: &str, id: &str) -> Result<(), PhoneError> {
         let begin = |phone: &mut PersonalPhone| {
             phone.begin_dialling(id).then_some(()).ok_or_else(|| PhoneProblem::MaybeDialled.failed())
         };
@@ -167,7 +166,7 @@ impl Phones {
 }
 
 /// The result of a command, for the person.
-fn outcome(reply: Result<Reply, Unanswered>) -> Result<(), NotDone> {
+fn outcome(reply: Result<Reply, Unanswered>) -> Result<(), PhoneError> {
     let reply = reply.map_err(|error| match error.is_definite() {
         true => PhoneProblem::TryAgain.failed(),
         false => PhoneProblem::NoResponse.failed(),
@@ -190,7 +189,7 @@ async fn send(
     client: &PhoneClient,
     session: &RccUser,
     command: &PhoneCommand,
-) -> Result<Result<Reply, Unanswered>, NotDone> {
+) -> Result<Result<Reply, Unanswered>, PhoneError> {
     Ok(match command {
         PhoneCommand::Call { number } => {
             let number = checked(number)?;

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use super::Phones;
 use super::mirror::Cursor;
-use crate::admin::PhoneOrder;
+use crate::admin::{OrderError, PhoneOrder};
 use crate::feature::peers::is_unknown_request;
 
 /// Begins every request. The messages of sessions begin differently.
@@ -26,7 +26,13 @@ pub(super) enum Request {
     /// Answered with a view for each user, in the same order.
     Views { users: Vec<String> },
     /// Answered with a `Result<Done, OrderError>`.
-    Order { user: String, order: PhoneOrder },
+    Order {
+        user: String,
+        order: PhoneOrder,
+        /// The sender understands [`OrderError::Problem`].
+        #[serde(default)]
+        knows_codes: bool,
+    },
 }
 
 #[derive(Serialize, Deserialize)]
@@ -60,7 +66,10 @@ pub(crate) fn answer(phones: Option<Arc<Phones>>, message: &[u8]) -> BoxFuture<'
             _ if !phones.home.is_here() => encoded::<()>(Err(PeerError::NotNow)),
             Request::Changes { since, may_wait } => encoded(phones.changes(since, may_wait).await),
             Request::Views { users } => encoded(Ok(phones.views(&users))),
-            Request::Order { user, order } => encoded(Ok(phones.order_here(&user, order).await)),
+            Request::Order { user, order, knows_codes } => {
+                let result = phones.order_here(&user, order).await;
+                encoded(Ok(if knows_codes { result } else { result.map_err(OrderError::in_released_form) }))
+            }
         }
     });
     Box::pin(async { answering.await.unwrap_or_default() })

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use super::Phones;
 use crate::actor::personal_phone::key;
-use crate::admin::{ColleagueView, NotDone, PeopleChanges, PeopleView, PhoneProblem, PhoneState};
+use crate::admin::{ColleagueView, PeopleChanges, PeopleView, PhoneError, PhoneProblem, PhoneState};
 use crate::machine::directory::user_hash;
 use crate::machine::personal_phone::PersonalPhone;
 use crate::machine::phone_book::{Contact, PhoneBook};
@@ -78,7 +78,7 @@ impl Phones {
         }
     }
 
-    pub(super) async fn add_favourite(&self, user: &str, favourite: &str) -> Result<(), NotDone> {
+    pub(super) async fn add_favourite(&self, user: &str, favourite: &str) -> Result<(), PhoneError> {
         if Tel::parse(favourite).is_err() && user_hash(favourite).is_none() {
             return Err(PhoneProblem::InvalidNumber.refused());
         }

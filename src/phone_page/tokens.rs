@@ -2,7 +2,7 @@
 
 use super::{Phones, not_stored};
 use crate::actor::personal_phone::key;
-use crate::admin::{NotDone, TokensChange};
+use crate::admin::{NotDone, PhoneError, TokensChange};
 use crate::clock::now_ms;
 use crate::machine::api_token::{ApiToken, Tokens};
 use crate::machine::personal_phone::PersonalPhone;
@@ -25,7 +25,7 @@ impl Phones {
         Ok(loaded.map(|loaded| loaded.value).unwrap_or_default())
     }
 
-    pub(super) async fn edit_tokens(&self, user: Option<&str>, change: TokensChange) -> Result<(), NotDone> {
+    pub(super) async fn edit_tokens(&self, user: Option<&str>, change: TokensChange) -> Result<(), PhoneError> {
         // The change could be lost when the node rejoins.
         if self.node.serves_alone {
             return Err(not_stored("this node serves alone"));

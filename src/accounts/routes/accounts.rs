@@ -8,6 +8,7 @@ use utoipa::ToSchema;
 use utoipa_axum::routes;
 
 use crate::accounts::phone_holders::{Release, release_local};
+use crate::admin::PhoneError;
 use crate::admin::auth::password::hash_of;
 use crate::admin::backend::account_book::{Account, AccountBook, account_name};
 use crate::admin::backend::{Backend, NotDone};
@@ -114,13 +115,13 @@ async fn unknown_user(state: &AdminState, user: Option<String>) -> Option<String
 }
 
 /// Off the thread that answers health checks, because it is slow on purpose.
-pub(super) async fn hashed(password: String) -> Result<String, NotDone> {
+pub(super) async fn hashed(password: String) -> Result<String, PhoneError> {
     if password.chars().count() < PASSWORD_CHARS_MIN || password.len() > PASSWORD_BYTES_MAX {
         let limits = format!("{PASSWORD_CHARS_MIN} characters, and at most {PASSWORD_BYTES_MAX} bytes");
-        return Err(NotDone::Refused(PhoneProblem::WeakPassword.text_with(&limits)));
+        return Err(PhoneProblem::WeakPassword.because(NotDone::Refused(PhoneProblem::WeakPassword.text_with(&limits))));
     }
     let hashing = tokio::task::spawn_blocking(move || hash_of(&password)).await;
-    hashing.ok().flatten().ok_or_else(|| NotDone::Failed("there is no randomness".to_owned()))
+    hashing.ok().flatten().ok_or_else(|| NotDone::Failed("there is no randomness".to_owned()).into())
 }
 
 /// The accounts that may sign in, sorted by name.
@@ -166,7 +167,7 @@ async fn add(State(state): Shared, JsonBody(new): JsonBody<NewAccount>) -> Respo
         // A former account of this name may have been removed at a node of an older version.
         release_local(&*backend, &added, Release::IfHolder).await;
         let warning = unknown_user(&state, added.user).await.unwrap_or_default();
-        Ok(Done::new(format!("{name} may sign in as {role}{warning}")))
+        Ok::<_, PhoneError>(Done::new(format!("{name} may sign in as {role}{warning}")))
     };
     answer(added.await)
 }
@@ -220,7 +221,7 @@ async fn change(
             release_local(&*backend, &previous, if user == previous.user { Release::IfMoved } else { Release::Always })
                 .await;
         }
-        Ok(Done::new(details.join("; ") + warning.as_str()))
+        Ok::<_, PhoneError>(Done::new(details.join("; ") + warning.as_str()))
     };
     answer(changed.await)
 }
@@ -243,7 +244,7 @@ async fn remove(State(state): Shared, Path(name): Path<String>) -> Response {
         if let Some(previous) = previous {
             release_local(&*backend, &previous, Release::Always).await;
         }
-        Ok(Done::new(details))
+        Ok::<_, NotDone>(Done::new(details))
     };
     answer(removed.await)
 }

@@ -9,6 +9,7 @@ use utoipa::ToSchema;
 use utoipa_axum::routes;
 
 use super::accounts::hashed;
+use crate::admin::PhoneError;
 use crate::admin::auth::guesses::{Guesser, Page, locked_out};
 use crate::admin::auth::identity::{Identity, Proof};
 use crate::admin::auth::password::Verdict;
@@ -16,7 +17,7 @@ use crate::admin::backend::account_book::{Account, AccountBook};
 use crate::admin::backend_slot::BackendSlot;
 use crate::admin::http::Caller;
 use crate::admin::http::json_body::{JsonBody, RequestBody};
-use crate::admin::http::response::{answer, problem};
+use crate::admin::http::response::{answer, phone_problem, problem};
 use crate::admin::routes::audit::Audit;
 use crate::admin::routes::responses::{Executed, Failed, Refused};
 use crate::admin::routes::state::{AdminState, Shared};
@@ -41,8 +42,6 @@ impl RequestBody for OwnPassword {
     const EXAMPLE: &str = r#"{"old": "...", "new": "..."}"#;
 }
 
-/// The answer to a domain account.
-pub(crate) const IS_OF_DOMAIN: &str = PhoneProblem::DomainPassword.text();
 pub(crate) const CHANGED: &str = "you have a new password; other pages must sign in again";
 
 impl OwnPassword {
@@ -54,8 +53,8 @@ impl OwnPassword {
         by: Guesser,
         name: &str,
     ) -> Result<(Account, String), Response> {
-        let refused = |error| answer(Err(error));
-        let book = slot.backend().accounts().and_then(|store| store.load()).map_err(refused)?;
+        let refused = |error: PhoneError| answer(Err(error));
+        let book = slot.backend().accounts().and_then(|store| store.load()).map_err(|error| refused(error.into()))?;
         let account = book.account(name);
         match (slot.guesses.check_local(by, name, account, self.old).await, account) {
             (Verdict::Granted, Some(account)) => Ok((account.clone(), hashed(self.new).await.map_err(refused)?)),
@@ -79,7 +78,7 @@ async fn change(
 ) -> Response {
     let sign_in = match proof {
         Proof::SignIn(sign_in) => sign_in,
-        Proof::Domain(_) => return problem(StatusCode::CONFLICT, IS_OF_DOMAIN),
+        Proof::Domain(_) => return phone_problem(StatusCode::CONFLICT, PhoneProblem::DomainPassword),
         _ => return problem(StatusCode::CONFLICT, "this request was not signed in with name and password"),
     };
     let by = Guesser { from: from.ip(), page: Page::Admin };

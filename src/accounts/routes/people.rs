@@ -163,7 +163,8 @@ async fn checked_account(
 ) -> Result<Account, NotAdded> {
     let name = if name.trim().is_empty() { entry.device.as_str() } else { name };
     let name = account_name(name).map_err(at_field("account", "enter another name"))?;
-    let password = hashed(password).await.map_err(at_field("password", "enter another one"))?;
+    let password =
+        hashed(password).await.map_err(|error| error.reason).map_err(at_field("password", "enter another one"))?;
     let account = Account { name, role: Role::User, password, user: phone_user(&entry.sip)? };
     let mut trial = AccountBook::clone(&*backend.accounts()?.load()?);
     put(&mut trial, &account).map_err(at_field("account", "or add this person with another name or no password"))?;

@@ -28,6 +28,7 @@ use crate::admin::routes::state::{AdminState, Shared};
 use crate::admin::routes::table::{Access, RouteTable};
 use crate::admin::view::role::Role;
 use crate::admin::view::{Done, schema};
+use crate::admin::{PhoneError, PhoneProblem};
 use crate::clock::now_ms;
 use crate::config::Secret;
 use crate::logging::AUDIT;
@@ -128,10 +129,9 @@ async fn check_domain(
 
 /// Checks a password in a task of its own. If the client disconnects, the next guess must still wait for this one.
 pub(crate) async fn run_detached<T: Send + 'static>(
-    check: impl Future<Output = Result<T, NotDone>> + Send + 'static,
-) -> Result<T, NotDone> {
-    let failed = |_| Err(NotDone::Failed("internal error; please report it to your administrator".to_owned()));
-    tokio::spawn(check).await.unwrap_or_else(failed)
+    check: impl Future<Output = Result<T, impl Into<PhoneError> + Send + 'static>> + Send + 'static,
+) -> Result<T, PhoneError> {
+    tokio::spawn(check).await.map_err(|_| PhoneProblem::Internal.failed())?.map_err(Into::into)
 }
 
 /// Sign in with name and password, of an account here or in Active Directory.

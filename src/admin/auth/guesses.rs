@@ -10,7 +10,7 @@ use super::lock_out::LockOut;
 use super::password::{PasswordCheck, Verdict};
 use crate::admin::backend::account_book::Account;
 use crate::admin::backend::domain_check::{DomainRefusal, FoundAccount};
-use crate::admin::http::response::problem;
+use crate::admin::http::response::phone_problem;
 use crate::admin::view::phone_problem::PhoneProblem;
 use crate::machine::transaction::fingerprint;
 
@@ -42,7 +42,7 @@ pub(crate) struct Guesses {
 
 /// The answer to a client that is locked out.
 pub(crate) fn locked_out() -> Response {
-    problem(StatusCode::TOO_MANY_REQUESTS, PhoneProblem::LockedOut.text())
+    phone_problem(StatusCode::TOO_MANY_REQUESTS, PhoneProblem::LockedOut)
 }
 
 /// A name without an account is counted like an account, so that a lock-out does not show which accounts exist.

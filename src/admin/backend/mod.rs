@@ -5,6 +5,7 @@ pub(super) mod account_store;
 pub(crate) mod domain_check;
 pub(crate) mod page_refusal;
 pub(crate) mod phone;
+pub(super) mod phone_error;
 pub(crate) mod phone_order;
 pub(super) mod restore;
 

@@ -9,6 +9,7 @@ use tokio::sync::watch;
 use super::NotDone;
 use super::domain_check::{DomainRefusal, FoundAccount};
 use super::page_refusal::PageRefusal;
+use super::phone_error::PhoneError;
 use super::phone_order::{NodeTime, OrderError, PhoneAction, PhoneOrder};
 use crate::admin::view::Done;
 use crate::admin::view::phone::{AppearanceView, PeopleView, PhoneCommand, PhoneView};
@@ -21,20 +22,10 @@ use crate::machine::personal_phone::{Choice, PersonalPhone};
 pub type PhoneChange = Box<dyn Fn(&mut PersonalPhone) + Send + Sync>;
 
 /// As [`PhoneChange`], for tokens. Err: the change is refused.
-pub type TokensChange = Box<dyn Fn(&mut Tokens) -> Result<(), NotDone> + Send + Sync>;
+pub type TokensChange = Box<dyn Fn(&mut Tokens) -> Result<(), PhoneError> + Send + Sync>;
 
 /// Returns a person's favourites and colleagues at its first call, and whenever they have changed since the last one.
 pub type PeopleChanges = Box<dyn FnMut() -> Option<PeopleView> + Send>;
-
-impl PhoneProblem {
-    pub(crate) fn refused(self) -> NotDone {
-        NotDone::Refused(self.text().to_owned())
-    }
-
-    pub(crate) fn failed(self) -> NotDone {
-        NotDone::Failed(self.text().to_owned())
-    }
-}
 
 /// `user` is the SIP address of the person who has signed in, or for whom a token is used.
 pub trait PhoneBackend: Send + Sync {
@@ -76,9 +67,10 @@ pub trait PhoneBackend: Send + Sync {
 
     fn load(&self, user: &str) -> Result<PersonalPhone, NotDone>;
 
+    /// Err: the change is not stored.
     fn change(&self, user: String, change: PhoneChange) -> BoxFuture<'_, Result<(), NotDone>>;
 
-    /// The phone's present state, which changes with it.
+    /// The phone's present state, which changes with it. Err: too many phones are in use.
     fn watch(&self, user: &str) -> Result<watch::Receiver<Arc<PhoneView>>, NotDone>;
 
     fn appearances(&self, user: String) -> BoxFuture<'_, Vec<AppearanceView>>;
@@ -103,7 +95,7 @@ pub trait PhoneBackend: Send + Sync {
     }
 
     /// Changes the tokens of a person, or without one those of the site. No restore brings a removed token back.
-    fn change_tokens(&self, _user: Option<String>, _change: TokensChange) -> BoxFuture<'_, Result<(), NotDone>> {
+    fn change_tokens(&self, _user: Option<String>, _change: TokensChange) -> BoxFuture<'_, Result<(), PhoneError>> {
         Box::pin(async { Err(PhoneProblem::NotSupported.refused()) })
     }
 

@@ -8,6 +8,7 @@ use std::str::FromStr;
 use serde::{Deserialize, Serialize};
 
 use super::NotDone;
+use super::phone_error::PhoneError;
 use crate::admin::view::phone::PhoneCommand;
 use crate::admin::view::phone_problem::PhoneProblem;
 use crate::id::Moment;
@@ -72,6 +73,9 @@ pub struct DialKey {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 pub enum OrderError {
     #[error(transparent)]
+    Problem(#[from] PhoneError),
+    /// The released form of [`Self::Problem`], without a code.
+    #[error(transparent)]
     NotDone(#[from] NotDone),
     /// Definite for this copy. Also if the deadline is a time of a node that no longer carries commands out.
     #[error("{}", PhoneProblem::Late.text())]
@@ -79,4 +83,25 @@ pub enum OrderError {
     /// Unsettled. A copy with the same id may be sent.
     #[error("{}", PhoneProblem::NodeSilent.text())]
     Unanswered,
+}
+
+impl From<OrderError> for PhoneError {
+    fn from(error: OrderError) -> Self {
+        match error {
+            OrderError::Problem(error) => error,
+            OrderError::NotDone(reason) => Self::from_released_form(reason),
+            OrderError::Late => PhoneProblem::Late.failed(),
+            OrderError::Unanswered => PhoneProblem::NodeSilent.failed(),
+        }
+    }
+}
+
+impl OrderError {
+    /// For a node that knows no codes.
+    pub(crate) fn in_released_form(self) -> Self {
+        match self {
+            Self::Problem(error) => Self::NotDone(error.reason),
+            other => other,
+        }
+    }
 }

@@ -7,6 +7,7 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use crate::admin::backend::NotDone;
+use crate::admin::backend::phone_error::PhoneError;
 use crate::admin::view::Done;
 use crate::admin::view::phone_problem::PhoneProblem;
 
@@ -22,8 +23,12 @@ pub(crate) struct Problem {
 }
 
 pub(crate) fn problem(status: StatusCode, error: impl Into<String>) -> Response {
-    let error = error.into();
-    (status, Json(Problem { code: PhoneProblem::of_text(&error), error })).into_response()
+    (status, Json(Problem { error: error.into(), code: None })).into_response()
+}
+
+/// As [`problem`], with the code by which the phone page translates it.
+pub(crate) fn phone_problem(status: StatusCode, code: PhoneProblem) -> Response {
+    (status, Json(Problem { error: code.text().to_owned(), code: Some(code) })).into_response()
 }
 
 /// The user whom a request concerned. Its handler adds it to the response, because the address has only an id.
@@ -34,10 +39,15 @@ pub(crate) struct AuditTarget(pub String);
 #[derive(Clone, Debug)]
 pub(crate) struct AuditDetail(pub String);
 
-pub(crate) fn answer(outcome: Result<Done, NotDone>) -> Response {
-    match outcome {
+pub(crate) fn answer(outcome: Result<Done, impl Into<PhoneError>>) -> Response {
+    match outcome.map_err(Into::into) {
         Ok(done) => (Extension(AuditDetail(done.done.clone())), Json(done)).into_response(),
-        Err(NotDone::Refused(reason)) => problem(StatusCode::CONFLICT, reason),
-        Err(NotDone::Failed(reason)) => problem(StatusCode::SERVICE_UNAVAILABLE, reason),
+        Err(PhoneError { reason, code }) => {
+            let (status, error) = match reason {
+                NotDone::Refused(error) => (StatusCode::CONFLICT, error),
+                NotDone::Failed(error) => (StatusCode::SERVICE_UNAVAILABLE, error),
+            };
+            (status, Json(Problem { error, code })).into_response()
+        }
     }
 }

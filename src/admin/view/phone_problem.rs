@@ -1,7 +1,4 @@
 //! The problems that the phone page shows, each with a stable code for its translations.
-//!
-//! Nodes of all versions send each other a problem as its text. So the code is found by the text, at the node that
-//! answers the request.
 
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -77,7 +74,8 @@ impl PhoneProblem {
         self.text().replace("{}", detail)
     }
 
-    pub(crate) fn of_text(text: &str) -> Option<Self> {
+    /// Only for the released forms that have no code: the answer of an older node, and the stored result of a dial.
+    pub(crate) fn from_text(text: &str) -> Option<Self> {
         Self::ALL.iter().copied().find(|problem| match problem.text().split_once("{}") {
             Some((before, after)) => text.starts_with(before) && text.ends_with(after),
             None => text == problem.text(),
@@ -92,7 +90,7 @@ mod tests {
     #[test]
     fn each_text_leads_back_to_its_code() {
         for problem in PhoneProblem::ALL {
-            assert_eq!(PhoneProblem::of_text(&problem.text_with("5101")), Some(*problem));
+            assert_eq!(PhoneProblem::from_text(&problem.text_with("5101")), Some(*problem));
         }
     }
 }

@@ -6,7 +6,7 @@ use tokio::time::{Instant, sleep_until};
 
 use super::PhoneClient;
 use crate::actor::personal_phone::key;
-use crate::admin::{PhoneProblem, PhoneStatus, PhoneView};
+use crate::admin::{PhoneStatus, PhoneView};
 use crate::client::{Call, CallView, Phase};
 use crate::clock::now_ms;
 use crate::phone_page::view::{commands, other_party};
@@ -65,8 +65,8 @@ impl PhoneClient {
         let (line, device) = phone.map(|phone| (phone.line.clone(), phone.without_phone().device)).unwrap_or_default();
         let mut view = PhoneView {
             status: state.status,
-            problem: state.problem.clone(),
-            problem_code: state.problem.as_deref().and_then(PhoneProblem::of_text),
+            problem: state.problem.as_ref().map(ToString::to_string),
+            problem_code: state.problem.as_ref().and_then(|problem| problem.code),
             line,
             device,
             can: commands(|leaf| state.can(leaf)),

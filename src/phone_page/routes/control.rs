@@ -13,6 +13,7 @@ use utoipa_axum::routes;
 use super::identity::Owner;
 use super::order::{OrderErrors, OrderHeaders};
 use super::state::{PhoneState, Shared};
+use crate::admin::NotDone;
 use crate::admin::backend::phone_order::{PhoneAction, PhoneOrder};
 use crate::admin::http::json_body::{JsonBody, RequestBody};
 use crate::admin::http::response::{answer, problem};
@@ -43,7 +44,7 @@ pub(super) fn declare(table: &mut RouteTable<PhoneState>) {
     responses((status = 200, body = PhoneView, description = "Its present state.")),
 )]
 async fn phone(State(state): Shared, Extension(owner): Extension<Arc<Owner>>) -> Response {
-    match state.backend().phone().and_then(|backend| backend.watch(&owner.user)) {
+    match state.watch(&owner.user) {
         Ok(phone) => {
             let view = phone.borrow().clone();
             Json(&*view).into_response()
@@ -113,7 +114,7 @@ pub(super) async fn order(state: Arc<PhoneState>, user: String, headers: &Header
     // In a task of its own: if the page is closed, a command must not stop half-way.
     let done = tokio::spawn(async move { state.backend().phone()?.order(user, order).await });
     match done.await {
-        Ok(Ok(done)) => answer(Ok(done)),
+        Ok(Ok(done)) => answer(Ok::<_, NotDone>(done)),
         Ok(Err(error)) => error.response(has_deadline),
         Err(_) => answer(Err(PhoneProblem::Internal.failed())),
     }

@@ -15,7 +15,7 @@ use super::state::{PhoneState, Shared};
 use crate::accounts::routes::accounts::phone_user;
 use crate::admin::backend::phone_order::{DialKey, PhoneAction};
 use crate::admin::http::json_body::{JsonBody, RequestBody};
-use crate::admin::http::response::{answer, problem};
+use crate::admin::http::response::{answer, phone_problem, problem};
 use crate::admin::routes::audit::Audit;
 use crate::admin::routes::responses::Executed;
 use crate::admin::routes::table::{Access, RouteTable};
@@ -66,7 +66,7 @@ async fn dial(
     }
     let key = key.map(|key| DialKey { id: fingerprint(key), request: fingerprint(&[number.as_bytes(), key].concat()) });
     if bearer.user().zip(user.as_deref()).is_some_and(|(own, named)| user_hash(own) != user_hash(named)) {
-        return problem(StatusCode::FORBIDDEN, PhoneProblem::TokenScope.text());
+        return phone_problem(StatusCode::FORBIDDEN, PhoneProblem::TokenScope);
     }
     let user = bearer.user().map(str::to_owned).or_else(|| phone_user(&user?).ok()?);
     let Some(user) = user.filter(|user| state.backend().phone().is_ok_and(|backend| backend.has_phone(user))) else {

@@ -138,7 +138,7 @@ async fn events(
         Ok(open) => open,
         Err(error) => return too_many(&error),
     };
-    let phone = match state.backend().phone().and_then(|backend| backend.watch(&owner.user)) {
+    let phone = match state.watch(&owner.user) {
         Ok(phone) => phone,
         Err(error) => return answer(Err(error)),
     };

@@ -12,7 +12,7 @@ use super::order::DEADLINE_HEADER;
 use super::state::PhoneState;
 use crate::admin::backend::phone_order::OrderError;
 use crate::admin::http::rate_limit::too_fast;
-use crate::admin::http::response::{answer, problem};
+use crate::admin::http::response::{answer, phone_problem, problem};
 use crate::admin::http::{Caller, OPERATOR_HEADER};
 use crate::admin::routes::table::{Access, Policies};
 use crate::admin::view::phone_problem::PhoneProblem;
@@ -59,13 +59,13 @@ pub(super) async fn guard(
 /// Err: the answer to a request that is not let in.
 fn identify(state: &PhoneState, headers: &HeaderMap, access: Option<Access>) -> Result<Bearer, Box<Response>> {
     let Some(bearer) = Bearer::of(headers) else {
-        return Err(Box::new(problem(StatusCode::UNAUTHORIZED, PhoneProblem::SignedOut.text())));
+        return Err(Box::new(phone_problem(StatusCode::UNAUTHORIZED, PhoneProblem::SignedOut)));
     };
     let scope = if let Some(Access::Token(scope)) = access { Some(scope) } else { None };
     Err(Box::new(match bearer.refusal(state, scope) {
         Ok(None) => return Ok(bearer),
-        Ok(Some(refusal @ PhoneProblem::TokenScope)) => problem(StatusCode::FORBIDDEN, refusal.text()),
-        Ok(Some(refusal)) => problem(StatusCode::UNAUTHORIZED, refusal.text()),
+        Ok(Some(refusal @ PhoneProblem::TokenScope)) => phone_problem(StatusCode::FORBIDDEN, refusal),
+        Ok(Some(refusal)) => phone_problem(StatusCode::UNAUTHORIZED, refusal),
         // For example, this node is starting. The page sends its command again.
         Err(_) if headers.contains_key(DEADLINE_HEADER) => OrderError::Late.response(true),
         Err(error) => answer(Err(error)),

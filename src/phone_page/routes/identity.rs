@@ -2,6 +2,7 @@
 
 use super::state::PhoneState;
 use crate::accounts::phone_holders::may_control;
+use crate::admin::PhoneError;
 use crate::admin::auth::identity::hashed_token;
 use crate::admin::backend::NotDone;
 use crate::admin::view::phone_problem::PhoneProblem;
@@ -33,7 +34,7 @@ pub(super) fn user_of(token: &str) -> Option<String> {
 
 impl PhoneState {
     /// The account with which this person has signed in.
-    pub(super) fn account_of(&self, owner: &Owner) -> Result<PhoneAccount, NotDone> {
+    pub(super) fn account_of(&self, owner: &Owner) -> Result<PhoneAccount, PhoneError> {
         let phone = self.backend().phone()?.load(&owner.user)?;
         let account = phone.sign_in(&owner.sign_in, now_ms()).map(|sign_in| sign_in.account.clone());
         account.ok_or_else(|| PhoneProblem::SignedOut.refused())

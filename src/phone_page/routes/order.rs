@@ -4,8 +4,9 @@ use axum::http::{HeaderMap, StatusCode};
 use axum::response::Response;
 use utoipa::{IntoParams, IntoResponses};
 
+use crate::admin::PhoneProblem;
 use crate::admin::backend::phone_order::{OrderError, PhoneAction, PhoneOrder};
-use crate::admin::http::response::{answer, problem};
+use crate::admin::http::response::{answer, phone_problem};
 use crate::admin::routes::responses::{Responses, problem_response};
 
 pub(crate) const ID_HEADER: &str = "lyncpin-command-id";
@@ -67,13 +68,11 @@ impl PhoneOrder {
 impl OrderError {
     /// Only a client that sends deadlines receives the statuses after which it may send a copy.
     pub(crate) fn response(self, has_deadline: bool) -> Response {
-        let status = match self {
-            Self::NotDone(error) => return answer(Err(error)),
-            _ if !has_deadline => StatusCode::SERVICE_UNAVAILABLE,
-            Self::Late => StatusCode::PRECONDITION_FAILED,
-            Self::Unanswered => StatusCode::BAD_GATEWAY,
-        };
-        problem(status, self.to_string())
+        match self {
+            Self::Late if has_deadline => phone_problem(StatusCode::PRECONDITION_FAILED, PhoneProblem::Late),
+            Self::Unanswered if has_deadline => phone_problem(StatusCode::BAD_GATEWAY, PhoneProblem::NodeSilent),
+            error => answer(Err(error)),
+        }
     }
 }
 

@@ -12,19 +12,19 @@ use utoipa_axum::routes;
 use super::identity::Owner;
 use super::state::{PhoneState, Shared};
 use crate::accounts::phone_holders::local_account;
-use crate::accounts::routes::own_password::{CHANGED, IS_OF_DOMAIN, OwnPassword};
+use crate::accounts::routes::own_password::{CHANGED, OwnPassword};
 use crate::accounts::routes::sign_in::run_detached;
 use crate::admin::auth::guesses::{Guesser, Page};
-use crate::admin::backend::NotDone;
 use crate::admin::backend::account_book::{Account, AccountBook};
 use crate::admin::http::Caller;
 use crate::admin::http::json_body::JsonBody;
-use crate::admin::http::response::{answer, problem};
+use crate::admin::http::response::{answer, phone_problem};
 use crate::admin::routes::audit::Audit;
 use crate::admin::routes::responses::Executed;
 use crate::admin::routes::table::RouteTable;
 use crate::admin::view::Done;
 use crate::admin::view::role::Role;
+use crate::admin::{PhoneError, PhoneProblem};
 use crate::logging::AUDIT;
 use crate::machine::personal_phone::{PersonalPhone, PhoneAccount};
 
@@ -49,7 +49,7 @@ async fn change(
 ) -> Response {
     let name = match state.account_of(&owner) {
         Ok(PhoneAccount::Local { name, .. }) => name,
-        Ok(PhoneAccount::Domain(_)) => return problem(StatusCode::CONFLICT, IS_OF_DOMAIN),
+        Ok(PhoneAccount::Domain(_)) => return phone_problem(StatusCode::CONFLICT, PhoneProblem::DomainPassword),
         Err(error) => return answer(Err(error)),
     };
     let (account, hash) =
@@ -60,15 +60,15 @@ async fn change(
     let stored = run_detached(async move {
         store(&state, &owner, account, hash).await?;
         info!(target: AUDIT, operator = name, peer = %from, "audit: a person changed the own password on the phone page");
-        Ok(Done::new(CHANGED))
+        Ok::<_, PhoneError>(Done::new(CHANGED))
     });
     answer(stored.await)
 }
 
 /// This sign-in is valid after each step. All others of the account end with the second one.
-async fn store(state: &PhoneState, owner: &Owner, checked: Account, hash: String) -> Result<(), NotDone> {
+async fn store(state: &PhoneState, owner: &Owner, checked: Account, hash: String) -> Result<(), PhoneError> {
     let node = state.backend();
-    let (backend, next) = (node.phone()?, local_account(&Account { password: hash.clone(), ..checked.clone() }));
+    let next = local_account(&Account { password: hash.clone(), ..checked.clone() });
     let announce = {
         let (id, present, next) = (owner.sign_in.clone(), local_account(&checked), next.clone());
         move |phone: &mut PersonalPhone| {
@@ -76,7 +76,7 @@ async fn store(state: &PhoneState, owner: &Owner, checked: Account, hash: String
             phone.tokens.announce_password(&present, &next);
         }
     };
-    backend.change(owner.user.clone(), Box::new(announce)).await?;
+    state.change(owner.user.clone(), Box::new(announce)).await?;
 
     // No sign-in to the admin page has this id.
     let id = owner.sign_in.clone();
@@ -88,6 +88,6 @@ async fn store(state: &PhoneState, owner: &Owner, checked: Account, hash: String
         phone.change_sign_in(&id, |stored| (stored.account, stored.next_account) = (next.clone(), None));
     };
     // Err: the password has changed all the same. Only a node of an older version asks for it again.
-    let _ = backend.change(owner.user.clone(), Box::new(settle)).await;
+    let _ = state.change(owner.user.clone(), Box::new(settle)).await;
     Ok(())
 }

@@ -16,6 +16,7 @@ use super::identity::{Owner, new_token};
 use super::state::{PhoneState, Shared};
 use crate::accounts::phone_holders::{begin, is_with_its_person, local_account};
 use crate::accounts::routes::sign_in::{Credentials, MeView, REFUSED_AFTER, run_detached};
+use crate::admin::PhoneError;
 use crate::admin::auth::guesses::{Guesser, Page, locked_out};
 use crate::admin::auth::identity::Proof;
 use crate::admin::auth::password::Verdict;
@@ -25,7 +26,7 @@ use crate::admin::backend::domain_check::DomainRefusal;
 use crate::admin::backend::page_refusal::PageRefusal;
 use crate::admin::http::Caller;
 use crate::admin::http::json_body::JsonBody;
-use crate::admin::http::response::{Problem, answer, problem};
+use crate::admin::http::response::{Problem, answer, phone_problem};
 use crate::admin::routes::audit::Audit;
 use crate::admin::routes::responses::{Failed, Refused};
 use crate::admin::routes::table::{Access, RouteTable};
@@ -37,10 +38,6 @@ use crate::clock::now_ms;
 use crate::config::Secret;
 use crate::logging::AUDIT;
 use crate::machine::personal_phone::{PersonalPhone, PhoneAccount, PhoneSignIn};
-
-/// The password of an account without a phone is not tried. So it gets the answer of a wrong one, which also does not
-/// show that the account exists.
-const WRONG: &str = PhoneProblem::WrongPassword.text();
 
 pub(super) fn declare(table: &mut RouteTable<PhoneState>) {
     table.add(routes!(sign_in), Access::SignIn, Audit::None);
@@ -67,7 +64,7 @@ enum Checked {
 
 impl PhoneState {
     /// An account of the gateway comes before a domain account of the same name.
-    async fn check(self: Arc<Self>, from: IpAddr, typed: String, password: String) -> Result<Checked, NotDone> {
+    async fn check(self: Arc<Self>, from: IpAddr, typed: String, password: String) -> Result<Checked, PhoneError> {
         let (node, by) = (self.backend(), Guesser { from, page: Page::Phone });
         let (backend, book) = (node.phone()?, node.accounts()?.load()?);
         // A name that no account can have is an unknown one. The passwords of administrators who name no user cannot
@@ -108,7 +105,7 @@ impl PhoneState {
     }
 
     /// `None`: this person has no phone.
-    async fn begin(&self, verified: Verified) -> Result<Option<PhoneSignedInView>, NotDone> {
+    async fn begin(&self, verified: Verified) -> Result<Option<PhoneSignedInView>, PhoneError> {
         let (node, Verified { user, account, password_set_ms }) = (self.backend(), verified);
         let (backend, book) = (node.phone()?, node.accounts()?.load()?);
         if !backend.has_phone(&user) {
@@ -133,7 +130,7 @@ impl PhoneState {
         sign_in.password_set_ms = password_set_ms;
         let address = user.clone();
         let change = move |phone: &mut PersonalPhone| begin(phone, &book, &address, sign_in.clone(), person.as_deref());
-        backend.change(user.clone(), Box::new(change)).await?;
+        self.change(user.clone(), Box::new(change)).await?;
         backend.note_sign_in(&user);
         Ok(Some(PhoneSignedInView { token, user }))
     }
@@ -172,11 +169,10 @@ async fn sign_in(
         Ok(Checked::Wrong { reason, is_down }) => {
             info!(target: AUDIT, reason, peer = %from, "audit: a sign-in to the phone page was refused");
             if is_down {
-                let error = PhoneProblem::DirectoryDown.text();
-                return problem(StatusCode::SERVICE_UNAVAILABLE, error);
+                return phone_problem(StatusCode::SERVICE_UNAVAILABLE, PhoneProblem::DirectoryDown);
             }
             tokio::time::sleep_until((started_at + REFUSED_AFTER).into()).await;
-            return problem(StatusCode::UNAUTHORIZED, WRONG);
+            return phone_problem(StatusCode::UNAUTHORIZED, PhoneProblem::WrongPassword);
         }
         Err(error) => return answer(Err(error)),
     };
@@ -188,7 +184,7 @@ async fn sign_in(
         }
         Ok(None) => {
             info!(target: AUDIT, user, peer = %from, "audit: a person without a phone tried to sign in to the phone page");
-            problem(StatusCode::FORBIDDEN, PhoneProblem::NoPhoneYet.text())
+            phone_problem(StatusCode::FORBIDDEN, PhoneProblem::NoPhoneYet)
         }
         Err(error) => answer(Err(error)),
     }
@@ -215,8 +211,6 @@ async fn me(State(state): Shared, Extension(owner): Extension<Arc<Owner>>) -> Re
 )]
 async fn sign_out(State(state): Shared, Extension(owner): Extension<Arc<Owner>>) -> Response {
     let Owner { user, sign_in } = (*owner).clone();
-    let ended = async {
-        state.backend().phone()?.change(user, Box::new(move |phone| phone.end(|one| one.id == sign_in))).await
-    };
+    let ended = async { state.change(user, Box::new(move |phone| phone.end(|one| one.id == sign_in))).await };
     answer(ended.await.map(|()| Done::new("signed out")))
 }

@@ -3,12 +3,14 @@
 use std::sync::Arc;
 
 use axum::extract::State;
+use tokio::sync::watch;
 
 use crate::admin::backend::Backend;
 use crate::admin::backend::phone_order::NodeTime;
 use crate::admin::backend_slot::BackendSlot;
 use crate::admin::http::rate_limit::RateLimit;
 use crate::admin::http::scan_queue::ScanQueue;
+use crate::admin::{PhoneChange, PhoneError, PhoneProblem, PhoneView};
 
 pub struct PhoneState {
     pub(crate) slot: Arc<BackendSlot>,
@@ -36,6 +38,14 @@ impl PhoneState {
     /// `None`: this node does not serve pages now.
     pub(crate) fn time(&self) -> Option<NodeTime> {
         self.backend().phone().ok()?.time()
+    }
+
+    pub(super) fn watch(&self, user: &str) -> Result<watch::Receiver<Arc<PhoneView>>, PhoneError> {
+        self.backend().phone()?.watch(user).map_err(|reason| PhoneProblem::TooManyPhones.because(reason))
+    }
+
+    pub(super) async fn change(&self, user: String, change: PhoneChange) -> Result<(), PhoneError> {
+        self.backend().phone()?.change(user, change).await.map_err(|reason| PhoneProblem::NotStored.because(reason))
     }
 
     pub(crate) fn serves_alone(&self) -> bool {

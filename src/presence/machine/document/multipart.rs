@@ -1,7 +1,5 @@
 //! `multipart/related` (RFC 2046 §5.1, RFC 2387): several documents in one body.
 
-use memchr::memmem;
-
 use super::{DocumentError, RELATED_TYPE};
 use crate::sip::Headers;
 pub use crate::sip::multipart::Part;
