@@ -27,7 +27,7 @@ use futures_util::future::{OptionFuture, select_all};
 use tokio::sync::watch;
 use tracing::error;
 
-use self::alerts::{ADDRESS_BOOK_RULES, MachineAlerts, address_book_alert};
+use self::alerts::{MachineAlerts, address_book_alert};
 pub use self::backend::NodeBackend;
 use self::backend::cluster_status::NodeStatusSource;
 use self::backend::peer_requests::PeerRequests;
@@ -48,6 +48,7 @@ use crate::actor::peers::PeerReceiver;
 use crate::actor::session;
 use crate::actor::worker_threads::WorkerThreads;
 pub use crate::actor::worker_threads::block_on;
+use crate::alert_name::AlertName;
 use crate::calls::CallFeed;
 use crate::clock::Clock;
 use crate::config::{Cluster, Config, WithoutQuorum};
@@ -165,7 +166,7 @@ impl Gateway {
         let threads = WorkerThreads::new(options.arbiters);
         let sessions = session::supervisor::install(&node, threads.executors());
         let alerts = Arc::new(MachineAlerts::new(engines.first(), node.pair.as_ref()));
-        alerts.reported.set(ADDRESS_BOOK_RULES, address_book_alert(&unused_rules));
+        alerts.reported.set(AlertName::AddressBookRules, address_book_alert(&unused_rules));
         let plan =
             Supervisor::new(Strategy::OneForOne).intensity(Intensity { restarts_max: 10, ..Intensity::default() });
         let (mut plan, mut in_use) = add_links(plan, &config, options.cti_connector, &node, &alerts, &users);

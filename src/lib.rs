@@ -27,6 +27,7 @@
 //! as an INFO on the dialog.
 
 // layer 0: messages and settings
+pub(crate) mod alert_name;
 pub(crate) mod backoff;
 pub mod config;
 pub mod csta;

@@ -10,13 +10,12 @@ use super::domain_sign_ins::DomainSignIns;
 use crate::actor::node::Node;
 use crate::actor::node::recent_attempts::Attempt;
 use crate::admin::TroubleView;
+use crate::alert_name::AlertName;
 use crate::feature::Alerts;
 use crate::machine::user_list::Source;
 use crate::supervision::spec::ChildSpec;
 use crate::users::UserList;
 
-/// The name of this trouble in metrics and alerts.
-const ALERT: &str = "domain_controllers";
 const EVERY_S: u32 = 10;
 /// Only the second failure in a row is reported.
 const RETRY_AFTER: Duration = Duration::from_secs(1);
@@ -51,7 +50,7 @@ impl DomainProbe {
                 self.node.refusals.attempts.clear(&Attempt::PageSignIn);
             }
             has_failed = trouble.is_some();
-            self.alerts.set(ALERT, trouble);
+            self.alerts.set(AlertName::DomainControllers, trouble);
         }
     }
 
@@ -59,7 +58,7 @@ impl DomainProbe {
         let is_read = self.users.head(Source::ActiveDirectory).is_some_and(|head| head.trouble.is_none());
         let error = self.sign_ins.accounts.probe(is_read).await.err()?;
         Some(TroubleView {
-            what: ALERT.to_owned(),
+            what: AlertName::DomainControllers.into(),
             says: format!("people cannot sign in with their domain account: {error}"),
             remedy: error.remedy().to_owned(),
         })

@@ -12,13 +12,12 @@ use tracing::warn;
 
 use super::records::SiteAccounts;
 use crate::admin::{AccountBook, AccountStore, DomainRefusal, FoundAccount, TroubleView};
+use crate::alert_name::AlertName;
 use crate::clock::now_ms;
 use crate::config::{Config, Secret};
 use crate::users::active_directory::poll::tls;
 use crate::users::active_directory::{Cause, DomainAccounts, NotSignedIn, Person, Refusal, Standing};
 
-/// The name of these troubles in metrics and alerts.
-const ALERT: &str = "domain_sign_ins";
 /// Accounts with unreadable attributes that the status remembers.
 const UNREADABLE_MAX: usize = 16;
 
@@ -203,7 +202,8 @@ impl DomainSignIns {
     }
 
     pub fn alerts(&self) -> Vec<TroubleView> {
-        let alert = |says: String, hint: &str| TroubleView { what: ALERT.into(), says, remedy: hint.into() };
+        let alert =
+            |says: String, hint: &str| TroubleView { what: AlertName::DomainSignIns.into(), says, remedy: hint.into() };
         let faults = self.faults();
         let lost = |cause: &Cause| alert(format!("a group gives its members no role: {cause}"), cause.remedy());
         let unreadable = faults.unreadable.values().next().map(|(account, standing)| match standing {

@@ -71,11 +71,11 @@ pub use self::view::presence::{PresencePoolView, PresenceView};
 pub use self::view::role::Role;
 pub use self::view::trunk::{TrunkPeerView, TrunkView};
 pub use self::view::users::{ListedUserView, UserColumn, UserSourceView};
-pub(crate) use self::view::{CANNOT_STORE, DRAINING, EXPIRES_SOON_S, Revert, SERVES_ALONE, WITNESS_CANNOT_STORE};
 pub use self::view::{
     CallView, ClusterView, Done, DrainEndedView, DrainedView, LinkView, NearestView, NodeView, Readiness, RefusalView,
     SeenNode, ServiceView, SessionColumn, SessionView, TakeoverView, TroubleView, UsersFileView, UsersView, VoterView,
 };
+pub(crate) use self::view::{DRAINING, EXPIRES_SOON_S, Revert, SERVES_ALONE};
 
 #[doc(hidden)]
 pub use crate::old_paths::admin::*;

@@ -14,9 +14,8 @@ use std::cmp::Reverse;
 
 use super::backend::Backend;
 use super::view::health::{Finding, Level, Verdict};
-use super::view::{
-    CANNOT_STORE, CERTIFICATE_EXPIRED, ClusterView, DRAINING, NodeView, Revert, SeenNode, ServiceView, TroubleView,
-};
+use super::view::{ClusterView, DRAINING, NodeView, Revert, SeenNode, ServiceView, TroubleView};
+use crate::alert_name::AlertName;
 use crate::mutant::{Mutant, mutant};
 use crate::plural::{counted, listed};
 
@@ -103,7 +102,11 @@ impl<'a> Site<'a> {
     /// The problems that the nodes have worded themselves. Serving alone and failed steps have their own findings.
     fn troubles(self) -> impl Iterator<Item = Finding> {
         let finding = |node: Option<&String>, TroubleView { what, says, remedy }: &TroubleView| {
-            let level = if what == CERTIFICATE_EXPIRED || what == CANNOT_STORE { Level::Bad } else { Level::Warn };
+            let level = if *what == AlertName::CertificateExpired || *what == AlertName::CannotStore {
+                Level::Bad
+            } else {
+                Level::Warn
+            };
             // Without the node: jobs such as presence take their troubles along when they move.
             Finding { node: node.cloned(), ..Finding::new(level, what, says, remedy) }
         };
@@ -111,7 +114,7 @@ impl<'a> Site<'a> {
         let of_nodes = reports.flat_map(|node| node.troubles.iter().map(move |trouble| (Some(&node.name), trouble)));
         let of_nodes = of_nodes.filter(|(_, trouble)| Revert::in_trouble(trouble).is_none());
         let all = of_nodes.chain(self.0.troubles.iter().map(|trouble| (None, trouble)));
-        all.filter(|(_, trouble)| trouble.what != "serves_alone" && !steps::is_step(trouble))
+        all.filter(|(_, trouble)| trouble.what != AlertName::ServesAlone && !steps::is_step(trouble))
             .map(move |(node, trouble)| finding(node, trouble))
     }
 

@@ -14,6 +14,7 @@ use tokio::time::sleep;
 use tracing::{error, info};
 
 use crate::admin::{BackupView, TroubleView};
+use crate::alert_name::AlertName;
 use crate::clock::{utc, wall_ms};
 use crate::config::{Cluster, Config, create_private};
 use crate::disk_space::require_space;
@@ -74,7 +75,7 @@ impl NightlyBackups {
 
     pub fn alert(&self) -> Option<TroubleView> {
         self.state().failure.as_ref().map(|error| TroubleView {
-            what: "backup".to_owned(),
+            what: AlertName::Backup.into(),
             says: format!("the nightly backup cannot be written to {}: {error}", self.folder.display()),
             remedy: "make room on that disk, let the service write there, or name another [backup] folder; the node \
                      retries automatically"

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use parking_lot::Mutex;
 
 use crate::admin::TroubleView;
+use crate::alert_name::AlertName;
 use crate::config::Problem;
 
 /// The latest alert of each name.
@@ -13,11 +14,11 @@ pub(crate) struct Alerts(Mutex<BTreeMap<&'static str, TroubleView>>);
 
 impl Alerts {
     /// `None`: the problem is over.
-    pub fn set(&self, name: &'static str, alert: Option<TroubleView>) {
+    pub fn set(&self, name: AlertName, alert: Option<TroubleView>) {
         let mut alerts = self.0.lock();
         match alert {
-            Some(alert) => alerts.insert(name, alert),
-            None => alerts.remove(name),
+            Some(alert) => alerts.insert(name.as_str(), alert),
+            None => alerts.remove(name.as_str()),
         };
     }
 
@@ -27,14 +28,14 @@ impl Alerts {
 }
 
 /// A file that is not used because of these problems. `message`: what is used instead. `None`: it has no problems.
-pub(crate) fn file_alert(what: &str, message: &str, problems: &[Problem]) -> Option<TroubleView> {
+pub(crate) fn file_alert(what: AlertName, message: &str, problems: &[Problem]) -> Option<TroubleView> {
     let first = problems.first()?;
     let more = match problems.len() {
         1 => String::new(),
         count => format!(" (and {} more)", count - 1),
     };
     Some(TroubleView {
-        what: what.to_owned(),
+        what: what.into(),
         says: format!("{message}: {}{more}", place_and_rule(first)),
         remedy: format!(
             "{}; `lyncpin check-config` lists every fault, a good file is loaded within seconds",

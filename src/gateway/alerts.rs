@@ -6,16 +6,13 @@ use std::sync::{Arc, OnceLock};
 use parking_lot::Mutex;
 
 use crate::admin::{TroubleSource, TroubleView};
+use crate::alert_name::AlertName;
 use crate::config::Problem;
 use crate::feature::Alerts;
 use crate::feature::alerts::file_alert;
 use crate::plural::counted;
 use crate::store::cluster_node::ClusterNode;
 use crate::transport::KeptEngine;
-
-/// The names of these troubles in metrics and alerts.
-pub(super) const ADDRESS_BOOK_RULES: &str = "address_book_rules";
-pub(super) const VOTER_CERTIFICATE: &str = "voter_certificate";
 
 #[derive(Default)]
 pub(super) struct MachineAlerts {
@@ -33,7 +30,7 @@ impl MachineAlerts {
     /// `sip`: one engine of `[sip.tls]`. All of them use the same files.
     pub fn new(sip: Option<Arc<KeptEngine>>, pair: Option<&ClusterNode>) -> Self {
         let alerts = Self { sip, ..Self::default() };
-        alerts.reported.set(VOTER_CERTIFICATE, pair.and_then(voter_certificate_alert));
+        alerts.reported.set(AlertName::VoterCertificate, pair.and_then(voter_certificate_alert));
         alerts
     }
 
@@ -63,7 +60,7 @@ impl MachineAlerts {
     pub fn all(&self) -> Vec<TroubleView> {
         let mut all = Vec::from_iter(self.sip_alert());
         all.extend(self.links.lock().iter().map(|(name, reason)| TroubleView {
-            what: "link_password".to_owned(),
+            what: AlertName::LinkPassword.into(),
             says: format!("CTI link {name} stays down, because its password cannot be read: {reason}"),
             remedy: "check that the service's user can read the file; the link comes up within seconds".to_owned(),
         }));
@@ -80,7 +77,7 @@ impl MachineAlerts {
             false => "the last good ones stay in use",
         };
         Some(TroubleView {
-            what: "sip_certificate".to_owned(),
+            what: AlertName::SipCertificate.into(),
             says: format!("the certificate files of [sip.tls] cannot be used, {state}: {reason}"),
             remedy: "put a good certificate, its key and the authorities in place; they are loaded within seconds"
                 .to_owned(),
@@ -96,7 +93,7 @@ fn name_servers_alert() -> Option<TroubleView> {
         [first, others @ ..] => format!("{first} and {}", counted(others.len(), "other name")),
     };
     Some(TroubleView {
-        what: "name_servers".to_owned(),
+        what: AlertName::NameServers.into(),
         says: format!("no name server answers for {named}; the last good addresses are in use"),
         remedy: "check the servers in /etc/resolv.conf. Do not restart this machine until then: it would lose these \
                  addresses"
@@ -108,13 +105,13 @@ fn name_servers_alert() -> Option<TroubleView> {
 pub(super) fn address_book_alert(problems: &[Problem]) -> Option<TroubleView> {
     let message = "the address-book rules are rejected, the last good ones stay in use";
     let remedy = format!("{}; then drain this node and restart it", problems.first()?.remedy);
-    Some(TroubleView { remedy, ..file_alert(ADDRESS_BOOK_RULES, message, problems)? })
+    Some(TroubleView { remedy, ..file_alert(AlertName::AddressBookRules, message, problems)? })
 }
 
 fn voter_certificate_alert(pair: &ClusterNode) -> Option<TroubleView> {
     let reason = pair.certificate_trouble()?;
     Some(TroubleView {
-        what: VOTER_CERTIFICATE.to_owned(),
+        what: AlertName::VoterCertificate.into(),
         says: format!(
             "the certificate files of [cluster.tls] cannot be used, the last good ones stay in use: {reason}"
         ),

@@ -11,13 +11,12 @@ use tracing::warn;
 use super::letter::Sender;
 use super::smtp::{self, MailError, Request};
 use crate::admin::{Done, NotDone, TroubleView};
+use crate::alert_name::AlertName;
 use crate::backoff::Backoff;
 use crate::clock::now_ms;
 use crate::config::{Cluster, Config, Mail};
 use crate::plural::listed;
 
-/// The name of the trouble.
-pub(super) const TROUBLE: &str = "mail";
 const RETRY: Backoff = Backoff { first_ms: 2_000, ceiling_ms: 120_000 };
 /// The pause after a 5xx reply. Faster attempts with a wrong password could lock the account.
 const REJECTED_PAUSE: Duration = Duration::from_secs(900);
@@ -64,7 +63,7 @@ impl Mailer {
 
     pub fn trouble(&self) -> Option<TroubleView> {
         Some(TroubleView {
-            what: TROUBLE.to_owned(),
+            what: AlertName::Mail.into(),
             says: self.state.lock().failure.clone()?,
             remedy: "check the mail server and the settings of [mail], then run `lyncpin ctl test-mail` on this node"
                 .to_owned(),

@@ -25,6 +25,7 @@ use self::mailer::Mailer;
 use self::smtp::Request;
 use crate::actor::node::Node;
 use crate::admin::{Backend, TroubleView, Verdict};
+use crate::alert_name::AlertName;
 use crate::clock::now_ms;
 use crate::feature::{Context, Feature};
 use crate::store::job::Roster;
@@ -91,7 +92,7 @@ async fn follow(mailer: &Mailer, node: &Node, backend: &dyn Backend, mut ledger:
         };
         let Verdict { mut problems, says, .. } = Verdict::ask(backend).await;
         // This node's own trouble with mail is over when the mail arrives.
-        problems.retain(|problem| problem.id != mailer::TROUBLE || problem.node.as_ref() != Some(&mailer.sender.node));
+        problems.retain(|problem| problem.id != AlertName::Mail || problem.node.as_ref() != Some(&mailer.sender.node));
         ledger.sync(&node.records, has_quorum()).await;
         match debounce.step(&problems, ledger.problems()).filter(|_| is_sender && !ledger.is_throttled(now_ms())) {
             Some(news) if mailer.may_send() => {

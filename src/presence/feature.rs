@@ -12,6 +12,7 @@ use super::machine::pool::Delayed;
 use crate::actor::messages::AskCentre;
 use crate::actor::node::Node;
 use crate::admin::{PresencePoolView, PresenceView, ServiceView, TroubleView};
+use crate::alert_name::AlertName;
 use crate::config::{Config, PresencePool};
 use crate::cti::centre::CentreAsk;
 use crate::feature::start_error::StartError;
@@ -60,7 +61,7 @@ impl Feature for Presence {
             let place = [first.file.clone(), first.line.map(|line| format!("line {line}"))];
             let place: Vec<String> = place.into_iter().flatten().collect();
             alerts.push(TroubleView {
-                what: "presence_rules".to_owned(),
+                what: AlertName::PresenceRules.into(),
                 says: format!(
                     "the rules of presence cannot be used, the last good ones stay in force: {}: {}",
                     place.join(", "),
@@ -71,7 +72,7 @@ impl Feature for Presence {
         }
         alerts.extend(self.state.get().pools.into_iter().flat_map(|pool| self.alerts_of(pool)));
         for (what, says, hint) in self.state.notices().lines() {
-            alerts.push(TroubleView { what: what.to_owned(), says, remedy: hint.to_owned() });
+            alerts.push(TroubleView { what: what.into(), says, remedy: hint.to_owned() });
         }
         alerts
     }
@@ -131,7 +132,7 @@ impl Presence {
         let down = pool.why.filter(|_| !pool.is_up).map(|reason| {
             let wait_s = progress.next_attempt.map_or(0, |at| (at - Instant::now()).as_millis().div_ceil(1_000));
             TroubleView {
-                what: "presence_pool".to_owned(),
+                what: AlertName::PresencePool.into(),
                 says: format!("the Lync pool {name} gets no presence: {reason}"),
                 remedy: format!(
                     "see docs/features/presence.md#if-it-does-not-work; the next attempt is in {wait_s} s, or at once \
@@ -140,7 +141,7 @@ impl Presence {
             }
         });
         let refused = pool.last_refusal.map(|reason| TroubleView {
-            what: "presence_person".to_owned(),
+            what: AlertName::PresencePerson.into(),
             says: format!(
                 "the Lync pool {name} accepts no presence for {}, the last one because {reason}",
                 people(pool.refused)
@@ -149,7 +150,7 @@ impl Presence {
                 .to_owned(),
         });
         let delayed = progress.delayed.map(|Delayed { count, sip, why: reason }| TroubleView {
-            what: "presence_delayed".to_owned(),
+            what: AlertName::PresenceDelayed.into(),
             says: format!(
                 "the presence of {} is delayed at the Lync pool {name}, that of {sip} because {reason}",
                 people(count)

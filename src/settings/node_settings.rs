@@ -9,6 +9,7 @@ use tracing::{error, info, warn};
 use super::view::DifferenceView;
 use super::visitors::Visitors;
 use crate::admin::TroubleView;
+use crate::alert_name::AlertName;
 use crate::config::site::{ConfigFile, Merged, SettingsFolder};
 use crate::config::{Checked, Problem};
 
@@ -85,9 +86,10 @@ impl NodeSettings {
 
     /// `name`: this node. Viewers read alerts, so these name no values.
     pub fn alerts(&self, name: &str) -> Vec<TroubleView> {
-        let alert = |what: &str, says, remedy: &str| TroubleView { what: what.into(), says, remedy: remedy.into() };
+        let alert =
+            |what: AlertName, says, remedy: &str| TroubleView { what: what.into(), says, remedy: remedy.into() };
         let hint = "the previous settings stay in use; correct the setting, or restore an earlier version";
-        let mut alerts = Vec::from_iter(self.error().map(|error| alert("settings_unusable", error, hint)));
+        let mut alerts = Vec::from_iter(self.error().map(|error| alert(AlertName::SettingsUnusable, error, hint)));
         for of_node in self.differences.lock().chunk_by(|one, next| one.node == next.node) {
             let mut keys: Vec<&str> = of_node.iter().take(NAMED_MAX).map(|one| one.key.as_str()).collect();
             keys.extend((of_node.len() > NAMED_MAX).then_some("..."));
@@ -96,11 +98,11 @@ impl NodeSettings {
                 format!("the settings of {} and {} differ: {}", name.min(other), name.max(other), keys.join(", "));
             let hint =
                 "`lyncpin ctl config diff` shows the values; make the files equal, or run `lyncpin ctl config adopt`";
-            alerts.push(alert("settings_differ", message, hint));
+            alerts.push(alert(AlertName::SettingsDiffer, message, hint));
         }
         if self.is_file_changed.load(Ordering::Relaxed) {
             let message = "the configuration file has changed, and the change is not in use".to_owned();
-            alerts.push(alert("restart_needed", message, "run `lyncpin check-config`, then restart this node"));
+            alerts.push(alert(AlertName::RestartNeeded, message, "run `lyncpin check-config`, then restart this node"));
         }
         alerts
     }

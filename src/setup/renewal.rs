@@ -11,6 +11,7 @@ use tokio::time::{Instant, sleep};
 use tracing::{info, warn};
 
 use crate::admin::{NotDone, TroubleView};
+use crate::alert_name::AlertName;
 use crate::config::{Config, PairFile};
 use crate::feature::certificates::Certificates;
 use crate::feature::peers::{PeerRequest, request_all};
@@ -139,7 +140,7 @@ impl Renewal {
 
     fn failure_alert(&self, reason: &RenewalError) -> Option<TroubleView> {
         (self.credentials.days_left(PairFile::VoterCertificate, &[]) < ALERT_DAYS).then(|| TroubleView {
-            what: "voter_certificate".to_owned(),
+            what: AlertName::VoterCertificate.into(),
             says: format!("the certificate between the machines cannot be renewed: {reason}"),
             remedy: "check that a node runs; otherwise join this machine again: \
                      docs/operate/recovery.md#replacing-a-machine"

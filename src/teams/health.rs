@@ -8,9 +8,9 @@ use tracing::{debug, error, info};
 
 use super::graph::{GraphError, Step};
 use crate::admin::TroubleView;
+use crate::alert_name::AlertName;
 use crate::telemetry::Counters;
 
-pub(super) const ALERT: &str = "teams";
 /// Fewer failures in a row are only retried.
 const FAILURES_MIN: u32 = 3;
 /// Without calls, no request shows that a fault is fixed. So its alert ends after this time.
@@ -82,5 +82,5 @@ impl Health {
 }
 
 fn alert(says: String, remedy: &str) -> TroubleView {
-    TroubleView { what: ALERT.to_owned(), says, remedy: remedy.to_owned() }
+    TroubleView { what: AlertName::Teams.into(), says, remedy: remedy.to_owned() }
 }

@@ -21,6 +21,7 @@ use self::health::Health;
 use self::records::ROSTER;
 use crate::actor::node::Node;
 use crate::admin::{Figures, TroubleView};
+use crate::alert_name::AlertName;
 use crate::clock::seconds_until;
 use crate::config;
 use crate::feature::{Alerts, Context, Feature};
@@ -44,7 +45,7 @@ impl Feature for Teams {
     /// No call depends on the certificate, so its alert has a name that is never critical.
     fn alerts(&self) -> Vec<TroubleView> {
         let reworded = |alert| TroubleView {
-            what: "teams_certificate".to_owned(),
+            what: AlertName::TeamsCertificate.into(),
             remedy: "upload a new one to Entra ID, then replace cert and key in [teams]".to_owned(),
             ..alert
         };
@@ -120,7 +121,7 @@ impl Teams {
             if !ROSTER.is_chosen(&self.node.records) {
                 health.stopped_sending();
             }
-            self.alerts.set(health::ALERT, health.alert());
+            self.alerts.set(AlertName::Teams, health.alert());
         }
     }
 }

@@ -9,6 +9,7 @@ use tokio::time::{Instant, sleep, timeout};
 
 use crate::actor::node::Node;
 use crate::admin::{ServiceView, TroubleView, TrunkPeerView, TrunkView};
+use crate::alert_name::AlertName;
 use crate::config::{self, Config, LastGood};
 use crate::feature::listen::listen;
 use crate::feature::start_error::StartError;
@@ -117,7 +118,7 @@ impl Feature for Trunk {
     fn alerts(&self) -> Vec<TroubleView> {
         let down = self.calls.state().peers.into_iter().filter(|peer| !peer.is_up);
         let alert = |peer: PeerState| TroubleView {
-            what: "trunk_peer".to_owned(),
+            what: AlertName::TrunkPeer.into(),
             says: format!(
                 "{} gets no calls: {}",
                 peer.name,
@@ -126,7 +127,7 @@ impl Feature for Trunk {
             remedy: "see docs/features/trunk.md#if-it-does-not-work; the node retries automatically".to_owned(),
         };
         let refusing = self.calls.distrusting_peers().into_iter().map(|(peer, reason)| TroubleView {
-            what: "trunk_peer".to_owned(),
+            what: AlertName::TrunkPeer.into(),
             says: format!("{peer} refuses the gateway's calls: {reason}"),
             remedy: "enter the gateway there as a trunk, or set the peer's password here; see docs/features/trunk.md"
                 .to_owned(),

@@ -2,6 +2,7 @@
 
 use super::files::DirectoryWatch;
 use crate::admin::{RefusalView, SeenNode, ServiceView, TroubleView, UsersFileView, UsersView};
+use crate::alert_name::AlertName;
 use crate::feature::alerts::file_alert;
 use crate::machine::refusal::Refusal;
 use crate::plural::counted;
@@ -10,7 +11,7 @@ use crate::users::UserList;
 pub(crate) fn users_file_alert(users_file: &DirectoryWatch) -> Option<TroubleView> {
     let count = users_file.list().count;
     let message = format!("the users file is rejected, the last good one with {} stays in use", counted(count, "user"));
-    file_alert("users_file", &message, &users_file.problems())
+    file_alert(AlertName::UsersFile, &message, &users_file.problems())
 }
 
 pub(super) fn users_view(users_file: &DirectoryWatch, users: &UserList) -> UsersView {
@@ -59,7 +60,7 @@ pub(crate) fn users_differ(nodes: &[SeenNode]) -> Option<TroubleView> {
     let services: Vec<(&str, &ServiceView)> = services.iter().map(|(name, service)| (*name, service)).collect();
     if let Some((counts, newest)) = files_that_differ(&services) {
         return Some(TroubleView {
-            what: "users_differ".to_owned(),
+            what: AlertName::UsersDiffer.into(),
             says: format!(
                 "the nodes have different users files: {counts}; all nodes use the file of {newest}, which was changed last"
             ),
@@ -70,7 +71,7 @@ pub(crate) fn users_differ(nodes: &[SeenNode]) -> Option<TroubleView> {
     }
     let counts = lists_that_differ(&services)?;
     Some(TroubleView {
-        what: "users_differ".to_owned(),
+        what: AlertName::UsersDiffer.into(),
         says: format!("the nodes have different users: {counts}; a user of one list only is refused by the other node"),
         remedy:
             "install the same version on both nodes; until then, copy the users file that is right to the other node"

@@ -8,6 +8,7 @@ use tokio::sync::Mutex;
 use tracing::{error, info, warn};
 
 use super::files::{ContactsFile, NewContacts};
+use crate::alert_name::AlertName;
 use crate::config::{Config, Problem};
 use crate::feature::Alerts;
 use crate::feature::alerts::file_alert;
@@ -15,7 +16,6 @@ use crate::machine::dial_plan::DialPlan;
 use crate::supervision::spec::ChildSpec;
 use crate::users::{OwnContacts, UserList};
 
-const WHAT: &str = "contacts_file";
 /// Pause after a failed attempt to reach the other nodes, if the file is not checked for changes.
 const RETRY: Duration = Duration::from_secs(5);
 
@@ -75,7 +75,7 @@ impl Contacts {
                     return Err(self.reject(vec![loss.fault("users.contacts_file", "contacts")]));
                 }
             } else {
-                self.alerts.set(WHAT, None);
+                self.alerts.set(AlertName::ContactsFile, None);
                 local_file.used = Some(next);
             }
         }
@@ -85,7 +85,7 @@ impl Contacts {
 
     fn reject(&self, problems: Vec<Problem>) -> Vec<Problem> {
         let message = "the contacts file is rejected, the last good one stays in use";
-        self.alerts.set(WHAT, file_alert(WHAT, message, &problems));
+        self.alerts.set(AlertName::ContactsFile, file_alert(AlertName::ContactsFile, message, &problems));
         error!(faults = problems.len(), "{message}: `lyncpin ctl status` names the fault");
         problems
     }

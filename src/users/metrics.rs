@@ -4,6 +4,7 @@ use crate::admin::metrics::Kind::Gauge;
 use crate::admin::metrics::list::of_service;
 use crate::admin::metrics::{Metric, Sample};
 use crate::admin::view::ClusterView;
+use crate::alert_name::AlertName;
 
 pub(crate) const LIST: &[Metric] = &[
     Metric {
@@ -32,7 +33,8 @@ pub(crate) const LIST: &[Metric] = &[
         kind: Gauge,
         help: "1 if the two nodes have different users files, or different users.",
         samples: |scrape| {
-            let differ = |cluster: &ClusterView| cluster.troubles.iter().any(|trouble| trouble.what == "users_differ");
+            let differ =
+                |cluster: &ClusterView| cluster.troubles.iter().any(|trouble| trouble.what == AlertName::UsersDiffer);
             scrape.cluster.iter().map(|cluster| Sample::of(differ(cluster).into())).collect()
         },
     },

@@ -3,6 +3,7 @@
 use super::alerts::users_file_alert;
 use super::feature::Users;
 use crate::admin::{Done, ListedUserView, NotDone, TroubleView, UserColumn, UserSourceView, is_masked_id};
+use crate::alert_name::AlertName;
 use crate::machine::order::Order;
 use crate::machine::phone_book::{Search, sort_key};
 use crate::machine::user_list::{ListedUser, Source};
@@ -12,7 +13,7 @@ use crate::users::{Head, InUse, ListedEntry, SourceTrouble, UserList, UserRefuse
 pub(crate) fn source_alerts(users: &UserList) -> Vec<TroubleView> {
     let Head { count, trouble: failure, gaps, .. } = users.head(Source::ActiveDirectory).unwrap_or_default();
     let view = |state: &str, failure: SourceTrouble| TroubleView {
-        what: "active_directory".to_owned(),
+        what: AlertName::ActiveDirectory.into(),
         says: format!("{state}: {}", failure.problem),
         remedy: failure.remedy,
     };

@@ -16,6 +16,7 @@ use crate::actor::node::Node;
 use crate::actor::record::resolve::{Expected, is_committed};
 use crate::actor::{personal_phone, record, router};
 use crate::admin::TroubleView;
+use crate::alert_name::AlertName;
 use crate::config::Config;
 use crate::feature::Alerts;
 use crate::id::{Moment, SessionId};
@@ -35,8 +36,6 @@ const AT_ONCE: usize = 256;
 const SECOND_CHOICE_MS: u64 = 2_000;
 /// Shortest time between two readings of all users.
 const USERS_EVERY_MS: u64 = 1_000;
-/// Name of the alert.
-const TOO_MANY: &str = "phones_unwatched";
 
 /// The phone systems whose phones are watched.
 pub(super) fn watched_systems(config: &Config) -> Vec<Option<String>> {
@@ -165,11 +164,11 @@ impl Keeper {
             }
         }
         let alert = (left_out > 0).then(|| TroubleView {
-            what: TOO_MANY.to_owned(),
+            what: AlertName::PhonesUnwatched.into(),
             says: format!("only {max} of {} phones are watched", max + left_out),
             remedy: "raise [sip] sessions_max to twice the number of phones".to_owned(),
         });
-        self.alerts.set(TOO_MANY, alert);
+        self.alerts.set(AlertName::PhonesUnwatched, alert);
         self.users_read_at = self.node.clock.now();
         self.watches.want(wanted, self.users_read_at);
         self.users = Some(users);

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use super::machine::{ReceiverState, Report};
 use super::view::ReceiverView;
 use crate::admin::TroubleView;
+use crate::alert_name::AlertName;
 use crate::config::WebhookReceiver;
 use crate::id::Moment;
 use crate::plural::counted;
@@ -77,12 +78,12 @@ impl Status {
             ReceiverState::Gone => Some("is turned off, because it answered 410 Gone".to_owned()),
         };
         let problem = problem.map(|problem| TroubleView {
-            what: "webhook".to_owned(),
+            what: AlertName::Webhook.into(),
             says: format!("the webhook receiver {name} {problem}"),
             remedy: "check the receiver, then test it under Webhooks on the admin page; ended calls wait for it".into(),
         });
         let loss = report.dropped_at.filter(|at| now < at.after_ms(DROP_ALERT_MS)).map(|_| TroubleView {
-            what: "webhook_dropped".to_owned(),
+            what: AlertName::WebhookDropped.into(),
             says: format!("the webhook receiver {name} has lost {}", counted(report.dropped, "ended call")),
             remedy: "fix the receiver, or raise events_max and keep_hours in [webhooks]".to_owned(),
         });

@@ -1,9 +1,9 @@
 //! The metrics of the core. Names end in their unit, counters in `_total`.
 
 use super::Kind::{Counter, Gauge};
-use super::inputs::INPUTS;
 use super::{Metric, Sample, Scrape};
 use crate::admin::view::{ClusterView, ServiceView, VoterView};
+use crate::alert_name::AlertName;
 use crate::machine::effect::EndReason;
 use crate::machine::profile::Profile;
 use crate::machine::refusal::Refusal;
@@ -62,8 +62,11 @@ pub(crate) const LIST: &[Metric] = &[
         kind: Gauge,
         help: "Files, directories and steps of a user's way that do not work, by `input`.",
         samples: |scrape| {
-            let broken = |input: &str| scrape.node.troubles.iter().filter(|trouble| trouble.what == input).count();
-            INPUTS.iter().map(|input| Sample::labelled("input", input, broken(input) as u64)).collect()
+            let broken = |input: AlertName| scrape.node.troubles.iter().filter(|trouble| trouble.what == input).count();
+            AlertName::INPUTS
+                .iter()
+                .map(|input| Sample::labelled("input", input.as_str(), broken(*input) as u64))
+                .collect()
         },
     },
     Metric {

@@ -1,6 +1,5 @@
 //! Metrics in the Prometheus text format. [`list`] has those of the core, and each feature has its own.
 
-mod inputs;
 pub(crate) mod list;
 
 use std::fmt::Write;

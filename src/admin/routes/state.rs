@@ -12,6 +12,7 @@ use crate::admin::events::journal::Journal;
 use crate::admin::http::rate_limit::{RateLimit, Sender};
 use crate::admin::http::scan_queue::ScanQueue;
 use crate::admin::view::TroubleView;
+use crate::alert_name::AlertName;
 use crate::clock::seconds_until;
 use crate::transport::KeptEngine;
 
@@ -66,12 +67,12 @@ impl AdminState {
     /// Problems with the files of the admin API itself, and with the phone page.
     pub fn troubles(&self) -> Vec<TroubleView> {
         let secret = self.authenticator.trouble().map(|reason| TroubleView {
-            what: "admin_secret".to_owned(),
+            what: AlertName::AdminSecret.into(),
             says: format!("the token of [admin] cannot be read, so all operators are rejected: {reason}"),
             remedy: "check that the service's user can read the file; the node retries automatically".to_owned(),
         });
         let certificate = self.certificate.as_ref().and_then(|engine| engine.trouble()).map(|reason| TroubleView {
-            what: "admin_certificate".to_owned(),
+            what: AlertName::AdminCertificate.into(),
             says: format!("the certificate files of [admin] cannot be used: {reason}"),
             remedy: "put a good certificate and its key in place; they are loaded within seconds".to_owned(),
         });

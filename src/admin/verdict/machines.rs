@@ -3,7 +3,8 @@
 use super::Site;
 use crate::admin::view::health::Finding;
 use crate::admin::view::health::Level::{Bad, Warn};
-use crate::admin::view::{CANNOT_STORE, DrainedView, SeenNode, ServiceView};
+use crate::admin::view::{DrainedView, SeenNode, ServiceView};
+use crate::alert_name::AlertName;
 use crate::plural::listed;
 
 pub(super) const RESTORE_QUORUM: &str = "start the missing machines, or check the network between them";
@@ -74,7 +75,7 @@ fn missing(site: Site<'_>, node: &SeenNode) -> Finding {
 /// store. A node that serves alone has taken nothing over: the missing one may serve, too.
 fn successors<'a>(site: Site<'a>, missing: &str) -> Vec<&'a str> {
     let still_leads = site.0.nodes.iter().any(|node| node.name == missing && site.0.leader == Some(node.id));
-    if still_leads || site.0.troubles.iter().any(|trouble| trouble.what == CANNOT_STORE) {
+    if still_leads || site.0.troubles.iter().any(|trouble| trouble.what == AlertName::CannotStore) {
         return Vec::new();
     }
     site.nodes_where(|service| service.is_ready)

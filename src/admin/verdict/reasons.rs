@@ -4,12 +4,19 @@
 use super::Site;
 use super::machines::RESTORE_QUORUM;
 use crate::admin::view::health::{Finding, Level};
-use crate::admin::view::{CANNOT_STORE, CERTIFICATE_EXPIRED, WITNESS_CANNOT_STORE};
+use crate::alert_name::AlertName;
 use crate::mutant::{Mutant, mutant};
 
 /// The kinds of findings that keep a machine out. Their texts name it. An earlier one may be the cause of a later one.
-const REASONS: [&str; 7] =
-    ["replaced", "other_data", "older_data", "voter_tls", CANNOT_STORE, WITNESS_CANNOT_STORE, "voters_apart"];
+const REASONS: [&str; 7] = [
+    "replaced",
+    "other_data",
+    "older_data",
+    AlertName::VoterTls.as_str(),
+    AlertName::CannotStore.as_str(),
+    AlertName::WitnessCannotStore.as_str(),
+    AlertName::VotersApart.as_str(),
+];
 
 /// Removes the findings that follow from a reason, and the remedies that it makes useless.
 pub(super) fn explain(site: Site<'_>, problems: &mut Vec<Finding>) {
@@ -41,18 +48,18 @@ pub(super) fn explain(site: Site<'_>, problems: &mut Vec<Finding>) {
 
 /// A machine judges its certificates by its own clock. If that is wrong, new certificates would not help.
 pub(super) fn blame_clocks(problems: &mut [Finding]) {
-    let nodes_with = |id: &str| -> Vec<_> {
+    let nodes_with = |id: AlertName| -> Vec<_> {
         problems.iter().filter(|finding| finding.id == id).map(|finding| finding.node.clone()).collect()
     };
-    let (wrong_clocks, expired) = (nodes_with("clock"), nodes_with(CERTIFICATE_EXPIRED));
+    let (wrong_clocks, expired) = (nodes_with(AlertName::Clock), nodes_with(AlertName::CertificateExpired));
     for finding in problems.iter_mut() {
-        if finding.id == CERTIFICATE_EXPIRED && wrong_clocks.contains(&finding.node) {
+        if finding.id == AlertName::CertificateExpired && wrong_clocks.contains(&finding.node) {
             finding.remedy.insert_str(0, "correct its clock first. If the certificate has still expired, ");
-        } else if finding.id == "clock" && expired.contains(&finding.node) {
+        } else if finding.id == AlertName::Clock && expired.contains(&finding.node) {
             finding.level = Level::Bad;
         }
     }
-    problems.sort_by_key(|finding| !(finding.id == "clock" && finding.level == Level::Bad));
+    problems.sort_by_key(|finding| !(finding.id == AlertName::Clock && finding.level == Level::Bad));
 }
 
 /// The nodes word their troubles with the witness's name in the API, which the status does not show.

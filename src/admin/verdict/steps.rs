@@ -6,16 +6,17 @@ use super::Site;
 use crate::admin::view::health::Finding;
 use crate::admin::view::health::Level::{self, Bad, Warn};
 use crate::admin::view::{NodeView, TroubleView};
+use crate::alert_name::AlertName;
 use crate::mutant::{Mutant, mutant};
 
 /// The name of each trouble, and its level if all nodes that serve have it. People who are signed in can still
 /// telephone while sign-ins fail.
-const STEPS: [(&str, Level); 5] = [
-    ("phone_page", Bad),
-    ("domain_controllers", Warn),
-    ("dial_context", Bad),
-    ("sign_ins_fail", Warn),
-    ("calls_fail", Bad),
+const STEPS: [(AlertName, Level); 5] = [
+    (AlertName::PhonePage, Bad),
+    (AlertName::DomainControllers, Warn),
+    (AlertName::DialContext, Bad),
+    (AlertName::SignInsFail, Warn),
+    (AlertName::CallsFail, Bad),
 ];
 
 pub(super) fn is_step(trouble: &TroubleView) -> bool {
@@ -37,11 +38,12 @@ pub(super) fn findings(site: Site<'_>) -> Vec<Finding> {
     for (what, level_at_all) in STEPS {
         let fails = |node: &NodeView| node.troubles.iter().any(|trouble| trouble.what == what);
         // A node without users has no calls that could fail.
-        let is_untried = |node: &NodeView| what == "calls_fail" && node.service.iter().all(|own| own.sessions == 0);
+        let is_untried =
+            |node: &NodeView| what == AlertName::CallsFail && node.service.iter().all(|own| own.sessions == 0);
         let level = if nodes.iter().all(|node| fails(node) || is_untried(node)) { level_at_all } else { Warn };
         for node in &nodes {
             for TroubleView { says, remedy, .. } in node.troubles.iter().filter(|trouble| trouble.what == what) {
-                let finding = Finding::new(level, format!("{what}/{}", node.name), says, remedy);
+                let finding = Finding::new(level, format!("{}/{}", what.as_str(), node.name), says, remedy);
                 found.push(Finding { node: Some(node.name.clone()), ..finding });
             }
         }

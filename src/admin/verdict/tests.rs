@@ -1,5 +1,6 @@
 use super::*;
 use crate::admin::view::{DrainedView, LinkView, Readiness};
+use crate::alert_name::AlertName;
 
 /// Two nodes with a link to each of two phone systems, and a witness.
 fn pair() -> ClusterView {
@@ -45,7 +46,7 @@ fn a_node_that_cannot_store_is_critical_and_no_takeover_is_claimed() {
     cluster.nodes[0].says = None;
     assert!(has_taken_over(&cluster));
     assert!(!has_taken_over(&ClusterView { leader: Some(1), ..cluster.clone() }));
-    let (what, says) = (CANNOT_STORE.to_owned(), "large packets are lost from node1 to node2".to_owned());
+    let (what, says) = (AlertName::CannotStore.into(), "large packets are lost from node1 to node2".to_owned());
     cluster.troubles.push(TroubleView { what, says, remedy: String::new() });
     assert!(!has_taken_over(&cluster));
     assert_eq!(problems(&cluster)[0], "CRITICAL large packets are lost from node1 to node2");

@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use crate::alert_name::AlertName;
 use crate::plural::counted;
 
 /// A problem that a node or a pair works around until an administrator has fixed it.
@@ -15,10 +16,6 @@ pub struct TroubleView {
     pub remedy: String,
 }
 
-pub(crate) const CERTIFICATE_EXPIRED: &str = "certificate_expired";
-/// A node cannot store. This is critical: it may still hold users, or serve some of them alone.
-pub(crate) const CANNOT_STORE: &str = "cannot_store";
-pub(crate) const WITNESS_CANNOT_STORE: &str = "witness_cannot_store";
 /// Warn this long before a certificate expires. An authority may need some days to renew it.
 pub(crate) const EXPIRES_SOON_S: i64 = 14 * 86_400;
 
@@ -26,14 +23,14 @@ impl TroubleView {
     /// For the section of a certificate and the seconds until it expires. `None`: that is not soon.
     pub(crate) fn of_expiry((section, left_s): (&str, i64)) -> Option<Self> {
         let (what, when) = match left_s {
-            ..0 => (CERTIFICATE_EXPIRED, "has expired".to_owned()),
+            ..0 => (AlertName::CertificateExpired, "has expired".to_owned()),
             0..EXPIRES_SOON_S => {
-                ("certificate_expires", format!("expires within {}", counted(left_s / 86_400 + 1, "day")))
+                (AlertName::CertificateExpires, format!("expires within {}", counted(left_s / 86_400 + 1, "day")))
             }
             _ => return None,
         };
         let remedy = "replace its files, then run `lyncpin ctl reload`";
         let says = format!("the certificate of [{section}] {when}");
-        Some(Self { what: what.to_owned(), says, remedy: remedy.to_owned() })
+        Some(Self { what: what.into(), says, remedy: remedy.to_owned() })
     }
 }

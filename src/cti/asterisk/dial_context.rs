@@ -5,11 +5,12 @@
 
 use super::Output;
 use super::actions::read;
+use crate::alert_name::AlertName;
 use crate::cti::centre::CentreFault;
 use crate::id::Moment;
 
 /// ActionID of the question, and name of the fault.
-pub const DIAL_CONTEXT: &str = "dial_context";
+pub const DIAL_CONTEXT: &str = AlertName::DialContext.as_str();
 pub const CONTEXT_REMEDY: &str = "correct dial_context, or remove it so that each phone dials in its own context";
 
 const AGAIN_AFTER_MS: u64 = 10_000;

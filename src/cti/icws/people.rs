@@ -9,6 +9,7 @@ use super::refusal::words;
 use super::status::Statuses;
 use super::wire::{Arrival, Method, Reply, What, segment};
 use super::{IcwsDriver, Output, RequestKind};
+use crate::alert_name::AlertName;
 use crate::cti::centre::{CentreAccount, CentreAsk, CentreFault, CentreReport};
 use crate::id::Moment;
 use crate::machine::centre::CentreStatus;
@@ -218,7 +219,7 @@ impl IcwsDriver {
 
     /// The file has changed, or is checked for the first time on this connection.
     pub(super) fn accounts_file_checked(&mut self, arrival: Arrival, now: Moment, outputs: &mut Vec<Output>) {
-        let name = "accounts_file";
+        let name = AlertName::AccountsFile.as_str();
         let Arrival::Failed { why: reason } = arrival else {
             outputs.extend(self.read_accounts(now));
             return self.set_fault(name, None);

@@ -4,6 +4,7 @@ use serde_json::Value;
 
 use super::wire::{Arrival, Method};
 use super::{IcwsDriver, Output, RequestKind};
+use crate::alert_name::AlertName;
 use crate::backoff::Backoff;
 use crate::cti::centre::CentreFault;
 use crate::id::Moment;
@@ -13,7 +14,7 @@ const RETRY: Backoff = Backoff { first_ms: 250, ceiling_ms: 4_000 };
 const FAILURES_AWAITED: u32 = 3;
 /// Until a refused subscription is requested again. The list is read as often.
 const UNSUBSCRIBED_MS: u64 = 60_000;
-const FAULT: &str = "centre_status_list";
+const FAULT: &str = AlertName::CentreStatusList.as_str();
 
 #[derive(Debug, Default)]
 pub struct StatusList {

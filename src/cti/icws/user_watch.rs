@@ -10,6 +10,7 @@ use serde_json::json;
 use super::refusal::message_of;
 use super::wire::{Arrival, Method};
 use super::{IcwsDriver, Output, RequestKind};
+use crate::alert_name::AlertName;
 use crate::backoff::Backoff;
 use crate::cti::centre::CentreFault;
 use crate::id::Moment;
@@ -22,7 +23,7 @@ const RETRY: Backoff = Backoff { first_ms: 500, ceiling_ms: 4_000 };
 const SEARCH: Backoff = Backoff { first_ms: 4_000, ceiling_ms: 300_000 };
 /// More refused names are counted, but not shown.
 const NAMED_MAX: usize = 5;
-const FAULT: &str = "centre_statuses";
+const FAULT: &str = AlertName::CentreStatuses.as_str();
 
 #[derive(Debug, Default)]
 pub struct UserWatch {

@@ -2,11 +2,12 @@
 
 use crate::actor::node::Node;
 use crate::admin::TroubleView;
+use crate::alert_name::AlertName;
 use crate::history::{Entry, Kind};
 
 pub(super) fn alert(node: &Node) -> Option<TroubleView> {
     node.serves_alone.then(|| TroubleView {
-        what: "serves_alone".to_owned(),
+        what: AlertName::ServesAlone.into(),
         says: "it has no quorum and serves alone: clients sign in again, sessions are not replicated, users and \
                accounts cannot be edited, and presence is not synchronised here"
             .to_owned(),

@@ -3,6 +3,7 @@
 use crate::actor::node::Node;
 use crate::actor::node::recent_attempts::Attempt;
 use crate::admin::TroubleView;
+use crate::alert_name::AlertName;
 use crate::machine::attempts::AllFailed;
 
 pub(super) fn alerts(node: &Node) -> impl Iterator<Item = TroubleView> {
@@ -10,15 +11,15 @@ pub(super) fn alerts(node: &Node) -> impl Iterator<Item = TroubleView> {
     node.refusals.attempts.all_failed(node.clock.now()).into_iter().map(|(kind, AllFailed { people, last_cause })| {
         let (what, attempts, remedy) = match kind {
             Attempt::Call { link } => (
-                "calls_fail",
+                AlertName::CallsFail,
                 format!("calls over {link}"),
                 "test a phone with `lyncpin check-phones`, and check [dial_plan] and the phone system's log",
             ),
-            Attempt::LyncSignIn => ("sign_ins_fail", "sign-ins from Lync".to_owned(), SEE_REFUSALS),
-            Attempt::PageSignIn => ("sign_ins_fail", "sign-ins to the phone page".to_owned(), SEE_REFUSALS),
+            Attempt::LyncSignIn => (AlertName::SignInsFail, "sign-ins from Lync".to_owned(), SEE_REFUSALS),
+            Attempt::PageSignIn => (AlertName::SignInsFail, "sign-ins to the phone page".to_owned(), SEE_REFUSALS),
         };
         TroubleView {
-            what: what.to_owned(),
+            what: what.into(),
             says: format!("all recent {attempts} have failed, for {people} people; the last reason: {last_cause}"),
             remedy: format!("{remedy}. This ends with the next success, or after 5 minutes without a failure"),
         }

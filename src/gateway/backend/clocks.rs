@@ -3,6 +3,7 @@
 use std::ops::RangeInclusive;
 
 use crate::admin::TroubleView;
+use crate::alert_name::AlertName;
 use crate::clock::{now_ms, utc};
 use crate::plural::counted;
 use crate::store::cluster_node::ClusterNode;
@@ -16,19 +17,19 @@ pub(super) fn troubles(pair: &ClusterNode) -> Vec<TroubleView> {
     troubles
 }
 
-fn trouble(what: &str, says: String, remedy: &str) -> TroubleView {
-    TroubleView { what: what.to_owned(), says, remedy: remedy.to_owned() }
+fn trouble(what: AlertName, says: String, remedy: &str) -> TroubleView {
+    TroubleView { what: what.into(), says, remedy: remedy.to_owned() }
 }
 
 fn clock_troubles(Differences { own_ms, pair_ms }: Differences) -> Vec<TroubleView> {
     let own = own_ms.map(|ms| {
         let remedy = "compare `timedatectl` on all machines, and fix NTP. No restart is needed";
-        trouble("clock", format!("its clock is {} the other machines", ahead_of(ms)), remedy)
+        trouble(AlertName::Clock, format!("its clock is {} the other machines", ahead_of(ms)), remedy)
     });
     let pair = pair_ms.map(|ms| {
         let remedy = "if the clocks are right, it follows them by 3 minutes an hour. To set it at once, stop all \
                       machines, then start them";
-        trouble("clock", format!("the pair's time, which calls show, is {} the clocks", ahead_of(ms)), remedy)
+        trouble(AlertName::Clock, format!("the pair's time, which calls show, is {} the clocks", ahead_of(ms)), remedy)
     });
     own.into_iter().chain(pair).collect()
 }
@@ -57,12 +58,20 @@ fn date_troubles(Dates { own, authorities }: &Dates, now_s: u64) -> Vec<TroubleV
     let remedy = "check the clock. If it is right, see docs/operate/certificates.md";
     let mut troubles = Vec::new();
     if let Some(own) = own.as_ref().filter(|own| now_s < *own.start()) {
-        troubles.push(trouble("voter_certificate", format!("the certificate of [cluster] {}", fault(own)), remedy));
+        troubles.push(trouble(
+            AlertName::VoterCertificate,
+            format!("the certificate of [cluster] {}", fault(own)),
+            remedy,
+        ));
     }
     if let Some(first) = authorities.first()
         && !authorities.iter().any(|valid| valid.contains(&now_s))
     {
-        troubles.push(trouble("voter_certificate", format!("the authority of [cluster] {}", fault(first)), remedy));
+        troubles.push(trouble(
+            AlertName::VoterCertificate,
+            format!("the authority of [cluster] {}", fault(first)),
+            remedy,
+        ));
     }
     troubles
 }
@@ -79,7 +88,7 @@ fn tls_trouble(name: &str, failure: &TlsFailure) -> TroubleView {
         TlsFailure::OwnExpired => renew("this machine"),
         _ => "check that both machines have certificates of the same authority, each for its own node".to_owned(),
     };
-    trouble("voter_tls", format!("TLS with {name} fails: {failure}"), &remedy)
+    trouble(AlertName::VoterTls, format!("TLS with {name} fails: {failure}"), &remedy)
 }
 
 #[cfg(test)]

@@ -14,6 +14,7 @@ use crate::admin::{
     AdminCommand, Backend, ClusterView, Done, DrainedView, NodeView, NotDone, Readiness, RefusalView, Revert, SeenNode,
     ServiceView, TakeoverView, TroubleView, missing_links,
 };
+use crate::alert_name::AlertName;
 use crate::id::Moment;
 use crate::memory::MemoryLimit;
 use crate::store::cluster_node::{ClusterNode, FEATURE_LEVEL, StatusSource};
@@ -157,23 +158,23 @@ fn against_switchover(nodes: &[SeenNode]) -> Vec<String> {
 }
 
 /// Alerts that a restart of a node does not make worse, or that may be intended.
-const NO_OBSTACLES: &[&str] = &[
-    "clock",
-    "calls_fail",
-    "sign_ins_fail",
-    "phones_unwatched",
-    "settings_differ",
-    "teams",
-    "teams_certificate",
-    "webhook",
-    "webhook_dropped",
+const NO_OBSTACLES: &[AlertName] = &[
+    AlertName::Clock,
+    AlertName::CallsFail,
+    AlertName::SignInsFail,
+    AlertName::PhonesUnwatched,
+    AlertName::SettingsDiffer,
+    AlertName::Teams,
+    AlertName::TeamsCertificate,
+    AlertName::Webhook,
+    AlertName::WebhookDropped,
 ];
 
 fn against_upgrade(nodes: &[SeenNode], alerts: &[TroubleView], spare_failures: usize) -> Vec<String> {
     let mut reasons = against_switchover(nodes);
     for node in nodes {
         let local = node.says.iter().flat_map(|status| &status.troubles);
-        let local = local.filter(|alert| !NO_OBSTACLES.contains(&alert.what.as_str()));
+        let local = local.filter(|alert| NO_OBSTACLES.iter().all(|name| alert.what != *name));
         reasons.extend(local.map(|alert| format!("{}: {}", node.name, alert.says)));
     }
     reasons.extend(alerts.iter().map(|alert| alert.says.clone()));

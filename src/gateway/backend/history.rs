@@ -6,6 +6,7 @@ use std::sync::Arc;
 use super::refusals::hint_of;
 use crate::actor::node::Node;
 use crate::admin::{HistoryEntryView, HistoryFiguresView, HistoryView, MissingNodeView, NodePointsView, TroubleView};
+use crate::alert_name::AlertName;
 use crate::clock::wall_ms;
 use crate::feature::peers::{PeerRequest, RequestError, request_all};
 use crate::history::{Entry, Kind, Query, Span};
@@ -16,7 +17,7 @@ const DUPLICATE_WINDOW_MS: u64 = 30_000;
 
 pub(super) fn alert(node: &Node) -> Option<TroubleView> {
     node.history.trouble().map(|says| TroubleView {
-        what: "history".to_owned(),
+        what: AlertName::History.into(),
         says,
         remedy:
             "make room on the disk of [node] data_dir, or let the service write there; the node retries automatically"

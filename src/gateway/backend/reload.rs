@@ -4,7 +4,7 @@
 use super::NodeBackend;
 use crate::actor::node::link_status::LinkCheck;
 use crate::admin::{Done, NotDone};
-use crate::gateway::alerts::VOTER_CERTIFICATE;
+use crate::alert_name::AlertName;
 
 impl NodeBackend {
     pub(super) async fn reload(&self) -> Result<Done, NotDone> {
@@ -33,7 +33,7 @@ impl NodeBackend {
             NotDone::Failed(format!("the certificates between voters are rejected, the old ones stay in use: {error}"))
         })?;
         self.certificates.cluster_reloaded();
-        self.alerts.reported.set(VOTER_CERTIFICATE, None);
+        self.alerts.reported.set(AlertName::VoterCertificate, None);
         of_engines.map(drop).map_err(|error| {
             NotDone::Failed(format!("the certificates are rejected, the old ones stay in use: {error}"))
         })

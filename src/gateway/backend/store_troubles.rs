@@ -3,7 +3,8 @@
 use std::io::ErrorKind;
 use std::path::Path;
 
-use crate::admin::{CANNOT_STORE, TroubleView, WITNESS_CANNOT_STORE};
+use crate::admin::TroubleView;
+use crate::alert_name::AlertName;
 use crate::disk_space::require_space;
 use crate::plural::listed;
 use crate::store::cluster_node::health::StoreProblem;
@@ -11,8 +12,8 @@ use crate::store::cluster_node::health::StoreProblem;
 /// One trouble for each machine's own problem, and one for each kind of lost packets.
 pub(super) fn store_troubles(problems: &[StoreProblem], witness: Option<&str>) -> Vec<TroubleView> {
     let trouble = |spares_nodes: bool, says: String, remedy: &str| {
-        let what = if spares_nodes { WITNESS_CANNOT_STORE } else { CANNOT_STORE };
-        TroubleView { what: what.to_owned(), says, remedy: remedy.to_owned() }
+        let what = if spares_nodes { AlertName::WitnessCannotStore } else { AlertName::CannotStore };
+        TroubleView { what: what.into(), says, remedy: remedy.to_owned() }
     };
     let is_witness = |name: &str| Some(name) == witness;
     let mut troubles = Vec::new();
@@ -43,7 +44,7 @@ pub(super) fn store_troubles(problems: &[StoreProblem], witness: Option<&str>) -
     }
     if !cuts.is_empty() {
         troubles.push(TroubleView {
-            what: "voters_apart".to_owned(),
+            what: AlertName::VotersApart.into(),
             says: format!("there is no connection {}", listed(&cuts)),
             remedy: "check the firewall, the routes and the MTU between them. Stop no machine until then".to_owned(),
         });
@@ -55,7 +56,7 @@ pub(super) fn store_troubles(problems: &[StoreProblem], witness: Option<&str>) -
 pub(super) fn full_disk(data_dir: &Path) -> Option<TroubleView> {
     let error = require_space(data_dir, 0).err()?;
     (error.kind() == ErrorKind::StorageFull).then(|| TroubleView {
-        what: "disk_full".to_owned(),
+        what: AlertName::DiskFull.into(),
         says: format!("{error} in {}", data_dir.display()),
         remedy: "free some space there. With a full disk, this machine stops and cannot start".to_owned(),
     })

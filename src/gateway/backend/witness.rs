@@ -16,9 +16,10 @@ use crate::admin::{
     AdminCommand, Author, Backend, ClusterView, Done, Figures, HistoryFiguresView, HistoryView, LinkView, NodeCommand,
     NodeView, NotDone, RefusalView, SessionColumn, SessionView, TroubleSource, TroubleView,
 };
+use crate::alert_name::AlertName;
 use crate::config::Config;
 use crate::feature::certificates::Certificates;
-use crate::gateway::alerts::{MachineAlerts, VOTER_CERTIFICATE};
+use crate::gateway::alerts::MachineAlerts;
 use crate::history::{Query, Span};
 use crate::machine::order::Order;
 use crate::setup::renewal::Renewal;
@@ -67,7 +68,7 @@ impl WitnessBackend {
             NotDone::Failed(format!("the certificates between voters are rejected, the old ones stay in use: {error}"))
         })?;
         self.certificates.cluster_reloaded();
-        self.alerts.reported.set(VOTER_CERTIFICATE, None);
+        self.alerts.reported.set(AlertName::VoterCertificate, None);
         Ok(Done::new("the certificates are reloaded. Other changes to the configuration file need a restart"))
     }
 }

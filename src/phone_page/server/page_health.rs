@@ -9,6 +9,7 @@ use std::time::{Duration, Instant};
 use parking_lot::Mutex;
 
 use crate::admin::view::TroubleView;
+use crate::alert_name::AlertName;
 
 /// Longer than a takeover, during which a page has no node for its commands.
 const FAILS_AFTER: Duration = Duration::from_secs(10);
@@ -57,7 +58,7 @@ impl PageHealth {
         let (answered_at, fault) = &*self.result.lock();
         let fault = fault.as_ref().unwrap_or(&PageFault::Thread);
         (answered_at.elapsed() > FAILS_AFTER).then(|| TroubleView {
-            what: "phone_page".to_owned(),
+            what: AlertName::PhonePage.into(),
             says: format!("the phone page does not answer: {fault}"),
             remedy: fault.remedy().to_owned(),
         })

@@ -8,6 +8,7 @@ use tokio::time::{Instant, sleep, timeout};
 use tracing::{error, info, warn};
 
 use super::{ActiveDirectory, LoadTls, NotRead, attribute_faults, by_reason};
+use crate::alert_name::AlertName;
 use crate::config::{Config, LastGood};
 use crate::feature::Alerts;
 use crate::feature::alerts::file_alert;
@@ -19,8 +20,6 @@ use crate::transport::{chain, library_tls};
 use crate::users::{Head, SourceTrouble, UserList};
 
 const SOURCE: Source = Source::ActiveDirectory;
-/// The name of this trouble in metrics and alerts.
-const ATTRIBUTE_FILE: &str = "attribute_file";
 /// A list that stays the same is stored again after this time, which shows that it is still read.
 const STORE_EVERY: Duration = Duration::from_secs(600);
 const READER_CHECK_EVERY: Duration = Duration::from_millis(500);
@@ -111,7 +110,7 @@ impl Poll {
         // Err: it has panicked. The reader reports it again.
         let faults = checking.await.unwrap_or_default();
         let message = "the attribute file of Active Directory is rejected, the last good attributes stay in use";
-        self.alerts.set(ATTRIBUTE_FILE, file_alert(ATTRIBUTE_FILE, message, &faults));
+        self.alerts.set(AlertName::AttributeFile, file_alert(AlertName::AttributeFile, message, &faults));
     }
 
     async fn read(&mut self) {
