@@ -20,13 +20,14 @@ pub(crate) use self::privacy::anonymous;
 use crate::machine::call_journal::Journal;
 pub(crate) use crate::machine::call_journal::{CallEvent, PhoneCall, Stage};
 use crate::store::RecordBody;
+use crate::store::kinds::RecordType;
 
 /// Prefix of the keys of [`QueuedEvent`]. They sort by time, and the events of one call by stage.
-pub(crate) const OUTBOX: &str = "site/calls/outbox/";
-const JOURNALS: &str = "site/calls/phones/";
+pub(crate) const OUTBOX: &str = RecordType::QueuedEvent.prefix();
+const JOURNALS: &str = RecordType::CallJournal.prefix();
 
 impl RecordBody for Journal {
-    const KIND: u8 = 80;
+    const KIND: u8 = RecordType::CallJournal as u8;
     const KEYS: &'static [&'static str] = &["/id", "/call/id"];
     const DICTIONARY: &'static [u8] = br#""line":"tel:+","is_outgoing":false,"number":"tel:+","started_ms":1"#;
 }
@@ -41,7 +42,7 @@ pub(crate) struct QueuedEvent {
 }
 
 impl RecordBody for QueuedEvent {
-    const KIND: u8 = 81;
+    const KIND: u8 = RecordType::QueuedEvent as u8;
     const DICTIONARY: &'static [u8] = br#"{"event":{"stage":"ended","call":{"id":"","users":["sip:"],"line":"tel:+","is_outgoing":false,"number":"tel:+","name":"","started_ms":1,"answered_ms":1,"ended_ms":1"#;
 }
 

@@ -5,6 +5,7 @@ pub(crate) mod changes;
 pub mod cluster_node;
 pub(crate) mod detached_store;
 pub(crate) mod job;
+pub(crate) mod kinds;
 pub mod lone_store;
 #[doc(hidden)]
 pub mod pair_clock;
@@ -37,8 +38,7 @@ use serde::de::DeserializeOwned;
 #[doc(hidden)]
 pub use crate::old_paths::store::*;
 
-/// A type that can be a record's body. `KIND` is the type byte of its envelope. It is never reused for another
-/// type.
+/// A type that can be a record's body. `KIND` is the type byte of its envelope. `kinds.rs` lists them.
 pub trait RecordBody: Serialize + DeserializeOwned {
     const KIND: u8;
     /// JSON pointers to the fields that identify an element of a list and never change. If a newer release

@@ -7,13 +7,14 @@ use parking_lot::Mutex;
 
 use crate::admin::{Account, AccountBook, AccountStore, AccountsChange, NotDone};
 use crate::clock::now_ms;
+use crate::store::kinds::RecordType;
 use crate::store::site::{Edit, EditError};
 use crate::store::{RecordBody, Records};
 
-pub(crate) const KEY: &str = "site/accounts/all";
+pub(crate) const KEY: &str = RecordType::Accounts.prefix();
 
 impl RecordBody for AccountBook {
-    const KIND: u8 = 10;
+    const KIND: u8 = RecordType::Accounts as u8;
     const KEYS: &'static [&'static str] = &["/id", "/name"];
 }
 

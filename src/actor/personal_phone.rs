@@ -9,18 +9,19 @@ use tracing::warn;
 use crate::actor::node::Node;
 use crate::machine::directory::address_of_record;
 use crate::machine::personal_phone::{Choice, PersonalPhone};
+use crate::store::kinds::RecordType;
 use crate::store::{Notice, RecordBody, Records, Watched};
 
 /// Sessions of a lost node start here within this time. A choice that their node has missed applies to them then.
 const INHERITED_AFTER: Duration = Duration::from_secs(5);
 
 impl RecordBody for PersonalPhone {
-    const KIND: u8 = 30;
+    const KIND: u8 = RecordType::PersonalPhone as u8;
     const KEYS: &'static [&'static str] = &["/id"];
 }
 
 /// Prefix of the keys.
-pub const PREFIX: &str = "site/phones/";
+pub const PREFIX: &str = RecordType::PersonalPhone.prefix();
 
 /// The key for a SIP address, in any of its spellings.
 pub fn key(sip: &str) -> String {

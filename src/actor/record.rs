@@ -15,15 +15,16 @@ use crate::id::{CALL_PREFIX, SessionId};
 use crate::machine::effect::Effect;
 use crate::machine::session::Session;
 use crate::machine::trunk::Call;
+use crate::store::kinds::RecordType;
 use crate::store::{Claims, Commit, RecordBody, Records, part_of};
 
 /// Prefix of the keys of session records.
-pub const PREFIX: &str = "session/";
+pub const PREFIX: &str = RecordType::Session.prefix();
 /// Prefix of the keys of those sessions that are watches.
 pub(crate) const WATCHES: &str = "session/watch-";
 
 impl RecordBody for Session {
-    const KIND: u8 = 1;
+    const KIND: u8 = RecordType::Session as u8;
     /// Monitors: by cross-reference id. Pending services: by ask. Answers and waiting services: by CSeq and
     /// fingerprint of their request.
     const KEYS: &'static [&'static str] =
@@ -32,7 +33,7 @@ impl RecordBody for Session {
 }
 
 impl RecordBody for Call {
-    const KIND: u8 = 42;
+    const KIND: u8 = RecordType::TrunkCall as u8;
 }
 
 pub fn key(id: &SessionId) -> String {

@@ -4,10 +4,11 @@ use std::convert::Infallible;
 
 use serde::{Deserialize, Serialize};
 
+use crate::store::kinds::RecordType;
 use crate::store::site::{Edit, EditError};
 use crate::store::{Record, RecordBody, Records, part_of};
 
-pub(super) const KEY: &str = "site/backup/store";
+pub(super) const KEY: &str = RecordType::StoreMark.prefix();
 /// Restored backups that are remembered.
 const RESTORED_MAX: usize = 64;
 
@@ -21,7 +22,7 @@ struct StoreMark {
 }
 
 impl RecordBody for StoreMark {
-    const KIND: u8 = 61;
+    const KIND: u8 = RecordType::StoreMark as u8;
 }
 
 /// Marks the store, unless it has a mark.

@@ -153,7 +153,8 @@ impl Cti {
 
     /// Whether its driver answers GetCSTAFeatures for a single phone.
     pub(crate) fn has_features_by_phone(&self) -> bool {
-        self.address.system.facts().scheme == "ami"
+        // Its phones differ in the remote control that they obey.
+        self.address.system.facts().uses.contains(&"talk_events")
     }
 
     /// The address with the user, for status and logs.

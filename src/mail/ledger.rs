@@ -11,10 +11,11 @@ use tracing::{debug, warn};
 
 use crate::admin::Finding;
 use crate::config::write_private;
+use crate::store::kinds::RecordType;
 use crate::store::site::Edit;
 use crate::store::{RecordBody, Records};
 
-const KEY: &str = "site/mail/reported";
+const KEY: &str = RecordType::MailLedger.prefix();
 /// After this many mails within an hour, the next one waits for [`THROTTLE_MS`].
 const BURST_MAX: usize = 6;
 const HOUR_MS: u64 = 3_600_000;
@@ -28,7 +29,7 @@ struct Reported {
 }
 
 impl RecordBody for Reported {
-    const KIND: u8 = 77;
+    const KIND: u8 = RecordType::MailLedger as u8;
 }
 
 impl Reported {

@@ -29,10 +29,11 @@ use crate::alert_name::AlertName;
 use crate::clock::now_ms;
 use crate::feature::{Context, Feature};
 use crate::store::job::Roster;
+use crate::store::kinds::RecordType;
 use crate::supervision::spec::ChildSpec;
 
 /// A seat for each node that has a mail server.
-const ROSTER: Roster<76> = Roster { prefix: "site/mail/nodes/" };
+const ROSTER: Roster<{ RecordType::MailSeat as u8 }> = Roster { prefix: RecordType::MailSeat.prefix() };
 /// The ledger, below `[node] data_dir`.
 const FILE: &str = "mail.json";
 /// The unit of `[mail] delay_s`.

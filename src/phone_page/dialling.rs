@@ -21,8 +21,9 @@ use crate::clock::now_ms;
 use crate::id::Moment;
 use crate::machine::transaction::fingerprint;
 use crate::store::RecordBody;
+use crate::store::kinds::RecordType;
 
-pub(crate) const PREFIX: &str = "site/dialled/";
+pub(crate) const PREFIX: &str = RecordType::DialKeys.prefix();
 const KEPT_MS: u64 = 24 * 3_600_000;
 /// Keys of one person. Further ones are refused, because a key that is dropped early could dial twice.
 const KEYS_MAX: usize = 500;
@@ -41,7 +42,7 @@ struct UsedKey {
 }
 
 impl RecordBody for UsedKeys {
-    const KIND: u8 = 84;
+    const KIND: u8 = RecordType::DialKeys as u8;
     const KEYS: &'static [&'static str] = &["/key/id"];
 }
 

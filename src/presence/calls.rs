@@ -11,10 +11,11 @@ use crate::csta::LocalState;
 use crate::id::WATCH_PREFIX;
 use crate::machine::session::Session;
 use crate::store::changes::Changed;
+use crate::store::kinds::RecordType;
 use crate::store::{Records, part_of};
 
 /// Prefix of the keys of session records.
-pub(super) const SESSIONS: &str = "session/";
+pub(super) const SESSIONS: &str = RecordType::Session.prefix();
 
 /// Whether this is the key of a session, and not of a watch.
 fn has_client(key: &str) -> bool {

@@ -16,10 +16,11 @@ use super::worker::Setup;
 use crate::cti::centre::{CentreAccount, Phone};
 use crate::machine::centre::CentreStatus;
 use crate::machine::directory::address_of_record;
+use crate::store::kinds::RecordType;
 use crate::store::settle::Expected;
 use crate::store::{Claims, CommitRefused, RecordBody};
 
-pub const PREFIX: &str = "site/presence/people/";
+pub const PREFIX: &str = RecordType::PresencePerson.prefix();
 /// Longest address of a person who is synchronised. It is a part of the record's key.
 const ADDRESS_BYTES_MAX: usize = 200;
 /// How long a person stays registered after the last source has lost them: they may be signing in again.
@@ -42,7 +43,7 @@ pub struct PersonRecord {
 }
 
 impl RecordBody for PersonRecord {
-    const KIND: u8 = 40;
+    const KIND: u8 = RecordType::PresencePerson as u8;
 }
 
 /// `alice@contoso.com`, in lower case. `None`: this is no address, or it is too long.

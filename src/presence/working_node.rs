@@ -3,10 +3,11 @@
 use std::time::Duration;
 
 use crate::store::job::Roster;
+use crate::store::kinds::RecordType;
 use crate::store::{Notice, Records, Watched};
 
 /// It has one seat, without a name.
-const ROSTER: Roster<41> = Roster { prefix: "site/presence/node" };
+const ROSTER: Roster<{ RecordType::PresenceSeat as u8 }> = Roster { prefix: RecordType::PresenceSeat.prefix() };
 /// A node that was not chosen looks again after this time, beside every change in the cluster.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 

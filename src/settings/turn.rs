@@ -2,10 +2,11 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::store::kinds::RecordType;
 use crate::store::site::Edit;
 use crate::store::{RecordBody, Records};
 
-const KEY: &str = "site/settings/turn";
+const KEY: &str = RecordType::SettingsTurn.prefix();
 
 /// By name, because the node has a new incarnation when it passes the turn on.
 #[derive(PartialEq, Serialize, Deserialize)]
@@ -14,7 +15,7 @@ struct Turn {
 }
 
 impl RecordBody for Turn {
-    const KIND: u8 = 71;
+    const KIND: u8 = RecordType::SettingsTurn as u8;
 }
 
 pub(super) fn is_at(records: &Records, node: &str) -> bool {

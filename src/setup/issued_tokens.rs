@@ -5,9 +5,10 @@ use serde::{Deserialize, Serialize};
 use super::admission::JoinRefusal;
 use super::token::Fingerprint;
 use crate::store::RecordBody;
+use crate::store::kinds::RecordType;
 
 /// A restore skips it: a used token would work again.
-pub const KEY: &str = "site/join/tokens";
+pub const KEY: &str = RecordType::JoinTokens.prefix();
 /// A further token replaces the oldest one.
 const TOKENS_MAX: usize = 32;
 
@@ -25,7 +26,7 @@ struct Issued {
 }
 
 impl RecordBody for IssuedTokens {
-    const KIND: u8 = 72;
+    const KIND: u8 = RecordType::JoinTokens as u8;
 }
 
 impl IssuedTokens {

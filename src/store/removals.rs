@@ -9,11 +9,12 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
+use super::kinds::RecordType;
 use super::site::{Edit, EditError};
 use super::{Record, RecordBody, Records, Unreadable, part_of};
 use crate::machine::transaction::fingerprint;
 
-pub(crate) const PREFIX: &str = "site/removed/";
+pub(crate) const PREFIX: &str = RecordType::Removal.prefix();
 /// Removals in each of 256 records. Of more, the oldest are forgotten.
 const OF_BUCKET_MAX: usize = 2_048;
 /// Records in one change: at most 600 kB.
@@ -26,7 +27,7 @@ struct Bucket {
 }
 
 impl RecordBody for Bucket {
-    const KIND: u8 = 60;
+    const KIND: u8 = RecordType::Removal as u8;
 }
 
 /// The time of each removal, by the hash of the right.

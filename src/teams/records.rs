@@ -9,17 +9,18 @@ use serde::{Deserialize, Serialize};
 use super::machine::{Batch, Mark, ObjectId};
 use crate::id::Moment;
 use crate::store::job::Roster;
+use crate::store::kinds::RecordType;
 use crate::store::site::{Edit, EditError};
 use crate::store::{RecordBody, Records};
 
 /// A seat for each node that can send.
-pub(super) const ROSTER: Roster<90> = Roster { prefix: "site/calls/teams/nodes/" };
+pub(super) const ROSTER: Roster<{ RecordType::TeamsSeat as u8 }> = Roster { prefix: RecordType::TeamsSeat.prefix() };
 /// The object id follows.
-const MARKS: &str = "site/calls/teams/marks/";
-const PAUSE: &str = "site/calls/teams/pause";
+const MARKS: &str = RecordType::TeamsMark.prefix();
+const PAUSE: &str = RecordType::TeamsPause.prefix();
 
 impl RecordBody for Mark {
-    const KIND: u8 = 91;
+    const KIND: u8 = RecordType::TeamsMark as u8;
 }
 
 #[derive(PartialEq, Serialize, Deserialize)]
@@ -28,7 +29,7 @@ struct Pause {
 }
 
 impl RecordBody for Pause {
-    const KIND: u8 = 92;
+    const KIND: u8 = RecordType::TeamsPause as u8;
 }
 
 pub(super) fn marks(records: &Records) -> Vec<(ObjectId, Mark)> {

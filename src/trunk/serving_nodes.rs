@@ -4,10 +4,11 @@
 use std::collections::BTreeSet;
 
 use crate::store::job::Roster;
+use crate::store::kinds::RecordType;
 use crate::store::{Incarnation, Records};
 
 /// Each node has a seat with its name.
-const ROSTER: Roster<43> = Roster { prefix: "site/trunk/" };
+const ROSTER: Roster<{ RecordType::TrunkSeat as u8 }> = Roster { prefix: RecordType::TrunkSeat.prefix() };
 
 /// Enters this node.
 pub async fn enter(records: Records, name: String) {

@@ -10,6 +10,7 @@ use super::sources::changed;
 use super::{UserList, UserRefused};
 use crate::machine::directory::USERS_MAX;
 use crate::machine::phone_book::Contact;
+use crate::store::kinds::RecordType;
 use crate::store::site::Edit;
 use crate::store::{CommitError, CommitRefused, RecordBody};
 
@@ -29,7 +30,7 @@ pub(super) struct ListedContact {
 }
 
 impl RecordBody for ContactBucket {
-    const KIND: u8 = 23;
+    const KIND: u8 = RecordType::ContactBucket as u8;
     const KEYS: &'static [&'static str] = &["/id"];
 }
 

@@ -8,9 +8,10 @@ use super::active_directory::LeftOutAccounts;
 use crate::machine::directory::Appearance;
 use crate::machine::user_list::{ListedUser, Source};
 use crate::store::RecordBody;
+use crate::store::kinds::RecordType;
 
-pub(super) const PREFIX: &str = "site/users/";
-pub(super) const ENTERED: &str = "site/users/entered/";
+pub(super) const PREFIX: &str = RecordType::UserBucket.prefix();
+pub(super) const ENTERED: &str = RecordType::EnteredUser.prefix();
 /// People of Active Directory without remote call control.
 pub(super) const CONTACTS: &str = "site/users/contacts/";
 /// People of the contacts file.
@@ -29,7 +30,7 @@ pub struct EnteredUser {
 }
 
 impl RecordBody for EnteredUser {
-    const KIND: u8 = 20;
+    const KIND: u8 = RecordType::EnteredUser as u8;
 }
 
 /// Some users of a source that is read as a whole.
@@ -47,7 +48,7 @@ pub struct SourceUser {
 }
 
 impl RecordBody for Bucket {
-    const KIND: u8 = 21;
+    const KIND: u8 = RecordType::UserBucket as u8;
     const KEYS: &'static [&'static str] = &["/user/id"];
 }
 
@@ -104,7 +105,7 @@ pub struct Head {
 }
 
 impl RecordBody for Head {
-    const KIND: u8 = 22;
+    const KIND: u8 = RecordType::UserSource as u8;
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -13,9 +13,11 @@ use crate::clock::Clock;
 use crate::config::Webhooks;
 use crate::store::Records;
 use crate::store::job::Roster;
+use crate::store::kinds::RecordType;
 
 /// A seat for each node that has receivers.
-pub(super) const ROSTER: Roster<87> = Roster { prefix: "site/calls/senders/" };
+pub(super) const ROSTER: Roster<{ RecordType::WebhookSeat as u8 }> =
+    Roster { prefix: RecordType::WebhookSeat.prefix() };
 const SWEEP_INTERVAL: Duration = Duration::from_secs(5);
 
 pub(super) async fn run(settings: &Webhooks, records: &Records, clock: Clock, network: &dyn Network) -> Infallible {

@@ -11,10 +11,11 @@ use crate::alert_name::AlertName;
 use crate::config::WebhookReceiver;
 use crate::id::Moment;
 use crate::plural::counted;
+use crate::store::kinds::RecordType;
 use crate::store::site::{Edit, EditError};
 use crate::store::{RecordBody, Records};
 
-const PREFIX: &str = "site/calls/receivers/";
+const PREFIX: &str = RecordType::WebhookReceiver.prefix();
 /// A dropped call is an alert for this long.
 const DROP_ALERT_MS: u64 = 3_600_000;
 
@@ -31,7 +32,7 @@ pub(super) struct Status {
 }
 
 impl RecordBody for Status {
-    const KIND: u8 = 88;
+    const KIND: u8 = RecordType::WebhookReceiver as u8;
 }
 
 fn key_of(receiver: &WebhookReceiver) -> String {

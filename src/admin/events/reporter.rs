@@ -14,6 +14,7 @@ use super::event::{Event, NodeEvent};
 use super::journal::Journal;
 use crate::admin::backend_slot::BackendSlot;
 use crate::admin::view::{ClusterView, LinkView, SeenNode, SessionView, TakeoverView};
+use crate::store::kinds::RecordType;
 use crate::store::{Notice, Watch, Watched};
 
 /// Interval between two polls of nodes, links and refusals.
@@ -29,7 +30,7 @@ const SESSIONS_MAX: usize = 128;
 /// Sessions whose last state is kept, as two numbers each.
 const CACHED_MAX: usize = 100_000;
 /// Prefix of the keys of session records.
-const SESSIONS: &str = "session/";
+const SESSIONS: &str = RecordType::Session.prefix();
 
 pub struct Reporter {
     slot: Arc<BackendSlot>,
