@@ -20,13 +20,13 @@ fi
 
 failed=0
 # Not the HTML: a line break between two elements would be shown as a space.
-format=("$tools/node_modules/.bin/prettier" --no-config --print-width 120 --log-level warn 'src/admin/page/*.{js,css}')
+format=("$tools/node_modules/.bin/prettier" --no-config --print-width 120 --log-level warn 'src/web/*/*.{js,css}')
 if [ "${1:-}" = --fix ]; then "${format[@]}" --write; fi
 "${format[@]}" --check || failed=1
 
 # The page calls the API and uses the elements of index.html: both are declared to the compiler.
 $tools/bin/python .ci/page_types.py >$tools/page.d.ts
-$tools/node_modules/.bin/tsc --noEmit --checkJs --pretty false --project src/admin/page/jsconfig.json || failed=1
+$tools/node_modules/.bin/tsc --noEmit --checkJs --pretty false --project src/web/jsconfig.json || failed=1
 
 mapfile -t files < <(git grep --untracked --files-with-matches '' -- '*.py')
 $tools/bin/ruff check --quiet --output-format concise --cache-dir $tools/ruff "${files[@]}" || failed=1

@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Any
 
 ROOT = Path(__file__).parent.parent
-ADMIN = ROOT / "src/admin"
+WEB = ROOT / "src/web"
 # The built program prints the document.
 PROGRAM = os.environ.get("LYNCPIN") or ROOT / "target" / os.environ.get("LYNCPIN_PROFILE", "release") / "lyncpin"
 PRIMITIVES = {"string": "string", "integer": "number", "boolean": "boolean", "null": "null"}
@@ -51,7 +51,7 @@ def main() -> None:
         if answer:
             print(f"    {json.dumps(path)}: {type_of(answer['schema'])};")
     print("  };\n}\ndeclare namespace Page {\n  type Elements = {")
-    pages = "".join((ADMIN / f"page/{name}.html").read_text() for name in ("index", "phone"))
+    pages = "".join((WEB / page).read_text() for page in ("admin/index.html", "phone/phone.html"))
     for tag, identity in re.findall(r'<(\w+)[^>]*? id="([^"]+)"', pages):
         print(f'    "{identity}": HTMLElementTagNameMap["{tag}"];')
     print("  };\n}")
