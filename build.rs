@@ -1,51 +1,46 @@
-//! Names the commit that is built, for `--version` and the status, chooses the allocator, and lists the manual.
+//! Embeds the pages and the manual, and names the commit for `--version` and the status.
 //!
-//! `LYNCPIN_COMMIT` overrides the commit. Set it where the sources have no `.git`, or to avoid a rebuild after each commit.
+//! A development build does neither, so that a commit, a guide or a style sheet needs no compiler.
+//! `LYNCPIN_COMMIT` overrides the commit. Set it where the sources have no `.git`.
+
+#[path = "src/admin/page/files.rs"]
+mod files;
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::{env, fs, io};
 
 fn main() -> io::Result<()> {
+    // The profile `ci` derives from `dev`, but has no debug information. Its program is copied to other machines.
+    let is_development =
+        env::var("PROFILE").is_ok_and(|name| name == "debug") && env::var("DEBUG").is_ok_and(|level| level != "false");
     println!("cargo::rerun-if-env-changed=LYNCPIN_COMMIT");
-    let commit = env::var("LYNCPIN_COMMIT").ok().filter(|commit| !commit.is_empty()).or_else(checked_out);
-    println!("cargo::rustc-env=LYNCPIN_COMMIT={}", commit.as_deref().unwrap_or("unknown"));
+    let commit = match env::var("LYNCPIN_COMMIT") {
+        Ok(commit) if !commit.is_empty() => commit,
+        _ if is_development => "dev".to_owned(),
+        _ => checked_out().unwrap_or_else(|| "unknown".to_owned()),
+    };
+    println!("cargo::rustc-env=LYNCPIN_COMMIT={commit}");
     choose_allocator();
-    list_manual()
+    println!("cargo::rustc-check-cfg=cfg(reads_pages_from_disk)");
+    if is_development {
+        println!("cargo::rustc-cfg=reads_pages_from_disk");
+        return Ok(());
+    }
+    embed_files()
 }
 
-/// Writes the table `MANUAL` of `src/admin/page.rs`.
-fn list_manual() -> io::Result<()> {
-    println!("cargo::rerun-if-changed=docs");
-    let mut files = vec![PathBuf::from("CHANGELOG.md")];
-    add_files(Path::new("docs"), &mut files)?;
-    files.sort();
+/// Writes the table `FILES` of `src/admin/page.rs`.
+fn embed_files() -> io::Result<()> {
+    for source in files::SOURCES {
+        println!("cargo::rerun-if-changed={source}");
+    }
     let mut table = String::new();
-    for file in files {
-        let kind = match file.extension().and_then(|extension| extension.to_str()) {
-            Some("md") => "text/markdown; charset=utf-8",
-            Some("svg") => "image/svg+xml",
-            Some("png") => "image/png",
-            _ => continue,
-        };
-        let path = format!("/{}", file.display());
-        let name = path.trim_start_matches("/docs")[1..].replace('/', ".");
-        table += &format!("({name:?}, {kind:?}, include_bytes!(concat!(env!(\"CARGO_MANIFEST_DIR\"), {path:?}))),\n");
+    for files::File { name, kind, path } in files::list()? {
+        table += &format!("({name:?}, {kind:?}, include_bytes!({path:?})),\n");
     }
     let folder = PathBuf::from(env::var_os("OUT_DIR").expect("Cargo sets it"));
-    fs::write(folder.join("manual.rs"), format!("&[\n{table}]"))
-}
-
-fn add_files(folder: &Path, files: &mut Vec<PathBuf>) -> io::Result<()> {
-    for entry in fs::read_dir(folder)? {
-        let path = entry?.path();
-        if path.is_dir() {
-            add_files(&path, files)?;
-        } else if path.is_file() {
-            files.push(path);
-        }
-    }
-    Ok(())
+    fs::write(folder.join("files.rs"), format!("&[\n{table}]"))
 }
 
 /// Cargo ignores `.cargo/config.toml` if it runs in another folder, and its `CFLAGS` if that variable is already set.

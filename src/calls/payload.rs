@@ -68,8 +68,9 @@ mod tests {
             ended_ms: Some(1_800_000_064_500),
             ..PhoneCall::default()
         };
-        let example =
-            include_str!("../../docs/features/recent-calls.md").split("```").find_map(|part| part.strip_prefix("json"));
+        let guide =
+            std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/features/recent-calls.md")).unwrap();
+        let example = guide.split("```").find_map(|part| part.strip_prefix("json"));
         let example: Value = serde_json::from_str(example.unwrap()).unwrap();
         assert_eq!(CallEvent::of(Stage::Ended, &call).payload(), example);
     }

@@ -12,11 +12,12 @@ use crate::support::http::ask;
 use crate::support::pair::{Pair, run};
 use crate::support::voters::Voters;
 
-const GUIDE: &str = include_str!("../../../docs/operate/backup.md");
+const GUIDE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/docs/operate/backup.md");
 
 /// The arguments of each `lyncpin ctl` in the numbered steps of "Restore after a loss".
 fn commands_of_the_guide() -> Vec<Vec<&'static str>> {
-    let section = GUIDE.split("\n### ").find(|section| section.starts_with("Restore after a loss")).unwrap();
+    let guide = std::fs::read_to_string(GUIDE).unwrap().leak();
+    let section = guide.split("\n### ").find(|section| section.starts_with("Restore after a loss")).unwrap();
     let commands = section.split('`').filter_map(|code| code.strip_prefix("lyncpin ctl "));
     commands.map(|command| command.split_whitespace().collect()).collect()
 }
