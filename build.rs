@@ -1,6 +1,6 @@
-//! Embeds the pages and the manual, and names the commit for `--version` and the status.
+//! Builds the allocator, embeds the pages and the manual, and names the commit for `--version` and the status.
 //!
-//! A development build does neither, so that a commit, a guide or a style sheet needs no compiler.
+//! A development build has no files and no commit in it, so that a commit, a guide or a style sheet needs no compiler.
 //! `LYNCPIN_COMMIT` overrides the commit. Set it where the sources have no `.git`.
 
 #[path = "src/admin/page/files.rs"]
@@ -21,7 +21,7 @@ fn main() -> io::Result<()> {
         _ => checked_out().unwrap_or_else(|| "unknown".to_owned()),
     };
     println!("cargo::rustc-env=LYNCPIN_COMMIT={commit}");
-    choose_allocator();
+    build_allocator();
     println!("cargo::rustc-check-cfg=cfg(reads_pages_from_disk)");
     if is_development {
         println!("cargo::rustc-cfg=reads_pages_from_disk");
@@ -43,15 +43,27 @@ fn embed_files() -> io::Result<()> {
     fs::write(folder.join("files.rs"), format!("&[\n{table}]"))
 }
 
-/// Cargo ignores `.cargo/config.toml` if it runs in another folder, and its `CFLAGS` if that variable is already set.
-fn choose_allocator() {
-    println!("cargo::rerun-if-env-changed=CFLAGS");
-    println!("cargo::rustc-check-cfg=cfg(has_mimalloc_settings)");
-    if env::var("CFLAGS").is_ok_and(|flags| flags.contains("-DMI_DEFAULT_ARENA_EAGER_COMMIT=0")) {
-        println!("cargo::rustc-cfg=has_mimalloc_settings");
-    } else {
-        println!("cargo::warning=CFLAGS lacks the settings of .cargo/config.toml, so a slower allocator is used");
-    }
+/// mimalloc takes its settings when it is compiled, and its crate offers no way to pass them. So this compiles the
+/// crate's sources once more. The linker takes this copy, because `src/lib.rs` depends on that crate.
+///
+/// By default it maps 1 GiB at the start, and reuses large blocks badly. A limit of the process (`ulimit`, and the
+/// workbook reader's own) counts all of that as used. With these settings it maps little more than it needs.
+fn build_allocator() {
+    let headers = PathBuf::from(env::var_os("DEP_MIMALLOC_INCLUDE_DIR").expect("libmimalloc-sys sets it"));
+    cc::Build::new()
+        .file(headers.join("../src/static.c"))
+        .include(&headers)
+        .define("MI_DEFAULT_ARENA_EAGER_COMMIT", "0")
+        .define("MI_DEFAULT_ARENA_RESERVE", "32768")
+        .define("MI_DEFAULT_ARENA_MAX_OBJECT_SIZE", "1024")
+        .define("MI_DEFAULT_ALLOW_THP", "0")
+        .define("MI_ENABLE_LARGE_PAGES", "0")
+        .define("MI_DEBUG", "0")
+        .define("NDEBUG", None)
+        .flag_if_supported("-ftls-model=initial-exec")
+        .opt_level(3)
+        .warnings(false)
+        .compile("lyncpin_mimalloc");
 }
 
 fn checked_out() -> Option<String> {

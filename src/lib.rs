@@ -87,5 +87,8 @@ pub mod cli;
 
 mod old_paths;
 
+// For the order in which the linker searches: see `build_allocator` in build.rs.
+use libmimalloc_sys as _;
+
 #[doc(hidden)]
 pub use self::old_paths::directory;

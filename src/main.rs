@@ -7,7 +7,6 @@ use lyncpin::cli;
 
 /// Messages and records are allocated on one thread and freed on another. glibc's allocator takes a lock for that, which
 /// sessions and consensus would share.
-#[cfg(has_mimalloc_settings)]
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 

@@ -10,7 +10,7 @@ FROM debian:bookworm-slim
 RUN useradd --system --uid 10001 --home-dir /var/lib/lyncpin --shell /usr/sbin/nologin lyncpin \
     && install -d -o lyncpin -g lyncpin -m 0700 /var/lib/lyncpin
 COPY --from=build /src/target/release/lyncpin /usr/bin/lyncpin
-# For C libraries, and builds without mimalloc. With an arena for each thread, glibc keeps memory that others cannot use.
+# For C libraries. With an arena for each thread, glibc keeps memory that others cannot use.
 ENV MALLOC_ARENA_MAX=2
 USER 10001:10001
 VOLUME /var/lib/lyncpin
