@@ -18,6 +18,7 @@ pub(crate) fn use_pair_time() {
 }
 
 /// The wall clock's time since 1970. Unlike [`Clock`], it jumps if the clock is adjusted.
+#[allow(clippy::disallowed_methods, reason = "this is the one place that reads the wall clock")]
 pub(crate) fn since_epoch() -> Duration {
     SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default()
 }

@@ -26,6 +26,8 @@
 //! `store` (commit) → `Effect::Invoke` → link actor → `cti` → PBX. An event takes the same path back and leaves
 //! as an INFO on the dialog.
 
+#![cfg_attr(not(test), deny(clippy::unwrap_used, clippy::disallowed_methods))]
+
 // layer 0: messages and settings
 pub(crate) mod alert_name;
 pub(crate) mod backoff;

@@ -12,6 +12,8 @@
 //! | [`tally`] | adds up runs |
 //! | [`verdict`] | green, red, or invalid because the run did too little |
 
+#![cfg_attr(not(test), deny(clippy::unwrap_used))]
+
 pub mod check;
 pub mod cli;
 pub mod fault;

@@ -6,6 +6,8 @@
 //! The state machine's few rules do not depend on the gateway's rules. So an upgrade of the gateway's rules need
 //! not reach all nodes at once. Data that makes the gateway panic costs one session on one node, never every node.
 
+#![cfg_attr(not(test), deny(clippy::unwrap_used))]
+
 pub mod apply;
 pub mod backoff;
 pub mod backup;

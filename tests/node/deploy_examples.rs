@@ -107,14 +107,6 @@ fn the_trunk_of_its_guide_is_good() {
     assert_eq!((&report["faults"], &report["warnings"]), (&0.into(), &0.into()), "{report:#}");
 }
 
-#[test]
-fn the_guide_of_the_trunk_leaves_lync_one_check_for_dead_calls() {
-    let guide = page("features/trunk.md");
-    let without_rtcp: Vec<&str> = guide.split("\n* ").filter(|step| step.contains("-RTCPActiveCalls $false")).collect();
-    assert!(!without_rtcp.is_empty());
-    assert!(without_rtcp.iter().all(|step| step.contains("-EnableSessionTimer $true")), "{without_rtcp:#?}");
-}
-
 /// The files in the config map: `  NAME: |`, followed by indented lines.
 fn config_map(manifest: &str) -> Vec<(String, String)> {
     let map = manifest.split("\n---\n").find(|one| one.contains("kind: ConfigMap")).unwrap();

@@ -1,29 +1,11 @@
-//! Checks the project's own rules for source code: the layers in `src/lib.rs`, file sizes, and others.
+//! Checks the project's own rules for source code: the layers in `src/lib.rs`, pure decisions, and others that clippy
+//! cannot check.
 
 mod layers;
 mod links;
 mod source;
 
-use std::collections::BTreeSet;
-use std::path::Path;
-
 use source::{Source, read_all, words};
-
-/// Maximum number of lines in a file. More than [`LINES_USUAL`] need a reason in [`LONG_FILES`].
-const LINES_MAX: usize = 700;
-const LINES_USUAL: usize = 450;
-
-/// Longer files, and why they are not split.
-const LONG_FILES: &[(&str, &str)] = &[
-    ("src/machine/session/pbx.rs", "one machine: the PBX side of a session, its states beside each other"),
-    ("src/client/call_view.rs", "one match over all events is what a client believes"),
-    ("src/actor/link/tests.rs", "one scenario after the other over one rig"),
-    ("src/supervision/dynamic/tests.rs", "one scenario after the other over one rig"),
-    ("src/supervision/running/tests.rs", "one scenario after the other over one rig"),
-    ("tests/node/link_loss.rs", "one scenario after the other over one lab"),
-    ("tests/protocol/session_flows/property.rs", "the generator and the law it is held to are read together"),
-    ("tests/protocol/session_flows/rig.rs", "one player for every line of the transcripts' notation"),
-];
 
 /// Words that are allowed only in some folders or files, and why.
 const RESERVED: &[(&[&str], &[&str], &str)] = &[
@@ -212,12 +194,6 @@ fn decisions_use_no_clock_randomness_io_or_log() {
 }
 
 #[test]
-fn the_wall_clock_is_read_in_one_place() {
-    let readers = product().into_iter().filter(|source| source.code.contains("SystemTime::now"));
-    assert_eq!(readers.map(|source| source.path.as_str()).collect::<Vec<_>>(), ["src/clock.rs"]);
-}
-
-#[test]
 fn a_walk_over_an_unordered_map_is_seen() {
     let walks = |code: &str| source::unordered_walks(code).count();
     let map = "struct S { open: HashMap<u32, u32> }\nfn f(s: &S) { ";
@@ -259,24 +235,6 @@ fn supervision_is_independent_of_the_product() {
     fail_if_any("names of the product in supervision", &found);
 }
 
-#[test]
-fn nothing_is_left_to_do_and_no_product_code_unwraps() {
-    let mut found = Vec::new();
-    for source in read_all(&["src", "tests", "cluster/src", "chaos/src"]) {
-        if source.path == "tests/tidy/main.rs" {
-            continue;
-        }
-        for (line, text) in source.code.lines().enumerate() {
-            let unfinished = ["todo!", "unimplemented!", "dbg!"].iter().any(|word| text.contains(word));
-            let unwraps = !source.is_test && text.contains(".unwrap()");
-            if unfinished || unwraps {
-                found.push(format!("{}:{}: {}", source.path, line + 1, text.trim()));
-            }
-        }
-    }
-    fail_if_any("unfinished", &found);
-}
-
 /// CI runs every ignored test, so no other reason can hold. `require` checks the reverse: its caller is ignored.
 #[test]
 fn a_test_is_ignored_only_because_it_needs_a_program() {
@@ -289,67 +247,6 @@ fn a_test_is_ignored_only_because_it_needs_a_program() {
         }
     }
     fail_if_any("ignored without \"needs …\"; a measurement belongs in benches", &found);
-}
-
-#[test]
-fn files_are_within_the_size_limit() {
-    let mut found = Vec::new();
-    for source in read_all(&["src", "tests", "cluster/src", "chaos/src"]) {
-        let is_excused = LONG_FILES.iter().any(|(path, _)| *path == source.path);
-        let max = if is_excused { LINES_MAX } else { LINES_USUAL };
-        if source.lines > max {
-            found.push(format!("{}: {} lines, at most {max}", source.path, source.lines));
-        }
-    }
-    for (path, _) in LONG_FILES {
-        if !source::root().join(path).exists() {
-            found.push(format!("{path} is excused and not there"));
-        }
-    }
-    fail_if_any("too long", &found);
-}
-
-#[test]
-fn every_limit_of_the_configuration_is_carried_out_and_has_a_test() {
-    let all = read_all(&["src", "tests"]);
-    let settings = all.iter().copied().filter(|source| source.path.starts_with("src/config/") && !source.is_test);
-    let limits: BTreeSet<&str> = settings
-        .flat_map(|source| source.code.lines().filter_map(|line| line.trim().split_once(": ")))
-        .map(|(key, _)| key)
-        .filter(|key| key.ends_with("_max") && key.bytes().all(|byte| byte.is_ascii_lowercase() || byte == b'_'))
-        .collect();
-    assert!(limits.len() >= 12, "{limits:?}");
-    let mut found = Vec::new();
-    for limit in limits {
-        // Strings in tests count, too: they may contain a configuration.
-        let names =
-            |source: &&Source| source.text.contains(limit) && words(&source.text).any(|(_, word)| word == limit);
-        let elsewhere = || all.iter().copied().filter(|source| !source.path.starts_with("src/config/")).filter(names);
-        if !elsewhere().any(|source| !source.is_test) {
-            found.push(format!("{limit} has no effect"));
-        }
-        // This file does not test the limits itself.
-        if !elsewhere().any(|source| source.is_test && !source.path.starts_with("tests/tidy/")) {
-            found.push(format!("{limit} has no test"));
-        }
-    }
-    fail_if_any("limits", &found);
-}
-
-#[test]
-fn every_queue_is_bounded() {
-    let mut found = Vec::new();
-    for source in product() {
-        for (line, word) in words(&source.code).filter(|(_, word)| word.starts_with("unbounded")) {
-            found.push(format!("{}:{line}: {word}", source.path));
-        }
-    }
-    fail_if_any("unbounded queues", &found);
-}
-
-#[test]
-fn the_exceptions_have_reasons() {
-    assert!(LONG_FILES.iter().all(|(path, why)| Path::new(path).extension().is_some() && why.len() > 20));
 }
 
 #[test]

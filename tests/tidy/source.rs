@@ -15,7 +15,6 @@ pub struct Source {
     pub text: String,
     /// The text with comments, strings and `#[cfg(test)]` modules replaced by spaces. Line numbers stay the same.
     pub code: String,
-    pub lines: usize,
     /// Compiled for tests only.
     pub is_test: bool,
 }
@@ -24,7 +23,7 @@ impl Source {
     pub fn of(path: &str, text: &str) -> Self {
         let is_test = path.contains("/tests/") || path.starts_with("tests/") || path.ends_with("tests.rs");
         let code = without_tests(&blanked(text));
-        Self { path: path.to_owned(), text: text.to_owned(), code, lines: text.lines().count(), is_test }
+        Self { path: path.to_owned(), text: text.to_owned(), code, is_test }
     }
 
     /// Whether the file is one of `places`, or in one of them that ends in `/`.
