@@ -19,7 +19,6 @@ pub(crate) use self::resume::resume;
 use crate::actor::messages::SessionNotice;
 use crate::actor::node::Node;
 use crate::actor::node::call_service::Family;
-use crate::actor::node::dialog_services::DialogRequest;
 use crate::actor::node::session_handle::{NotTaken, SessionHandle};
 use crate::actor::record;
 use crate::actor::tasks::{self, has_panicked};
@@ -260,9 +259,8 @@ fn out_of_dialog(node: &Arc<Node>, flow: FlowId, request: Box<Message>) {
         return refuse(node, flow, &request, NotRouted::Later(TryLater::NoQuorum));
     }
     let Some(flow) = node.flows.handle(flow) else { return };
-    let serves = |kind| node.dialog_services.serve(kind);
     let is_red = node.is_red.load(Ordering::Relaxed) || node.links.are_awaited(node.clock.now());
-    let state = NodeState { is_red, serves: &serves };
+    let state = NodeState { is_red, serves: &|_| false };
     match outside(&node.rules.load(), flow.id, &request, state) {
         Outside::Ignore => {}
         Outside::Answer(response) => {
@@ -270,10 +268,7 @@ fn out_of_dialog(node: &Arc<Node>, flow: FlowId, request: Box<Message>) {
         }
         Outside::Cancel(open) => sign_in::cancel(node, &flow, request, &open),
         Outside::SignIn(open) => sign_in::arrive(node, &flow, request, open),
-        Outside::Serve(kind, open) => {
-            if let Err(refused) = node.dialog_services.send(kind, DialogRequest { flow, request, open }) {
-                refuse(node, refused.flow.id, &refused.request, NotRouted::Later(TryLater::QueueFull));
-            }
-        }
+        // Only for a kind of dialog that the node serves.
+        Outside::Serve(..) => {}
     }
 }

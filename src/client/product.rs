@@ -63,6 +63,7 @@ impl Product {
     }
 
     /// Whether the product repairs a broken route set inside the dialog (MS-SIPRE 3.7.5).
+    #[deprecated(note = "the client does not repair routes")]
     pub fn repairs_route(self) -> bool {
         matches!(self, Self::Lync2010 | Self::Lync2013 | Self::Sfb2015)
     }

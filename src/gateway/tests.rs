@@ -16,8 +16,6 @@ use crate::actor::failover::takeover::planted::PANICS;
 use crate::actor::worker_threads::block_on;
 use crate::config::{Lines, check};
 use crate::lab::ports::free_address;
-use crate::machine::dialog_kind::DialogKind;
-use crate::sip::reason_of;
 use crate::store::{Change, Claims, Command, Reply};
 use crate::users::files::DirectoryWatch;
 
@@ -89,21 +87,11 @@ async fn notify(pool: &mut TcpStream, cseq: u32) -> String {
 }
 
 #[test]
-fn a_notification_reaches_the_service_for_subscriptions() {
+fn a_notification_outside_a_dialog_is_refused_405() {
     block_on(async {
         let (gateway, _folder) = start().await;
         let mut pool = TcpStream::connect(gateway.addresses()[0]).await.unwrap();
         assert_eq!(notify(&mut pool, 1).await, "SIP/2.0 405 Method Not Allowed");
-        let mut arriving = gateway.node().dialog_services.register(DialogKind::Subscription);
-        let service = async {
-            let arrived = arriving.recv().await.expect("the gateway runs");
-            assert_eq!(arrived.request.headers.get("Event"), Some("presence"));
-            arrived.flow.outgoing.push(arrived.open.response(200, reason_of(200), None).to_bytes());
-        };
-        let (answer, ()) = tokio::join!(notify(&mut pool, 2), service);
-        assert_eq!(answer, "SIP/2.0 200 OK");
-        drop(arriving);
-        assert_eq!(notify(&mut pool, 3).await, "SIP/2.0 405 Method Not Allowed");
         drop(pool);
         gateway.stop().await;
     });

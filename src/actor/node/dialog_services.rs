@@ -1,4 +1,4 @@
-//! Parts of this node that handle dialogs of another kind than sessions, for example presence subscriptions.
+//! A released registry for other kinds of dialogs than sessions. The router does not consult it.
 
 use std::collections::HashMap;
 
@@ -27,7 +27,7 @@ pub struct DialogRequest {
 pub struct DialogServices(RwLock<HashMap<DialogKind, mpsc::Sender<DialogRequest>>>);
 
 impl DialogServices {
-    /// Sends all requests of this kind to the returned receiver until it is dropped. A later one replaces it.
+    #[deprecated(note = "the router passes no request to the receiver")]
     pub fn register(&self, kind: DialogKind) -> mpsc::Receiver<DialogRequest> {
         let (sender, receiver) = mpsc::channel(WAITING_MAX);
         self.0.write().insert(kind, sender);

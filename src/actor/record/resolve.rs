@@ -10,6 +10,7 @@ use crate::store::{Incarnation, Loaded};
 
 impl Expected {
     /// The version of a session's record, if it is in this state and belongs to `this_node`.
+    #[deprecated(note = "use `is_committed`")]
     pub fn met_by(&self, found: Option<&Loaded<Session>>, this_node: Incarnation) -> Option<u64> {
         self.version_of(found, this_node)
     }
