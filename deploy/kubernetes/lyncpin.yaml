@@ -159,7 +159,7 @@ spec:
         seccompProfile: { type: RuntimeDefault }
       containers:
         - name: lyncpin
-          image: lyncpin:0.3.0
+          image: lyncpin:0.4.0
           command: [sh, /config/start.sh, node]
           ports:
             - { name: sip, containerPort: 5065 }
@@ -238,7 +238,7 @@ spec:
         seccompProfile: { type: RuntimeDefault }
       containers:
         - name: lyncpin
-          image: lyncpin:0.3.0
+          image: lyncpin:0.4.0
           command: [sh, /config/start.sh, witness]
           ports:
             - { name: cluster, containerPort: 7400 }
