@@ -124,7 +124,7 @@ impl Gateway {
         let engines = Engines::new(&config, users_file.copies())?;
         let mut listeners = Vec::new();
         for address in &config.sip.listen {
-            listeners.push(listen(&config, address, engines.of(address.security)).await?);
+            listeners.push(listen(&config, address, engines.for_security(address.security)).await?);
         }
         let addresses: Vec<SocketAddr> = listeners.iter().map(Listener::address).collect();
         let trunk_listeners = match membership.trunk.take() {
@@ -134,7 +134,8 @@ impl Gateway {
         let bound_port = addresses.first().map_or(5060, SocketAddr::port);
         let connect = options.connect.unwrap_or_else(|| network(engines.client()));
         // The demo and tests write no files.
-        let site_file = users_file.copies().map(|_| config.node.data_dir.join(SITE_FILE));
+        let writes_files = users_file.copies().is_some();
+        let site_file = writes_files.then(|| config.node.data_dir.join(SITE_FILE));
         let (mode, records) = membership.join(&config, site_file).await?;
         let (pair, serves_alone) = (membership.pair().cloned(), mode == Mode::Alone);
         let name = Cluster::voter_name(config.node.id);
@@ -156,7 +157,7 @@ impl Gateway {
             peers: pair.clone().filter(|_| !serves_alone).map(|pair| Arc::new(pair) as Arc<dyn Peers>),
             pair,
             serves_alone,
-            history: history::open(&config, users_file.copies().is_some()),
+            history: history::open(&config, writes_files),
             name_of: Arc::new(move |whose: &str| {
                 book.phone_book_at_hand().name_of(whose).unwrap_or_default().to_owned()
             }),
@@ -193,7 +194,8 @@ impl Gateway {
                 users_file: users_file.clone(),
                 inner_front_end: inner,
                 trunk_listeners: trunk_listeners.as_ref(),
-                membership,
+                settings: membership.settings.clone(),
+                may_serve_alone: membership.may_serve_alone(),
             };
             NodeBackend {
                 features: Features::new(&context, prepared),

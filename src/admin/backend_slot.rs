@@ -22,7 +22,7 @@ pub struct BackendSlot {
 }
 
 impl BackendSlot {
-    pub fn of(first: Arc<dyn Backend>) -> Arc<Self> {
+    pub fn new(first: Arc<dyn Backend>) -> Arc<Self> {
         Arc::new(Self {
             backend: ArcSwap::from_pointee(first),
             guesses: Guesses::default(),

@@ -23,11 +23,11 @@ impl Verdict {
     /// Asks all nodes for their reports.
     pub(crate) async fn ask(backend: &dyn Backend) -> Self {
         let cluster = backend.cluster().await;
-        Self::of(&backend.node(), cluster.as_ref())
+        Self::new(&backend.node(), cluster.as_ref())
     }
 
     /// `cluster` is `None` if the node is single or starting.
-    pub(crate) fn of(node: &NodeView, cluster: Option<&ClusterView>) -> Self {
+    pub(crate) fn new(node: &NodeView, cluster: Option<&ClusterView>) -> Self {
         match cluster {
             Some(cluster) => Site(cluster).verdict(),
             None => Site(&cluster_of_one(node)).verdict(),

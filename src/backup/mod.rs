@@ -140,8 +140,9 @@ impl Backups {
         let records = &self.node.records;
         records.store().catch_up().await.map_err(interrupted)?;
         let saved_users = if_they_fit(self.users.list.clone(), contents.users, memory_limits.await).await?;
-        let saved_removals = Arc::new(Removals::of(&contents.removals).map_err(|error| refused(&error))?);
-        let removals = Removals::of(&records.store().scan(removals::PREFIX)).map_err(|error| refused(&error))?;
+        let saved_removals = Arc::new(Removals::from_records(&contents.removals).map_err(|error| refused(&error))?);
+        let removals =
+            Removals::from_records(&records.store().scan(removals::PREFIX)).map_err(|error| refused(&error))?;
         let is_revoked = {
             let (removals, saved) = (Arc::new(removals), saved_removals.clone());
             move |right: &str| removals.has_since(&saved, right)

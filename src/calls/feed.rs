@@ -36,14 +36,14 @@ pub struct CallFeed {
 #[derive(Default)]
 struct Index {
     /// By the key of the journal.
-    phones: BTreeMap<Arc<str>, Outline>,
+    phones: BTreeMap<Arc<str>, JournalSummary>,
     /// The journals that name a user, by [`user_hash`].
     users: HashMap<u64, Vec<Arc<str>>>,
 }
 
 /// A journal without its recent calls.
 #[derive(Clone, Default, Deserialize)]
-struct Outline {
+struct JournalSummary {
     #[serde(skip)]
     version: u64,
     users: Vec<String>,
@@ -51,7 +51,7 @@ struct Outline {
     open: Vec<OpenCall>,
 }
 
-impl Outline {
+impl JournalSummary {
     fn user_hashes(&self) -> BTreeSet<u64> {
         self.open
             .iter()
@@ -72,7 +72,7 @@ impl Outline {
 
 impl Index {
     /// Returns the previous outline. `None`: the journal is deleted.
-    fn replace(&mut self, key: &Arc<str>, outline: Option<Outline>) -> Outline {
+    fn replace(&mut self, key: &Arc<str>, outline: Option<JournalSummary>) -> JournalSummary {
         let previous = self.phones.remove(key).unwrap_or_default();
         for user in previous.user_hashes() {
             let mut keys = self.users.remove(&user).unwrap_or_default();
@@ -108,11 +108,12 @@ impl CallFeed {
     pub(crate) fn is_in_call(&self, user: &str) -> bool {
         let (index, user) = (self.index.lock(), user_hash(user));
         let phones = index.keys_of(user).iter().filter_map(|key| index.phones.get(key));
-        phones.flat_map(Outline::talking).any(|other| user_hash(other) == user)
+        phones.flat_map(JournalSummary::talking).any(|other| user_hash(other) == user)
     }
 
     pub(crate) fn users_in_call(&self) -> Vec<String> {
-        let users: BTreeSet<String> = self.index.lock().phones.values().flat_map(Outline::talking).cloned().collect();
+        let users: BTreeSet<String> =
+            self.index.lock().phones.values().flat_map(JournalSummary::talking).cloned().collect();
         users.into_iter().collect()
     }
 
@@ -169,9 +170,9 @@ impl CallFeed {
         {
             return;
         }
-        let outline = record
-            .as_ref()
-            .and_then(|record| Some(Outline { version: record.version, ..part_of::<Journal, Outline>(record).ok()? }));
+        let outline = record.as_ref().and_then(|record| {
+            Some(JournalSummary { version: record.version, ..part_of::<Journal, JournalSummary>(record).ok()? })
+        });
         let (before, now) = (self.index.lock().replace(key, outline.clone()), outline.unwrap_or_default());
         if self.events.receiver_count() == 0 {
             return;
@@ -188,7 +189,12 @@ impl CallFeed {
 }
 
 /// `ended`: the calls that were added to the list in between. The site's privacy may have masked or deleted them.
-fn events_between(before: &Outline, now: &Outline, mut ended: Vec<PhoneCall>, now_ms: u64) -> Vec<CallEvent> {
+fn events_between(
+    before: &JournalSummary,
+    now: &JournalSummary,
+    mut ended: Vec<PhoneCall>,
+    now_ms: u64,
+) -> Vec<CallEvent> {
     for gone in before.open.iter().map(|open| &open.call).filter(|call| now.call(&call.id).is_none()) {
         match ended.iter_mut().find(|call| call.id == gone.id) {
             Some(call) => (call.number, call.name) = (gone.number.clone(), gone.name.clone()),

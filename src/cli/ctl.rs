@@ -170,7 +170,7 @@ impl Ctl {
                 let (own, pair) =
                     (read::<NodeView>(node.clone())?, cluster.clone().map(read::<ClusterView>).transpose()?);
                 if self.json {
-                    let health = Verdict::of(&own, pair.as_ref());
+                    let health = Verdict::new(&own, pair.as_ref());
                     return print_json(out, &json!({ "node": node, "cluster": cluster, "health": health }));
                 }
                 table::status(out, &own, pair.as_ref())?;

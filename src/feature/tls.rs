@@ -32,7 +32,7 @@ impl Engines {
         Ok(Self { plain, mutual })
     }
 
-    pub(crate) fn of(&self, security: config::Security) -> Option<Arc<dyn TlsEngine>> {
+    pub(crate) fn for_security(&self, security: config::Security) -> Option<Arc<dyn TlsEngine>> {
         match security {
             config::Security::Tcp => None,
             config::Security::Tls => self.plain.clone().map(shared),

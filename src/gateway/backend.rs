@@ -161,7 +161,7 @@ impl Backend for NodeBackend {
         alerts.extend(alone::alert(node));
         alerts.extend(node.pair.iter().flat_map(revert_troubles::revert_troubles));
         alerts.extend(history::alert(node));
-        alerts.extend(self.certificates.expiries().into_iter().filter_map(TroubleView::of_expiry));
+        alerts.extend(self.certificates.expiries().into_iter().filter_map(TroubleView::for_expiry));
         alerts.extend(node.pair.iter().flat_map(clocks::troubles));
         alerts.extend(centre_alerts(node).chain(attempts::alerts(node)));
         for feature in self.features.iter() {

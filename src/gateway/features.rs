@@ -3,7 +3,6 @@
 use std::any::{Any, TypeId};
 use std::sync::Arc;
 
-use super::membership::Membership;
 use crate::accounts::Accounts;
 use crate::backup::Backups;
 use crate::feature::{Context, Feature};
@@ -11,7 +10,7 @@ use crate::mail::Mail;
 use crate::phone_check::PhoneCheck;
 use crate::phone_page::{InnerFrontEnd, PhoneChoices};
 use crate::presence::feature::Presence;
-use crate::settings::Settings;
+use crate::settings::{NodeSettings, Settings};
 use crate::setup::feature::Setup;
 use crate::teams::Teams;
 use crate::trunk::feature::{Listeners, Trunk};
@@ -27,7 +26,9 @@ pub(super) struct Prepared<'a> {
     pub users_file: Arc<DirectoryWatch>,
     pub inner_front_end: InnerFrontEnd,
     pub trunk_listeners: Option<&'a Listeners>,
-    pub membership: &'a Membership,
+    /// `None`: the node has no configuration file.
+    pub settings: Option<Arc<NodeSettings>>,
+    pub may_serve_alone: bool,
 }
 
 /// The running features. Those with a field of their own take part in a stop, a drain or a method of `Backend`.
@@ -46,20 +47,19 @@ pub(super) struct Features {
 
 impl Features {
     pub fn new(context: &Context<'_>, prepared: Prepared<'_>) -> Self {
-        let Prepared { user_list, users_file, inner_front_end, trunk_listeners, membership } = prepared;
+        let Prepared { user_list, users_file, inner_front_end, trunk_listeners, settings, may_serve_alone } = prepared;
         let mut all = List::default();
         let users = all.add(Users::new(context, user_list, users_file));
         let accounts = all.add(Accounts::new(context, &users.list));
         let phone_check = all.add(PhoneCheck::new(context, &users.list));
         let setup = all.add(Setup::new(context));
-        let settings = all.add(Settings::new(context, membership.settings.clone(), &users.list, &phone_check));
+        let settings = all.add(Settings::new(context, settings, &users.list, &phone_check));
         let phone_page = all.add(PhoneChoices::new(context, &users, &accounts, inner_front_end));
         let backups = all.add(Backups::new(context, &users, &accounts, &settings));
         let presence = all.add_if_on(Presence::new(context));
-        let trunk =
-            all.add_if_on(trunk_listeners.map(|listeners| {
-                Trunk::new(context, listeners, phone_page.phones.clone(), membership.may_serve_alone())
-            }));
+        let trunk = all.add_if_on(
+            trunk_listeners.map(|listeners| Trunk::new(context, listeners, phone_page.phones.clone(), may_serve_alone)),
+        );
         all.add(WatchedCalls::new(context));
         all.add(Webhooks::new(context));
         all.add_if_on(Teams::new(context));

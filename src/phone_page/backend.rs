@@ -14,7 +14,7 @@ use tokio::sync::{oneshot, watch};
 
 use self::listing::{ListedPhone, Listing};
 use self::question::Question;
-use super::{Phones, USER_AGENT};
+use super::{PhonePage, USER_AGENT};
 use crate::actor::link::phone_probe::{PhoneProbe, Registered};
 use crate::actor::node::links::LinkMail;
 use crate::actor::node::recent_attempts::Attempt;
@@ -38,7 +38,7 @@ use crate::users::active_directory::{LogOn, NotSignedIn, Person, Refusal};
 /// Phones of one person that are asked whether they are registered.
 const PROBED_MAX: usize = 16;
 
-impl Phones {
+impl PhonePage {
     pub(super) async fn choose_phone(&self, user: String, choice: Choice) -> Result<Done, PhoneError> {
         let not_yours = || PhoneProblem::NotYourPhone.refused();
         let user_list = self.node.rules.load().directory.clone();
@@ -60,7 +60,7 @@ impl Phones {
     }
 }
 
-impl PhoneBackend for Phones {
+impl PhoneBackend for PhonePage {
     fn check_domain_account(
         &self,
         name: String,
@@ -224,7 +224,7 @@ struct Controlled {
     appearance: Appearance,
 }
 
-impl Phones {
+impl PhonePage {
     /// Whether another person is signed in at this phone. Reads every session.
     async fn is_taken(&self, user: &str, appearance: &Appearance, listing: Listing) -> bool {
         let (records, user, wanted) = (self.node.records.clone(), user.to_owned(), appearance.clone());

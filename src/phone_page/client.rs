@@ -15,7 +15,7 @@ use tokio::sync::{Notify, OnceCell, watch};
 use tokio::time::{Instant, sleep, timeout};
 use tracing::debug;
 
-use super::Phones;
+use super::PhonePage;
 use super::recent::SAME_END_MS;
 use super::view::other_party;
 use crate::admin::{Done, OrderError, PhoneError, PhoneProblem, PhoneStatus, PhoneView};
@@ -41,7 +41,7 @@ type SharedResult = Arc<OnceCell<Result<Done, OrderError>>>;
 
 pub(super) struct PhoneClient {
     pub user: String,
-    phones: Weak<Phones>,
+    phones: Weak<PhonePage>,
     published: watch::Sender<Arc<PhoneView>>,
     state: Mutex<State>,
     /// Something has changed on which the session depends.
@@ -89,7 +89,7 @@ impl State {
 }
 
 impl PhoneClient {
-    pub fn new(user: &str, phones: Weak<Phones>) -> Arc<Self> {
+    pub fn new(user: &str, phones: Weak<PhonePage>) -> Arc<Self> {
         Arc::new(Self {
             user: user.to_owned(),
             phones,
@@ -141,9 +141,9 @@ impl PhoneClient {
         self.check_phone();
     }
 
-    /// As [`Phones::own_phone`], while the person is signed in or a program dials. The first page may be faster than its
+    /// As [`PhonePage::own_phone`], while the person is signed in or a program dials. The first page may be faster than its
     /// sign-in's record.
-    fn phone_to_control(&self, phones: &Phones) -> Result<Appearance, (PhoneStatus, Option<PhoneProblem>)> {
+    fn phone_to_control(&self, phones: &PhonePage) -> Result<Appearance, (PhoneStatus, Option<PhoneProblem>)> {
         let is_lent = self.state(|state| state.lent_until > Some(Instant::now()));
         match is_lent || phones.is_signed_in(&self.user, &phones.record(&self.user)) {
             true => phones.own_phone(&self.user),
@@ -230,7 +230,7 @@ impl PhoneClient {
         }
     }
 
-    async fn sign_in(&self, phones: &Phones, appearance: &Appearance) -> Result<RccUser, SignInError> {
+    async fn sign_in(&self, phones: &PhonePage, appearance: &Appearance) -> Result<RccUser, SignInError> {
         let session = phones.session(&appearance.sip, &appearance.line);
         let chosen = phones.record(&self.user).chosen;
         let signed_in = session.sign_in().await;

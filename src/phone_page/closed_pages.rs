@@ -8,7 +8,7 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep, timeout};
 use tracing::warn;
 
-use super::Phones;
+use super::PhonePage;
 use crate::actor::personal_phone::{PREFIX, key};
 use crate::admin::AccountStore;
 use crate::machine::personal_phone::PersonalPhone;
@@ -23,7 +23,7 @@ const ACCOUNTS_DELAY_FACTOR: u32 = 20;
 const RIGHTS_EVERY: Duration = Duration::from_millis(250);
 const EXPIRE_KEYS_EVERY: Duration = Duration::from_secs(3_600);
 
-impl Phones {
+impl PhonePage {
     /// Records have changed; `None`: any of them.
     pub(super) fn changed(&self, key: Option<&str>) {
         let clients = self.clients();

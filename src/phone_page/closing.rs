@@ -1,8 +1,8 @@
 //! Stops the clients of the phone page while the process continues.
 
-use super::Phones;
+use super::PhonePage;
 
-impl Phones {
+impl PhonePage {
     /// Ends the event stream of each open page and program, which then connects again.
     pub(crate) fn close(&self) {
         self.is_closed.send_replace(true);

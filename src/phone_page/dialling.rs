@@ -12,7 +12,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use super::Phones;
+use super::PhonePage;
 use super::client::PhoneClient;
 use super::orders::checked;
 use crate::actor::personal_phone;
@@ -77,7 +77,7 @@ impl UsedKeys {
     }
 }
 
-impl Phones {
+impl PhonePage {
     /// `id`: that of the order, which stands in for a missing key while the nodes repeat it.
     pub(super) async fn dial(
         &self,

@@ -4,12 +4,12 @@ use futures_util::StreamExt;
 use futures_util::stream::{BoxStream, unfold};
 use tokio::sync::broadcast::error::RecvError;
 
-use super::Phones;
+use super::PhonePage;
 use crate::actor::personal_phone::key;
 use crate::calls::Stage;
 use crate::machine::directory::user_hash;
 
-impl Phones {
+impl PhonePage {
     /// Updates the recent calls of a person's pages when a call ends.
     pub(super) async fn follow_calls(&self) {
         let mut events = self.node.call_feed.subscribe();

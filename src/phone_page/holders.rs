@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use tracing::{info, warn};
 
-use super::{Phones, now_ms};
+use super::{PhonePage, now_ms};
 use crate::accounts::domain_sign_ins::{Check, Review};
 use crate::actor::personal_phone::key;
 use crate::admin::{AccountStore, PhoneBackend, PhoneError};
@@ -28,7 +28,7 @@ fn accounts_of(phone: &PersonalPhone) -> impl Iterator<Item = &str> {
     holders_of(phone).chain(phone.set_aside().iter().map(|belongings| belongings.id.as_str()))
 }
 
-impl Phones {
+impl PhonePage {
     /// The address at which this person has a phone.
     pub(super) fn user_of(&self, person: &Person) -> Option<String> {
         person.addresses().find(|user| self.has_phone(user) && self.is_address_of(user, &person.account.id))

@@ -16,7 +16,7 @@ use tokio::sync::watch;
 use tokio::time::sleep;
 use tracing::info;
 
-use super::Phones;
+use super::PhonePage;
 use crate::admin::NodeTime;
 use crate::id::Moment;
 use crate::store::{Incarnation, job};
@@ -39,7 +39,7 @@ pub(super) enum Location {
     At(String),
 }
 
-pub(super) struct Home {
+pub(super) struct ClientOwner {
     pub location: watch::Sender<Location>,
     /// Names this node's clock.
     pub clock: u32,
@@ -68,7 +68,7 @@ impl Times {
     }
 }
 
-impl Home {
+impl ClientOwner {
     pub fn new() -> Self {
         // Err: the kernel provides no random numbers. Then no person can sign in either.
         Self {
@@ -107,7 +107,7 @@ impl Home {
     }
 }
 
-impl Phones {
+impl PhonePage {
     /// A recent time of the home node, never a future one. `None`: no command can be carried out through this node.
     pub(super) fn home_time(&self) -> Option<NodeTime> {
         let now = self.node.clock.now();
@@ -127,7 +127,7 @@ impl Phones {
         (oldest.incarnation < self.node.records.incarnation()).then(|| (oldest.incarnation, oldest.node.to_string()))
     }
 
-    /// Keeps [`Home::place`] up to date, and the views while the clients run on another node.
+    /// Keeps [`ClientOwner::place`] up to date, and the views while the clients run on another node.
     pub(super) async fn follow_home(&self) -> Infallible {
         loop {
             let older = self.older_node();

@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use tokio::sync::{Notify, watch};
 use tokio::time::{sleep, timeout};
 
-use super::Phones;
+use super::PhonePage;
 use super::peer::{PeerError, Request};
 use crate::admin::{NodeTime, PhoneView};
 
@@ -86,7 +86,7 @@ impl Mirror {
     }
 }
 
-impl Phones {
+impl PhonePage {
     /// The home node's answer to [`Request::Changes`].
     pub(super) async fn changes(&self, since: Option<Cursor>, may_wait: bool) -> Result<Changes, PeerError> {
         let clock = self.home.clock;

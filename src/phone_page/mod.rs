@@ -33,7 +33,7 @@ use tokio::task::AbortHandle;
 use tracing::warn;
 
 use self::client::PhoneClient;
-use self::home::Home;
+use self::home::ClientOwner;
 pub(super) use self::inner::InnerFrontEnd;
 use self::mirror::Mirror;
 use crate::accounts::Accounts;
@@ -69,7 +69,7 @@ const SESSION_S: u32 = 600;
 /// The feature. It also runs while the page is off, because the sessions of Lync follow the phones that people chose.
 pub(crate) struct PhoneChoices {
     /// `None`: the phone page is off.
-    pub phones: Option<Arc<Phones>>,
+    pub phones: Option<Arc<PhonePage>>,
     node: Arc<Node>,
     review_interval: Duration,
 }
@@ -82,7 +82,7 @@ impl Feature for PhoneChoices {
 
 impl PhoneChoices {
     pub fn new(context: &Context<'_>, users: &Users, accounts: &Accounts, inner: InnerFrontEnd) -> Self {
-        let phones = Phones::new(context, users, accounts, inner);
+        let phones = PhonePage::new(context, users, accounts, inner);
         Self { phones, node: context.node.clone(), review_interval: accounts.review_interval }
     }
 
@@ -105,7 +105,7 @@ impl PhoneChoices {
     }
 }
 
-pub(super) struct Phones {
+pub(super) struct PhonePage {
     node: Arc<Node>,
     threads: WorkerThreads,
     users: Arc<UserList>,
@@ -115,7 +115,7 @@ pub(super) struct Phones {
     domain: Option<Arc<DomainSignIns>>,
     /// By the key of the person's record.
     clients: Mutex<HashMap<String, Running>>,
-    home: Arc<Home>,
+    home: Arc<ClientOwner>,
     mirror: Mirror,
     /// Runs the requests of the other node.
     runtime: Handle,
@@ -148,7 +148,7 @@ fn not_stored(reason: impl ToString) -> PhoneError {
     PhoneProblem::NotStored.failed_with(&reason.to_string())
 }
 
-impl Phones {
+impl PhonePage {
     /// `None`: the phone page is off.
     fn new(context: &Context<'_>, users: &Users, accounts: &Accounts, inner: InnerFrontEnd) -> Option<Arc<Self>> {
         let Context { config, node, threads, .. } = *context;
@@ -167,7 +167,7 @@ impl Phones {
             accounts: accounts.local.clone(),
             domain: accounts.domain.as_ref().map(|domain| domain.sign_ins.clone()),
             clients: Mutex::default(),
-            home: Arc::new(Home::new()),
+            home: Arc::new(ClientOwner::new()),
             mirror: Mirror::default(),
             runtime: Handle::current(),
             itself: itself.clone(),

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use tokio::time::{sleep, timeout};
 
-use super::Phones;
+use super::PhonePage;
 use super::client::PhoneClient;
 use super::home::Location;
 use super::peer::{PeerError, Request};
@@ -31,7 +31,7 @@ pub(super) fn checked(text: &str) -> Result<&str, PhoneError> {
     }
 }
 
-impl Phones {
+impl PhonePage {
     /// Carries out an order that this node has received.
     pub(super) async fn order_anywhere(&self, user: &str, mut order: PhoneOrder) -> Result<Done, OrderError> {
         if order.deadline.is_some() {

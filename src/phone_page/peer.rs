@@ -7,7 +7,7 @@ use futures_util::future::BoxFuture;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-use super::Phones;
+use super::PhonePage;
 use super::mirror::Cursor;
 use crate::admin::{OrderError, PhoneOrder};
 use crate::feature::peers::is_unknown_request;
@@ -56,7 +56,7 @@ fn encoded<T: Serialize>(reply: Result<T, PeerError>) -> Vec<u8> {
 }
 
 /// Answers a request of the other node. `phones`: `None` if the phone page is off.
-pub(crate) fn answer(phones: Option<Arc<Phones>>, message: &[u8]) -> BoxFuture<'static, Vec<u8>> {
+pub(crate) fn answer(phones: Option<Arc<PhonePage>>, message: &[u8]) -> BoxFuture<'static, Vec<u8>> {
     let (Some(phones), Ok(Envelope { phone_page })) = (phones, serde_json::from_slice(message)) else {
         return Box::pin(async { encoded::<()>(Err(PeerError::NotSupported)) });
     };
@@ -75,7 +75,7 @@ pub(crate) fn answer(phones: Option<Arc<Phones>>, message: &[u8]) -> BoxFuture<'
     Box::pin(async { answering.await.unwrap_or_default() })
 }
 
-impl Phones {
+impl PhonePage {
     pub(super) async fn ask<T: DeserializeOwned>(&self, node: &str, request: Request) -> Result<T, PeerError> {
         let pair = self.node.pair.as_ref().ok_or(PeerError::NotSupported)?;
         let time_max = if matches!(request, Request::Order { .. }) { ORDER_TIMEOUT } else { READ_TIMEOUT };

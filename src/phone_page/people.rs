@@ -5,7 +5,7 @@ use std::convert::Infallible;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
-use super::Phones;
+use super::PhonePage;
 use crate::actor::personal_phone::key;
 use crate::admin::{ColleagueView, PeopleChanges, PeopleView, PhoneError, PhoneProblem, PhoneState};
 use crate::machine::directory::user_hash;
@@ -28,7 +28,7 @@ struct Lists {
 }
 
 impl Lists {
-    fn make(&mut self, phones: &Phones, user: &str, book: &PhoneBook) {
+    fn make(&mut self, phones: &PhonePage, user: &str, book: &PhoneBook) {
         let row = |id, name, number| ColleagueView { id, name, number, state: PhoneState::Unknown };
         for id in phones.record(user).favourites {
             let contact = book.contact_of(&id).or_else(|| book.contact_of(&phones.shown_number(user, &id)?));
@@ -47,7 +47,7 @@ impl Lists {
         }
     }
 
-    fn changes(&mut self, phones: &Phones, user: &str) -> Option<PeopleView> {
+    fn changes(&mut self, phones: &PhonePage, user: &str) -> Option<PeopleView> {
         let book = phones.users.phone_book_at_hand();
         let version = phones.node.records.store().read(&key(user)).map(|record| record.version);
         let mut has_changed = version != self.version || !self.book.ptr_eq(&Arc::downgrade(&book));
@@ -56,14 +56,14 @@ impl Lists {
             self.make(phones, user, &book);
         }
         for (row, user) in self.view.favourites.iter_mut().chain(&mut self.view.colleagues).zip(&self.users) {
-            let state = phones.states.of(*user);
+            let state = phones.states.state_of(*user);
             has_changed |= std::mem::replace(&mut row.state, state) != state;
         }
         has_changed.then(|| self.view.clone())
     }
 }
 
-impl Phones {
+impl PhonePage {
     pub(super) fn people_of(&self, user: &str) -> PeopleChanges {
         let (itself, user, mut lists) = (self.itself.clone(), user.to_owned(), Lists::default());
         Box::new(move || lists.changes(&*itself.upgrade()?, &user))

@@ -23,7 +23,7 @@ use crate::admin::http::Caller;
 use crate::admin::page;
 use crate::admin::server::listener::serve;
 use crate::admin::server::{AdminServer, RELOAD_EVERY, StartError, bind, engine};
-use crate::config::{LastGood, PhonePage};
+use crate::config::{self, LastGood};
 use crate::machine::alone::LAST_RESORT;
 use crate::settings::Settings;
 use crate::transport::{Listener, TlsError};
@@ -54,7 +54,11 @@ async fn note_visitor(
 
 impl AdminServer {
     /// Replaces the listeners of the phone page. Returns when all are bound.
-    pub async fn serve_phone_page(&mut self, config: &PhonePage, copies: Option<LastGood>) -> Result<(), StartError> {
+    pub async fn serve_phone_page(
+        &mut self,
+        config: &config::PhonePage,
+        copies: Option<LastGood>,
+    ) -> Result<(), StartError> {
         self.phone_addresses.clear();
         *self.slot.page_troubles.lock() = None;
         if let Some(stop) = self.phone_stop.take() {

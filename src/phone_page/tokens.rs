@@ -1,6 +1,6 @@
 //! Stores the tokens of programs: those of the site in one record, and a person's own in the person's record.
 
-use super::{Phones, not_stored};
+use super::{PhonePage, not_stored};
 use crate::actor::personal_phone::key;
 use crate::admin::{NotDone, PhoneError, TokensChange};
 use crate::clock::now_ms;
@@ -16,7 +16,7 @@ impl RecordBody for Tokens {
     const KEYS: &'static [&'static str] = &["/id"];
 }
 
-impl Phones {
+impl PhonePage {
     /// `None`: those of the site.
     pub(super) fn tokens_of(&self, user: Option<&str>) -> Result<Tokens, NotDone> {
         if let Some(user) = user {

@@ -1,6 +1,6 @@
 //! The content of a person's pages.
 
-use super::{Phones, recent};
+use super::{PhonePage, recent};
 use crate::admin::{CallFailure, FailedCallView, MissedCallView, PhoneCallState, PhoneCallView, PhoneView};
 use crate::client::{Call, Phase};
 use crate::csta::DeviceRef;
@@ -37,7 +37,7 @@ pub(super) fn other_party(call: &Call) -> &str {
     party.or_else(|| DeviceRef::as_device(named)).unwrap_or_default()
 }
 
-impl Phones {
+impl PhonePage {
     /// The part of the view that needs no session.
     pub(super) fn stored_view(&self, user: &str, record: &PersonalPhone) -> PhoneView {
         let missed = |call: &MissedCall| MissedCallView {

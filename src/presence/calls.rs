@@ -24,7 +24,7 @@ fn has_client(key: &str) -> bool {
 
 /// The members of a session that show the state of its phone.
 #[derive(Deserialize)]
-struct Outline {
+struct SessionCalls {
     appearance: Appearance,
     monitors: Vec<IgnoredAny>,
     is_out_of_service: bool,
@@ -53,7 +53,7 @@ pub struct SignedIn {
     pub is_on_phone: Option<bool>,
 }
 
-impl Outline {
+impl SessionCalls {
     fn signed_in(self) -> SignedIn {
         let is_monitored = !self.is_out_of_service && !self.monitors.is_empty();
         let is_call = |call: &Call| !matches!(call.local, LocalState::Alerting | LocalState::Null);
@@ -77,7 +77,7 @@ impl Calls {
         let mut changed: Vec<Arc<str>> = std::mem::take(&mut self.people).into_keys().collect();
         self.sessions.clear();
         for record in records.store().scan(SESSIONS).into_iter().filter(|record| has_client(&record.key)) {
-            if let Ok(outline) = part_of::<Session, Outline>(&record) {
+            if let Ok(outline) = part_of::<Session, SessionCalls>(&record) {
                 changed.extend(self.set(&record.key, Some(outline.signed_in())));
             }
         }
@@ -90,7 +90,7 @@ impl Calls {
     pub(super) fn noticed(&mut self, changed: &Changed, records: &Records) -> Vec<Arc<str>> {
         match changed {
             Changed::Put(key) if has_client(key) => {
-                let outline = records.store().read(key).map(|record| part_of::<Session, Outline>(&record));
+                let outline = records.store().read(key).map(|record| part_of::<Session, SessionCalls>(&record));
                 match outline {
                     Some(Ok(outline)) => self.set(key, Some(outline.signed_in())),
                     Some(Err(_)) => Vec::new(),

@@ -10,7 +10,7 @@ pub(crate) const LIST: &[Metric] = &[
         name: "lyncpin_presence_people",
         kind: Gauge,
         help: "People whose presence this node synchronises.",
-        samples: |scrape| of_presence(scrape, |presence| vec![Sample::of(presence.people as u64)]),
+        samples: |scrape| of_presence(scrape, |presence| vec![Sample::new(presence.people as u64)]),
     },
     Metric {
         name: "lyncpin_presence_pool_up",

@@ -23,7 +23,7 @@ pub(crate) struct Credentials {
 
 impl Credentials {
     /// `None`: the administrator provides the certificates.
-    pub fn of(config: &Config) -> Option<Self> {
+    pub fn from_config(config: &Config) -> Option<Self> {
         PairFolder::of(config).map(|folder| Self { folder })
     }
 

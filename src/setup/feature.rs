@@ -74,7 +74,7 @@ impl Setup {
     fn credentials(&self) -> Result<Credentials, NotDone> {
         let by_files =
             || refused("this node was set up by files, so further machines are too: see docs/install/by-files.md");
-        Credentials::of(&self.config).ok_or_else(by_files)
+        Credentials::from_config(&self.config).ok_or_else(by_files)
     }
 
     fn records(&self) -> Result<&Records, NotDone> {

@@ -52,7 +52,7 @@ pub(crate) struct Renewal {
 impl Renewal {
     /// `None`: the administrator provides the certificates.
     pub fn new(config: &Config, pair: Option<&ClusterNode>, certificates: &Arc<Certificates>) -> Option<Self> {
-        let (pair, credentials) = (pair?.clone(), Credentials::of(config)?);
+        let (pair, credentials) = (pair?.clone(), Credentials::from_config(config)?);
         let page_names = (!config.is_witness()).then(|| page_names(config, &pair.own_address().to_string()));
         Some(Self {
             pair,

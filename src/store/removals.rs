@@ -40,7 +40,7 @@ fn key_of(hash: u64) -> Arc<str> {
 
 impl Removals {
     /// From the records with [`PREFIX`] of a store or of a backup.
-    pub fn of(records: &[Record]) -> Result<Self, Unreadable> {
+    pub fn from_records(records: &[Record]) -> Result<Self, Unreadable> {
         let mut all = Self::default();
         for record in records {
             all.0.extend(part_of::<Bucket, Bucket>(record)?.removed);
@@ -103,7 +103,7 @@ mod tests {
     }
 
     fn removals(records: &Records) -> Removals {
-        Removals::of(&records.store().scan(PREFIX)).unwrap()
+        Removals::from_records(&records.store().scan(PREFIX)).unwrap()
     }
 
     #[tokio::test]

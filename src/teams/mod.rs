@@ -49,7 +49,7 @@ impl Feature for Teams {
             remedy: "upload a new one to Entra ID, then replace cert and key in [teams]".to_owned(),
             ..alert
         };
-        self.expiry().and_then(TroubleView::of_expiry).map(reworded).into_iter().collect()
+        self.expiry().and_then(TroubleView::for_expiry).map(reworded).into_iter().collect()
     }
 
     fn measure(&self, figures: &mut Figures) {

@@ -16,7 +16,7 @@ use crate::feature::start_error::StartError;
 use crate::feature::tls::Engines;
 use crate::feature::{Context, Feature};
 use crate::machine::trunk::AnsweredInLync;
-use crate::phone_page::Phones;
+use crate::phone_page::PhonePage;
 use crate::supervision::spec::ChildSpec;
 use crate::transport::{ConnectOptions, Connector, KeptEngine, Listener};
 use crate::trunk::{self, Inheritance, Moved, Options, PeerState, connect, is_in_set_up};
@@ -65,7 +65,7 @@ impl Listeners {
         let engines = Engines::new(&trunk_settings, copies.filter(|_| config.trunk.cert.is_none()))?;
         let (mut listeners, mut ports) = (Vec::new(), [None, None]);
         for address in &trunk_settings.sip.listen {
-            let listener = listen(&trunk_settings, address, engines.of(address.security)).await?;
+            let listener = listen(&trunk_settings, address, engines.for_security(address.security)).await?;
             ports[usize::from(address.security.is_secure())].get_or_insert(listener.address().port());
             listeners.push(listener);
         }
@@ -141,7 +141,7 @@ impl Trunk {
     pub fn new(
         context: &Context<'_>,
         listeners: &Listeners,
-        phones: Option<Arc<Phones>>,
+        phones: Option<Arc<PhonePage>>,
         may_serve_alone: bool,
     ) -> Self {
         let Context { config, node, .. } = *context;

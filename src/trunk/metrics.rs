@@ -10,7 +10,7 @@ pub(crate) const LIST: &[Metric] = &[
         name: "lyncpin_trunk_calls",
         kind: Gauge,
         help: "Calls between Lync and the phone systems that this node handles.",
-        samples: |scrape| of_trunk(scrape, |trunk| vec![Sample::of(trunk.calls as u64)]),
+        samples: |scrape| of_trunk(scrape, |trunk| vec![Sample::new(trunk.calls as u64)]),
     },
     Metric {
         name: "lyncpin_trunk_peer_up",

@@ -1,7 +1,7 @@
 //! The metrics of the user list.
 
 use crate::admin::metrics::Kind::Gauge;
-use crate::admin::metrics::list::of_service;
+use crate::admin::metrics::list::service_sample;
 use crate::admin::metrics::{Metric, Sample};
 use crate::admin::view::ClusterView;
 use crate::alert_name::AlertName;
@@ -11,7 +11,9 @@ pub(crate) const LIST: &[Metric] = &[
         name: "lyncpin_users",
         kind: Gauge,
         help: "Users that may sign in here.",
-        samples: |scrape| of_service(scrape, |service| service.users.as_ref().map_or(0, |users| users.count as u64)),
+        samples: |scrape| {
+            service_sample(scrape, |service| service.users.as_ref().map_or(0, |users| users.count as u64))
+        },
     },
     Metric {
         name: "lyncpin_listed_users",
@@ -26,7 +28,7 @@ pub(crate) const LIST: &[Metric] = &[
         name: "lyncpin_listed_users_unused",
         kind: Gauge,
         help: "Entries that are faulty, or overruled by another source.",
-        samples: |scrape| scrape.figures.unused_entries.map(Sample::of).into_iter().collect(),
+        samples: |scrape| scrape.figures.unused_entries.map(Sample::new).into_iter().collect(),
     },
     Metric {
         name: "lyncpin_users_differ",
@@ -35,7 +37,7 @@ pub(crate) const LIST: &[Metric] = &[
         samples: |scrape| {
             let differ =
                 |cluster: &ClusterView| cluster.troubles.iter().any(|trouble| trouble.what == AlertName::UsersDiffer);
-            scrape.cluster.iter().map(|cluster| Sample::of(differ(cluster).into())).collect()
+            scrape.cluster.iter().map(|cluster| Sample::new(differ(cluster).into())).collect()
         },
     },
 ];

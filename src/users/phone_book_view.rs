@@ -65,7 +65,7 @@ impl Users {
     ) -> (Vec<DirectoryEntryView>, usize) {
         self.states.refresh(&self.node.records);
         let book = self.list.phone_book();
-        let state = |contact: &Contact| self.states.of(user_hash(&contact.sip));
+        let state = |contact: &Contact| self.states.state_of(user_hash(&contact.sip));
         let (found, total) = match order {
             Some(order) => {
                 let place = |contact: &Contact| order.place(key(contact, order.column, state));

@@ -124,7 +124,7 @@ impl PhoneStates {
     }
 
     /// The state at the last refresh. `user`: from [`user_hash`].
-    pub fn of(&self, user: Option<u64>) -> PhoneState {
+    pub fn state_of(&self, user: Option<u64>) -> PhoneState {
         let busiest = |user| self.states.read().range((user, 0)..=(user, u64::MAX)).map(|(_, state)| *state).max();
         user.and_then(busiest).unwrap_or_default()
     }

@@ -5,7 +5,7 @@ mod scheduler;
 
 use std::sync::Arc;
 
-use self::scheduler::{Keeper, watched_systems};
+use self::scheduler::{WatchScheduler, watched_systems};
 use crate::actor::node::Node;
 use crate::actor::record;
 use crate::feature::{Alerts, Context, Feature};
@@ -32,7 +32,7 @@ impl WatchedCalls {
     async fn run(self: Arc<Self>) {
         let feed = &self.node.call_feed;
         tokio::select! {
-            () = Keeper::run(self.node.clone(), self.alerts.clone(), self.systems.clone()) => {}
+            () = WatchScheduler::run(self.node.clone(), self.alerts.clone(), self.systems.clone()) => {}
             () = feed.follow() => {}
             never = feed.write_reports() => match never {},
             never = feed.keep_up(record::has_call) => match never {},

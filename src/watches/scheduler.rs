@@ -47,7 +47,7 @@ pub(super) fn watched_systems(config: &Config) -> Vec<Option<String>> {
 
 /// The members of a session's record that are read.
 #[derive(Deserialize)]
-struct Outline {
+struct WatchedSession {
     appearance: Appearance,
     monitors: Vec<IgnoredAny>,
     dialog: Client,
@@ -58,7 +58,7 @@ struct Client {
     user_agent: String,
 }
 
-pub(super) struct Keeper {
+pub(super) struct WatchScheduler {
     node: Arc<Node>,
     alerts: Arc<Alerts>,
     systems: Vec<Option<String>>,
@@ -72,28 +72,29 @@ pub(super) struct Keeper {
     choices: HashMap<String, Choice>,
 }
 
-impl Keeper {
+impl WatchScheduler {
     /// Runs until the store is closed.
     pub async fn run(node: Arc<Node>, alerts: Arc<Alerts>, systems: Vec<Option<String>>) {
         // Both sessions and the phones that people choose.
         let mut changes = node.records.follow("");
         let (watches, is_page, choices) = Default::default();
-        let keeper = Self { node, alerts, systems, watches, is_page, users: None, users_read_at: Moment(0), choices };
-        let mut keeper = keeper.aside(Self::read_sessions).await;
+        let scheduler =
+            Self { node, alerts, systems, watches, is_page, users: None, users_read_at: Moment(0), choices };
+        let mut scheduler = scheduler.run_blocking(Self::read_sessions).await;
         let mut rounds = interval(ROUND);
         rounds.set_missed_tick_behavior(MissedTickBehavior::Delay);
         loop {
             tokio::select! {
                 changed = changes.next() => match changed {
-                    Some(Changed::Put(key) | Changed::Deleted(key)) => keeper.read(&key),
-                    Some(Changed::All) => keeper = keeper.aside(Self::read_sessions).await,
+                    Some(Changed::Put(key) | Changed::Deleted(key)) => scheduler.read(&key),
+                    Some(Changed::All) => scheduler = scheduler.run_blocking(Self::read_sessions).await,
                     None => return,
                 },
                 _ = rounds.tick() => {
-                    if keeper.are_users_outdated() {
-                        keeper = keeper.aside(Self::read_users).await;
+                    if scheduler.are_users_outdated() {
+                        scheduler = scheduler.run_blocking(Self::read_users).await;
                     }
-                    keeper.act().await;
+                    scheduler.act().await;
                     rounds.reset();
                 }
             }
@@ -101,7 +102,7 @@ impl Keeper {
     }
 
     /// Works on another thread, because this one also serves users.
-    async fn aside(mut self, work: fn(&mut Self)) -> Self {
+    async fn run_blocking(mut self, work: fn(&mut Self)) -> Self {
         let working = runtime::run_blocking(move || {
             work(&mut self);
             self
@@ -129,7 +130,7 @@ impl Keeper {
         let Some(id) = key.strip_prefix(record::PREFIX).map(SessionId::new) else { return };
         let phone = match self.node.records.store().read(key) {
             Some(_) if self.is_page.get(&id) == Some(&false) => return,
-            Some(record) => part_of::<Session, Outline>(&record).ok().and_then(|session| {
+            Some(record) => part_of::<Session, WatchedSession>(&record).ok().and_then(|session| {
                 let is_page = is_phone_page(&session.dialog.user_agent);
                 self.is_page.insert(id.clone(), is_page);
                 (id.is_watch() || (is_page && !session.monitors.is_empty())).then_some(session.appearance)

@@ -63,7 +63,7 @@ impl Endpoint {
 
     /// Reads the files each time, so a corrected secret needs no restart.
     fn keys(&self) -> Result<Vec<SigningKey>, PostError> {
-        self.receiver.secrets().map(|(_, source)| Ok(SigningKey::of(&source.load()?)?)).collect()
+        self.receiver.secrets().map(|(_, source)| Ok(SigningKey::from_secret(&source.load()?)?)).collect()
     }
 
     fn client(&self) -> Result<Arc<HttpClient>, TlsError> {

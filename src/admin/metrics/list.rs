@@ -19,43 +19,43 @@ pub(crate) const LIST: &[Metric] = &[
         name: "lyncpin_up_seconds",
         kind: Gauge,
         help: "Time since this process started.",
-        samples: |scrape| vec![Sample::of(scrape.node.uptime_s)],
+        samples: |scrape| vec![Sample::new(scrape.node.uptime_s)],
     },
     Metric {
         name: "lyncpin_ready",
         kind: Gauge,
         help: "1 if this node accepts users. A witness does not report it.",
-        samples: |scrape| of_service(scrape, |_| u64::from(scrape.is_ready)),
+        samples: |scrape| service_sample(scrape, |_| u64::from(scrape.is_ready)),
     },
     Metric {
         name: "lyncpin_serves_alone",
         kind: Gauge,
         help: "1 if this node has no quorum and serves alone. It is not ready then.",
-        samples: |scrape| of_service(scrape, |service| u64::from(service.serves_alone)),
+        samples: |scrape| service_sample(scrape, |service| u64::from(service.serves_alone)),
     },
     Metric {
         name: "lyncpin_sessions",
         kind: Gauge,
         help: "Sessions of signed-in users that this node serves.",
-        samples: |scrape| of_service(scrape, |service| service.sessions as u64),
+        samples: |scrape| service_sample(scrape, |service| service.sessions as u64),
     },
     Metric {
         name: "lyncpin_calls",
         kind: Gauge,
         help: "Calls in this node's sessions. A call between two of them counts once.",
-        samples: |scrape| of_service(scrape, |service| service.calls as u64),
+        samples: |scrape| service_sample(scrape, |service| service.calls as u64),
     },
     Metric {
         name: "lyncpin_flows",
         kind: Gauge,
         help: "SIP connections.",
-        samples: |scrape| of_service(scrape, |service| service.flows as u64),
+        samples: |scrape| service_sample(scrape, |service| service.flows as u64),
     },
     Metric {
         name: "lyncpin_draining",
         kind: Gauge,
         help: "1 while this node is drained.",
-        samples: |scrape| of_service(scrape, |service| u64::from(service.is_draining)),
+        samples: |scrape| service_sample(scrape, |service| u64::from(service.is_draining)),
     },
     Metric {
         name: "lyncpin_input_broken",
@@ -73,13 +73,13 @@ pub(crate) const LIST: &[Metric] = &[
         name: "lyncpin_open_files",
         kind: Gauge,
         help: "File descriptors in use; each connection takes one.",
-        samples: |scrape| vec![Sample::of(scrape.figures.files.open)],
+        samples: |scrape| vec![Sample::new(scrape.figures.files.open)],
     },
     Metric {
         name: "lyncpin_open_files_max",
         kind: Gauge,
         help: "Limit of file descriptors.",
-        samples: |scrape| vec![Sample::of(scrape.figures.files.open_max)],
+        samples: |scrape| vec![Sample::new(scrape.figures.files.open_max)],
     },
     Metric {
         name: "lyncpin_sign_ins_total",
@@ -112,19 +112,19 @@ pub(crate) const LIST: &[Metric] = &[
         name: "lyncpin_events_total",
         kind: Counter,
         help: "Events of the phone system that were delivered to sessions.",
-        samples: |scrape| of_service(scrape, |_| scrape.figures.events),
+        samples: |scrape| service_sample(scrape, |_| scrape.figures.events),
     },
     Metric {
         name: "lyncpin_session_restarts_total",
         kind: Counter,
         help: "Sessions that crashed and were restarted from their records.",
-        samples: |scrape| of_service(scrape, |_| value(scrape, "session", "died")),
+        samples: |scrape| service_sample(scrape, |_| value(scrape, "session", "died")),
     },
     Metric {
         name: "lyncpin_sessions_parked_total",
         kind: Counter,
         help: "Inputs that crashed a session three times and are refused since.",
-        samples: |scrape| of_service(scrape, |_| value(scrape, "session", "parked")),
+        samples: |scrape| service_sample(scrape, |_| value(scrape, "session", "parked")),
     },
     Metric {
         name: "lyncpin_session_happenings_total",
@@ -153,14 +153,14 @@ pub(crate) const LIST: &[Metric] = &[
         name: "lyncpin_takeovers_total",
         kind: Counter,
         help: "Takeovers of a failed node's sessions by this node.",
-        samples: |scrape| of_service(scrape, |_| value(scrape, "takeover", "begun")),
+        samples: |scrape| service_sample(scrape, |_| value(scrape, "takeover", "begun")),
     },
     Metric {
         name: "lyncpin_takeover_last_seconds",
         kind: Gauge,
         help: "Duration of the last takeover, until every session had begun here. 0 if this process has had none.",
         samples: |scrape| {
-            let mut samples = of_service(scrape, |_| scrape.figures.takeover_last_ms);
+            let mut samples = service_sample(scrape, |_| scrape.figures.takeover_last_ms);
             samples.iter_mut().for_each(|sample| sample.value /= 1_000.0);
             samples
         },
@@ -223,7 +223,7 @@ pub(crate) const LIST: &[Metric] = &[
         name: "lyncpin_link_unreadable_total",
         kind: Counter,
         help: "Messages of phone systems that could not be read.",
-        samples: |scrape| of_service(scrape, |_| value(scrape, "cti", "unreadable")),
+        samples: |scrape| service_sample(scrape, |_| value(scrape, "cti", "unreadable")),
     },
     Metric {
         name: "lyncpin_link_outstanding",
@@ -238,13 +238,13 @@ pub(crate) const LIST: &[Metric] = &[
         name: "lyncpin_traces",
         kind: Gauge,
         help: "Traces that are running.",
-        samples: |scrape| of_service(scrape, |_| scrape.figures.traces),
+        samples: |scrape| service_sample(scrape, |_| scrape.figures.traces),
     },
     Metric {
         name: "lyncpin_trace_lost_total",
         kind: Counter,
         help: "Lines of traces, and copies for a HEP collector, that were dropped because they came too fast.",
-        samples: |scrape| of_service(scrape, |_| scrape.figures.trace_lost),
+        samples: |scrape| service_sample(scrape, |_| scrape.figures.trace_lost),
     },
     Metric {
         name: "lyncpin_quorum_changes_total",
@@ -292,7 +292,7 @@ pub(crate) const LIST: &[Metric] = &[
         name: "lyncpin_cluster_voters",
         kind: Gauge,
         help: "Voters in the cluster.",
-        samples: |scrape| scrape.cluster.iter().map(|cluster| Sample::of(cluster.nodes.len() as u64)).collect(),
+        samples: |scrape| scrape.cluster.iter().map(|cluster| Sample::new(cluster.nodes.len() as u64)).collect(),
     },
     Metric {
         name: "lyncpin_cluster_voters_connected",
@@ -301,14 +301,14 @@ pub(crate) const LIST: &[Metric] = &[
         samples: |scrape| {
             let answering =
                 |cluster: &ClusterView| cluster.nodes.iter().filter(|node| node.says.is_some()).count() as u64;
-            scrape.cluster.iter().map(|cluster| Sample::of(answering(cluster))).collect()
+            scrape.cluster.iter().map(|cluster| Sample::new(answering(cluster))).collect()
         },
     },
     Metric {
         name: "lyncpin_cluster_spare_failures",
         kind: Gauge,
         help: "Voters that may fail without loss of the quorum.",
-        samples: |scrape| scrape.cluster.iter().map(|cluster| Sample::of(cluster.spare_failures as u64)).collect(),
+        samples: |scrape| scrape.cluster.iter().map(|cluster| Sample::new(cluster.spare_failures as u64)).collect(),
     },
     Metric {
         name: "lyncpin_cluster_lag_entries",
@@ -337,12 +337,12 @@ const FLOW_ENDS: &[&str] =
     &["closed_by_peer", "closed_by_us", "malformed", "head_timeout", "write_timeout", "too_slow", "broken"];
 
 /// One sample of a node that serves users.
-pub(crate) fn of_service(scrape: &Scrape, value: impl Fn(&ServiceView) -> u64) -> Vec<Sample> {
-    scrape.node.service.iter().map(|service| Sample::of(value(service))).collect()
+pub(crate) fn service_sample(scrape: &Scrape, value: impl Fn(&ServiceView) -> u64) -> Vec<Sample> {
+    scrape.node.service.iter().map(|service| Sample::new(value(service))).collect()
 }
 
 fn of_voter(scrape: &Scrape, value: impl Fn(&VoterView) -> u64) -> Vec<Sample> {
-    scrape.node.voter.iter().map(|voter| Sample::of(value(voter))).collect()
+    scrape.node.voter.iter().map(|voter| Sample::new(value(voter))).collect()
 }
 
 /// The counters of a group. The `predefined` ones are reported as 0 before they first count.

@@ -53,13 +53,13 @@ pub(crate) struct Sample {
 }
 
 impl Sample {
-    pub fn of(value: u64) -> Self {
+    pub fn new(value: u64) -> Self {
         // Exact up to 2^53, as every sample of Prometheus is.
         Self { labels: Vec::new(), value: value as f64 }
     }
 
     pub fn labelled(label: &'static str, name: &str, value: u64) -> Self {
-        Self::of(value).and(label, name)
+        Self::new(value).and(label, name)
     }
 
     pub fn and(mut self, label: &'static str, name: &str) -> Self {

@@ -40,7 +40,7 @@ pub async fn guard(
     if let Some(refused) = too_fast(&state.rate_limit, sender(&state, from.ip(), request.headers())) {
         return refused;
     }
-    let Policy { access, audit } = policies.of(&request).unwrap_or(Policy::UNDECLARED);
+    let Policy { access, audit } = policies.find(&request).unwrap_or(Policy::UNDECLARED);
     let identity = match access {
         Access::Public | Access::SignIn => None,
         Access::Token(_) => return problem(StatusCode::FORBIDDEN, "tokens for a CRM have no role here"),

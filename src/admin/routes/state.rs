@@ -77,7 +77,7 @@ impl AdminState {
             remedy: "put a good certificate and its key in place; they are loaded within seconds".to_owned(),
         });
         let page = self.slot.page_troubles.lock().as_ref().map(|troubles| troubles()).unwrap_or_default();
-        let expiries = self.expiries().filter_map(TroubleView::of_expiry);
+        let expiries = self.expiries().filter_map(TroubleView::for_expiry);
         secret.into_iter().chain(certificate).chain(page).chain(expiries).collect()
     }
 }

@@ -54,7 +54,7 @@ pub(crate) struct Policies(HashMap<String, HashMap<Method, Policy>>);
 
 impl Policies {
     /// The router answers HEAD with the handler of GET, so HEAD has its policy.
-    pub fn of(&self, request: &Request) -> Option<Policy> {
+    pub fn find(&self, request: &Request) -> Option<Policy> {
         let path = request.extensions().get::<MatchedPath>()?.as_str();
         let method = if request.method() == Method::HEAD { &Method::GET } else { request.method() };
         self.0.get(path)?.get(method).copied()

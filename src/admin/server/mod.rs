@@ -94,7 +94,7 @@ impl AdminServer {
         let mut run_id = [0; 8];
         getrandom::fill(&mut run_id).map_err(|reason| StartError::Thread(io::Error::other(reason.to_string())))?;
         let journal = Arc::new(Journal::new(u64::from_le_bytes(run_id)));
-        let (slot, certificate) = (BackendSlot::of(backend), engine(config, copies, "admin")?);
+        let (slot, certificate) = (BackendSlot::new(backend), engine(config, copies, "admin")?);
         let reporter = Reporter::new(slot.clone(), journal.clone());
         let state = Arc::new(AdminState::new(api, slot.clone(), authenticator, journal.clone(), certificate.clone()));
         let (closing, closed) = watch::channel(false);

@@ -40,7 +40,7 @@ mod tests {
             SeenNode { id, name, role: "data".to_owned(), address: String::new(), lag: None, says }
         };
         let cluster = ClusterView { nodes: [1, 2, 3].map(node).into(), ..ClusterView::default() };
-        let verdict = Verdict::of(&NodeView::default(), Some(&cluster));
+        let verdict = Verdict::new(&NodeView::default(), Some(&cluster));
         verdict.problems.into_iter().map(|problem| problem.id).filter(|id| id.ends_with("/node2")).collect()
     }
 

@@ -136,7 +136,7 @@ fn a_certificate_warns_two_weeks_before_it_is_critical() {
     let mut cluster = pair();
     let expiries = [("admin", 15 * 86_400), ("phone_page", 3 * 86_400 - 1), ("sip", -1)];
     cluster.nodes[0].says.as_mut().unwrap().troubles =
-        expiries.into_iter().filter_map(TroubleView::of_expiry).collect();
+        expiries.into_iter().filter_map(TroubleView::for_expiry).collect();
     let expected = [
         "CRITICAL node1: the certificate of [sip] has expired",
         "WARNING node1: the certificate of [phone_page] expires within 3 days",

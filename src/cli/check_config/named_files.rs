@@ -217,7 +217,7 @@ fn secrets(config: &Config) -> Vec<Problem> {
             SecretSource::Environment(_) => format!("{name}_env"),
         };
         problems.extend(match source.load() {
-            Ok(secret) if name.starts_with("webhooks.") => SigningKey::of(&secret).err().map(|error| {
+            Ok(secret) if name.starts_with("webhooks.") => SigningKey::from_secret(&secret).err().map(|error| {
                 let problem = Problem::fault("secret_unfit", key).allowed(error.to_string());
                 problem.remedy("generate one on the admin page, or with `echo whsec_$(openssl rand -base64 32)`")
             }),

@@ -59,7 +59,7 @@ impl Check {
 fn ask(call: Call) -> Result<Verdict, Failed> {
     let node = read(call.get("/api/v1/node")?)?;
     let cluster = call.get_if_any("/api/v1/cluster")?.map(read::<ClusterView>).transpose()?;
-    Ok(Verdict::of(&node, cluster.as_ref()))
+    Ok(Verdict::new(&node, cluster.as_ref()))
 }
 
 fn report(verdict: &Verdict, out: &mut impl Write) -> io::Result<()> {

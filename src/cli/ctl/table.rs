@@ -36,7 +36,7 @@ fn version(node: &NodeView) -> String {
 }
 
 pub fn status(out: &mut impl Write, node: &NodeView, cluster: Option<&ClusterView>) -> io::Result<()> {
-    let verdict = Verdict::of(node, cluster);
+    let verdict = Verdict::new(node, cluster);
     writeln!(out, "{}: {}\n{}\n", verdict.level.label(), printable(&verdict.headline), verdict.says)?;
     let Some(cluster) = cluster else {
         let is = if node.service.as_ref().is_some_and(|service| service.is_starting) { "starts" } else { "is alone" };

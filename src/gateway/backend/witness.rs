@@ -79,7 +79,7 @@ impl Backend for WitnessBackend {
         alerts.extend(self.renewal.iter().filter_map(Renewal::alert));
         alerts.extend(revert_troubles(&self.pair));
         alerts.extend(full_disk(&self.data_dir));
-        alerts.extend(self.certificates.expiries().into_iter().filter_map(TroubleView::of_expiry));
+        alerts.extend(self.certificates.expiries().into_iter().filter_map(TroubleView::for_expiry));
         alerts.extend(super::clocks::troubles(&self.pair));
         NodeView { troubles: alerts, ..node_view(&self.pair.name(), self.started_at, Some(&self.pair), None) }
     }

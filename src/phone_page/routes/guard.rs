@@ -27,7 +27,7 @@ pub(super) async fn guard(
     mut request: Request,
     next: Next,
 ) -> Response {
-    let access = policies.of(&request).map(|policy| policy.access);
+    let access = policies.find(&request).map(|policy| policy.access);
     if let Some(Access::Role(least)) = access
         && least > Role::User
     {

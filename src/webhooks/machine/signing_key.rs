@@ -12,7 +12,7 @@ pub(crate) struct MalformedSecret;
 pub(crate) struct SigningKey(hmac::Key);
 
 impl SigningKey {
-    pub fn of(secret: &Secret) -> Result<Self, MalformedSecret> {
+    pub fn from_secret(secret: &Secret) -> Result<Self, MalformedSecret> {
         let bytes = secret.reveal().trim().strip_prefix("whsec_").and_then(|text| BASE64_STANDARD.decode(text).ok());
         let bytes = bytes.filter(|bytes| (24..=64).contains(&bytes.len())).ok_or(MalformedSecret)?;
         Ok(Self(hmac::Key::new(hmac::HMAC_SHA256, &bytes)))

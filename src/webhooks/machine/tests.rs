@@ -49,7 +49,7 @@ fn status(status: u16) -> impl Fn(&Event) -> Attempt {
 
 #[test]
 fn the_signature_uses_the_decoded_secret() {
-    let key = |text: &str| SigningKey::of(&Secret::new(text));
+    let key = |text: &str| SigningKey::from_secret(&Secret::new(text));
     let good = key("whsec_bHluY3Bpbi10ZXN0LXZlY3Rvci0zMi1ieXRlcy1rZXk=").unwrap();
     let signature = good.sign("msg_1", 1_800_000_000, r#"{"type":"call.ringing"}"#);
     assert_eq!(signature, "v1,Bttmj/tNRCnjGyNgZVtpnLCnYgLGrmjg8Ps3MbsuCi8=");

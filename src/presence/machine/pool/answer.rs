@@ -40,7 +40,7 @@ const RETRY_AFTER_S_MAX: u64 = 900;
 
 impl Verdict {
     /// `pool`: its host name, for the texts.
-    pub fn of(answer: &Message, pool: &str) -> Self {
+    pub fn new(answer: &Message, pool: &str) -> Self {
         let status = answer.status().unwrap_or(500);
         let cause = || match diagnosis(answer) {
             Some(reason) => format!("the pool answers {status}: {reason}"),
@@ -135,7 +135,7 @@ mod tests {
             (503, Some(("Retry-After", "99999")), later("the pool answers 503 Service Unavailable", Some(900_000))),
             (503, Some(("Retry-After", "soon")), later("the pool answers 503 Service Unavailable", None)),
         ] {
-            assert_eq!(Verdict::of(&answer(status, header), "pool01"), expected, "{status} {header:?}");
+            assert_eq!(Verdict::new(&answer(status, header), "pool01"), expected, "{status} {header:?}");
         }
     }
 
@@ -152,7 +152,7 @@ mod tests {
             ),
             (302, None, "RegistrarPool"),
         ] {
-            let text = match Verdict::of(&answer(status, header), "pool01") {
+            let text = match Verdict::new(&answer(status, header), "pool01") {
                 Verdict::NotTrusted { reason } | Verdict::Refused { reason } | Verdict::Elsewhere { reason, .. } => {
                     reason
                 }

@@ -224,7 +224,7 @@ impl FrontEnds {
     /// `Err`: the redirect is not followed.
     fn destination(&self, key: &str, answer: &Message) -> Result<(FrontEnd, Server), Verdict> {
         let Topology { address, other_pools, is_trusted } = &self.topology;
-        let unfollowed = || Verdict::of(answer, &self.settings.host);
+        let unfollowed = || Verdict::new(answer, &self.settings.host);
         let contact = answer.headers.contact().ok().flatten().ok_or_else(unfollowed)?;
         let server = server_of(&contact.uri, self.settings.is_secure);
         let refused = |reason: &str| Verdict::Refused { reason: format!("the pool redirects to {server}, {reason}") };

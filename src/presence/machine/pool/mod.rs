@@ -296,7 +296,7 @@ impl Pool {
 
     fn answered(&mut self, owner: &Owner, purpose: RequestKind, answer: &Message) {
         self.silence.answered();
-        let verdict = Verdict::of(answer, &self.connection.settings.host);
+        let verdict = Verdict::new(answer, &self.connection.settings.host);
         let is_redirect = purpose == RequestKind::Register && matches!(verdict, Verdict::Elsewhere { .. });
         match verdict {
             Verdict::NotTrusted { reason } => return self.leave_server(reason, NOT_TRUSTED),

@@ -235,7 +235,7 @@ impl Person {
     }
 
     pub fn answered(&mut self, purpose: RequestKind, answer: &Message, connection: &mut Connection) {
-        let verdict = match Verdict::of(answer, &connection.settings.host) {
+        let verdict = match Verdict::new(answer, &connection.settings.host) {
             // The answer to a REGISTER shows where the person is at home.
             Verdict::Elsewhere { reason, .. } if purpose != RequestKind::Register => Verdict::Lost { reason },
             verdict => verdict,

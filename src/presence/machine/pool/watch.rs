@@ -194,7 +194,7 @@ impl Watch {
         let Some(subscription) = self.subscriptions.get_mut(at) else { return };
         subscription.is_open = false;
         let members = self.people.values_mut().filter(|watched| watched.at == *at);
-        let wait_ms = match Verdict::of(answer, &connection.settings.host) {
+        let wait_ms = match Verdict::new(answer, &connection.settings.host) {
             Verdict::Done => {
                 if let Some(series) = &mut subscription.series {
                     series.established_by(answer);
