@@ -95,7 +95,9 @@ impl ListSize {
         let exceeded = |MemoryLimit { voter, is_witness, bytes }: &MemoryLimit| {
             let of_users = if *is_witness { self.bytes(WITNESSED) } else { at_node };
             let needed = BASE_BYTES + of_users + changed as u64 * CHANGED_BYTES;
-            let (users, needed_mb, limit_mb) = (self.people, needed.div_ceil(MB), bytes / MB);
+            let users = self.people;
+            let needed_mb = needed.div_ceil(MB);
+            let limit_mb = bytes / MB;
             (needed > *bytes).then(|| {
                 format!(
                     "with {users} entered users, {voter} needs about {needed_mb} MB; it is limited to {limit_mb} MB"
@@ -144,9 +146,10 @@ impl Room {
     /// Checks that the node can take this many more bytes.
     pub fn check(self, needed: u64) -> Result<(), NoRoom> {
         let free = self.free_bytes();
-        match needed > SMALL_BYTES && needed > free {
-            true => Err(NoRoom { needed_mb: needed.div_ceil(MB), free_mb: free / MB }),
-            false => Ok(()),
+        if needed > SMALL_BYTES && needed > free {
+            Err(NoRoom { needed_mb: needed.div_ceil(MB), free_mb: free / MB })
+        } else {
+            Ok(())
         }
     }
 

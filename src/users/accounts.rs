@@ -27,7 +27,8 @@ impl UserList {
     /// The objectGUID of the account that is listed with this address, also if another source overrules its entry.
     /// Waits while the list is merged: call it on a thread that serves no session.
     pub(crate) fn account_of(&self, user: &str) -> Option<String> {
-        let (user, prefix) = (user_hash(user)?, prefix(Source::ActiveDirectory));
+        let user = user_hash(user)?;
+        let prefix = prefix(Source::ActiveDirectory);
         let keys = self.index.lock().records_of(&BTreeSet::from([user]));
         let records = keys.iter().filter(|key| key.starts_with(&prefix)).filter_map(|key| self.accounts_in(key).ok());
         records.flatten().find(|listed| user_hash(&listed.appearance.sip) == Some(user)).map(|listed| listed.id)

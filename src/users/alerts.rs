@@ -15,7 +15,8 @@ pub(crate) fn users_file_alert(users_file: &DirectoryWatch) -> Option<TroubleVie
 }
 
 pub(super) fn users_view(users_file: &DirectoryWatch, users: &UserList) -> UsersView {
-    let (local_list, in_use) = (users_file.list(), users.in_use());
+    let local_list = users_file.list();
+    let in_use = users.in_use();
     let text = |digest: u64| format!("{digest:016x}");
     let counts = users.uses_own_file();
     let file =
@@ -160,7 +161,8 @@ mod tests {
             client: String::new(),
             ..RefusalView::default()
         };
-        let (one, other) = (service(41, "a", false), service(40, "b", false));
+        let one = service(41, "a", false);
+        let other = service(40, "b", false);
         let mut refusals = ["user_unknown", "station_in_use_by_another_user"].map(refusal);
         correct_refusal_advice(&mut refusals, &[("node1", &one), ("node2", &other)]);
         let hint = &refusals[0].remedy;

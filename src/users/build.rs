@@ -93,12 +93,14 @@ impl UserList {
         }
         let of_file = file.iter().flat_map(|file| source_users(file.users.clone()));
         entries.extend(of_file.map(|one| self.source_entry(Source::File, one)));
-        let (read, merged) = (entries.len(), merge(entries));
+        let read = entries.len();
+        let merged = merge(entries);
         let mut counts = BTreeMap::new();
         merged.entries.iter().for_each(|entry| *counts.entry(entry.source).or_default() += 1);
         match Directory::placed(merged.entries.into_iter().map(|entry| (entry.place(), entry.appearance))) {
             Ok(user_list) => {
-                let (conflicts, conflicts_count) = (merged.conflicts, merged.conflicts_count);
+                let conflicts = merged.conflicts;
+                let conflicts_count = merged.conflicts_count;
                 let next = InUse::new(Arc::new(user_list), counts, Basis::default());
                 Some(InUse { conflicts, conflicts_count, read, ..next })
             }
@@ -123,7 +125,8 @@ impl UserList {
         if changed.len() + gone.len() > CHANGES_MAX || previous.conflicts.len() < previous.conflicts_count {
             return None;
         }
-        let (mut users, mut known) = (BTreeSet::new(), BTreeMap::new());
+        let mut users = BTreeSet::new();
+        let mut known = BTreeMap::new();
         for record in changed {
             let entries = self.entries_in(record);
             users.extend(index.put(record, &entries));
@@ -143,7 +146,8 @@ impl UserList {
         let of_records = known.into_values().flatten().filter(|entry| users.contains(&entry.user()));
         let of_file = file.iter().flat_map(|file| source_users_of(&file.users, &users));
         let merged = merge(of_records.chain(of_file.map(|one| self.source_entry(Source::File, one))).collect());
-        let (mut counts, mut sum) = (previous.counts.clone(), previous.digest);
+        let mut counts = previous.counts.clone();
+        let mut sum = previous.digest;
         for (place, entry) in users.iter().flat_map(|user| previous.directory.entries_of(*user)) {
             let count = counts.entry(Source::of_place(place)).or_default();
             *count = count.saturating_sub(1);
@@ -159,7 +163,8 @@ impl UserList {
         let retained = previous.conflicts.iter().filter(|conflict| !users.contains(&conflict.user)).cloned();
         let mut conflicts: Vec<Conflict> = retained.chain(merged.conflicts).collect();
         conflicts.sort_by(|one, other| (one.source, &one.id).cmp(&(other.source, &other.id)));
-        let (conflicts_count, basis) = (conflicts.len(), Basis::default());
+        let conflicts_count = conflicts.len();
+        let basis = Basis::default();
         conflicts.truncate(CONFLICTS_MAX);
         Some(InUse {
             directory: user_list,

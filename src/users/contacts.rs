@@ -51,7 +51,8 @@ impl UserList {
             return Err(UserRefused::TooMany);
         }
         self.records().store().catch_up().await.map_err(CommitRefused::from)?;
-        let (records, compared) = (self.records().clone(), self.compared.clone());
+        let records = self.records().clone();
+        let compared = self.compared.clone();
         let comparing = tokio::task::spawn_blocking(move || {
             let mut buckets: BTreeMap<Arc<str>, ContactBucket> = BTreeMap::new();
             for (id, contact) in contacts {

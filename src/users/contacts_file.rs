@@ -62,7 +62,8 @@ impl UserList {
     /// The loss if this node's contacts file replaced the one in use.
     pub(crate) fn loss_of_contacts(&self, local_contacts: &OwnContacts) -> Option<Loss> {
         let head = self.contacts_head()?;
-        Loss::of(head.count, local_contacts.len()).filter(|_| local_contacts.is_to_write(Some(&head)))
+        let loss = Loss::detect(head.count, local_contacts.len())?;
+        if local_contacts.is_to_write(Some(&head)) { Some(loss) } else { None }
     }
 
     /// Sends the people of this node's contacts file to all nodes, if no other node has a newer file. Returns whether
@@ -79,8 +80,9 @@ impl UserList {
                 }
                 // Higher than before, so that the file which it replaces does not come back.
                 let read_at_ms = local_contacts.modified_ms.max(head.map_or(0, |head| head.read_at_ms + 1));
-                let (count, digest, node) =
-                    (local_contacts.people.len(), local_contacts.digest, self.node().to_owned());
+                let count = local_contacts.people.len();
+                let digest = local_contacts.digest;
+                let node = self.node().to_owned();
                 Ok(Edit::Put(Head { count, digest, read_at_ms, node, is_whole: false, ..Head::default() }))
             };
             self.records().edit(&key, begin).await?;

@@ -51,9 +51,10 @@ impl Contacts {
     /// Reads the file if it has changed; `is_ordered`: in any case. Returns the number of people in it, or the faults
     /// of a new file.
     pub async fn poll(&self, is_ordered: bool) -> Result<usize, Vec<Problem>> {
-        let (file, in_use) = (self.file.clone(), self.list.people_of_contacts_file());
+        let file = self.file.clone();
+        let in_use = self.list.people_of_contacts_file();
         let reading = tokio::task::spawn_blocking(move || file.lock().poll_replacing(is_ordered, in_use));
-        // Err: it has panicked. The people of before stay.
+        // If the read has panicked, the previous contacts stay in use.
         let read = reading.await.unwrap_or_default();
         let mut local_file = self.local_file.lock().await;
         let is_new = read.is_some();
@@ -62,14 +63,17 @@ impl Contacts {
             // Its loss may have been accepted at another node.
             (None, held) => held,
             (Some(Ok(NewContacts { loaded, modified_ms })), _) => {
-                let (people, warnings) = (loaded.people.len(), loaded.warnings.len());
+                let people = loaded.people.len();
+                let warnings = loaded.warnings.len();
                 info!(people, unusable = warnings, "contacts file read; check-config lists unusable numbers");
                 Some(OwnContacts::new(loaded.people, modified_ms, local_file.used.as_ref()))
             }
             (Some(Err(problems)), _) => return Err(self.reject(problems)),
         };
         if let Some(next) = next {
-            if let Some(loss) = self.list.loss_of_contacts(&next).filter(|_| !is_loss_accepted) {
+            if let Some(loss) = self.list.loss_of_contacts(&next)
+                && !is_loss_accepted
+            {
                 local_file.held = Some(next);
                 if is_new {
                     return Err(self.reject(vec![loss.fault("users.contacts_file", "contacts")]));
@@ -113,15 +117,12 @@ impl Contacts {
         // In any case: a file that is missing from the beginning does not change. Its faults are reported by then.
         let _ = self.poll(true).await;
         loop {
-            match period.is_zero() {
-                true => {
-                    tokio::time::sleep(RETRY).await;
-                    self.send().await;
-                }
-                false => {
-                    tokio::time::sleep(period).await;
-                    let _ = self.poll(false).await;
-                }
+            if period.is_zero() {
+                tokio::time::sleep(RETRY).await;
+                self.send().await;
+            } else {
+                tokio::time::sleep(period).await;
+                let _ = self.poll(false).await;
             }
         }
     }

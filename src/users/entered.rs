@@ -1,5 +1,5 @@
-//! Users whom administrators enter. Two administrators may work at different nodes: each learns what the other one
-//! has changed, and no change is lost.
+//! Users whom administrators enter. Two administrators may work at different nodes: each sees the other's
+//! changes, and no change is lost.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -35,7 +35,7 @@ struct ImportPlan {
 }
 
 impl ImportPlan {
-    fn of(records: &Records, mut users: Vec<ListedUser>, replaces: bool) -> Result<Self, UserRefused> {
+    fn new(records: &Records, mut users: Vec<ListedUser>, replaces: bool) -> Result<Self, UserRefused> {
         let faulty = |(n, user): (usize, &ListedUser)| {
             Some(FaultyUser { row: n + 1, sip: user.appearance.sip.clone(), fault: fault_of(user)? })
         };
@@ -51,14 +51,17 @@ impl ImportPlan {
         give_ids(&mut users, owners);
         users.sort_unstable_by(|one, other| one.id.cmp(&other.id));
         let named: BTreeSet<u64> = users.iter().filter_map(|user| user_hash(&user.appearance.sip)).collect();
-        let (mut is_same, mut to_remove) = (vec![false; users.len()], Vec::new());
-        let (mut done, mut others) = (Imported { added: users.len(), ..Imported::default() }, 0);
+        let mut is_same = vec![false; users.len()];
+        let mut to_remove = Vec::new();
+        let mut done = Imported { added: users.len(), ..Imported::default() };
+        let mut others = 0;
         for stored in records.load_all::<EnteredUser>(ENTERED) {
             let Loaded { key, value: EnteredUser { user: stored, .. }, .. } = stored?;
             match users.binary_search_by(|user| user.id.cmp(&stored.id)) {
                 Ok(at) => {
                     is_same[at] = users[at] == stored;
-                    (done.added, done.changed) = (done.added - 1, done.changed + usize::from(!is_same[at]));
+                    done.added -= 1;
+                    done.changed += usize::from(!is_same[at]);
                 }
                 Err(_) if replaces || user_hash(&stored.appearance.sip).is_some_and(|user| named.contains(&user)) => {
                     to_remove.push(key);
@@ -120,7 +123,8 @@ impl UserList {
         check_id(id)?;
         let decide = |stored: Option<&EnteredUser>| match stored {
             Some(stored) if stored.revision != expected => {
-                let (node, appearance) = (stored.node.clone(), stored.user.appearance.clone());
+                let node = stored.node.clone();
+                let appearance = stored.user.appearance.clone();
                 Err(UserRefused::ChangedBefore { node, line: appearance.line, device: appearance.device })
             }
             _ => Ok(Edit::Remove),
@@ -134,7 +138,7 @@ impl UserList {
     /// among them are removed. It may be repeated after an error.
     pub async fn import(&self, users: Vec<ListedUser>, replaces: bool) -> Result<Imported, UserRefused> {
         let records = self.records().clone();
-        let planning = tokio::task::spawn_blocking(move || ImportPlan::of(&records, users, replaces));
+        let planning = tokio::task::spawn_blocking(move || ImportPlan::new(&records, users, replaces));
         let ImportPlan { mut to_write, to_remove, done } =
             planning.await.map_err(|_| CommitRefused::from(CommitError::Closed))??;
         let keys: Vec<Arc<str>> = to_write.iter().map(|user| entered_key(&user.id).into()).collect();
@@ -196,7 +200,8 @@ impl UserList {
 }
 
 fn exists(stored: &EnteredUser) -> UserRefused {
-    let (node, appearance) = (stored.node.clone(), stored.user.appearance.clone());
+    let node = stored.node.clone();
+    let appearance = stored.user.appearance.clone();
     UserRefused::Exists { node, line: appearance.line, device: appearance.device }
 }
 

@@ -54,7 +54,7 @@ impl LocalFile {
         let adds_names = self.digest != self.entries_digest && head.digest == self.entries_digest;
         // A new machine has no copy by which it could hold back a file that loses most users.
         let is_unconfirmed = matches!(read, FileRead::AtStart { modified_ms: Some(_) })
-            && Loss::of(head.count, self.users.directory.len()).is_some();
+            && Loss::detect(head.count, self.users.directory.len()).is_some();
         adds_names || (is_newest(head, node, self.digest, read) && !is_unconfirmed)
     }
 }
@@ -142,8 +142,11 @@ impl UserList {
                 next.former.extend(head.map(|head| head.digest));
                 next.former.retain(|previous| *previous != file.digest);
                 next.former.drain(..next.former.len().saturating_sub(PREVIOUS_MAX));
-                (next.digest, next.count, next.is_whole) = (file.digest, file.users.directory.len(), false);
-                (next.node, next.read_at_ms) = (self.node().to_owned(), self.now_ms());
+                next.digest = file.digest;
+                next.count = file.users.directory.len();
+                next.is_whole = false;
+                next.node = self.node().to_owned();
+                next.read_at_ms = self.now_ms();
             }
             next.files.insert(self.node().to_owned(), file.digest);
             // If the node that writes them is lost, another one with the same file continues.
@@ -174,7 +177,8 @@ impl UserList {
 /// The entries of a users file. An id has the user's address, and changes neither with the line nor with the phone. No
 /// other source has the same.
 pub(super) fn source_users(users: FileUsers) -> impl Iterator<Item = SourceUser> {
-    let (mut of_user, mut of_device) = (BTreeMap::<u64, u32>::new(), BTreeMap::<u64, u32>::new());
+    let mut of_user = BTreeMap::<u64, u32>::new();
+    let mut of_device = BTreeMap::<u64, u32>::new();
     let next = |counts: &mut BTreeMap<u64, u32>, key: u64| {
         let count = counts.entry(key).or_default();
         *count += 1;
@@ -194,7 +198,8 @@ pub(super) fn source_users(users: FileUsers) -> impl Iterator<Item = SourceUser>
 pub(super) fn source_users_of(file: &FileUsers, users: &BTreeSet<u64>) -> Vec<SourceUser> {
     let of_user = |user: &u64| file.directory.ranked_entries_of(*user).into_iter().enumerate();
     let one = |(n, (rank, entry)): (usize, (usize, AppearanceRef<'_>))| {
-        let (id, appearance) = (nth_id(entry.sip, n), Appearance::from(entry));
+        let id = nth_id(entry.sip, n);
+        let appearance = Appearance::from(entry);
         SourceUser { user: ListedUser { id, appearance, person: Person::default() }, rank: rank as u32 }
     };
     users.iter().flat_map(of_user).map(one).collect()

@@ -195,7 +195,8 @@ impl UserList {
     /// Merges the list after each change, and then calls `publish`. Returns when the store is closed.
     pub async fn follow(self: &Arc<Self>, publish: impl Fn()) {
         let mut notices = self.records.store().watch();
-        let (changed, head) = (Notify::new(), head_key(Source::File));
+        let changed = Notify::new();
+        let head = head_key(Source::File);
         // For changes before this call.
         changed.notify_one();
         // Notices are read while the list is merged, because only some thousands are kept.

@@ -64,8 +64,8 @@ fn completed(person: Person, before: &ListedUser) -> Person {
 /// The entry that each imported user replaces: the same one, else one of the same user with this line and device,
 /// else with this line, else any of the same user. Second, for each entry whether the import has its user.
 fn pairs(entered: &[ListedUser], imported: &[(Appearance, Person)]) -> (Vec<Option<usize>>, Vec<bool>) {
-    let entered: Vec<Key<'_>> = entered.iter().map(|user| Key::of(&user.appearance)).collect();
-    let imported: Vec<Key<'_>> = imported.iter().map(|(appearance, _)| Key::of(appearance)).collect();
+    let entered: Vec<Key<'_>> = entered.iter().map(|user| Key::new(&user.appearance)).collect();
+    let imported: Vec<Key<'_>> = imported.iter().map(|(appearance, _)| Key::new(appearance)).collect();
     let mut found = vec![None; imported.len()];
     let mut is_free = vec![true; entered.len()];
     for fields in [4, 2, 1, 0] {
@@ -77,7 +77,8 @@ fn pairs(entered: &[ListedUser], imported: &[(Appearance, Person)]) -> (Vec<Opti
             if found[n].is_none()
                 && let Some(at) = free.get_mut(&key.first(fields)).and_then(Vec::pop)
             {
-                (found[n], is_free[at]) = (Some(at), false);
+                found[n] = Some(at);
+                is_free[at] = false;
             }
         }
     }
@@ -95,7 +96,7 @@ struct Key<'a> {
 }
 
 impl<'a> Key<'a> {
-    fn of(appearance: &'a Appearance) -> Self {
+    fn new(appearance: &'a Appearance) -> Self {
         let address = match address_of_record(&appearance.sip) {
             Some((user, host)) => format!("{user}@{host}").to_lowercase(),
             None => appearance.sip.to_lowercase(),

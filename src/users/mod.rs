@@ -1,4 +1,9 @@
-//! The list of users that all nodes share. Its records are in the store, under `site/users/`:
+//! The user list that all nodes share, and the phone book that is made from it.
+//!
+//! Users come from administrators (`entered`), from `files` and from `active_directory`. `feature` runs the tasks that
+//! read these sources, `routes` serves the admin API, and `machine` compares an import with the entered users.
+//!
+//! The records are in the store, under `site/users/`:
 //!
 //! | key | holds |
 //! |---|---|

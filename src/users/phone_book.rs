@@ -66,7 +66,8 @@ impl UserList {
     /// Makes it after each change, so that callers have names. That takes a tenth of the time at most.
     pub async fn keep_phone_book(self: &Arc<Self>) {
         loop {
-            let (list, started_at) = (self.clone(), Instant::now());
+            let list = self.clone();
+            let started_at = Instant::now();
             if let Err(error) = tokio::task::spawn_blocking(move || list.make_phone_book()).await {
                 tracing::error!(reason = %error, "the phone book stays as it was: making it failed");
             }

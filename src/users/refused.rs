@@ -81,7 +81,8 @@ impl Difference {
     pub(super) fn between(stored: &ListedUser, sent: &ListedUser) -> Vec<Self> {
         let yes_or_no = |is_so: bool| if is_so { "yes" } else { "no" }.to_owned();
         let fields = |user: &ListedUser| {
-            let (appearance, person) = (user.appearance.clone(), user.person.clone());
+            let appearance = user.appearance.clone();
+            let person = user.person.clone();
             [
                 ("address", appearance.sip),
                 ("line", appearance.line),

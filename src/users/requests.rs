@@ -27,7 +27,8 @@ pub(crate) fn source_alerts(users: &UserList) -> Vec<TroubleView> {
 
 /// `like`: in lower case. Names are found as in the phone book: `weiss zoe` finds "Weiß, Zoë".
 fn is_like(user: &ListedUser, like: &str, names: &Search) -> bool {
-    let (appearance, name) = (&user.appearance, &user.person.name);
+    let appearance = &user.appearance;
+    let name = &user.person.name;
     let texts = [&appearance.sip, &appearance.line, &appearance.device, name];
     like.is_empty() || texts.into_iter().any(|text| text.to_lowercase().contains(like)) || names.finds_name(name)
 }
@@ -82,8 +83,10 @@ impl Users {
         order: Option<Order<UserColumn>>,
         max: usize,
     ) -> (Vec<ListedUserView>, usize) {
-        let (names, like) = (Search::new(like), like.to_lowercase());
-        let (mut found, mut total) = (Vec::new(), 0);
+        let names = Search::new(like);
+        let like = like.to_lowercase();
+        let mut found = Vec::new();
+        let mut total = 0;
         let is_requested = |entry: &ListedEntry| source.is_none_or(|source| source == entry.source);
         for entry in self.list.entries().filter(|entry| is_requested(entry) && is_like(&entry.user, &like, &names)) {
             total += 1;

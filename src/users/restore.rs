@@ -21,7 +21,8 @@ fn right_of(entry: &Appearance) -> String {
 }
 
 fn phone_of(entry: &Appearance) -> String {
-    let (partition, system) = (entry.partition.as_deref(), entry.system.as_deref());
+    let partition = entry.partition.as_deref();
+    let system = entry.system.as_deref();
     format!("{}\n{}\n{}", entry.device, partition.unwrap_or_default(), system.unwrap_or_default()).to_lowercase()
 }
 
@@ -65,8 +66,9 @@ impl UserList {
         saved: Vec<Record>,
         is_removed: impl Fn(&str) -> bool + Send + 'static,
     ) -> Result<Tally, UserRefused> {
-        let (records, panicked) = (self.records().clone(), |_| CommitRefused::from(CommitError::Closed));
-        let mut merge = spawn_blocking(move || Merge::of(&records, saved, is_removed)).await.map_err(panicked)??;
+        let records = self.records().clone();
+        let panicked = |_| CommitRefused::from(CommitError::Closed);
+        let mut merge = spawn_blocking(move || Merge::new(&records, saved, is_removed)).await.map_err(panicked)??;
         // Merging a half-written list would only take memory beside it.
         let _no_merge = self.building.lock().await;
         while !merge.saved.as_slice().is_empty() {
@@ -102,7 +104,7 @@ fn mark(entry: &Appearance) -> (u64, bool) {
 }
 
 impl<F: Fn(&str) -> bool> Merge<F> {
-    fn of(records: &Records, saved: Vec<Record>, is_removed: F) -> Result<Self, UserRefused> {
+    fn new(records: &Records, saved: Vec<Record>, is_removed: F) -> Result<Self, UserRefused> {
         let outlines = saved.iter().filter_map(|record| part_of::<EnteredUser, OutlineOfEntered>(record).ok());
         let in_backup: HashSet<(u64, bool)> = outlines.map(|saved| mark(&saved.user.appearance)).collect();
         let (present, ids, changed_users, given_phones, tally) = Default::default();

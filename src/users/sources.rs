@@ -65,10 +65,12 @@ impl UserList {
         if users.len() > USERS_MAX {
             return Err(UserRefused::TooMany);
         }
-        let (count, digest) = (users.len(), digest(users.iter().map(|user| user.appearance.borrowed())));
+        let count = users.len();
+        let digest = digest(users.iter().map(|user| user.appearance.borrowed()));
         let users = move || users.into_iter().map(|user| SourceUser { user, rank: 0 }).collect();
         let changed = self.write_users(source, users).await?;
-        let (node, read_at_ms) = (self.node().to_owned(), self.now_ms());
+        let node = self.node().to_owned();
+        let read_at_ms = self.now_ms();
         let head = Head { count, digest, read_at_ms, node, is_whole: true, ..notes };
         self.records().edit(&head_key(source), |_| Ok::<_, UserRefused>(Edit::Put(head.clone()))).await?;
         Ok(changed)
@@ -91,7 +93,8 @@ impl UserList {
     ) -> Result<usize, UserRefused> {
         // The compared records must not be older than the acknowledged ones.
         self.records().store().catch_up().await.map_err(CommitRefused::from)?;
-        let (records, compared) = (self.records().clone(), self.compared.clone());
+        let records = self.records().clone();
+        let compared = self.compared.clone();
         let comparing = tokio::task::spawn_blocking(move || differences(&records, source, users(), &compared));
         let plan = comparing.await.map_err(|_| CommitRefused::from(CommitError::Closed))?;
         let keys: Vec<Arc<str>> = plan.keys().cloned().collect();

@@ -58,7 +58,8 @@ fn revision(list: &UserList, id: &str) -> u64 {
 #[tokio::test]
 async fn a_user_entered_at_one_node_is_served_by_both_and_survives_either() {
     let store = MemoryStore::new();
-    let (a, b) = (node(&store, "node1", &[], 1).await, node(&store, "node2", &[], 1).await);
+    let a = node(&store, "node1", &[], 1).await;
+    let b = node(&store, "node2", &[], 1).await;
     a.save(user("alice", "5101"), 0).await.unwrap();
     assert_eq!((served(&a).await, served(&b).await), (vec!["alice 5101".to_owned()], vec!["alice 5101".to_owned()]));
     b.records().fence(a.records().incarnation()).await.unwrap();
@@ -74,7 +75,8 @@ async fn a_user_entered_at_one_node_is_served_by_both_and_survives_either() {
 #[tokio::test]
 async fn a_concurrent_change_is_shown_to_the_administrator() {
     let store = MemoryStore::new();
-    let (a, b) = (node(&store, "node1", &[], 1).await, node(&store, "node2", &[], 1).await);
+    let a = node(&store, "node1", &[], 1).await;
+    let b = node(&store, "node2", &[], 1).await;
     a.save(user("alice", "5101"), 0).await.unwrap();
     b.save(user("Alice", "5109"), 0).await.expect("a second line at a second phone");
     let mut other = user("alice", "5108");
@@ -116,7 +118,8 @@ async fn count_up(list: &UserList, id: &str, times: usize) -> usize {
 #[tokio::test]
 async fn no_acknowledged_change_is_lost_when_both_nodes_change_users_during_takeovers() {
     let store = MemoryStore::new();
-    let (a, b) = (node(&store, "node1", &[], 1).await, node(&store, "node2", &[], 1).await);
+    let a = node(&store, "node1", &[], 1).await;
+    let b = node(&store, "node2", &[], 1).await;
     let names = ["alice", "bob", "carol"];
     for name in names {
         a.save(user(name, "5101"), 0).await.unwrap();
@@ -236,7 +239,8 @@ async fn the_file_of_a_lost_node_is_written_to_the_end_by_another_that_has_it() 
 #[tokio::test]
 async fn a_changed_user_of_a_large_source_costs_one_record_and_a_faulty_source_keeps_its_users() {
     let store = MemoryStore::new();
-    let (a, b) = (node(&store, "node1", &["alice 5999"], 1).await, node(&store, "node2", &["alice 5999"], 1).await);
+    let a = node(&store, "node1", &["alice 5999"], 1).await;
+    let b = node(&store, "node2", &["alice 5999"], 1).await;
     let entry = |n: usize| ListedUser { id: format!("guid{n}"), ..user(&format!("u{n}"), &(10_000 + n).to_string()) };
     let mut users: Vec<ListedUser> = (0..3_000).map(entry).collect();
     assert!(a.replace(Source::ActiveDirectory, users.clone(), Vec::new()).await.unwrap() > 1_000);
@@ -257,8 +261,8 @@ fn uses(list: &UserList) -> Vec<String> {
     let user_list = &in_use.directory;
     let found = |entry: AppearanceRef<'_>| {
         let sign_in = user_list.appearance(entry.sip, Some(entry.line)).map(|found| found.device);
-        let (shown, dialled) =
-            (user_list.line_of_device(entry.device, None), user_list.device_of_number(entry.line, None));
+        let shown = user_list.line_of_device(entry.device, None);
+        let dialled = user_list.device_of_number(entry.line, None);
         format!("{entry:?} {sign_in:?} {shown:?} {dialled:?} {:?}", in_use.source_of(&entry))
     };
     let mut all: Vec<String> = user_list.iter().map(found).collect();
@@ -309,7 +313,8 @@ async fn a_change_reads_only_the_users_concerned_and_gives_the_same_list_as_all_
 #[tokio::test]
 async fn one_of_the_nodes_reads_active_directory() {
     let store = MemoryStore::new();
-    let (a, b) = (node(&store, "node1", &[], 1).await, node(&store, "node2", &[], 1).await);
+    let a = node(&store, "node1", &[], 1).await;
+    let b = node(&store, "node2", &[], 1).await;
     assert_eq!([&a, &b].map(|list| list.reads_active_directory()), [true, false]);
     b.records().fence(a.records().incarnation()).await.unwrap();
     let a = node(&store, "node1", &[], 1).await;
@@ -327,7 +332,8 @@ fn contacts(names: &[&str], modified_ms: u64, previous: Option<&OwnContacts>) ->
 #[tokio::test]
 async fn the_contacts_file_that_was_changed_last_is_used_by_both_nodes() {
     let store = MemoryStore::new();
-    let (a, b) = (node(&store, "node1", &[], 1).await, node(&store, "node2", &[], 1).await);
+    let a = node(&store, "node1", &[], 1).await;
+    let b = node(&store, "node2", &[], 1).await;
     let mut old = contacts(&["Acme"], 100, None);
     assert!(b.publish_contacts(&mut contacts(&["Lang", "Zimmer"], 200, None)).await.unwrap());
     assert!(!a.publish_contacts(&mut old).await.unwrap(), "the other file is newer");

@@ -85,7 +85,7 @@ pub struct ImportColumnView {
 }
 
 impl ImportColumnView {
-    pub(crate) fn of(column: ImportColumn) -> Self {
+    pub(crate) fn from_column(column: ImportColumn) -> Self {
         Self { name: column.name, fields: column.fields.into_iter().map(str::to_owned).collect() }
     }
 }

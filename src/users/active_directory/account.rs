@@ -150,7 +150,7 @@ pub(super) struct Mapping {
 }
 
 impl Mapping {
-    pub fn of(config: &Config) -> Self {
+    pub fn from_config(config: &Config) -> Self {
         let settings = &config.active_directory;
         Self {
             has_lync: settings.lync,
@@ -173,9 +173,10 @@ impl Mapping {
     /// The attributes that [`Self::account`] reads.
     pub fn attributes(&self) -> Vec<&str> {
         let mut names = vec!["objectGUID", "uSNChanged", CONTROL];
-        match self.has_lync {
-            true => names.extend([SIP, LINE, ENABLED, ORIGINATOR, "objectClass"]),
-            false => names.extend(["userPrincipalName", "sAMAccountName", self.line.as_deref().unwrap_or(NUMBER)]),
+        if self.has_lync {
+            names.extend([SIP, LINE, ENABLED, ORIGINATOR, "objectClass"]);
+        } else {
+            names.extend(["userPrincipalName", "sAMAccountName", self.line.as_deref().unwrap_or(NUMBER)]);
         }
         names.extend(self.people.attributes.names());
         names.extend(self.device.as_deref());
@@ -272,7 +273,7 @@ impl Mapping {
         let numbers = [Field::BusinessPhone, Field::MobilePhone].map(|field| attributes.text(entry, field));
         let numbers: Vec<String> = numbers.into_iter().filter(|number| !number.is_empty()).collect();
         let is_shown = !is_disabled && !is_hidden && !numbers.is_empty();
-        let sip = entry.text(SIP).filter(|_| is_lync_user).unwrap_or_default().to_owned();
+        let sip = if is_lync_user { entry.text(SIP).unwrap_or_default().to_owned() } else { String::new() };
         is_shown.then(|| Contact { person: attributes.person(entry), sip, numbers, phones: Vec::new() })
     }
 
@@ -329,14 +330,14 @@ mod tests {
         [(SIP, "sip:alice@contoso.com"), (ENABLED, "TRUE"), (CONTROL, "512"), (LINE, "tel:+14255550101;ext=5101")];
 
     fn mapping(settings: &str) -> Mapping {
-        Mapping::of(&crate::config::examine(settings).config)
+        Mapping::from_config(&crate::config::examine(settings).config)
     }
 
     /// Alice's account with other values. An empty value removes the attribute.
     fn alice(changes: &[(&str, &str)]) -> Entry {
         let kept = ALICE.into_iter().filter(|(name, _)| changes.iter().all(|(changed, _)| changed != name));
         let texts: Vec<_> = kept.chain(changes.iter().copied()).filter(|(_, text)| !text.is_empty()).collect();
-        Entry::of(1, &texts)
+        Entry::from_texts(1, &texts)
     }
 
     fn device(settings: &str, changes: &[(&str, &str)]) -> String {
@@ -410,8 +411,9 @@ mod tests {
 
     #[test]
     fn people_with_a_number_who_are_not_hidden_are_in_the_company_directory() {
-        let contact = |texts: &[(&str, &str)]| mapping("").contact(&Entry::of(1, texts));
-        let (name, number) = (("displayName", "Hans Beck"), ("telephoneNumber", "+49 89 1234-5130"));
+        let contact = |texts: &[(&str, &str)]| mapping("").contact(&Entry::from_texts(1, texts));
+        let name = ("displayName", "Hans Beck");
+        let number = ("telephoneNumber", "+49 89 1234-5130");
         let hans = contact(&[name, number, ("mobile", "0170 5550130")]).unwrap();
         assert_eq!((hans.person.name.as_str(), hans.sip.as_str()), ("Hans Beck", ""));
         assert_eq!(hans.numbers, ["+49 89 1234-5130", "0170 5550130"]);
@@ -431,7 +433,7 @@ mod tests {
         let user = |texts: &[(&str, &str)]| {
             let account =
                 [(CONTROL, "512"), ("sAMAccountName", "Hans"), ("distinguishedName", "CN=H,DC=contoso,DC=com")];
-            let user = mapping(site).user(&Entry::of(1, &[&account, texts].concat()), String::new());
+            let user = mapping(site).user(&Entry::from_texts(1, &[&account, texts].concat()), String::new());
             user.map(|user| [user.appearance.sip, user.appearance.line, user.appearance.device].join(" "))
         };
         assert_eq!(user(&[("ipPhone", "5130")]).unwrap(), "sip:hans@contoso.com tel:+498912345130 5130");
@@ -445,8 +447,9 @@ mod tests {
         let flag = "extensionAttribute5";
         let only = format!("[active_directory]\nlicensed_attribute = {flag:?}");
         let both = format!("{only}\nlicensed_group = \"Lyncpin Users\"");
-        let (only, both, group) =
-            (only.as_str(), both.as_str(), "[active_directory]\nlicensed_group = \"Lyncpin Users\"");
+        let only = only.as_str();
+        let both = both.as_str();
+        let group = "[active_directory]\nlicensed_group = \"Lyncpin Users\"";
         for (settings, value, is_member, is_licensed) in [
             ("", "", false, true),
             (group, "", true, true),

@@ -53,7 +53,8 @@ impl Attributes {
     /// attribute.
     fn parse(text: &Text) -> Result<Self, Vec<Problem>> {
         let mut all = Self::default();
-        let (mut is_set, mut faults) = ([false; FIELDS.len()], Vec::new());
+        let mut is_set = [false; FIELDS.len()];
+        let mut faults = Vec::new();
         for (at, line) in text.text.lines().enumerate() {
             let line = line.trim();
             if line.is_empty() || line.starts_with('#') {
@@ -96,12 +97,12 @@ impl Attributes {
         self.0.iter().flatten().map(String::as_str)
     }
 
-    pub fn of(&self, field: Field) -> &[String] {
+    pub fn names_for(&self, field: Field) -> &[String] {
         &self.0[field as usize]
     }
 
     pub fn text(&self, entry: &Entry, field: Field) -> String {
-        let found = self.of(field).iter().find_map(|attribute| entry.text(attribute)).unwrap_or_default();
+        let found = self.names_for(field).iter().find_map(|attribute| entry.text(attribute)).unwrap_or_default();
         found.chars().take(PERSON_CHARS_MAX).collect()
     }
 
@@ -222,8 +223,8 @@ mod tests {
     fn a_file_names_the_attributes_of_each_field() {
         let text = "\u{feff}# Contoso\r\n\r\nLastName=sn\r\nbusinessphone = msRTCSIP-Line , telephoneNumber\r\nDepartment = company";
         let attributes = parse(text).unwrap();
-        assert_eq!(attributes.of(Field::BusinessPhone), ["msRTCSIP-Line", "telephoneNumber"]);
-        let entry = Entry::of(
+        assert_eq!(attributes.names_for(Field::BusinessPhone), ["msRTCSIP-Line", "telephoneNumber"]);
+        let entry = Entry::from_texts(
             1,
             &[
                 ("givenName", "Zoë"),
@@ -274,7 +275,7 @@ mod tests {
         let mut restarted = open();
         assert!(!restarted.refresh());
         assert_eq!(
-            (file.attributes.of(Field::Title), restarted.attributes.of(Field::Title)),
+            (file.attributes.names_for(Field::Title), restarted.attributes.names_for(Field::Title)),
             (&["info".to_owned()][..], &["info".to_owned()][..])
         );
         assert_eq!(attribute_faults(&config)[0].line, Some(1));

@@ -87,11 +87,11 @@ pub enum Cause {
 }
 
 impl Cause {
-    /// Of a result code other than 0, and the text sent with it. Only the number after `data` is stable; the rest of
-    /// the text differs between versions.
-    pub(super) fn of_result(code: u32, text: &str) -> Self {
+    /// The cause for a result code other than 0 and the text sent with it. Only the number after `data` is stable; the
+    /// rest of the text differs between versions.
+    pub(super) fn from_result_code(code: u32, text: &str) -> Self {
         match code {
-            code::INVALID_CREDENTIALS => Self::LogOn(LogOn::of_text(text)),
+            code::INVALID_CREDENTIALS => Self::LogOn(LogOn::from_text(text)),
             code::STRONGER_AUTH_REQUIRED | code::CONFIDENTIALITY_REQUIRED => Self::TlsRequired,
             code::OPERATIONS_ERROR | code::INSUFFICIENT_RIGHTS => Self::NoRights,
             code::NO_SUCH_OBJECT | code::INVALID_DN | code::REFERRAL => Self::NoBase,
@@ -152,7 +152,7 @@ impl Cause {
 }
 
 impl LogOn {
-    fn of_text(text: &str) -> Self {
+    fn from_text(text: &str) -> Self {
         let data = text.split_once("data ").map_or("", |(_, rest)| rest);
         let number = data.split(|c: char| !c.is_ascii_hexdigit()).next().unwrap_or_default();
         match number {
@@ -240,9 +240,12 @@ mod tests {
             ("773", LogOn::PasswordMustChange),
             ("775", LogOn::Locked),
         ] {
-            assert_eq!(Cause::of_result(49, &text(data)), Cause::LogOn(reason), "{data}");
+            assert_eq!(Cause::from_result_code(49, &text(data)), Cause::LogOn(reason), "{data}");
         }
-        assert_eq!(Cause::of_result(49, "Simple Bind Failed: NT_STATUS_LOGON_FAILURE"), Cause::LogOn(LogOn::Wrong));
+        assert_eq!(
+            Cause::from_result_code(49, "Simple Bind Failed: NT_STATUS_LOGON_FAILURE"),
+            Cause::LogOn(LogOn::Wrong)
+        );
     }
 
     #[test]

@@ -209,7 +209,7 @@ impl Controller for Connection {
         let root = self.object("", &["configurationNamingContext"]).await?;
         let partitions = format!("CN=Partitions,{}", root.text("configurationNamingContext").ok_or(Cause::Unreadable)?);
         let found = self.find(&partitions, DOMAINS, &Domain::ATTRIBUTES).await?;
-        Ok(found.iter().filter_map(Domain::of).collect())
+        Ok(found.iter().filter_map(Domain::from_entry).collect())
     }
 
     async fn finds(&mut self, base: &str, filter: &str) -> Result<bool, Cause> {
@@ -224,7 +224,7 @@ impl Controller for Connection {
         let schema = root.text("schemaNamingContext").ok_or(Cause::Unreadable)?;
         let names: String = names.iter().map(|name| format!("(lDAPDisplayName={})", Self::escaped(name))).collect();
         match self.find(schema, &format!("(|{names})"), &SchemaAttribute::ATTRIBUTES).await {
-            Ok(found) => Ok(found.iter().filter_map(SchemaAttribute::of).collect()),
+            Ok(found) => Ok(found.iter().filter_map(SchemaAttribute::from_entry).collect()),
             Err(Cause::NoBase | Cause::NoRights) => Ok(Vec::new()),
             Err(cause) => Err(cause),
         }
@@ -237,7 +237,8 @@ impl Controller for Connection {
     }
 
     async fn deleted(&mut self, domain: &str, condition: &str) -> Result<BTreeSet<Guid>, Cause> {
-        let (base, filter) = (deleted_objects(domain), format!("(&(objectClass=person){condition})"));
+        let base = deleted_objects(domain);
+        let filter = format!("(&(objectClass=person){condition})");
         let mut deleted = BTreeSet::new();
         let mut note = |found: Entry| deleted.extend(found.guid());
         let read = self.read_pages(&[show_deleted()], &base, &filter, &["objectGUID"], &mut note).await;
@@ -265,7 +266,7 @@ async fn connect(server: &LdapAddress, tls: &LoadTls, is_encrypted: bool) -> Res
     let has_start_tls = !server.secure && is_encrypted;
     let socket = open(server).await.map_err(|error| match error.kind() {
         io::ErrorKind::TimedOut => Cause::TimedOut,
-        _ => of_io(&error),
+        _ => io_cause(&error),
     })?;
     let settings =
         LdapConnSettings::new().set_conn_timeout(CONNECT_TIMEOUT).set_config(tls).set_starttls(has_start_tls);
@@ -273,7 +274,7 @@ async fn connect(server: &LdapAddress, tls: &LoadTls, is_encrypted: bool) -> Res
     let connecting = LdapConnAsync::with_settings(settings, &server.to_string()).await;
     let (connection, ldap) = connecting.map_err(|reason| match reason {
         LdapError::LdapResult { result } => Cause::NoStartTls { code: result.rc },
-        reason => of_error(reason),
+        reason => ldap_cause(reason),
     })?;
     // Err: the connection is lost, which the next operation reports.
     tokio::spawn(connection.drive());
@@ -317,11 +318,11 @@ pub(super) fn is_filter(text: &str) -> bool {
 }
 
 async fn within<T>(limit: Duration, operation: impl Future<Output = Result<T, LdapError>>) -> Result<T, Cause> {
-    timeout(limit, operation).await.map_err(|_| Cause::TimedOut)?.map_err(of_error)
+    timeout(limit, operation).await.map_err(|_| Cause::TimedOut)?.map_err(ldap_cause)
 }
 
 fn succeeded(result: &LdapResult) -> Result<(), Cause> {
-    if result.rc == 0 { Ok(()) } else { Err(Cause::of_result(result.rc, &result.text)) }
+    if result.rc == 0 { Ok(()) } else { Err(Cause::from_result_code(result.rc, &result.text)) }
 }
 
 /// The position after this page; empty after the last one.
@@ -346,12 +347,12 @@ fn entry(answer: ldap3::ResultEntry) -> Option<Entry> {
     Some(entry)
 }
 
-fn of_error(error: LdapError) -> Cause {
+fn ldap_cause(error: LdapError) -> Cause {
     match error {
-        LdapError::Io { source } => of_io(&source),
-        LdapError::Rustls { source } => of_tls(&source),
+        LdapError::Io { source } => io_cause(&source),
+        LdapError::Rustls { source } => tls_cause(&source),
         LdapError::Timeout { .. } => Cause::TimedOut,
-        LdapError::LdapResult { result } => Cause::of_result(result.rc, &result.text),
+        LdapError::LdapResult { result } => Cause::from_result_code(result.rc, &result.text),
         LdapError::FilterParsing => Cause::Filter,
         LdapError::EndOfStream
         | LdapError::OpSend { .. }
@@ -362,14 +363,14 @@ fn of_error(error: LdapError) -> Cause {
     }
 }
 
-fn of_io(error: &io::Error) -> Cause {
+fn io_cause(error: &io::Error) -> Cause {
     match error.get_ref().and_then(|inner| inner.downcast_ref::<rustls::Error>()) {
-        Some(tls) => of_tls(tls),
+        Some(tls) => tls_cause(tls),
         None => Cause::Unreachable { why: error.to_string() },
     }
 }
 
-fn of_tls(error: &rustls::Error) -> Cause {
+fn tls_cause(error: &rustls::Error) -> Cause {
     match error {
         rustls::Error::InvalidCertificate(bad) => match bad {
             CertificateError::UnknownIssuer => Cause::UnknownIssuer,

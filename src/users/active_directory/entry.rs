@@ -89,7 +89,7 @@ impl Entry {
 
 #[cfg(test)]
 impl Entry {
-    pub fn of(id: u8, texts: &[(&str, &str)]) -> Self {
+    pub fn from_texts(id: u8, texts: &[(&str, &str)]) -> Self {
         let mut entry = Self::default();
         entry.add("objectGUID", [id; 16]);
         texts.iter().for_each(|(name, text)| entry.add(name, *text));
@@ -114,14 +114,16 @@ mod tests {
     #[test]
     fn a_range_of_values_names_the_next_one() {
         for (sent, next) in [("member", None), ("member;Range=0-1499", Some(1500)), ("member;range=1500-*", None)] {
-            assert_eq!(Entry::of(1, &[(sent, "CN=Anna")]).range("member"), (vec!["CN=Anna"], next), "{sent}");
+            assert_eq!(Entry::from_texts(1, &[(sent, "CN=Anna")]).range("member"), (vec!["CN=Anna"], next), "{sent}");
         }
     }
 
     #[test]
     fn attributes_are_found_without_case_and_empty_ones_are_missing() {
-        let entry =
-            Entry::of(1, &[("displayName", " "), ("displayName", "Müller, Jörg "), ("userAccountControl", "x")]);
+        let entry = Entry::from_texts(
+            1,
+            &[("displayName", " "), ("displayName", "Müller, Jörg "), ("userAccountControl", "x")],
+        );
         assert_eq!((entry.text("displayname"), entry.number("userAccountControl")), (Some("Müller, Jörg"), None));
     }
 }

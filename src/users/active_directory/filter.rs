@@ -1,7 +1,7 @@
 //! The LDAP filters that an administrator's settings add.
 
 /// Users whose Line Server URI has this host, with or without a user, a port or parameters.
-pub(super) fn of_line_server(host: &str) -> String {
+pub(super) fn line_server_filter(host: &str) -> String {
     let host = ldap3::ldap_escape(host);
     let forms =
         ["*@", "sip:"].map(|start| ["", ":*", ";*"].map(|end| format!("(msRTCSIP-LineServer={start}{host}{end})")));

@@ -19,10 +19,10 @@ pub(super) struct Domain {
 }
 
 impl Domain {
-    /// The attributes that [`Self::of`] reads.
+    /// The attributes that [`Self::from_entry`] reads.
     pub const ATTRIBUTES: [&str; 2] = ["nCName", "nETBIOSName"];
 
-    pub fn of(entry: &Entry) -> Option<Self> {
+    pub fn from_entry(entry: &Entry) -> Option<Self> {
         let distinguished_name = entry.text("nCName")?.to_owned();
         let netbios_name = entry.text("nETBIOSName").unwrap_or_default().to_owned();
         Some(Self { dns_name: domain_of(&distinguished_name), netbios_name, distinguished_name })
@@ -42,10 +42,10 @@ pub(super) struct SchemaAttribute {
 }
 
 impl SchemaAttribute {
-    /// The attributes that [`Self::of`] reads.
+    /// The attributes that [`Self::from_entry`] reads.
     pub const ATTRIBUTES: [&str; 2] = ["lDAPDisplayName", "isMemberOfPartialAttributeSet"];
 
-    pub fn of(entry: &Entry) -> Option<Self> {
+    pub fn from_entry(entry: &Entry) -> Option<Self> {
         let name = entry.text("lDAPDisplayName")?.to_owned();
         Some(Self { name, is_in_catalog: entry.is_true("isMemberOfPartialAttributeSet") })
     }

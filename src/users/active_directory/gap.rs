@@ -42,9 +42,11 @@ pub(crate) enum Gap {
 }
 
 impl Gap {
-    /// What the accounts themselves lack.
-    pub(super) fn of_accounts<'a>(accounts: impl Iterator<Item = &'a Account>) -> Vec<Self> {
-        let (mut lacking, mut has_user, mut shows_changes) = (BTreeMap::<&str, usize>::new(), false, true);
+    /// The gaps that missing attributes of the accounts reveal.
+    pub(super) fn find_in_accounts<'a>(accounts: impl Iterator<Item = &'a Account>) -> Vec<Self> {
+        let mut lacking = BTreeMap::<&str, usize>::new();
+        let mut has_user = false;
+        let mut shows_changes = true;
         for account in accounts {
             has_user |= account.found.is_ok();
             shows_changes &= account.shows_changes;
@@ -55,7 +57,8 @@ impl Gap {
         let hidden = lacking.remove(CONTROL).map(|accounts| Self::Hidden { attribute: CONTROL, accounts });
         // One disabled account does not indicate a resource forest.
         lacking.retain(|attribute, accounts| *attribute != ORIGINATOR || *accounts > 1);
-        let most = lacking.into_iter().max_by_key(|(_, accounts)| *accounts).filter(|_| !has_user && hidden.is_none());
+        let most =
+            if has_user || hidden.is_some() { None } else { lacking.into_iter().max_by_key(|(_, accounts)| *accounts) };
         let empty = most.map(|(attribute, _)| Self::NoValue { attribute: attribute.to_owned() });
         [hidden, empty, (!shows_changes).then_some(Self::NoChangeNumber)].into_iter().flatten().collect()
     }

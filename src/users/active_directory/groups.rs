@@ -126,7 +126,7 @@ impl Group {
 }
 
 impl Part {
-    fn of(entry: &Entry) -> Option<Self> {
+    fn from_entry(entry: &Entry) -> Option<Self> {
         Some(Self {
             distinguished_name: entry.text("distinguishedName")?.to_owned(),
             number: entry.bytes("objectSid").and_then(<[u8]>::last_chunk).map(|last| u32::from_le_bytes(*last)),
@@ -152,14 +152,16 @@ fn primary_group(account: &Entry) -> Option<(String, u32)> {
 }
 
 /// The groups that have this name in the first attribute in which any has it.
-async fn named<C: Controller>(controller: &mut C, root: &str, name: &str) -> Result<BTreeSet<Part>, Cause> {
+async fn named<C: Controller>(controller: &mut C, root: &str, mut name: &str) -> Result<BTreeSet<Part>, Cause> {
     let is_distinguished = !domain_of(name).is_empty();
     let attributes: &[&str] = if is_distinguished { &["distinguishedName"] } else { &["sAMAccountName", "cn"] };
-    let (mut name, mut domain) = (name, None);
-    if let Some((prefix, rest)) = name.split_once('\\').filter(|_| !is_distinguished)
+    let mut domain = None;
+    if !is_distinguished
+        && let Some((prefix, rest)) = name.split_once('\\')
         && let Some(of) = controller.domains().await?.into_iter().find(|domain| domain.is_named(prefix))
     {
-        (name, domain) = (rest, Some(of.dns_name));
+        name = rest;
+        domain = Some(of.dns_name);
     }
     for attribute in attributes {
         let mut found = groups(controller, root, &format!("({attribute}={})", C::escaped(name))).await?;
@@ -172,7 +174,8 @@ async fn named<C: Controller>(controller: &mut C, root: &str, name: &str) -> Res
 }
 
 async fn groups<C: Controller>(controller: &mut C, root: &str, condition: &str) -> Result<BTreeSet<Part>, Cause> {
-    let (filter, mut found) = (format!("(&(objectClass=group){condition})"), BTreeSet::new());
-    controller.search(root, &filter, &ATTRIBUTES, &mut |entry| found.extend(Part::of(&entry))).await?;
+    let filter = format!("(&(objectClass=group){condition})");
+    let mut found = BTreeSet::new();
+    controller.search(root, &filter, &ATTRIBUTES, &mut |entry| found.extend(Part::from_entry(&entry))).await?;
     Ok(found)
 }

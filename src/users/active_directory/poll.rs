@@ -114,7 +114,8 @@ impl Poll {
     }
 
     async fn read(&mut self) {
-        let (config, list) = (&self.config, &self.list);
+        let config = &self.config;
+        let list = &self.list;
         let reading = self.reading.get_or_insert_with(|| {
             let mut directory = active_directory(config);
             directory.use_dial_plan(self.plan.clone());
@@ -210,11 +211,13 @@ impl Reading {
             return;
         }
         let users: Vec<_> = self.directory.users().cloned().collect();
-        let (count, reasons) = (users.len(), by_reason(self.directory.left_out()));
+        let count = users.len();
+        let reasons = by_reason(self.directory.left_out());
         let notes = Head { left_out: reasons, gaps: self.gaps.clone(), ..Head::default() };
         match list.replace_with(SOURCE, users, notes).await {
             Ok(changed) => {
-                (self.stored, self.trouble) = (Some(Instant::now()), None);
+                self.stored = Some(Instant::now());
+                self.trouble = None;
                 if changed > 0 {
                     let left_out = self.directory.left_out().count();
                     info!(users = count, left_out, "users read from Active Directory");

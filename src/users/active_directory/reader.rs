@@ -20,7 +20,7 @@ pub(crate) use self::survey::Survey;
 use super::account::{Account, FLAGS, LeftOut, Mapping, SIP};
 use super::cause::{Cause, LogOn, NotRead};
 use super::entry::{Entry, Guid};
-use super::filter::{of_line_server, standard_form};
+use super::filter::{line_server_filter, standard_form};
 use super::forest::{Domain, SchemaAttribute, domain_of};
 use super::gap::Gap;
 use crate::config::{self, Config, LastGood, LdapAddress};
@@ -157,7 +157,7 @@ impl<C: Controller> Reader<C> {
             has_other_use: settings.all_people || config.phone_page.is_on() || groups.into_iter().any(Option::is_some),
             stranded: None,
             settings: settings.clone(),
-            mapping: Mapping::of(config),
+            mapping: Mapping::from_config(config),
             controller,
             server: None,
             cache: None,
@@ -202,7 +202,7 @@ impl<C: Controller> Reader<C> {
     pub fn gaps(&self) -> Vec<Gap> {
         let Some(cache) = &self.cache else { return Vec::new() };
         let of_read = cache.gap.iter().cloned();
-        of_read.chain(Gap::of_accounts(cache.accounts.values())).chain(self.license_gaps(cache)).collect()
+        of_read.chain(Gap::find_in_accounts(cache.accounts.values())).chain(self.license_gaps(cache)).collect()
     }
 
     pub fn has_lync(&self) -> bool {
@@ -229,12 +229,12 @@ impl<C: Controller> Reader<C> {
             self.contacts.read = None;
         }
         let has_gaps = !self.gaps().is_empty();
-        if let Some(cache) = self.cache.as_mut().filter(|_| has_gaps) {
+        if has_gaps && let Some(cache) = self.cache.as_mut() {
             cache.full_due = cache.full_due.min(cache.next_full + GAP_DELAY);
         }
         // Connecting again from time to time returns to the preferred server.
         let is_due = self.cache.as_ref().is_some_and(|cache| cache.full_due <= Instant::now());
-        if let Some(server) = self.server().filter(|_| !is_due).map(ToString::to_string) {
+        if !is_due && let Some(server) = self.server().map(ToString::to_string) {
             match self.ask().await {
                 Err(cause) if cause.is_of_one_server() => {
                     tracing::debug!(server, reason = %cause, "connecting to Active Directory again");
@@ -308,10 +308,11 @@ impl<C: Controller> Reader<C> {
     /// The filter for the accounts that are meant to control a phone and also fit `more`. `None`: no account is.
     fn wanted(&self, more: &str) -> Option<String> {
         let custom = self.custom_filter();
-        let of_pair = self.settings.line_server.as_deref().map(of_line_server).unwrap_or_default();
-        match self.mapping.has_lync {
-            true => Some(format!("(&{PERSONS}{CONTROLLED}{of_pair}{custom}{more})")),
-            false => self.mapping.phone_attribute().map(|phone| format!("(&{PEOPLE}({phone}=*){custom}{more})")),
+        let of_pair = self.settings.line_server.as_deref().map(line_server_filter).unwrap_or_default();
+        if self.mapping.has_lync {
+            Some(format!("(&{PERSONS}{CONTROLLED}{of_pair}{custom}{more})"))
+        } else {
+            self.mapping.phone_attribute().map(|phone| format!("(&{PEOPLE}({phone}=*){custom}{more})"))
         }
     }
 
@@ -321,7 +322,8 @@ impl<C: Controller> Reader<C> {
         base: &str,
         group: &LicensedGroup,
     ) -> Result<(BTreeMap<Guid, Account>, usize), Cause> {
-        let (mut accounts, mut without_id) = (BTreeMap::new(), 0);
+        let mut accounts = BTreeMap::new();
+        let mut without_id = 0;
         let Some(wanted) = self.wanted("") else { return Ok((accounts, without_id)) };
         let mapping = &self.mapping;
         let mut take = |entry: Entry| match entry.guid() {
@@ -365,7 +367,7 @@ impl<C: Controller> Reader<C> {
             full_due: now + FULL_READ_MAX,
         };
         let before = self.cache.as_ref().map_or(self.expected, Cache::users);
-        let has_shrunk = Loss::of(before, cache.users()).is_some();
+        let has_shrunk = Loss::detect(before, cache.users()).is_some();
         if has_shrunk && !std::mem::replace(&mut self.is_in_doubt, true) {
             tracing::warn!(
                 before,
@@ -588,7 +590,8 @@ mod tests {
             let takes = self.domain.borrow().search_takes.unwrap_or(Duration::from_secs(1));
             sleep(takes).await;
             let mut domain = self.domain.borrow_mut();
-            let (since, has_ids_only) = (since(filter), attributes == ["objectGUID"]);
+            let since = since(filter);
+            let has_ids_only = attributes == ["objectGUID"];
             if filter.contains("objectClass=organizationalUnit") {
                 domain.log.push("containers".to_owned());
                 if since.is_some_and(|since| domain.moved >= since) {
@@ -600,7 +603,8 @@ mod tests {
                 domain.log.push(filter.to_owned());
                 return Ok(());
             }
-            let (wants_controlled, names_some) = (filter.contains(CONTROLLED), filter.contains("(objectGUID="));
+            let wants_controlled = filter.contains(CONTROLLED);
+            let names_some = filter.contains("(objectGUID=");
             if wants_controlled {
                 let what = match (since, has_ids_only) {
                     (Some(_), _) => "changed",
@@ -772,7 +776,7 @@ mod tests {
         rig.reader.read().await.unwrap();
         assert_eq!(rig.reader.read_contacts().await, None);
         let mut rig = Rig::new(3, "all_people = true");
-        let entry = Entry::of(9, &[("displayName", "Hans Beck"), ("telephoneNumber", "+49 89 1234")]);
+        let entry = Entry::from_texts(9, &[("displayName", "Hans Beck"), ("telephoneNumber", "+49 89 1234")]);
         rig.domain().people.insert(9, Person { usn: 1, is_controlled: false, entry });
         assert_eq!(rig.reader.read_contacts().await, None, "there is no connection yet");
         rig.reader.read().await.unwrap();

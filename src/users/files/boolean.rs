@@ -20,10 +20,7 @@ pub(crate) fn parse_boolean(word: &str, text: &Text) -> Option<bool> {
         let is_in = |words: &str| words.split(' ').any(|one| one == word);
         if is_in(TRUE) { Some(true) } else { is_in(FALSE).then_some(false) }
     };
-    match text.is_certain(word) {
-        true => meaning_of(word),
-        false => in_every_code_page(word).find_map(|word| meaning_of(&word)),
-    }
+    if text.is_certain(word) { meaning_of(word) } else { in_every_code_page(word).find_map(|word| meaning_of(&word)) }
 }
 
 #[cfg(test)]

@@ -70,8 +70,12 @@ fn read(text: Text, plan: &DialPlan) -> Result<LoadedContacts, Vec<Problem>> {
     if let Some(fault) = missing_columns(&table) {
         return Err(vec![fault]);
     }
-    let (mut people, mut faults, mut warnings) = (BTreeMap::new(), Vec::new(), Vec::new());
-    let (mut uncertain, mut left_out, mut first_left_out) = (None, 0, None);
+    let mut people = BTreeMap::new();
+    let mut faults = Vec::new();
+    let mut warnings = Vec::new();
+    let mut uncertain = None;
+    let mut left_out = 0;
+    let mut first_left_out = None;
     while people.len() <= USERS_MAX && faults.len() <= PROBLEMS_MAX {
         match table.next_row() {
             None => break,
@@ -79,7 +83,8 @@ fn read(text: Text, plan: &DialPlan) -> Result<LoadedContacts, Vec<Problem>> {
             Some(Ok(record)) => {
                 let numbers = numbers(&record, &table, plan, &mut warnings);
                 let Some(first) = numbers.first() else {
-                    (left_out, first_left_out) = (left_out + 1, first_left_out.or(Some(record.line)));
+                    left_out += 1;
+                    first_left_out = first_left_out.or(Some(record.line));
                     continue;
                 };
                 let person = person(&record, &table);
@@ -160,8 +165,9 @@ fn numbers(record: &Record, table: &Table<'_>, plan: &DialPlan, warnings: &mut V
     let mut numbers = Vec::new();
     for column in PHONES.filter(|column| !is_fax(*column)) {
         for number in values(table.value(record, column)) {
-            let damage = Damage::of_text(number);
-            match uri_of_number(plan, number).filter(|_| damage.is_none()) {
+            let damage = Damage::find_in_text(number);
+            let uri = if damage.is_none() { uri_of_number(plan, number) } else { None };
+            match uri {
                 Some(uri) if numbers.len() < NUMBERS_MAX && !numbers.contains(&uri) => numbers.push(uri),
                 None if warnings.len() < WARNINGS_MAX => {
                     let allowed =
@@ -215,10 +221,7 @@ impl ContactsFile {
     ) -> Option<Result<NewContacts, Vec<Problem>>> {
         let path = self.config.users.contacts_file.as_deref()?;
         let read = || contacts_within(&self.config, &self.plan, Room::now().replacing(people));
-        let polled = match is_ordered {
-            true => self.seen.read(Some(path), read),
-            false => self.seen.poll(Some(path), read),
-        };
+        let polled = if is_ordered { self.seen.read(Some(path), read) } else { self.seen.poll(Some(path), read) };
         let PollOutcome::Read(content) = polled else { return None };
         let modified_ms = self.seen.modified_ms().unwrap_or_default();
         Some(content.map(|loaded| NewContacts { loaded, modified_ms }))

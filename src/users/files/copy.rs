@@ -35,7 +35,8 @@ pub(super) fn read(bytes: &[u8]) -> Option<FileUsers> {
     let mut reader = ReaderBuilder::new().has_headers(false).flexible(true).from_reader(bytes);
     let mut records = reader.records();
     let head = records.next()?.ok().filter(|head| head.len() == 2 && &head[0] == HEAD)?;
-    let (mut entries, mut people) = (Vec::new(), Vec::new());
+    let mut entries = Vec::new();
+    let mut people = Vec::new();
     for record in records {
         let record = record.ok().filter(|record| record.len() >= COLUMNS)?;
         people.push(Person::of_texts(&mut record.iter().skip(PERSON)));
@@ -121,7 +122,8 @@ mod tests {
 
     #[test]
     fn the_digest_depends_on_the_entries_and_not_their_order() {
-        let (a, b) = (entry("sip:a@contoso.com", "5101"), entry("sip:b@contoso.com", "5102"));
+        let a = entry("sip:a@contoso.com", "5101");
+        let b = entry("sip:b@contoso.com", "5102");
         let of = |entries: &[Appearance]| digest(user_list(entries).iter());
         assert_eq!(of(&[a.clone(), b.clone()]), of(&[b.clone(), a.clone()]));
         let licensed = Appearance { licensed: true, ..b.clone() };

@@ -83,7 +83,8 @@ pub(super) fn read_rows(
     let places = COLUMNS.iter().enumerate().filter_map(|(n, column)| Some((column.name, table.field(n)? + 1)));
     let columns: Arc<[(&'static str, usize)]> = places.filter(|(name, _)| !name.is_empty()).collect();
     let mut rows = Vec::new();
-    let (mut left_out, mut uncertain) = (0, None);
+    let mut left_out = 0;
+    let mut uncertain = None;
     let lacks = |column: usize| table.field(column).is_none();
     let absent =
         Absent { line: lacks(LINE), licensed: lacks(LICENSED), partition: lacks(PARTITION), system: lacks(SYSTEM) };
@@ -128,13 +129,14 @@ fn device_column(table: &Table<'_>) -> Option<Problem> {
     if table.field(DEVICE).is_some() {
         return None;
     }
-    let problem = match table.is_alias(LINE) {
-        true => Problem::warning("device_from_line", "header")
+    let problem = if table.is_alias(LINE) {
+        Problem::warning("device_from_line", "header")
             .allowed("there is no column `device`, so each phone is called as the `;ext=` of its Line URI")
-            .remedy("add the column if the call manager gives phones other names"),
-        false => Problem::fault("csv_header", "header")
+            .remedy("add the column if the call manager gives phones other names")
+    } else {
+        Problem::fault("csv_header", "header")
             .allowed("the column `device` is missing")
-            .remedy("add it; it holds the call manager's name for each phone"),
+            .remedy("add it; it holds the call manager's name for each phone")
     };
     Some(problem.at(Some(table.line)))
 }
@@ -186,7 +188,8 @@ fn user(record: &Record, table: &Table<'_>, text: &Text) -> Result<Option<Appear
     };
     let partition = Some(table.value(record, PARTITION)).filter(|partition| !partition.is_empty());
     let mut appearance = Appearance::new(table.value(record, SIP), line, device);
-    (appearance.partition, appearance.licensed) = (partition.map(str::to_owned), licensed);
+    appearance.partition = partition.map(str::to_owned);
+    appearance.licensed = licensed;
     appearance.system = Some(table.value(record, SYSTEM).to_owned());
     Ok(Some(appearance))
 }
@@ -202,7 +205,9 @@ fn shifted(record: &Record, table: &Table<'_>, text: &Text) -> Option<Problem> {
     let fields = &record.fields;
     let cut =
         fields.iter().find(|field| LINE_PARAMETERS.iter().any(|name| field.to_ascii_lowercase().starts_with(name)));
-    if let Some(cut) = cut.filter(|_| table.separator == ';') {
+    if let Some(cut) = cut
+        && table.separator == ';'
+    {
         let problem = Problem::fault("line_cut", "line").value(format!("{cut:?}"));
         let problem = problem.allowed("semicolons separate the fields, and one has cut the Line URI in two");
         return Some(problem.remedy("put each Line URI into quotes: \"tel:+14255550101;ext=5101\""));

@@ -175,7 +175,8 @@ fn address_book(path: &Path) -> Result<Vec<Rule>, Vec<Problem>> {
     };
     let lines = text.lines().map(str::trim).zip(1..);
     let mut lines = lines.filter(|(line, _)| !line.is_empty() && !line.starts_with('#'));
-    let (mut rules, mut faults) = (Vec::new(), Vec::new());
+    let mut rules = Vec::new();
+    let mut faults = Vec::new();
     while faults.len() < PROBLEMS_MAX
         && let Some((pattern, at)) = lines.next()
     {

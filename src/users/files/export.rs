@@ -33,7 +33,9 @@ mod tests {
     #[test]
     fn an_export_is_read_again_as_it_was() {
         let mut alice = Appearance::new("sip:alice@contoso.com", "tel:+14255550101;ext=5101", "+4930123");
-        (alice.partition, alice.licensed, alice.system) = (Some("BE_INT".into()), false, Some("münchen".into()));
+        alice.partition = Some("BE_INT".into());
+        alice.licensed = false;
+        alice.system = Some("münchen".into());
         let bob = Appearance::new("sip:bob@contoso.com", "tel:5102", "5102");
         let users = [(alice, person("=1+1")), (bob, person("Çelik; Bob"))];
         let table = csv_of(users.iter().map(|(user, person)| (user, person)));

@@ -76,7 +76,8 @@ pub(crate) fn import_rows(
         problems.extend(warning);
         (rows, problems)
     };
-    let (path, rows_max) = (Path::new(name), rules.users_max.saturating_add(1));
+    let path = Path::new(name);
+    let rows_max = rules.users_max.saturating_add(1);
     let (rows, problems) = from_bytes(path, bytes, rules.bytes_max, rows_max, FAULTS_MAX, read_table);
     let (rows, problems) = valid_rows(path, rows, problems, rules.users_max);
     (rows, problems, columns)
@@ -127,13 +128,15 @@ fn valid_rows(
     if let Err(twice) = Directory::new(rows.iter().map(|row| row.appearance.clone())) {
         let repeated = twice.iter().take(PROBLEMS_MAX).map(|entry| problem_of(entry, &rows));
         problems.extend(repeated.map(|problem| Problem { severity: Severity::Warning, ..problem }));
-        let (twice, mut places): (BTreeSet<usize>, _) = (twice.iter().map(|entry| entry.row).collect(), 0..);
+        let twice: BTreeSet<usize> = twice.iter().map(|entry| entry.row).collect();
+        let mut places = 0..;
         rows.retain(|_| places.next().is_some_and(|n| !twice.contains(&n)));
     }
     problems.extend(rows.iter().filter_map(Row::damage).take(PROBLEMS_MAX));
     sort(&mut problems);
     let imported = |row: Row| {
-        let (line, absent) = (row.line(), row.absent);
+        let line = row.line();
+        let absent = row.absent;
         let user = ListedUser { id: String::new(), appearance: plain(row.appearance), person: row.person };
         ImportedRow { user, absent, line }
     };
@@ -145,7 +148,8 @@ fn faults_of_row(row: &Row) -> Vec<Problem> {
         let fault = Problem::fault("total_row", "").value(&row.person.name).allowed("this row is a sum, not a person");
         return vec![row.locate(fault.remedy("remove it"), Some("name"))];
     }
-    let (mut faults, damage) = (row.faults(), row.damaged_device());
+    let mut faults = row.faults();
+    let damage = row.damaged_device();
     // A line that is made from the phone only repeats its fault.
     if row.absent.line && (damage.is_some() || row.appearance.device.is_empty()) {
         faults.retain(|fault| fault.key != "line");

@@ -131,7 +131,9 @@ impl<'t> ImportTable<'t> {
 
     pub fn columns(&self) -> Vec<ImportColumn> {
         let table = &self.table;
-        let position_of = |field: usize| table.field(field).or(table.field(ACCOUNT_NAME).filter(|_| field == NAME));
+        let position_of = |field: usize| {
+            if field == NAME { table.field(NAME).or(table.field(ACCOUNT_NAME)) } else { table.field(field) }
+        };
         let column = |(position, name): (usize, &String)| {
             let filled = FIELDS.into_iter().filter(|(_, field)| position_of(*field) == Some(position));
             let fields = filled.map(|(field, _)| field).collect();

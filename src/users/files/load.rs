@@ -40,8 +40,9 @@ pub fn load(config: &Config, lines: &Lines) -> Result<Loaded, Vec<Problem>> {
 /// As [`load`]. A file whose users do not fit into `room` is a fault.
 pub(super) fn load_within(config: &Config, lines: &Lines, room: Room) -> Result<Loaded, Vec<Problem>> {
     let users_max = config.users.users_max;
-    let mut rows = Row::of_tables(&config.user, None, lines, Offset::default());
-    let (mut faults, mut warnings) = (Vec::new(), Vec::new());
+    let mut rows = Row::from_tables(&config.user, None, lines, Offset::default());
+    let mut faults = Vec::new();
+    let mut warnings = Vec::new();
     if let Some(path) = &config.users.file {
         let rows_max = (users_max + 1).saturating_sub(rows.len());
         let (mut more, problems) = from_file(path, config.users.file_bytes_max, rows_max, room);
@@ -91,7 +92,8 @@ pub(super) fn problem_of(entry: &EntryFault, rows: &[Row]) -> Problem {
 fn shared_stations(user_list: &Directory, rows: &[Row]) -> Vec<Problem> {
     let shared = user_list.shared_stations().into_iter().take(FAULTS_MAX);
     let reported = shared.map(|shared| {
-        let (first, row) = (&rows[shared.first_row], &rows[shared.row]);
+        let first = &rows[shared.first_row];
+        let row = &rows[shared.row];
         let problem = Problem::warning("station_shared", "").value(format!("{:?}", row.appearance.device));
         let whose = format!("{} and {}", row.appearance.sip, first.appearance.sip);
         let problem =
@@ -111,15 +113,18 @@ fn systems(config: &Config, user_list: &Directory, rows: &[Row]) -> Vec<Problem>
         let allowed = format!("{}, so {} cannot sign in", problem.allowed, row.appearance.sip);
         Some(row.locate(problem.allowed(allowed), Some("system")))
     });
-    let unlinked = unlinked.take(PROBLEMS_MAX);
+    let mut problems: Vec<Problem> = unlinked.take(PROBLEMS_MAX).collect();
+    if linked.len() <= 1 || user_list.is_empty() {
+        return problems;
+    }
     let idle = config.cti.iter().enumerate().filter(|(_, link)| !used.contains(&config.system_of(link).as_deref()));
-    let idle = idle.filter(|_| linked.len() > 1 && !user_list.is_empty()).map(|(n, link)| {
+    problems.extend(idle.map(|(n, link)| {
         Problem::warning("system_without_users", format!("cti[{n}].system"))
             .value(format!("{:?}", link.system.as_deref().unwrap_or_default()))
             .allowed(format!("no user belongs to this phone system, so the link {} carries nothing", link.name))
             .remedy("write the same name into the column `system` of its users")
-    });
-    unlinked.chain(idle).collect()
+    }));
+    problems
 }
 
 /// A warning if no link leads to the phone system that a user's entry names.
@@ -129,9 +134,10 @@ pub(crate) fn unlinked_system(config: &Config, written: Option<&str>) -> Option<
         return None;
     }
     let names: Vec<&str> = config.cti.iter().filter_map(|link| link.system.as_deref()).collect();
-    let hint = match names.is_empty() {
-        true => "add system = \"...\" to the [[cti]] links of that system, or leave the user's empty".to_owned(),
-        false => format!("write a system that a link has: {}", names.join(", ")),
+    let hint = if names.is_empty() {
+        "add system = \"...\" to the [[cti]] links of that system, or leave the user's empty".to_owned()
+    } else {
+        format!("write a system that a link has: {}", names.join(", "))
     };
     let problem = Problem::warning("system_unknown", "system").value(format!("{:?}", system.unwrap_or_default()));
     Some(problem.allowed("no [[cti]] link leads to this phone system").remedy(hint))
@@ -142,7 +148,9 @@ pub(super) fn shortened(mut problems: Vec<Problem>) -> Vec<Problem> {
     sort(&mut problems);
     let more = problems.len().saturating_sub(PROBLEMS_MAX);
     problems.truncate(PROBLEMS_MAX);
-    if let Some(last) = problems.last_mut().filter(|_| more > 0) {
+    if more > 0
+        && let Some(last) = problems.last_mut()
+    {
         last.remedy.push_str(&format!(" (and {more} more problems; fix these first)"));
     }
     problems
@@ -297,7 +305,8 @@ mod tests {
                     SEP3,No,sip:carol@contoso.com,tel:73124,BE_INT\r\n";
         let bob = Appearance::new("sip:bob@contoso.com", "tel:+14255550102;ext=5102", "5102");
         let mut carol = Appearance::new("sip:carol@contoso.com", "tel:73124", "SEP3");
-        (carol.licensed, carol.partition) = (false, Some("BE_INT".into()));
+        carol.licensed = false;
+        carol.partition = Some("BE_INT".into());
         assert_eq!(users("users.csv", text), [bob.clone(), carol]);
         assert_eq!(users("users.csv", "sip,line,device\nsip:bob@contoso.com,tel:+14255550102;ext=5102,5102"), [bob]);
         assert_eq!(users("users.csv", "sip,line,device\n"), []);

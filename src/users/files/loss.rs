@@ -18,7 +18,7 @@ pub(crate) struct Loss {
 }
 
 impl Loss {
-    pub fn of(before: usize, after: usize) -> Option<Self> {
+    pub fn detect(before: usize, after: usize) -> Option<Self> {
         (before >= PEOPLE_MIN && after * 2 < before).then_some(Self { before, after })
     }
 
@@ -37,7 +37,7 @@ mod tests {
 
     #[test]
     fn less_than_half_of_twenty_or_more_is_a_loss() {
-        let is_loss = [(20, 9), (20, 10), (19, 0), (101, 50), (20, 200)].map(|(a, b)| Loss::of(a, b).is_some());
+        let is_loss = [(20, 9), (20, 10), (19, 0), (101, 50), (20, 200)].map(|(a, b)| Loss::detect(a, b).is_some());
         assert_eq!(is_loss, [true, false, false, true, false]);
     }
 }

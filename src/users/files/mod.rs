@@ -1,11 +1,12 @@
-//! The user list's files: users from `[[user]]` tables and from a CSV or TOML file beside the configuration.
-//! They are read at start and after each change of the file. `records` splits a table, `table` finds its
-//! header, `csv` reads users from its rows, and `spreadsheet` detects how spreadsheets damage values. `import` reads a
-//! file that an administrator sends, and `export` writes one. `workbook` makes a table of a spreadsheet's own file.
-//! `import_columns` guesses the columns of an import, and `completion` adds what people without Lync lack.
-//! `contacts` reads people for the phone book. `loss` decides when a much shorter list is held back, and
-//! `memory` when one is too large.
-//! [`crate::machine::directory`] has the lookups.
+//! Reads and writes the files of users, contacts and dial plans.
+//!
+//! * `load` merges the `[[user]]` tables with a CSV or TOML users file, and `watch` reloads it after each change.
+//! * `import` reads a file that an administrator sends, and `export` writes one.
+//! * `contacts` reads people for the phone book, and `dial_plan` the rules for numbers.
+//! * `records` and `table` parse separated text, and `workbook` converts Excel and LibreOffice files to it.
+//! * `loss` decides when a much shorter list is held back.
+//!
+//! [`crate::machine::directory`] has the lookups, and `crate::memory` decides whether a list fits into memory.
 
 pub(super) mod boolean;
 mod completion;

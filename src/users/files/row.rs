@@ -47,7 +47,7 @@ pub(super) struct Offset {
 
 impl Row {
     /// The `[[user]]` tables of a text, whose keys have these `lines`.
-    pub fn of_tables(users: &[UserEntry], file: Option<&Arc<str>>, lines: &Lines, offset: Offset) -> Vec<Self> {
+    pub fn from_tables(users: &[UserEntry], file: Option<&Arc<str>>, lines: &Lines, offset: Offset) -> Vec<Self> {
         let short =
             |text: &Option<String>| text.iter().flat_map(|text| text.trim().chars()).take(PERSON_CHARS_MAX).collect();
         let row = |(n, user): (usize, &UserEntry)| {
@@ -165,7 +165,7 @@ impl Row {
         let written = fault.field().map(|field| self.field(field)).unwrap_or_default();
         let number = written.trim_start_matches("tel:");
         let is_bare_number = !number.is_empty() && number.bytes().all(|b| b.is_ascii_digit());
-        let (allowed, hint) = match (fault, Damage::of_text(number)) {
+        let (allowed, hint) = match (fault, Damage::find_in_text(number)) {
             (Fault::Sip | Fault::LineScheme | Fault::Line(_), Some(damage)) => (damage.to_string(), damage.remedy()),
             (Fault::LineScheme, None) if is_bare_number => (
                 allowed,
@@ -221,8 +221,8 @@ impl Row {
 
     /// Warns if the phone's name is what a spreadsheet makes of a number or of a failed formula.
     pub fn damaged_device(&self) -> Option<Problem> {
-        let damage = Damage::of_device(&self.appearance.device)?;
-        Some(self.of_device(damage.rule(), damage.to_string(), damage.remedy()))
+        let damage = Damage::find_in_device(&self.appearance.device)?;
+        Some(self.device_warning(damage.rule(), damage.to_string(), damage.remedy()))
     }
 
     fn lost_zeros(&self) -> Option<Problem> {
@@ -230,10 +230,10 @@ impl Row {
             Tel::parse(&self.appearance.line).ok()?.ext.filter(|ext| has_lost_zeros(&self.appearance.device, ext))?;
         let allowed = format!("the line has the extension {ext}; a spreadsheet drops zeros in front of a number");
         let hint = "format the column as text in the spreadsheet, enter the value again, then save";
-        Some(self.of_device("number_changed", allowed, hint))
+        Some(self.device_warning("number_changed", allowed, hint))
     }
 
-    fn of_device(&self, rule: &'static str, allowed: String, hint: &str) -> Problem {
+    fn device_warning(&self, rule: &'static str, allowed: String, hint: &str) -> Problem {
         let problem = Problem::warning(rule, "").value(format!("{:?}", self.appearance.device)).allowed(allowed);
         self.locate(problem.remedy(hint), Some("device"))
     }

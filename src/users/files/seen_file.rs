@@ -35,10 +35,12 @@ impl SeenFile {
     pub fn poll<T>(&mut self, path: Option<&Path>, read: impl FnOnce() -> T) -> PollOutcome<T> {
         let now = file_stamp(path);
         let is_at_rest = std::mem::replace(&mut self.last, now) == now;
-        match now == self.read {
-            true => PollOutcome::Unchanged,
-            false if !is_at_rest => PollOutcome::Settling,
-            false => self.read_as(now, path, read),
+        if now == self.read {
+            PollOutcome::Unchanged
+        } else if is_at_rest {
+            self.read_as(now, path, read)
+        } else {
+            PollOutcome::Settling
         }
     }
 

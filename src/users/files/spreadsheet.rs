@@ -73,17 +73,17 @@ impl Damage {
     }
 
     /// Checks the name of a phone.
-    pub fn of_device(device: &str) -> Option<Self> {
+    pub fn find_in_device(device: &str) -> Option<Self> {
         let has_decimals = || {
             let is_number = |text: &str| !text.is_empty() && text.bytes().all(|b| b.is_ascii_digit());
             let (whole, part) = device.split_once(['.', ','])?;
             (is_number(whole) && is_number(part) && part.bytes().all(|b| b == b'0')).then_some(Self::Decimals)
         };
-        Self::of_text(device).or_else(|| are_thousands(device).then_some(Self::Thousands)).or_else(has_decimals)
+        Self::find_in_text(device).or_else(|| are_thousands(device).then_some(Self::Thousands)).or_else(has_decimals)
     }
 
     /// Checks any text.
-    pub fn of_text(text: &str) -> Option<Self> {
+    pub fn find_in_text(text: &str) -> Option<Self> {
         const PLACEHOLDERS: [&str; 9] = ["n/a", "nan", "null", "none", "nil", "undefined", "unknown", "-", "?"];
         if is_error_value(text) {
             return Some(Self::ErrorValue);
@@ -106,7 +106,10 @@ fn is_exponent(text: &str) -> bool {
 
 /// `2026-05-10`, `10.05.2026`, `5/10/2026`.
 fn is_date(text: &str) -> bool {
-    let Some(separator) = text.chars().find(|c| "-./".contains(*c)).filter(|_| text.len() <= 10) else { return false };
+    if text.len() > 10 {
+        return false;
+    }
+    let Some(separator) = text.chars().find(|c| "-./".contains(*c)) else { return false };
     let parts: Option<Vec<u16>> = text.split(separator).map(|part| part.parse().ok()).collect();
     matches!(parts.as_deref(), Some([1900..=2099, 1..=12, 1..=31] | [1..=31, 1..=31, 1900..=2099]))
 }
@@ -174,7 +177,7 @@ mod tests {
             ("4.930.123", Thousands),
             ("5\u{202f}103", Thousands),
         ] {
-            assert_eq!(Damage::of_device(device), Some(damage), "{device}");
+            assert_eq!(Damage::find_in_device(device), Some(damage), "{device}");
         }
         assert!(
             !is_error_value("#TYPE") && !is_error_value("#USERS") && !is_error_value("#") && !is_error_value("# a/b")
@@ -182,7 +185,7 @@ mod tests {
         let good =
             "5101 +493012345101 SEP001122334455 00112233E455 5102.1 10.100.200.100 SIP/5101 #21# 5101,5102 1.5101";
         for device in good.split(' ') {
-            assert_eq!(Damage::of_device(device), None, "{device}");
+            assert_eq!(Damage::find_in_device(device), None, "{device}");
         }
     }
 

@@ -63,7 +63,8 @@ impl<'t> Table<'t> {
             return Err(vec![problem]);
         }
         let end = (0..=HEAD_BYTES_MAX.min(text.len())).rfind(|end| text.is_char_boundary(*end)).unwrap_or_default();
-        let (head, names) = (&text[..end], Names::of(columns));
+        let head = &text[..end];
+        let names = Names::from_columns(columns);
         let mut best: Option<((usize, usize), char, usize)> = None;
         for separator in head.lines().next().and_then(separator_named).into_iter().chain(SEPARATORS) {
             for record in Records::new(head, separator).take(HEADER_ROWS_MAX).flatten() {
@@ -116,9 +117,11 @@ impl<'t> Table<'t> {
                 faults.push(at(problem.remedy("remove one of the two"), n));
                 continue;
             }
-            let is_known = columns.iter().any(|column| column.is_named(&folded));
+            if columns.iter().any(|column| column.is_named(&folded)) {
+                continue;
+            }
             let distance = |column: &&&Column| strsim::damerau_levenshtein(&folded, column.name);
-            let near = missing.iter().filter(|_| !is_known).min_by_key(distance);
+            let near = missing.iter().min_by_key(distance);
             if let Some(near) = near.filter(|near| distance(near) <= if near.name.len() > 3 { 2 } else { 1 }) {
                 let problem = problem("csv_column").allowed("there is no such column");
                 faults.push(at(problem.remedy(format!("did you mean `{}`?", near.name)), n));
@@ -178,7 +181,7 @@ struct Names {
 }
 
 impl Names {
-    fn of(columns: &[Column]) -> Self {
+    fn from_columns(columns: &[Column]) -> Self {
         let mut ranks = BTreeMap::new();
         for (n, column) in columns.iter().enumerate() {
             let names = std::iter::once(&column.name).chain(column.aliases).enumerate();

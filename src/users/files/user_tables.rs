@@ -13,8 +13,10 @@ const PART_BYTES_MAX: usize = 256 * 1024;
 
 /// Returns the rows in order, or all faults. Stops after `rows_max` rows or `problems_max` problems.
 pub(super) fn read(text: &Text, file: &Arc<str>, rows_max: usize, problems_max: usize) -> (Vec<Row>, Vec<Problem>) {
-    let (mut rows, mut problems) = (Vec::new(), Vec::from_iter(too_many_lines(&text.text)));
-    let (mut rest, mut offset) = (if problems.is_empty() { text.text.as_str() } else { "" }, Offset::default());
+    let mut rows = Vec::new();
+    let mut problems = Vec::from_iter(too_many_lines(&text.text));
+    let mut rest = if problems.is_empty() { text.text.as_str() } else { "" };
+    let mut offset = Offset::default();
     while !rest.is_empty() && offset.tables < rows_max && problems.len() < problems_max {
         let (part, after) = match first_part(rest) {
             Ok(bytes) => rest.split_at(bytes),
@@ -28,7 +30,7 @@ pub(super) fn read(text: &Text, file: &Arc<str>, rows_max: usize, problems_max: 
         let (users, faults, lines) = examine_users(&Text { text: part.to_owned(), is_guess: text.is_guess });
         problems.extend(faults.into_iter().map(|fault| moved(fault, offset)));
         if problems.is_empty() {
-            rows.extend(Row::of_tables(&users, Some(file), &lines, offset));
+            rows.extend(Row::from_tables(&users, Some(file), &lines, offset));
         }
         offset = Offset { tables: offset.tables + users.len(), lines: offset.lines + part.lines().count() };
         rest = after;
@@ -48,7 +50,8 @@ struct TooLong {
 
 /// The length of the first part of a text.
 fn first_part(text: &str) -> Result<usize, TooLong> {
-    let (mut bytes, mut counted) = (0, 0);
+    let mut bytes = 0;
+    let mut counted = 0;
     for (line, n) in text.split_inclusive('\n').zip(1..) {
         let code = line.trim_start();
         if bytes >= PART_BYTES && code.starts_with("[[") {

@@ -82,7 +82,7 @@ impl DirectoryWatch {
     pub fn open(config: &Config, lines: &Lines) -> Result<(Self, Vec<Problem>), Vec<Problem>> {
         let seen = SeenFile::before_reading(config.users.file.as_deref());
         let Loaded { users, warnings } = load(config, lines)?;
-        Ok((Self::of(config, seen, users, Vec::new()), warnings))
+        Ok((Self::new(config, seen, users, Vec::new()), warnings))
     }
 
     /// Like `open`, for a node that has a copy of its last valid users. If the file has faults, the node
@@ -91,11 +91,11 @@ impl DirectoryWatch {
     pub fn begin(config: &Config, lines: &Lines, copies: LastGood) -> Result<(Self, Vec<Problem>), Vec<Problem>> {
         let seen = SeenFile::before_reading(config.users.file.as_deref());
         let (watch, mut reported) = match load(config, lines) {
-            Ok(Loaded { users, warnings }) => (Self::of(config, seen, users, Vec::new()), warnings),
+            Ok(Loaded { users, warnings }) => (Self::new(config, seen, users, Vec::new()), warnings),
             Err(problems) => {
                 let copy = copies.read(COPY).ok().and_then(|bytes| copy::read(&bytes));
                 let Some(copy) = copy else { return Err(problems) };
-                (Self::of(config, seen, copy, problems.clone()), problems)
+                (Self::new(config, seen, copy, problems.clone()), problems)
             }
         };
         let (watch, problem) = watch.keeping(copies);
@@ -134,9 +134,9 @@ impl DirectoryWatch {
         let bytes = self.config.users.file.as_ref().and_then(|_| copies.read(COPY).ok())?;
         let after = self.current().len();
         // Each user has a line at least. Counting them keeps a start short.
-        Loss::of(memchr::memchr_iter(b'\n', &bytes).count(), after)?;
+        Loss::detect(memchr::memchr_iter(b'\n', &bytes).count(), after)?;
         let copy = copy::read(&bytes)?;
-        Some((Loss::of(copy.directory.len(), after)?, copy))
+        Some((Loss::detect(copy.directory.len(), after)?, copy))
     }
 
     fn hold_back(&self, seen: &mut Seen, loss: Loss) -> Problem {
@@ -157,14 +157,17 @@ impl DirectoryWatch {
     }
 
     fn loss(&self, seen: &Seen, after: usize) -> Option<Loss> {
-        Loss::of(seen.shared.unwrap_or_else(|| self.current().len()), after).filter(|_| !seen.is_loss_accepted)
+        if seen.is_loss_accepted {
+            return None;
+        }
+        Loss::detect(seen.shared.unwrap_or_else(|| self.current().len()), after)
     }
 
     fn seen(&self) -> MutexGuard<'_, Seen> {
         self.seen.lock()
     }
 
-    fn of(config: &Config, file: SeenFile, users: FileUsers, problems: Vec<Problem>) -> Self {
+    fn new(config: &Config, file: SeenFile, users: FileUsers, problems: Vec<Problem>) -> Self {
         Self {
             digest: AtomicU64::new(copy::digest(users.directory.iter())),
             current: ArcSwap::from_pointee(users),
@@ -204,7 +207,8 @@ impl DirectoryWatch {
     /// When the file was changed last, in milliseconds since 1970. `None`: the configuration has users itself, or
     /// the time is unknown.
     pub fn modified_ms(&self) -> Option<u64> {
-        self.seen().file.modified_ms().filter(|_| self.config.user.is_empty())
+        let modified_ms = self.seen().file.modified_ms();
+        if self.config.user.is_empty() { modified_ms } else { None }
     }
 
     pub fn list(&self) -> UsersList {
@@ -245,11 +249,15 @@ impl DirectoryWatch {
             PollOutcome::Read(loaded) => loaded,
         };
         let loss = loaded.as_ref().ok().and_then(|loaded| self.loss(seen, loaded.users.directory.len()));
-        (seen.held, seen.is_loss_accepted) = (None, false);
+        seen.held = None;
+        seen.is_loss_accepted = false;
         match loaded {
             Ok(Loaded { users: read, warnings }) => {
-                let (users, digest) = (read.directory.len(), copy::digest(read.directory.iter()));
-                if let Some(loss) = loss.filter(|_| digest != self.digest.load(Ordering::Relaxed)) {
+                let users = read.directory.len();
+                let digest = copy::digest(read.directory.iter());
+                if let Some(loss) = loss
+                    && digest != self.digest.load(Ordering::Relaxed)
+                {
                     return Reload::Kept { problems: vec![self.hold_back(seen, loss)] };
                 }
                 self.current.store(Arc::new(read));

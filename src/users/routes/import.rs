@@ -114,7 +114,8 @@ async fn import(
         Err(refused) => return refused.into_response(),
     };
     let ImportOptions { name, dry_run, replace, accept_loss, columns, sheet } = how;
-    let Upload { name, bytes, sheets, notes, is_ambiguous } = match Upload::of(name, bytes, sheet, &limits).await {
+    let Upload { name, bytes, sheets, notes, is_ambiguous } = match Upload::from_file(name, bytes, sheet, &limits).await
+    {
         Ok(upload) => upload,
         Err(error) => return error.into_response(),
     };
@@ -126,12 +127,14 @@ async fn import(
     let voters = state.backend().memory_limits().await;
     // The turn goes with the file: if the client leaves, the next import still waits until this memory is free.
     let planning = move |backend: &dyn Backend| {
-        let (bytes_max, users_max) = (limits.file_bytes_max, limits.users_max);
+        let bytes_max = limits.file_bytes_max;
+        let users_max = limits.users_max;
         let rules = ImportRules { bytes_max, users_max, columns: &columns, plan: &dial_plan(backend) };
         let (rows, problems, columns) = import_rows(&name, bytes, &rules);
-        let mut plan = Plan::of(backend, rows, problems, Terms { replace, accept_loss, voters: voters.as_deref() });
-        plan.view.columns = columns.into_iter().map(ImportColumnView::of).collect();
-        (plan.view.sheets, plan.view.workbook) = (sheets, notes);
+        let mut plan = Plan::new(backend, rows, problems, Terms { replace, accept_loss, voters: voters.as_deref() });
+        plan.view.columns = columns.into_iter().map(ImportColumnView::from_column).collect();
+        plan.view.sheets = sheets;
+        plan.view.workbook = notes;
         (plan, turn)
     };
     let (plan, _turn) = match state.scans.run(state.backend(), planning).await {
@@ -139,7 +142,8 @@ async fn import(
         Err(unanswered) => return unanswered.into_response(),
     };
     if plan.entered_after > limits.users_max {
-        let (all, users_max) = (plan.entered_after, limits.users_max);
+        let all = plan.entered_after;
+        let users_max = limits.users_max;
         let reason = format!("{all} users would be entered, more than [users] users_max = {users_max}");
         return problem(StatusCode::CONFLICT, reason);
     }

@@ -119,7 +119,8 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn a_stalled_upload_gives_its_turn_to_the_next() {
-        let (queue, limits) = (ImportQueue::default(), Users { file_bytes_max: 10, ..Users::default() });
+        let queue = ImportQueue::default();
+        let limits = Users { file_bytes_max: 10, ..Users::default() };
         let (first, second) =
             tokio::join!(queue.receive(stalled(5), &limits), queue.receive(Request::new("ab".into()), &limits));
         assert_eq!((first.err(), second.unwrap().0), (Some(NotReceived::Incomplete), b"ab".to_vec()));
@@ -128,7 +129,8 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn a_full_queue_refuses_at_once() {
-        let (queue, limits) = (ImportQueue::default(), Users { file_bytes_max: 10, ..Users::default() });
+        let queue = ImportQueue::default();
+        let limits = Users { file_bytes_max: 10, ..Users::default() };
         let mut waiting: Vec<_> = (0..IMPORTS_MAX).map(|_| Box::pin(queue.receive(stalled(1), &limits))).collect();
         assert!(waiting.iter_mut().all(|import| import.now_or_never().is_none()));
         assert_eq!(queue.receive(stalled(1), &limits).await.err(), Some(NotReceived::Busy));

@@ -73,7 +73,8 @@ impl<C: Controller> Reader<C> {
     /// Reads the wanted accounts that also fit `condition`.
     async fn read_accounts(&mut self, state: &State, condition: &str, changes: &mut Changes) -> Result<(), Cause> {
         let Some(wanted) = self.wanted(condition) else { return Ok(()) };
-        let (base, mapping) = (self.base(state), &self.mapping);
+        let base = self.base(state);
+        let mapping = &self.mapping;
         let mut take = |entry: Entry| {
             if let Some(guid) = entry.guid() {
                 changes.gone.remove(&guid);
@@ -91,13 +92,15 @@ impl<C: Controller> Reader<C> {
         wanted: &str,
         changes: &mut Changes,
     ) -> Result<(), Cause> {
-        let (group, base) = (self.licensed_group(state).await?, self.base(state));
+        let group = self.licensed_group(state).await?;
+        let base = self.base(state);
         if !group.is_as(&cache.group) {
             let members = self.members(&group, &base, wanted).await?;
             changes.group = Some((group, members));
             return Ok(());
         }
-        let (changed, mut members) = (Vec::from_iter(changes.present.keys().copied()), BTreeSet::new());
+        let changed = Vec::from_iter(changes.present.keys().copied());
+        let mut members = BTreeSet::new();
         for some in changed.chunks(ACCOUNTS_MAX) {
             members.extend(self.members(&group, &base, &any_of(some)).await?);
         }
@@ -112,7 +115,8 @@ impl<C: Controller> Reader<C> {
         wanted: &str,
         changes: &mut Changes,
     ) -> Result<(), Cause> {
-        let (since, started_at) = (since(cache.checked_usn), Instant::now());
+        let since = since(cache.checked_usn);
+        let started_at = Instant::now();
         // Each domain of a global catalogue has its own container of deleted objects, with its own rights.
         if !state.is_global_catalog() && self.controller.sees_deleted(&state.domain).await? {
             let deleted = self.controller.deleted(&state.domain, &since).await?;
@@ -159,7 +163,8 @@ impl<C: Controller> Reader<C> {
         wanted: &str,
         changes: &mut Changes,
     ) -> Result<(), Cause> {
-        let (base, mut ids) = (self.base(state), BTreeSet::<Guid>::new());
+        let base = self.base(state);
+        let mut ids = BTreeSet::<Guid>::new();
         let mut note = |entry: Entry| {
             // The search goes on to its end, but stores no more.
             if ids.len() <= USERS_MAX {
@@ -190,10 +195,11 @@ impl Cache {
     fn apply(&mut self, mut changes: Changes, state: State) -> Option<bool> {
         changes.gone.retain(|guid| self.accounts.contains_key(guid));
         let users = self.users();
-        if Loss::of(users, users.saturating_sub(changes.gone.len())).is_some() {
+        if Loss::detect(users, users.saturating_sub(changes.gone.len())).is_some() {
             return None;
         }
-        let (mut is_new, was_empty) = (!changes.gone.is_empty(), self.accounts.is_empty());
+        let mut is_new = !changes.gone.is_empty();
+        let was_empty = self.accounts.is_empty();
         if let Some((group, members)) = changes.group {
             grant(&mut changes.present, &members);
             is_new |= grant(&mut self.accounts, &members);
@@ -211,7 +217,8 @@ impl Cache {
             self.full_due = Instant::now();
         }
         if let Some(next_check) = changes.next_check {
-            (self.checked_usn, self.next_check) = (state.usn, next_check);
+            self.checked_usn = state.usn;
+            self.next_check = next_check;
         }
         self.state = state;
         Some(is_new)

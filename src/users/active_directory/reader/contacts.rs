@@ -28,15 +28,18 @@ impl<C: Controller> Reader<C> {
     /// All people with a telephone number. `None`: it is not wanted or not due, or it failed.
     pub async fn read_contacts(&mut self) -> Option<Vec<(String, Contact)>> {
         let state = self.cache.as_ref()?.state.clone();
-        let (now, is_known) = (Instant::now(), self.contacts.read);
+        let now = Instant::now();
+        let is_known = self.contacts.read;
         if !self.settings.all_people || is_known.is_some_and(|(usn, due)| usn == state.usn || now < due) {
             return None;
         }
         let attributes = &self.mapping.people.attributes;
-        let phones = [Field::BusinessPhone, Field::MobilePhone].into_iter().flat_map(|field| attributes.of(field));
+        let phones =
+            [Field::BusinessPhone, Field::MobilePhone].into_iter().flat_map(|field| attributes.names_for(field));
         let phones: String = phones.map(|attribute| format!("({attribute}=*)")).collect();
         let custom = self.custom_filter();
-        let (filter, mapping) = (format!("(&{PERSONS}{custom}(|{phones}))"), &self.mapping);
+        let filter = format!("(&{PERSONS}{custom}(|{phones}))");
+        let mapping = &self.mapping;
         let base = self.base(&state);
         let mut found = Vec::new();
         let mut take = |entry: Entry| {
@@ -55,12 +58,13 @@ impl<C: Controller> Reader<C> {
             self.contacts.read = Some((u64::MAX, Instant::now() + delay));
             return None;
         }
-        let has_shrunk = Loss::of(self.contacts.count, found.len()).is_some();
+        let has_shrunk = Loss::detect(self.contacts.count, found.len()).is_some();
         if has_shrunk && !std::mem::replace(&mut self.contacts.is_in_doubt, true) {
             self.contacts.read = None;
             return None;
         }
-        (self.contacts.count, self.contacts.is_in_doubt) = (found.len(), false);
+        self.contacts.count = found.len();
+        self.contacts.is_in_doubt = false;
         Some(found)
     }
 }

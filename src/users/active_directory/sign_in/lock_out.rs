@@ -17,10 +17,10 @@ pub(super) struct LockOutPolicy {
 }
 
 impl LockOutPolicy {
-    /// The attributes of the domain's own object that [`Self::of`] reads.
+    /// The attributes of the domain's own object that [`Self::from_domain`] reads.
     pub const ATTRIBUTES: [&str; 2] = ["lockoutThreshold", "lockOutObservationWindow"];
 
-    pub fn of(domain: &Entry) -> Self {
+    pub fn from_domain(domain: &Entry) -> Self {
         // Durations are negative.
         let [threshold, window] = Self::ATTRIBUTES.map(|name| domain.number(name).unwrap_or_default().unsigned_abs());
         Self { threshold, window }
@@ -52,8 +52,9 @@ mod tests {
             ("1", "0", 0, false),
         ] {
             let domain = [("lockoutThreshold", threshold), ("lockOutObservationWindow", "-18000000000")];
-            let account = Entry::of(2, &[("badPwdCount", failures), ("badPasswordTime", "7")]);
-            let found = LockOutPolicy::of(&Entry::of(1, &domain)).is_near(&account, 7 + minutes_ago * MINUTE);
+            let account = Entry::from_texts(2, &[("badPwdCount", failures), ("badPasswordTime", "7")]);
+            let found =
+                LockOutPolicy::from_domain(&Entry::from_texts(1, &domain)).is_near(&account, 7 + minutes_ago * MINUTE);
             assert_eq!(found, is_near, "{failures} of {threshold}, {minutes_ago} minutes ago");
         }
     }

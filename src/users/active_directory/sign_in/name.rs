@@ -63,7 +63,7 @@ impl TypedName {
         };
         let best = people.iter().filter_map(rank).min()?;
         people.retain(|person| rank(person) == Some(best));
-        people.pop().filter(|_| people.is_empty())
+        if people.len() == 1 { people.pop() } else { None }
     }
 }
 
@@ -99,12 +99,13 @@ mod tests {
     fn person(id: u8, short: &str, principal: &str, domain: &str) -> Person {
         let name = format!("CN={short} Smith,CN=Users,{domain}");
         let texts = [("sAMAccountName", short), ("userPrincipalName", principal), ("distinguishedName", &name)];
-        Person::of(&Entry::of(id, &texts), false, Default::default(), 0).unwrap()
+        Person::from_entry(&Entry::from_texts(id, &texts), false, Default::default(), 0).unwrap()
     }
 
     #[test]
     fn the_typed_domain_decides_which_account_is_meant() {
-        let domain = |(netbios, name)| Domain::of(&Entry::of(9, &[("nCName", name), ("nETBIOSName", netbios)]));
+        let domain =
+            |(netbios, name)| Domain::from_entry(&Entry::from_texts(9, &[("nCName", name), ("nETBIOSName", netbios)]));
         let domains = [("CORP", CONTOSO), ("EMEA", EMEA)].into_iter().filter_map(domain).collect();
         let forest = Forest { local_domain: CONTOSO.to_owned(), domains };
         let people = [

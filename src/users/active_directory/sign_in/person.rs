@@ -57,7 +57,7 @@ pub(crate) enum Standing {
 }
 
 impl Standing {
-    fn of(entry: &Entry, is_global_catalog: bool, now: u64) -> Self {
+    fn from_entry(entry: &Entry, is_global_catalog: bool, now: u64) -> Self {
         let Some(control) = entry.number(CONTROL) else { return Self::Hidden(CONTROL) };
         if control & ACCOUNT_DISABLED != 0 {
             return Self::Disabled;
@@ -79,7 +79,7 @@ impl Standing {
 }
 
 impl Person {
-    /// The attributes that [`Self::of`] reads.
+    /// The attributes that [`Self::from_entry`] reads.
     pub(super) const ATTRIBUTES: [&str; 10] = [
         "objectGUID",
         "sAMAccountName",
@@ -94,17 +94,19 @@ impl Person {
     ];
 
     /// `now`: see [`ticks_of`]. `None`: the account that asks may not read this one.
-    pub(super) fn of(entry: &Entry, is_global_catalog: bool, policy: LockOutPolicy, now: u64) -> Option<Self> {
+    pub(super) fn from_entry(entry: &Entry, is_global_catalog: bool, policy: LockOutPolicy, now: u64) -> Option<Self> {
         let lower = |name: &str| entry.text(name).map(str::to_lowercase);
-        let (guid, short_name) = (entry.guid()?, lower("sAMAccountName")?);
+        let guid = entry.guid()?;
+        let short_name = lower("sAMAccountName")?;
         let distinguished_name = entry.text("distinguishedName")?.to_owned();
-        let (domain, principal_name) = (domain_of(&distinguished_name), lower("userPrincipalName"));
+        let domain = domain_of(&distinguished_name);
+        let principal_name = lower("userPrincipalName");
         let name = principal_name.clone().unwrap_or_else(|| format!("{short_name}@{domain}"));
         let sip = entry.text(SIP).map(str::to_owned);
         let in_ms = |ticks: i64| (ticks.unsigned_abs() / TICKS_PER_MS).saturating_sub(MS_TO_1970);
         Some(Self {
             account: DomainAccount { id: guid.to_string(), name, sip, groups: BTreeSet::new() },
-            standing: Standing::of(entry, is_global_catalog, now),
+            standing: Standing::from_entry(entry, is_global_catalog, now),
             password_set_ms: entry.number(PASSWORD_SET).map(in_ms),
             guid,
             distinguished_name,
@@ -140,7 +142,7 @@ mod tests {
         let standing = |changed: &str, value: &str, is_global_catalog| {
             let usual = [(CONTROL, "512"), (EXPIRES, "0"), (PASSWORD_SET, "1")];
             let texts = usual.map(|(name, usual)| (name, if name == changed { value } else { usual }));
-            Standing::of(&Entry::of(1, &texts), is_global_catalog, NOW)
+            Standing::from_entry(&Entry::from_texts(1, &texts), is_global_catalog, NOW)
         };
         for (changed, value, at_domain_controller, in_global_catalog) in [
             (EXPIRES, "9223372036854775807", Standing::Enabled, Standing::Enabled),

@@ -1,7 +1,7 @@
-//! Tests the way of a sign-in without a person: a question as the gateway's account, and a new connection for the
-//! person's password.
+//! Tests both steps of a sign-in without a person: a search as the gateway's account, and the new connection on which
+//! the person's password would be checked.
 //!
-//! It must never lock the gateway's account. So it does not repeat a password that the domain has called wrong.
+//! It must never lock the gateway's account. So it does not repeat a password that the domain has rejected.
 
 use std::time::Duration;
 

@@ -152,12 +152,15 @@ async fn answer(
     let root = connection.root(&forest.local_domain);
     let now = ticks_of(since_epoch());
     // Also shows that the server answers, if there is nothing else to ask.
-    let policy =
-        LockOutPolicy::of(&if_visible(connection.object(&forest.local_domain, &LockOutPolicy::ATTRIBUTES).await)?);
+    let policy = LockOutPolicy::from_domain(&if_visible(
+        connection.object(&forest.local_domain, &LockOutPolicy::ATTRIBUTES).await,
+    )?);
     let mut people = Vec::new();
     if !condition.is_empty() {
         let entries = connection.find(&root, &format!("(&{PEOPLE}{condition})"), &Person::ATTRIBUTES).await?;
-        people.extend(entries.iter().filter_map(|entry| Person::of(entry, server.is_global_catalog(), policy, now)));
+        people.extend(
+            entries.iter().filter_map(|entry| Person::from_entry(entry, server.is_global_catalog(), policy, now)),
+        );
     }
     note_shared_names(connection, &root, &mut people).await?;
     let these: String = people.iter().map(|person| person.guid.condition()).collect();

@@ -47,7 +47,8 @@ where
         let range = workbook.worksheet_range(&sheet.name).map_err(Error::from)?;
         let (top, left) = range.start().unwrap_or_default();
         for (row, column, value) in range.used_cells() {
-            let (row, column) = (top + row as u32, left + column as u32);
+            let row = top + row as u32;
+            let column = left + column as u32;
             if matches!(value, Data::Int(_) | Data::Float(_)) {
                 sheet.unformatted.insert(column);
             }
@@ -96,7 +97,8 @@ fn hidden_rows<F: Read + Seek>(archive: &mut ZipArchive<F>) -> Result<BTreeMap<S
     let mut all = BTreeMap::new();
     for (sheet, part) in sheets.into_iter().filter_map(|(sheet, id)| Some((sheet, parts.get(&id)?))) {
         let part = part.strip_prefix('/').map_or_else(|| format!("xl/{part}"), str::to_owned);
-        let (mut hidden, mut number) = (BTreeSet::new(), 0_u32);
+        let mut hidden = BTreeSet::new();
+        let mut number = 0_u32;
         walk(archive.by_name(&part)?, |piece| {
             if let Piece::Open("row", tag) = piece {
                 number = tag.number("r").unwrap_or(number.saturating_add(1));

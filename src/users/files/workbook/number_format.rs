@@ -1,13 +1,13 @@
 //! A number as its cell shows it, as far as that matters for a phone: `0000` makes `0512` of 512, and `+0` adds a plus.
 //!
-//! Separators between the digits, decimals and exponents are only looks, and are left out.
+//! Separators between the digits, decimals and exponents only affect the display, and are left out.
 
 /// From here on, a spreadsheet has lost the last digits.
 const EXACT_MAX: f64 = 1e15;
 
 /// A number in a format of Excel (ECMA-376 §18.8.31).
 pub fn shown_number(value: f64, format: &str) -> String {
-    let layout = is_whole(value).then(|| Layout::of(format)).flatten();
+    let layout = is_whole(value).then(|| Layout::parse(format)).flatten();
     match layout {
         Some(Layout { before, zeros, after }) => framed(&before, &format!("{value:0>zeros$}"), &after),
         None => plain_number(value),
@@ -24,9 +24,10 @@ pub(super) fn number_shown_as(value: f64, displayed: &str) -> String {
     let has_decimals = middle.rsplit_once(['.', ',']).is_some_and(|(whole, part)| {
         part.bytes().all(|digit| digit == b'0') && whole.replace(|c: char| !is_digit(c), "").ends_with(&plain)
     });
-    match is_whole(value) && digits.ends_with(&plain) && !has_decimals && !middle.contains(char::is_alphabetic) {
-        true => framed(&displayed[..first], &digits, &displayed[last + 1..]),
-        false => plain,
+    if is_whole(value) && digits.ends_with(&plain) && !has_decimals && !middle.contains(char::is_alphabetic) {
+        framed(&displayed[..first], &digits, &displayed[last + 1..])
+    } else {
+        plain
     }
 }
 
@@ -54,10 +55,11 @@ struct Layout {
 
 impl Layout {
     /// `None`: the format shows no whole number, or has words between its digits.
-    fn of(format: &str) -> Option<Self> {
+    fn parse(format: &str) -> Option<Self> {
         /// Excel's limit.
         const FORMAT_CHARS_MAX: usize = 255;
-        let (mut layout, mut has_digits) = (Self::default(), false);
+        let mut layout = Self::default();
+        let mut has_digits = false;
         let mut rest = format.char_indices().nth(FORMAT_CHARS_MAX).map_or(format, |(end, _)| &format[..end]);
         while let Some(c) = rest.chars().next() {
             let is_general = rest.get(.."General".len()).is_some_and(|word| word.eq_ignore_ascii_case("General"));
@@ -69,7 +71,8 @@ impl Layout {
                     if std::mem::take(&mut layout.after).contains(char::is_alphanumeric) {
                         return None;
                     }
-                    (has_digits, layout.zeros) = (true, layout.zeros + usize::from(c == '0'));
+                    has_digits = true;
+                    layout.zeros += usize::from(c == '0');
                     ("", tail)
                 }
                 ';' => break,

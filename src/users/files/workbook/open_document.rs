@@ -82,12 +82,10 @@ impl Reader {
                 self.row = Row { number: self.row.number, repeats, is_hidden, ..Row::default() };
             }
             "table-cell" | "covered-table-cell" => {
+                let is_text_or_boolean = matches!(&*text("value-type"), "string" | "boolean");
                 self.cell = Some(Cell {
                     repeats: tag.number("number-columns-repeated").unwrap_or(1),
-                    number: text("value")
-                        .parse()
-                        .ok()
-                        .filter(|_| !matches!(&*text("value-type"), "string" | "boolean")),
+                    number: if is_text_or_boolean { None } else { text("value").parse().ok() },
                     date: tag.attribute("date-value").map(|date| date.chars().take("2026-05-10".len()).collect()),
                     text: String::new(),
                     depth: 0,

@@ -35,7 +35,7 @@ pub(crate) enum ReadError {
     TooLong,
 }
 
-/// What the process prints.
+/// The output of the process.
 #[derive(Serialize, Deserialize)]
 enum Outcome {
     Read(UsersSheet),

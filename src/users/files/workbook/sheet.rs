@@ -77,7 +77,9 @@ impl Sheet {
         if self.cells.len() == CELLS_MAX || self.texts.len() + text.len() > BYTES_MAX {
             return Err(self.too_large());
         }
-        let (column, bytes, start) = (column as u16, text.len() as u16, self.texts.len() as u32);
+        let column = column as u16;
+        let bytes = text.len() as u16;
+        let start = self.texts.len() as u32;
         self.cells.push(Cell { row, column, bytes, start });
         self.texts.push_str(text);
         Ok(())
@@ -108,7 +110,8 @@ impl Sheet {
         let Some(cells) = first.get(table.as_ref().map_or(0, |table| table.line - 1)) else {
             return Ok(Header { content: Content::Nothing, row: 0, columns: Vec::new(), device: None });
         };
-        let (row, columns) = (cells[0].row, columns_of(cells));
+        let row = cells[0].row;
+        let columns = columns_of(cells);
         let column = |column: usize| columns.get(table.as_ref()?.field(column)?).copied();
         let has_rows = |column: u16| self.cells.iter().any(|cell| cell.row > row && cell.column == column);
         let content = match (column(SIP), column(LINE)) {
@@ -123,13 +126,17 @@ impl Sheet {
     /// The header and the rows below it, as CSV.
     pub fn table(&self, header: &Header) -> Result<SheetTable, WorkbookError> {
         let is_named = |cell: &Cell| header.columns.binary_search(&cell.column).is_ok();
-        let (mut text, mut lines, mut hidden) = (String::new(), 0, Vec::new());
+        let mut text = String::new();
+        let mut lines = 0;
+        let mut hidden = Vec::new();
         for cells in self.rows().filter(|cells| cells[0].row >= header.row && cells.iter().any(is_named)) {
             let row = cells[0].row;
             text.extend((lines..row).map(|_| '\n'));
             self.write_row(&mut text, cells, &header.columns)?;
             lines = row + 1;
-            hidden.extend(self.hidden_rows.get(&row).filter(|_| row > header.row));
+            if row > header.row {
+                hidden.extend(self.hidden_rows.get(&row));
+            }
         }
         let mut notes = Vec::new();
         if let Some(first) = hidden.first().map(|row: &u32| row + 1) {
@@ -137,7 +144,8 @@ impl Sheet {
         }
         let mut stray = self.cells.iter().filter(|cell| cell.row > header.row && !is_named(cell));
         if let Some(first) = stray.next() {
-            let (count, first) = (stray.count() + 1, reference(first));
+            let count = stray.count() + 1;
+            let first = reference(first);
             notes.push(format!("Cells in columns without a name are ignored: {count}, the first is {first}."));
         }
         if header.device.is_some_and(|device| self.unformatted.contains(&device.into())) {
@@ -170,7 +178,8 @@ fn columns_of(cells: &[Cell]) -> Vec<u16> {
 
 /// `B7`, `XFD1048576`.
 fn reference(cell: &Cell) -> String {
-    let (mut letters, mut rest) = (String::new(), cell.column + 1);
+    let mut letters = String::new();
+    let mut rest = cell.column + 1;
     while rest > 0 {
         letters.insert(0, char::from(b'A' + ((rest - 1) % 26) as u8));
         rest = (rest - 1) / 26;

@@ -35,7 +35,8 @@ pub(super) fn walk(
     input: impl Read,
     mut visit: impl FnMut(Piece<'_>) -> Result<(), WorkbookError>,
 ) -> Result<(), WorkbookError> {
-    let (mut reader, mut buffer) = (Reader::from_reader(BufReader::new(input)), Vec::new());
+    let mut reader = Reader::from_reader(BufReader::new(input));
+    let mut buffer = Vec::new();
     reader.config_mut().expand_empty_elements = true;
     loop {
         buffer.clear();

@@ -41,14 +41,20 @@ pub(crate) struct Terms<'v> {
 }
 
 impl Plan {
-    pub fn of(backend: &dyn Backend, mut rows: Vec<ImportedRow>, mut problems: Vec<Problem>, terms: Terms<'_>) -> Self {
+    pub fn new(
+        backend: &dyn Backend,
+        mut rows: Vec<ImportedRow>,
+        mut problems: Vec<Problem>,
+        terms: Terms<'_>,
+    ) -> Self {
         phones::identify(backend, &mut rows);
         problems.extend(phones::shared(backend, &rows, terms.replace, REPORTED_MAX));
         let mut users: BTreeMap<u64, User> = BTreeMap::new();
         rows.iter().enumerate().for_each(|(at, row)| users.entry(key(&row.user)).or_default().rows.push(at));
         let mut comparison = Comparison::new(rows, problems);
         comparison.check_systems(backend);
-        let (mut before, mut others) = (0, ListSize::default());
+        let mut before = 0;
+        let mut others = ListSize::default();
         backend.visit_users(&mut |source, entry| {
             before += usize::from(source == Source::Entered);
             match users.get_mut(&key(&entry)) {
@@ -63,7 +69,10 @@ impl Plan {
             let mut waiting: BTreeMap<u64, Vec<ListedUser>> = BTreeMap::new();
             backend.visit_users(&mut |source, entry| {
                 let key = key(&entry);
-                let Some(user) = users.get(&key).filter(|_| source == Source::Entered) else { return };
+                if source != Source::Entered {
+                    return;
+                }
+                let Some(user) = users.get(&key) else { return };
                 let entries = waiting.entry(key).or_default();
                 entries.push(entry);
                 if entries.len() >= user.entered {
@@ -192,16 +201,18 @@ impl Comparison {
             self.new.add(|| change("new", &row.user, place(&row.user)));
         }
         for (n, before) in import.changed {
-            let (row, before) = (&mut self.rows[rows[n]], &entered[before]);
+            let row = &mut self.rows[rows[n]];
+            let before = &entered[before];
             complete(row, &before.appearance);
             if row.user != *before {
                 self.changed.add(|| change("changed", &row.user, differences(before, &row.user)));
             }
         }
         for surplus in import.surplus.iter().chain(&import.others).map(|at| &entered[*at]) {
-            match self.has_faults {
-                true => self.retained.push(surplus.clone()),
-                false => self.removed.add(|| change("removed", surplus, place(surplus))),
+            if self.has_faults {
+                self.retained.push(surplus.clone());
+            } else {
+                self.removed.add(|| change("removed", surplus, place(surplus)));
             }
         }
     }
@@ -220,7 +231,8 @@ impl Comparison {
         if let Some(source) = user.source.filter(|source| *source != Source::Entered)
             && self.overruling.len() < REPORTED_MAX
         {
-            let (row, source) = (&self.rows[imported.first().copied().unwrap_or(user.rows[0])], source.name());
+            let row = &self.rows[imported.first().copied().unwrap_or(user.rows[0])];
+            let source = source.name();
             let problem = Problem::warning("overrules", "sip").at(row.line).value(&row.user.appearance.sip);
             let problem = problem.allowed(format!(
                 "this row overrules {source}: the user keeps this phone, even if removed or disabled there"
@@ -233,15 +245,15 @@ impl Comparison {
     /// `before`: entered lines before the import. `others`: those that stay, of users who are not in the file.
     fn finish(self, before: usize, others: ListSize, terms: Terms<'_>) -> Plan {
         let Self { rows, states, problems, retained, overruling, new, changed, removed, .. } = self;
-        let (valid, mut states) = (rows.len(), states.into_iter());
-        let rows = rows.into_iter().filter(|_| states.next() != Some(RowState::Skipped));
-        let mut users: Vec<ListedUser> = rows.map(|row| row.user).collect();
+        let valid = rows.len();
+        let rows = rows.into_iter().zip(states).filter(|(_, state)| *state != RowState::Skipped);
+        let mut users: Vec<ListedUser> = rows.map(|(row, _)| row.user).collect();
         let skipped = Some(valid - users.len()).filter(|rows| *rows > 0).map(skipped);
         users.extend(retained);
         let mut after = others;
         users.iter().for_each(|user| after.add_user(&user.appearance, &user.person));
         let entered_after = after.people;
-        let loss = Loss::of(before, entered_after).filter(|_| !terms.accept_loss).map(held_back);
+        let loss = if terms.accept_loss { None } else { Loss::detect(before, entered_after).map(held_back) };
         let obstacle = after.too_large(new.count, changed.count, terms.voters).or(loss);
         let (faults, warnings): (Vec<&Problem>, Vec<&Problem>) = problems.iter().partition(|one| one.is_fault());
         let problems = faults.iter().copied().chain(&obstacle).chain(&skipped).chain(&overruling).chain(warnings);
@@ -287,7 +299,8 @@ fn complete(row: &mut ImportedRow, before: &Appearance) {
 
 /// Whether a row of the same user gives the same right as an entry. Names do not count: they grant nothing.
 fn is_same(row: &ImportedRow, entry: &Appearance) -> bool {
-    let (imported, absent) = (&row.user.appearance, row.absent);
+    let imported = &row.user.appearance;
+    let absent = row.absent;
     let folded = |text: &Option<String>| text.as_deref().unwrap_or_default().trim().to_lowercase();
     let lines = || Tel::parse(&imported.line).ok().zip(Tel::parse(&entry.line).ok());
     imported.device.eq_ignore_ascii_case(&entry.device)
@@ -340,7 +353,8 @@ fn row_problem(problem: &Problem) -> RowProblemView {
 fn differences(before: &ListedUser, after: &ListedUser) -> Vec<String> {
     let fields = |user: &ListedUser| {
         let or_none = |text: &Option<String>| text.clone().unwrap_or_default();
-        let (appearance, person) = (&user.appearance, &user.person);
+        let appearance = &user.appearance;
+        let person = &user.person;
         [
             ("address", appearance.sip.clone()),
             ("line", appearance.line.clone()),

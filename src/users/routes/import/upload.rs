@@ -42,11 +42,17 @@ impl IntoResponse for UploadError {
 }
 
 impl Upload {
-    pub async fn of(name: String, bytes: Vec<u8>, sheet: Option<String>, limits: &Users) -> Result<Self, UploadError> {
+    pub async fn from_file(
+        name: String,
+        bytes: Vec<u8>,
+        sheet: Option<String>,
+        limits: &Users,
+    ) -> Result<Self, UploadError> {
         if !NotText::is_workbook(&bytes) {
             return Ok(Self { name, bytes, ..Self::default() });
         }
-        let (room, bytes_max) = (Room::now(), limits.file_bytes_max as u64);
+        let room = Room::now();
+        let bytes_max = limits.file_bytes_max as u64;
         let reading = tokio::task::spawn_blocking(move || process::read(bytes.as_slice(), sheet.as_deref(), bytes_max));
         let UsersSheet { table, notes, is_ambiguous, sheets } =
             reading.await.map_err(|error| ReadError::Process(io::Error::other(error)))??;
