@@ -10,7 +10,6 @@ mod changes;
 mod connection;
 mod endpoint;
 mod front_ends;
-mod incoming;
 mod io;
 mod own;
 mod people;
@@ -47,6 +46,7 @@ const RECONNECT: Backoff = Backoff { first_ms: 500, ceiling_ms: 3_000 };
 const NOT_TRUSTED: Backoff = Backoff { first_ms: 2_000, ceiling_ms: 60_000 };
 /// Refusals without a served request after which another server is tried.
 const UNSERVED_MAX: u32 = 3;
+const ALLOW: &str = "OPTIONS, NOTIFY, BENOTIFY";
 
 /// ```text
 ///         deadline             Connected          first request served
@@ -324,6 +324,57 @@ impl Pool {
         if !self.watch.is_empty() {
             self.proceed_watching();
         }
+    }
+
+    /// Answers a request that the pool sends to us.
+    fn on_request(&mut self, request: &Message) {
+        let status = match request.method().unwrap_or_default() {
+            "ACK" => return,
+            // MS-SIP: this kind of notification is never answered.
+            "BENOTIFY" => {
+                self.take_notification(request);
+                return;
+            }
+            "NOTIFY" => match self.take_notification(request) {
+                true => 200,
+                false => 481,
+            },
+            "OPTIONS" => 200,
+            // MS-SIPCOMP: the connection continues without compression.
+            "NEGOTIATE" => 488,
+            // Not 6xx: that would end the call on the person's other devices, too (RFC 3261 §21.6).
+            "INVITE" | "MESSAGE" => 480,
+            _ => 405,
+        };
+        let mut answer = Message::reply_to(request, status, reason_of(status));
+        answer.headers.tag_to(self.connection.tag());
+        if matches!(status, 200 | 405) {
+            answer.headers.push("Allow", ALLOW);
+        }
+        self.connection.effects.push(Effect::Send(answer));
+    }
+
+    /// False: it belongs to no subscription of ours.
+    fn take_notification(&mut self, request: &Message) -> bool {
+        let event = request.headers.get("Event").unwrap_or_default();
+        if event.eq_ignore_ascii_case("registration-notify") {
+            let person = request.headers.to().ok().map(|to| key_of(&to.uri.text));
+            let Some(person) = person.and_then(|key| self.people.get_mut(&key)) else { return false };
+            person.unregistered(request, &mut self.connection);
+            return true;
+        }
+        match self.connection.owner_of(request) {
+            Some(Owner::Person(key)) => {
+                let Some(person) = self.people.get_mut(&key) else { return false };
+                person.notified(request, &mut self.connection);
+            }
+            Some(Owner::Batch(_)) => {
+                self.watch.notified(request, &mut self.connection);
+                self.proceed_watching();
+            }
+            None => return false,
+        }
+        true
     }
 
     fn remove_if_gone(&mut self, key: &Arc<str>) {
