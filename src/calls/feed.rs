@@ -94,8 +94,9 @@ impl Index {
 impl CallFeed {
     /// A feed that has read no journal yet.
     pub(crate) fn new(records: Records, clock: Clock, config: &Config) -> Arc<Self> {
-        let (privacy, has_outbox, events) =
-            (Privacy::of(config), config.has_webhooks(), broadcast::Sender::new(UNREAD_MAX));
+        let privacy = Privacy::from_config(config);
+        let has_outbox = config.has_webhooks();
+        let events = broadcast::Sender::new(UNREAD_MAX);
         Arc::new(Self { records, clock, privacy, has_outbox, queue: Queue::default(), index: Mutex::default(), events })
     }
 
@@ -106,7 +107,8 @@ impl CallFeed {
 
     /// Whether this user has an answered call.
     pub(crate) fn is_in_call(&self, user: &str) -> bool {
-        let (index, user) = (self.index.lock(), user_hash(user));
+        let index = self.index.lock();
+        let user = user_hash(user);
         let phones = index.keys_of(user).iter().filter_map(|key| index.phones.get(key));
         phones.flat_map(JournalSummary::talking).any(|other| user_hash(other) == user)
     }
@@ -119,7 +121,8 @@ impl CallFeed {
 
     /// A user's ended calls, newest first.
     pub(crate) fn recent(&self, user: &str) -> Vec<PhoneCall> {
-        let (user, now) = (user_hash(user), self.clock.now());
+        let user = user_hash(user);
+        let now = self.clock.now();
         let keys = self.index.lock().keys_of(user).to_vec();
         let journals = keys.iter().filter_map(|key| part_of::<Journal, Journal>(&self.records.store().read(key)?).ok());
         let mut calls: Vec<PhoneCall> = journals.flat_map(|journal| journal.recent).collect();
@@ -173,12 +176,14 @@ impl CallFeed {
         let outline = record.as_ref().and_then(|record| {
             Some(JournalSummary { version: record.version, ..part_of::<Journal, JournalSummary>(record).ok()? })
         });
-        let (before, now) = (self.index.lock().replace(key, outline.clone()), outline.unwrap_or_default());
+        let before = self.index.lock().replace(key, outline.clone());
+        let now = outline.unwrap_or_default();
         if self.events.receiver_count() == 0 {
             return;
         }
         let count = now.ended.saturating_sub(before.ended) as usize;
-        let journal = record.filter(|_| count > 0).and_then(|record| part_of::<Journal, Journal>(&record).ok());
+        let journal =
+            if count > 0 { record.and_then(|record| part_of::<Journal, Journal>(&record).ok()) } else { None };
         let mut recent = journal.unwrap_or_default().recent;
         let ended = recent.split_off(recent.len().saturating_sub(count));
         for event in events_between(&before, &now, ended, self.clock.now().0) {
@@ -197,7 +202,10 @@ fn events_between(
 ) -> Vec<CallEvent> {
     for gone in before.open.iter().map(|open| &open.call).filter(|call| now.call(&call.id).is_none()) {
         match ended.iter_mut().find(|call| call.id == gone.id) {
-            Some(call) => (call.number, call.name) = (gone.number.clone(), gone.name.clone()),
+            Some(call) => {
+                call.number = gone.number.clone();
+                call.name = gone.name.clone();
+            }
             None => ended.push(PhoneCall { ended_ms: Some(now_ms), ..gone.clone() }),
         }
     }

@@ -32,8 +32,10 @@ impl CallEvent {
 
 /// A number as a CRM stores it, without `tel:` and parameters.
 fn plain(party: &str) -> &str {
-    let number = party.strip_prefix("tel:").filter(|_| Tel::parse(party).is_ok());
-    number.and_then(|number| number.split(';').next()).unwrap_or(party)
+    match party.strip_prefix("tel:") {
+        Some(number) if Tel::parse(party).is_ok() => number.split(';').next().unwrap_or(party),
+        _ => party,
+    }
 }
 
 fn result(call: &PhoneCall) -> &'static str {

@@ -15,7 +15,7 @@ pub(super) struct Privacy {
 }
 
 impl Privacy {
-    pub fn of(config: &Config) -> Self {
+    pub fn from_config(config: &Config) -> Self {
         Self { list: config.call_list(), days_max: config.calls.days_max }
     }
 

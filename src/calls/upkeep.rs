@@ -54,7 +54,9 @@ impl CallFeed {
 
 impl Upkeep {
     fn abandoned(&mut self, feed: &CallFeed, has_call: HasCall) -> Vec<KeyedUpdate> {
-        let (now, unseen, mut updates) = (feed.clock.now(), std::mem::take(&mut self.unseen), Vec::new());
+        let now = feed.clock.now();
+        let unseen = std::mem::take(&mut self.unseen);
+        let mut updates = Vec::new();
         for (key, open) in feed.open_calls() {
             if open.seen_by.iter().any(|(session, call)| has_call(&feed.records, session, call)) {
                 continue;

@@ -57,9 +57,10 @@ impl CallFeed {
         loop {
             let next: Vec<KeyedUpdate> =
                 std::iter::from_fn(|| self.queue.updates.lock().pop_front()).take(AT_ONCE).collect();
-            match next.is_empty() {
-                true => self.queue.filled.notified().await,
-                false => self.write(&next).await,
+            if next.is_empty() {
+                self.queue.filled.notified().await;
+            } else {
+                self.write(&next).await;
             }
             // A store in memory never waits.
             tokio::task::yield_now().await;
@@ -99,7 +100,9 @@ impl CallFeed {
         updates: impl Iterator<Item = &'a Update>,
         outbox: &mut Vec<Change>,
     ) -> Result<Edit<Journal>, CommitRefused> {
-        let (mut journal, mut events, mut may_remove) = (stored.cloned().unwrap_or_default(), Vec::new(), false);
+        let mut journal = stored.cloned().unwrap_or_default();
+        let mut events = Vec::new();
+        let mut may_remove = false;
         for update in updates {
             match update {
                 Update::Report(report) => events.extend(journal.apply(report)),
@@ -109,9 +112,11 @@ impl CallFeed {
         }
         let now = self.clock.now();
         journal.tidy(&|call| self.privacy.keep(call, now));
-        for event in events.into_iter().filter(|_| self.has_outbox) {
-            let queued = QueuedEvent { event, done: Vec::new() };
-            outbox.extend(self.records.creation(&queued.key(), &queued)?);
+        if self.has_outbox {
+            for event in events {
+                let queued = QueuedEvent { event, done: Vec::new() };
+                outbox.extend(self.records.creation(&queued.key(), &queued)?);
+            }
         }
         let is_empty = journal.open.is_empty() && journal.recent.is_empty();
         Ok(if may_remove && is_empty { Edit::Remove } else { Edit::Put(journal) })

@@ -20,10 +20,7 @@ impl Engines {
     /// `copies`: the last good certificate, for a start with broken files.
     pub(crate) fn new(config: &Config, copies: Option<&LastGood>) -> Result<Self, StartError> {
         let is_used = |security| config.sip.listen.iter().any(|address| address.security == security);
-        let engine = |security, clients| match is_used(security) {
-            true => tls_engine(config, clients, copies),
-            false => Ok(None),
-        };
+        let engine = |security, clients| if is_used(security) { tls_engine(config, clients, copies) } else { Ok(None) };
         let mutual = engine(config::Security::Mtls, ClientCertificates::Required)?;
         let plain = engine(config::Security::Tls, ClientCertificates::NotAsked)?;
         let has_none = mutual.is_none() && plain.is_none();

@@ -83,7 +83,9 @@ mod tests {
             word.matches(char::is_alphabetic).map(|id| Finding::new(Level::Warn, id, "", "")).collect()
         };
         let ids = |problems: &[Finding]| problems.iter().map(|problem| problem.id.as_str()).collect::<String>();
-        let (mut debounce, mut reported, mut mails) = (Debounce::new(4), problems(reported), Vec::new());
+        let mut debounce = Debounce::new(4);
+        let mut reported = problems(reported);
+        let mut mails = Vec::new();
         for (n, word) in (1..).zip(verdicts.split(' ')) {
             if let Some(news) = debounce.step(&problems(word), &reported) {
                 mails.push(format!("{n}: +{} -{}", ids(&news.begun), ids(&news.ended)));

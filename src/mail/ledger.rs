@@ -1,4 +1,4 @@
-//! What the recipients were last sent.
+//! The problems that were last mailed to the recipients.
 //!
 //! A record holds it, so that the other node repeats nothing. A file holds it too, because the most important mail is
 //! sent without a quorum. The copy with the later mail counts.

@@ -51,7 +51,7 @@ impl State {
 
 impl Mailer {
     /// `None`: no server is configured.
-    pub fn of(config: &Config) -> Option<Arc<Self>> {
+    pub fn from_config(config: &Config) -> Option<Arc<Self>> {
         Some(Arc::new(Self {
             server: format!("{}:{}", config.mail.server.as_ref()?, config.mail.port()),
             settings: config.mail.clone(),
@@ -92,7 +92,8 @@ impl Mailer {
 
     /// Sets or clears the trouble. A failed test delays no alert.
     pub(super) async fn execute(&self, request: Request) -> Result<(), MailError> {
-        let (is_probe, is_test) = (matches!(request, Request::Probe), matches!(request, Request::Test(_)));
+        let is_probe = matches!(request, Request::Probe);
+        let is_test = matches!(request, Request::Test(_));
         let result = timeout(REQUEST_TIMEOUT, self.on_thread(request)).await.unwrap_or(Err(MailError::TimedOut));
         let mut state = self.state.lock();
         match &result {
@@ -111,7 +112,8 @@ impl Mailer {
 
     /// Not on the runtime's pool, which would wait for a silent server when the node stops.
     async fn on_thread(&self, request: Request) -> Result<(), MailError> {
-        let (turn, settings) = (self.turn.clone().lock_owned().await, self.settings.clone());
+        let turn = self.turn.clone().lock_owned().await;
+        let settings = self.settings.clone();
         let (reply, result) = oneshot::channel();
         let work = move || {
             // Err: the caller no longer waits.

@@ -63,7 +63,7 @@ impl Mail {
     /// `None`: no mail server is configured.
     pub fn new(context: &Context<'_>) -> Option<Self> {
         Some(Self {
-            mailer: Mailer::of(context.config)?,
+            mailer: Mailer::from_config(context.config)?,
             node: context.node.clone(),
             backend: context.backend.clone(),
             ledger_file: context.data_dir().map(|folder| folder.join(FILE)),
@@ -95,18 +95,22 @@ async fn follow(mailer: &Mailer, node: &Node, backend: &dyn Backend, mut ledger:
         // This node's own trouble with mail is over when the mail arrives.
         problems.retain(|problem| problem.id != AlertName::Mail || problem.node.as_ref() != Some(&mailer.sender.node));
         ledger.sync(&node.records, has_quorum()).await;
-        match debounce.step(&problems, ledger.problems()).filter(|_| is_sender && !ledger.is_throttled(now_ms())) {
-            Some(news) if mailer.may_send() => {
-                let letter = mailer.sender.alert(&news, &says, now_ms());
-                if mailer.execute(Request::Alert(letter)).await.is_ok() {
-                    info!("an alert was sent by mail");
-                    ledger.note(news.into_open(), now_ms()).await;
-                    ledger.sync(&node.records, has_quorum()).await;
-                }
+        if let Some(news) = debounce.step(&problems, ledger.problems())
+            && is_sender
+            && !ledger.is_throttled(now_ms())
+        {
+            if !mailer.may_send() {
+                continue;
             }
-            // A failure shows as a trouble.
-            None if mailer.is_probe_due() => drop(mailer.execute(Request::Probe).await),
-            _ => {}
+            let letter = mailer.sender.alert(&news, &says, now_ms());
+            if mailer.execute(Request::Alert(letter)).await.is_ok() {
+                info!("an alert was sent by mail");
+                ledger.note(news.into_open(), now_ms()).await;
+                ledger.sync(&node.records, has_quorum()).await;
+            }
+        } else if mailer.is_probe_due() {
+            // Err: `Mailer::trouble` reports the failure.
+            let _ = mailer.execute(Request::Probe).await;
         }
     }
 }

@@ -112,7 +112,8 @@ impl Calls {
             return Vec::new();
         }
         let address = |session: Option<&SignedIn>| session.and_then(|session| address_of(&session.sip));
-        let (was, is) = (address(before.as_ref()), address(session.as_ref()));
+        let was = address(before.as_ref());
+        let is = address(session.as_ref());
         if was != is {
             if let Some(was) = &was
                 && let Some(keys) = self.people.get_mut(was)
@@ -130,7 +131,7 @@ impl Calls {
     }
 
     /// A person's sessions.
-    pub fn of(&self, address: &str) -> impl Iterator<Item = &SignedIn> {
+    pub fn sessions_of(&self, address: &str) -> impl Iterator<Item = &SignedIn> {
         self.people.get(address).into_iter().flatten().filter_map(|key| self.sessions.get(key))
     }
 }

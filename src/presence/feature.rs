@@ -128,8 +128,10 @@ impl Presence {
     }
 
     fn alerts_of(&self, pool: PoolState) -> Vec<TroubleView> {
-        let (name, progress) = (&pool.name, self.control.progress(&pool.name));
-        let down = pool.why.filter(|_| !pool.is_up).map(|reason| {
+        let name = &pool.name;
+        let progress = self.control.progress(&pool.name);
+        let down_reason = if pool.is_up { None } else { pool.why };
+        let down = down_reason.map(|reason| {
             let wait_s = progress.next_attempt.map_or(0, |at| (at - Instant::now()).as_millis().div_ceil(1_000));
             TroubleView {
                 what: AlertName::PresencePool.into(),
@@ -163,9 +165,11 @@ impl Presence {
     /// Logs the users without a pool whenever they change. A site may intend that, so it is no trouble of the status:
     /// a trouble forbids upgrades.
     async fn check_domains(node: &Node, pools: &[PresencePool]) -> Infallible {
-        let (mut checked, mut logged) = (Weak::new(), None);
+        let mut checked = Weak::new();
+        let mut logged = None;
         loop {
-            let (users, pools) = (node.rules.load().directory.clone(), pools.to_vec());
+            let users = node.rules.load().directory.clone();
+            let pools = pools.to_vec();
             if !Weak::ptr_eq(&checked, &Arc::downgrade(&users)) {
                 checked = Arc::downgrade(&users);
                 // Err: it has panicked.
@@ -188,7 +192,11 @@ fn setup(config: &Arc<Config>, node: &Arc<Node>, presence: &Presence, engine: Op
     let centres = config.cti.iter().filter(|link| link.address.system.facts().is_contact_centre);
     let centres = centres.map(|link| config.system_of(link).map(Arc::from)).collect();
     let shared = || node.clone();
-    let (listing, asking, acting, leaving, counting) = (shared(), shared(), shared(), shared(), shared());
+    let listing = shared();
+    let asking = shared();
+    let acting = shared();
+    let leaving = shared();
+    let counting = shared();
     Setup {
         records: node.records.clone(),
         clock: node.clock,
@@ -231,9 +239,8 @@ async fn serve(
     events: Sender<PoolEvent>,
 ) {
     let has_pool_tls = pool.cert.is_some() || pool.ca.is_some();
-    let (engine, pool_tls) = match has_pool_tls && pool.is_secure() {
-        false => (shared, None),
-        true => loop {
+    let (engine, pool_tls) = if has_pool_tls && pool.is_secure() {
+        loop {
             match engines(&config, &pool) {
                 Ok(engines) => break (engines.client(), engines.first()),
                 Err(reason) => {
@@ -243,7 +250,9 @@ async fn serve(
                     sleep(CERTIFICATE_RETRY_DELAY).await;
                 }
             }
-        },
+        }
+    } else {
+        (shared, None)
     };
     let renewing = async {
         match (pool_tls, seconds(config.sip.tls.reload_s)) {
@@ -273,7 +282,8 @@ fn engines(config: &Config, pool: &PresencePool) -> Result<Engines, StartError> 
     of_pool.sip.listen.clear();
     let tls = &mut of_pool.sip.tls;
     if pool.cert.is_some() {
-        (tls.cert, tls.key) = (pool.cert.clone(), pool.key.clone());
+        tls.cert = pool.cert.clone();
+        tls.key = pool.key.clone();
     }
     tls.ca = pool.ca.clone().or(tls.ca.take());
     Engines::new(&of_pool, None)

@@ -2,13 +2,13 @@
 //!
 //! ```text
 //! contact centre ─▶ cti::centre ─┐                                    ┌─▶ pool ─▶ Lync
-//! sessions' calls ─▶ calls ──────┴─▶ worker ─▶ machine::presence::sync┤
+//! sessions' calls ─▶ calls ──────┴─▶ worker ─▶ machine::sync ─────────┤
 //!                                      │                              └─▶ cti::centre ─▶ contact centre
 //!                                      └─▶ store: a record for each person
 //! ```
 //!
 //! One node of the pair does the work for all people, see [`working_node`]. When it is lost or drained, another one
-//! continues with the same records.
+//! continues with the same records. `machine` decides without I/O, and `feature` starts the worker in a node.
 
 mod calls;
 mod domains;

@@ -94,7 +94,8 @@ impl Member {
     pub fn new(address: &str, record: PersonRecord, version: u64, is_owner: bool) -> Self {
         let mut who = Person { address: address.to_owned(), ..Person::default() };
         if let Some(account) = &record.account {
-            (who.user, who.kind) = (account.user.to_string(), account.kind);
+            who.user = account.user.to_string();
+            who.kind = account.kind;
         }
         Self {
             record,
@@ -140,7 +141,8 @@ impl Member {
         let undone = std::mem::replace(&mut self.record, before);
         self.memory.get_or_insert(undone.memory);
         inputs.append(&mut self.inputs);
-        (self.inputs, self.must_retry) = (inputs, true);
+        self.inputs = inputs;
+        self.must_retry = true;
         self.failed_commits += 1;
     }
 
@@ -171,7 +173,8 @@ impl Member {
         sessions: impl Iterator<Item = &'s SignedIn>,
         is_centre: impl Fn(Option<&Arc<str>>) -> bool,
     ) {
-        let (mut is_signed_in, mut is_on_phone) = (false, None);
+        let mut is_signed_in = false;
+        let mut is_on_phone = None;
         for session in sessions {
             is_signed_in = true;
             if !is_centre(session.system.as_ref())
@@ -182,7 +185,8 @@ impl Member {
         }
         let status = match &self.centre {
             Some((_, account, status)) => {
-                (self.who.user, self.who.kind) = (account.user.to_string(), account.kind);
+                self.who.user = account.user.to_string();
+                self.who.kind = account.kind;
                 self.record.account = Some(account.clone());
                 Some(status.clone())
             }
@@ -223,7 +227,8 @@ impl Member {
 
     /// The person's account is no longer synchronised, so they leave at once.
     pub fn dismiss(&mut self) {
-        (self.centre, self.leaves_at) = (None, Some(Instant::now()));
+        self.centre = None;
+        self.leaves_at = Some(Instant::now());
     }
 
     pub fn has_left(&self) -> bool {
@@ -238,14 +243,16 @@ pub async fn store(
     (version, is_owner): (u64, bool),
     record: PersonRecord,
 ) -> Result<u64, CommitRefused> {
-    let (records, key) = (&setup.records, format!("{PREFIX}{address}"));
+    let records = &setup.records;
+    let key = format!("{PREFIX}{address}");
     let version = if is_owner || version == 0 { version } else { records.take(&key, version).await? };
     let result = records.commit_to_act(&key, version, Claims::default(), &record).await;
     settled(setup, &key, result, || Expected::written(&record)).await
 }
 
 pub async fn remove(setup: &Setup, address: Arc<str>, (version, is_owner): (u64, bool)) -> Result<u64, CommitRefused> {
-    let (records, key) = (&setup.records, format!("{PREFIX}{address}"));
+    let records = &setup.records;
+    let key = format!("{PREFIX}{address}");
     let version = if is_owner { version } else { records.take(&key, version).await? };
     let result = records.remove(&key, version).await;
     settled(setup, &key, result, || Expected::Removed).await

@@ -88,11 +88,13 @@ impl PoolEntry {
     }
 
     pub fn set_up(&mut self) {
-        (self.state.is_up, self.state.why) = (true, None);
+        self.state.is_up = true;
+        self.state.why = None;
     }
 
     pub fn set_down(&mut self, reason: String) {
-        (self.state.is_up, self.state.why) = (false, Some(reason));
+        self.state.is_up = false;
+        self.state.why = Some(reason);
     }
 
     /// `None`: the pool has accepted a publication.
@@ -104,7 +106,8 @@ impl PoolEntry {
 
     pub fn count(&mut self) {
         let refusals = || self.people.values().filter_map(|(_, refusal)| refusal.as_ref());
-        let (refused, last_refusal) = (refusals().count(), refusals().next_back().cloned());
+        let refused = refusals().count();
+        let last_refusal = refusals().next_back().cloned();
         self.state = PoolState { people: self.people.len(), refused, last_refusal, ..self.state.clone() };
     }
 }

@@ -201,12 +201,16 @@ impl Site {
     /// `has_centre`: whether the phones are those of the contact centre.
     async fn start(&self, name: &str, has_centre: bool) -> Node {
         let records = Records::join(self.store.clone(), name).await.unwrap();
-        let (state, is_leaving, board) = (PresenceState::default(), Rc::new(Cell::new(false)), Arc::default());
+        let state = PresenceState::default();
+        let is_leaving = Rc::new(Cell::new(false));
+        let board = Arc::default();
         self.centre.boards.borrow_mut().push(Arc::clone(&board));
         let line = |n: u32| format!("tel:+1425555010{n};ext=510{n}");
         let users = [Appearance::new(ALICE, line(1), "5101"), Appearance::new(BOB, line(2), "5102")];
         let user_list = Arc::new(Directory::new(users).unwrap());
-        let (lync, centre, leaving) = (self.lync.clone(), self.centre.clone(), is_leaving.clone());
+        let lync = self.lync.clone();
+        let centre = self.centre.clone();
+        let leaving = is_leaving.clone();
         let pool = |name: &str| PresencePool {
             name: name.to_owned(),
             address: format!("tls://{name}.contoso.com").parse().unwrap(),

@@ -150,12 +150,14 @@ impl<'s> Worker<'s> {
         // Before anything is read, so that no change is missed.
         let changes = setup.records.follow(super::calls::SESSIONS);
         let (report, events) = channel(POOL_QUEUE_MAX);
-        let (mut pool_entries, mut connections) = (Vec::new(), JoinSet::new());
+        let mut pool_entries = Vec::new();
+        let mut connections = JoinSet::new();
         for (at, pool) in setup.pools.iter().enumerate() {
             let (requests, waiting) = channel(POOL_QUEUE_MAX);
             let (reply, mut pool_reports) = channel(POOL_QUEUE_MAX);
             pool_entries.push(PoolEntry::new(&pool.name, requests));
-            let (connection, report) = ((setup.connect)(pool.clone(), waiting, reply), report.clone());
+            let connection = (setup.connect)(pool.clone(), waiting, reply);
+            let report = report.clone();
             let reporting = async move {
                 while let Some(event) = pool_reports.recv().await {
                     // Err: the worker has ended.
@@ -257,11 +259,11 @@ impl<'s> Worker<'s> {
     /// Compares the sources for one person.
     fn refresh(&mut self, address: &Arc<str>) {
         if !self.people.contains_key(address) {
-            let Some(sip) = self.calls.of(address).next().map(|session| session.sip.clone()) else { return };
+            let Some(sip) = self.calls.sessions_of(address).next().map(|session| session.sip.clone()) else { return };
             self.enter(address, sip);
         }
         let Some(member) = self.people.get_mut(address) else { return };
-        member.refresh(self.calls.of(address), |system| self.setup.centres.contains(&system.cloned()));
+        member.refresh(self.calls.sessions_of(address), |system| self.setup.centres.contains(&system.cloned()));
         self.register(address);
         self.advance(address);
     }
@@ -277,12 +279,15 @@ impl<'s> Worker<'s> {
     fn register(&mut self, address: &Arc<str>) {
         let Some(at) = self.pool_of(address) else { return };
         let Some(member) = self.people.get_mut(address).filter(|member| member.is_known()) else { return };
-        let (entry, sip) = (&mut self.pool_entries[at], &member.record.sip);
+        let entry = &mut self.pool_entries[at];
+        let sip = &member.record.sip;
         let must_be_followed = self.setup.pools[at].watcher.is_none() || self.rules.may_publish_for(&member.who);
-        let desired = match self.rules.apply_to(&member.who) && !member.is_stopped() {
-            false => None,
-            true if must_be_followed => Some(PoolRole::Followed),
-            true => Some(PoolRole::Watched),
+        let desired = if !self.rules.apply_to(&member.who) || member.is_stopped() {
+            None
+        } else if must_be_followed {
+            Some(PoolRole::Followed)
+        } else {
+            Some(PoolRole::Watched)
         };
         if entry.role_of(sip) == desired {
             return;
@@ -349,7 +354,8 @@ impl<'s> Worker<'s> {
     }
 
     fn tick(&mut self) {
-        let (rules, user_list) = (self.setup.rules.current(), (self.setup.directory)());
+        let rules = self.setup.rules.current();
+        let user_list = (self.setup.directory)();
         let is_new = !Arc::ptr_eq(&rules, &self.rules);
         self.rules = rules;
         if is_new {
@@ -402,7 +408,10 @@ impl<'s> Worker<'s> {
         for entry in &mut self.pool_entries {
             people.iter().for_each(|sip| entry.publish_states(sip, EndpointStates::default()));
         }
-        for _ in (0..STOP_POLLS).filter(|_| !people.is_empty()) {
+        if people.is_empty() {
+            return;
+        }
+        for _ in 0..STOP_POLLS {
             sleep(POLL_INTERVAL).await;
             self.pool_entries.iter_mut().for_each(PoolEntry::send);
         }
@@ -442,11 +451,10 @@ impl<'s> Worker<'s> {
 
     /// Finds the statuses of the rules file that no contact centre has. The built-in rules name some that a site may lack.
     fn check_statuses(&mut self) {
-        let Some(existing) =
-            self.setup.board.statuses(self.setup.centres.len()).filter(|_| self.setup.rules.path().is_some())
-        else {
+        let Some(existing) = self.setup.board.statuses(self.setup.centres.len()) else { return };
+        if self.setup.rules.path().is_none() {
             return;
-        };
+        }
         let unknown: BTreeSet<Arc<str>> = self.rules.statuses_beyond(&existing).map(Arc::from).collect();
         for status in unknown.difference(&self.notices.unknown_statuses) {
             warn!(%status, "the rules of presence name a status that the contact centre does not have");
@@ -470,7 +478,8 @@ impl<'s> Worker<'s> {
         self.notices.unlisted.retain(|device| {
             !self.setup.centres.iter().any(|system| self.phones.contains_key(&(system.clone(), device.clone())))
         });
-        let (phones, mut changed) = (&self.phones, Vec::new());
+        let phones = &self.phones;
+        let mut changed = Vec::new();
         for (address, member) in &mut self.people {
             let is_theirs = |phone: &Phone| phones.get(phone).and_then(|sip| address_of(sip)).as_ref() == Some(address);
             if member.centre.as_ref().is_some_and(|(phone, ..)| !is_theirs(phone)) {
@@ -520,7 +529,8 @@ impl<'s> Worker<'s> {
         let must_be_saved = !effects.is_empty() || inputs.iter().any(|input| matches!(input, Input::Published(_)));
         member.step = Some(Step { before, inputs, effects, states });
         let writing = store(self.setup, address.clone(), (member.version, member.is_owner), member.record.clone());
-        let (address, setup) = (address.clone(), self.setup);
+        let address = address.clone();
+        let setup = self.setup;
         self.storing.push(Box::pin(async move {
             let result = writing.await;
             if must_be_saved {
@@ -557,18 +567,26 @@ impl<'s> Worker<'s> {
 
     /// The record is written: its effects may be carried out.
     fn stored(&mut self, address: &Arc<str>, version: u64) {
+        if version == 0 {
+            return;
+        }
         let at = self.pool_of(address);
-        let Some(member) = self.people.get_mut(address).filter(|_| version > 0) else { return };
+        let Some(member) = self.people.get_mut(address) else { return };
         let Some(Step { inputs, effects, states, .. }) = member.step.take() else { return };
         // If the contact centre has reported since, the next step decides whether a status is still to be repeated.
         let is_outdated_repeat = inputs.iter().all(|input| matches!(input, Input::Tick | Input::Resume))
             && member.inputs.iter().any(|input| matches!(input, Input::Centre(_)));
-        (member.version, member.is_owner, member.failed_commits) = (version, true, 0);
-        let (sip, phone) = (member.record.sip.clone(), member.centre.as_ref().map(|(phone, ..)| phone.clone()));
+        member.version = version;
+        member.is_owner = true;
+        member.failed_commits = 0;
+        let sip = member.record.sip.clone();
+        let phone = member.centre.as_ref().map(|(phone, ..)| phone.clone());
         let entry = at.map(|at| &mut self.pool_entries[at]);
         let mut entry = entry.filter(|entry| entry.role_of(&sip) == Some(PoolRole::Followed));
         let before = member.states.replace(states.clone());
-        if let Some(entry) = entry.as_mut().filter(|_| before.as_ref() != Some(&states)) {
+        if let Some(entry) = &mut entry
+            && before.as_ref() != Some(&states)
+        {
             if before.and_then(|before| before.call) != states.call {
                 (self.setup.count)("to_lync");
             }
@@ -604,14 +622,14 @@ impl<'s> Worker<'s> {
         if self.people.get(address).is_none_or(|member| member.step.is_some()) {
             return;
         }
-        let (Some(member), at) = (self.people.remove(address), self.pool_of(address)) else { return };
-        if let Some(at) = at {
+        let Some(member) = self.people.remove(address) else { return };
+        if let Some(at) = self.pool_of(address) {
             self.pool_entries[at].remove(&member.record.sip);
         }
         self.homes.forget(address);
         if member.version > 0 {
-            let (removing, address) =
-                (remove(self.setup, address.clone(), (member.version, member.is_owner)), address.clone());
+            let removing = remove(self.setup, address.clone(), (member.version, member.is_owner));
+            let address = address.clone();
             // Version 0: there is no record any more.
             self.storing.push(Box::pin(async move { (address, removing.await.map(|_| 0)) }));
         }

@@ -55,7 +55,7 @@ pub struct Balancer<'a> {
 
 impl<'a> Balancer<'a> {
     /// All nodes must use the ports of `config`.
-    pub fn of(config: &'a Config, machines: &'a [Machine]) -> Result<Self, BalancerError> {
+    pub fn new(config: &'a Config, machines: &'a [Machine]) -> Result<Self, BalancerError> {
         let name = config.sip.fqdn.as_str();
         if name == "localhost" || machines.iter().any(|machine| machine.host() == name) {
             return Err(BalancerError::NoName);
@@ -137,9 +137,12 @@ backend ready
     /// Continues a frontend. `alone`: a word in the response of a node that serves alone.
     fn backends(&self, name: &str, port: u16, options: &str, alone: &str) -> String {
         let servers = self.servers(port, |_| options.to_owned());
-        let in_order = self.servers(port, |is_first| match is_first {
-            true => format!("{options} on-marked-up shutdown-backup-sessions"),
-            false => format!("{options} backup"),
+        let in_order = self.servers(port, |is_first| {
+            if is_first {
+                format!("{options} on-marked-up shutdown-backup-sessions")
+            } else {
+                format!("{options} backup")
+            }
         });
         format!(
             r#"    use_backend {name}_last_resort if {{ nbsrv({name}) eq 0 }}

@@ -84,12 +84,14 @@ impl Setup {
 
     /// Changes nothing.
     async fn admission(&self, role: MachineRole, request: &JoinRequest) -> Result<Admission, NotDone> {
-        let (pair, credentials) = (self.pair()?, self.credentials()?);
+        let pair = self.pair()?;
+        let credentials = self.credentials()?;
         let level = pair.status().feature_level;
         if request.feature_level < level {
             return Err(refused(JoinRefusal::TooOld(level)));
         }
-        let (answering, mut others) = (pair.answering_numbers().await, pair.machines());
+        let answering = pair.answering_numbers().await;
+        let mut others = pair.machines();
         let number = choose_number(role, request.address, &others, &answering).map_err(refused)?;
         if request.is_listening {
             check_reachable(SocketAddr::new(request.address, VOTER_PORT)).await.map_err(refused)?;
@@ -149,7 +151,7 @@ impl Setup {
 
     pub fn balancer(&self) -> Result<BalancerView, NotDone> {
         let machines = self.pair()?.machines();
-        let balancer = Balancer::of(&self.config, &machines).map_err(refused)?;
+        let balancer = Balancer::new(&self.config, &machines).map_err(refused)?;
         Ok(BalancerView { haproxy: balancer.haproxy(), address: balancer.address() })
     }
 }

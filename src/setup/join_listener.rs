@@ -86,7 +86,8 @@ async fn join(
     if let Some(refused) = too_fast(&state.rate_limit, Sender::Address(from.ip())) {
         return refused;
     }
-    let (backend, address) = (state.slot.backend(), request.address);
+    let backend = state.slot.backend();
+    let address = request.address;
     let admitting = async { backend.feature::<Setup>()?.admit(request).await };
     match admitting.await {
         Ok(admission) => {

@@ -1,4 +1,5 @@
-//! The parts of `lyncpin init` and `lyncpin join` that both the commands and a running node use.
+//! Sets up a pair: its certificate authority, join tokens, certificate renewal and the load balancer's configuration.
+//! Both a running node and the commands `lyncpin init` and `lyncpin join` use it.
 //!
 //! ```text
 //!   new machine                                     node, on JOIN_PORT

@@ -52,7 +52,8 @@ pub(crate) struct Renewal {
 impl Renewal {
     /// `None`: the administrator provides the certificates.
     pub fn new(config: &Config, pair: Option<&ClusterNode>, certificates: &Arc<Certificates>) -> Option<Self> {
-        let (pair, credentials) = (pair?.clone(), Credentials::from_config(config)?);
+        let pair = pair?.clone();
+        let credentials = Credentials::from_config(config)?;
         let page_names = (!config.is_witness()).then(|| page_names(config, &pair.own_address().to_string()));
         Some(Self {
             pair,
@@ -69,7 +70,8 @@ impl Renewal {
     }
 
     pub async fn run(self) -> Infallible {
-        let (mut due_at, mut has_failed) = (Instant::now(), false);
+        let mut due_at = Instant::now();
+        let mut has_failed = false;
         let mut kept = self.credentials.folder.machines().unwrap_or_default();
         loop {
             let machines = self.pair.machines();

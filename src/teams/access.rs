@@ -34,7 +34,8 @@ impl Access {
 
     pub async fn keep(&self, client: &GraphClient, node: &Node, health: &Health) -> Infallible {
         // Each is counted in a row.
-        let (mut failures, mut early_renewals) = (0, 0);
+        let mut failures = 0;
+        let mut early_renewals = 0;
         loop {
             while !node.may_act() {
                 sleep(BACKOFF.delay(1)).await;

@@ -1,4 +1,6 @@
 //! "In a call" in Microsoft Teams. Every node signs in, so a fault shows before a takeover; one of them sends.
+//!
+//! `machine` decides without I/O, and `sender` carries out its actions through Microsoft Graph (`graph`).
 
 mod access;
 pub(crate) mod graph;

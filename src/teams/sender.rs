@@ -37,10 +37,13 @@ pub(super) async fn run(client: &GraphClient, node: &Node, access: &Access, heal
 impl Sender<'_> {
     async fn work(&self, rate: u32) {
         let Node { records: store, call_feed: feed, clock, .. } = self.node;
-        let (mut events, mut comparisons) = (feed.subscribe(), interval(COMPARE_INTERVAL));
-        let (marks, paused_until) = (records::marks(store), records::paused_until(store));
+        let mut events = feed.subscribe();
+        let mut comparisons = interval(COMPARE_INTERVAL);
+        let marks = records::marks(store);
+        let paused_until = records::paused_until(store);
         let mut statuses = Statuses::resume(marks, paused_until, &feed.users_in_call(), rate, clock.now());
-        let (mut commits, mut requests) = (FuturesUnordered::new(), FuturesUnordered::new());
+        let mut commits = FuturesUnordered::new();
+        let mut requests = FuturesUnordered::new();
         while ROSTER.is_chosen(store) {
             if commits.is_empty() {
                 commits.extend(statuses.unsaved().map(|batch| self.save(batch)));

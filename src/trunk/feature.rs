@@ -62,8 +62,10 @@ impl Listeners {
         }
         let trunk_settings = settings(config);
         // The copies belong to the certificate of [sip.tls].
-        let engines = Engines::new(&trunk_settings, copies.filter(|_| config.trunk.cert.is_none()))?;
-        let (mut listeners, mut ports) = (Vec::new(), [None, None]);
+        let copies = if config.trunk.cert.is_none() { copies } else { None };
+        let engines = Engines::new(&trunk_settings, copies)?;
+        let mut listeners = Vec::new();
+        let mut ports = [None, None];
         for address in &trunk_settings.sip.listen {
             let listener = listen(&trunk_settings, address, engines.for_security(address.security)).await?;
             ports[usize::from(address.security.is_secure())].get_or_insert(listener.address().port());
@@ -83,7 +85,9 @@ impl Listeners {
             trunk.calls.inherit(inheritance);
         }
         let accept = |mut listener: Listener| {
-            let (calls, paused, mut closing) = (trunk.calls.clone(), trunk.paused.clone(), closing.subscribe());
+            let calls = trunk.calls.clone();
+            let paused = trunk.paused.clone();
+            let mut closing = closing.subscribe();
             tokio::spawn(async move {
                 loop {
                     tokio::select! {
@@ -147,10 +151,13 @@ impl Trunk {
         let Context { config, node, .. } = *context;
         let endpoint = listeners.endpoint.clone();
         let config = Arc::new(config.trunk.clone());
-        let (connector, peers) = (Connector::new(ConnectOptions::default(), endpoint.engines.client()), config.clone());
+        let connector = Connector::new(ConnectOptions::default(), endpoint.engines.client());
+        let peers = config.clone();
         let for_pools = Some(connector.clone());
         let answered_in_lync = move |call: AnsweredInLync| {
-            if let Some(phones) = phones.as_ref().filter(|_| peers.same_call_ms > 0) {
+            if let Some(phones) = &phones
+                && peers.same_call_ms > 0
+            {
                 let link = peers.peer(&call.peer).and_then(|peer| peer.link.as_deref()).unwrap_or(&call.peer);
                 phones.answered_in_lync(link, &call.called, &call.caller, peers.same_call_ms);
             }
@@ -204,7 +211,8 @@ impl Trunk {
     }
 
     fn view(&self) -> TrunkView {
-        let (state, config) = (self.calls.state(), &self.config);
+        let state = self.calls.state();
+        let config = &self.config;
         let peers = state.peers.into_iter().map(|peer| TrunkPeerView {
             side: config.peer(&peer.name).map(|configured| configured.side.keyword().to_owned()).unwrap_or_default(),
             name: peer.name,
@@ -235,8 +243,5 @@ fn settings(config: &Config) -> Config {
 
 /// Loads the certificates of the trunk, as a start does.
 pub fn check_trunk_certificates(config: &Config) -> Result<(), StartError> {
-    match config.trunk.is_on() {
-        true => Engines::new(&settings(config), None).map(drop),
-        false => Ok(()),
-    }
+    if config.trunk.is_on() { Engines::new(&settings(config), None).map(drop) } else { Ok(()) }
 }

@@ -10,7 +10,7 @@ pub(crate) const LIST: &[Metric] = &[
         name: "lyncpin_trunk_calls",
         kind: Gauge,
         help: "Calls between Lync and the phone systems that this node handles.",
-        samples: |scrape| of_trunk(scrape, |trunk| vec![Sample::new(trunk.calls as u64)]),
+        samples: |scrape| trunk_samples(scrape, |trunk| vec![Sample::new(trunk.calls as u64)]),
     },
     Metric {
         name: "lyncpin_trunk_peer_up",
@@ -18,7 +18,7 @@ pub(crate) const LIST: &[Metric] = &[
         help: "1 if this node sends calls to the `peer`, a Mediation Server or phone system.",
         samples: |scrape| {
             let up = |peer: &TrunkPeerView| Sample::labelled("peer", &peer.name, peer.is_up.into());
-            of_trunk(scrape, |trunk| trunk.peers.iter().map(up).collect())
+            trunk_samples(scrape, |trunk| trunk.peers.iter().map(up).collect())
         },
     },
     Metric {
@@ -27,19 +27,21 @@ pub(crate) const LIST: &[Metric] = &[
         help: "Calls with the `peer`.",
         samples: |scrape| {
             let calls = |peer: &TrunkPeerView| Sample::labelled("peer", &peer.name, peer.calls as u64);
-            of_trunk(scrape, |trunk| trunk.peers.iter().map(calls).collect())
+            trunk_samples(scrape, |trunk| trunk.peers.iter().map(calls).collect())
         },
     },
     Metric {
         name: "lyncpin_trunk_events_total",
         kind: Counter,
         help: "Events of the trunk's calls, by `event`, such as begun, refused and taken_over.",
-        samples: |scrape| of_trunk(scrape, |_| counted(scrape, "trunk", "event", &["begun", "refused", "taken_over"])),
+        samples: |scrape| {
+            trunk_samples(scrape, |_| counted(scrape, "trunk", "event", &["begun", "refused", "taken_over"]))
+        },
     },
 ];
 
 /// Samples of a node with a trunk.
-fn of_trunk(scrape: &Scrape, samples: impl Fn(&TrunkView) -> Vec<Sample>) -> Vec<Sample> {
+fn trunk_samples(scrape: &Scrape, samples: impl Fn(&TrunkView) -> Vec<Sample>) -> Vec<Sample> {
     let trunk = scrape.node.service.as_ref().and_then(|service| service.trunk.as_ref());
     trunk.map(samples).unwrap_or_default()
 }

@@ -117,7 +117,8 @@ impl Trunk {
         connector: Option<Connector>,
         may_serve_alone: bool,
     ) -> Arc<Self> {
-        let (tcp, tls) = (options.tcp.clone(), options.tls.clone());
+        let tcp = options.tcp.clone();
+        let tls = options.tls.clone();
         let settings = Settings { trunk: options.config.clone(), rules: node.rules.load_full(), tcp, tls };
         let trunk = Arc::new_cyclic(|trunk| Self {
             node: node.clone(),
@@ -143,7 +144,8 @@ impl Trunk {
 
     /// The settings with the node's present rules: user list and dial plan.
     fn settings(&self) -> Arc<Settings> {
-        let (settings, rules) = (self.settings.load_full(), self.node.rules.load_full());
+        let settings = self.settings.load_full();
+        let rules = self.node.rules.load_full();
         if Arc::ptr_eq(&settings.rules, &rules) {
             return settings;
         }

@@ -55,7 +55,8 @@ impl Watches {
     pub fn steps(&mut self, mut begin_max: usize, since: Moment) -> Vec<Step> {
         let mut steps = Vec::new();
         self.unsettled.retain(|phone, unsettled_at| {
-            let (wanted, sessions) = (self.wanted.get(phone), self.monitors.get(phone).map_or(&[][..], Vec::as_slice));
+            let wanted = self.wanted.get(phone);
+            let sessions = self.monitors.get(phone).map_or(&[][..], Vec::as_slice);
             match (wanted, sessions.iter().find(|(session, _)| session.is_watch())) {
                 (_, Some((watch, watched))) if wanted != Some(watched) || sessions.len() > 1 => {
                     steps.push(Step::End(watch.clone()));
@@ -88,8 +89,10 @@ mod tests {
 
     #[test]
     fn a_phone_has_a_watch_unless_the_page_monitors_it() {
-        let (alice, bob) = (phone("alice", 5101, "5101"), phone("bob", 5101, "5101"));
-        let (watch, page) = (SessionId::new("watch-1"), SessionId::new("2"));
+        let alice = phone("alice", 5101, "5101");
+        let bob = phone("bob", 5101, "5101");
+        let watch = SessionId::new("watch-1");
+        let page = SessionId::new("2");
         let mut watches = Watches::default();
         watches.want([(alice.phone_hash(), alice.clone())].into(), NOW);
         assert!(watches.steps(0, NOW).is_empty() && watches.steps(1, Moment(9)).is_empty());

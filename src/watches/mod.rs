@@ -1,4 +1,6 @@
-//! Follows the calls of all phones, also of those without a client: watches, journals and their feed.
+//! Watches: sessions that follow the calls of phones without a client.
+//!
+//! `machine` decides which watches to start and end, and `scheduler` carries that out. The same task runs the call feed.
 
 mod machine;
 mod scheduler;

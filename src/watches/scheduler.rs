@@ -156,7 +156,9 @@ impl WatchScheduler {
         let phones =
             names.iter().flat_map(|user| own_phones(&users, user, self.choices.get(&personal_phone::key(user))));
         // The other half is left for clients.
-        let (mut wanted, max, mut left_out) = (Phones::new(), self.node.sessions_max / 2, 0);
+        let mut wanted = Phones::new();
+        let max = self.node.sessions_max / 2;
+        let mut left_out = 0;
         for phone in phones.filter(|phone| self.systems.contains(&phone.system)) {
             if wanted.len() < max || wanted.contains_key(&phone.phone_hash()) {
                 wanted.entry(phone.phone_hash()).or_insert(phone);

@@ -1,6 +1,7 @@
 //! Webhooks. One of the nodes that have receivers sends the outbox to them. Every node shows and tests them.
 //!
 //! An event leaves the outbox after its receivers have accepted it: a failure in between repeats it, and never loses it.
+//! `machine` decides without I/O which event is posted when, and `sender` posts it.
 
 mod endpoint;
 mod job;

@@ -92,7 +92,8 @@ impl<'a> Sender<'a> {
     }
 
     async fn scan(&self, known: &mut BTreeSet<Arc<str>>) {
-        let (keys, mut found) = (outbox::keys(self.records), Vec::new());
+        let keys = outbox::keys(self.records);
+        let mut found = Vec::new();
         for some in keys.chunks(BATCH_MAX) {
             found.extend(some.iter().filter(|key| !known.contains(*key)).filter_map(|key| self.read(key)));
             yield_now().await;
@@ -124,7 +125,10 @@ impl<'a> Sender<'a> {
     async fn send(&self) -> Infallible {
         let mut in_flight = FuturesUnordered::new();
         loop {
-            for (at, queue) in self.queues.iter().enumerate().filter(|_| self.network.may_act()) {
+            for (at, queue) in self.queues.iter().enumerate() {
+                if !self.network.may_act() {
+                    continue;
+                }
                 while let Some(event) = queue.borrow_mut().poll(self.clock.now()) {
                     in_flight.push(self.deliver(at, event));
                 }
@@ -170,12 +174,14 @@ impl<'a> Sender<'a> {
 
     async fn save_reports(&self) -> Stored {
         for (receiver, queue) in self.receivers.iter().zip(&self.queues) {
-            let (name, stored) = (receiver.name.as_str(), Status::load(self.records, receiver));
+            let name = receiver.name.as_str();
+            let stored = Status::load(self.records, receiver);
             let resumed_for = (stored.tests_passed, fingerprint(receiver.url.as_str().as_bytes()));
             if stored.resumed_for.is_some_and(|last| last != resumed_for) {
                 queue.borrow_mut().resume();
             }
-            let (settled, resumed_for) = (queue.borrow_mut().take_settled(), Some(resumed_for));
+            let settled = queue.borrow_mut().take_settled();
+            let resumed_for = Some(resumed_for);
             self.unsaved.borrow_mut().extend(settled.into_iter().map(|key| (key, Some(name))));
             let report = queue.borrow().report(self.clock.now());
             if (&report, resumed_for) != (&stored.report, stored.resumed_for) {

@@ -64,7 +64,9 @@ impl Status {
     }
 
     pub fn view(self, receiver: &WebhookReceiver) -> ReceiverView {
-        let (name, address, state) = (receiver.name.clone(), receiver.url.origin().to_owned(), self.report.state());
+        let name = receiver.name.clone();
+        let address = receiver.url.origin().to_owned();
+        let state = self.report.state();
         let Report { queued, delivered, late, dropped, failures, .. } = self.report;
         ReceiverView { name, address, state, queued, delivered, late, dropped, failures }
     }

@@ -75,7 +75,8 @@ impl Site {
 #[tokio::test(start_paused = true)]
 async fn every_end_arrives_after_an_hour_and_a_takeover_and_the_other_receiver_never_waits() {
     let site = Site::new();
-    let (one, two) = (site.join("node1").await, site.join("node2").await);
+    let one = site.join("node1").await;
+    let two = site.join("node2").await;
     // As after node2 has served alone.
     job::ROSTER.enter(&one, "node2").await.unwrap();
     let first = async {
@@ -103,7 +104,8 @@ async fn every_end_arrives_after_an_hour_and_a_takeover_and_the_other_receiver_n
 async fn the_outbox_is_emptied_when_no_node_has_its_receiver_any_more() {
     for (remaining, records) in [(&["wall"][..], 2), (&[], 0)] {
         let site = Site::new();
-        let (one, two) = (site.join("node1").await, site.join("node2").await);
+        let one = site.join("node1").await;
+        let two = site.join("node2").await;
         tokio::join!(site.call(&one, 1), site.serve(&one, &["crm", "wall"], 60));
         two.fence(one.incarnation()).await.unwrap();
         site.serve(&two, &[], 20).await;

@@ -200,7 +200,8 @@ impl Sync {
                     self.publication.as_mut().filter(|publication| publication.presence == presence)
                 {
                     publication.is_published = true;
-                    (self.lync, self.is_automatic) = (Some(presence), false);
+                    self.lync = Some(presence);
+                    self.is_automatic = false;
                 }
             }
             Input::NotPublished => self.publication = None,
@@ -226,7 +227,8 @@ impl Sync {
     fn take_back_chosen_call(&mut self, context: &Context<'_>, effects: &mut Vec<Effect>) {
         self.before_call = None;
         if self.publication.take_if(|publication| publication.presence.token == CALL_TOKEN).is_some() {
-            (self.lync, self.has_hidden_choice) = (None, true);
+            self.lync = None;
+            self.has_hidden_choice = true;
             match self.chosen_in {
                 Some(Side::Lync) => self.withdraw(effects),
                 Some(Side::Centre) | None => self.publish(context, effects),
@@ -263,7 +265,9 @@ impl Sync {
         if !is_same_id || (status.is_set_since(&before) && !is_second_echo) {
             let echo = self.being_set.iter().position(|one| is_same(&one.status, &status.id));
             self.may_echo_again = echo.is_some_and(|at| self.being_set[at].attempts > 1);
-            if let Some(at) = echo.filter(|_| !mutant(Mutant::StatusEchoed)) {
+            if let Some(at) = echo
+                && !mutant(Mutant::StatusEchoed)
+            {
                 // Our own change. Earlier ones were overtaken by it.
                 self.being_set.drain(..=at);
                 if self.being_set.is_empty()
@@ -278,7 +282,8 @@ impl Sync {
                 self.being_set.remove(0);
             }
             self.insists = (!self.being_set.is_empty()).then(|| status.id.clone());
-            (self.chosen_in, self.interruption) = (Some(Side::Centre), None);
+            self.chosen_in = Some(Side::Centre);
+            self.interruption = None;
             return self.publish(context, effects);
         }
         if is_behind {
@@ -307,7 +312,8 @@ impl Sync {
         if !is_shown {
             effects.push(Effect::Publish(presence.clone()));
         }
-        (self.has_hidden_choice, self.interruption) = (false, None);
+        self.has_hidden_choice = false;
+        self.interruption = None;
         self.publication = Some(Publication { presence, is_published: is_shown, is_shown, over: self.lync.clone() });
     }
 
@@ -315,7 +321,8 @@ impl Sync {
     fn withdraw(&mut self, effects: &mut Vec<Effect>) {
         let is_published = self.publication.as_ref().is_some_and(|publication| !publication.is_withdrawal());
         if std::mem::take(&mut self.has_hidden_choice) || is_published {
-            let (presence, over) = (LyncPresence::default(), self.lync.clone());
+            let presence = LyncPresence::default();
+            let over = self.lync.clone();
             effects.push(Effect::Publish(presence.clone()));
             self.publication = Some(Publication { presence, is_published: false, is_shown: false, over });
         }

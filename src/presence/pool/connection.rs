@@ -37,7 +37,8 @@ pub(super) struct Connection {
 impl Connection {
     pub fn new(stream: Stream) -> Self {
         let local = stream.local_address().map_or_else(|| "localhost".to_owned(), |address| address.to_string());
-        let (outgoing, peer) = (Arc::<Outgoing>::default(), stream.remote_address());
+        let outgoing = Arc::<Outgoing>::default();
+        let peer = stream.remote_address();
         let flow =
             Flow::new(stream, outgoing.clone(), FlowOptions { limits: LIMITS, head_timeout_ms: TIMER_F_MS }, peer);
         Self { flow, outgoing, local, received: VecDeque::new(), closed: None }

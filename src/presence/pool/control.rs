@@ -1,4 +1,4 @@
-//! What administrators see of the pools' connections beside their events, and what they can ask of them.
+//! The progress of the pools' connections as administrators see it, and their requests to retry.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -41,8 +41,9 @@ struct Memory {
 
 impl Discovery {
     pub fn new(pool: &PresencePool) -> Self {
-        let (name, dns_servers) = (format!("_sipinternaltls._tcp.{}", pool.domain), pool.dns_servers.clone());
-        Self { name, dns_servers, trust: Trust::of(pool), memory: Mutex::default() }
+        let name = format!("_sipinternaltls._tcp.{}", pool.domain);
+        let dns_servers = pool.dns_servers.clone();
+        Self { name, dns_servers, trust: Trust::from_config(pool), memory: Mutex::default() }
     }
 
     /// The next attempt begins with the best server again.
@@ -83,10 +84,12 @@ impl Discovery {
         let (mut trusted, others): (Vec<_>, Vec<_>) = servers.partition(|server| self.trust.admits(&server.host));
         trusted.truncate(SERVERS_MAX);
         self.memory().found.clone_from(&trusted);
-        match others.into_iter().min().filter(|_| trusted.is_empty()) {
-            Some(other) => Err(NotFound::NotTrusted(self.name.clone(), other)),
-            None => Ok(trusted),
+        if trusted.is_empty()
+            && let Some(other) = others.into_iter().min()
+        {
+            return Err(NotFound::NotTrusted(self.name.clone(), other));
         }
+        Ok(trusted)
     }
 
     fn memory(&self) -> MutexGuard<'_, Memory> {

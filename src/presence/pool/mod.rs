@@ -1,5 +1,5 @@
 //! The connections to a Lync pool, as its trusted application. Carries out what
-//! [`machine::presence::pool`](super::machine::pool) decides.
+//! [`machine::pool`](super::machine::pool) decides.
 
 mod connection;
 mod control;
@@ -59,13 +59,14 @@ pub(crate) async fn connect_among(
     mut requests: mpsc::Receiver<PoolRequest>,
     events: mpsc::Sender<PoolEvent>,
 ) {
-    let (mut link, mut retries) = (Link::new(all, pool, connector, control), control.retries());
+    let mut link = Link::new(all, pool, connector, control);
+    let mut retries = control.retries();
     let mut counts = interval(COUNT_EVERY);
     counts.set_missed_tick_behavior(MissedTickBehavior::Delay);
     loop {
         let is_reading = link.events.len() < EVENTS_WAITING_MAX;
         // While nothing is read, no server is to blame for a missing answer.
-        let deadline = link.machine.deadline().filter(|_| is_reading).map(|at| link.time_until(at));
+        let deadline = if is_reading { link.machine.deadline().map(|at| link.time_until(at)) } else { None };
         let effects = tokio::select! {
             request = requests.recv() => match request {
                 Some(request) => link.machine.request(request, link.clock.now()),
@@ -161,7 +162,7 @@ impl<'a> Link<'a> {
             watcher: pool.watcher.clone(),
             product: format!("Lyncpin/{}", env!("CARGO_PKG_VERSION")),
         };
-        let trust = Trust::of(pool);
+        let trust = Trust::from_config(pool);
         let others = all.iter().filter(|other| other.name != pool.name && other.has_address());
         let topology = Topology {
             address: pool.has_address().then(|| Server { host: pool.address.host.clone(), port: pool.address.port }),
@@ -169,7 +170,8 @@ impl<'a> Link<'a> {
             is_trusted: Box::new(move |host| trust.admits(host)),
         };
         control.update(&pool.name, |progress| *progress = Progress::default());
-        let (machine, clock) = (FrontEnds::new(settings, topology), Clock::start());
+        let machine = FrontEnds::new(settings, topology);
+        let clock = Clock::start();
         let discovery = (!pool.has_address()).then(|| Arc::new(Discovery::new(pool)));
         Self {
             pool,
@@ -214,7 +216,8 @@ impl<'a> Link<'a> {
 
     /// With TLS, the server's certificate must have the name that is connected to.
     fn open(&self, at: &FrontEnd, turn: usize) -> Connecting {
-        let (connector, is_secure) = (self.connector.clone(), self.pool.is_secure());
+        let connector = self.connector.clone();
+        let is_secure = self.pool.is_secure();
         let (host, port) = match (at, self.discovery.clone()) {
             (FrontEnd::Home(server), _) => (server.host.clone(), server.port),
             (FrontEnd::First, None) => (self.pool.address.host.clone(), self.pool.address.port),
@@ -232,7 +235,8 @@ impl<'a> Link<'a> {
     }
 
     fn report_delayed(&mut self) {
-        let (pool, delayed) = (&self.pool.name, self.machine.delayed());
+        let pool = &self.pool.name;
+        let delayed = self.machine.delayed();
         if let Some(Delayed { count, sip, why: cause }) = &delayed
             && self.warned_at.is_none_or(|at| at.elapsed() >= WARN_EVERY)
         {

@@ -18,7 +18,7 @@ pub(super) struct Trust {
 }
 
 impl Trust {
-    pub fn of(pool: &PresencePool) -> Self {
+    pub fn from_config(pool: &PresencePool) -> Self {
         let name = Some(pool.address.host.as_str()).filter(|host| host.parse::<IpAddr>().is_err());
         // The parent of "contoso.com" is no company's domain.
         let parent = name.and_then(|name| name.split_once('.')).map(|(_, rest)| rest).filter(|rest| rest.contains('.'));
@@ -73,7 +73,7 @@ mod tests {
                 server_names_allowed: vec!["*.branch.example".parse().unwrap()],
                 ..PresencePool::default()
             };
-            assert_eq!(Trust::of(&pool).admits(host), is_trusted, "{address} to {host}");
+            assert_eq!(Trust::from_config(&pool).admits(host), is_trusted, "{address} to {host}");
         }
     }
 }

@@ -33,7 +33,8 @@ pub(crate) struct Token {
 
 impl GraphClient {
     pub async fn new(settings: &Teams) -> Result<Self, GraphError> {
-        let (authorities, proxy) = (settings.authorities.clone(), settings.proxy.clone());
+        let authorities = settings.authorities.clone();
+        let proxy = settings.proxy.clone();
         let http = runtime::run_blocking(move || HttpClient::new(authorities.as_deref(), proxy, TIMEOUT));
         Ok(Self { http: http.await?, settings: settings.clone() })
     }
@@ -46,7 +47,8 @@ impl GraphClient {
     pub async fn sign_in(&self) -> Result<Token, GraphError> {
         let Teams { tenant, client_id, sign_in_url, graph_url, .. } = &self.settings;
         let url = format!("{}/{}/oauth2/v2.0/token", sign_in_url.origin(), tenant.as_deref().unwrap_or_default());
-        let (settings, endpoint) = (self.settings.clone(), url.clone());
+        let settings = self.settings.clone();
+        let endpoint = url.clone();
         let credential = runtime::run_blocking(move || credential::fields(&settings, &endpoint));
         let mut form = credential.await?;
         form.extend([
@@ -54,7 +56,8 @@ impl GraphClient {
             ("client_id", client_id.clone().unwrap_or_default()),
             ("scope", format!("{}/.default", graph_url.origin())),
         ]);
-        let (headers, sent_at) = ([("content-type", "application/x-www-form-urlencoded")], Instant::now());
+        let headers = [("content-type", "application/x-www-form-urlencoded")];
+        let sent_at = Instant::now();
         let body = self.send(Method::POST, &url, &headers, encoded(&form)).await?;
         let (token, seconds) =
             body["access_token"].as_str().zip(body["expires_in"].as_u64()).ok_or(GraphError::Malformed)?;

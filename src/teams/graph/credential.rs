@@ -25,7 +25,8 @@ pub(super) fn fields(settings: &Teams, endpoint: &str) -> Result<Vec<(&'static s
         let secret = settings.password().ok_or(SecretError::Empty)?.load()?;
         return Ok(vec![("client_secret", secret.reveal().to_owned())]);
     };
-    let (now, thumbprint) = (since_epoch(), URL_SAFE_NO_PAD.encode(digest(&SHA256, &key.certificate)));
+    let now = since_epoch();
+    let thumbprint = URL_SAFE_NO_PAD.encode(digest(&SHA256, &key.certificate));
     let from_s = now.as_secs().saturating_sub(CLOCK_SKEW_S);
     let header = json!({ "alg": "PS256", "typ": "JWT", "x5t#S256": thumbprint });
     let claims = json!({

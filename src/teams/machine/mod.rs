@@ -189,7 +189,10 @@ impl Statuses {
         while self.presence.allows(now) {
             let (_, id) = *self.queues.iter().filter_map(BTreeSet::first).find(|(at, _)| *at <= now)?;
             let action = self.update(id, now, |account| {
-                let (task, _) = account.queued.filter(|_| !account.is_finished(now))?;
+                let (task, _) = account.queued?;
+                if account.is_finished(now) {
+                    return None;
+                }
                 account.sent(task);
                 Some(if task == Task::Clear { Action::Clear(id) } else { Action::Set(id) })
             });
@@ -228,7 +231,9 @@ impl Statuses {
         }
         if account.mark.is_none() {
             self.accounts.remove(&id);
-        } else if let Some((task, at)) = account.next_task(now).filter(|_| !self.unsaved.contains_key(&id)) {
+        } else if let Some((task, at)) = account.next_task(now)
+            && !self.unsaved.contains_key(&id)
+        {
             account.queued = Some((task, at));
             self.queues[task as usize].insert((at, id));
         }

@@ -40,7 +40,8 @@ impl Pace {
         if !has_failed {
             self.failures = 0;
         } else if sent_at >= self.failed_at {
-            (self.failures, self.failed_at) = (self.failures.saturating_add(1), now);
+            self.failures = self.failures.saturating_add(1);
+            self.failed_at = now;
         }
     }
 }

@@ -107,10 +107,12 @@ impl Site {
         }
         let gateways: Vec<SocketAddr> = listeners.iter().map(Listener::address).collect();
         let peer = async |host: [u8; 4], is_lync| {
-            let (listen, answering) = ((host, 0).into(), Answering::Rings);
+            let listen = (host, 0).into();
+            let answering = Answering::Rings;
             TrunkPeer::start(PeerOptions { listen, gateways: gateways.clone(), is_lync, answering }).await.unwrap()
         };
-        let (lync, phones) = (peer([127, 0, 0, 2], true).await, peer([127, 0, 0, 3], false).await);
+        let lync = peer([127, 0, 0, 2], true).await;
+        let phones = peer([127, 0, 0, 3], false).await;
         let config = check(&format!(
             "[trunk]\nlisten = [\"tcp://127.0.0.1:0\"]\n{keys}\n\
              [[trunk.peers]]\nname = \"med01\"\nside = \"lync\"\naddress = \"tcp://{}\"\n\
@@ -146,10 +148,13 @@ impl Site {
             dial_plan(&self.config).unwrap(),
             0,
         ));
-        let (is_leaving, may_act) = (Rc::new(Cell::new(false)), Rc::new(Cell::new(true)));
-        let (state, counts) = (TrunkState::default(), Rc::<RefCell<BTreeMap<&'static str, u64>>>::default());
+        let is_leaving = Rc::new(Cell::new(false));
+        let may_act = Rc::new(Cell::new(true));
+        let state = TrunkState::default();
+        let counts = Rc::<RefCell<BTreeMap<&'static str, u64>>>::default();
         let answered_in_lync = Rc::<RefCell<Vec<AnsweredInLync>>>::default();
-        let (all, own) = (self.requests.clone(), name.to_owned());
+        let all = self.requests.clone();
+        let own = name.to_owned();
         let others = move || all.borrow().keys().filter(|name| **name != own).cloned().collect();
         let all = self.requests.clone();
         let setup = Setup {
@@ -199,7 +204,8 @@ impl Site {
         };
         let running = tokio::task::spawn_local(async move { match run(setup).await {} });
         let tasks = vec![accepting.abort_handle(), running.abort_handle()];
-        let (name, requests) = (name.to_owned(), self.requests.clone());
+        let name = name.to_owned();
+        let requests = self.requests.clone();
         Node { address, records, is_leaving, may_act, state, counts, answered_in_lync, name, requests, tasks }
     }
 

@@ -78,7 +78,7 @@ pub(crate) struct Queue {
 }
 
 impl Lane {
-    fn of(event: &Event, failures: u32) -> Self {
+    fn for_event(event: &Event, failures: u32) -> Self {
         match (failures, event.kind) {
             (1.., _) => Self::Retries,
             (0, WebhookEvent::Ended) => Self::Ends,
@@ -150,7 +150,7 @@ impl Queue {
         let was_first = call.events.first() == Some(event);
         call.events.retain(|other| other != event);
         if was_first {
-            let lane = Lane::of(event, call.failures) as usize;
+            let lane = Lane::for_event(event, call.failures) as usize;
             self.ready[lane].remove(&(call.failures, event.clone()));
             self.in_flight[lane].remove(event);
             self.backing_off.remove(&(call.retry_at, event.clone()));
@@ -164,8 +164,10 @@ impl Queue {
 
     /// Ends all waiting: the receiver has passed a test, or has a new URL.
     pub fn resume(&mut self) {
-        (self.report.is_gone, self.report.failures_in_a_row) = (false, 0);
-        (self.report.held_until, self.probe) = (Moment(0), None);
+        self.report.is_gone = false;
+        self.report.failures_in_a_row = 0;
+        self.report.held_until = Moment(0);
+        self.probe = None;
         self.end_back_offs(Moment(u64::MAX));
     }
 
@@ -181,12 +183,12 @@ impl Queue {
 
     fn make_ready(&mut self, event: Arc<Event>) {
         let failures = self.calls.get(&event.call).map_or(0, |call| call.failures);
-        self.ready[Lane::of(&event, failures) as usize].insert((failures, event));
+        self.ready[Lane::for_event(&event, failures) as usize].insert((failures, event));
     }
 
     fn back_off(&mut self, event: &Arc<Event>, now: Moment) {
         let Some(call) = self.calls.get_mut(&event.call) else { return };
-        let lane = Lane::of(event, call.failures);
+        let lane = Lane::for_event(event, call.failures);
         if lane == Lane::Retries {
             self.retries_from = now.after_ms(RETRY.first_ms);
         }

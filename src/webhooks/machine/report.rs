@@ -1,4 +1,4 @@
-//! What administrators see of a receiver. It is stored, so it outlasts the sending node.
+//! A receiver's state as administrators see it. It is stored, so it outlasts the sending node.
 
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;

@@ -109,7 +109,9 @@ fn the_oldest_ends_are_dropped_by_count_and_by_age() {
 /// 25,000 people end about 17 calls a second.
 #[test]
 fn a_large_site_catches_up_after_an_hour_and_no_ringing_waits_for_the_backlog() {
-    let (mut rig, mut calls, mut probes) = (Rig::new(), 0.., 0);
+    let mut rig = Rig::new();
+    let mut calls = 0..;
+    let mut probes = 0;
     for _ in 0..3_600 {
         calls.by_ref().take(17).for_each(|call| rig.push(call, &[Ended]));
         probes += rig.run(1_000, |_| Attempt::Unanswered { reason: "it is down".into() }).len();

@@ -26,12 +26,13 @@ pub struct Category {
 impl Category {
     fn read(element: Element<'_, '_>) -> Self {
         let name = text(element, "name");
-        let state = element.child("state").filter(|_| name == "state" || name == DND_STATE).map(State::read);
+        let has_state = name == "state" || name == DND_STATE;
+        let state = if has_state { element.child("state").map(State::read) } else { None };
         Self {
             instance: number(element, "instance"),
             container: number(element, "container"),
             version: number(element, "version").unwrap_or(0),
-            expire_type: element.attribute("expireType").and_then(|text| ExpireType::of(&text)),
+            expire_type: element.attribute("expireType").and_then(|text| ExpireType::from_name(&text)),
             published_at: text(element, "publishTime"),
             state,
             name,

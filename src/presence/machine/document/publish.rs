@@ -21,7 +21,7 @@ pub enum ExpireType {
 }
 
 impl ExpireType {
-    pub(super) fn of(name: &str) -> Option<Self> {
+    pub(super) fn from_name(name: &str) -> Option<Self> {
         [Self::Static, Self::Endpoint, Self::User, Self::Time].into_iter().find(|kind| kind.name() == name)
     }
 
@@ -54,7 +54,7 @@ impl Publication {
         let missing = |attribute| DocumentError::Attribute { element: "publication", attribute };
         let required = |attribute| number(element, attribute).ok_or(missing(attribute));
         let category = element.attribute("categoryName").filter(|name| !name.is_empty());
-        let expire_type = element.attribute("expireType").and_then(|name| ExpireType::of(&name));
+        let expire_type = element.attribute("expireType").and_then(|name| ExpireType::from_name(&name));
         Ok(Self {
             category: category.ok_or(missing("categoryName"))?.into_owned(),
             instance: required("instance")?,

@@ -27,7 +27,7 @@ pub enum StateKind {
 }
 
 impl StateKind {
-    fn of(name: &str) -> Self {
+    fn from_name(name: &str) -> Self {
         match name {
             "userState" => Self::User,
             "machineState" => Self::Machine,
@@ -69,9 +69,9 @@ impl State {
         };
         let activity = element.children().filter(|child| child.name() == "activity").find(is_shown);
         let token = activity.map(|activity| super::text(activity, "token")).unwrap_or_default();
-        let custom = activity.filter(|_| token.is_empty()).and_then(custom_text);
+        let custom = if token.is_empty() { activity.and_then(custom_text) } else { None };
         Self {
-            kind: StateKind::of(&super::text(element, "type")),
+            kind: StateKind::from_name(&super::text(element, "type")),
             presence: LyncPresence { availability, text: custom.unwrap_or_default(), token },
         }
     }

@@ -132,7 +132,10 @@ impl Changes<'_> {
                 all.push(self.state(container, self.device, ExpireType::Endpoint, state));
             }
         }
-        for container in CONTAINERS.into_iter().filter(|_| self.states.is_some()) {
+        if self.states.is_none() {
+            return all;
+        }
+        for container in CONTAINERS {
             let is_due = match call {
                 // Only the availability is compared: a server may store the activity in another form.
                 Some(call) => {
@@ -184,8 +187,9 @@ fn user_state(presence: &LyncPresence, container: u32) -> Option<State> {
     if presence.availability == 0 {
         return None;
     }
-    let (text, mut availability, mut token) =
-        (cut(&presence.text).to_owned(), presence.availability, presence.token.clone());
+    let text = cut(&presence.text).to_owned();
+    let mut availability = presence.availability;
+    let mut token = presence.token.clone();
     if container == 3 && is_do_not_disturb(presence) {
         availability = URGENT_ONLY.0;
         if text.is_empty() {

@@ -77,7 +77,7 @@ pub(crate) struct FrontEnds {
 
 impl FrontEnds {
     pub fn new(settings: Settings, topology: Topology) -> Self {
-        let connections = BTreeMap::from([(FrontEnd::First, Pool::of_front_end(settings.clone()))]);
+        let connections = BTreeMap::from([(FrontEnd::First, Pool::for_front_end(settings.clone()))]);
         Self { settings, topology, connections, down: BTreeMap::new(), reported: None, effects: Vec::new() }
     }
 
@@ -264,7 +264,7 @@ impl FrontEnds {
         let Some((person, watch)) = taken.flatten() else { return };
         if let FrontEnd::Home(server) = to {
             let settings = || Settings { host: server.host.clone(), ..self.settings.clone() };
-            self.connections.entry(to.clone()).or_insert_with(|| Pool::of_front_end(settings()));
+            self.connections.entry(to.clone()).or_insert_with(|| Pool::for_front_end(settings()));
         }
         self.change(to, now, |pool| {
             if let Some(watch) = watch {

@@ -91,7 +91,7 @@ impl Pool {
         pool
     }
 
-    fn of_front_end(settings: Settings) -> Self {
+    fn for_front_end(settings: Settings) -> Self {
         Self { is_front_end: true, ..Self::new(settings) }
     }
 
@@ -229,7 +229,8 @@ impl Pool {
     /// The connection is gone.
     fn lost(&mut self, reason: String, backoff: Backoff) {
         if self.connection.is_up() {
-            (self.tries, self.last_trouble) = (0, None);
+            self.tries = 0;
+            self.last_trouble = None;
         }
         self.connection.closed();
         self.silence.closed();
@@ -335,10 +336,10 @@ impl Pool {
                 self.take_notification(request);
                 return;
             }
-            "NOTIFY" => match self.take_notification(request) {
-                true => 200,
-                false => 481,
-            },
+            "NOTIFY" => {
+                let is_ours = self.take_notification(request);
+                if is_ours { 200 } else { 481 }
+            }
             "OPTIONS" => 200,
             // MS-SIPCOMP: the connection continues without compression.
             "NEGOTIATE" => 488,

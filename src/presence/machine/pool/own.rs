@@ -179,7 +179,8 @@ impl OwnPresence {
     }
 
     fn changes(&self) -> Changes<'_> {
-        let (published, states) = (self.memory.published.as_ref(), self.states.as_ref());
+        let published = self.memory.published.as_ref();
+        let states = self.states.as_ref();
         Changes { table: &self.table, device: self.device, published, states }
     }
 
@@ -282,13 +283,14 @@ impl OwnPresence {
         let origin = current.origin.unwrap_or(if is_chosen { Origin::Choice } else { Origin::Automatic });
         let presence =
             PoolEvent::Presence { sip: sip.clone(), presence: current.presence.clone(), is_own: current.is_own };
-        (self.reported, self.reported_choice) = (Some(current), choice);
+        self.reported = Some(current);
+        self.reported_choice = choice;
         Some([PoolEvent::Origin { sip: sip.clone(), origin }, presence])
     }
 
     /// When to ask for the report again.
     pub fn report_at(&self) -> Option<Moment> {
-        self.unreported().filter(|_| self.open.is_none()).map(|_| self.settled_at)
+        if self.unreported().is_some() && self.open.is_none() { Some(self.settled_at) } else { None }
     }
 
     fn unreported(&self) -> Option<Reported> {

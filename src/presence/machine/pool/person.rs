@@ -73,7 +73,9 @@ struct Failures {
 
 impl Failures {
     fn signed_in(&mut self) {
-        (self.sign_ins, self.redirects, self.is_paused) = (0, 0, false);
+        self.sign_ins = 0;
+        self.redirects = 0;
+        self.is_paused = false;
     }
 
     fn published(&mut self) {
@@ -191,9 +193,11 @@ impl Person {
 
     /// The connection has ended, and all dialogs with it.
     pub fn disconnected(&mut self, connection: &mut Connection) {
-        (self.registration, self.gruu) = (None, None);
+        self.registration = None;
+        self.gruu = None;
         self.drop_subscription(connection);
-        (self.register_at, self.subscribe_at) = (None, None);
+        self.register_at = None;
+        self.subscribe_at = None;
         self.own.failed(false);
         self.phase = if self.is_leaving && self.own.memory.published.is_none() { Phase::Gone } else { Phase::Queued };
         self.set_timer(connection);
@@ -328,7 +332,8 @@ impl Person {
         if let Some(subscription) = &mut self.subscription {
             subscription.established_by(answer);
         }
-        (self.is_subscribed, self.is_refreshing) = (self.subscription.is_some(), false);
+        self.is_subscribed = self.subscription.is_some();
+        self.is_refreshing = false;
         let expires_s = expires_s(answer).filter(|seconds| *seconds > 0).unwrap_or(REGISTRATION_S);
         self.subscribe_at = Some(connection.now.after_ms(expires_s.saturating_mul(750)));
         if !answer.body.is_empty() {
@@ -450,7 +455,8 @@ impl Person {
             connection.end(&registration);
         }
         self.drop_subscription(connection);
-        (self.register_at, self.subscribe_at) = (None, None);
+        self.register_at = None;
+        self.subscribe_at = None;
         self.own.memory = PoolMemory::default();
         self.enter(if self.is_leaving { Phase::Gone } else { Phase::Queued }, connection);
     }
@@ -482,7 +488,10 @@ impl Person {
     pub fn lasting_failure(&self) -> Option<(&Arc<str>, &str)> {
         let waits = self.phase != Phase::Ready || self.failures.is_paused;
         let is_lasting = waits && self.failures.in_a_row() > FAILURES_UNREPORTED_MAX;
-        Some((&self.sip, self.failures.reason.as_deref().filter(|_| is_lasting)?))
+        if !is_lasting {
+            return None;
+        }
+        Some((&self.sip, self.failures.reason.as_deref()?))
     }
 
     /// Signs in again after a while. The subscription is refreshed then, because an endpoint may have only one.
@@ -490,7 +499,8 @@ impl Person {
         if !self.is_subscribed {
             self.drop_subscription(connection);
         }
-        (self.register_at, self.subscribe_at) = (None, None);
+        self.register_at = None;
+        self.subscribe_at = None;
         self.own.failed(false);
         self.failures.sign_ins = self.failures.sign_ins.saturating_add(1);
         self.failures.redirects = 0;
@@ -524,9 +534,10 @@ impl Person {
         self.drop_subscription(connection);
         let is_rejected = memchr::memmem::find(&notification.body, b"event=rejected").is_some();
         let reason = "the pool has ended the registration".to_owned();
-        let verdict = match is_rejected {
-            true => Verdict::Refused { reason: format!("{reason}: the account is disabled for Lync. See Get-CsUser") },
-            false => Verdict::Lost { reason },
+        let verdict = if is_rejected {
+            Verdict::Refused { reason: format!("{reason}: the account is disabled for Lync. See Get-CsUser") }
+        } else {
+            Verdict::Lost { reason }
         };
         self.on_failure(verdict, connection);
     }
@@ -553,7 +564,8 @@ impl Person {
 
     /// Forgets a subscription that the pool does not have.
     fn drop_subscription(&mut self, connection: &mut Connection) {
-        (self.is_subscribed, self.is_refreshing) = (false, false);
+        self.is_subscribed = false;
+        self.is_refreshing = false;
         if let Some(subscription) = self.subscription.take() {
             connection.end(&subscription);
         }

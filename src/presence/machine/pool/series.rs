@@ -33,7 +33,8 @@ impl Series {
     /// The next request. `uri` is used until the dialog has another target.
     pub fn request(&mut self, method: &str, uri: &str, from: (&str, &str), to: &str) -> Message {
         self.cseq += 1;
-        let ((from, endpoint), remote) = (from, self.dialog.as_ref());
+        let (from, endpoint) = from;
+        let remote = self.dialog.as_ref();
         let request = Request {
             method,
             target: remote.and_then(|remote| remote.target.as_deref()).unwrap_or(uri),

@@ -28,7 +28,9 @@ impl Silence {
     /// Any message has been received.
     pub fn received(&mut self, now: Moment) {
         let Some(since) = &mut self.since else { return };
-        if let Some((_, until)) = self.recent.as_mut().filter(|_| now.ms_from(*since) >= SLOW_MS) {
+        if let Some((_, until)) = &mut self.recent
+            && now.ms_from(*since) >= SLOW_MS
+        {
             *until = now.after_ms(FORGOTTEN_MS);
         }
         *since = now;
@@ -37,11 +39,14 @@ impl Silence {
     /// A request has its final answer, or has timed out.
     pub fn answered(&mut self) {
         self.open_requests = self.open_requests.saturating_sub(1);
-        self.since = self.since.filter(|_| self.open_requests > 0);
+        if self.open_requests == 0 {
+            self.since = None;
+        }
     }
 
     pub fn closed(&mut self) {
-        (self.open_requests, self.since) = (0, None);
+        self.open_requests = 0;
+        self.since = None;
     }
 
     pub fn deadline(&self) -> Option<Moment> {

@@ -35,7 +35,7 @@ struct Entry {
 }
 
 impl Table {
-    fn of_category(&mut self, name: &str) -> Option<&mut BTreeMap<Key, Entry>> {
+    fn entries_mut(&mut self, name: &str) -> Option<&mut BTreeMap<Key, Entry>> {
         match name {
             "state" => Some(&mut self.entries),
             DND_STATE => Some(&mut self.dnd),
@@ -46,7 +46,7 @@ impl Table {
     /// Takes a notification. It holds all values of the categories and containers that it names.
     pub fn replace(&mut self, categories: &Categories) {
         for category in &categories.all {
-            if let Some(entries) = self.of_category(&category.name) {
+            if let Some(entries) = self.entries_mut(&category.name) {
                 entries.retain(|(held, _), _| category.container.is_some_and(|container| *held != container));
             }
         }
@@ -57,14 +57,15 @@ impl Table {
     pub fn add(&mut self, categories: &Categories) {
         for category in &categories.all {
             let (Some(container), Some(instance)) = (category.container, category.instance) else { continue };
-            let (state, published_at) = (category.state.clone(), category.published_at.clone());
+            let state = category.state.clone();
+            let published_at = category.published_at.clone();
             self.set(&category.name, (container, instance), Entry { version: category.version, state, published_at });
         }
     }
 
     /// An older version than the known one is ignored: answers and notifications can overtake each other.
     fn set(&mut self, category: &str, key: Key, entry: Entry) {
-        let Some(entries) = self.of_category(category) else { return };
+        let Some(entries) = self.entries_mut(category) else { return };
         let is_old = entries.get(&key).is_some_and(|held| held.version > entry.version);
         if !is_old && (entries.len() < ENTRIES_MAX || entries.contains_key(&key)) {
             entries.insert(key, entry);
@@ -75,9 +76,10 @@ impl Table {
     pub fn published(&mut self, publication: &Publication) {
         let key = (publication.container, publication.instance);
         if publication.expires_s != Some(0) {
-            let (version, state) = (publication.version.saturating_add(1), publication.state.clone());
+            let version = publication.version.saturating_add(1);
+            let state = publication.state.clone();
             self.set(&publication.category, key, Entry { version, state, published_at: String::new() });
-        } else if let Some(entries) = self.of_category(&publication.category) {
+        } else if let Some(entries) = self.entries_mut(&publication.category) {
             entries.remove(&key);
         }
     }
@@ -85,7 +87,7 @@ impl Table {
     /// The server has another version than we sent. Its value is known if a notification has brought it meanwhile.
     pub fn correct(&mut self, publication: &Publication, version: u32) {
         let key = (publication.container, publication.instance);
-        let Some(entries) = self.of_category(&publication.category) else { return };
+        let Some(entries) = self.entries_mut(&publication.category) else { return };
         if entries.get(&key).is_none_or(|held| held.version != version) {
             entries.insert(key, Entry { version, state: None, published_at: String::new() });
         }
@@ -116,7 +118,8 @@ impl Table {
     pub fn choice(&self, container: u32) -> Option<Choice> {
         let entries = self.user_states(container).map(|(_, entry)| entry);
         let newest = entries.max_by_key(|entry| (entry.published_at.is_empty(), &entry.published_at))?;
-        let (presence, published_at) = (newest.state.as_ref()?.presence.clone(), newest.published_at.clone());
+        let presence = newest.state.as_ref()?.presence.clone();
+        let published_at = newest.published_at.clone();
         Some(Choice { container, presence, published_at })
     }
 

@@ -186,7 +186,8 @@ impl Watch {
             request.headers.push("Content-Type", BATCH_TYPE);
             request.body = Batch { watcher: from.to_owned(), actions }.write().into();
         }
-        (subscription.is_open, subscription.refresh_at) = (true, None);
+        subscription.is_open = true;
+        subscription.refresh_at = None;
         connection.send(request, owner, RequestKind::Subscribe);
     }
 
@@ -254,7 +255,8 @@ impl Watch {
                 SubscriptionResult::Active => {}
                 SubscriptionResult::Resubscribe { pool } => {
                     let at = pool.map_or_else(|| watched.sip.to_string(), |pool| format!("sip:{pool}"));
-                    (watched.at, watched.membership) = (Arc::from(at), Membership::New);
+                    watched.at = Arc::from(at);
+                    watched.membership = Membership::New;
                 }
                 SubscriptionResult::Terminated { .. } => {
                     watched.membership = Membership::New;

@@ -121,7 +121,10 @@ impl Rules {
 
     /// The phone state for a person who is in a call.
     pub(super) fn call(&self, person: &Person, status: &CentreStatus) -> Option<LyncPresence> {
-        let availability = self.configuration(person)?.availability(ON_PHONE).filter(|_| status.is_on_phone)?;
+        if !status.is_on_phone {
+            return None;
+        }
+        let availability = self.configuration(person)?.availability(ON_PHONE)?;
         Some(LyncPresence { availability, text: String::new(), token: CALL_TOKEN.to_owned() })
     }
 

@@ -1,7 +1,6 @@
 //! Reads the rules from XML. A faulty file is refused as a whole, with all its faults and their lines.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::ops::RangeInclusive;
 
 use super::warnings::overlap_warnings;
 use super::{Condition, Configuration, Mapping, Profile, Rules, Scope, UserState};
@@ -69,9 +68,9 @@ pub fn read(text: &str) -> Result<(Rules, Vec<Problem>), Vec<Problem>> {
         }
     };
     let rules = reader.rules(tree.root());
-    match rules.filter(|_| !reader.problems.iter().any(Problem::is_fault)) {
-        Some(rules) => Ok((rules, reader.problems)),
-        None => Err(reader.problems),
+    match rules {
+        Some(rules) if !reader.problems.iter().any(Problem::is_fault) => Ok((rules, reader.problems)),
+        _ => Err(reader.problems),
     }
 }
 
@@ -150,7 +149,8 @@ impl<'t> Reader<'t> {
     fn check_parts(&mut self, element: Element<'_, '_>, allowed: &[&str]) {
         let is_allowed = |name: &str| allowed.iter().any(|allowed| allowed.eq_ignore_ascii_case(name));
         let near = |name: &str| {
-            let (name, mut allowed) = (name.to_lowercase(), allowed.iter());
+            let name = name.to_lowercase();
+            let mut allowed = allowed.iter();
             allowed.find(|allowed| {
                 name.len() <= 2 * allowed.len()
                     && strsim::osa_distance(&name, &allowed.to_lowercase()) <= allowed.len() / 4
@@ -158,7 +158,8 @@ impl<'t> Reader<'t> {
         };
         let mut seen = BTreeSet::new();
         for child in element.children() {
-            let (name, parent) = (child.name(), element.name());
+            let name = child.name();
+            let parent = element.name();
             let problem = if !is_allowed(name) {
                 let hint = near(name)
                     .map_or("correct its name, or remove it".to_owned(), |near| format!("did you mean <{near}>?"));
@@ -200,7 +201,8 @@ impl<'t> Reader<'t> {
             None => None,
         };
         let list = self.child(element, "augmentationConfigurations");
-        let (mut configurations, mut first_at) = (Vec::new(), BTreeMap::new());
+        let mut configurations = Vec::new();
+        let mut first_at = BTreeMap::new();
         for one in list.map(|list| self.children(list, "augmentationConfiguration")).unwrap_or_default() {
             let Some(configuration) = self.configuration(one) else { continue };
             let line = self.line(one);
@@ -269,9 +271,10 @@ impl<'t> Reader<'t> {
             self.report(element, problem.remedy("add one, or remove the condition"));
         }
         let each = qualifications.into_iter();
-        Some(match is_state {
-            true => Condition::State(each.filter_map(|one| self.qualification(one, &STATES)).collect()),
-            false => Condition::Type(each.filter_map(|one| self.qualification(one, &TYPES)).collect()),
+        Some(if is_state {
+            Condition::State(each.filter_map(|one| self.qualification(one, &STATES)).collect())
+        } else {
+            Condition::Type(each.filter_map(|one| self.qualification(one, &TYPES)).collect())
         })
     }
 
@@ -302,26 +305,33 @@ impl<'t> Reader<'t> {
             })
         };
         let reported = availability("lyncPresenceFromIc");
-        let (start, end) = (availability("lyncPresenceToIcStart"), availability("lyncPresenceToIcEnd"));
-        let (status, direction) = (status?, direction?);
-        let (reported, start, end) = (reported?, start?, end?);
+        let start = availability("lyncPresenceToIcStart");
+        let end = availability("lyncPresenceToIcEnd");
+        let status = status?;
+        let (maps_to_lync, maps_to_centre) = direction?;
+        let reported = reported?;
+        let start = start?;
+        let end = end?;
         let needed = [
-            ("lyncPresenceFromIc", direction.0 && reported.is_none()),
-            ("lyncPresenceToIcStart", direction.1 && start.is_none()),
-            ("lyncPresenceToIcEnd", direction.1 && end.is_none()),
+            ("lyncPresenceFromIc", maps_to_lync && reported.is_none()),
+            ("lyncPresenceToIcStart", maps_to_centre && start.is_none()),
+            ("lyncPresenceToIcEnd", maps_to_centre && end.is_none()),
         ];
         for (name, _) in needed.iter().filter(|(_, is_missing)| *is_missing) {
             self.missing(element, name);
         }
-        let range = start.zip(end).map(|(start, end)| start..=end).filter(|_| direction.1);
+        let range = if maps_to_centre { start.zip(end).map(|(start, end)| start..=end) } else { None };
         if let Some(range) = range.as_ref().filter(|range| range.is_empty()) {
             let problem = Problem::fault("range", "lyncPresenceToIcEnd").value(range.end().to_string());
             let problem = problem.allowed(format!("the range begins at {}", range.start()));
             self.report(element, problem.remedy("write a number that is not below it"));
             return None;
         }
-        let range: Option<RangeInclusive<u32>> = range.filter(|_| to_centre);
-        Some(Mapping { status, to_lync: reported.filter(|_| direction.0 && to_lync), to_centre: range })
+        Some(Mapping {
+            status,
+            to_lync: if maps_to_lync && to_lync { reported } else { None },
+            to_centre: if to_centre { range } else { None },
+        })
     }
 
     fn child<'e, 'a>(&mut self, element: Element<'e, 'a>, name: &'static str) -> Option<Element<'e, 'a>> {

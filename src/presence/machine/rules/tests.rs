@@ -65,7 +65,8 @@ fn problems(text: &str) -> (Vec<(usize, &'static str)>, bool) {
 }
 
 fn alice() -> Person {
-    let (address, user) = ("alice@contoso.com".to_owned(), "alice".to_owned());
+    let address = "alice@contoso.com".to_owned();
+    let user = "alice".to_owned();
     Person { address, user, kind: UserType::Rcc, state: UserState::LoggedInToRcc }
 }
 

@@ -39,12 +39,14 @@ fn repeated(mapping: &Mapping, before: &[&Mapping]) -> Option<Problem> {
 
 /// Lync would show a presence that stands for another status.
 fn ping_pong(mapping: &Mapping) -> Option<Problem> {
-    let (reported, range) = (mapping.to_lync?, mapping.to_centre.as_ref()?);
+    let reported = mapping.to_lync?;
+    let range = mapping.to_centre.as_ref()?;
     if range.contains(&reported) {
         return None;
     }
     let problem = Problem::warning("ping_pong", "lyncPresenceFromIc").value(reported.to_string());
-    let (start, end) = (range.start(), range.end());
+    let start = range.start();
+    let end = range.end();
     let problem = problem.allowed(format!("it is outside of {start} to {end}, which sets {:?}", mapping.status));
     Some(problem.remedy("choose a number in this range, or write a direction of one way"))
 }

@@ -105,9 +105,12 @@ impl Sync {
             let has_our_text = !reported.text.is_empty() && reported.text == interruption.presence.text;
             let is_return = has_our_text || (origin != Origin::Choice && (is_automatic || was_automatic));
             self.interruption.take_if(|earlier| !is_return && is_alike(&earlier.presence, &reported, context));
-        } else if let Some(status) = self.expected_status().filter(|_| !is_available(&reported)) {
+        } else if let Some(status) = self.expected_status()
+            && !is_available(&reported)
+        {
             let is_from_lync = published.is_none() && self.chosen_in == Some(Side::Lync);
-            let presence = published.map(|publication| publication.presence).or(before.filter(|_| !was_automatic));
+            let chosen_before = if was_automatic { None } else { before };
+            let presence = published.map(|publication| publication.presence).or(chosen_before);
             self.interruption = Some(Interruption {
                 status: status.to_owned(),
                 presence: presence.unwrap_or_else(|| plain(AVAILABLE)),

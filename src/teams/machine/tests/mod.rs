@@ -128,9 +128,11 @@ fn an_account_with_two_addresses_is_cleared_after_both_calls() {
 /// A tenth of them are in a call at any time. Graph is unreliable, and a node freezes every five minutes.
 #[test]
 fn calls_of_25_000_people_stay_within_the_limits_and_are_all_cleared() {
-    let (mut site, mut rng) = (Site::new(), Rng::new(1));
+    let mut site = Site::new();
+    let mut rng = Rng::new(1);
     site.tenant.mishaps = Some(Rng::new(2));
-    let (mut people, mut ends) = (0..25_000, vec![Vec::new(); 2_200]);
+    let mut people = 0..25_000;
+    let mut ends = vec![Vec::new(); 2_200];
     for second in 0..ends.len() {
         for person in people.by_ref().take(14) {
             site.call(person, true);

@@ -53,7 +53,8 @@ impl Site {
     /// The node freezes, and another one continues at once. The former node's open requests arrive 20 s later.
     pub fn take_over(&mut self) {
         self.late.extend(self.responses.drain(..).map(|(_, request, _)| (self.now.after_ms(20_000), request.action)));
-        (self.commit, self.retry_after) = (None, self.stored_pause);
+        self.commit = None;
+        self.retry_after = self.stored_pause;
         let calls: Vec<String> = self.calls.iter().map(usize::to_string).collect();
         let marks = self.marks.clone().into_iter().collect();
         self.node = Statuses::resume(marks, self.stored_pause, &calls, RATE, self.now);

@@ -126,7 +126,9 @@ fn a_choice_that_she_makes_at_the_same_time_counts() {
 fn a_choice_that_she_has_taken_back_does_not_return() {
     let card = |time| {
         let expire_type = Some(ExpireType::Static);
-        let (name, instance, container) = ("contactCard".to_owned(), Some(0), Some(200));
+        let name = "contactCard".to_owned();
+        let instance = Some(0);
+        let container = Some(200);
         at(time, Category { name, instance, container, version: 1, expire_type, ..Category::default() })
     };
     for (published_at, output) in [("08:00:00.000", "presence alice 3500"), ("10:00:00.000", RESTORED)] {

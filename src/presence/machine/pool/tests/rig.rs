@@ -144,7 +144,8 @@ impl Rig {
             product: "Lyncpin/test".to_owned(),
         };
         let now = Moment(1_000_000);
-        let (pool, open) = (Pool::new(settings), VecDeque::new());
+        let pool = Pool::new(settings);
+        let open = VecDeque::new();
         let mut rig = Self { pool, now, open, subscription: None, memory: PoolMemory::default() };
         assert_eq!(rig.step(Input::Tick), ["connect 0"]);
         rig

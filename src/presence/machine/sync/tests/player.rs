@@ -132,7 +132,8 @@ impl Play {
 /// A person with Remote Call Control.
 #[track_caller]
 pub fn play(script: &str) {
-    let (mut rules, address) = (Rules::built_in(), "alice@contoso.com".to_owned());
+    let mut rules = Rules::built_in();
+    let address = "alice@contoso.com".to_owned();
     let person = Person { address, state: UserState::LoggedInToRcc, ..Person::default() };
     let mut play = Play {
         sync: Sync::default(),
