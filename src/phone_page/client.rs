@@ -1,27 +1,24 @@
 //! The client of one person: it signs in like Lync, follows the phone, and shows it to the person's pages.
 //! It signs in only on the home node. On the other node it holds the copy of the view.
 
-mod present_calls;
-mod refused;
-mod settings;
-mod showing;
-
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use parking_lot::Mutex;
 use tokio::sync::{Notify, OnceCell, watch};
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{Instant, sleep, sleep_until, timeout};
 use tracing::debug;
 
 use super::PhonePage;
 use super::recent::SAME_END_MS;
-use super::view::other_party;
+use super::view::{commands, other_party};
+use crate::actor::personal_phone::key;
 use crate::admin::{Done, OrderError, PhoneError, PhoneProblem, PhoneStatus, PhoneView};
 use crate::backoff::Backoff;
-use crate::client::{CallView, Missed, Phase, RccUser, Reply, SignInError, Unanswered};
-use crate::csta::Features;
+use crate::client::{Call, CallView, Missed, Phase, RccUser, Reply, SignInError, Unanswered};
+use crate::clock::now_ms;
+use crate::csta::{Features, MonitorObject, Outcome, Service};
 use crate::machine::directory::Appearance;
 use crate::machine::personal_phone::call_marks::{HandledCall, last_digits};
 use crate::machine::personal_phone::{Choice, MissedCall};
@@ -35,6 +32,14 @@ const DISMISSED_MAX: usize = 8;
 const RESULTS_MAX: usize = 32;
 /// After a program has dialled, the client needs no sign-in for this long.
 const LENT_FOR: Duration = Duration::from_secs(60);
+/// After this time the phone is used without its present calls, because a phone system may never report them.
+const PRESENT_CALLS_WAIT_MAX: Duration = Duration::from_secs(2);
+/// Least interval between two readings of one phone's settings.
+const READ_GAP: Duration = Duration::from_secs(1);
+/// Least interval between two polls of any phones. With thousands of open pages, each is polled less often.
+const POLL_GAP: Duration = Duration::from_millis(50);
+/// A failed call is shown for this long, because it may end at once.
+const FAILURE_SHOWN_FOR: Duration = Duration::from_secs(10);
 
 /// The result of an order, which its copies wait for.
 type SharedResult = Arc<OnceCell<Result<Done, OrderError>>>;
@@ -238,7 +243,7 @@ impl PhoneClient {
             self.state(|state| (state.refused, state.controlled) = (Some(session.clone()), Some(appearance.clone())));
         }
         let signed_in = signed_in?;
-        present_calls::until_in_view(&session).await;
+        until_present_calls_in_view(&session).await;
         self.state(|state| {
             (state.session, state.features, state.phone_features) = (Some(session.clone()), signed_in.features, None);
             (state.controlled, state.chosen) = (Some(appearance.clone()), chosen);
@@ -407,4 +412,154 @@ impl PhoneClient {
             let _ = session.sign_out().await;
         }
     }
+
+    /// Repeats MonitorStart in the same session, which shows the problem to administrators. A sign-in for each attempt
+    /// would fill the history. Returns when a new sign-in is worth trying.
+    async fn wait_while_refused(&self, session: &RccUser, phone: &Appearance) {
+        let monitor = Service::MonitorStart { object: MonitorObject::Device(session.line()), line: None };
+        for attempt in 1..u32::MAX {
+            // Err: nothing has changed here, but the phone may exist by now.
+            let _ = timeout(RETRY.delay(attempt), self.nudge.notified()).await;
+            let controlled = self.phones.upgrade().and_then(|phones| self.phone_to_control(&phones).ok());
+            if controlled.as_ref() != Some(phone) {
+                return;
+            }
+            let is_due = session.refresh_in().is_some_and(|left| left <= RETRY.delay(attempt + 1));
+            if is_due && session.refresh().await.is_err() {
+                return;
+            }
+            if !session.invoke(monitor.clone()).await.is_ok_and(|reply| reply.refusal().is_some()) {
+                return;
+            }
+        }
+    }
+
+    /// Reads what can change at a phone without an event: forwarding, do-not-disturb, voicemail and its features.
+    async fn read_settings(&self, session: &RccUser) {
+        // Their outcomes are part of the session's view. Err: it keeps what it had.
+        if self.can("getDoNotDisturb") {
+            let _ = session.do_not_disturb().await;
+        }
+        if self.can("getForwarding") {
+            let _ = session.forwarding().await;
+        }
+        if self.can("getMessageWaitingIndicator") {
+            let _ = session.message_waiting().await;
+        }
+        if let Some((phones, phone)) = self.phones.upgrade().zip(self.state(|state| state.controlled.clone()))
+            && let Some(features) = phones.features_of(&phone).await
+        {
+            self.state(|state| state.phone_features = Some(features));
+        }
+    }
+
+    /// Reads the settings whenever a page asks. Never returns.
+    async fn follow_settings(&self, session: &RccUser) {
+        loop {
+            sleep(READ_GAP).await;
+            tokio::select! {
+                () = self.refresh.notified() => {}
+                () = self.until_polled() => {}
+            }
+            self.read_settings(session).await;
+            self.show();
+        }
+    }
+
+    async fn until_polled(&self) {
+        self.poll.notified().await;
+        if let Some(phones) = self.phones.upgrade() {
+            let _turn = phones.polling.lock().await;
+            sleep(POLL_GAP).await;
+        }
+    }
+
+    /// Notes what must outlast a change of the session's view.
+    fn note_changes(&self, before: &CallView, now: &CallView) {
+        self.note_missed(before, now);
+        if now.last_failed != before.last_failed {
+            self.state(|state| state.failure_until = Some(Instant::now() + FAILURE_SHOWN_FOR));
+        }
+        // It may be another model now.
+        if now.is_in_service && !before.is_in_service {
+            self.poll.notify_one();
+        }
+        let Some(phones) = self.phones.upgrade() else { return };
+        let begins = |call: &&Call| call.phase() == Phase::Talking && before.phase(&call.id) != Some(Phase::Talking);
+        for number in now.calls().iter().filter(begins).map(|call| other_party(call).to_owned()) {
+            if !number.is_empty() && phones.record(&self.user).missed.iter().any(|missed| missed.number == number) {
+                phones.change_soon(&self.user, move |phone| phone.talk_to(&number));
+            }
+        }
+    }
+
+    async fn until_failure_is_old(&self) {
+        let Some(until) = self.state(|state| state.failure_until) else { return std::future::pending().await };
+        sleep_until(until).await;
+        self.state(|state| state.failure_until = None);
+    }
+
+    /// Sends the present state to the pages, if it is another one. Has no effect while the view is a copy.
+    pub fn show(&self) {
+        if self.phones.upgrade().is_some_and(|phones| phones.home.is_here()) {
+            self.show_own();
+        }
+    }
+
+    /// Sends this node's own state to the pages.
+    pub fn show_own(&self) {
+        let Some(phones) = self.phones.upgrade() else { return };
+        // Locked until the view is published, so that no thread publishes an older one after it.
+        let state = &mut *self.state.lock();
+        let mut record = phones.record(&self.user);
+        // The end of a declined call may be in the journal before its mark is in the record.
+        for (_, mark) in &state.dismissed {
+            if mark.at_ms > record.marks.cleared_ms && !record.marks.handled.contains(mark) {
+                record.marks.add_handled(mark);
+            }
+        }
+        // Without a session, the phone that the next one will control.
+        let controlled = state.controlled.clone().filter(|_| state.session.is_some());
+        let phone = controlled.or_else(|| phones.own_phone(&self.user).ok());
+        let (line, device) = phone.map(|phone| (phone.line.clone(), phone.without_phone().device)).unwrap_or_default();
+        let mut view = PhoneView {
+            status: state.status,
+            problem: state.problem.as_ref().map(ToString::to_string),
+            problem_code: state.problem.as_ref().and_then(|problem| problem.code),
+            line,
+            device,
+            can: commands(|leaf| state.can(leaf)),
+            ..phones.stored_view(&self.user, &record)
+        };
+        if let Some(session) = &state.session {
+            let seen = session.view();
+            state.started_at.retain(|id, _| seen.call(id).is_some());
+            for call in seen.calls() {
+                let since_ms = *state.started_at.entry(call.id.clone()).or_insert_with(now_ms);
+                view.calls.push(phones.call_view(&self.user, call, session.number_dialled(&call.id), since_ms));
+            }
+            let failed = seen.last_failed.filter(|_| state.failure_until.is_some());
+            view.failed = failed.map(|call| phones.failed_view(&self.user, &call, session.number_dialled(&call.id)));
+            [view.forwarded_to, view.forwarded_if_busy, view.forwarded_if_no_answer] = seen.forwarded_to;
+            (view.is_do_not_disturb, view.has_voicemail) = (seen.do_not_disturb, seen.message_waiting);
+            if !seen.is_in_service {
+                view.status = PhoneStatus::OutOfService;
+            }
+        }
+        if self.publish(view) {
+            phones.mirror.changed(key(&self.user));
+        }
+    }
+}
+
+/// Waits until the session's view has the calls that the phone had at the sign-in. Their events follow the answer to
+/// MonitorStart. Until then a page would show an idle phone, and dialling would not hold the present call.
+async fn until_present_calls_in_view(session: &RccUser) {
+    let snapshot = timeout(PRESENT_CALLS_WAIT_MAX, session.snapshot_device()).await;
+    let Ok(Ok(Reply { outcome: Outcome::SnapshotDevice { calls, .. }, .. })) = snapshot else { return };
+    let has_all = |view: &CallView| {
+        let mut ids = calls.iter().map(|call| call.connection.call.as_str());
+        ids.all(|id| view.call(id).is_some() || view.has_ended(id)).then_some(())
+    };
+    session.until(PRESENT_CALLS_WAIT_MAX, has_all).await;
 }

@@ -4,7 +4,6 @@ mod api_token;
 mod backend;
 mod client;
 mod closed_pages;
-mod closing;
 pub(super) mod dialling;
 mod feed;
 mod holders;
@@ -370,5 +369,13 @@ impl PhonePage {
     /// The name in the phone book. Empty: not known.
     fn name_of(&self, number_or_address: &str) -> String {
         self.users.phone_book_at_hand().name_of(number_or_address).unwrap_or_default().to_owned()
+    }
+
+    /// Ends the event stream of each open page and program, which then connects again.
+    pub(crate) fn close(&self) {
+        self.is_closed.send_replace(true);
+        for (_, running) in self.clients().drain() {
+            running.task.abort();
+        }
     }
 }
