@@ -137,7 +137,8 @@ impl Gateway {
         let writes_files = users_file.copies().is_some();
         let site_file = writes_files.then(|| config.node.data_dir.join(SITE_FILE));
         let (mode, records) = membership.join(&config, site_file).await?;
-        let (pair, serves_alone) = (membership.pair().cloned(), mode == Mode::Alone);
+        let pair = membership.pair().cloned();
+        let serves_alone = mode == Mode::Alone;
         let name = Cluster::voter_name(config.node.id);
         let read = FileRead::AtStart { modified_ms: users_file.modified_ms() };
         let users =
@@ -154,7 +155,7 @@ impl Gateway {
             tap: Arc::new(Tap::new(config.trace.traces_max, collector(&config)?)),
             flow_options: flow_options(&config),
             sessions_max: config.sip.sessions_max,
-            peers: pair.clone().filter(|_| !serves_alone).map(|pair| Arc::new(pair) as Arc<dyn Peers>),
+            peers: if serves_alone { None } else { pair.clone().map(|pair| Arc::new(pair) as Arc<dyn Peers>) },
             pair,
             serves_alone,
             history: history::open(&config, writes_files),
@@ -231,7 +232,9 @@ impl Gateway {
         if let Some(pair) = &node.pair {
             pair.set_status_source(Arc::new(NodeStatusSource(Arc::downgrade(&backend))));
         }
-        if let Some(pair) = node.pair.as_ref().filter(|_| !serves_alone) {
+        if let Some(pair) = &node.pair
+            && !serves_alone
+        {
             let receiver = PeerReceiver(Arc::downgrade(&node));
             pair.set_peer_handler(Arc::new(PeerRequests { receiver, backend: Arc::downgrade(&backend) }));
             take_over_soon(&node);
@@ -309,9 +312,10 @@ impl Gateway {
             }
         };
         let listeners = async {
-            match self.accepting.is_empty() {
-                true => std::future::pending().await,
-                false => drop(select_all(&mut self.accepting).await),
+            if self.accepting.is_empty() {
+                std::future::pending().await
+            } else {
+                drop(select_all(&mut self.accepting).await);
             }
         };
         // This includes a task that was cancelled or has panicked.

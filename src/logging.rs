@@ -74,7 +74,10 @@ pub struct BadFilter;
 pub fn start(log: &Log) {
     let requested = std::env::var("LYNCPIN_LOG").ok();
     let is_wrong = requested.as_ref().is_some_and(|filter| parsed(filter).is_err());
-    let configured = requested.filter(|_| !is_wrong).unwrap_or_else(|| log.level.keyword().to_owned());
+    let configured = match requested {
+        Some(requested) if !is_wrong => requested,
+        _ => log.level.keyword().to_owned(),
+    };
     let Ok(filter) = parsed(&configured) else { return };
     let (filter, handle) = reload::Layer::new(filter);
     let is_terminal = io::stderr().is_terminal();
@@ -90,10 +93,7 @@ pub fn start(log: &Log) {
         LogFormat::Human => false,
         LogFormat::Json => true,
     };
-    let started = match is_json {
-        false => registry.with(lines).try_init(),
-        true => registry.with(lines.json()).try_init(),
-    };
+    let started = if is_json { registry.with(lines.json()).try_init() } else { registry.with(lines).try_init() };
     // Err: a subscriber is set already, as in tests; that one stays.
     if started.is_ok() {
         let now = Mutex::new(Now { filter: configured.clone(), until: None, changes: 0 });

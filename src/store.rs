@@ -170,7 +170,8 @@ impl Records {
             Ok(Err(error)) => return Commit(Ok(Pending::ready(Err(error)))),
             Err(pending) => pending,
         };
-        let (records, key) = (self.clone(), key.to_owned());
+        let records = self.clone();
+        let key = key.to_owned();
         Commit(Ok(Pending::waiting(async move {
             pending.await?;
             let refusal = match records.0.store.read(&key) {

@@ -28,7 +28,7 @@ pub(crate) struct DomainGroups {
 
 impl DomainGroups {
     /// `None`: there is no Active Directory.
-    pub fn of(config: &Config, accounts: Arc<SiteAccounts>) -> Option<Arc<Self>> {
+    pub fn from_config(config: &Config, accounts: Arc<SiteAccounts>) -> Option<Arc<Self>> {
         let settings = &config.active_directory;
         let groups = [
             (&settings.viewer_group, Role::Viewer),
@@ -37,7 +37,7 @@ impl DomainGroups {
         ];
         let roles: Vec<_> = groups.into_iter().filter_map(|(group, role)| Some((group.clone()?, role))).collect();
         let groups = roles.iter().map(|(group, _)| group.clone()).collect();
-        Some(Arc::new(Self { sign_ins: DomainSignIns::of(config, accounts)?, roles, groups }))
+        Some(Arc::new(Self { sign_ins: DomainSignIns::from_config(config, accounts)?, roles, groups }))
     }
 
     /// Whether any group has a role.
@@ -96,7 +96,7 @@ async fn check_again(domain: Option<&DomainGroups>, accounts: &SiteAccounts) -> 
     // Apart from each other: a disabled account is signed out even if the search for its groups fails.
     let review = async |check, groups: &[String]| match domain {
         Some(domain) => domain.sign_ins.review(check, &ids, groups, !ids.is_empty()).await,
-        None => Review::of_no_domain(),
+        None => Review::without_domain(),
     };
     let of_accounts = review(Check::AdminAccounts, &[]).await;
     let of_groups = review(Check::AdminGroups, domain.map_or(&[], |domain| &domain.groups)).await;
@@ -108,7 +108,7 @@ async fn check_again(domain: Option<&DomainGroups>, accounts: &SiteAccounts) -> 
             None => Some(*previous),
         };
         let keeps = |review: &Review| review.keeps(account, sign_in.began_ms, sign_in.password_set_ms);
-        let role = role.filter(|_| keeps(&of_accounts) && keeps(&of_groups));
+        let role = if role.is_some() && keeps(&of_accounts) && keeps(&of_groups) { role } else { None };
         if role != Some(*previous) {
             info!(operator = sign_in.name, role = role.map_or("none", Role::name), "the role of a sign-in changes");
             changes.insert(sign_in.id.clone(), role);

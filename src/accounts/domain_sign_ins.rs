@@ -66,7 +66,7 @@ pub(crate) struct Review {
 
 impl Review {
     /// For a node without Active Directory: no domain account exists.
-    pub fn of_no_domain() -> Self {
+    pub fn without_domain() -> Self {
         Self { people: Ok(BTreeMap::new()), now_ms: now_ms(), grace_ms: 0 }
     }
 
@@ -103,13 +103,20 @@ impl Review {
 
 impl DomainSignIns {
     /// `None`: there is no Active Directory.
-    pub fn of(config: &Config, book: Arc<SiteAccounts>) -> Option<Arc<Self>> {
+    pub fn from_config(config: &Config, book: Arc<SiteAccounts>) -> Option<Arc<Self>> {
         let settings = &config.active_directory;
         settings.is_used().then(|| {
             let accounts = DomainAccounts::new(settings.clone(), tls(config));
             let grace_ms = u64::from(settings.sign_in_grace_s) * 1_000;
-            let (has_phone_page, (is_down, faults)) = (config.phone_page.is_on(), Default::default());
-            Arc::new(Self { accounts, book, grace_ms, has_phone_page, is_down, faults })
+            let has_phone_page = config.phone_page.is_on();
+            Arc::new(Self {
+                accounts,
+                book,
+                grace_ms,
+                has_phone_page,
+                is_down: Default::default(),
+                faults: Default::default(),
+            })
         })
     }
 
@@ -255,7 +262,7 @@ mod tests {
         let book = Arc::new(SiteAccounts::new(Records::join(Arc::new(MemoryStore::new()), "node1").await.unwrap()));
         // Without a password, every look-up fails before it connects.
         let config = crate::config::examine("[active_directory]\nservers = [\"ldaps://127.0.0.1:1\"]").config;
-        let domain = DomainSignIns::of(&config, book.clone()).unwrap();
+        let domain = DomainSignIns::from_config(&config, book.clone()).unwrap();
         let began_ms = now_ms() - domain.grace_ms;
         let long_ago = move |book: &mut AccountBook| {
             book.unchecked_since_ms.insert(Check::AdminGroups.name().to_owned(), began_ms);

@@ -1,4 +1,5 @@
-//! The accounts of both pages: those of the gateway, and those of Active Directory.
+//! The accounts of the admin page and the phone page: those of the gateway, and those of Active Directory.
+//! [`routes`] signs people in to the admin page and manages accounts.
 
 mod domain_groups;
 mod domain_probe;
@@ -47,7 +48,7 @@ impl Accounts {
     pub fn new(context: &Context<'_>, users: &Arc<UserList>) -> Self {
         let Context { config, node, alerts, .. } = *context;
         let local = Arc::new(SiteAccounts::new(node.records.clone()).sign_ins_only(node.serves_alone));
-        let domain = DomainGroups::of(config, local.clone());
+        let domain = DomainGroups::from_config(config, local.clone());
         let poll_s = config.active_directory.poll_s;
         let used = domain.as_ref().filter(|domain| domain.is_used() || config.phone_page.is_on());
         let probe = used.map(|domain| DomainProbe {

@@ -106,7 +106,8 @@ pub(crate) async fn release_local(node: &dyn Backend, account: &Account, when: R
     // Err: the phone page is off.
     let (Some(user), Ok(backend)) = (&account.user, node.phone()) else { return };
     let releasing = async {
-        let (phone, name) = (backend.load(user)?, account.name.clone());
+        let phone = backend.load(user)?;
+        let name = account.name.clone();
         let is_due = match when {
             Release::Always => true,
             Release::IfHolder => phone.local_holders().any(|holder| holder == name),

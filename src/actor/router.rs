@@ -102,7 +102,9 @@ pub fn returned(node: &Arc<Node>, sequence: Sequence, flow: FlowId, message: Box
 
 /// As [`returned`], for a call.
 fn returned_by_call(node: &Arc<Node>, sequence: Sequence, flow: FlowId, message: Box<Message>) {
-    if let Some(trunk) = node.trunk().filter(|_| Handle::try_current().is_ok()) {
+    if let Some(trunk) = node.trunk()
+        && Handle::try_current().is_ok()
+    {
         trunk.route(sequence, flow, message);
     }
 }
@@ -173,7 +175,8 @@ fn execute(node: &Arc<Node>, family: Family, effects: Vec<Effect<SessionHandle>>
             }
             Effect::Start { session } => start(node, &session),
             Effect::Relay { session, sequence, node: owner, flow, text } => {
-                let (relaying, name) = (node.clone(), node.records.node_of(Incarnation(owner)));
+                let relaying = node.clone();
+                let name = node.records.node_of(Incarnation(owner));
                 report(node, session.clone(), "message to the owner of its session", async move {
                     let is_taken = match (name, family) {
                         (Some(name), Family::Sessions) => relay::relay_to(&relaying, &name, flow, &text).await,

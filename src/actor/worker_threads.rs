@@ -39,9 +39,10 @@ impl WorkerThreads {
 
     /// The same threads, for callers that run on others.
     pub fn for_others(&self) -> Self {
-        match self.arbiters.is_empty() {
-            true => Self { arbiters: Arbiter::try_current().into_iter().collect(), next: Arc::default() },
-            false => self.clone(),
+        if self.arbiters.is_empty() {
+            Self { arbiters: Arbiter::try_current().into_iter().collect(), next: Arc::default() }
+        } else {
+            self.clone()
         }
     }
 

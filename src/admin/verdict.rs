@@ -36,7 +36,8 @@ impl Verdict {
 }
 
 fn cluster_of_one(node: &NodeView) -> ClusterView {
-    let (name, says) = (node.name.clone(), Some(node.clone()));
+    let name = node.name.clone();
+    let says = Some(node.clone());
     let local_node = SeenNode { id: 0, name, role: "data".to_owned(), address: String::new(), lag: Some(0), says };
     ClusterView { leader: Some(local_node.id), nodes: vec![local_node], ..ClusterView::default() }
 }
@@ -93,9 +94,10 @@ impl<'a> Site<'a> {
 
     /// What the loss of a machine does if none is spare.
     fn next_loss(self) -> &'static str {
-        match self.any(|service| service.may_serve_alone) {
-            true => "would leave a node to serve alone",
-            false => "would stop the pair",
+        if self.any(|service| service.may_serve_alone) {
+            "would leave a node to serve alone"
+        } else {
+            "would stop the pair"
         }
     }
 

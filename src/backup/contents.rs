@@ -69,7 +69,8 @@ pub(super) struct Dialogs {
 
 impl Contents {
     pub async fn read(mut file: BackupParts) -> Result<Self, ReadError> {
-        let (mut reader, mut contents) = (Reader::default(), Self::default());
+        let mut reader = Reader::default();
+        let mut contents = Self::default();
         while let Some(part) = file.try_next().await.map_err(ReadError::Upload)? {
             reader.push(&part).map_err(ReadError::Damaged)?;
             reader.take_records().into_iter().try_for_each(|record| contents.add(record))?;
@@ -79,7 +80,8 @@ impl Contents {
     }
 
     fn add(&mut self, record: Record) -> Result<(), ReadError> {
-        let (key, bytes) = (record.key.clone(), bytes_of(&record));
+        let key = record.key.clone();
+        let bytes = bytes_of(&record);
         match &*key {
             accounts::records::KEY => self.accounts = Some(record),
             tokens::KEY => self.tokens = Some(record),

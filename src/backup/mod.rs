@@ -1,4 +1,4 @@
-//! Backup and restore of a node that serves users.
+//! Backup and restore of a node that serves users: their routes, and the nightly backup.
 //!
 //! A backup has all records. A restore adds by meaning, and changes nothing that is here:
 //!
@@ -89,7 +89,8 @@ async fn if_they_fit(
     voters: Option<Vec<MemoryLimit>>,
 ) -> Result<Vec<Record>, NotDone> {
     let checking = tokio::task::spawn_blocking(move || {
-        let (mut size, mut written) = (ListSize::default(), 0);
+        let mut size = ListSize::default();
+        let mut written = 0;
         for (user, is_saved) in list.entered_with(&saved) {
             size.add_user(&user.appearance, &user.person);
             written += usize::from(is_saved);
@@ -109,7 +110,7 @@ impl Backups {
             users: users.clone(),
             accounts: accounts.local.clone(),
             settings: settings.process.clone(),
-            nightly: NightlyBackups::of(context.config, context.data_dir().is_some()),
+            nightly: NightlyBackups::from_config(context.config, context.data_dir().is_some()),
             restoring: tokio::sync::Mutex::default(),
         }
     }
@@ -144,7 +145,8 @@ impl Backups {
         let removals =
             Removals::from_records(&records.store().scan(removals::PREFIX)).map_err(|error| refused(&error))?;
         let is_revoked = {
-            let (removals, saved) = (Arc::new(removals), saved_removals.clone());
+            let removals = Arc::new(removals);
+            let saved = saved_removals.clone();
             move |right: &str| removals.has_since(&saved, right)
         };
         let is_removed = {

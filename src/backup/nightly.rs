@@ -54,7 +54,7 @@ fn modified_ms(path: &Path) -> io::Result<u64> {
 
 impl NightlyBackups {
     /// `None`: they are turned off. `has_files`: false for the demo and for tests.
-    pub fn of(config: &Config, has_files: bool) -> Option<Arc<Self>> {
+    pub fn from_config(config: &Config, has_files: bool) -> Option<Arc<Self>> {
         let settings = &config.backup;
         (has_files && settings.files_max > 0).then(|| {
             Arc::new(Self {
@@ -69,7 +69,8 @@ impl NightlyBackups {
     }
 
     pub fn view(&self) -> BackupView {
-        let (folder, written_ms) = (self.folder.display().to_string(), &self.state().written_ms);
+        let folder = self.folder.display().to_string();
+        let written_ms = &self.state().written_ms;
         BackupView { folder, files: written_ms.len(), newest_at_ms: written_ms.last().copied() }
     }
 
@@ -106,7 +107,8 @@ impl NightlyBackups {
         }
         // Err: there is no quorum. This node's copy is the best there is.
         let _ = records.store().catch_up().await;
-        let (this, (snapshot, bytes)) = (self.clone(), super::snapshot(records).await);
+        let this = self.clone();
+        let (snapshot, bytes) = super::snapshot(records).await;
         let path = spawn_blocking(move || this.write(snapshot, bytes as u64, wall_ms())).await??;
         info!(file = %path.display(), "the nightly backup is written");
         Ok(())
@@ -171,7 +173,7 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let mut config = Config::default();
         config.node.data_dir = folder.path().to_owned();
-        let backups = NightlyBackups::of(&config, true).unwrap();
+        let backups = NightlyBackups::from_config(&config, true).unwrap();
         assert!(!backups.is_due(backups.began_ms).unwrap(), "a first start waits for the night");
         assert!(backups.is_due(wall_ms() + DAY_MS).unwrap());
         let night_ms = 20_000 * DAY_MS + 2 * HOUR_MS;
@@ -180,6 +182,6 @@ mod tests {
         let times = [night_ms + 40_000, night_ms + DAY_MS - 1, night_ms + DAY_MS, night_ms - 9 * DAY_MS];
         assert_eq!(times.map(|now_ms| backups.is_due(now_ms).unwrap()), [false, false, true, true]);
         config.backup.files_max = 0;
-        assert!(NightlyBackups::of(&config, true).is_none());
+        assert!(NightlyBackups::from_config(&config, true).is_none());
     }
 }

@@ -1,4 +1,4 @@
-//! Words the outcome of a restore.
+//! Describes the outcome of a restore.
 
 use crate::admin::{Done, RestoredView, SkippedView};
 use crate::machine::restore::{Skip, Tally};
@@ -30,10 +30,12 @@ impl Report {
         let mut skipped = Vec::new();
         for (what, thing, tally) in parts {
             for (error, (count, names)) in &tally.skipped {
-                let ((reason, words), more) = (error.describe(), if *count > names.len() { ", ..." } else { "" });
+                let (reason, words) = error.describe();
+                let more = if *count > names.len() { ", ..." } else { "" };
                 let says = format!("{} ({}{more}): {words}", counted(*count, thing), names.join(", "));
-                let (what, reason, is_problem) =
-                    (what.to_owned(), reason.to_owned(), matches!(error, Skip::Limit | Skip::NoKey | Skip::Unreadable));
+                let what = what.to_owned();
+                let reason = reason.to_owned();
+                let is_problem = matches!(error, Skip::Limit | Skip::NoKey | Skip::Unreadable);
                 skipped.push(SkippedView { what, reason, count: *count, names: names.clone(), says, is_problem });
             }
         }

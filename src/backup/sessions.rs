@@ -31,19 +31,17 @@ pub(super) async fn restore(node: &Arc<Node>, saved: Dialogs, mark: Option<Recor
     for some in saved.chunks(AT_ONCE) {
         let mut commits = Vec::new();
         for saved in some {
-            match saved.key.starts_with(record::PREFIX) {
-                true => {
-                    let Ok(session) = part_of::<Session, Session>(saved) else {
-                        tally.skip(Skip::Unreadable, &saved.key);
-                        continue;
-                    };
-                    match objection(node, &session, have_ended, &signed_in) {
-                        Some(reason) => tally.skip(reason, &session.appearance.sip),
-                        None => commits.push((Some(session.appearance.sip.clone()), write_session(node, &session))),
-                    }
+            if saved.key.starts_with(record::PREFIX) {
+                let Ok(session) = part_of::<Session, Session>(saved) else {
+                    tally.skip(Skip::Unreadable, &saved.key);
+                    continue;
+                };
+                match objection(node, &session, have_ended, &signed_in) {
+                    Some(reason) => tally.skip(reason, &session.appearance.sip),
+                    None => commits.push((Some(session.appearance.sip.clone()), write_session(node, &session))),
                 }
-                false if have_ended => {}
-                false => commits.push((None, write_call(node, saved))),
+            } else if !have_ended {
+                commits.push((None, write_call(node, saved)));
             }
         }
         let outcomes = join_all(commits.into_iter().map(|(user, commit)| async { (user, commit.await) })).await;
@@ -79,7 +77,8 @@ fn signed_in_since(node: &Node, saved: &[Record]) -> HashSet<Arc<str>> {
 }
 
 fn objection(node: &Node, session: &Session, have_ended: bool, signed_in: &HashSet<Arc<str>>) -> Option<Skip> {
-    let (user, phone) = (&session.appearance.sip, Choice::of(&session.appearance));
+    let user = &session.appearance.sip;
+    let phone = Choice::of(&session.appearance);
     let objections = [
         (node.records.owner_of(&record::key(&session.id)).is_some(), Skip::Present),
         (signed_in.contains(&*user.to_ascii_lowercase()), Skip::SignedIn),

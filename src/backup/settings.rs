@@ -19,8 +19,10 @@ pub(super) async fn restore(
         tally.skip(Skip::Unreadable, &record.key);
         return Ok(tally);
     };
-    let (present, name) = (versions::newest(records).unwrap_or_default(), format!("version {}", saved.number));
-    let (number, comment) = (present.number + 1, format!("restored {name} from a backup"));
+    let present = versions::newest(records).unwrap_or_default();
+    let name = format!("version {}", saved.number);
+    let number = present.number + 1;
+    let comment = format!("restored {name} from a backup");
     let version = Version { number, comment, at_ms: now_ms(), is_rollback: false, ..saved };
     let Merged { version, checked, .. } = Merged::of(settings.in_use().file.clone(), version);
     // `lyncpin init` writes the first version.

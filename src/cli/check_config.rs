@@ -78,11 +78,11 @@ impl Report {
     /// Like `of_file`, but also returns what was read, because many users take long to load. The user list is
     /// `None` if it has faults.
     pub fn read(path: &Path) -> (Self, Config, Option<DirectoryWatch>) {
-        Self::of_checked(path, load(path))
+        Self::from_checked(path, load(path))
     }
 
     /// Like `read`, for a file that has been loaded.
-    pub(super) fn of_checked(path: &Path, checked: Checked) -> (Self, Config, Option<DirectoryWatch>) {
+    pub(super) fn from_checked(path: &Path, checked: Checked) -> (Self, Config, Option<DirectoryWatch>) {
         let mut problems = checked.problems;
         let mut users_file = None;
         if problems.iter().all(|problem| !matches!(problem.rule, "unreadable" | "syntax" | "too_long")) {
@@ -110,11 +110,14 @@ impl Report {
             }
             let is_name_checked =
                 checked.config.is_witness() || problems.iter().any(|one| one.key == "sip.fqdn" && one.is_fault());
-            problems.extend(checked.config.sip.unreachable_name().filter(|_| !is_name_checked));
+            if !is_name_checked {
+                problems.extend(checked.config.sip.unreachable_name());
+            }
             problems.extend(filter_fault(&checked.config));
             problems.extend(attribute_faults(&checked.config));
             problems.extend(presence::check(&checked.config.presence));
-            let (users, pools) = (users_file.as_ref().map(|users| users.current()), &checked.config.presence.pools);
+            let users = users_file.as_ref().map(|users| users.current());
+            let pools = &checked.config.presence.pools;
             problems.extend(users.and_then(|users| presence::domains_without_pool(&users, pools)));
             for problem in problems.iter_mut().filter(|problem| problem.file.is_none()) {
                 problem.line = problem.line.or_else(|| checked.lines.of(&problem.key));

@@ -71,9 +71,10 @@ impl CheckDirectory {
             return Ok(ExitCode::FAILURE);
         }
         let report = gateway::block_on(self.read(&checked.config));
-        match self.json {
-            true => writeln!(out, "{}", serde_json::to_string_pretty(&report)?)?,
-            false => report.write(out, self.all)?,
+        if self.json {
+            writeln!(out, "{}", serde_json::to_string_pretty(&report)?)?;
+        } else {
+            report.write(out, self.all)?;
         }
         Ok(if report.works { ExitCode::SUCCESS } else { ExitCode::FAILURE })
     }

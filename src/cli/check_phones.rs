@@ -46,9 +46,12 @@ Exit status: 0 when every link logs in and users can see, make, answer and end c
 impl CheckPhones {
     pub fn run(&self, out: &mut impl Write, err: &mut impl Write) -> io::Result<ExitCode> {
         let (checked, config, users_file) = check_config::Report::read(&self.file);
-        let Some(users_file) = users_file.filter(|_| checked.is_good()) else {
-            err.write_all(checked.to_string().as_bytes())?;
-            return Ok(ExitCode::FAILURE);
+        let users_file = match users_file {
+            Some(users_file) if checked.is_good() => users_file,
+            _ => {
+                err.write_all(checked.to_string().as_bytes())?;
+                return Ok(ExitCode::FAILURE);
+            }
         };
         if config.cti.is_empty() {
             writeln!(
@@ -59,9 +62,10 @@ impl CheckPhones {
             return Ok(ExitCode::FAILURE);
         }
         let report = gateway::block_on(self.check_links(&config, &users_file));
-        match self.json {
-            true => writeln!(out, "{}", serde_json::to_string_pretty(&report)?)?,
-            false => write!(out, "{report}")?,
+        if self.json {
+            writeln!(out, "{}", serde_json::to_string_pretty(&report)?)?;
+        } else {
+            write!(out, "{report}")?;
         }
         Ok(if report.works { ExitCode::SUCCESS } else { ExitCode::FAILURE })
     }
@@ -72,7 +76,7 @@ impl CheckPhones {
         for link in &config.cti {
             let system = config.system_of(link);
             let is_called = !links.iter().any(|earlier| earlier.system == system && earlier.trouble.is_none());
-            let ring_from = self.ring_from.as_deref().filter(|_| is_called);
+            let ring_from = if is_called { self.ring_from.as_deref() } else { None };
             let phones = self.phones.iter().filter(|phone| self.is_of(phone, system.as_deref(), config, users_file));
             links.push(check_link(link, system.clone(), phones, ring_from).await);
         }

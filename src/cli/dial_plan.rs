@@ -116,7 +116,8 @@ mod tests {
         std::fs::write(&file, text).expect("written");
         let test = |numbers: &[&str]| {
             let numbers = numbers.iter().map(|number| (*number).to_owned()).collect();
-            let (mut out, mut err) = (Vec::new(), Vec::new());
+            let mut out = Vec::new();
+            let mut err = Vec::new();
             let _ = Test { numbers, config: Some(file.clone()), link: None }.run(&mut out, &mut err).expect("written");
             (String::from_utf8(out).expect("text"), String::from_utf8(err).expect("text"))
         };
@@ -125,8 +126,8 @@ mod tests {
             .lines()
             .map(|line| line.trim().split("  ").map(str::trim).filter(|part| !part.is_empty()).collect())
             .collect();
-        let (dialled, displayed) =
-            ("dialled from Lync, the phone system gets", "reported by the phone system, Lync shows");
+        let dialled = "dialled from Lync, the phone system gets";
+        let displayed = "reported by the phone system, Lync shows";
         assert_eq!(
             lines,
             [

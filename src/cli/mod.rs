@@ -140,7 +140,8 @@ pub fn run(cli: Cli) -> std::io::Result<ExitCode> {
         });
     }
     // Not locked: a server logs to the standard error stream from all its threads.
-    let (mut out, mut err) = (std::io::stdout(), std::io::stderr());
+    let mut out = std::io::stdout();
+    let mut err = std::io::stderr();
     match cli.command {
         Command::Init(command) => command.run(&mut out, &mut err),
         Command::Join(command) => command.run(&mut out, &mut err),

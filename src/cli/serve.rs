@@ -79,7 +79,8 @@ impl Serve {
                      are refused; raise LimitNOFILE of the unit (or `ulimit -Hn`), or lower flows_max"
                 );
             }
-            let (config, users_file) = (&mut prepared.config, prepared.directory.clone());
+            let config = &mut prepared.config;
+            let users_file = prepared.directory.clone();
             let pbx = match embedded::start(config).await {
                 Ok(pbx) => pbx,
                 Err(error) => {
@@ -100,7 +101,7 @@ impl Serve {
             }
             let mut membership = Membership::new(config.cluster.without_quorum);
             membership.admin_backend = Some(starting.clone());
-            let check = |checked| Report::of_checked(Path::new(""), checked).0.problems;
+            let check = |checked| Report::from_checked(Path::new(""), checked).0.problems;
             membership.settings = merged.map(|merged| Arc::new(NodeSettings::new(merged, check)));
             let phone_page = config.phone_page.clone();
             let process = Process { in_use: prepared, phone_page, threads, admin, starting, membership, signals };
@@ -136,7 +137,7 @@ fn prepare(merged: &Merged) -> Result<Prepared, Report> {
 }
 
 fn read_named_files(path: &Path, checked: &Checked) -> Result<Prepared, Report> {
-    match Report::of_checked(path, checked.clone()) {
+    match Report::from_checked(path, checked.clone()) {
         (report, config, Some(users_file)) if report.is_good() => {
             let (users_file, more) = users_file.keeping(LastGood::of(&config));
             let problems = report.problems.into_iter().chain(more).collect();
@@ -164,11 +165,10 @@ fn work_around(checked: &Checked, report: Report) -> Result<Prepared, Report> {
 
 /// Logs a problem with which the node starts nevertheless.
 pub(super) fn report_problem(problem: &Problem) {
-    match problem.is_fault() {
-        true => {
-            error!("starting with the last good copy; fix the file, it is read again while the node runs: {problem}")
-        }
-        false => warn!("{problem}"),
+    if problem.is_fault() {
+        error!("starting with the last good copy; fix the file, it is read again while the node runs: {problem}");
+    } else {
+        warn!("{problem}");
     }
 }
 

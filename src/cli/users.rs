@@ -168,9 +168,10 @@ impl Users {
     }
 
     fn done(&self, done: &Value, out: &mut impl Write) -> Result<(), Failed> {
-        match self.json {
-            true => print_json(out, done),
-            false => Ok(writeln!(out, "{}", done["done"].as_str().unwrap_or_default())?),
+        if self.json {
+            print_json(out, done)
+        } else {
+            Ok(writeln!(out, "{}", done["done"].as_str().unwrap_or_default())?)
         }
     }
 }

@@ -28,7 +28,8 @@ pub struct Witness {
 impl Witness {
     /// Votes until a signal stops the witness. Returns exit status 1 if it did not start, or if its store failed.
     pub fn run(&self, err: &mut impl Write) -> io::Result<ExitCode> {
-        let (report, checked) = (Report::of_file(&self.config), load(&self.config));
+        let report = Report::of_file(&self.config);
+        let checked = load(&self.config);
         let copies = LastGood::of(&checked.config);
         // The same rule as in `serve`.
         if checked.has_faults() || !report.is_good() && !copies.has_started() {

@@ -72,10 +72,8 @@ impl MachineAlerts {
 
     fn sip_alert(&self) -> Option<TroubleView> {
         let reason = self.sip.as_ref()?.trouble()?;
-        let state = match self.has_no_certificate() {
-            true => "TLS connections are refused",
-            false => "the last good ones stay in use",
-        };
+        let state =
+            if self.has_no_certificate() { "TLS connections are refused" } else { "the last good ones stay in use" };
         Some(TroubleView {
             what: AlertName::SipCertificate.into(),
             says: format!("the certificate files of [sip.tls] cannot be used, {state}: {reason}"),

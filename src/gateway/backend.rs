@@ -325,9 +325,10 @@ impl Backend for NodeBackend {
 
     fn execute_at(&self, node: String, command: NodeCommand, author: Author) -> BoxFuture<'_, Result<Done, NotDone>> {
         Box::pin(async move {
-            match node == self.name {
-                true => self.execute_for(command, author, &self.name).await,
-                false => execute_at(self.pair()?, &node, command, author).await,
+            if node == self.name {
+                self.execute_for(command, author, &self.name).await
+            } else {
+                execute_at(self.pair()?, &node, command, author).await
             }
         })
     }

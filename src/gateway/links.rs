@@ -59,7 +59,8 @@ pub(super) fn add_links(
             plan = plan.child(certificates_child(LINK_CERTIFICATES[at], config, tls));
         }
         let connector = cti::connector(link, given.clone().unwrap_or_else(|| Arc::new(network)));
-        let (alerts, users) = (alerts.clone(), users.clone());
+        let alerts = alerts.clone();
+        let users = users.clone();
         plan = plan.child(link_child(
             LINK_CHILDREN[at],
             at,
@@ -88,7 +89,10 @@ fn link_child(
     users: Arc<UserList>,
 ) -> ChildSpec {
     ChildSpec::new(child, move |starter| {
-        let (config, node, connector, alerts) = (link.clone(), node.clone(), connector.clone(), alerts.clone());
+        let config = link.clone();
+        let node = node.clone();
+        let connector = connector.clone();
+        let alerts = alerts.clone();
         let queued = queued.clone();
         let on_phones = phone_names(&config, node.clone(), users.clone());
         async move {

@@ -78,7 +78,9 @@ impl Gateway {
             Ok(Err(error)) => {
                 warn!(reason = %error, "users are not handed over; the other node takes them over when it can");
                 // Its calls may have moved all the same.
-                if let Some(trunk) = self.backend.features.trunk.as_ref().filter(|_| self.node.is_draining()) {
+                if let Some(trunk) = &self.backend.features.trunk
+                    && self.node.is_draining()
+                {
                     trunk.until_quiet(&self.node, self.linger).await;
                 }
             }

@@ -22,7 +22,9 @@ pub(super) fn takeover_child(
         if std::mem::replace(&mut has_crashed, true) {
             take_over_soon(&node);
         }
-        let (node, pair, report_exit) = (node.clone(), pair.clone(), report_exit.clone());
+        let node = node.clone();
+        let pair = pair.clone();
+        let report_exit = report_exit.clone();
         async move {
             starter.local_task(move |mut stop, _| async move {
                 let mut failed = pair.failed();

@@ -42,7 +42,8 @@ async fn takes_over(gateway: &Gateway) -> bool {
     let Ok(Reply::Joined { incarnation, .. }) = store.propose(Command::Join { node: "node9".into() }).await else {
         return false;
     };
-    let (key, claims) = (format!("session/{incarnation}").into(), Claims::default());
+    let key = format!("session/{incarnation}").into();
+    let claims = Claims::default();
     let put = Change::Put { writer: incarnation, key, expected: 0, claims, body: vec![].into() };
     // Refused if the node has already been fenced: the cluster has no such voter.
     drop(store.propose(Command::Batch { changes: vec![put] }).await);

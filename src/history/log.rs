@@ -40,9 +40,10 @@ pub(super) fn segments(folder: &Path) -> io::Result<Vec<Segment>> {
     for file in files {
         let path = file?.path();
         let first_ms = path.file_stem().and_then(|stem| stem.to_str()?.parse::<u64>().ok());
-        let Some(first_ms) = first_ms.filter(|_| path.extension().is_some_and(|one| one == EXTENSION)) else {
+        let Some(first_ms) = first_ms else { continue };
+        if path.extension().is_none_or(|one| one != EXTENSION) {
             continue;
-        };
+        }
         let bytes = fs::metadata(&path)?.len();
         found.push(Segment { path, first_ms, last_ms: first_ms, bytes });
     }
@@ -79,7 +80,8 @@ fn fitting(text: &[u8], query: &Query, max: usize) -> Vec<Entry> {
     if query.like.is_empty() || !is_plain {
         return entries(text).filter(|entry| query.fits(entry)).take(max).collect();
     }
-    let (lower, like) = (text.to_ascii_lowercase(), memchr::memmem::Finder::new(&query.like));
+    let lower = text.to_ascii_lowercase();
+    let like = memchr::memmem::Finder::new(&query.like);
     let lines = text.rsplit(|byte| *byte == b'\n').zip(lower.rsplit(|byte| *byte == b'\n'));
     let alike = lines.filter(|(_, lower)| like.find(lower).is_some());
     let found = alike.filter_map(|(line, _)| serde_json::from_slice(line).ok());

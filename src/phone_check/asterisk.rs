@@ -34,7 +34,7 @@ impl Findings {
     }
 
     /// Waits for the test call. Returns why no client could make or show calls.
-    pub async fn of_link(&mut self) -> Option<Trouble> {
+    pub async fn link_trouble(&mut self) -> Option<Trouble> {
         loop {
             match tokio::time::timeout(TEST_CALL_TIMEOUT, self.found.as_mut()?.recv()).await.ok()?? {
                 Finding::Advice(advice) => self.advice.push(advice),
@@ -51,7 +51,7 @@ impl Findings {
     }
 
     /// Adds the findings about the phone whose functions were just checked.
-    pub fn of_phone(&mut self, functions: &mut [FunctionView]) {
+    pub fn add_phone_findings(&mut self, functions: &mut [FunctionView]) {
         let Some(found) = &mut self.found else { return };
         if let [FunctionView { name, trouble: Some(problem), .. }] = functions
             && name == SEE
@@ -75,7 +75,8 @@ impl Findings {
                 (Finding::Advice(advice), _) if !self.advice.contains(&advice) => self.advice.push(advice),
                 (Finding::CannotAnswer(user_agent), Some(answer)) => {
                     // The user can still lift the handset.
-                    (answer.works, answer.is_needed) = (Works::No, false);
+                    answer.works = Works::No;
+                    answer.is_needed = false;
                     answer.trouble = Some(Trouble::new(
                         format!("the phone {user_agent:?} is not known to have remote control"),
                         format!(

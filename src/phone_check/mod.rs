@@ -1,4 +1,5 @@
 //! Tests phones over one link, with the same driver as a serving node: for `lyncpin check-phones` and the admin page.
+//! [`routes`] also lists the extensions of a phone system, and places a first call.
 
 mod asterisk;
 pub(crate) mod conversation;
@@ -34,7 +35,7 @@ impl Feature for PhoneCheck {}
 
 impl PhoneCheck {
     pub(crate) fn new(context: &Context<'_>, users: &Arc<UserList>) -> Self {
-        Self { link_tests: LinkTests::of(context.config), node: context.node.clone(), users: users.clone() }
+        Self { link_tests: LinkTests::from_config(context.config), node: context.node.clone(), users: users.clone() }
     }
 }
 
@@ -60,14 +61,14 @@ pub async fn check_link(
         Err(problem) => return LinkTestView { trouble: Some(problem), ..found },
     };
     found.logged_in_ms = Some(started_at.elapsed().as_millis() as u64);
-    found.trouble = findings.of_link().await;
+    found.trouble = findings.link_trouble().await;
     let mut offered = conversation.features().await;
     for phone in phones {
         if link.has_features_by_phone() {
             offered = conversation.features_of(Some(phone.clone())).await;
         }
         let mut functions = functions(&mut conversation, phone, offered.as_ref()).await;
-        findings.of_phone(&mut functions);
+        findings.add_phone_findings(&mut functions);
         if let Some(caller) =
             ring_from.filter(|caller| caller != phone && functions.iter().all(|one| one.is_possible()))
         {
@@ -87,14 +88,14 @@ pub(super) struct LinkTests {
 }
 
 impl LinkTests {
-    pub fn of(config: &Config) -> Self {
+    pub fn from_config(config: &Config) -> Self {
         let links = config.cti.iter().map(|link| (link.clone(), config.system_of(link))).collect();
         Self { links, permit: Arc::new(Semaphore::new(1)) }
     }
 
     /// For other links, with the same limit of one test at a time.
     pub fn with_links_of(&self, config: &Config) -> Self {
-        Self { permit: self.permit.clone(), ..Self::of(config) }
+        Self { permit: self.permit.clone(), ..Self::from_config(config) }
     }
 
     pub async fn run(&self, link: &str, phone: Option<String>) -> Result<LinkTestView, admin::NotDone> {

@@ -36,7 +36,8 @@ impl PhoneCheck {
         // The names of people who were just added are not in the phone book yet.
         let users = self.users.clone();
         let book = tokio::task::spawn_blocking(move || users.phone_book()).await;
-        let (in_use, book) = (self.users.in_use(), book.unwrap_or_else(|_| self.users.phone_book_at_hand()));
+        let in_use = self.users.in_use();
+        let book = book.unwrap_or_else(|_| self.users.phone_book_at_hand());
         let view = |NamedPhone { device, name, number }| {
             let user = in_use.directory.entries_of_device(&device, system.as_deref()).next();
             let used_by = user.map(|user| book.name_of(user.sip).unwrap_or(user.sip).to_owned());
@@ -86,7 +87,8 @@ async fn place_call(link: Cti, phone: String, called: String) -> Result<(), Trou
     let placing = async {
         // As a client does: some phone systems accept commands only for a monitored phone.
         conversation.monitor(&phone).await.map_err(|error| error.trouble(&phone))?;
-        let (calling, auto_originate) = (phone.clone(), Some("doNotPrompt".to_owned()));
+        let calling = phone.clone();
+        let auto_originate = Some("doNotPrompt".to_owned());
         match conversation.ask(Service::MakeCall { calling, called, auto_originate, correlator: None }).await {
             Ok(_) => Ok(()),
             Err(conversation::NotDone::Failed(error)) => {

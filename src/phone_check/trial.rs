@@ -47,7 +47,8 @@ async fn ring(
     placed: &mut Option<ConnectionId>,
 ) -> Result<ConnectionId, Trouble> {
     let seen = link.monitor(phone).await.map_err(|error| error.trouble(phone))?;
-    let (calling, called) = (caller.to_owned(), phone.to_owned());
+    let calling = caller.to_owned();
+    let called = phone.to_owned();
     let auto_originate = Some("doNotPrompt".to_owned());
     let made = link.ask(Service::MakeCall { calling, called, auto_originate, correlator: None }).await;
     match made.map_err(|error| error.trouble(caller))? {

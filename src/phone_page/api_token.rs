@@ -44,7 +44,9 @@ pub(crate) async fn issue(
         None => random_text().map(|random| format!("{SITE_PREFIX}{random}")),
     };
     let token = token.ok_or_else(|| PhoneProblem::Internal.failed())?;
-    let (id, book, address) = (hashed_token(&token), node.accounts()?.load()?, user.clone());
+    let id = hashed_token(&token);
+    let book = node.accounts()?.load()?;
+    let address = user.clone();
     let holder = account.map(|account| TokenHolder { account, next_account: None, is_suspended: false });
     let stored = ApiToken { id: id.clone(), name: name.trim().to_owned(), scope, created_ms: now_ms(), holder };
     let add = move |tokens: &mut Tokens| {

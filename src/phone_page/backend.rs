@@ -43,7 +43,8 @@ impl PhonePage {
         let not_yours = || PhoneProblem::NotYourPhone.refused();
         let user_list = self.node.rules.load().directory.clone();
         let appearance = user_list.entry_of(&user, &choice).ok_or_else(not_yours)?;
-        let (entry, phone) = (appearance.without_phone(), split_phone(&appearance.device).1);
+        let entry = appearance.without_phone();
+        let phone = split_phone(&appearance.device).1;
         let listing = match (self.listing(&entry).await, phone) {
             (None, Some(_)) => return Err(PhoneProblem::SystemUnreachable.failed()),
             (Some(listing), Some(phone)) if !listing.has(phone) => return Err(not_yours()),
@@ -227,7 +228,9 @@ struct Controlled {
 impl PhonePage {
     /// Whether another person is signed in at this phone. Reads every session.
     async fn is_taken(&self, user: &str, appearance: &Appearance, listing: Listing) -> bool {
-        let (records, user, wanted) = (self.node.records.clone(), user.to_owned(), appearance.clone());
+        let records = self.node.records.clone();
+        let user = user.to_owned();
+        let wanted = appearance.clone();
         let looking = tokio::task::spawn_blocking(move || {
             let is_same_phone = |other: &Appearance| {
                 (&other.device, &other.partition, &other.system) == (&wanted.device, &wanted.partition, &wanted.system)

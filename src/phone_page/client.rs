@@ -150,9 +150,10 @@ impl PhoneClient {
     /// sign-in's record.
     fn phone_to_control(&self, phones: &PhonePage) -> Result<Appearance, (PhoneStatus, Option<PhoneProblem>)> {
         let is_lent = self.state(|state| state.lent_until > Some(Instant::now()));
-        match is_lent || phones.is_signed_in(&self.user, &phones.record(&self.user)) {
-            true => phones.own_phone(&self.user),
-            false => Err((PhoneStatus::Connecting, None)),
+        if is_lent || phones.is_signed_in(&self.user, &phones.record(&self.user)) {
+            phones.own_phone(&self.user)
+        } else {
+            Err((PhoneStatus::Connecting, None))
         }
     }
 
@@ -170,7 +171,10 @@ impl PhoneClient {
             && phones.record(&self.user).chosen == Some(Choice::of(&own))
             && self.state(|state| state.chosen != Some(Choice::of(&own)));
         if is_choice {
-            self.state(|state| (state.chosen, state.controlled) = (Some(Choice::of(&own)), Some(own)));
+            self.state(|state| {
+                state.chosen = Some(Choice::of(&own));
+                state.controlled = Some(own);
+            });
             self.refresh.notify_one();
         }
         is_choice
@@ -240,13 +244,19 @@ impl PhoneClient {
         let chosen = phones.record(&self.user).chosen;
         let signed_in = session.sign_in().await;
         if matches!(signed_in, Err(SignInError::Refused { service: "MonitorStart", .. })) {
-            self.state(|state| (state.refused, state.controlled) = (Some(session.clone()), Some(appearance.clone())));
+            self.state(|state| {
+                state.refused = Some(session.clone());
+                state.controlled = Some(appearance.clone());
+            });
         }
         let signed_in = signed_in?;
         until_present_calls_in_view(&session).await;
         self.state(|state| {
-            (state.session, state.features, state.phone_features) = (Some(session.clone()), signed_in.features, None);
-            (state.controlled, state.chosen) = (Some(appearance.clone()), chosen);
+            state.session = Some(session.clone());
+            state.features = signed_in.features;
+            state.phone_features = None;
+            state.controlled = Some(appearance.clone());
+            state.chosen = chosen;
         });
         self.read_settings(&session).await;
         self.set_status(PhoneStatus::Ready, None);
@@ -315,7 +325,7 @@ impl PhoneClient {
                 continue;
             }
             let number = call.calling.as_device().unwrap_or_default().to_owned();
-            let missed = MissedCall { id: call.id.as_ref().into(), number, at_ms: super::now_ms(), is_seen: false };
+            let missed = MissedCall { id: call.id.as_ref().into(), number, at_ms: now_ms(), is_seen: false };
             if let Some(phones) = self.phones.upgrade() {
                 phones.missed(&self.user, missed);
             }
@@ -324,7 +334,8 @@ impl PhoneClient {
 
     fn set_status(&self, status: PhoneStatus, problem: Option<PhoneError>) {
         self.state(|state| {
-            (state.status, state.problem) = (status, problem);
+            state.status = status;
+            state.problem = problem;
             if status != PhoneStatus::Ready {
                 state.session = None;
             }
@@ -356,8 +367,7 @@ impl PhoneClient {
             return command.await;
         }
         let last_digits = session.with_view(|view| last_digits(view.call(call).map_or("", other_party)));
-        let mark =
-            HandledCall { last_digits, at_ms: super::now_ms(), within_ms: SAME_END_MS, is_answered_elsewhere: false };
+        let mark = HandledCall { last_digits, at_ms: now_ms(), within_ms: SAME_END_MS, is_answered_elsewhere: false };
         // Its end may be reported before the answer.
         self.state(|state| {
             state.dismissed.push_back((call.to_owned(), mark.clone()));
@@ -519,7 +529,7 @@ impl PhoneClient {
             }
         }
         // Without a session, the phone that the next one will control.
-        let controlled = state.controlled.clone().filter(|_| state.session.is_some());
+        let controlled = if state.session.is_some() { state.controlled.clone() } else { None };
         let phone = controlled.or_else(|| phones.own_phone(&self.user).ok());
         let (line, device) = phone.map(|phone| (phone.line.clone(), phone.without_phone().device)).unwrap_or_default();
         let mut view = PhoneView {
@@ -538,10 +548,11 @@ impl PhoneClient {
                 let since_ms = *state.started_at.entry(call.id.clone()).or_insert_with(now_ms);
                 view.calls.push(phones.call_view(&self.user, call, session.number_dialled(&call.id), since_ms));
             }
-            let failed = seen.last_failed.filter(|_| state.failure_until.is_some());
+            let failed = if state.failure_until.is_some() { seen.last_failed } else { None };
             view.failed = failed.map(|call| phones.failed_view(&self.user, &call, session.number_dialled(&call.id)));
             [view.forwarded_to, view.forwarded_if_busy, view.forwarded_if_no_answer] = seen.forwarded_to;
-            (view.is_do_not_disturb, view.has_voicemail) = (seen.do_not_disturb, seen.message_waiting);
+            view.is_do_not_disturb = seen.do_not_disturb;
+            view.has_voicemail = seen.message_waiting;
             if !seen.is_in_service {
                 view.status = PhoneStatus::OutOfService;
             }

@@ -39,7 +39,8 @@ impl PhonePage {
         let (mut users, mut book) = present();
         loop {
             sleep(RIGHTS_EVERY).await;
-            let (former_users, former_book) = (users, book);
+            let former_users = users;
+            let former_book = book;
             (users, book) = present();
             if !Arc::ptr_eq(&users, &former_users) || book.accounts() != former_book.accounts() {
                 self.clients().values().for_each(|running| running.client.check_phone());
@@ -48,7 +49,8 @@ impl PhonePage {
     }
 
     pub(super) async fn keep_watch(&self, period: Duration) {
-        let (mut next_check, mut is_home) = (Instant::now(), false);
+        let mut next_check = Instant::now();
+        let mut is_home = false;
         let mut next_expiry = Instant::now();
         loop {
             // Err: time for the next round. Ok: the home node has changed.

@@ -144,7 +144,8 @@ mod tests {
 
     #[test]
     fn a_key_is_kept_for_a_day_also_if_the_record_is_full() {
-        let (mut keys, key) = (UsedKeys::default(), |id| DialKey { id, request: id });
+        let mut keys = UsedKeys::default();
+        let key = |id| DialKey { id, request: id };
         (1..=KEYS_MAX as u64).for_each(|id| keys.begin(key(id), 0).unwrap());
         assert_eq!(keys.begin(key(0), KEPT_MS - 1), Err(PhoneProblem::TooManyKeys.refused()));
         assert_eq!(keys.begin(key(1), KEPT_MS - 1), Err(PhoneProblem::MaybeDialled.failed()));

@@ -27,7 +27,8 @@ impl PhonePage {
 
     /// See [`crate::admin::PhoneBackend::call_events`]. It also ends with this gateway.
     pub(super) fn events_of(&self, user: Option<&str>) -> BoxStream<'static, (String, serde_json::Value)> {
-        let (wanted, mut is_closed) = (user.map(user_hash), self.is_closed.subscribe());
+        let wanted = user.map(user_hash);
+        let mut is_closed = self.is_closed.subscribe();
         let events = unfold(self.node.call_feed.subscribe(), move |mut events| async move {
             loop {
                 let event = events.recv().await.ok()?;

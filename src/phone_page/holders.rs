@@ -14,7 +14,8 @@ use crate::users::active_directory::Person;
 
 /// The domain accounts that have something to lose at this address.
 fn holders_of(phone: &PersonalPhone) -> impl Iterator<Item = &str> {
-    phone.domain_holder().filter(|_| phone.has_belongings()).into_iter().chain(with_access(phone))
+    let holder = if phone.has_belongings() { phone.domain_holder() } else { None };
+    holder.into_iter().chain(with_access(phone))
 }
 
 /// The domain accounts that have a sign-in or a token.
@@ -41,7 +42,7 @@ impl PhonePage {
         let is_anybody_signed_in = records.iter().any(|(_, phone)| with_access(phone).next().is_some());
         let review = match &self.domain {
             Some(domain) => domain.review(Check::PhoneAccounts, &ids, &[], is_anybody_signed_in).await,
-            None => Review::of_no_domain(),
+            None => Review::without_domain(),
         };
         for (user, phone) in records {
             let checked = async {
@@ -71,7 +72,9 @@ impl PhonePage {
         }
         let follow = |phone: &mut PersonalPhone| {
             gone.iter().for_each(|id| phone.release_domain(id));
-            if let Some(id) = present.first().filter(|_| phone.domain_holder().is_none()) {
+            if let Some(id) = present.first()
+                && phone.domain_holder().is_none()
+            {
                 phone.hold_for_domain(id);
             }
         };
@@ -105,7 +108,8 @@ impl PhonePage {
         if !is_unheld(phone) || (!phone.has_belongings() && phone.sign_ins(now_ms()).count() == 0) {
             return Ok(());
         }
-        let (person, book) = (self.listed_account(user.to_owned()).await, self.accounts.load()?);
+        let person = self.listed_account(user.to_owned()).await;
+        let book = self.accounts.load()?;
         let local = book.accounts().iter().filter(|account| account.user.as_deref().map(key) == Some(key(user)));
         let local: Vec<&str> = local.map(|account| account.name.as_str()).collect();
         if person.is_none() && local.is_empty() {

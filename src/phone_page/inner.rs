@@ -51,7 +51,8 @@ impl InnerFrontEnd {
     /// node are gone. This front end accepts their events, so their sessions follow the calls until new ones replace
     /// them. A session that is not replaced ends with its next keep-alive.
     pub fn reachable(&self, records: &Records, connect: Connect) -> Connect {
-        let (inner, records) = (self.clone(), records.clone());
+        let inner = self.clone();
+        let records = records.clone();
         Arc::new(move |hop| {
             if !hop.host.ends_with(&host("")) {
                 return connect(hop);

@@ -136,7 +136,8 @@ impl PhonePage {
         *cursor = Some(next);
         self.home.answered(node, time, self.node.clock.now());
         let desired: Vec<_> = {
-            let (clients, mut stale) = (self.clients(), self.mirror.stale());
+            let clients = self.clients();
+            let mut stale = self.mirror.stale();
             stale.extend(keys.unwrap_or_else(|| clients.keys().cloned().collect()));
             let keys = std::iter::from_fn(|| stale.pop_first());
             keys.filter_map(|key| Some((clients.get(&key)?.client.clone(), key))).take(VIEWS_MAX).collect()

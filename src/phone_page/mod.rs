@@ -1,4 +1,5 @@
-//! The phone page's side of a node: who may use it, the phone that each person has chosen, and a client for each.
+//! The phone page: its listeners and routes, who may use it, the phone that each person has chosen, a client for each
+//! person, and the tokens of programs.
 
 mod api_token;
 mod backend;
@@ -201,7 +202,8 @@ impl PhonePage {
         if !self.home.is_here() {
             self.mirror.request(key.clone());
         }
-        let (itself, weak_client) = (self.itself.clone(), Arc::downgrade(&client));
+        let itself = self.itself.clone();
+        let weak_client = Arc::downgrade(&client);
         tokio::spawn(async move {
             // Err: it has panicked, or was ended. The next request starts another one.
             let _ = run.await;
@@ -294,7 +296,8 @@ impl PhonePage {
     /// Both numbers are as the phone system of this link writes them.
     pub(super) fn answered_in_lync(&self, link: &str, called: &str, caller: &str, within_ms: u64) {
         let rules = self.node.rules.load_full();
-        let (numbers, user_list) = (rules.numbers(link), &rules.directory);
+        let numbers = rules.numbers(link);
+        let user_list = &rules.directory;
         let Some(device) = user_list.device_of_number(called, numbers.system) else { return };
         let number = if caller.is_empty() { String::new() } else { numbers.shown(caller) };
         let mark =
@@ -303,7 +306,8 @@ impl PhonePage {
         for user in user_list.entries_of_device(device, numbers.system).map(|entry| entry.sip) {
             // A person who has signed out still has recent calls. One who has never used the page gets no record.
             if self.record(user) != PersonalPhone::default() {
-                let (answered, mark) = (answered.clone(), self.is_listing().then(|| mark.clone()));
+                let answered = answered.clone();
+                let mark = self.is_listing().then(|| mark.clone());
                 self.change_soon(user, move |phone| {
                     phone.answer_elsewhere(answered.clone());
                     mark.iter().for_each(|mark| phone.marks.add_handled(mark));
@@ -313,7 +317,8 @@ impl PhonePage {
     }
 
     fn change_soon(&self, user: &str, change: impl Fn(&mut PersonalPhone) + Send + Sync + 'static) {
-        let (itself, user) = (self.itself.clone(), user.to_owned());
+        let itself = self.itself.clone();
+        let user = user.to_owned();
         tokio::spawn(async move {
             if let Some(phones) = itself.upgrade()
                 && let Err(error) = phones.change_record(&user, change).await

@@ -133,8 +133,8 @@ impl PhonePage {
         deadline: Moment,
     ) -> Result<(), OrderError> {
         let left = |grace_ms| Duration::from_millis(deadline.after_ms(grace_ms).ms_from(self.node.clock.now()));
-        let mut unrecorded_call =
-            id.filter(|_| matches!(command, PhoneCommand::Call { .. } | PhoneCommand::Consult { .. }));
+        let places_call = matches!(command, PhoneCommand::Call { .. } | PhoneCommand::Consult { .. });
+        let mut unrecorded_call = if places_call { id } else { None };
         while !left(0).is_zero() {
             let session = client.session(left(0)).await?.with_deadline(deadline);
             if let Some(id) = unrecorded_call.take() {
@@ -167,9 +167,8 @@ impl PhonePage {
 
 /// The result of a command, for the person.
 fn outcome(reply: Result<Reply, Unanswered>) -> Result<(), PhoneError> {
-    let reply = reply.map_err(|error| match error.is_definite() {
-        true => PhoneProblem::TryAgain.failed(),
-        false => PhoneProblem::NoResponse.failed(),
+    let reply = reply.map_err(|error| {
+        if error.is_definite() { PhoneProblem::TryAgain.failed() } else { PhoneProblem::NoResponse.failed() }
     })?;
     let Some(failure) = reply.refusal() else { return Ok(()) };
     let problem = match failure.value().unwrap_or_default() {
@@ -209,9 +208,10 @@ async fn send(
         PhoneCommand::End { call } => client.dismiss(session, call, session.hang_up(call)).await,
         PhoneCommand::Transfer { call, number } => {
             let number = checked(number)?;
-            match session.with_view(|view| view.phase(call) == Some(Phase::Alerting)) {
-                true => client.dismiss(session, call, session.deflect(call, number)).await,
-                false => session.blind_transfer(call, number).await,
+            if session.with_view(|view| view.phase(call) == Some(Phase::Alerting)) {
+                client.dismiss(session, call, session.deflect(call, number)).await
+            } else {
+                session.blind_transfer(call, number).await
             }
         }
         PhoneCommand::Connect { held, active } => session.transfer(held, active).await,

@@ -33,7 +33,10 @@ impl Lists {
         for id in phones.record(user).favourites {
             let contact = book.contact_of(&id).or_else(|| book.contact_of(&phones.shown_number(user, &id)?));
             let Contact { person, sip, numbers, .. } = contact.unwrap_or_default();
-            let number = numbers.into_iter().next().filter(|_| id.contains('@')).unwrap_or_else(|| id.clone());
+            let number = match numbers.into_iter().next() {
+                Some(number) if id.contains('@') => number,
+                _ => id.clone(),
+            };
             self.users.push(user_hash(&sip));
             self.view.favourites.push(row(id, person.name, number));
         }
@@ -65,13 +68,16 @@ impl Lists {
 
 impl PhonePage {
     pub(super) fn people_of(&self, user: &str) -> PeopleChanges {
-        let (itself, user, mut lists) = (self.itself.clone(), user.to_owned(), Lists::default());
+        let itself = self.itself.clone();
+        let user = user.to_owned();
+        let mut lists = Lists::default();
         Box::new(move || lists.changes(&*itself.upgrade()?, &user))
     }
 
     pub(super) async fn follow_states(&self) -> Infallible {
         loop {
-            let (states, records) = (self.states.clone(), self.node.records.clone());
+            let states = self.states.clone();
+            let records = self.node.records.clone();
             // Err: it has panicked. The former states stay in use.
             let _ = tokio::task::spawn_blocking(move || states.refresh(&records)).await;
             tokio::time::sleep(REFRESH_EVERY).await;

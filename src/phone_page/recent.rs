@@ -21,7 +21,7 @@ struct Row {
 }
 
 impl Row {
-    fn of(call: PhoneCall, seen_ms: u64) -> Self {
+    fn from_call(call: PhoneCall, seen_ms: u64) -> Self {
         let PhoneCall { id, number, name, is_outgoing, started_ms, answered_ms, .. } = call;
         let ended_ms = call.ended_ms.unwrap_or(started_ms);
         let result = match (answered_ms, is_outgoing, call.has_failed) {
@@ -60,18 +60,19 @@ fn nearest(rows: &[Row], digits: &str, at_ms: u64, within_ms: u64) -> Option<usi
 /// Newest first. The caller adds `can_redial` and the links.
 pub(super) fn merged(journal: Vec<PhoneCall>, record: &PersonalPhone) -> Vec<RecentCallView> {
     let marks = &record.marks;
-    let mut rows: Vec<Row> = journal.into_iter().map(|call| Row::of(call, marks.seen_ms)).collect();
+    let mut rows: Vec<Row> = journal.into_iter().map(|call| Row::from_call(call, marks.seen_ms)).collect();
     rows.retain(|row| row.ended_ms > marks.cleared_ms && !marks.is_of_former_holder);
     for missed in record.missed.iter().rev() {
         let at = nearest(&rows, &last_digits(&missed.number), missed.at_ms, SAME_END_MS).unwrap_or_else(|| {
             let id = format!("missed-{}-{}", missed.at_ms, missed.id);
-            rows.push(Row::of(PhoneCall { id, started_ms: missed.at_ms, ..PhoneCall::default() }, 0));
+            rows.push(Row::from_call(PhoneCall { id, started_ms: missed.at_ms, ..PhoneCall::default() }, 0));
             rows.len() - 1
         });
         let Row { view, is_matched, .. } = &mut rows[at];
         view.number.clone_from(&missed.number);
-        (*is_matched, view.is_pending, view.is_new) =
-            (true, !marks.returned_ms.contains(&missed.at_ms), !missed.is_seen);
+        *is_matched = true;
+        view.is_pending = !marks.returned_ms.contains(&missed.at_ms);
+        view.is_new = !missed.is_seen;
     }
     for handled in marks.handled.iter().rev() {
         if let Some(at) = nearest(&rows, &handled.last_digits, handled.at_ms, handled.within_ms) {

@@ -30,9 +30,10 @@ use crate::transport::{Listener, TlsError};
 
 /// The health check of a balancer. A drained node still serves pages. One that is alone is only the last resort.
 async fn readyz(State(state): Shared, uri: Uri) -> (StatusCode, &'static str) {
-    match state.time().is_some() && (!state.serves_alone() || uri.query() == Some(LAST_RESORT)) {
-        true => (StatusCode::OK, "ready\n"),
-        false => (StatusCode::SERVICE_UNAVAILABLE, "not ready\n"),
+    if state.time().is_some() && (!state.serves_alone() || uri.query() == Some(LAST_RESORT)) {
+        (StatusCode::OK, "ready\n")
+    } else {
+        (StatusCode::SERVICE_UNAVAILABLE, "not ready\n")
     }
 }
 

@@ -51,7 +51,8 @@ impl PhonePage {
             if call.name.is_empty() {
                 call.name = self.name_of(&call.number);
             }
-            (call.can_redial, call.crm_url) = (true, self.crm_link(user, &call.number, &call.name));
+            call.can_redial = true;
+            call.crm_url = self.crm_link(user, &call.number, &call.name);
         }
         PhoneView {
             user: user.to_owned(),

@@ -51,20 +51,24 @@ impl Draft {
 
 impl Settings {
     pub(super) async fn draft(&self, change: &SettingsChange) -> Result<Draft, SettingsError> {
-        let (settings, records) = (self.node_settings()?, &self.node.records);
+        let settings = self.node_settings()?;
+        let records = &self.node.records;
         records.store().catch_up().await.map_err(|error| NotDone::Failed(error.to_string()))?;
         let mut stored = versions::all(records);
         if stored.is_empty() {
             stored.push(settings.in_use().version.clone());
         }
-        let (file, check, requested) = (settings.file.lock().clone(), settings.check, change.clone());
+        let file = settings.file.lock().clone();
+        let check = settings.check;
+        let requested = change.clone();
         let drafting = spawn_blocking(move || {
             let (version, changes) = next_version(requested, stored, &file)?;
             let merged = Arc::new(Merged::of(file, version));
             let problems = problems_of(&merged, check);
-            match problems.iter().any(Problem::is_fault) {
-                true => Err(SettingsError::Invalid(problems)),
-                false => Ok(Draft { merged, changes, warnings: problems }),
+            if problems.iter().any(Problem::is_fault) {
+                Err(SettingsError::Invalid(problems))
+            } else {
+                Ok(Draft { merged, changes, warnings: problems })
             }
         });
         let draft = drafting.await.map_err(|error| NotDone::Failed(error.to_string()))??;
@@ -108,7 +112,8 @@ impl Settings {
             if !change.force {
                 refuse(self.lock_outs(&settings.in_use(), &draft.merged, &reports).await?)?;
             }
-            let (author, comment) = (one_line(&author), one_line(&change.comment));
+            let author = one_line(&author);
+            let comment = one_line(&change.comment);
             let version = Version { author, comment, at_ms: now_ms(), ..draft.merged.version.clone() };
             if versions::append(&self.node.records, &version).await? {
                 return Ok(draft.view());
@@ -143,11 +148,14 @@ fn next_version(
             .collect(),
     )?;
     next.sections.extend(change.sections);
-    for key in file.overrides().iter().filter(|_| !change.is_adoption) {
-        // Clients see the file's values, and may send them back or leave them out.
-        if value_at(&next.sections, key).is_none_or(|value| value.is_null() || Some(value) == value_at(&file.site, key))
-        {
-            set(&mut next.sections, key, value_at(&base.sections, key).cloned());
+    if !change.is_adoption {
+        for key in file.overrides().iter() {
+            // Clients see the file's values, and may send them back or leave them out.
+            if value_at(&next.sections, key)
+                .is_none_or(|value| value.is_null() || Some(value) == value_at(&file.site, key))
+            {
+                set(&mut next.sections, key, value_at(&base.sections, key).cloned());
+            }
         }
     }
     refuse(next.seal_uploads(&file.settings_folder()))?;
@@ -177,7 +185,8 @@ fn problems_of(merged: &Merged, check: fn(Checked) -> Vec<Problem>) -> Vec<Probl
     let prevents_start = |problem: &Problem| problem.is_fault() && merged.checked.problems.contains(problem);
     let found = check(Checked { config, ..merged.checked.clone() }).into_iter();
     let relevant = |problem: Problem| {
-        let (is_fatal, problem) = (prevents_start(&problem), merged.at_its_key(problem));
+        let is_fatal = prevents_start(&problem);
+        let problem = merged.at_its_key(problem);
         (is_fatal || is_stored(&problem.key)).then_some(Problem { line: None, ..problem })
     };
     found.filter_map(relevant).collect()

@@ -22,28 +22,29 @@ impl Settings {
         next: &Arc<Merged>,
         nodes: &[Report],
     ) -> Result<Vec<Problem>, NotDone> {
-        let (old, new) = (present.config(), next.config());
+        let old = present.config();
+        let new = next.config();
         let front_ends: Vec<IpAddr> = nodes.iter().flat_map(|node| node.front_ends.clone()).collect();
         let visitors: BTreeSet<IpAddr> = nodes.iter().flat_map(|node| node.page_visitors.clone()).collect();
         let links_up: Vec<String> = nodes.iter().flat_map(|node| node.links_up.clone()).collect();
         let found = [
-            of_front_ends(&old.sip, &new.sip, &front_ends)
+            key_excluding_front_ends(&old.sip, &new.sip, &front_ends)
                 .map(|key| fault(key, "no connected front end could connect again")),
-            of_phone_page(&old.phone_page, &new.phone_page, &visitors),
-            self.of_links(old, new, &links_up).await?,
-            self.of_dial_contexts(old, new).await?,
-            self.of_directory(old, next).await?,
+            phone_page_fault(&old.phone_page, &new.phone_page, &visitors),
+            self.links_fault(old, new, &links_up).await?,
+            self.dial_contexts_fault(old, new).await?,
+            self.directory_fault(old, next).await?,
         ];
         Ok(found.into_iter().flatten().collect())
     }
 
-    async fn of_links(&self, old: &Config, new: &Config, links_up: &[String]) -> Result<Option<Problem>, NotDone> {
+    async fn links_fault(&self, old: &Config, new: &Config, links_up: &[String]) -> Result<Option<Problem>, NotDone> {
         let one_stays = old.cti.iter().any(|link| links_up.contains(&link.name) && new.cti.contains(link));
         if links_up.is_empty() || one_stays || old.cti == new.cti {
             return Ok(None);
         }
-        let (tests, mut reason) =
-            (self.phone_check.link_tests.with_links_of(new), "no phone system would be connected".to_owned());
+        let tests = self.phone_check.link_tests.with_links_of(new);
+        let mut reason = "no phone system would be connected".to_owned();
         for link in &new.cti {
             let result = tests.run(&link.name, None).await?;
             match result.trouble {
@@ -57,7 +58,7 @@ impl Settings {
     }
 
     /// Asks Asterisk for each new `dial_context`. If it cannot be asked, the status shows a wrong one later.
-    async fn of_dial_contexts(&self, old: &Config, new: &Config) -> Result<Option<Problem>, NotDone> {
+    async fn dial_contexts_fault(&self, old: &Config, new: &Config) -> Result<Option<Problem>, NotDone> {
         let tests = self.phone_check.link_tests.with_links_of(new);
         for (n, link) in new.cti.iter().enumerate() {
             let is_same = |other: &Cti| other.address == link.address && other.dial_context == link.dial_context;
@@ -72,10 +73,14 @@ impl Settings {
         Ok(None)
     }
 
-    async fn of_directory(&self, old: &Config, next: &Arc<Merged>) -> Result<Option<Problem>, NotDone> {
+    async fn directory_fault(&self, old: &Config, next: &Arc<Merged>) -> Result<Option<Problem>, NotDone> {
         let head = self.users.head(Source::ActiveDirectory).filter(|head| head.trouble.is_none());
-        let (old, new) = (&old.active_directory, &next.config().active_directory);
-        let Some(head) = head.filter(|_| old.is_used() && old != new) else { return Ok(None) };
+        let old = &old.active_directory;
+        let new = &next.config().active_directory;
+        let Some(head) = head else { return Ok(None) };
+        if !old.is_used() || old == new {
+            return Ok(None);
+        }
         let result = directory_test::run(next.clone()).await?;
         let (key, reason) = if head.count > 0 && result.users == 0 {
             ("active_directory", "no user of Active Directory could sign in")
@@ -95,7 +100,7 @@ fn fault(key: &str, reason: impl Into<String>) -> Problem {
 }
 
 /// The key that excludes all `connected` front ends.
-fn of_front_ends(old: &Sip, new: &Sip, connected: &[IpAddr]) -> Option<&'static str> {
+fn key_excluding_front_ends(old: &Sip, new: &Sip, connected: &[IpAddr]) -> Option<&'static str> {
     let is_trusted = |address: &IpAddr| new.trusted_peers.iter().any(|network| network.contains(*address));
     let is_new_balancer = |address: &IpAddr| new.balancers.contains(address) && !old.balancers.contains(address);
     let is_mutual = new.listen.iter().any(|address| address.security == Security::Mtls);
@@ -112,7 +117,7 @@ fn of_front_ends(old: &Sip, new: &Sip, connected: &[IpAddr]) -> Option<&'static 
 }
 
 /// Refuses to exclude half of the `visitors` or more. Without visitors, a part of a trusted network must stay.
-fn of_phone_page(old: &PhonePage, new: &PhonePage, visitors: &BTreeSet<IpAddr>) -> Option<Problem> {
+fn phone_page_fault(old: &PhonePage, new: &PhonePage, visitors: &BTreeSet<IpAddr>) -> Option<Problem> {
     const KEY: &str = "phone_page.trusted_peers";
     const COULD_LOSE: &str = "its users could lose the phone page";
     if !old.is_on() {
@@ -124,7 +129,9 @@ fn of_phone_page(old: &PhonePage, new: &PhonePage, visitors: &BTreeSet<IpAddr>) 
     let trusts = |page: &PhonePage, address: IpAddr| page.trusted_peers.iter().any(|network| network.contains(address));
     let served = visitors.iter().copied().filter(|address| trusts(old, *address));
     let (kept, lost): (Vec<IpAddr>, Vec<IpAddr>) = served.partition(|address| trusts(new, *address));
-    if let Some(example) = lost.first().filter(|_| lost.len() >= kept.len()) {
+    if let Some(example) = lost.first()
+        && lost.len() >= kept.len()
+    {
         return Some(fault(KEY, format!("people who use the phone page would lose it, such as those at {example}")));
     }
     let overlap =
@@ -166,7 +173,7 @@ mod tests {
         ] {
             let new = page(&format!("trusted_peers = [{network:?}]")).phone_page;
             let addresses = visitors.split_whitespace().map(|address| address.parse().unwrap()).collect();
-            let found = of_phone_page(&page("").phone_page, &new, &addresses);
+            let found = phone_page_fault(&page("").phone_page, &new, &addresses);
             assert_eq!(found.is_some(), is_refused, "{network} for {visitors}");
         }
     }
@@ -188,8 +195,8 @@ mod tests {
             ("fe.contoso.com", "*", None),
         ] {
             let [old, new] = [OLD, &OLD.replace(from, to)].map(|text| examine(text).config.sip);
-            assert_eq!(of_front_ends(&old, &new, &[[10, 1, 0, 1].into()]), expected, "{to}");
-            assert_eq!(of_front_ends(&old, &new, &[]), None, "{to}");
+            assert_eq!(key_excluding_front_ends(&old, &new, &[[10, 1, 0, 1].into()]), expected, "{to}");
+            assert_eq!(key_excluding_front_ends(&old, &new, &[]), None, "{to}");
         }
     }
 }

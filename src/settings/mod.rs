@@ -1,4 +1,4 @@
-//! The site's settings at a running node.
+//! The site's settings at a running node: their routes, their stored versions, and their rollout.
 //!
 //! ```text
 //! change ─▶ merge and check ─▶ lock_out ─▶ store version n + 1
@@ -78,7 +78,8 @@ impl Settings {
 impl Settings {
     pub async fn view(&self) -> Result<SettingsView, SettingsError> {
         let settings = self.node_settings()?;
-        let (in_use, error) = (settings.in_use(), settings.error());
+        let in_use = settings.in_use();
+        let error = settings.error();
         let mut nodes = vec![NodeSettingsView { name: self.name.clone(), version: Some(in_use.version.number), error }];
         nodes.extend(self.settings_of_peers(settings).await.into_iter().map(peers::node_view));
         nodes.sort_by(|one, other| one.name.cmp(&other.name));
@@ -94,7 +95,8 @@ impl Settings {
 
     /// Newest first.
     pub fn versions(&self) -> Vec<SettingsVersionView> {
-        let (all, none) = (versions::all(&self.node.records), Version::default());
+        let all = versions::all(&self.node.records);
+        let none = Version::default();
         let view = |(n, version): (usize, &Version)| SettingsVersionView {
             version: version.number,
             author: version.author.clone(),
@@ -128,7 +130,8 @@ impl Settings {
             return Err(NotDone::Refused(format!("there is no version {number} of the settings")).into());
         };
         let section = |name: &str| (name.to_owned(), earlier.sections.get(name).cloned().unwrap_or_default());
-        let (sections, comment) = (SECTIONS.into_iter().map(section).collect(), format!("restored version {number}"));
+        let sections = SECTIONS.into_iter().map(section).collect();
+        let comment = format!("restored version {number}");
         let change = SettingsChange { base: newest.number, sections, comment, force, is_adoption: false };
         self.store_settings(change, author).await
     }

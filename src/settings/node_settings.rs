@@ -59,7 +59,8 @@ impl NodeSettings {
 
     /// The gateway runs with these settings. So does the next start of the process.
     pub async fn set_in_use(&self, merged: Arc<Merged>) {
-        let (folder, version) = (self.folder.clone(), merged.version.clone());
+        let folder = self.folder.clone();
+        let version = merged.version.clone();
         if let Ok(Err(error)) = tokio::task::spawn_blocking(move || folder.set_current(&version)).await {
             warn!(reason = %error, "the settings cannot be copied to [node] data_dir; the next start begins with older ones");
         }

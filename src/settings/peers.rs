@@ -67,7 +67,8 @@ impl Settings {
 
     pub(super) async fn settings_report(&self, settings: &NodeSettings) -> Report {
         let in_use = settings.in_use();
-        let (version, in_file) = (in_use.version.number, in_use.file.overrides());
+        let version = in_use.version.number;
+        let in_file = in_use.file.overrides();
         let values = spawn_blocking(move || in_use.shared_values()).await.unwrap_or_default();
         Report {
             version,

@@ -26,8 +26,9 @@ const ROLLBACK_WITHIN_MS: u64 = 10 * 60_000;
 impl Settings {
     /// Resolves when it is this node's turn to replace its gateway by one with these settings.
     pub(crate) async fn next_settings(&self) -> Arc<Merged> {
-        let Some(settings) = self.process.as_deref().filter(|_| !self.node.serves_alone) else {
-            return std::future::pending().await;
+        let settings = match self.process.as_deref() {
+            Some(settings) if !self.node.serves_alone => settings,
+            _ => return std::future::pending().await,
         };
         tokio::select! {
             next = self.follow_versions(settings) => next,
@@ -38,7 +39,8 @@ impl Settings {
 
     async fn follow_versions(&self, settings: &NodeSettings) -> Arc<Merged> {
         let records = &self.node.records;
-        let (mut ready_since, mut key_in_use) = (Instant::now(), None);
+        let mut ready_since = Instant::now();
+        let mut key_in_use = None;
         loop {
             sleep(POLL_INTERVAL).await;
             if self.node.links.are_awaited(self.node.clock.now()) {
@@ -47,7 +49,8 @@ impl Settings {
             if ready_since.elapsed() > BALANCER_DELAY && turn::is_at(records, &self.name) {
                 turn::pass_on(records, &self.name).await;
             }
-            let (in_use, file) = (settings.in_use(), settings.file.lock().clone());
+            let in_use = settings.in_use();
+            let file = settings.file.lock().clone();
             let Some(record) = versions::newest_record(records) else {
                 if in_use.version.number > 0 {
                     // The store is new. Err: the next round tries again.
@@ -84,7 +87,8 @@ impl Settings {
         file: Arc<ConfigFile>,
         version: Option<Version>,
     ) -> Option<Arc<Merged>> {
-        let (version, failure) = (version?, settings.failure.lock().clone());
+        let version = version?;
+        let failure = settings.failure.lock().clone();
         if let Some(failure) = failure.filter(|failure| failure.is_final && failure.version == version.number) {
             self.roll_back(&settings.in_use().version, &version, &failure.reason).await;
             return None;
@@ -110,7 +114,9 @@ impl Settings {
             return;
         }
         let comment = format!("rolled back version {} to version {}: {reason}", failed.number, working.number);
-        let (number, author, at_ms) = (failed.number + 1, self.name.clone(), now_ms());
+        let number = failed.number + 1;
+        let author = self.name.clone();
+        let at_ms = now_ms();
         let rollback = Version { number, author, at_ms, comment, is_rollback: true, ..working.clone() };
         if versions::append(&self.node.records, &rollback).await == Ok(true) {
             let entry = Entry::new(Kind::Change, format!("changed the settings: {}", rollback.comment));
@@ -146,14 +152,16 @@ enum FileChange {
 
 impl FileChange {
     fn since(in_use: &Merged) -> Self {
-        let (old, new) = (&in_use.file, Arc::new(ConfigFile::read(&in_use.file.path)));
+        let old = &in_use.file;
+        let new = Arc::new(ConfigFile::read(&in_use.file.path));
         if (&new.site, &new.machine) == (&old.site, &old.machine) {
             return Self::None;
         }
         let merged = Merged::of(new.clone(), in_use.version.clone());
-        match new.is_adoption_of(old) && merged.shared_values() == in_use.shared_values() {
-            true => Self::Adopted(new),
-            false => Self::NeedsRestart,
+        if new.is_adoption_of(old) && merged.shared_values() == in_use.shared_values() {
+            Self::Adopted(new)
+        } else {
+            Self::NeedsRestart
         }
     }
 }

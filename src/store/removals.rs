@@ -108,7 +108,8 @@ mod tests {
 
     #[tokio::test]
     async fn only_a_removal_after_the_backup_counts() {
-        let (records, anna) = (store().await, ["anna".to_owned()]);
+        let records = store().await;
+        let anna = ["anna".to_owned()];
         let oldest = removals(&records);
         records.note_removed(&anna, 9).await.unwrap();
         // Anna is added again before this backup.

@@ -99,9 +99,10 @@ async fn add(
     let entry = EnteredUser { user, line, device, partition, system, is_licensed: true, name, department, title, mail };
     let adding = async {
         let user = checked_user(&*backend, entry)?;
-        let account = match password.is_empty() {
-            true => None,
-            false => Some(checked_account(&*backend, &user.appearance, &account, password).await?),
+        let account = if password.is_empty() {
+            None
+        } else {
+            Some(checked_account(&*backend, &user.appearance, &account, password).await?)
         };
         let target = AuditTarget(user.appearance.sip.clone());
         Ok::<_, NotAdded>((target, store(&state, user, account).await?))
@@ -139,7 +140,8 @@ fn at_field(field: &'static str, hint: &'static str) -> impl Fn(NotDone) -> NotA
 }
 
 fn checked_user(backend: &dyn Backend, entry: EnteredUser) -> Result<ListedUser, NotAdded> {
-    let (mut user, mut faults) = (listed(String::new(), entry), Vec::new());
+    let mut user = listed(String::new(), entry);
+    let mut faults = Vec::new();
     if user.appearance.sip.is_empty() {
         if user.person.name.is_empty() {
             faults.push(field_problem("name", "the name is missing", "enter that of the person or the room"));
@@ -173,14 +175,16 @@ async fn checked_account(
 
 /// A repeated request finds the account of the same person, and only sets its password.
 fn put(book: &mut AccountBook, new: &Account) -> Result<(), NotDone> {
-    match book.account(&new.name).is_some_and(|existing| existing.role == new.role && existing.user == new.user) {
-        true => book.change(&new.name, None, Some(new.password.clone()), false),
-        false => book.add(new.clone()),
+    if book.account(&new.name).is_some_and(|existing| existing.role == new.role && existing.user == new.user) {
+        book.change(&new.name, None, Some(new.password.clone()), false)
+    } else {
+        book.add(new.clone())
     }
 }
 
 async fn store(state: &AdminState, user: ListedUser, account: Option<Account>) -> Result<AddedPerson, NotDone> {
-    let (backend, appearance) = (state.backend(), user.appearance.clone());
+    let backend = state.backend();
+    let appearance = user.appearance.clone();
     let mut done = format!("{} was added", user.label());
     let mut warnings = Vec::from_iter(shared_phone(state, &appearance).await);
     let is_new = entered(state, appearance.clone()).await.is_none();
@@ -208,7 +212,8 @@ async fn store(state: &AdminState, user: ListedUser, account: Option<Account>) -
 
 /// A warning if another user has this phone.
 async fn shared_phone(state: &AdminState, entry: &Appearance) -> Option<String> {
-    let (phone, user) = (entry.phone_hash(), user_hash(&entry.sip));
+    let phone = entry.phone_hash();
+    let user = user_hash(&entry.sip);
     let find = move |backend: &dyn Backend| {
         let mut warning = None;
         backend.visit_users(&mut |_, other| {

@@ -119,7 +119,8 @@ async fn check_domain(
     name: String,
     password: Secret,
 ) -> Checked {
-    let (find, check) = (domain.find(name.clone()), domain.check(name.clone(), password));
+    let find = domain.find(name.clone());
+    let check = domain.check(name.clone(), password);
     match state.slot().guesses.check_domain(by, &name, find, check).await {
         Some((found, Ok(signed_in))) => Checked::Domain(signed_in, found.and_then(|found| found.password_set_ms)),
         Some((_, Err(DomainRefusal { reason, is_down }))) => Checked::Refused { reason, is_down },
@@ -181,12 +182,11 @@ async fn refused(state: &AdminState, started_at: Instant, is_down: bool) -> Resp
     let backend = state.backend();
     let Some(domain) = backend.domain() else { return unauthorized("name or password is wrong") };
     tokio::time::sleep_until((started_at + REFUSED_AFTER).into()).await;
-    unauthorized(match is_down || domain.is_down() {
-        true => {
-            "domain accounts cannot sign in now, because Active Directory does not answer; with an account of the \
+    unauthorized(if is_down || domain.is_down() {
+        "domain accounts cannot sign in now, because Active Directory does not answer; with an account of the \
              gateway, name or password is wrong"
-        }
-        false => "name or password is wrong",
+    } else {
+        "name or password is wrong"
     })
 }
 

@@ -135,7 +135,8 @@ impl Merge {
         if mutant(Mutant::SupersededKept) {
             return BTreeSet::new();
         }
-        let (local, records) = (self.sessions.clone(), records.clone());
+        let local = self.sessions.clone();
+        let records = records.clone();
         let former = self.former.clone();
         let comparing = runtime::run_blocking(move || {
             let local_ids: BTreeSet<&SessionId> = local.iter().map(|session| &session.id).collect();

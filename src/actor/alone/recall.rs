@@ -92,7 +92,8 @@ async fn until_certain(node: &Node, is_needed_for_quorum: bool) {
 
 /// Sends over one connection to a front end, which is opened again as often as necessary.
 async fn send(node: &Arc<Node>, hop: NextHop, byes: Vec<Bye>, pace: Duration) {
-    let (opening, to) = (node.clone(), hop.clone());
+    let opening = node.clone();
+    let to = hop.clone();
     let (still_needed, mut is_done) = tokio::sync::oneshot::channel::<()>();
     // A task of its own, because the new sessions use the connection, too.
     actix_rt::spawn(async move {

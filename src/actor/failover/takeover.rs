@@ -144,7 +144,8 @@ fn unserved(records: &Records, is_served: impl Fn(&SessionId) -> bool) -> Vec<(b
 
 /// Waits until each of these sessions runs here, or belongs to another node.
 async fn until_served(node: &Node, ids: &[SessionId], within: Duration) {
-    let (this_node, started_at) = (node.records.incarnation(), Instant::now());
+    let this_node = node.records.incarnation();
+    let started_at = Instant::now();
     for id in ids {
         let is_so =
             || node.routes_of(id).session(id).is_some() || node.records.owner_of(&record::key(id)) != Some(this_node);
@@ -156,7 +157,9 @@ async fn until_served(node: &Node, ids: &[SessionId], within: Duration) {
 
 /// Handles the store's notices and the changes of the lease.
 async fn follow_cluster(node: &Arc<Node>, peers: &dyn Peers, mut notices: Watch) -> Stopped {
-    let (this_node, name, store) = (node.records.incarnation(), peers.own_name(), node.records.store());
+    let this_node = node.records.incarnation();
+    let name = peers.own_name();
+    let store = node.records.store();
     let is_member = || store.members().iter().any(|member| member.incarnation == this_node);
     if !is_member() {
         return Stopped::Fenced;
@@ -199,7 +202,9 @@ async fn follow_cluster(node: &Arc<Node>, peers: &dyn Peers, mut notices: Watch)
             Some(Watched::Notice(Notice::Taken { key, .. } | Notice::Deleted { key, .. })) => {
                 if let Some(id) = record::id_of(&key) {
                     // A node that rejoins removes the records of the sessions that its own supersede.
-                    if let Some(session) = node.routes.session(&id).filter(|_| node.records.owner_of(&key).is_none()) {
+                    if let Some(session) = node.routes.session(&id)
+                        && node.records.owner_of(&key).is_none()
+                    {
                         session.notify(SessionNotice::End(Retire::Superseded));
                     }
                     router::moved(node, &id);

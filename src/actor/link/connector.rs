@@ -20,8 +20,11 @@ pub(crate) fn link_connector(link: &Cti) -> Arc<dyn cti::Connector> {
 
 /// Loads the TLS files of a link. `None`: the link is not encrypted.
 pub fn link_tls(link: &Cti) -> Result<Option<ClientTls>, TlsError> {
+    if !link.address.secure {
+        return Ok(None);
+    }
     // The configuration check requires `tls_ca` for an encrypted link.
-    let Some(authorities) = link.tls_ca.clone().filter(|_| link.address.secure) else { return Ok(None) };
+    let Some(authorities) = link.tls_ca.clone() else { return Ok(None) };
     let options = ClientTlsOptions {
         authorities,
         own: link.tls_cert.clone().zip(link.tls_key.clone()),
@@ -102,7 +105,8 @@ impl LinkConnector {
 
 impl cti::Connector for LinkConnector {
     fn connect(&self, address: &CtiAddress) -> Connecting {
-        let (connector, address) = (self.connector.clone(), address.clone());
+        let connector = self.connector.clone();
+        let address = address.clone();
         Box::pin(async move {
             if let Some(socket) = &address.socket {
                 let stream = Stream::local(connector.connect_local(socket).await?);

@@ -104,7 +104,10 @@ pub fn flow_closed(node: &Arc<Node>, flow: FlowId, is_broken: bool) {
     if node.flows.closed(flow) {
         router::flow_closed(node, flow, is_broken);
     }
-    let Some(peers) = node.peers.clone().filter(|_| node.far_flows.relayed().remove(&flow)) else { return };
+    let Some(peers) = node.peers.clone() else { return };
+    if !node.far_flows.relayed().remove(&flow) {
+        return;
+    }
     let Some(peer_message) = (PeerMessage::Closed { flow: flow.0, is_broken }).with(&[]) else { return };
     let node = node.clone();
     tasks::spawn("closed flow sent to the other nodes", async move {

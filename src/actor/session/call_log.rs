@@ -48,9 +48,10 @@ impl CallLog {
     }
 
     fn record(&mut self, node: &Node, session: &Session, calls: &Calls) {
-        let (local_devices, now) = ([session.line.as_str(), session.appearance.device.as_str()], node.clock.now());
-        let (ended, records) =
-            (self.seen.update(calls, &session.calls_began, local_devices, now), node.history.calls());
+        let local_devices = [session.line.as_str(), session.appearance.device.as_str()];
+        let now = node.clock.now();
+        let ended = self.seen.update(calls, &session.calls_began, local_devices, now);
+        let records = node.history.calls();
         if records != CallRecords::Off && !session.is_watch() {
             ended
                 .iter()
@@ -78,7 +79,8 @@ impl CallLog {
 
 /// The user of this entry, and all who share the phone.
 fn users_of(node: &Node, phone: &Appearance) -> Vec<String> {
-    let (rules, mut users) = (node.rules.load(), vec![phone.sip.clone()]);
+    let rules = node.rules.load();
+    let mut users = vec![phone.sip.clone()];
     for entry in rules.directory.entries_of_device(&phone.device, phone.system.as_deref()) {
         let own = || own_phones(&rules.directory, entry.sip, choice(&node.records, entry.sip).as_ref());
         let is_new = users.len() < SHARERS_MAX && users.iter().all(|user| user != entry.sip);
@@ -125,7 +127,9 @@ mod tests {
     /// Runs through the states of one call, each for ten seconds, and returns its text, and the other party's
     /// number and name.
     fn recorded(records: CallRecords, states: &[Call]) -> (String, [String; 2]) {
-        let (mut calls, mut log, mut now) = (Calls::default(), Sightings::default(), Moment(0));
+        let mut calls = Calls::default();
+        let mut log = Sightings::default();
+        let mut now = Moment(0);
         let mut update = |calls: &Calls, now: Moment| log.update(calls, &BTreeMap::new(), [ALICE, "5101"], now);
         for state in states {
             calls.0.insert("7".to_owned(), state.clone());

@@ -53,7 +53,8 @@ fn key_of(name: &str) -> u64 {
 impl Guesses {
     /// Checks the password of an account of the gateway. `account`: `None` if the typed `name` has none.
     pub async fn check_local(&self, by: Guesser, name: &str, account: Option<&Account>, password: String) -> Verdict {
-        let (key, hash) = (key_of(name), account.map(|account| account.password.clone()));
+        let key = key_of(name);
+        let hash = account.map(|account| account.password.clone());
         let verdict = self.passwords.check(|| self.count(by, key), password, hash).await;
         if verdict == Verdict::Granted {
             self.refund(by, key);

@@ -62,7 +62,7 @@ struct Digest {
 }
 
 impl Digest {
-    fn of(session: &SessionView) -> Self {
+    fn from_session(session: &SessionView) -> Self {
         let digest = |what: &dyn Fn(&mut DefaultHasher)| {
             let mut hasher = DefaultHasher::new();
             what(&mut hasher);
@@ -147,7 +147,8 @@ impl Reporter {
                     // A node that has started, or has changed its mode, has other records now.
                     let backend = self.slot.backend();
                     if !watched_backend.ptr_eq(&Arc::downgrade(&backend)) {
-                        (watched_backend, watch) = (Arc::downgrade(&backend), backend.watch());
+                        watched_backend = Arc::downgrade(&backend);
+                        watch = backend.watch();
                         self.changed.note(Watched::Notice(Notice::Replaced));
                     }
                     if self.journal.is_read() {
@@ -177,7 +178,7 @@ impl Reporter {
             if self.last_reported.sessions.len() >= CACHED_MAX {
                 self.last_reported.sessions.clear();
             }
-            let now = Digest::of(&session);
+            let now = Digest::from_session(&session);
             match self.last_reported.sessions.insert(id.clone(), now) {
                 Some(was) if was == now => {}
                 Some(was) if was.rest == now.rest => {
@@ -261,7 +262,9 @@ impl Reporter {
             self.publish(Event::Node(now));
         }
         let Some(service) = service else { return };
-        let (sessions, calls, flows) = (service.sessions, service.calls, service.flows);
+        let sessions = service.sessions;
+        let calls = service.calls;
+        let flows = service.flows;
         let load = Event::Load { node: node.name.clone(), sessions, calls, flows };
         let reported = self.last_reported.loads.get(&node.name);
         if reported.is_none_or(|(reported, at)| *reported != load && at.elapsed() >= LOAD_EVERY) {

@@ -256,37 +256,37 @@ pub(crate) const LIST: &[Metric] = &[
         name: "lyncpin_cluster_leader",
         kind: Gauge,
         help: "1 if this machine is the leader.",
-        samples: |scrape| of_voter(scrape, |voter| u64::from(voter.leader == Some(voter.id))),
+        samples: |scrape| voter_samples(scrape, |voter| u64::from(voter.leader == Some(voter.id))),
     },
     Metric {
         name: "lyncpin_cluster_may_act",
         kind: Gauge,
         help: "1 if this machine has a quorum.",
-        samples: |scrape| of_voter(scrape, |voter| u64::from(voter.may_act)),
+        samples: |scrape| voter_samples(scrape, |voter| u64::from(voter.may_act)),
     },
     Metric {
         name: "lyncpin_cluster_applied_index",
         kind: Gauge,
         help: "The last entry of the log that was applied.",
-        samples: |scrape| of_voter(scrape, |voter| voter.applied.unwrap_or_default()),
+        samples: |scrape| voter_samples(scrape, |voter| voter.applied.unwrap_or_default()),
     },
     Metric {
         name: "lyncpin_store_bytes",
         kind: Gauge,
         help: "Size of the store on disk.",
-        samples: |scrape| of_voter(scrape, |voter| voter.disk_bytes),
+        samples: |scrape| voter_samples(scrape, |voter| voter.disk_bytes),
     },
     Metric {
         name: "lyncpin_store_log_bytes",
         kind: Gauge,
         help: "Size of the Raft log in the store.",
-        samples: |scrape| of_voter(scrape, |voter| voter.log_bytes),
+        samples: |scrape| voter_samples(scrape, |voter| voter.log_bytes),
     },
     Metric {
         name: "lyncpin_store_records",
         kind: Gauge,
         help: "Records in the store.",
-        samples: |scrape| of_voter(scrape, |voter| voter.records as u64),
+        samples: |scrape| voter_samples(scrape, |voter| voter.records as u64),
     },
     Metric {
         name: "lyncpin_cluster_voters",
@@ -341,7 +341,7 @@ pub(crate) fn service_sample(scrape: &Scrape, value: impl Fn(&ServiceView) -> u6
     scrape.node.service.iter().map(|service| Sample::new(value(service))).collect()
 }
 
-fn of_voter(scrape: &Scrape, value: impl Fn(&VoterView) -> u64) -> Vec<Sample> {
+fn voter_samples(scrape: &Scrape, value: impl Fn(&VoterView) -> u64) -> Vec<Sample> {
     scrape.node.voter.iter().map(|voter| Sample::new(value(voter))).collect()
 }
 

@@ -82,9 +82,10 @@ impl Scrape {
             for Sample { labels, value } in samples {
                 let labels: Vec<String> =
                     labels.iter().map(|(label, text)| format!("{label}=\"{}\"", escaped(text))).collect();
-                let _ = match labels.is_empty() {
-                    true => writeln!(page, "{name} {value}"),
-                    false => writeln!(page, "{name}{{{}}} {value}", labels.join(",")),
+                let _ = if labels.is_empty() {
+                    writeln!(page, "{name} {value}")
+                } else {
+                    writeln!(page, "{name}{{{}}} {value}", labels.join(","))
                 };
             }
         }
@@ -123,7 +124,8 @@ mod tests {
 
     fn alone(service: Option<ServiceView>) -> Scrape {
         let node = NodeView { name: "node1".into(), version: "0.1.0".into(), service, ..NodeView::default() };
-        let (counters, figures) = (Vec::new(), Figures::default());
+        let counters = Vec::new();
+        let figures = Figures::default();
         Scrape { node, cluster: None, links: Vec::new(), backend: None, counters, figures, is_ready: true }
     }
 

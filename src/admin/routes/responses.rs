@@ -35,18 +35,18 @@ impl IntoResponses for Failed {
     }
 }
 
-pub(super) fn of_guard() -> Responses {
+pub(super) fn guard_refusals() -> Responses {
     references(&[("401", "Unknown"), ("403", "Forbidden"), ("429", "LockedOut")])
 }
 
-pub(super) fn of_phone_guard() -> Responses {
+pub(super) fn phone_guard_refusals() -> Responses {
     let mut responses = references(&[("409", "Refused"), ("429", "LockedOut"), ("503", "Failed")]);
     responses.insert("401".into(), problem_response("The token is not valid, or its sign-in has ended.").into());
     responses
 }
 
 /// A query is rejected with plain text, a JSON body with a `Problem`.
-pub(super) fn of_extractors(has_query: bool, has_json: bool) -> Responses {
+pub(super) fn extractor_rejections(has_query: bool, has_json: bool) -> Responses {
     let mut responses = Responses::new();
     let mut invalid = Response::new("The request is invalid; the response names what was expected.");
     if has_query {

@@ -115,13 +115,13 @@ fn document_access(operation: &mut Operation, method: &Method, access: Access) {
     }
     let responses = match access {
         Access::Public => return,
-        Access::Role(Role::User) | Access::Token(_) => responses::of_phone_guard(),
+        Access::Role(Role::User) | Access::Token(_) => responses::phone_guard_refusals(),
         Access::SignIn | Access::Role(_) => {
             if !method.is_safe() {
                 let operator = RefOr::Ref(Ref::new("#/components/parameters/Operator"));
                 operation.parameters.get_or_insert_default().insert(0, operator);
             }
-            responses::of_guard()
+            responses::guard_refusals()
         }
     };
     add_missing(operation, responses);
@@ -140,7 +140,7 @@ fn document_invalid_requests(operation: &mut Operation) {
     let has_query = operation.parameters.iter().flatten().any(is_in_query);
     let has_json =
         matches!(&operation.request_body, Some(RefOr::T(body)) if body.content.contains_key("application/json"));
-    add_missing(operation, responses::of_extractors(has_query, has_json));
+    add_missing(operation, responses::extractor_rejections(has_query, has_json));
 }
 
 fn add_missing(operation: &mut Operation, responses: responses::Responses) {

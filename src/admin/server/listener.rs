@@ -41,14 +41,16 @@ const HEALTH_CHECKS: [&str; 2] = ["/livez", "/readyz"];
 
 /// Returns when the server is closed and its last connection has ended.
 pub(crate) async fn serve(mut listener: Listener, app: Router, connections_max: usize, closed: watch::Receiver<bool>) {
-    let (connections, streams) = (Connections::new(connections_max), StreamLimit::new(connections_max));
+    let connections = Connections::new(connections_max);
+    let streams = StreamLimit::new(connections_max);
     let mut tasks = JoinSet::new();
     loop {
         tokio::select! {
             accepted = listener.accept() => {
                 let Some(Accepted { stream, peer }) = accepted else { break };
                 let admitted = connections.admit(peer.address.ip());
-                let (app, streams) = (TowerToHyperService::new(app.clone()), streams.clone());
+                let app = TowerToHyperService::new(app.clone());
+                let streams = streams.clone();
                 let client = Arc::new(Client { app, caller: Caller(peer.address), admitted, streams });
                 tasks.spawn(client.serve(stream, closed.clone()));
             }
@@ -150,14 +152,16 @@ impl Client {
     }
 
     async fn route(&self, request: Request<Incoming>) -> Response {
-        let (connection, is_late) = (self.admitted.connection.clone(), Arc::<AtomicBool>::default());
+        let connection = self.admitted.connection.clone();
+        let is_late = Arc::<AtomicBool>::default();
         let mut request = request.map(|body| BodyTimeout::new(Body::new(body), connection, is_late.clone()));
         request.extensions_mut().insert(ConnectInfo(self.caller));
         request.extensions_mut().insert(self.streams.clone());
         let Ok(response) = self.app.call(request).await;
-        match is_late.load(Ordering::Relaxed) {
-            true => problem(StatusCode::REQUEST_TIMEOUT, "the body of the request arrived too slowly; send it again"),
-            false => response,
+        if is_late.load(Ordering::Relaxed) {
+            problem(StatusCode::REQUEST_TIMEOUT, "the body of the request arrived too slowly; send it again")
+        } else {
+            response
         }
     }
 }

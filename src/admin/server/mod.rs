@@ -94,12 +94,14 @@ impl AdminServer {
         let mut run_id = [0; 8];
         getrandom::fill(&mut run_id).map_err(|reason| StartError::Thread(io::Error::other(reason.to_string())))?;
         let journal = Arc::new(Journal::new(u64::from_le_bytes(run_id)));
-        let (slot, certificate) = (BackendSlot::new(backend), engine(config, copies, "admin")?);
+        let slot = BackendSlot::new(backend);
+        let certificate = engine(config, copies, "admin")?;
         let reporter = Reporter::new(slot.clone(), journal.clone());
         let state = Arc::new(AdminState::new(api, slot.clone(), authenticator, journal.clone(), certificate.clone()));
         let (closing, closed) = watch::channel(false);
         let (publish, receiver) = oneshot::channel();
-        let (config, troubles) = (config.clone(), alerts_of(&state));
+        let config = config.clone();
+        let troubles = alerts_of(&state);
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(StartError::Thread)?;
         let serve = move || {
             runtime.block_on(async move {
@@ -187,7 +189,7 @@ pub(crate) async fn bind(config: &Admin, certificate: Option<&Arc<KeptEngine>>) 
             spare_descriptors: SPARE_DESCRIPTORS,
             ..usual
         };
-        let engine = certificate.filter(|_| address.security.is_secure()).cloned();
+        let engine = if address.security.is_secure() { certificate.cloned() } else { None };
         let engine = engine.map(|engine| -> Arc<dyn TlsEngine> { engine });
         listeners.push(Listener::bind(options, engine).await.map_err(failed)?);
     }

@@ -10,7 +10,7 @@ use crate::plural::listed;
 pub(super) const RESTORE_QUORUM: &str = "start the missing machines, or check the network between them";
 
 pub(super) fn findings(site: Site<'_>) -> Vec<Finding> {
-    let of_machines = site.0.nodes.iter().filter_map(|node| of_machine(site, node));
+    let of_machines = site.0.nodes.iter().filter_map(|node| machine_finding(site, node));
     let found: Vec<Finding> = outage(site).into_iter().chain(of_machines).collect();
     if found.is_empty() { no_spare(site).into_iter().collect() } else { found }
 }
@@ -25,7 +25,7 @@ fn outage(site: Site<'_>) -> Option<Finding> {
     (!site.any(serves) && !site.is_single()).then(|| Finding::new(Bad, "no_service", "no node accepts users", remedy))
 }
 
-fn of_machine(site: Site<'_>, node: &SeenNode) -> Option<Finding> {
+fn machine_finding(site: Site<'_>, node: &SeenNode) -> Option<Finding> {
     let name = &node.name;
     let Some(report) = &node.says else { return Some(missing(site, node)) };
     let (kind, says, remedy) = match &report.service {
@@ -46,9 +46,10 @@ fn of_machine(site: Site<'_>, node: &SeenNode) -> Option<Finding> {
             if let Some(view) = site.0.drained.as_ref().filter(|view| view.can_be_stopped == *name) {
                 return Some(drained(site, view));
             }
-            let remedy = match service.is_draining {
-                true => "wait until it is empty, or undrain it",
-                false => "see docs/operate/runbook.md#lyncpinnotready",
+            let remedy = if service.is_draining {
+                "wait until it is empty, or undrain it"
+            } else {
+                "see docs/operate/runbook.md#lyncpinnotready"
             };
             ("not_ready", format!("{name} accepts no users: {}", listed(&service.not_ready)), remedy.to_owned())
         }

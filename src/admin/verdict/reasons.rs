@@ -51,7 +51,8 @@ pub(super) fn blame_clocks(problems: &mut [Finding]) {
     let nodes_with = |id: AlertName| -> Vec<_> {
         problems.iter().filter(|finding| finding.id == id).map(|finding| finding.node.clone()).collect()
     };
-    let (wrong_clocks, expired) = (nodes_with(AlertName::Clock), nodes_with(AlertName::CertificateExpired));
+    let wrong_clocks = nodes_with(AlertName::Clock);
+    let expired = nodes_with(AlertName::CertificateExpired);
     for finding in problems.iter_mut() {
         if finding.id == AlertName::CertificateExpired && wrong_clocks.contains(&finding.node) {
             finding.remedy.insert_str(0, "correct its clock first. If the certificate has still expired, ");

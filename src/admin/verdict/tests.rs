@@ -8,7 +8,8 @@ fn pair() -> ClusterView {
     let link_states = Some(vec![link("pbx1"), link("pbx2")]);
     let service = ServiceView { is_ready: true, sessions: 2, links: 2, links_up: 2, link_states, ..Default::default() };
     let node = |(id, role): (u64, &str)| {
-        let (name, service) = (format!("node{id}"), (role == "data").then(|| service.clone()));
+        let name = format!("node{id}");
+        let service = (role == "data").then(|| service.clone());
         let says = Some(NodeView { name: name.clone(), service, ..NodeView::default() });
         SeenNode { id, name, role: role.into(), address: String::new(), lag: Some(0), says }
     };
@@ -46,7 +47,8 @@ fn a_node_that_cannot_store_is_critical_and_no_takeover_is_claimed() {
     cluster.nodes[0].says = None;
     assert!(has_taken_over(&cluster));
     assert!(!has_taken_over(&ClusterView { leader: Some(1), ..cluster.clone() }));
-    let (what, says) = (AlertName::CannotStore.into(), "large packets are lost from node1 to node2".to_owned());
+    let what = AlertName::CannotStore.into();
+    let says = "large packets are lost from node1 to node2".to_owned();
     cluster.troubles.push(TroubleView { what, says, remedy: String::new() });
     assert!(!has_taken_over(&cluster));
     assert_eq!(problems(&cluster)[0], "CRITICAL large packets are lost from node1 to node2");
@@ -54,7 +56,10 @@ fn a_node_that_cannot_store_is_critical_and_no_takeover_is_claimed() {
 
 #[test]
 fn a_lost_phone_system_is_critical_only_if_no_node_reaches_it() {
-    let lose = |service: &mut ServiceView| (service.links_up, service.links_down) = (1, vec!["pbx2".into()]);
+    let lose = |service: &mut ServiceView| {
+        service.links_up = 1;
+        service.links_down = vec!["pbx2".into()];
+    };
     assert_eq!(problems(&pair_with(&[2], lose)), ["WARNING pbx2 is down at node2"]);
     assert_eq!(Site(&pair_with(&[2], lose)).outlook(), "After a takeover, some users could not telephone.");
     assert_eq!(problems(&pair_with(&[1, 2], lose)), ["CRITICAL pbx2 is down at node1 and node2"]);
@@ -84,7 +89,10 @@ fn a_step_that_fails_names_its_node_and_ends_the_promise() {
     );
     let standby = pair_with(&[2], |service| service.sessions = 0);
     assert_eq!(problems(&failing(standby, &[1], "calls_fail")), ["CRITICAL node1: it fails"]);
-    let out = pair_with(&[2], |service| (service.is_ready, service.not_ready) = (false, vec!["no quorum".into()]));
+    let out = pair_with(&[2], |service| {
+        service.is_ready = false;
+        service.not_ready = vec!["no quorum".into()];
+    });
     assert_eq!(problems(&failing(out, &[2], "phone_page")), ["WARNING node2 accepts no users: no quorum"]);
 }
 
@@ -117,13 +125,17 @@ fn a_single_node_is_well_and_an_incomplete_pair_is_not() {
 
 #[test]
 fn a_drained_node_may_be_stopped_only_while_the_witness_answers() {
-    let mut cluster = pair_with(&[1], |service| (service.is_ready, service.is_draining) = (false, true));
+    let mut cluster = pair_with(&[1], |service| {
+        service.is_ready = false;
+        service.is_draining = true;
+    });
     cluster.drained = Some(DrainedView { can_be_stopped: "node1".into(), served_by: "node2".into() });
     cluster.ready_for_upgrade = Readiness::of(vec!["node1: it is draining".into()]);
     assert_eq!(problems(&cluster), ["WARNING node1 can be stopped now; node2 serves its users"]);
     assert_eq!(Site(&cluster).node_to_upgrade().as_deref(), Some("node1"));
 
-    (cluster.nodes[2].says, cluster.spare_failures) = (None, 0);
+    cluster.nodes[2].says = None;
+    cluster.spare_failures = 0;
     cluster.ready_for_upgrade.reasons.push("the witness does not answer".into());
     let expected =
         ["WARNING node1 is drained, but stopping it would stop the pair", "WARNING the witness does not answer"];
@@ -187,8 +199,12 @@ fn a_machine_that_is_out_has_one_reason() {
 
 #[test]
 fn the_network_is_blamed_only_for_a_silence_without_a_reason() {
-    let mut alone = pair_with(&[1], |service| (service.is_ready, service.serves_alone) = (false, true));
-    (alone.nodes[1].says, alone.nodes[2].says) = (None, None);
+    let mut alone = pair_with(&[1], |service| {
+        service.is_ready = false;
+        service.serves_alone = true;
+    });
+    alone.nodes[1].says = None;
+    alone.nodes[2].says = None;
     let blames_network = |cluster: &ClusterView| {
         Site(cluster).verdict().problems.iter().any(|problem| problem.remedy.contains("check the network"))
     };

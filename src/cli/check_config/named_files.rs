@@ -52,7 +52,9 @@ struct Certificates<'c> {
 }
 
 fn certificates(config: &Config) -> Vec<Problem> {
-    let (sip, voter, admin) = (&config.sip.tls, &config.cluster.tls, &config.admin);
+    let sip = &config.sip.tls;
+    let voter = &config.cluster.tls;
+    let admin = &config.admin;
     let node_name = format!("node-{}.lyncpin.internal", config.node.id);
     let of_sip = Certificates {
         keys: ["sip.tls.cert", "sip.tls.key", "sip.tls.ca"],
@@ -189,7 +191,8 @@ fn pool_certificates(config: &Config) -> Vec<Problem> {
 
 /// Checks the certificates of the trunk, if it has its own.
 fn trunk_certificates(config: &Config) -> Option<Problem> {
-    let error = gateway::check_trunk_certificates(config).err().filter(|_| config.trunk.cert.is_some())?;
+    let error = gateway::check_trunk_certificates(config).err()?;
+    config.trunk.cert.as_ref()?;
     let problem = Problem::fault("certificate_unusable", "trunk.cert").allowed(chain(&error));
     Some(problem.remedy("check that cert, key and ca name PEM files that belong together"))
 }

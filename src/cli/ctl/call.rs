@@ -93,7 +93,9 @@ impl Call {
             let scheme = if address.security.is_secure() { "https" } else { "http" };
             base.get_or_insert_with(|| format!("{scheme}://{}:{}", reachable(&address.host.to_string()), address.port));
             let secret = admin.secret();
-            authority = authority.or(admin.cert.filter(|_| scheme == "https"));
+            if scheme == "https" {
+                authority = authority.or(admin.cert);
+            }
             if let (None, None, Some(secret)) = (&token, &node.token_file, secret) {
                 match token_of(&secret) {
                     Ok(found) => token = Some(found),
@@ -134,11 +136,13 @@ impl Call {
     }
 
     fn sign_in(&mut self, name: &str, password: &str) -> Result<(), Failed> {
-        (self.token, self.missing) = (None, None);
+        self.token = None;
+        self.missing = None;
         let credentials = json!({ "name": name, "password": password }).to_string();
         let SignedInView { token, .. } =
             super::read(self.send(Method::Post, "/api/v1/sign-in", credentials.as_bytes())?)?;
-        (self.token, self.is_signed_in) = (Some(token), true);
+        self.token = Some(token);
+        self.is_signed_in = true;
         Ok(())
     }
 
@@ -203,9 +207,10 @@ impl Call {
         let request = request.config().timeout_global(None).timeout_connect(Some(TIMEOUT));
         let request =
             request.timeout_send_body(Some(UPLOAD_TIMEOUT)).timeout_recv_response(Some(UPLOAD_TIMEOUT)).build();
-        let sent = match file.metadata().is_ok_and(|found| found.is_file()) {
-            true => request.send(&file),
-            false => request.send(SendBody::from_reader(&mut file)),
+        let sent = if file.metadata().is_ok_and(|found| found.is_file()) {
+            request.send(&file)
+        } else {
+            request.send(SendBody::from_reader(&mut file))
         };
         self.value(&mut sent.map_err(|error| self.unreachable(&error))?)
     }
@@ -234,15 +239,12 @@ impl Call {
             ureq::Error::Io(error) => error.to_string(),
             error => error.to_string(),
         };
-        let advice = match error.contains("certificate") {
-            true => {
-                "Name its authority with --ca, and give --admin a name from its certificate. On the node itself, \
+        let advice = if error.contains("certificate") {
+            "Name its authority with --ca, and give --admin a name from its certificate. On the node itself, \
                  it is simpler to put tcp://127.0.0.1:8480 first in [admin] listen"
-            }
-            false => {
-                "Check that it is running: systemctl status lyncpin. On a witness, the service is lyncpin-witness. If its \
+        } else {
+            "Check that it is running: systemctl status lyncpin. On a witness, the service is lyncpin-witness. If its \
                  [admin] listen is another address, use --admin"
-            }
         };
         Failed::Reason(format!("the node at {} cannot be asked: {error}. {advice}", self.base))
     }
@@ -299,9 +301,10 @@ fn token_of(secret: &SecretSource) -> Result<String, TokenError> {
         SecretSource::File(path) => path.display().to_string(),
         SecretSource::Environment(name) => name.clone(),
     };
-    match token.reveal().starts_with("$argon2") {
-        true => Err(TokenError::IsHash { location }),
-        false => Ok(token.reveal().to_owned()),
+    if token.reveal().starts_with("$argon2") {
+        Err(TokenError::IsHash { location })
+    } else {
+        Ok(token.reveal().to_owned())
     }
 }
 

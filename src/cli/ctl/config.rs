@@ -113,13 +113,15 @@ fn change_to(path: &Path, present: &SettingsView) -> Result<SettingsChange, Fail
 
 /// Waits until all running nodes use a version, and the settings are as wanted. Returns the state of the nodes in words.
 fn until_in_use(call: &Call, version: u64, is_wanted: impl Fn(&SettingsView) -> bool) -> Result<String, Failed> {
-    let (started_at, mut all_answered_at) = (Instant::now(), Instant::now());
+    let started_at = Instant::now();
+    let mut all_answered_at = Instant::now();
     let mut failure = None;
     while started_at.elapsed() < ROLLOUT_TIMEOUT {
         sleep(POLL_INTERVAL);
         // Err: the node is replacing its gateway.
         let (Ok(view), Ok(all)) = (call.get(SETTINGS), call.get(VERSIONS)) else { continue };
-        let (view, all): (SettingsView, Vec<SettingsVersionView>) = (read(view)?, read(all)?);
+        let view: SettingsView = read(view)?;
+        let all: Vec<SettingsVersionView> = read(all)?;
         if let Some(rollback) = all.iter().find(|later| later.version > version && later.is_rollback) {
             return Err(Failed::Reason(format!("{} {}", rollback.author, rollback.comment)));
         }
@@ -172,20 +174,25 @@ fn differences(view: &SettingsView, as_json: bool, out: &mut impl Write) -> Resu
     let all = view.differences.iter();
     let rows: Vec<_> =
         all.map(|one| vec![one.key.clone(), cell(&one.here), one.node.clone(), cell(&one.there)]).collect();
-    match rows.is_empty() {
-        _ if as_json => print_json(out, &json!(view.differences))?,
-        true => writeln!(out, "all nodes use the same settings")?,
-        false => table(out, &["KEY", "HERE", "NODE", "THERE"], &rows)?,
+    if as_json {
+        print_json(out, &json!(view.differences))?;
+    } else if rows.is_empty() {
+        writeln!(out, "all nodes use the same settings")?;
+    } else {
+        table(out, &["KEY", "HERE", "NODE", "THERE"], &rows)?;
     }
     if rows.is_empty() { Ok(()) } else { Err(Failed::Reported) }
 }
 
 fn print_changes(view: &SettingsChangedView, as_json: bool, out: &mut impl Write) -> Result<(), Failed> {
     let rows: Vec<_> = view.changes.iter().map(|one| vec![one.key.clone(), cell(&one.from), cell(&one.to)]).collect();
-    match rows.is_empty() {
-        _ if as_json => return print_json(out, &json!(view)),
-        true => writeln!(out, "no key changes")?,
-        false => table(out, &["KEY", "BEFORE", "AFTER"], &rows)?,
+    if as_json {
+        return print_json(out, &json!(view));
+    }
+    if rows.is_empty() {
+        writeln!(out, "no key changes")?;
+    } else {
+        table(out, &["KEY", "BEFORE", "AFTER"], &rows)?;
     }
     for warning in &view.problems {
         writeln!(out, "warning: {}: {}\n  -> {}", warning.key, warning.allowed, warning.remedy)?;

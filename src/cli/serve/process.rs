@@ -48,7 +48,9 @@ enum End {
 impl Process {
     /// Serves until a signal arrives or a part fails. `Err`: a gateway does not start.
     pub async fn run(mut self, on_first_start: impl FnOnce(&Gateway)) -> Result<ExitCode, Box<dyn Error>> {
-        let (mut on_first_start, mut trial, mut is_drained) = (Some(on_first_start), None, false);
+        let mut on_first_start = Some(on_first_start);
+        let mut trial = None;
+        let mut is_drained = false;
         loop {
             let one_gateway = async {
                 let Some(mut gateway) = self.start(trial.take()).await? else { return Ok(End::StartAgain) };
@@ -110,7 +112,9 @@ impl Process {
     }
 
     async fn serve(&mut self, gateway: &mut Gateway) -> End {
-        let (backend, node, settings) = (gateway.backend(), gateway.node().clone(), self.membership.settings.clone());
+        let backend = gateway.backend();
+        let node = gateway.node().clone();
+        let settings = self.membership.settings.clone();
         if node.serves_alone {
             notify::status("no quorum: serves alone");
         }

@@ -76,7 +76,8 @@ impl Init {
             without_quorum: WithoutQuorum::ServeAlone.keyword().to_owned(),
             trusted_peers: networks.iter().map(ToString::to_string).collect(),
         };
-        let (authority, credentials) = (Authority::create(&shared.cluster, AUTHORITY_DAYS)?, &installation.credentials);
+        let authority = Authority::create(&shared.cluster, AUTHORITY_DAYS)?;
+        let credentials = &installation.credentials;
         installation.begin(&authority.certificate, Some(&authority.key))?;
         let certificate = credentials.certify_voter(1, &credentials.create_key()?.public_key_pem())?;
         credentials.folder.write(PairFile::VoterCertificate, &certificate)?;

@@ -110,8 +110,10 @@ impl Demo {
     /// Writes contacts and secrets. Returns the part of each node's configuration that follows `[users]`.
     pub fn settings(&self, folder: &Path) -> io::Result<[String; 2]> {
         fs::write(folder.join("contacts.csv"), crm::contacts_csv())?;
-        let (crm, [one, two]) = (self.crm, self.phone_pages);
-        let (webhooks, teams) = (self.receiver.settings(folder)?, self.teams.settings(folder)?);
+        let crm = self.crm;
+        let [one, two] = self.phone_pages;
+        let webhooks = self.receiver.settings(folder)?;
+        let teams = self.teams.settings(folder)?;
         Ok(self.phone_pages.map(|local| {
             format!(
                 r#"contacts_file = "contacts.csv"
@@ -130,7 +132,8 @@ list = "full"
 
     /// Returns when both nodes accept the accounts. Restarts parts that end meanwhile.
     pub async fn add_accounts(&self, pair: &Pair) -> io::Result<()> {
-        let (started_at, nodes) = (Instant::now(), self.admin_pages);
+        let started_at = Instant::now();
+        let nodes = self.admin_pages;
         loop {
             match tokio::task::spawn_blocking(move || store_accounts(nodes)).await? {
                 Ok(()) => return Ok(()),
@@ -147,8 +150,11 @@ list = "full"
 
     /// Prints the pages with their sign-ins, and how to try a failure. The admin page is that of node 2, which stays up.
     pub fn print_invitation(&self, node1_pid: u32, out: &mut dyn Write) -> io::Result<()> {
-        let ([_, admin], [phone, _]) = (self.admin_pages, self.phone_pages);
-        let (crm, receiver, teams) = (self.crm, self.receiver.address(), self.teams.address());
+        let [_, admin] = self.admin_pages;
+        let [phone, _] = self.phone_pages;
+        let crm = self.crm;
+        let receiver = self.receiver.address();
+        let teams = self.teams.address();
         writeln!(
             out,
             "\
@@ -170,7 +176,8 @@ A call to Dave fails, and the page shows why. Bob can sign in, too, as bob.
 
     /// Sets the phones of [`PEOPLE`] up. Alice's first calls continue in the background.
     pub async fn begin(&self) -> io::Result<()> {
-        let (alice, dave) = (self.lync_users.end, self.lync_users.end + PEOPLE.len() - 1);
+        let alice = self.lync_users.end;
+        let dave = self.lync_users.end + PEOPLE.len() - 1;
         tokio::spawn(first_calls::make(alice.to_string(), self.pbx.clone(), self.receiver.clone()));
         self.pbx.ask(&Request::Dnd { device: dave.to_string(), on: true }).await.map(drop)
     }
@@ -194,7 +201,8 @@ A call to Dave fails, and the page shows why. Bob can sign in, too, as bob.
 fn store_accounts(nodes: [SocketAddr; 2]) -> Result<(), Failed> {
     let client = |address| Call::of(&NodeOptions { admin: Some(format!("http://{address}")), ..Default::default() });
     let listed = |node: &Call| read::<Vec<AccountView>>(node.get(ACCOUNTS_PATH)?);
-    let (first, second) = (client(nodes[0])?, client(nodes[1])?);
+    let first = client(nodes[0])?;
+    let second = client(nodes[1])?;
     let people = PEOPLE.iter().filter(|person| person.has_account);
     let mut accounts = vec![("admin", Role::Administrator, String::new())];
     accounts.extend(people.map(|person| (person.login, Role::User, person.sip_address())));
@@ -209,8 +217,9 @@ fn store_accounts(nodes: [SocketAddr; 2]) -> Result<(), Failed> {
         }
     }
     let replicated = listed(&second)?;
-    match accounts.iter().all(|(name, ..)| replicated.iter().any(|account| account.name == *name)) {
-        true => Ok(()),
-        false => Err(Failed::Reason("node2 has not received them".to_owned())),
+    if accounts.iter().all(|(name, ..)| replicated.iter().any(|account| account.name == *name)) {
+        Ok(())
+    } else {
+        Err(Failed::Reason("node2 has not received them".to_owned()))
     }
 }

@@ -65,17 +65,18 @@ pub struct Site {
 impl Site {
     pub async fn start(options: &Up, out: &mut Screen<'_>) -> io::Result<Self> {
         let folder = RunFolder::create(options.dir.as_deref())?;
-        let (links, addresses, users) = (links(options.icws)?, addresses(options.page_port)?, options.users as usize);
+        let links = links(options.icws)?;
+        let addresses = addresses(options.page_port)?;
+        let users = options.users as usize;
         let pbx_control = PbxControl::at(free_address()?);
-        let demo = match addresses.admin.filter(|_| !options.is_trial()) {
-            Some([one, two, _]) => Some(Demo::start(FIRST..FIRST + users, [one, two], pbx_control.clone()).await?),
-            None => None,
+        let demo = match addresses.admin {
+            Some([one, two, _]) if !options.is_trial() => {
+                Some(Demo::start(FIRST..FIRST + users, [one, two], pbx_control.clone()).await?)
+            }
+            _ => None,
         };
         let phones = users + demo.as_ref().map_or(0, |_| Demo::PHONES);
-        let mut cti = match options.icws {
-            true => contact_centre(&folder, phones, links[0])?,
-            false => csta_links(&links, ""),
-        };
+        let mut cti = if options.icws { contact_centre(&folder, phones, links[0])? } else { csta_links(&links, "") };
         let pool = if options.presence { Some(lync_pool(users).await?) } else { None };
         for address in pool.iter().flat_map(PoolLab::addresses) {
             cti += &format!(
@@ -118,15 +119,17 @@ impl Site {
         phones: usize,
         out: &mut Screen<'_>,
     ) -> io::Result<()> {
-        let (users, [one, two]) = (self.users_count, self.pair.addresses.sip);
+        let users = self.users_count;
+        let [one, two] = self.pair.addresses.sip;
         let mut balancer = format!("lab balancer --listen {} --node {one} --node {two}", self.front);
         if options.drill {
             // The drill needs one node that serves all users.
             balancer += " --first-that-is-well";
         }
-        let serves = match options.icws {
-            true => format!("--listen 127.0.0.1:0 --icws {} --icws {}", links[0], links[1]),
-            false => format!("--listen {} --listen {}", links[0], links[1]),
+        let serves = if options.icws {
+            format!("--listen 127.0.0.1:0 --icws {} --icws {}", links[0], links[1])
+        } else {
+            format!("--listen {} --listen {}", links[0], links[1])
         };
         let control = self.pbx_control.address();
         let pbx = format!("lab pbx {serves} --control {control} --first-extension {FIRST} --phones {phones}");
@@ -260,7 +263,8 @@ impl Site {
     /// How many users colleagues see in a call.
     fn shown_by_lync(&self) -> String {
         let Some(pool) = &self.pool else { return String::new() };
-        let (mut in_calls, mut available) = (0, 0);
+        let mut in_calls = 0;
+        let mut available = 0;
         for extension in FIRST..FIRST + self.users_count {
             let seen = pool.seen(&account(extension).user);
             in_calls += usize::from(seen.token == CALL_TOKEN);

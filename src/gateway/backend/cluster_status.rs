@@ -99,7 +99,8 @@ pub(super) async fn cluster_view(pair: &ClusterNode, local_view: NodeView) -> Cl
 fn drained(nodes: &[SeenNode]) -> Option<DrainedView> {
     let is_empty = |service: &ServiceView| service.is_draining && service.sessions == 0 && !service.is_stopping;
     let of = |is_so: &dyn Fn(&ServiceView) -> bool| nodes.iter().find(|node| service(node).is_some_and(is_so));
-    let (empty, serving) = (of(&is_empty)?, of(&|service| service.is_ready && !service.is_stopping)?);
+    let empty = of(&is_empty)?;
+    let serving = of(&|service| service.is_ready && !service.is_stopping)?;
     Some(DrainedView { can_be_stopped: empty.name.clone(), served_by: serving.name.clone() })
 }
 
@@ -343,7 +344,8 @@ impl NodeBackend {
             && local.is_none_or(|at| newest.at_ms > at)
         {
             let TakeoverView { at_ms, is_planned, from, to, moved, stayed, gap_ms } = newest.clone();
-            let (at, gap) = (Moment(at_ms), Duration::from_millis(gap_ms));
+            let at = Moment(at_ms);
+            let gap = Duration::from_millis(gap_ms);
             self.node.last_takeover.was(Takeover { at, is_planned, from, to, moved, stayed, gap });
         }
     }

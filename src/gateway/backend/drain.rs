@@ -94,7 +94,9 @@ impl NodeBackend {
                 let done = self.drain(is_wanted).await?;
                 self.drain_state.set_ended(None);
                 if self.node.pair.is_some() && !self.drain_state.is_watched.swap(true, Ordering::Relaxed) {
-                    let (node, drain_state, name) = (self.node.clone(), self.drain_state.clone(), self.name.clone());
+                    let node = self.node.clone();
+                    let drain_state = self.drain_state.clone();
+                    let name = self.name.clone();
                     tokio::spawn(async move {
                         let watching = || undrain_if_alone(node.clone(), drain_state.clone(), name.clone());
                         while has_panicked("watch over a drained node", watching()).await {
@@ -140,7 +142,8 @@ impl NodeBackend {
     /// Returns the node that can take this one's users. Waits if a node may be ready soon: without a switchover,
     /// the users of a stopped node have no service until its failure is detected.
     async fn successor(&self, pair: &ClusterNode) -> Result<String, NotDone> {
-        let (started_at, is_stopping) = (Instant::now(), self.drain_state.is_stopping());
+        let started_at = Instant::now();
+        let is_stopping = self.drain_state.is_stopping();
         loop {
             let cluster = cluster_view(pair, self.node()).await;
             match successor(&cluster, &self.name) {
@@ -184,7 +187,9 @@ impl NodeBackend {
                 tokio::time::sleep(ROUND_INTERVAL).await;
             }
         }
-        if let Some(trunk) = self.features.trunk.as_ref().filter(|_| is_wanted()) {
+        if let Some(trunk) = &self.features.trunk
+            && is_wanted()
+        {
             all.stayed += trunk.hand_over(successor).await;
         }
         if is_wanted() {
@@ -203,7 +208,8 @@ impl NodeBackend {
                 counted(moved, "session")
             )))
         };
-        let (node, name) = (&self.node, &self.name);
+        let node = &self.node;
+        let name = &self.name;
         let Some(pair) = &node.pair else {
             takes_users(node, false);
             return Ok(Done::new(format!(
@@ -240,7 +246,8 @@ fn summary(done: String, all: HandedOver) -> Done {
 /// Watches a drained node until its drain ends. Ends the drain if no other node serves, or if only this one
 /// reaches a phone system.
 async fn undrain_if_alone(node: Arc<Node>, drain_state: Arc<DrainState>, name: String) {
-    let (Some(pair), started_at) = (node.pair.clone(), Instant::now()) else { return };
+    let Some(pair) = node.pair.clone() else { return };
+    let started_at = Instant::now();
     let mut alone_since = None;
     loop {
         tokio::time::sleep(POLL_INTERVAL).await;
@@ -345,7 +352,10 @@ mod tests {
             change(&mut service);
             Some(service)
         };
-        let stopping = is(|service| (service.is_stopping, service.is_draining) = (true, true));
+        let stopping = is(|service| {
+            service.is_stopping = true;
+            service.is_draining = true;
+        });
         assert_eq!(now(true, stopping), ("node1 is being stopped".into(), Duration::ZERO));
         assert_eq!(now(false, None), ("node1 does not answer".into(), Duration::ZERO));
         assert_eq!(

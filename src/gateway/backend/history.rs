@@ -50,7 +50,8 @@ pub(super) async fn history(
     };
     let here = async {
         let (name, node) = this_node?;
-        let (node, query) = (node.clone(), query.clone());
+        let node = node.clone();
+        let query = query.clone();
         let selected = tokio::task::spawn_blocking(move || node.history.select(&query)).await;
         let selected = selected.unwrap_or_else(|error| Err(error.to_string()));
         Some((name.to_owned(), selected.map_err(|error| RequestError::Failed(error.into()))))

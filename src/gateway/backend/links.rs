@@ -58,7 +58,8 @@ impl NodeBackend {
     }
 
     async fn link_view(&self, link: &LinkEntry) -> LinkView {
-        let (name, system) = (link.name.clone(), link.system.clone());
+        let name = link.name.clone();
+        let system = link.system.clone();
         let Some(status) = status_of(link).await else {
             let (state, error) = match self.alerts.link_error(&name) {
                 Some(reason) => ("down", format!("its password cannot be read: {reason}")),

@@ -140,9 +140,10 @@ impl NodeBackend {
         if refusals.is_empty() {
             return refusals;
         }
-        let (entries, users): (Arc<NearestEntries>, Arc<UserList>) =
-            (self.nearest.clone(), self.features.users.list.clone());
-        let (mut filled, page) = (refusals.clone(), self.features.phone_page.phones.clone());
+        let entries: Arc<NearestEntries> = self.nearest.clone();
+        let users: Arc<UserList> = self.features.users.list.clone();
+        let mut filled = refusals.clone();
+        let page = self.features.phone_page.phones.clone();
         let filling = tokio::task::spawn_blocking(move || {
             entries.fill(&users, &mut filled);
             if let Some(page) = page {
@@ -165,7 +166,9 @@ mod tests {
     use crate::users::files::{Appearance, FileUsers};
 
     fn refusal(user: String, line: &str) -> RefusalView {
-        let (node, client, reason) = ("node1".into(), String::new(), "line_unknown".into());
+        let node = "node1".into();
+        let client = String::new();
+        let reason = "line_unknown".into();
         let remedy = "give the line to a user here".into();
         RefusalView { at_ms: 1, node, user, line: line.into(), reason, remedy, client, ..RefusalView::default() }
     }

@@ -1,4 +1,4 @@
-//! Words the problems of machines that were reverted or replaced.
+//! Describes the problems of machines that were reverted or replaced.
 
 use crate::admin::{Revert, TroubleView};
 use crate::store::cluster_node::ClusterNode;

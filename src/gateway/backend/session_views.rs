@@ -21,7 +21,9 @@ impl NodeBackend {
     pub(super) fn refused_phones(&self) -> RefusedPhonesView {
         let all = self.node.refused_phones.all();
         let book = self.features.users.list.phone_book_at_hand();
-        let name_of = |user: &str| book.name_of(user).filter(|_| is_generated(user)).unwrap_or(user).to_owned();
+        let name_of = |user: &str| {
+            if is_generated(user) { book.name_of(user).unwrap_or(user).to_owned() } else { user.to_owned() }
+        };
         let named = all.iter().take(NAMED_MAX).map(|phone| RefusedPhoneView {
             user: name_of(&phone.user),
             link: phone.link.clone(),
@@ -37,7 +39,8 @@ impl NodeBackend {
         max: usize,
     ) -> (Vec<SessionView>, usize) {
         let like = like.to_ascii_lowercase();
-        let (records, book) = (&self.node.records, self.features.users.list.phone_book_at_hand());
+        let records = &self.node.records;
+        let book = self.features.users.list.phone_book_at_hand();
         let place = |summary: &Loaded<SessionSummary>| {
             order.map(|order| order.place(self.session_key(summary, order.column, &book)))
         };

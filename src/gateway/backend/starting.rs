@@ -87,9 +87,10 @@ fn waits_for(missing_ids: &[u32], voters: usize) -> String {
         [one] => format!("voter {one} does not answer"),
         [most @ .., last] => format!("voters {} and {last} do not answer", most.join(", ")),
     };
-    match (voters - missing_ids.len()) > voters / 2 {
-        true => format!("starting: {missing}, and the first start of a pair needs all of them"),
-        false => format!("starting: waits for a quorum; {missing}"),
+    if (voters - missing_ids.len()) > voters / 2 {
+        format!("starting: {missing}, and the first start of a pair needs all of them")
+    } else {
+        format!("starting: waits for a quorum; {missing}")
     }
 }
 

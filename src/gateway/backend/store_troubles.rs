@@ -1,4 +1,4 @@
-//! Words the reasons why a machine cannot store.
+//! Describes the reasons why a machine cannot store.
 
 use std::io::ErrorKind;
 use std::path::Path;

@@ -73,7 +73,8 @@ struct Pair {
 
 impl Pair {
     async fn new() -> Self {
-        let (store, cluster) = (Arc::new(MemoryStore::new()), Arc::<Cluster>::default());
+        let store = Arc::new(MemoryStore::new());
+        let cluster = Arc::<Cluster>::default();
         let records = Records::join(store.clone(), "node1").await.unwrap();
         let rules = Arc::new(rules(&Config::default(), Arc::default(), Default::default(), 5060));
         let links = Links::new([("cm1".to_owned(), None)]).unwrap();
@@ -120,7 +121,8 @@ async fn a_node_without_a_lease_still_answers_health_checks() {
 
 #[tokio::test(start_paused = true)]
 async fn a_link_without_a_lease_sends_its_heartbeats_only_if_no_command_may_be_queued() {
-    let (pair, queued) = (Pair::new().await, QueuedCommands::default());
+    let pair = Pair::new().await;
+    let queued = QueuedCommands::default();
     let (near, _pbx) = Stream::memory(64);
     let mut near = near.behind(queued.gate(pair.node.gate()));
     pair.expire();

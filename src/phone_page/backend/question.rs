@@ -46,7 +46,8 @@ impl Handler<FromLink> for Question {
         match message {
             FromLink::Up { .. } => {
                 let service = self.service.clone();
-                let (session, deadline_ms) = (self.id.clone(), ANSWER_TIMEOUT.as_millis() as u64);
+                let session = self.id.clone();
+                let deadline_ms = ANSWER_TIMEOUT.as_millis() as u64;
                 // Err: the link's mailbox is full, and the question times out.
                 let _ = self.link_handle.invoke.try_send(Invoke { session, ask: ServiceId(0), service, deadline_ms });
                 let _ = self.link_handle.recovered.try_send(Recovered { session: self.id.clone() });

@@ -22,7 +22,7 @@ pub(super) enum Bearer {
 
 impl Bearer {
     /// The sender as the request claims it. [`Self::refusal`] checks the claim.
-    pub fn of(headers: &HeaderMap) -> Option<Self> {
+    pub fn from_headers(headers: &HeaderMap) -> Option<Self> {
         let token = headers.get(header::AUTHORIZATION)?.to_str().ok()?.strip_prefix("Bearer ")?;
         let id = hashed_token(token);
         Some(match user_of(PERSONAL_PREFIX, token) {
@@ -56,9 +56,13 @@ impl Bearer {
         let scope = match self {
             Self::SignIn(owner) => return Ok((!state.is_valid(owner)?).then_some(PhoneProblem::SignedOut)),
             Self::Personal { user, id } => {
-                let (phone, book) = (backend.load(user)?, node.accounts()?.load()?);
+                let phone = backend.load(user)?;
+                let book = node.accounts()?.load()?;
                 let token = phone.tokens.find(id).filter(|token| may_use(backend, &book, user, &phone, token));
-                token.filter(|_| backend.has_phone(user)).map(|token| token.scope)
+                match token {
+                    Some(token) if backend.has_phone(user) => Some(token.scope),
+                    _ => None,
+                }
             }
             Self::Site { id } => backend.site_tokens()?.find(id).map(|token| token.scope),
         };

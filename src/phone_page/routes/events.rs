@@ -70,7 +70,8 @@ impl Following {
         };
         self.polled = Some(Instant::now());
         let deadline = Some(NodeTime { at: time.at.after_ms(POLL_TIMEOUT_MS), ..time });
-        let (node, user) = (self.state.backend(), self.owner.user.clone());
+        let node = self.state.backend();
+        let user = self.owner.user.clone();
         // Err: the next poll reads them.
         tokio::spawn(async move { node.phone()?.order(user, PhoneOrder { action, id: None, deadline }).await });
     }
@@ -142,7 +143,8 @@ async fn events(
         Ok(phone) => phone,
         Err(error) => return answer(Err(error)),
     };
-    let people = state.backend().phone().ok().filter(|_| wanted.people).map(|backend| backend.people(&owner.user));
+    let people =
+        if wanted.people { state.backend().phone().ok().map(|backend| backend.people(&owner.user)) } else { None };
     let following = Following { state, owner, phone, silence: None, people, polled: None };
     event_stream(Body::from_stream(unfold(following, Following::next)), open)
 }

@@ -37,9 +37,10 @@ pub(super) async fn guard(
         if let Some(refused) = too_fast(&state.rate_limit, from.ip()) {
             return refused;
         }
-        return match request.headers().contains_key(OPERATOR_HEADER) {
-            true => next.run(request).await,
-            false => problem(StatusCode::FORBIDDEN, format!("signing in requires the header {OPERATOR_HEADER}")),
+        return if request.headers().contains_key(OPERATOR_HEADER) {
+            next.run(request).await
+        } else {
+            problem(StatusCode::FORBIDDEN, format!("signing in requires the header {OPERATOR_HEADER}"))
         };
     }
     let bearer = match identify(&state, request.headers(), access) {
@@ -58,7 +59,7 @@ pub(super) async fn guard(
 
 /// Err: the answer to a request that is not let in.
 fn identify(state: &PhoneState, headers: &HeaderMap, access: Option<Access>) -> Result<Bearer, Box<Response>> {
-    let Some(bearer) = Bearer::of(headers) else {
+    let Some(bearer) = Bearer::from_headers(headers) else {
         return Err(Box::new(phone_problem(StatusCode::UNAUTHORIZED, PhoneProblem::SignedOut)));
     };
     let scope = if let Some(Access::Token(scope)) = access { Some(scope) } else { None };

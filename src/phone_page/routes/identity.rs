@@ -43,14 +43,16 @@ impl PhoneState {
     /// Whether this person is still signed in and has a phone. Err: the node cannot check it now.
     pub(super) fn is_valid(&self, owner: &Owner) -> Result<bool, NotDone> {
         let node = self.backend();
-        let (backend, now_ms) = (node.phone()?, now_ms());
+        let backend = node.phone()?;
+        let now_ms = now_ms();
         let phone = backend.load(&owner.user)?;
         let Some(sign_in) = phone.sign_in(&owner.sign_in, now_ms) else { return Ok(false) };
         if !may_control(backend, &*node.accounts()?.load()?, &owner.user, &phone, sign_in) {
             return Ok(false);
         }
         if sign_in.is_use_due(now_ms) {
-            let (backend, Owner { user, sign_in }) = (self.backend(), owner.clone());
+            let backend = self.backend();
+            let Owner { user, sign_in } = owner.clone();
             // Err: there is no quorum. The next request tries again.
             tokio::spawn(async move {
                 backend.phone()?.change(user, Box::new(move |phone| phone.use_sign_in(&sign_in, now_ms))).await
@@ -67,7 +69,8 @@ mod tests {
     #[test]
     fn a_token_names_its_user_and_is_random() {
         let user = "sip:zoë@contoso.com";
-        let ((one, id), (other, _)) = (new_token(user).unwrap(), new_token(user).unwrap());
+        let (one, id) = new_token(user).unwrap();
+        let (other, _) = new_token(user).unwrap();
         assert_eq!(user_of(&one).as_deref(), Some(user));
         assert!(one != other && id == hashed_token(&one));
         for wrong in ["", "lyncpin-phone-", "lyncpin-phone-!.x", "lyncpin-sign-in-x"] {

@@ -70,7 +70,9 @@ async fn store(state: &PhoneState, owner: &Owner, checked: Account, hash: String
     let node = state.backend();
     let next = local_account(&Account { password: hash.clone(), ..checked.clone() });
     let announce = {
-        let (id, present, next) = (owner.sign_in.clone(), local_account(&checked), next.clone());
+        let id = owner.sign_in.clone();
+        let present = local_account(&checked);
+        let next = next.clone();
         move |phone: &mut PersonalPhone| {
             phone.change_sign_in(&id, |stored| stored.next_account = Some(next.clone()));
             phone.tokens.announce_password(&present, &next);
@@ -85,7 +87,10 @@ async fn store(state: &PhoneState, owner: &Owner, checked: Account, hash: String
 
     let id = owner.sign_in.clone();
     let settle = move |phone: &mut PersonalPhone| {
-        phone.change_sign_in(&id, |stored| (stored.account, stored.next_account) = (next.clone(), None));
+        phone.change_sign_in(&id, |stored| {
+            stored.account = next.clone();
+            stored.next_account = None;
+        });
     };
     // Err: the password has changed all the same. Only a node of an older version asks for it again.
     let _ = state.change(owner.user.clone(), Box::new(settle)).await;

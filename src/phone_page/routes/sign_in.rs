@@ -65,8 +65,10 @@ enum Checked {
 impl PhoneState {
     /// An account of the gateway comes before a domain account of the same name.
     async fn check(self: Arc<Self>, from: IpAddr, typed: String, password: String) -> Result<Checked, PhoneError> {
-        let (node, by) = (self.backend(), Guesser { from, page: Page::Phone });
-        let (backend, book) = (node.phone()?, node.accounts()?.load()?);
+        let node = self.backend();
+        let by = Guesser { from, page: Page::Phone };
+        let backend = node.phone()?;
+        let book = node.accounts()?.load()?;
         // A name that no account can have is an unknown one. The passwords of administrators who name no user cannot
         // be guessed from here.
         let account = account_name(&typed).ok().and_then(|name| book.account(&name));
@@ -106,8 +108,10 @@ impl PhoneState {
 
     /// `None`: this person has no phone.
     async fn begin(&self, verified: Verified) -> Result<Option<PhoneSignedInView>, PhoneError> {
-        let (node, Verified { user, account, password_set_ms }) = (self.backend(), verified);
-        let (backend, book) = (node.phone()?, node.accounts()?.load()?);
+        let node = self.backend();
+        let Verified { user, account, password_set_ms } = verified;
+        let backend = node.phone()?;
+        let book = node.accounts()?.load()?;
         if !backend.has_phone(&user) {
             backend.note_refusal(&user, PageRefusal::NoPhone);
             return Ok(None);

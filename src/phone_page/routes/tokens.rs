@@ -35,7 +35,8 @@ pub(super) fn declare(table: &mut RouteTable<PhoneState>) {
 async fn list(State(state): Shared, Extension(owner): Extension<Arc<Owner>>) -> Response {
     let node = state.backend();
     let tokens = node.phone().and_then(|backend| {
-        let (mut tokens, book) = (backend.load(&owner.user)?.tokens, node.accounts()?.load()?);
+        let mut tokens = backend.load(&owner.user)?.tokens;
+        let book = node.accounts()?.load()?;
         tokens.all.retain(|token| !has_ended(&book, &owner.user, token));
         Ok(tokens)
     });
@@ -56,7 +57,8 @@ async fn add(
     Extension(owner): Extension<Arc<Owner>>,
     JsonBody(new): JsonBody<NewToken>,
 ) -> Response {
-    let (name, scope) = (new.name.clone(), new.scope.name());
+    let name = new.name.clone();
+    let scope = new.scope.name();
     let issuing =
         async { api_token::issue(&*state.backend(), Some((owner.user.clone(), state.account_of(&owner)?)), new).await };
     match issuing.await {

@@ -18,9 +18,10 @@ const CONNECT_SELF: &str = "connect-src 'self'";
 
 /// Without addresses, a page sends requests only to the address that it was loaded from.
 pub(super) fn permit(app: Router, nodes: &[String]) -> Router {
-    match nodes.is_empty() {
-        true => app,
-        false => app.layer(middleware::from_fn_with_state(Arc::<str>::from(nodes.join(" ")), add_headers)),
+    if nodes.is_empty() {
+        app
+    } else {
+        app.layer(middleware::from_fn_with_state(Arc::<str>::from(nodes.join(" ")), add_headers))
     }
 }
 

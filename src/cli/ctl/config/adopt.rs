@@ -38,8 +38,8 @@ pub(super) fn run(node: &NodeOptions, call: &Call, base: u64, only: &[String]) -
         write_like(path, &copy, &original).map_err(unwritable)?;
     }
 
-    let (sections, comment) =
-        (upload::with_contents(sections, file.parent())?, format!("moved from {}", path.display()));
+    let sections = upload::with_contents(sections, file.parent())?;
+    let comment = format!("moved from {}", path.display());
     let stored =
         post(call, SETTINGS, &json!(SettingsChange { base, sections, comment, force: false, is_adoption: true }))?;
     // The node has its copy of that version before the file depends on it.

@@ -42,7 +42,8 @@ fn a_successor_without_a_quorum_for_a_moment_is_waited_for() {
     assert!(!may_have_successor_soon(&seen(node(2, "data", None, &[])), "node1", false), "it is gone");
     let mut starting = seen(node(2, "data", Some(0), &["starting"]));
     let service = starting.nodes[1].says.as_mut().and_then(|status| status.service.as_mut()).unwrap();
-    (service.is_starting, service.links_up) = (true, 0);
+    service.is_starting = true;
+    service.links_up = 0;
     assert!(may_have_successor_soon(&starting, "node1", false));
     assert_eq!(
         successor(&starting, "node1").unwrap_err().to_string(),
