@@ -94,7 +94,7 @@ scenarios! {
         (Pause, Owner), (Pause, Owner), (Pause, Owner), (Pause, Owner), (Pause, Owner)];
     "power-one", "the power of the owner is cut", [(PowerCutOne, Owner)];
     "power-two", "the power of owner and witness is cut", [(PowerCutTwo, Owner)];
-    "lying-disk", "fsync lies, then the power of all is cut: sessions must be lost, and seen to be", [(FsyncLies, All), (PowerCutAll, All)];
+    "lying-disk", "fsync lies, then the power of all is cut: changes must be lost, and seen to be", [(FsyncLies, All), (PowerCutAll, All)];
     "damage", "a byte of the stopped standby's store is flipped", [(FlipByte, Standby)];
     "truncation", "the log of the stopped standby is cut short", [(Truncate, Standby)];
     "wipe", "the store of one data node is wiped, later that of the other one; each comes back under a new id", [(Wipe, Standby), (Wipe, Owner)];

@@ -32,7 +32,8 @@ const fn planted(bug: Mutant, scenario: &'static str, breaks: &'static str, expe
 }
 
 const ALL: &[Planted] = &[
-    Planted { bug: None, scenario: "lying-disk", faults_s: 10, breaks: "I9", expected_text: "did not come back" },
+    // The sessions began before the lie, so they return from older records.
+    Planted { bug: None, scenario: "lying-disk", faults_s: 10, breaks: "I6", expected_text: "was used for two things" },
     planted(Mutant::NoFsync, "power-all", "I9", "did not come back"),
     planted(Mutant::DamageIgnored, "truncation", "I10", "did not notice"),
     planted(Mutant::HeadUnbounded, "slowloris", "I11", "bytes; at most"),
