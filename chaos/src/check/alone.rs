@@ -72,13 +72,23 @@ fn excuses(periods: &[Period]) -> Vec<Excuse> {
     let is_alone = |period: &Period| period.nodes.contains(&Standing::Alone);
     let is_same_time = |before: &Period, after: &Period| before.is_last_resort() || !after.is_last_resort();
     let times_alone = periods.split(|period| !is_alone(period)).flat_map(|periods| periods.chunk_by(is_same_time));
-    let excuse = |periods: &[Period]| {
-        let periods = &periods[periods.iter().position(Period::is_last_resort)?..];
-        let from_us = periods.first()?.from_us.saturating_sub(BALANCER_US);
-        let to_us = periods.last()?.to_us.saturating_add(FOUND_OUT_US);
-        Some(Excuse { during_us: from_us..to_us, dialogs_max: periods.len() })
+    let excuse = |alone: &[Period]| {
+        let alone = &alone[alone.iter().position(Period::is_last_resort)?..];
+        let last = alone.last()?;
+        let from_us = alone.first()?.from_us.saturating_sub(BALANCER_US);
+        let to_us = last.to_us.saturating_add(FOUND_OUT_US);
+        let dialogs_max = alone.len() + usize::from(is_overtaken(last, periods));
+        Some(Excuse { during_us: from_us..to_us, dialogs_max })
     };
     times_alone.filter_map(excuse).collect()
+}
+
+/// Whether the other node takes the users while the one that was alone in `last` still replicates their dialogs.
+fn is_overtaken(last: &Period, periods: &[Period]) -> bool {
+    let mut later = periods.iter().filter(|period| period.from_us >= last.to_us);
+    let Some(next) = later.find(|period| period.nodes.contains(&Standing::Paired)) else { return false };
+    last.is_last_resort()
+        && std::iter::zip(last.nodes, next.nodes).any(|change| change == (Standing::Alone, Standing::Out))
 }
 
 /// The dialogs that users have lost with an excuse.
@@ -323,6 +333,17 @@ mod tests {
         broken(sessions, &once().refused("10001", 481), "answered 481");
         broken(sessions, &with(once(), [Paired, Alone]).broke("10001", "ByeReceived"), "ByeReceived");
         broken(sessions, &with(between().refused("10001", 481).wait_ms(20_000), [Out, Alone]), "answered 481");
+    }
+
+    #[test]
+    fn a_second_dialog_may_be_lost_only_if_the_other_node_serves_before_the_merge() {
+        let sessions = |history: &History| crate::check::sessions::check(&with_lost_dialogs_excused(history));
+        let then = |nodes| {
+            let once = with(whole(), [Alone, Out]).refused("10001", 481).signed_in("10001", "b", "t2");
+            with(with(once, [Out, Out]), nodes).refused("10001", 481)
+        };
+        holds(sessions, &then([Out, Paired]));
+        broken(sessions, &then([Paired, Out]), "answered 481");
     }
 
     #[test]
