@@ -61,7 +61,15 @@ impl Disk {
 
     /// Fills the disk. Returns the error of the last write as proof.
     pub fn fill(&self) -> Result<String, LiveError> {
-        let mut ballast = fs::File::create(self.ballast())?;
+        let mut ballast = fs::File::options().append(true).create(true).open(self.ballast())?;
+        // On a busy machine, writing all of it would take as long as the fault lasts.
+        let mut piece_mb = IMAGE_MB;
+        while piece_mb > 0 {
+            let offset = ballast.metadata()?.len();
+            // Err: less than this piece is free.
+            let _ = run(&format!("fallocate --offset {offset} --length {piece_mb}M {}", self.ballast().display()));
+            piece_mb /= 2;
+        }
         let mut piece = vec![0x5a; 1024 * 1024];
         loop {
             match ballast.write(&piece) {
