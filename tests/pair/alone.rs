@@ -12,6 +12,7 @@ use tokio::net::TcpListener;
 use crate::dashboard::fake_node::PASSWORD;
 use crate::support::http::ask;
 use crate::support::pair::{self, Beside, PATIENCE, Pair, answers, until};
+use crate::support::programs::{Program, require, wrong_clock};
 use crate::support::retry;
 use crate::support::wait::{WAIT, until_async};
 
@@ -114,6 +115,31 @@ fn an_idle_client_of_two_machines_is_made_to_sign_in_again_and_sees_its_next_cal
         retry::sign_in(&users[0]).await;
         pair.ask_pbx(Request::Ring { device: pair::device(0), from: Some("+14165550199".into()) }).await;
         until("the client shows the call", || users[0].view().calls().len() == 1).await;
+    });
+}
+
+#[test]
+#[ignore = "needs libfaketime"]
+fn the_session_that_a_client_uses_stays_although_the_lost_one_has_a_later_clock() {
+    require(Program::Faketime);
+    pair::run(async {
+        let two_machines = Beside { has_no_witness: true, ..serving_alone() };
+        let mut pair = Pair::start_beside("wan", 4, false, None, two_machines).await;
+        pair.kill(1);
+        pair.set_environment(1, wrong_clock("+20m"));
+        pair.restart(1).await;
+        pair.until_it_serves(2).await;
+        let users = pair.users(4, 1).await;
+        for user in &users {
+            retry::sign_in(user).await;
+        }
+
+        pair.kill(1);
+        pair.until_alone(2).await;
+        all_get_481(&users).await;
+        let tags = sign_in(&users).await;
+        pair.restart(1).await;
+        is_whole(&pair, &users, &tags).await;
     });
 }
 
