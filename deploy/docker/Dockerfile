@@ -7,6 +7,10 @@ ARG LYNCPIN_COMMIT
 RUN cargo build --release --locked --bin lyncpin
 
 FROM debian:bookworm-slim
+# The public authorities verify Microsoft Teams, mail servers and other services on the Internet.
+RUN apt-get update \
+    && apt-get install --yes --no-install-recommends ca-certificates \
+    && rm -rf /var/lib/apt/lists/*
 RUN useradd --system --uid 10001 --home-dir /var/lib/lyncpin --shell /usr/sbin/nologin lyncpin \
     && install -d -o lyncpin -g lyncpin -m 0700 /var/lib/lyncpin
 COPY --from=build /src/target/release/lyncpin /usr/bin/lyncpin
@@ -14,7 +18,7 @@ COPY --from=build /src/target/release/lyncpin /usr/bin/lyncpin
 ENV MALLOC_ARENA_MAX=2
 USER 10001:10001
 VOLUME /var/lib/lyncpin
-EXPOSE 5065 7400 8480
+EXPOSE 5065 7400 8443 8480
 STOPSIGNAL SIGTERM
 ENTRYPOINT ["/usr/bin/lyncpin"]
 CMD ["serve", "--config", "/etc/lyncpin/lyncpin.toml"]
