@@ -27,6 +27,7 @@ USERS = 20
 # A file that a container sees: from where, at which path, "ro" or "rw"; of a "tmpfs", its mode.
 Mount = tuple[str | Path, str, str]
 FRONT_END, PBX = "192.0.2.10", "192.0.2.21"
+PHONE = "phone.contoso.com"
 
 
 def sh(*command: object, stdout: IO[str] | int | None = None) -> None:
@@ -147,6 +148,14 @@ class Container:
         env = dict(os.environ, ID=str(self.identity), HOSTS=str(self.site.hosts), PROGRAM=str(PROGRAM))
         self.process = self.site.start(self.name, *arguments, self.folder, self.name, *mounts, "--", *self.command, env=env)
 
+    def execute(self, *command: str) -> subprocess.CompletedProcess[str]:
+        """As `kubectl exec` does. Fails while the gateway is not running."""
+        pids = [pid for pid, program in self.site.programs(self.name).items() if program == "lyncpin"]
+        if not pids:
+            return subprocess.CompletedProcess(command, 1, "", f"{self.name} is not running")
+        enter = ["nsenter", f"--target={pids[0]}", "--all", "--root", "--wd", f"--setuid={self.identity}", f"--setgid={self.identity}"]
+        return subprocess.run([*enter, *command], check=False, capture_output=True, text=True, env={"PATH": "/usr/bin:/bin"})
+
     def stop(self, within: float) -> None:
         """As an engine does: SIGTERM, and its patience."""
         self.site.tell(self.name, signal.SIGTERM)
@@ -198,22 +207,52 @@ def signed_out(site: Site, users: subprocess.Popen[bytes]) -> int:
     return int(report["calls_ok"])
 
 
+def phone_certificate(certs: Path) -> None:
+    lyncpin("certs", "--dir", certs, "--name", PHONE)
+    for suffix in ["pem", "key"]:
+        (certs / f"{PHONE}.{suffix}").rename(certs / f"phone.{suffix}")
+    shutil.copy(certs / "sip-ca.pem", certs / "phone-ca.pem")
+
+
+def projected(secret: dict[str, Any], certs: Path, folder: Path, group: int) -> Path:
+    """The volume of a Secret that holds all files of `certs`. Without `items`, it has all of them."""
+    for item in secret.get("items") or [{"key": file.name, "path": file.name} for file in certs.iterdir()]:
+        file = folder / item["path"]
+        file.parent.mkdir(parents=True, exist_ok=True)
+        shutil.copy(certs / item["key"], file)
+        os.chown(file, 0, group)
+        file.chmod(secret["defaultMode"])
+    return folder
+
+
+def has_only_own_keys(container: Container, certs: Path, own: set[str]) -> None:
+    """Compares contents, because a mount can rename a key."""
+    folders = [source for source, _, _ in container.mounts if isinstance(source, Path)]
+    contents = [file.read_bytes() for folder in folders for file in folder.rglob("*") if file.is_file()]
+    mounted = {key.stem for key in certs.glob("*.key") if any(key.read_bytes() in content for content in contents)}
+    if mounted != own:
+        raise SystemExit(f"{container.name} mounts the private keys {sorted(mounted)} instead of {sorted(own)}")
+
+
+def reaches_phone_page(site: Site, certs: Path, balancer: str) -> bool:
+    """Not the page itself: a debug build reads that from the sources, which the user of a container may not open."""
+    where = ["--cacert", str(certs / "phone-ca.pem"), "--connect-to", f"{PHONE}:443:{balancer}:8443", f"https://{PHONE}/readyz?last-resort"]
+    return site.ask("browser", "curl", "--silent", "--max-time", "2", "--output", "/dev/null", "--write-out", "%{http_code}", *where) == "200"
+
+
 def kubernetes(site: Site) -> None:
     parts = list(yaml.safe_load_all((DEPLOY / "kubernetes/lyncpin.yaml").read_text()))
     files = {name: text for part in parts if part["kind"] == "ConfigMap" for name, text in part["data"].items()}
     certs, config = site.work / "certs", site.work / "config"
     lyncpin("certs", "--dir", certs, "--fqdn", "rccgw.contoso.com", "--client", "pool01.contoso.com")
     (certs / "admin-token").write_text("a token for a laboratory\n")
-    secret = site.work / "secret"
-    shutil.copytree(certs, secret, ignore=shutil.ignore_patterns("*-ca.key"))
-    for file in secret.iterdir():
-        os.chown(file, 0, 10001)
-        file.chmod(0o440)
+    phone_certificate(certs)
     config.mkdir()
     for name, text in files.items():
         (config / name).write_text(text)
     shutil.copy(site.work / "users.csv", config / "users.csv")
     site.machine("kubelet", "10.65.0.1")
+    site.machine("browser", "192.168.65.1")
     pods: dict[str, Pod] = {}
     for part in parts:
         if part["kind"] not in ("StatefulSet", "Deployment"):
@@ -223,20 +262,36 @@ def kubernetes(site: Site) -> None:
         for ordinal in range(part["spec"]["replicas"]):
             name = f"{part['metadata']['name']}-{ordinal}"
             address = f"10.65.0.{11 + len(pods)}"
-            sources = {"config": config, "certs": secret}
+            sources = {"config": config}
+            for one in spec["volumes"]:
+                if "secret" in one:
+                    folder = site.work / f"{name}-{one['name']}"
+                    sources[one["name"]] = projected(one["secret"], certs, folder, spec["securityContext"]["fsGroup"])
             for volume in ["data", "run"]:
                 sources[volume] = owned(site.work / f"{name}-{volume}", spec["securityContext"]["runAsUser"])
-            mounts: list[Mount] = [(sources[m["name"]], m["mountPath"], "ro" if m.get("readOnly") else "rw") for m in container["volumeMounts"]]
+            mounts: list[Mount] = []
+            for mount in container["volumeMounts"]:
+                source = sources[mount["name"]] / mount.get("subPathExpr", "").replace("$(POD_NAME)", name)
+                mounts.append((source, mount["mountPath"], "ro" if mount.get("readOnly") else "rw"))
             pods[name] = Pod(site, name, address, spec, mounts)
             if service := part["spec"].get("serviceName"):
                 with site.hosts.open("a") as hosts:
                     hosts.write(f"{address} {name}.{service}.lyncpin.svc.cluster.local\n")
+    own_keys = {"node-0": {"node-1", "sip", "phone"}, "node-1": {"node-2", "sip", "phone"}, "witness-0": {"node-3"}}
+    for pod in pods.values():
+        has_only_own_keys(pod, certs, own_keys.get(pod.name, set()))
     for pod in pods.values():
         pod.start()
+    ctl = ["lyncpin", "ctl", "--config", "/run/lyncpin/lyncpin.toml"]
+    until("the pair has a quorum", lambda: '"spare_failures": 1' in pods["node-0"].execute(*ctl, "--json", "status").stdout)
+    applied = pods["node-0"].execute(*ctl, "config", "apply", "/config/site.toml")
+    if applied.returncode != 0:
+        raise SystemExit(f"the site's settings were not stored: {applied.stdout}{applied.stderr}")
     for pod in pods.values():
         until(f"{pod.name} is ready", pod.is_ready)
     nodes = [pod for name, pod in pods.items() if name.startswith("node")]
     balancers = [pod for name, pod in pods.items() if name.startswith("balancer")]
+    until("the phone page answers", lambda: reaches_phone_page(site, certs, balancers[0].address))
     # HAProxy checks the nodes twice a second.
     time.sleep(1)
     users = signed_in(site, certs, [balancer.address for balancer in balancers])
@@ -251,10 +306,15 @@ def kubernetes(site: Site) -> None:
     for name in ["witness-0", "node-0"]:
         site.tell(name, signal.SIGKILL, only=None)
     log = site.work / "balancer-0.log"
-    until("HAProxy uses the last node", lambda: "last_resort/node2 is UP" in log.read_text())
+    until("HAProxy uses the last node", lambda: " last_resort/node2 is UP" in log.read_text())
+    until("the last node serves the phone page", lambda: reaches_phone_page(site, certs, balancers[0].address))
     users = signed_in(site, certs, [balancers[0].address])
     time.sleep(6)
     print(f"kubernetes: the last node serves alone, {signed_out(site, users)} calls went well")
+
+
+def adopts(node: Container) -> bool:
+    return node.execute("lyncpin", "ctl", "config", "adopt").returncode == 0
 
 
 def compose(site: Site) -> None:
@@ -264,6 +324,8 @@ def compose(site: Site) -> None:
     identity = int(image["USER"].split(":")[0])
     certs, here = site.work / "certs", site.work / "docker"
     lyncpin("certs", "--dir", certs, "--fqdn", "rccgw.contoso.com", "--client", "pool01.contoso.com", "--client", "haproxy.contoso.com")
+    phone_certificate(certs)
+    phone_cfg = (DEPLOY / "haproxy/phone.cfg").read_text()
     services = file["services"]
     address_of = {name: service["networks"]["pair"]["ipv4_address"] for name, service in services.items()}
     balancer = address_of["haproxy"]
@@ -274,9 +336,13 @@ def compose(site: Site) -> None:
         text = (DEPLOY / ("witness.toml" if id == 3 else "pair.toml")).read_text()
         for example, real in [*voters.items(), ("192.0.2.30", balancer), ("node-1.", f"node-{id}.")]:
             text = text.replace(example, real)
+        if id != 3:
+            text += '[phone_page]\nlisten = ["tls://0.0.0.0:8443"]\ncert = "phone.pem"\nkey = "phone.key"\n'
+            for name, real in [("rccgw.pem", "sip.pem"), ("rccgw.key", "sip.key"), ("contoso-ca.pem", "sip-ca.pem")]:
+                shutil.copy(certs / real, folder / name)
+            for name in ["phone.pem", "phone.key"]:
+                shutil.copy(certs / name, folder / name)
         (folder / "lyncpin.toml").write_text(text if id != 2 else text.replace("id = 1", "id = 2", 1))
-        for name, real in [("rccgw.pem", "sip.pem"), ("rccgw.key", "sip.key"), ("contoso-ca.pem", "sip-ca.pem")]:
-            shutil.copy(certs / real, folder / name)
         for name in [f"node-{id}.pem", f"node-{id}.key", "voters-ca.pem"]:
             shutil.copy(certs / name, folder / name)
         shutil.copy(site.work / "users.csv", folder / "users.csv")
@@ -284,12 +350,14 @@ def compose(site: Site) -> None:
     folder = here / "haproxy"
     folder.mkdir()
     text = (DEPLOY / "haproxy/tls.cfg").read_text().replace("maxconn 45000", "maxconn 4000")
+    text += phone_cfg[phone_cfg.index("\nfrontend ") :]
     for example, real in [("192.0.2.20", balancer), ("192.0.2.30", balancer), ("192.0.2.31", address_of["node1"]), ("192.0.2.32", address_of["node2"])]:
         text = text.replace(example, real)
     (folder / "haproxy.cfg").write_text(text)
     client = certs / "client-haproxy.contoso.com"
     (folder / "lyncpin-check.pem").write_text(client.with_suffix(".com.pem").read_text() + client.with_suffix(".com.key").read_text())
     shutil.copy(certs / "sip-ca.pem", folder / "lyncpin-ca.pem")
+    shutil.copy(certs / "phone-ca.pem", folder)
     owned(folder, 99)
     containers = {}
     for name, service in services.items():
@@ -307,10 +375,18 @@ def compose(site: Site) -> None:
         given = service.get("command")
         command = [*json.loads(image["ENTRYPOINT"]), *(given or json.loads(image["CMD"]))] if is_own else given
         containers[name] = Container(site, name, address_of[name], command, mounts, identity if is_own else 99)
+    own_keys = {"node1": {"node-1", "sip", "phone"}, "node2": {"node-2", "sip", "phone"}, "witness": {"node-3"}, "haproxy": {client.name}}
+    for container in containers.values():
+        has_only_own_keys(container, certs, own_keys[container.name])
     for container in containers.values():
         container.start()
     health = ["curl", "--silent", "--output", "/dev/null", "--write-out", "%{http_code}", "http://127.0.0.1:5066/"]
     until("HAProxy has a node to send to", lambda: site.ask("haproxy", *health) == "200")
+    for name in ["node1", "node2"]:
+        until(f"{name} has stored its settings", partial(adopts, containers[name]))
+    site.machine("browser", "192.168.65.1")
+    until("the phone page answers", lambda: reaches_phone_page(site, certs, balancer))
+    until("HAProxy has a node to send to again", lambda: site.ask("haproxy", *health) == "200")
     users = signed_in(site, certs, [balancer])
     time.sleep(4)
 

@@ -1,14 +1,9 @@
 # A pair and its witness: three pods, never two on one machine. Needs three machines, a storage class that is durable and local (a network
 # volume's fsync is slow), and the image where they can fetch it.
-#   kubectl create namespace lyncpin
-#   lyncpin certs --dir certs --fqdn rccgw.contoso.com && mkdir authorities && mv certs/*-ca.key authorities
-#   head -c 32 /dev/urandom | base64 > certs/admin-token
-#   kubectl -n lyncpin create secret generic lyncpin-certs --from-file=certs/
-#   kubectl apply -f lyncpin.yaml
-# `lyncpin certs` is good for the voters; sip.pem, sip.key and sip-ca.pem are replaced by what the front ends believe (docs/install/by-files.md).
+# docs/install/containers.md has the steps: create the Secret lyncpin-certs, apply this file, and store site.toml once.
 # Voters 1 and 2 are the pods node-0 and node-1, voter 3 is witness-0. All start at once: they need each other to elect a leader.
 # `kubectl -n lyncpin exec node-0 -- lyncpin ctl --config /run/lyncpin/lyncpin.toml status` shows the pair.
-# Front ends connect to HAProxy pods, because a Service cannot use a node that serves alone as the last resort.
+# Front ends and browsers connect to HAProxy pods, because a Service cannot use a node that serves alone as the last resort.
 # A pod whose volume is lost takes its records from the others. A new image: docs/operate/upgrade.md#in-kubernetes. Metrics: prometheus/kubernetes.yml.
 apiVersion: v1
 kind: Service
@@ -38,6 +33,21 @@ spec:
   selector: { app: lyncpin-balancer }
   ports:
     - { name: sips, port: 5065, targetPort: sip }
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: phone-page
+  namespace: lyncpin
+  labels: { app: lyncpin }
+spec:
+  # phone.contoso.com resolves to this Service.
+  type: LoadBalancer
+  # The browsers' addresses stay what they are, so that HAProxy can check them.
+  externalTrafficPolicy: Local
+  selector: { app: lyncpin-balancer }
+  ports:
+    - { name: https, port: 443, targetPort: phone-page }
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -71,21 +81,33 @@ data:
     id = 3
     address = "witness-0.voters.lyncpin.svc.cluster.local:7400"
     role = "witness"
-  node.toml: |
+  # The site's first settings. Store them once with `lyncpin ctl config apply`; afterwards, change them on the admin page.
+  site.toml: |
     [sip]
     fqdn = "rccgw.contoso.com"
-    listen = ["mtls://0.0.0.0:5065"]
     # The front ends, and the network of the HAProxy pods. HAProxy checks a front end's address, the node its certificate.
     trusted_peers = ["192.0.2.10", "192.0.2.11", "10.0.0.0/8"]
     peer_names = ["pool01.contoso.com"]
     [sip.tls]
-    cert = "/certs/sip.pem"
-    key = "/certs/sip.key"
     ca = "/certs/sip-ca.pem"
     require_client_eku = false
     [[cti]]
     name = "cm1"
     address = "csta://192.0.2.21:8800"
+    [phone_page]
+    # The network of the HAProxy pods. HAProxy checks a browser's address.
+    trusted_peers = ["10.0.0.0/8"]
+  # Of SIP and the phone page, only listeners and certificates belong here. Any other key would make their forms read-only.
+  node.toml: |
+    [sip]
+    listen = ["mtls://0.0.0.0:5065"]
+    [sip.tls]
+    cert = "/certs/sip.pem"
+    key = "/certs/sip.key"
+    [phone_page]
+    listen = ["tls://0.0.0.0:8443"]
+    cert = "/certs/phone.pem"
+    key = "/certs/phone.key"
     [admin]
     # The first one is for `lyncpin ctl` in the pod itself.
     listen = ["tcp://127.0.0.1:8481", "tls://0.0.0.0:8480"]
@@ -115,12 +137,12 @@ data:
   start.sh: |
     set -eu
     role=$1
-    if [ "$role" = witness ]; then id=3; else id=$((${HOSTNAME##*-} + 1)); fi
+    if [ "$role" = witness ]; then id=3 own=/certs; else id=$((${HOSTNAME##*-} + 1)) own=/voter; fi
     file=/run/lyncpin/lyncpin.toml
     {
-        printf '[node]\nid = %s\ndata_dir = "/var/lib/lyncpin"\n' "$id"
+        printf '[node]\nid = %s\ndata_dir = "/var/lib/lyncpin"\nstored_settings = true\n' "$id"
         cat /config/cluster.toml
-        printf '[cluster.tls]\ncert = "/certs/node-%s.pem"\nkey = "/certs/node-%s.key"\nca = "/certs/voters-ca.pem"\n' "$id" "$id"
+        printf '[cluster.tls]\ncert = "%s.pem"\nkey = "%s.key"\nca = "/certs/voters-ca.pem"\n' "$own/node-$id" "$own/node-$id"
         if [ "$role" = witness ]; then cat /config/witness.toml; else cat /config/node.toml; fi
     } >"$file"
     if [ "$role" = witness ]; then exec lyncpin witness --config "$file"; fi
@@ -161,8 +183,12 @@ spec:
         - name: lyncpin
           image: lyncpin:0.4.0
           command: [sh, /config/start.sh, node]
+          env:
+            - name: POD_NAME
+              valueFrom: { fieldRef: { fieldPath: metadata.name } }
           ports:
             - { name: sip, containerPort: 5065 }
+            - { name: phone-page, containerPort: 8443 }
             - { name: cluster, containerPort: 7400 }
             - { name: admin, containerPort: 8480 }
           # Generous: a node that is starting, or has no quorum, is alive.
@@ -192,12 +218,33 @@ spec:
             - { name: data, mountPath: /var/lib/lyncpin }
             - { name: config, mountPath: /config, readOnly: true }
             - { name: certs, mountPath: /certs, readOnly: true }
+            # Only this pod's folder of the volume. Kubernetes does not update such a mount, so a new certificate needs a new pod.
+            - { name: voter, mountPath: /voter, subPathExpr: $(POD_NAME), readOnly: true }
             - { name: run, mountPath: /run/lyncpin }
       volumes:
         - name: config
           configMap: { name: lyncpin }
         - name: certs
-          secret: { secretName: lyncpin-certs, defaultMode: 0440 }
+          secret:
+            secretName: lyncpin-certs
+            defaultMode: 0440
+            items:
+              - { key: admin-token, path: admin-token }
+              - { key: voters-ca.pem, path: voters-ca.pem }
+              - { key: sip-ca.pem, path: sip-ca.pem }
+              - { key: sip.pem, path: sip.pem }
+              - { key: sip.key, path: sip.key }
+              - { key: phone.pem, path: phone.pem }
+              - { key: phone.key, path: phone.key }
+        - name: voter
+          secret:
+            secretName: lyncpin-certs
+            defaultMode: 0440
+            items:
+              - { key: node-1.pem, path: node-0/node-1.pem }
+              - { key: node-1.key, path: node-0/node-1.key }
+              - { key: node-2.pem, path: node-1/node-2.pem }
+              - { key: node-2.key, path: node-1/node-2.key }
         - name: run
           emptyDir: { medium: Memory, sizeLimit: 1Mi }
   volumeClaimTemplates:
@@ -274,7 +321,14 @@ spec:
         - name: config
           configMap: { name: lyncpin }
         - name: certs
-          secret: { secretName: lyncpin-certs, defaultMode: 0440 }
+          secret:
+            secretName: lyncpin-certs
+            defaultMode: 0440
+            items:
+              - { key: admin-token, path: admin-token }
+              - { key: voters-ca.pem, path: voters-ca.pem }
+              - { key: node-3.pem, path: node-3.pem }
+              - { key: node-3.key, path: node-3.key }
         - name: run
           emptyDir: { medium: Memory, sizeLimit: 1Mi }
   volumeClaimTemplates:
@@ -290,7 +344,7 @@ metadata:
   namespace: lyncpin
   labels: { app: lyncpin-balancer }
 data:
-  # As haproxy/tls.cfg, but the health checks use the admin port, so HAProxy needs no certificate of its own.
+  # As haproxy/tls.cfg and phone.cfg, but the health checks of SIP use the admin port, so HAProxy needs no certificate of its own.
   haproxy.cfg: |
     global
         log stdout format raw local0
@@ -331,6 +385,9 @@ data:
         server node1 node-0.voters.lyncpin.svc.cluster.local:5065
         server node2 node-1.voters.lyncpin.svc.cluster.local:5065
     backend last_resort
+        # It is normal that this backend has no server, so its messages have at most the level notice instead of emerg.
+        no log
+        log stdout format raw local0 info notice
         option httpchk GET /readyz?last-resort
         http-check expect status 200
         # No answer passes while a node has a quorum. So a node that is only cut off gets no connections.
@@ -338,6 +395,32 @@ data:
         # If both nodes are alone, every HAProxy pod sends all connections to node1.
         server node1 node-0.voters.lyncpin.svc.cluster.local:5065 on-marked-up shutdown-backup-sessions
         server node2 node-1.voters.lyncpin.svc.cluster.local:5065 backup
+    frontend phone_page
+        bind :8443
+        # The office.
+        tcp-request connection reject unless { src 10.0.0.0/8 172.16.0.0/12 192.168.0.0/16 }
+        # An open page receives a message every second.
+        timeout client 1m
+        use_backend phone_page_last_resort if { nbsrv(phone_page_nodes) eq 0 }
+        default_backend phone_page_nodes
+    backend phone_page_nodes
+        balance leastconn
+        timeout server 1m
+        option httpchk GET /readyz
+        default-server port 8443 ca-file /certs/phone-ca.pem verifyhost phone.contoso.com
+        server node1 node-0.voters.lyncpin.svc.cluster.local:8443
+        server node2 node-1.voters.lyncpin.svc.cluster.local:8443
+    # As last_resort.
+    backend phone_page_last_resort
+        no log
+        log stdout format raw local0 info notice
+        timeout server 1m
+        option httpchk GET /readyz?last-resort
+        http-check expect status 200
+        http-check expect string-lf "%[nbsrv(phone_page_nodes),iif(none,ready)]"
+        default-server port 8443 ca-file /certs/phone-ca.pem verifyhost phone.contoso.com
+        server node1 node-0.voters.lyncpin.svc.cluster.local:8443 on-marked-up shutdown-backup-sessions
+        server node2 node-1.voters.lyncpin.svc.cluster.local:8443 backup
 ---
 apiVersion: apps/v1
 kind: Deployment
@@ -373,6 +456,7 @@ spec:
           command: [haproxy, -W, -db, -f, /config/haproxy.cfg]
           ports:
             - { name: sip, containerPort: 5065 }
+            - { name: phone-page, containerPort: 8443 }
             - { name: alive, containerPort: 5066 }
           livenessProbe:
             httpGet: { path: /livez, port: alive, scheme: HTTP }
@@ -396,4 +480,4 @@ spec:
           secret:
             secretName: lyncpin-certs
             defaultMode: 0440
-            items: [{ key: sip-ca.pem, path: sip-ca.pem }]
+            items: [{ key: sip-ca.pem, path: sip-ca.pem }, { key: phone-ca.pem, path: phone-ca.pem }]
