@@ -185,6 +185,8 @@ pub struct Job {
     /// The number of actions when the phone last refused a call as busy.
     pub busy_after: Option<u32>,
     pub repeats_left: u8,
+    /// Asterisk has reported a failed call whose channel it had not shown. That channel may never exist.
+    pub has_failed_call: bool,
     /// The actions of the latest step that has sent any.
     last_sent: Vec<Action>,
     /// No session waits for the outcome any more.
@@ -207,6 +209,7 @@ impl Job {
             failure: None,
             busy_after: None,
             repeats_left: 0,
+            has_failed_call: false,
             last_sent: Vec::new(),
             is_abandoned: false,
         }

@@ -10,9 +10,6 @@ use super::{AsteriskDriver, Output, Received, Ticket};
 use crate::csta::{Event, Failure, Outcome, Service};
 use crate::id::Moment;
 
-/// In `OriginateResponse`.
-const REASON_BUSY: &str = "5";
-
 impl AsteriskDriver {
     pub(super) fn begin(&mut self, ticket: Ticket, service: &Service, now: Moment, outputs: &mut Vec<Output>) {
         self.jobs.insert(ticket, Job::new(service.clone()));
@@ -152,11 +149,15 @@ impl AsteriskDriver {
         let id = ChannelId::from(block.get("Uniqueid"));
         let is_missing = block.get("Response") != "Success" && self.channels.get(&id).is_none();
         // The event may come before the response to the action, and after the channel has begun and ended.
-        let Some(job) = self.jobs.get(&ticket).filter(|job| job.awaits(&Goal::Begun(id.clone()))) else { return };
-        // It may also come before the channel's first event. Then `refused_as_busy` follows.
-        let is_made_again = job.busy_after.is_some_and(|earlier| number <= earlier)
-            || block.get("Reason") == REASON_BUSY && job.survives_busy(&id);
-        if is_missing && !is_made_again {
+        let Some(job) = self.jobs.get_mut(&ticket).filter(|job| job.awaits(&Goal::Begun(id.clone()))) else { return };
+        let is_made_again = job.busy_after.is_some_and(|earlier| number <= earlier);
+        if !is_missing || is_made_again {
+            return;
+        }
+        // It may also overtake all events of the channel. Only they show a busy phone: for PJSIP, `Reason` is 0.
+        if job.survives_busy(&id) {
+            job.has_failed_call = true;
+        } else {
             self.fail(ticket, Failure::calling_device_out_of_service().into(), now, outputs);
         }
     }
@@ -173,6 +174,9 @@ impl AsteriskDriver {
             job.until = None;
             match job.steps.pop_front() {
                 Some(Step::AwaitPhone(_, fallback)) => self.fall_back(ticket, fallback, now, outputs),
+                Some(Step::Until(Goal::Begun(_))) if job.has_failed_call => {
+                    self.fail(ticket, Failure::calling_device_out_of_service().into(), now, outputs);
+                }
                 Some(Step::Until(goal)) => self.fail(ticket, goal.refusal(&self.channels, true), now, outputs),
                 _ => self.advance(ticket, now, outputs),
             }

@@ -1,7 +1,7 @@
 //! A service is done whole or refused whole, also if Asterisk is late.
 
 use super::*;
-use crate::csta::LocalState;
+use crate::csta::{Failure, LocalState};
 use crate::cti::asterisk::view::view;
 
 fn call() -> ConnectionId {
@@ -37,6 +37,39 @@ fn a_consultation_that_times_out_resumes_the_caller() {
     assert_eq!(site.actions.last().map(|notify| notify.get("Variable")), Some("Event=talk"));
     assert_eq!(site.receive(&event("Unhold", "5101", "6", "")), []);
     assert!(site.driver.jobs.is_empty());
+}
+
+/// Asterisk reports the failure of a consultation's call before any event of its channel. Returns that channel's id.
+fn fail_consultation_early(site: &mut Site) -> String {
+    site.set("PJSIP_HEADER(read,Allow-Events)", "talk, hold");
+    site.ask(1, &Service::ConsultationCall { existing: call(), consulted: "5103".into(), correlator: None });
+    site.receive(&event("Hold", "5101", "6", ""));
+    let originate = site.actions.last().unwrap();
+    let [action, id] = ["ActionID", "ChannelId"].map(|field| originate.get(field).to_owned());
+    assert_eq!(site.take_commands().last().unwrap(), "Originate");
+    site.receive(&format!(
+        "Event: OriginateResponse\nActionID: {action}\nResponse: Failure\nReason: 0\nUniqueid: {id}\n\n"
+    ));
+    id
+}
+
+#[test]
+fn a_consultation_continues_if_its_failure_overtakes_the_events_of_a_busy_phone() {
+    let mut site = connected_call();
+    let id = fail_consultation_early(&mut site);
+    let channel = format!("Channel: PJSIP/5101-2\nChannelState: 0\nUniqueid: {id}\nLinkedid: {id}\n");
+    site.receive(&format!("Event: Newchannel\n{channel}\nEvent: Hangup\n{channel}Cause: 17\n\n"));
+    let job = &site.driver.jobs[&Ticket(1)];
+    assert_eq!((&job.failure, job.busy_after.is_some()), (&None, true));
+}
+
+#[test]
+fn a_consultation_whose_channel_never_begins_resumes_the_caller() {
+    let mut site = connected_call();
+    fail_consultation_early(&mut site);
+    let mut outputs = site.wait_until(NOW.after_ms(job::STEP_TIMEOUT_MS + 1));
+    outputs.extend(site.receive(&event("Unhold", "5101", "6", "")));
+    assert_eq!(outputs, [answer(1, Outcome::Failed(Failure::calling_device_out_of_service()))]);
 }
 
 #[test]
