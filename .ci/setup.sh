@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # docs/install/pair.md on three empty containers with systemd: tests/setup/walk.py types its commands and uses its pages. A fourth machine
-# has Asterisk, Samba, HAProxy and the browser. Prints the number of commands and the time. As root. Usage: .ci/setup.sh [PACKAGE]
+# has Asterisk, Samba and the browser. Prints the number of commands and the time. As root. Usage: .ci/setup.sh [PACKAGE]
 set -euo pipefail
 cd "$(dirname "$0")/.."
 package=${1:-target/lyncpin.deb}
@@ -21,7 +21,7 @@ for machine in $booted; do
     boot "$machine"
     cp "$package" "$work/$machine/root/root/lyncpin.deb"
     # In place of the company's DNS.
-    echo '10.33.0.1 dc1.contoso.test pbx.contoso.test' >>"$work/$machine/root/etc/hosts"
+    printf '%s\n' '10.33.0.1 dc1.contoso.test pbx.contoso.test' '10.33.0.20 phone.contoso.test' >>"$work/$machine/root/etc/hosts"
 done
 on site python3 -B tests/setup/walk.py "$work" || fail "the guide does not work"
 stay

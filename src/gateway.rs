@@ -27,6 +27,7 @@ use futures_util::future::{OptionFuture, select_all};
 use tokio::sync::watch;
 use tracing::error;
 
+pub(crate) use self::alerts::client_purpose_alert;
 use self::alerts::{MachineAlerts, address_book_alert};
 pub use self::backend::NodeBackend;
 use self::backend::cluster_status::NodeStatusSource;
@@ -167,7 +168,8 @@ impl Gateway {
         });
         let threads = WorkerThreads::new(options.arbiters);
         let sessions = session::supervisor::install(&node, threads.executors());
-        let alerts = Arc::new(MachineAlerts::new(engines.first(), node.pair.as_ref()));
+        let alerts =
+            Arc::new(MachineAlerts::new(engines.first(), config.presence.uses_sip_certificate(), node.pair.as_ref()));
         alerts.reported.set(AlertName::AddressBookRules, address_book_alert(&unused_rules));
         let plan =
             Supervisor::new(Strategy::OneForOne).intensity(Intensity { restarts_max: 10, ..Intensity::default() });
@@ -187,6 +189,7 @@ impl Gateway {
                 alerts: &alerts.reported,
                 threads: &threads,
                 engines: &engines,
+                voter: membership.pair(),
                 certificates: &certificates,
                 backend: backend.clone(),
             };
@@ -196,6 +199,7 @@ impl Gateway {
                 inner_front_end: inner,
                 trunk_listeners: trunk_listeners.as_ref(),
                 settings: membership.settings.clone(),
+                page_certificate: membership.page_certificate.clone(),
                 may_serve_alone: membership.may_serve_alone(),
             };
             NodeBackend {

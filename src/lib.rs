@@ -14,6 +14,7 @@
 //! | 2 | [`telemetry`], [`trace`], [`logging`] | counters, traces, log |
 //! | 3 | `calls` | the replicated calls of all phones |
 //! | 3 | [`client`] | signs in like Lync, for the phone page and for tests |
+//! | 3 | `entra` | signs an application in to Entra ID |
 //! | 4 | [`actor`] | carries out the decisions; contains no rules of its own |
 //! | 4 | [`admin`] | the admin server, its roles and table of routes, and the verdict on health |
 //! | 5 | `feature` | the frame that all features share |
@@ -54,9 +55,10 @@ pub mod supervision;
 pub mod telemetry;
 pub mod trace;
 pub mod transport;
-// layer 3: the calls of all phones, and a Lync client
+// layer 3: the calls of all phones, a Lync client, and the sign-in at Microsoft
 pub(crate) mod calls;
 pub mod client;
+pub(crate) mod entra;
 // layer 4: actors, and the admin server
 pub mod actor;
 pub mod admin;
@@ -64,6 +66,8 @@ pub mod admin;
 pub(crate) mod feature;
 // layer 6: features that need no other one
 pub(crate) mod mail;
+pub(crate) mod page_certificate;
+pub(crate) mod pair_address;
 pub mod presence;
 pub(crate) mod setup;
 pub(crate) mod teams;

@@ -37,6 +37,7 @@ faults! {
     CutWitness = "witness cut off",
     VotersLost = "all voters but one node killed",
     CutFromVoters = "cut off from the other voters only",
+    CutVrrp = "only VRRP cut between the nodes",
     CutPbx = "PBX cut off from one node",
     LinkRefused = "PBX closes and refuses one node's links",
     LinkSilent = "one node's links go silent",

@@ -149,7 +149,8 @@ groups:
           summary: "A session of {{ $labels.instance }} crashed three times on the same request and was parked"
           runbook: docs/operate/runbook.md#lyncpinsessionparked
       - alert: LyncpinCertificateExpires
-        expr: lyncpin_certificate_expiry_seconds < 21 * 86400
+        # certbot renews a certificate of 45 days when 15 are left.
+        expr: lyncpin_certificate_expiry_seconds{use!="pages"} < 21 * 86400 or lyncpin_certificate_expiry_seconds < 10 * 86400
         for: 1h
         labels: { severity: warning }
         annotations:

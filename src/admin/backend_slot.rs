@@ -9,7 +9,7 @@ use parking_lot::Mutex;
 use super::auth::guesses::Guesses;
 use super::backend::Backend;
 use super::backend::TroubleSource;
-use crate::transport::KeptEngine;
+use crate::transport::{KeptEngine, PreferredCertificate};
 
 pub struct BackendSlot {
     backend: ArcSwap<Arc<dyn Backend>>,
@@ -17,6 +17,8 @@ pub struct BackendSlot {
     pub(crate) guesses: Guesses,
     /// The certificate of the phone page's listeners, while they run.
     pub(crate) phone_certificate: Mutex<Weak<KeptEngine>>,
+    /// Both pages show it for its names.
+    pub(crate) page_certificate: PreferredCertificate,
     /// `None`: the phone page is off.
     pub(crate) page_troubles: Mutex<Option<TroubleSource>>,
 }
@@ -27,6 +29,7 @@ impl BackendSlot {
             backend: ArcSwap::from_pointee(first),
             guesses: Guesses::default(),
             phone_certificate: Mutex::default(),
+            page_certificate: PreferredCertificate::default(),
             page_troubles: Mutex::default(),
         })
     }

@@ -23,6 +23,7 @@ pub(crate) mod auth;
 pub(crate) mod backend;
 pub(crate) mod backend_slot;
 mod events;
+pub(crate) mod health_checks;
 pub(crate) mod http;
 pub(crate) mod metrics;
 pub(crate) mod page;

@@ -9,6 +9,7 @@ mod reverts;
 mod steps;
 #[cfg(test)]
 mod tests;
+mod way_in;
 
 use std::cmp::Reverse;
 
@@ -56,6 +57,7 @@ impl<'a> Site<'a> {
         let mut problems = reverts::explain(self, machines::findings(self));
         problems.extend(phones::findings(self));
         problems.extend(steps::findings(self));
+        problems.extend(way_in::findings(self));
         problems.extend(self.troubles());
         reasons::blame_clocks(&mut problems);
         reasons::explain(self, &mut problems);
@@ -68,7 +70,7 @@ impl<'a> Site<'a> {
         Verdict {
             level: problems.first().map_or(Level::Ok, |gravest| gravest.level),
             headline: problems.first().map_or_else(|| "All is well".to_owned(), Finding::to_string),
-            says: self.summary(sessions),
+            says: self.summary(sessions) + &way_in::holder_sentence(self),
             problems,
             sessions,
             calls: self.services().map(|(_, service)| service.calls).sum(),
@@ -148,7 +150,10 @@ impl<'a> Site<'a> {
             format!("The loss of a machine {}.", self.next_loss())
         } else if self.nodes_where(|service| service.is_ready).len() < 2 {
             "No other node is ready to take over.".to_owned()
-        } else if phones::depends_on_one_node(self) || phones::lacks_a_system(self) || !steps::findings(self).is_empty()
+        } else if phones::depends_on_one_node(self)
+            || phones::lacks_a_system(self)
+            || !steps::findings(self).is_empty()
+            || !way_in::findings(self).is_empty()
         {
             "After a takeover, some users could not telephone.".to_owned()
         } else {

@@ -21,12 +21,14 @@ use crate::users::UserList;
 const SITE_BYTES_MAX: usize = 192 * 1024 * 1024;
 /// Memory for sessions and calls. Further ones are skipped: their clients sign in again.
 const DIALOGS_BYTES_MAX: usize = 64 * 1024 * 1024;
-/// State that the nodes build again by themselves, idempotency keys, join tokens, and past calls.
-const REBUILT: [&str; 7] = [
+/// State that the nodes build again by themselves, idempotency keys, join tokens, past calls, and a certificate that
+/// lasts only weeks.
+const REBUILT: [&str; 8] = [
     dialling::PREFIX,
     issued_tokens::KEY,
     "site/calls/",
     "site/mail/",
+    "site/pages/",
     "site/presence/",
     "site/settings/turn",
     "site/trunk/",

@@ -13,7 +13,8 @@ use super::check_directory::UNREADABLE;
 use super::installed::usual_config;
 use crate::actor::worker_threads::block_on;
 use crate::config::{Config, Problem, Teams, load};
-use crate::teams::graph::{GraphClient, GraphError, Step, signing_key};
+use crate::entra::{EntraError, signing_key};
+use crate::teams::graph::{GraphClient, Step};
 use crate::transport::TlsError;
 
 /// Check the tenant, the permissions and one person for "In a call" in Microsoft Teams.
@@ -55,13 +56,10 @@ impl CheckTeams {
     }
 
     async fn check(&self, settings: &Teams, out: &mut dyn Write) -> io::Result<ExitCode> {
-        let signing_in = async {
-            let client = GraphClient::new(settings).await?;
-            Ok::<_, GraphError>((client.sign_in().await?, client))
-        };
-        let (token, client) = match signing_in.await {
-            Ok(signed_in) => signed_in,
-            Err(error) => return failed(out, "tenant", &error, error.remedy(Step::SignIn)),
+        let client = GraphClient::new(settings);
+        let token = match client.sign_in().await {
+            Ok(token) => token,
+            Err(error) => return failed(out, "tenant", &error, Step::SignIn.remedy(&error)),
         };
         writeln!(out, "ok      tenant: signed in to {}", settings.tenant.as_deref().unwrap_or_default())?;
         let person = match client.find(&token, &self.user).await {
@@ -70,17 +68,17 @@ impl CheckTeams {
                 let remedy = "use the SIP address, user principal name or mail address of exactly one account";
                 return failed(out, "person", &"no account has this address, or several have it", remedy);
             }
-            Err(error) => return failed(out, "person", &error, error.remedy(Step::Lookup)),
+            Err(error) => return failed(out, "person", &error, Step::Lookup.remedy(&error)),
         };
         writeln!(out, "ok      person: {:?}, object id {}", person.principal_name, person.id)?;
         if let Err(error) = client.set(&token, person.id).await {
-            return failed(out, "presence", &error, error.remedy(Step::Presence));
+            return failed(out, "presence", &error, Step::Presence.remedy(&error));
         }
         writeln!(out, "ok      presence: set to \"In a call\"")?;
         tokio::time::sleep(Duration::from_secs(self.hold)).await;
         match client.clear(&token, person.id).await {
             Ok(()) => writeln!(out, "ok      presence: cleared").map(|()| ExitCode::SUCCESS),
-            Err(error) => failed(out, "presence", &error, error.remedy(Step::Presence)),
+            Err(error) => failed(out, "presence", &error, Step::Presence.remedy(&error)),
         }
     }
 }
@@ -91,14 +89,14 @@ fn failed(out: &mut dyn Write, what: &str, reason: &dyn Display, remedy: &str) -
 
 /// For `lyncpin check-config`.
 pub(super) fn certificate_problem(config: &Config) -> Option<Problem> {
-    Some(match signing_key(&config.teams).err()? {
-        GraphError::File(TlsError::Read { path, source }) => {
+    Some(match signing_key(&config.teams.application()).err()? {
+        EntraError::File(TlsError::Read { path, source }) => {
             let key = if config.teams.cert.as_ref() == Some(&path) { "teams.cert" } else { "teams.key" };
             unreadable(key.to_owned(), &path, source.kind())
         }
         error => {
             let problem = Problem::fault("certificate_unusable", "teams.cert");
-            problem.allowed(error.to_string()).remedy(error.remedy(Step::SignIn))
+            problem.allowed(error.to_string()).remedy(Step::SignIn.remedy(&error))
         }
     })
 }

@@ -2,6 +2,7 @@
 
 mod account;
 mod call;
+mod certificate;
 mod check;
 mod config;
 mod crm_token;
@@ -23,6 +24,7 @@ use serde_json::{Value, json};
 
 use self::account::Account;
 pub(super) use self::call::{Call, Method, NodeOptions, escaped};
+use self::certificate::Certificate;
 use self::check::Check;
 use self::config::ConfigCommand;
 use self::crm_token::CrmToken;
@@ -127,6 +129,9 @@ pub enum What {
     JoinToken(NewJoinToken),
     /// Print the HAProxy configuration for this pair.
     Balancer,
+    /// Install or remove the certificate that browsers get from both pages.
+    #[command(subcommand)]
+    Certificate(Certificate),
     /// Remove a voter permanently; `status` shows its id.
     Remove {
         /// The voter's id.
@@ -227,6 +232,7 @@ impl Ctl {
             }
             What::JoinToken(token) => token.run(&call, self.json, out)?,
             What::Balancer => setup::print_balancer(&call, self.json, out)?,
+            What::Certificate(certificate) => certificate.run(self, &call, out)?,
             What::Remove { id } => self.act(&call, Method::Delete, &format!("/api/v1/voters/{id}"), out)?,
             What::RaiseFeatureLevel => self.act(&call, Method::Post, "/api/v1/feature-level", out)?,
             What::Backup { file } => {

@@ -13,6 +13,7 @@ pub mod dial_plan;
 mod duration;
 pub mod exit_watch;
 mod installed;
+mod keep_address;
 pub mod lab;
 mod notify;
 mod opening;
@@ -79,6 +80,8 @@ pub enum Command {
     Serve(serve::Serve),
     /// Run the witness of a pair: it stores the log and votes, but has no users.
     Witness(witness::Witness),
+    /// Move the pair's address for the node on this machine. The package's unit starts it when it is needed.
+    KeepAddress(keep_address::KeepAddress),
     /// Start a demonstration: a pair on this machine with both pages, a simulated phone system and simulated users.
     Up(up::Up),
     /// Operate a running node or pair: status, sessions, links, drain, switchover, backup.
@@ -148,6 +151,7 @@ pub fn run(cli: Cli) -> std::io::Result<ExitCode> {
         Command::SetAddress(command) => command.run(&mut out, &mut err),
         Command::Serve(command) => command.run(&mut out, &mut err),
         Command::Witness(command) => command.run(&mut err),
+        Command::KeepAddress(command) => command.run(&mut err),
         Command::Up(command) => command.run(&mut out, &mut err),
         Command::Ctl(command) => command.run(&mut out, &mut err),
         Command::Users(command) => command.run(&mut out, &mut err),

@@ -22,7 +22,7 @@ use crate::gateway::{self, Gateway, Membership, StartingBackend};
 use crate::lab::embedded;
 use crate::lab::pbx::PbxLab;
 use crate::settings::NodeSettings;
-use crate::transport::{RESERVE_MAX, raise_limit};
+use crate::transport::{RESERVE_MAX, raise_limit, take_inherited_sockets};
 use crate::users::files::{DirectoryWatch, NO_COPY};
 
 /// Run a node that serves users; without --config, a demo on loopback with a simulated phone system and demo users.
@@ -53,6 +53,7 @@ impl Serve {
     /// Serves until a signal stops the node. Returns exit status 1 if it did not start, or if a part failed
     /// permanently.
     pub fn run(&self, out: &mut impl Write, err: &mut impl Write) -> io::Result<ExitCode> {
+        take_inherited_sockets();
         let merged = self.config.as_deref().map(Merged::load).map(Arc::new);
         let mut prepared = match merged.as_deref().map_or_else(|| self.prepare(), prepare) {
             Ok(prepared) => prepared,

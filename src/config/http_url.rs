@@ -4,7 +4,6 @@ use std::fmt;
 use std::str::FromStr;
 
 use super::address::{Invalid, host_and_port, is_loopback};
-use super::problem::Problem;
 
 const URL_BYTES_MAX: usize = 2048;
 
@@ -70,7 +69,10 @@ impl FromStr for HttpUrl {
             _ => return Err(Invalid),
         };
         let authority = rest.split(['/', '?']).next().unwrap_or_default();
-        let (host, port) = host_and_port(authority).or_else(|_| host_and_port(&format!("{authority}:{usual_port}")))?;
+        // Docker Compose puts `_` into names, which no other kind of address may have.
+        let usual = authority.replace('_', "x");
+        let (host, port) = host_and_port(&usual).or_else(|_| host_and_port(&format!("{usual}:{usual_port}")))?;
+        let host = authority.trim_start_matches('[').get(..host.len()).ok_or(Invalid)?.to_ascii_lowercase();
         let is_allowed = |byte: u8| byte.is_ascii_graphic() && !b"\"#<>\\^`{}".contains(&byte);
         if port == 0 || text.len() > URL_BYTES_MAX || !text.bytes().all(is_allowed) {
             return Err(Invalid);
@@ -91,13 +93,6 @@ impl fmt::Debug for HttpUrl {
     }
 }
 
-pub(super) fn check_proxy(proxy: Option<&HttpUrl>, key: &str, found: &mut Vec<Problem>) {
-    if proxy.is_some_and(|proxy| proxy.is_secure() || proxy.target() != "/") {
-        let problem = Problem::fault("form", key).allowed("a proxy's address begins with http:// and has no path");
-        found.push(problem.remedy("enter one such as \"http://proxy.contoso.com:3128\""));
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -110,6 +105,7 @@ mod tests {
         };
         assert_eq!(parts("https://crm/a?key=1").unwrap(), "https://crm/a crm crm 443 /a?key=1");
         assert_eq!(parts("http://[::1]:81?a").unwrap(), "http://[::1]:81 [::1]:81 ::1 81 /?a");
+        assert_eq!(parts("http://n8n_main:5678/a").unwrap(), "http://n8n_main:5678/a n8n_main:5678 n8n_main 5678 /a");
         for text in ["crm", "ftp://a", "http://", "http://u:p@a/", "http://a:0", "http://a/b\r\nc", "http://a/#b"] {
             assert_eq!(parts(text), None, "{text}");
         }

@@ -5,7 +5,10 @@ use std::path::PathBuf;
 use lettre::message::Mailbox;
 
 use super::address::{Host, is_loopback};
+use super::entra::{EntraApplication, usual_sign_in_url};
+use super::http_url::HttpUrl;
 use super::problem::Problem;
+use super::proxy::ProxyKeys;
 use super::reader::settings;
 use super::secret::SecretSource;
 use super::value::choice;
@@ -31,9 +34,9 @@ settings! {
         security: MailSecurity = MailSecurity::StartTls;
         /// The server's port. Default: 587 with starttls, 465 with tls, 25 with plain.
         port: Option<u16> = None;
-        /// The account at the mail server, if it requires one.
+        /// The account at the mail server, if it requires one. With `tenant`, the mailbox that sends.
         user: Option<String> = None;
-        /// A file whose first line is the password.
+        /// A file whose first line is the password. With `tenant`, the client secret.
         password_file: Option<PathBuf> = None;
         /// A PEM file with the authorities that signed the server's certificate. Default: the authorities that this
         /// machine trusts.
@@ -44,6 +47,24 @@ settings! {
         to: Vec<String> = Vec::new();
         /// A problem is reported when it has lasted this long, and so is its end.
         delay_s: u32 = 60, 1 to 86400;
+        /// For Microsoft 365: the directory (tenant) ID. With it, the node logs in with an application's token.
+        tenant: Option<String> = None;
+        /// The application (client) ID of the registration in Entra ID.
+        client_id: Option<String> = None;
+        /// Instead of a client secret: a PEM file with the application's certificate.
+        cert: Option<PathBuf> = None;
+        /// A PEM file with the certificate's RSA key.
+        key: Option<PathBuf> = None;
+        /// The sign-in service that issues the token.
+        sign_in_url: HttpUrl = usual_sign_in_url();
+        /// The proxy for the sign-in service: "http://proxy.contoso.com:3128". Mail itself uses no proxy.
+        proxy: Option<HttpUrl> = None;
+        /// A PEM file with the authorities of that proxy, if it inspects TLS.
+        proxy_authorities: Option<PathBuf> = None;
+        /// The account at the proxy, if it demands a log-in (Basic).
+        proxy_user: Option<String> = None;
+        /// A file whose first line is the password of that account.
+        proxy_password_file: Option<PathBuf> = None;
     }
 }
 
@@ -58,6 +79,27 @@ impl Mail {
 
     pub(crate) fn password(&self) -> Option<SecretSource> {
         self.password_file.clone().map(SecretSource::File)
+    }
+
+    /// `None`: the node logs in with a password, or not at all.
+    pub(crate) fn application(&self) -> Option<EntraApplication> {
+        Some(EntraApplication {
+            tenant: self.tenant.clone()?,
+            client_id: self.client_id.clone().unwrap_or_default(),
+            secret: self.password(),
+            cert: self.cert.clone(),
+            key: self.key.clone(),
+            sign_in_url: self.sign_in_url.clone(),
+        })
+    }
+
+    pub(crate) fn proxy_keys(&self) -> ProxyKeys<'_> {
+        ProxyKeys { url: &self.proxy, user: &self.proxy_user, password_file: &self.proxy_password_file }
+    }
+
+    pub(super) fn paths(&mut self) -> [&mut Option<PathBuf>; 6] {
+        let Self { password_file, authorities, cert, key, proxy_authorities, proxy_password_file, .. } = self;
+        [password_file, authorities, cert, key, proxy_authorities, proxy_password_file]
     }
 }
 
@@ -89,15 +131,28 @@ pub(super) fn check(mail: &Mail, found: &mut Vec<Problem>) {
     if mail.port == Some(0) {
         fault("range", "port", "a port is a number from 1 to 65535", "leave it out to use the usual port");
     }
-    match (&mail.user, &mail.password_file) {
-        (Some(_), None) => fault("no_credentials", "password_file", "a user needs a password", "set both, or neither"),
-        (None, Some(_)) => fault("no_credentials", "user", "a password needs a user", "set both, or neither"),
-        (Some(_), Some(_)) if mail.security == MailSecurity::Plain && !is_loopback(server.as_str()) => {
+    let application = mail.application();
+    match (&mail.user, application.is_some() || mail.password_file.is_some()) {
+        (None, true) if application.is_some() => {
+            fault(
+                "no_credentials",
+                "user",
+                "a token is used for a mailbox",
+                "enter the address of the sending mailbox",
+            );
+        }
+        (Some(_), false) => fault("no_credentials", "password_file", "a user needs a password", "set both, or neither"),
+        (None, true) => fault("no_credentials", "user", "a password needs a user", "set both, or neither"),
+        (Some(_), true) if mail.security == MailSecurity::Plain && !is_loopback(server.as_str()) => {
             let allowed = "the password would cross the network unencrypted";
             fault("password_in_clear", "security", allowed, "use \"starttls\" or \"tls\"");
         }
         _ => {}
     }
+    if let Some(application) = application {
+        application.check("mail", found);
+    }
+    mail.proxy_keys().check("mail", found);
 }
 
 #[cfg(test)]

@@ -20,6 +20,8 @@ settings! {
     pub struct PhonePage {
         /// Where to listen: tls:// on any address, tcp:// on this machine only. []: there is no phone page.
         listen: Vec<ListenAddress> = Vec::new();
+        /// A port without TLS that only redirects to the page, usually 80.
+        redirect_port: Option<u16> = None;
         /// The page's address at each node, such as "https://phone1.contoso.com:8443". If its node is frozen or cut off,
         /// an open page continues at another one. Not needed behind a balancer.
         nodes: Vec<String> = Vec::new();
@@ -40,6 +42,11 @@ settings! {
 impl PhonePage {
     pub fn is_on(&self) -> bool {
         !self.listen.is_empty()
+    }
+
+    /// The first listener with TLS.
+    pub(crate) fn secure_listener(&self) -> Option<&ListenAddress> {
+        self.listen.iter().find(|address| address.security.is_secure())
     }
 
     /// Its listeners, in the form of the admin port's.
@@ -93,8 +100,14 @@ pub(super) fn check(config: &Config, found: &mut Vec<Problem>) {
                 .remedy("write it as \"https://crm.contoso.com/find?phone={number}\""),
         );
     }
-    let secure = page.listen.iter().find(|address| address.security.is_secure());
-    if let Some(address) = secure {
+    if page.redirect_port.is_some_and(|port| port == 0 || page.listen.iter().any(|address| address.port == port)) {
+        found.push(
+            Problem::fault("range", "phone_page.redirect_port")
+                .allowed("a port from 1 to 65535 on which the page itself does not listen")
+                .remedy("write 80, or leave it out"),
+        );
+    }
+    if let Some(address) = page.secure_listener() {
         for (name, _) in [("cert", &page.cert), ("key", &page.key)].into_iter().filter(|(_, path)| path.is_none()) {
             found.push(
                 Problem::fault("no_certificate", format!("phone_page.{name}"))

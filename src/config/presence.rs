@@ -71,6 +71,11 @@ impl PresencePool {
 }
 
 impl Presence {
+    /// Whether a pool gets the certificate of `[sip.tls]` as that of a client.
+    pub(crate) fn uses_sip_certificate(&self) -> bool {
+        self.pools.iter().any(|pool| pool.cert.is_none())
+    }
+
     /// Whether this node synchronises presence.
     pub fn is_used(&self) -> bool {
         !self.pools.is_empty()

@@ -12,6 +12,7 @@ use super::cti::Cti;
 use super::dial_plan::DialPlan;
 use super::history::History;
 use super::mail::Mail;
+use super::pair_address::PairAddress;
 use super::phone_page::PhonePage;
 use super::presence::Presence;
 use super::profile::Profile;
@@ -27,6 +28,7 @@ settings! {
     pub struct Config {
         node: Node = Node::default();
         cluster: Cluster = Cluster::default();
+        pair_address: PairAddress = PairAddress::default();
         sip: Sip = Sip::default();
         cti: Vec<Cti> = Vec::new();
         dial_plan: DialPlan = DialPlan::default();
@@ -66,6 +68,8 @@ settings! {
         stored_settings: bool = false;
         /// Keys or sections that differ from the other node's on purpose, and are not reported: ["cti[0].user"].
         may_differ: Vec<String> = Vec::new();
+        /// The socket of `lyncpin keep-address`, which moves the address of [pair_address].
+        address_socket: PathBuf = PathBuf::from("/run/lyncpin-address.socket");
     }
 }
 
@@ -234,7 +238,7 @@ impl Config {
         let domain = &mut self.active_directory;
         let optional = optional.chain([&mut domain.password_file, &mut domain.authorities, &mut domain.attribute_file]);
         let optional = optional.chain([&mut self.phone_page.cert, &mut self.phone_page.key, &mut self.backup.folder]);
-        let optional = optional.chain([&mut self.mail.password_file, &mut self.mail.authorities]);
+        let optional = optional.chain(self.mail.paths());
         let links = self.cti.iter_mut();
         let of_links = links.flat_map(|link| {
             let tls = [&mut link.tls_ca, &mut link.tls_cert, &mut link.tls_key];
@@ -244,6 +248,7 @@ impl Config {
         for path in optional.chain(of_links).flatten().chain(of_sections) {
             *path = folder.join(&*path);
         }
+        self.node.address_socket = folder.join(&self.node.address_socket);
         self.node.data_dir = folder.join(&self.node.data_dir);
     }
 }

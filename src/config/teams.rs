@@ -3,8 +3,10 @@
 use std::path::PathBuf;
 
 use super::Config;
-use super::http_url::{HttpUrl, check_proxy};
+use super::entra::{EntraApplication, service_url_problem, usual_sign_in_url};
+use super::http_url::HttpUrl;
 use super::problem::Problem;
+use super::proxy::ProxyKeys;
 use super::reader::settings;
 use super::secret::SecretSource;
 
@@ -23,12 +25,16 @@ settings! {
         /// A PEM file with the certificate's RSA key.
         key: Option<PathBuf> = None;
         /// The sign-in service. It differs in the clouds of the US government.
-        sign_in_url: HttpUrl = "https://login.microsoftonline.com".parse().unwrap_or_default();
+        sign_in_url: HttpUrl = usual_sign_in_url();
         /// Microsoft Graph. It differs in the clouds of the US government.
         graph_url: HttpUrl = "https://graph.microsoft.com".parse().unwrap_or_default();
         /// The proxy for both addresses: "http://proxy.contoso.com:3128".
         proxy: Option<HttpUrl> = None;
-        /// A PEM file with the authorities of a proxy that inspects TLS. Default: those that this machine trusts.
+        /// The account at the proxy, if it demands a log-in (Basic).
+        proxy_user: Option<String> = None;
+        /// A file whose first line is the password of that account.
+        proxy_password_file: Option<PathBuf> = None;
+        /// A PEM file with the authorities of a proxy that inspects TLS. They are trusted besides this machine's.
         authorities: Option<PathBuf> = None;
         /// The rate limit for changes of presence. Microsoft's lowest published limit is 50.
         requests_per_second: u32 = 45, 2 to 300;
@@ -44,42 +50,36 @@ impl Teams {
         self.password_file.clone().map(SecretSource::File)
     }
 
-    pub(super) fn paths(&mut self) -> [&mut Option<PathBuf>; 4] {
-        [&mut self.password_file, &mut self.cert, &mut self.key, &mut self.authorities]
+    pub(crate) fn application(&self) -> EntraApplication {
+        EntraApplication {
+            tenant: self.tenant.clone().unwrap_or_default(),
+            client_id: self.client_id.clone().unwrap_or_default(),
+            secret: self.password(),
+            cert: self.cert.clone(),
+            key: self.key.clone(),
+            sign_in_url: self.sign_in_url.clone(),
+        }
+    }
+
+    pub(crate) fn proxy_keys(&self) -> ProxyKeys<'_> {
+        ProxyKeys { url: &self.proxy, user: &self.proxy_user, password_file: &self.proxy_password_file }
+    }
+
+    pub(super) fn paths(&mut self) -> [&mut Option<PathBuf>; 5] {
+        [&mut self.password_file, &mut self.cert, &mut self.key, &mut self.authorities, &mut self.proxy_password_file]
     }
 }
 
 pub(super) fn check(Config { teams, calls, .. }: &Config, found: &mut Vec<Problem>) {
-    let Some(tenant) = &teams.tenant else { return };
-    let fault = |rule, key: &str, allowed: &str, remedy: &str| {
-        Problem::fault(rule, format!("teams.{key}")).allowed(allowed).remedy(remedy)
-    };
-    let copy = "copy it from the overview of the registration in Entra ID";
-    if !tenant.split(['.', '-']).all(|part| !part.is_empty() && part.bytes().all(|byte| byte.is_ascii_alphanumeric())) {
-        found.push(fault("form", "tenant", "a tenant is a GUID or a domain", copy));
+    if !teams.is_on() {
+        return;
     }
-    if !teams.client_id.as_deref().is_some_and(is_guid) {
-        found.push(fault("form", "client_id", "the application (client) ID is a GUID", copy));
-    }
+    teams.application().check("teams", found);
     if !calls.watch {
-        let allowed = "Teams shows calls only if all phones are watched";
-        found.push(fault("phones_not_watched", "tenant", allowed, "first set watch = true in [calls]"));
+        let problem = Problem::fault("phones_not_watched", "teams.tenant")
+            .allowed("Teams shows calls only if all phones are watched");
+        found.push(problem.remedy("first set watch = true in [calls]"));
     }
-    if !matches!((&teams.password_file, &teams.cert, &teams.key), (Some(_), None, None) | (None, Some(_), Some(_))) {
-        let allowed = "the application needs either a client secret, or a certificate with its key";
-        found.push(fault("no_credentials", "password_file", allowed, "set password_file, or cert and key"));
-    }
-    for (key, url) in [("sign_in_url", &teams.sign_in_url), ("graph_url", &teams.graph_url)] {
-        if url.target() != "/" {
-            found.push(fault("form", key, "this address has no path", "remove everything after the host"));
-        } else if !url.is_secure() && !url.is_loopback() {
-            let problem = Problem::warning("password_in_clear", format!("teams.{key}"));
-            found.push(problem.allowed("credentials cross the network unencrypted").remedy("use https://"));
-        }
-    }
-    check_proxy(teams.proxy.as_ref(), "teams.proxy", found);
-}
-
-fn is_guid(text: &str) -> bool {
-    text.split('-').map(str::len).eq([8, 4, 4, 4, 12]) && text.chars().all(|c| c == '-' || c.is_ascii_hexdigit())
+    found.extend(service_url_problem(&teams.graph_url, "teams.graph_url".to_owned()));
+    teams.proxy_keys().check("teams", found);
 }

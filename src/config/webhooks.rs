@@ -3,8 +3,9 @@
 use std::path::PathBuf;
 
 use super::Config;
-use super::http_url::{HttpUrl, check_proxy};
+use super::http_url::HttpUrl;
 use super::problem::Problem;
+use super::proxy::ProxyKeys;
 use super::reader::settings;
 use super::secret::SecretSource;
 use super::value::choice;
@@ -47,8 +48,12 @@ settings! {
         events: Vec<WebhookEvent> = vec![WebhookEvent::Ringing, WebhookEvent::Answered, WebhookEvent::Ended];
         /// A PEM file with the authorities that signed its certificate. Default: those that this machine trusts.
         authorities: Option<PathBuf> = None;
-        /// A proxy that needs no log-in: "http://proxy.contoso.com:3128".
+        /// A proxy: "http://proxy.contoso.com:3128".
         proxy: Option<HttpUrl> = None;
+        /// The account at the proxy, if it demands a log-in (Basic).
+        proxy_user: Option<String> = None;
+        /// A file whose first line is the password of that account.
+        proxy_password_file: Option<PathBuf> = None;
         /// How long it may take to answer.
         timeout_s: u32 = 15, 1 to 30;
     }
@@ -62,12 +67,16 @@ impl Webhooks {
     pub(super) fn paths(&mut self) -> impl Iterator<Item = &mut PathBuf> {
         self.receivers.iter_mut().flat_map(|receiver| {
             let optional = receiver.second_password_file.iter_mut().chain(&mut receiver.authorities);
-            optional.chain([&mut receiver.password_file])
+            optional.chain(&mut receiver.proxy_password_file).chain([&mut receiver.password_file])
         })
     }
 }
 
 impl WebhookReceiver {
+    pub(crate) fn proxy_keys(&self) -> ProxyKeys<'_> {
+        ProxyKeys { url: &self.proxy, user: &self.proxy_user, password_file: &self.proxy_password_file }
+    }
+
     /// Each with its key, without `_file`.
     pub(crate) fn secrets(&self) -> impl Iterator<Item = (&'static str, SecretSource)> {
         let files = [("password", Some(&self.password_file)), ("second_password", self.second_password_file.as_ref())];
@@ -82,7 +91,8 @@ pub(super) fn check(config: &Config, found: &mut Vec<Problem>) {
             .allowed("only the calls of people who are signed in to the phone page are sent");
         found.push(problem.remedy("to send all calls, set watch = true in [calls]"));
     }
-    for (n, WebhookReceiver { name, url, events, proxy, .. }) in receivers.iter().enumerate().take(RECEIVERS_MAX + 1) {
+    for (n, receiver) in receivers.iter().enumerate().take(RECEIVERS_MAX + 1) {
+        let WebhookReceiver { name, url, events, .. } = receiver;
         let key = |name: &str| format!("webhooks.receivers[{n}].{name}");
         let mut fault = |rule, name: &str, allowed: &str, remedy: &str| {
             found.push(Problem::fault(rule, key(name)).allowed(allowed).remedy(remedy));
@@ -102,7 +112,7 @@ pub(super) fn check(config: &Config, found: &mut Vec<Problem>) {
             let problem = Problem::warning("calls_in_clear", key("url"));
             found.push(problem.allowed("names and numbers cross the network unencrypted").remedy("use https://"));
         }
-        check_proxy(proxy.as_ref(), &key("proxy"), found);
+        receiver.proxy_keys().check(&format!("webhooks.receivers[{n}]"), found);
     }
 }
 

@@ -27,6 +27,7 @@ use crate::actor::node::Node;
 use crate::actor::worker_threads::WorkerThreads;
 use crate::admin::{Backend, Figures, ServiceView, TroubleView};
 use crate::config::{Cluster, Config, LastGood};
+use crate::store::cluster_node::ClusterNode;
 use crate::supervision::spec::ChildSpec;
 
 /// A running feature. It lasts as long as its gateway.
@@ -52,6 +53,8 @@ pub(crate) trait Feature: Any + Send + Sync {
 pub(crate) struct Context<'a> {
     pub config: &'a Config,
     pub node: &'a Arc<Node>,
+    /// This node's voter, also while it serves alone. `None`: it is a single node.
+    pub voter: Option<&'a ClusterNode>,
     /// The last good copies of files. `None`: this node writes no files, as in the demo and in tests.
     pub copies: Option<&'a LastGood>,
     pub alerts: &'a Arc<Alerts>,

@@ -12,7 +12,7 @@ use crate::feature::Alerts;
 use crate::feature::alerts::file_alert;
 use crate::plural::counted;
 use crate::store::cluster_node::ClusterNode;
-use crate::transport::KeptEngine;
+use crate::transport::{CertificateFacts, ClientPurpose, KeptEngine};
 
 #[derive(Default)]
 pub(super) struct MachineAlerts {
@@ -24,12 +24,14 @@ pub(super) struct MachineAlerts {
     admin: OnceLock<TroubleSource>,
     /// TLS towards front ends; `None`: no certificate is configured.
     sip: Option<Arc<KeptEngine>>,
+    /// That certificate is also used as a client's.
+    is_sip_client: bool,
 }
 
 impl MachineAlerts {
     /// `sip`: one engine of `[sip.tls]`. All of them use the same files.
-    pub fn new(sip: Option<Arc<KeptEngine>>, pair: Option<&ClusterNode>) -> Self {
-        let alerts = Self { sip, ..Self::default() };
+    pub fn new(sip: Option<Arc<KeptEngine>>, is_sip_client: bool, pair: Option<&ClusterNode>) -> Self {
+        let alerts = Self { sip, is_sip_client, ..Self::default() };
         alerts.reported.set(AlertName::VoterCertificate, pair.and_then(voter_certificate_alert));
         alerts
     }
@@ -59,6 +61,8 @@ impl MachineAlerts {
 
     pub fn all(&self) -> Vec<TroubleView> {
         let mut all = Vec::from_iter(self.sip_alert());
+        let as_client = self.sip.as_ref().filter(|_| self.is_sip_client).and_then(|engine| engine.facts());
+        all.extend(as_client.as_ref().and_then(client_purpose_alert));
         all.extend(self.links.lock().iter().map(|(name, reason)| TroubleView {
             what: AlertName::LinkPassword.into(),
             says: format!("CTI link {name} stays down, because its password cannot be read: {reason}"),
@@ -81,6 +85,17 @@ impl MachineAlerts {
                 .to_owned(),
         })
     }
+}
+
+/// For the certificate of `[sip.tls]`, if presence uses it. `None`: it may authenticate a client.
+pub(crate) fn client_purpose_alert(facts: &CertificateFacts) -> Option<TroubleView> {
+    let is_restricted = facts.purposes.is_present && !facts.purposes.allow_client(ClientPurpose::ClientAuth);
+    is_restricted.then(|| TroubleView {
+        what: AlertName::CertificatePurpose.into(),
+        says: "the certificate of [sip.tls] does not allow client authentication, so a Lync pool may refuse presence"
+            .to_owned(),
+        remedy: "get one for server and client authentication from your company's authority".to_owned(),
+    })
 }
 
 fn name_servers_alert() -> Option<TroubleView> {

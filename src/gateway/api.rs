@@ -5,7 +5,8 @@ use std::sync::{Arc, OnceLock};
 use crate::admin::{AdminServer, Api, Backend, StartError};
 use crate::config::{Admin, LastGood};
 use crate::{
-    accounts, backup, mail, phone_check, phone_page, presence, settings, setup, teams, trunk, users, webhooks,
+    accounts, backup, mail, page_certificate, phone_check, phone_page, presence, settings, setup, teams, trunk, users,
+    webhooks,
 };
 
 pub(crate) static API: Api = Api {
@@ -13,6 +14,7 @@ pub(crate) static API: Api = Api {
         accounts::routes::declare,
         phone_page::site_tokens::declare,
         setup::routes::declare,
+        page_certificate::routes::declare,
         settings::routes::declare,
         users::routes::declare,
         phone_check::routes::declare,

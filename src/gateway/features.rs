@@ -7,12 +7,15 @@ use crate::accounts::Accounts;
 use crate::backup::Backups;
 use crate::feature::{Context, Feature};
 use crate::mail::Mail;
+use crate::page_certificate::PageCertificate;
+use crate::pair_address::PairAddress;
 use crate::phone_check::PhoneCheck;
 use crate::phone_page::{InnerFrontEnd, PhoneChoices};
 use crate::presence::feature::Presence;
 use crate::settings::{NodeSettings, Settings};
 use crate::setup::feature::Setup;
 use crate::teams::Teams;
+use crate::transport::PreferredCertificate;
 use crate::trunk::feature::{Listeners, Trunk};
 use crate::users::UserList;
 use crate::users::feature::Users;
@@ -28,6 +31,7 @@ pub(super) struct Prepared<'a> {
     pub trunk_listeners: Option<&'a Listeners>,
     /// `None`: the node has no configuration file.
     pub settings: Option<Arc<NodeSettings>>,
+    pub page_certificate: PreferredCertificate,
     pub may_serve_alone: bool,
 }
 
@@ -41,30 +45,53 @@ pub(super) struct Features {
     pub settings: Arc<Settings>,
     pub phone_page: Arc<PhoneChoices>,
     pub backups: Arc<Backups>,
+    pub pair_address: Option<Arc<PairAddress>>,
     pub presence: Option<Arc<Presence>>,
     pub trunk: Option<Arc<Trunk>>,
 }
 
 impl Features {
     pub fn new(context: &Context<'_>, prepared: Prepared<'_>) -> Self {
-        let Prepared { user_list, users_file, inner_front_end, trunk_listeners, settings, may_serve_alone } = prepared;
+        let Prepared {
+            user_list,
+            users_file,
+            inner_front_end,
+            trunk_listeners,
+            settings,
+            page_certificate,
+            may_serve_alone,
+        } = prepared;
         let mut all = List::default();
         let users = all.add(Users::new(context, user_list, users_file));
         let accounts = all.add(Accounts::new(context, &users.list));
         let phone_check = all.add(PhoneCheck::new(context, &users.list));
         let setup = all.add(Setup::new(context));
-        let settings = all.add(Settings::new(context, settings, &users.list, &phone_check));
+        let pair_address = all.add_if_on(PairAddress::new(context));
+        let settings = all.add(Settings::new(context, settings, &users.list, &phone_check, pair_address.clone()));
         let phone_page = all.add(PhoneChoices::new(context, &users, &accounts, inner_front_end));
         let backups = all.add(Backups::new(context, &users, &accounts, &settings));
         let presence = all.add_if_on(Presence::new(context));
         let trunk = all.add_if_on(
             trunk_listeners.map(|listeners| Trunk::new(context, listeners, phone_page.phones.clone(), may_serve_alone)),
         );
+        all.add(PageCertificate::new(context, page_certificate));
         all.add(WatchedCalls::new(context));
         all.add(Webhooks::new(context));
         all.add_if_on(Teams::new(context));
         all.add_if_on(Mail::new(context));
-        Self { all: all.0, users, accounts, phone_check, setup, settings, phone_page, backups, presence, trunk }
+        Self {
+            all: all.0,
+            users,
+            accounts,
+            phone_check,
+            setup,
+            settings,
+            phone_page,
+            backups,
+            pair_address,
+            presence,
+            trunk,
+        }
     }
 
     pub fn iter(&self) -> impl Iterator<Item = &Arc<dyn Feature>> {

@@ -18,6 +18,7 @@ use crate::store::cluster_node::ClusterNode;
 use crate::store::lone_store::LoneStore;
 use crate::store::voter::LocalVoter;
 use crate::store::{FencedStore, MemoryStore, Records};
+use crate::transport::PreferredCertificate;
 
 pub(crate) struct Membership {
     without_quorum: WithoutQuorum,
@@ -32,6 +33,8 @@ pub(crate) struct Membership {
     lone_store: Option<Arc<dyn FencedStore>>,
     /// `None`: the node has no configuration file.
     pub settings: Option<Arc<NodeSettings>>,
+    /// That of the pages' listeners, which outlast a gateway.
+    pub page_certificate: PreferredCertificate,
     /// The trunk's listeners and connections, between the gateways of two modes.
     pub(super) trunk: Option<crate::trunk::feature::Listeners>,
 }
@@ -46,6 +49,7 @@ impl Membership {
             admin_backend: None,
             lone_store: None,
             settings: None,
+            page_certificate: PreferredCertificate::default(),
             trunk: None,
         }
     }

@@ -8,14 +8,16 @@ use tokio::sync::oneshot;
 use tokio::time::{Instant, timeout};
 use tracing::warn;
 
-use super::letter::Sender;
-use super::smtp::{self, MailError, Request};
+use super::letter::{Letter, Sender};
+use super::smtp::{Delivery, MailError, Refused};
 use crate::admin::{Done, NotDone, TroubleView};
 use crate::alert_name::AlertName;
 use crate::backoff::Backoff;
 use crate::clock::now_ms;
-use crate::config::{Cluster, Config, Mail};
+use crate::config::{Cluster, Config, Host, Mail, Secret};
+use crate::entra;
 use crate::plural::listed;
+use crate::transport::{HttpClient, Trust};
 
 const RETRY: Backoff = Backoff { first_ms: 2_000, ceiling_ms: 120_000 };
 /// The pause after a 5xx reply. Faster attempts with a wrong password could lock the account.
@@ -23,13 +25,27 @@ const REJECTED_PAUSE: Duration = Duration::from_secs(900);
 /// A server that fails must show before the first alert needs it.
 const PROBE_INTERVAL: Duration = Duration::from_secs(3_600);
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(60);
+const SIGN_IN_TIMEOUT: Duration = Duration::from_secs(10);
+/// The service for which Entra ID issues the token.
+const EXCHANGE_ONLINE: &str = "https://outlook.office365.com";
 const REASON_CHARS_MAX: usize = 300;
+
+/// The purpose of a connection.
+pub(super) enum Request {
+    /// Only logs in.
+    Probe,
+    Alert(Letter),
+    Test(Letter),
+}
 
 pub(crate) struct Mailer {
     pub(super) settings: Mail,
     pub(super) sender: Sender,
     /// `host:port`, for messages.
     server: String,
+    own_name: Host,
+    /// The recipients whom the server has refused with the last mail that it accepted.
+    refusals: Mutex<Option<String>>,
     /// Held by the thread of a connection, also after its time-out.
     turn: Arc<tokio::sync::Mutex<()>>,
     state: Mutex<State>,
@@ -55,6 +71,8 @@ impl Mailer {
         Some(Arc::new(Self {
             server: format!("{}:{}", config.mail.server.as_ref()?, config.mail.port()),
             settings: config.mail.clone(),
+            own_name: config.sip.fqdn.clone(),
+            refusals: Mutex::default(),
             sender: Sender { site: config.cluster.name.clone(), node: Cluster::voter_name(config.node.id) },
             turn: Arc::default(),
             state: Mutex::new(State::working(Instant::now())),
@@ -64,7 +82,7 @@ impl Mailer {
     pub fn trouble(&self) -> Option<TroubleView> {
         Some(TroubleView {
             what: AlertName::Mail.into(),
-            says: self.state.lock().failure.clone()?,
+            says: self.state.lock().failure.clone().or_else(|| self.refusals.lock().clone())?,
             remedy: "check the mail server and the settings of [mail], then run `lyncpin ctl test-mail` on this node"
                 .to_owned(),
         })
@@ -72,11 +90,11 @@ impl Mailer {
 
     /// Sends a test mail now, also during a back-off.
     pub async fn test(&self) -> Result<Done, NotDone> {
-        match self.execute(Request::Test(self.sender.test(now_ms()))).await {
-            Ok(()) => {
-                Ok(Done::new(format!("{} has accepted a test mail to {}", self.server, listed(&self.settings.to))))
-            }
-            Err(error) => Err(NotDone::Failed(self.describe(&error))),
+        let test = Request::Test(self.sender.test(now_ms()));
+        self.execute(test).await.map_err(|error| NotDone::Failed(self.describe(&error)))?;
+        match self.refusals.lock().clone() {
+            Some(refusals) => Err(NotDone::Failed(refusals)),
+            None => Ok(Done::new(format!("{} has accepted a test mail to {}", self.server, listed(&self.settings.to)))),
         }
     }
 
@@ -97,7 +115,12 @@ impl Mailer {
         let result = timeout(REQUEST_TIMEOUT, self.on_thread(request)).await.unwrap_or(Err(MailError::TimedOut));
         let mut state = self.state.lock();
         match &result {
-            Ok(()) => *state = State::working(Instant::now() + PROBE_INTERVAL),
+            Ok(refused) => {
+                *state = State::working(Instant::now() + PROBE_INTERVAL);
+                if !is_probe {
+                    *self.refusals.lock() = self.describe_refusals(refused);
+                }
+            }
             Err(error) => {
                 warn!(reason = %error, "the mail server cannot be used; the node retries");
                 state.failure = Some(self.describe(error));
@@ -107,21 +130,43 @@ impl Mailer {
                 state.next_attempt = Instant::now() + pause;
             }
         }
-        result
+        result.map(drop)
     }
 
     /// Not on the runtime's pool, which would wait for a silent server when the node stops.
-    async fn on_thread(&self, request: Request) -> Result<(), MailError> {
+    async fn on_thread(&self, request: Request) -> Result<Vec<Refused>, MailError> {
         let turn = self.turn.clone().lock_owned().await;
-        let settings = self.settings.clone();
+        let token = self.token().await?;
+        let delivery = Delivery { settings: self.settings.clone(), own_name: self.own_name.clone(), token };
+        let letter = match request {
+            Request::Probe => None,
+            Request::Alert(letter) | Request::Test(letter) => Some(letter),
+        };
         let (reply, result) = oneshot::channel();
         let work = move || {
             // Err: the caller no longer waits.
-            let _ = reply.send(smtp::execute(&settings, request));
+            let _ = reply.send(delivery.run(letter));
             drop(turn);
         };
         std::thread::Builder::new().name("mail".into()).spawn(work).map_err(MailError::Thread)?;
         result.await.unwrap_or(Err(MailError::TimedOut))
+    }
+
+    /// Mails are rare, so each gets a new token. `None`: the settings name no application.
+    async fn token(&self) -> Result<Option<Secret>, MailError> {
+        let Some(application) = self.settings.application() else { return Ok(None) };
+        let trust = Trust::file_and_machine(self.settings.proxy_authorities.as_deref());
+        let http = HttpClient::new(trust, self.settings.proxy_keys().proxy(), SIGN_IN_TIMEOUT);
+        Ok(Some(entra::sign_in(&http, &application, EXCHANGE_ONLINE).await?.secret))
+    }
+
+    fn describe_refusals(&self, refused: &[Refused]) -> Option<String> {
+        let (_, reply) = refused.first()?;
+        let reply: String = reply.to_string().chars().take(REASON_CHARS_MAX).collect();
+        let recipients: Vec<&str> = refused.iter().map(|(recipient, _)| recipient.as_str()).collect();
+        let text = format!("{} refuses mail to {}: {reply}", self.server, listed(&recipients));
+        warn!("{text}");
+        Some(text)
     }
 
     fn describe(&self, error: &MailError) -> String {

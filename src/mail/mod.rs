@@ -21,8 +21,7 @@ use tracing::info;
 
 use self::debounce::Debounce;
 use self::ledger::Ledger;
-use self::mailer::Mailer;
-use self::smtp::Request;
+use self::mailer::{Mailer, Request};
 use crate::actor::node::Node;
 use crate::admin::{Backend, TroubleView, Verdict};
 use crate::alert_name::AlertName;

@@ -3,6 +3,7 @@
 mod other_nodes;
 mod page_check;
 mod page_health;
+mod redirect;
 
 use std::sync::Arc;
 
@@ -74,6 +75,7 @@ impl AdminServer {
         let app = app.with_state(state.clone());
         let api = router(state.clone()).route_layer(middleware::from_fn_with_state(state.clone(), note_visitor));
         let app = other_nodes::permit(app.merge(page::phone_routes()).merge(api), &config.nodes);
+        let redirect = redirect::from_config(config);
         let config = config.listeners();
         let reloaded = |outcome: Result<(), TlsError>| match outcome {
             Ok(()) => info!("the certificate of the phone page was reloaded"),
@@ -81,7 +83,7 @@ impl AdminServer {
                 error!("the new certificate of the phone page is rejected, the old one stays in use: {reason}")
             }
         };
-        let certificate = engine(&config, copies, "phone_page")?;
+        let certificate = engine(&config, copies, "phone_page", self.slot.page_certificate.clone())?;
         *self.slot.phone_certificate.lock() = certificate.as_ref().map(Arc::downgrade).unwrap_or_default();
         let health = PageHealth::new();
         let reported = health.clone();
@@ -92,7 +94,15 @@ impl AdminServer {
         let mut stopped = self.phone_stop.insert(watch::Sender::new(false)).subscribe();
         let serving = move || {
             runtime.block_on(async {
-                let listeners = match bind(&config, certificate.as_ref()).await {
+                let binding = async {
+                    if let Some((config, app)) = redirect {
+                        for listener in bind(&config, None).await? {
+                            tokio::spawn(serve(listener, app.clone(), config.connections_max, closed.clone()));
+                        }
+                    }
+                    bind(&config, certificate.as_ref()).await
+                };
+                let listeners = match binding.await {
                     Ok(listeners) => listeners,
                     Err(error) => {
                         let error = match error {

@@ -31,11 +31,18 @@ impl Settings {
             key_excluding_front_ends(&old.sip, &new.sip, &front_ends)
                 .map(|key| fault(key, "no connected front end could connect again")),
             phone_page_fault(&old.phone_page, &new.phone_page, &visitors),
+            self.address_fault(old, new).await,
             self.links_fault(old, new, &links_up).await?,
             self.dial_contexts_fault(old, new).await?,
             self.directory_fault(old, next).await?,
         ];
         Ok(found.into_iter().flatten().collect())
+    }
+
+    async fn address_fault(&self, old: &Config, new: &Config) -> Option<Problem> {
+        let address = new.pair_address.ip.filter(|address| Some(*address) != old.pair_address.ip)?;
+        let reason = self.pair_address.as_ref()?.examine(address).await.err()?;
+        Some(fault("pair_address.ip", reason))
     }
 
     async fn links_fault(&self, old: &Config, new: &Config, links_up: &[String]) -> Result<Option<Problem>, NotDone> {

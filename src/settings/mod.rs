@@ -34,6 +34,7 @@ use crate::actor::node::Node;
 use crate::admin::{LinkTestView, NotDone, TroubleView};
 use crate::config::site::{SECTIONS, Version};
 use crate::feature::{Context, Feature};
+use crate::pair_address::PairAddress;
 use crate::phone_check::PhoneCheck;
 use crate::users::UserList;
 
@@ -44,6 +45,8 @@ pub struct Settings {
     name: String,
     users: Arc<UserList>,
     phone_check: Arc<PhoneCheck>,
+    /// `None`: this is a single node.
+    pair_address: Option<Arc<PairAddress>>,
 }
 
 /// It has no child: the process follows the versions, because a new one replaces the gateway.
@@ -59,6 +62,7 @@ impl Settings {
         process: Option<Arc<NodeSettings>>,
         users: &Arc<UserList>,
         phone_check: &Arc<PhoneCheck>,
+        pair_address: Option<Arc<PairAddress>>,
     ) -> Self {
         Self {
             process,
@@ -66,6 +70,7 @@ impl Settings {
             name: context.node_name(),
             users: users.clone(),
             phone_check: phone_check.clone(),
+            pair_address,
         }
     }
 

@@ -11,6 +11,7 @@ const HEAD: &str = "\
 
 global
     log /dev/log local0
+    stats socket /run/haproxy/lyncpin.sock mode 660 level operator
     user haproxy
 
 defaults
@@ -72,8 +73,8 @@ impl<'a> Balancer<'a> {
     pub fn haproxy(&self) -> String {
         // Several trials on one machine differ in their loopback address.
         let alive = self.own_address().filter(IpAddr::is_loopback).unwrap_or(IpAddr::from([127, 0, 0, 1]));
-        let parts =
-            [Some(HEAD.replace("ALIVE", &alive.to_string())), Some(self.admin_page()), self.phone_page(), self.sip()];
+        let head = HEAD.replace("ALIVE", &alive.to_string());
+        let parts = [Some(head), Some(self.admin_page()), self.phone_page(), self.redirect(), self.sip()];
         parts.into_iter().flatten().collect::<Vec<_>>().join("\n")
     }
 
@@ -99,6 +100,14 @@ backend ready
         let page = &self.config.phone_page;
         let port = tls_port(&page.listen)?;
         Some(self.frontend("phone_page", port, &page.trusted_peers) + &self.backends("phone_page", port, "", "ready"))
+    }
+
+    fn redirect(&self) -> Option<String> {
+        let page = &self.config.phone_page;
+        let port = page.secure_listener().and(page.redirect_port)?;
+        let frontend = self.frontend("redirect", port, &page.trusted_peers);
+        let servers = self.servers(port, |_| format!(" port {}", self.admin_port));
+        Some(format!("{frontend}\nbackend redirect\n    option httpchk GET /livez\n{servers}"))
     }
 
     fn sip(&self) -> Option<String> {
@@ -150,8 +159,10 @@ backend ready
 backend {name}
     option httpchk GET /readyz
 {servers}
-# The first node that serves alone. While the pair has a quorum, HAProxy reports that this backend has no server.
+# The first node that serves alone. While the pair has a quorum, this backend has no server, which is no emergency.
 backend {name}_last_resort
+    no log
+    log /dev/log local0 info notice
     option httpchk GET /readyz?last-resort
     http-check expect status 200
     http-check expect string-lf "%[nbsrv({name}),iif(none,{alone})]"

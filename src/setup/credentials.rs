@@ -80,10 +80,11 @@ impl Credentials {
     }
 }
 
-/// The names under which browsers reach the node at `host`: also the pair's, and those in `[phone_page] nodes`.
+/// The names under which browsers reach the node at `host`: also the pair's name and address, and those in `[phone_page] nodes`.
 pub fn page_names(config: &Config, host: &str) -> Vec<String> {
     let nodes = config.phone_page.nodes.iter().filter_map(|origin| origin.strip_prefix("https://")?.split(':').next());
     let mut names: Vec<String> = [config.sip.fqdn.as_str(), host].into_iter().chain(nodes).map(str::to_owned).collect();
+    names.extend(config.pair_address.ip.map(|address| address.to_string()));
     names.dedup();
     names
 }

@@ -22,7 +22,7 @@ use crate::history::{Entry, Kind};
 use crate::logging::AUDIT;
 use crate::setup::JOIN_PORT;
 use crate::setup::admission::{AUTHORITY_PATH, JOIN_PATH, JoinRequest};
-use crate::transport::TlsError;
+use crate::transport::{PreferredCertificate, TlsError};
 
 const CONNECTIONS_MAX: usize = 16;
 const BODY_BYTES_MAX: usize = 8 * 1024;
@@ -52,7 +52,7 @@ impl AdminServer {
         let state = Arc::new(JoinState { slot: self.slot.clone(), folder, rate_limit: RateLimit::default() });
         let app = Router::new().route(AUTHORITY_PATH, get(authority)).route(JOIN_PATH, post(join));
         let app = app.layer(DefaultBodyLimit::max(BODY_BYTES_MAX)).with_state(state);
-        let certificate = engine(&listeners, None, "join")?;
+        let certificate = engine(&listeners, None, "join", PreferredCertificate::default())?;
         for listener in bind(&listeners, certificate.as_ref()).await? {
             tokio::spawn(serve(listener, app.clone(), CONNECTIONS_MAX, self.closing.subscribe()));
         }

@@ -26,12 +26,21 @@ pub const VOTER_PORT: u16 = 7400;
 /// Not the admin port: that may have a certificate of the company, which a token does not pin.
 pub const JOIN_PORT: u16 = 7401;
 pub const ADMIN_PORT: u16 = 8480;
+/// The phone page and its redirect. They need systemd, which opens them for the node.
+pub const HTTPS_PORT: u16 = 443;
+pub const HTTP_PORT: u16 = 80;
+/// Otherwise the phone page has this port.
 pub const PHONE_PAGE_PORT: u16 = 8443;
 pub const SIP_PORT: u16 = 5065;
 
 /// With brackets around an IPv6 address.
 pub fn host_and_port(host: &str, port: u16) -> String {
     if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") }
+}
+
+/// The address of a page, as people type it.
+pub fn page_url(host: &str, port: u16) -> String {
+    format!("https://{}/", host_and_port(host, port).trim_end_matches(&format!(":{HTTPS_PORT}")))
 }
 
 pub fn random_bytes<const N: usize>() -> std::io::Result<[u8; N]> {

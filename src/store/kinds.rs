@@ -42,6 +42,7 @@ kinds! {
     SettingsVersion = 70 at "site/settings/version/",
     SettingsTurn = 71 at "site/settings/turn",
     JoinTokens = 72 at "site/join/tokens",
+    PageCertificate = 73 at "site/pages/certificate",
     MailSeat = 76 at "site/mail/nodes/",
     MailLedger = 77 at "site/mail/reported",
     CallJournal = 80 at "site/calls/phones/",

@@ -8,10 +8,11 @@ use std::time::Duration;
 use tokio::sync::Notify;
 use tokio::time::{Instant, sleep, timeout_at};
 
-use super::graph::{GraphClient, Step, Token};
+use super::graph::{GraphClient, Step};
 use super::health::Health;
 use crate::actor::node::Node;
 use crate::backoff::Backoff;
+use crate::entra::Token;
 
 const BACKOFF: Backoff = Backoff { first_ms: 500, ceiling_ms: 60_000 };
 const RETRY_AFTER_MS_MAX: u64 = 900_000;

@@ -6,9 +6,10 @@ use std::time::Duration;
 use tokio::time::Instant;
 use tracing::{debug, error, info};
 
-use super::graph::{GraphError, Step};
+use super::graph::Step;
 use crate::admin::TroubleView;
 use crate::alert_name::AlertName;
+use crate::entra::EntraError;
 use crate::telemetry::Counters;
 
 /// Fewer failures in a row are only retried.
@@ -38,7 +39,7 @@ impl Streak {
 }
 
 impl Health {
-    pub fn note(&self, step: Step, error: Option<&GraphError>, counters: &Counters) {
+    pub fn note(&self, step: Step, error: Option<&EntraError>, counters: &Counters) {
         let (group, request) = match step {
             Step::SignIn => ("teams_sign_in", "the sign-in at Entra ID"),
             Step::Lookup => ("teams_lookup", "the search for people"),
@@ -53,7 +54,7 @@ impl Health {
             return counters.count(group, "ok");
         };
         counters.count(group, if error.status() == Some(429) { "throttled" } else { "failed" });
-        let alert = alert(format!("for Teams, {request} fails: {error}"), error.remedy(step));
+        let alert = alert(format!("for Teams, {request} fails: {error}"), step.remedy(error));
         let failures = before.saturating_add(1);
         match failures {
             FAILURES_MIN => error!("{}; {}", alert.says, alert.remedy),

@@ -10,7 +10,6 @@ pub(crate) mod metrics;
 mod records;
 mod sender;
 
-use std::cell::OnceCell;
 use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
@@ -31,7 +30,6 @@ use crate::supervision::spec::ChildSpec;
 use crate::transport::CertificateFacts;
 
 const REPORT_INTERVAL: Duration = Duration::from_millis(500);
-const FILES_RETRY_DELAY: Duration = Duration::from_secs(2);
 
 pub(crate) struct Teams {
     settings: config::Teams,
@@ -79,33 +77,14 @@ impl Teams {
     async fn run(self: Arc<Self>) -> Infallible {
         let access = Access::default();
         let health = Health::default();
-        let client = OnceCell::new();
-        let sign_in = async {
-            let created = self.client(&health).await;
-            access.keep(client.get_or_init(|| created), &self.node, &health).await
-        };
+        let client = GraphClient::new(&self.settings).behind(self.node.gate());
         // The other node may serve alone, too.
         let rate = self.settings.requests_per_second / if self.node.serves_alone { 2 } else { 1 };
-        let send = async || {
-            if let Some(client) = client.get() {
-                sender::run(client, &self.node, &access, &health, rate).await;
-            }
-        };
+        let send = async || sender::run(&client, &self.node, &access, &health, rate).await;
         tokio::select! {
-            never = sign_in => never,
+            never = access.keep(&client, &self.node, &health) => never,
             never = ROSTER.while_chosen(&self.node.records, || self.is_fit(&access, &health), send) => never,
             never = self.report(&health) => never,
-        }
-    }
-
-    /// Waits until the client's files can be read.
-    async fn client(&self, health: &Health) -> GraphClient {
-        loop {
-            match GraphClient::new(&self.settings).await {
-                Ok(client) => return client.behind(self.node.gate()),
-                Err(error) => health.note(Step::SignIn, Some(&error), &self.node.counters),
-            }
-            sleep(FILES_RETRY_DELAY).await;
         }
     }
 

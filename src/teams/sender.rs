@@ -8,11 +8,13 @@ use tokio::time::{interval, sleep};
 use tracing::{debug, info};
 
 use super::access::Access;
-use super::graph::{GraphClient, Step, Token};
+use super::graph::outcome_of;
+use super::graph::{GraphClient, Step};
 use super::health::Health;
 use super::machine::{Action, Batch, Outcome, Statuses};
 use super::records::{self, ROSTER};
 use crate::actor::node::Node;
+use crate::entra::Token;
 
 const BUSY_TICK: Duration = Duration::from_millis(50);
 const IDLE_TICK: Duration = Duration::from_millis(250);
@@ -91,6 +93,6 @@ impl Sender<'_> {
             Err(error) if error.status() == Some(401) || self.health.is_failing(step) => self.access.renew(),
             _ => {}
         }
-        result.unwrap_or_else(|error| error.outcome())
+        result.unwrap_or_else(|error| outcome_of(&error))
     }
 }

@@ -10,11 +10,11 @@ use std::sync::Arc;
 
 use arc_swap::ArcSwap;
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
-use rustls::client::{Resumption, WebPkiServerVerifier};
+use rustls::client::{Resumption, WantsClientCert, WebPkiServerVerifier};
 use rustls::crypto::ring;
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime};
-use rustls::{CertificateError, ClientConfig, DigitallySignedStruct, RootCertStore, SignatureScheme};
+use rustls::{CertificateError, ClientConfig, ConfigBuilder, DigitallySignedStruct, RootCertStore, SignatureScheme};
 use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 
@@ -160,20 +160,10 @@ pub(super) fn read_pem(path: &Path) -> Result<Vec<u8>, TlsError> {
     Ok(pem(bytes))
 }
 
-pub(super) fn client_config(pem: &ClientPem, options: &ClientTlsOptions) -> Result<ClientConfig, TlsError> {
-    let bad = || TlsError::BadCertificate { path: options.authorities.clone() };
-    let trusted = certificates(&pem.authorities, &options.authorities)?;
-    let mut roots = RootCertStore::empty();
-    for authority in &trusted {
-        roots.add(authority.clone()).map_err(|_| bad())?;
-    }
-    let provider = Arc::new(ring::default_provider());
-    let standard = WebPkiServerVerifier::builder_with_provider(Arc::new(roots), Arc::clone(&provider));
-    let judge = ServerVerifier { standard: standard.build().map_err(|_| bad())?, trusted };
-    let builder = ClientConfig::builder_with_provider(provider)
-        .with_protocol_versions(&[&rustls::version::TLS13, &rustls::version::TLS12])?
-        .dangerous()
-        .with_custom_certificate_verifier(Arc::new(judge));
+fn client_config(pem: &ClientPem, options: &ClientTlsOptions) -> Result<ClientConfig, TlsError> {
+    let verifier = ServerVerifier::new(certificates(&pem.authorities, &options.authorities)?, Vec::new());
+    let builder =
+        verifier.ok_or_else(|| TlsError::BadCertificate { path: options.authorities.clone() })?.into_builder()?;
     let mut config = match (&pem.own, &options.own) {
         (Some((certificate, key)), Some((certificate_path, key_path))) => {
             FileForm::of_key(key).map_err(|form| TlsError::Form { path: key_path.clone(), form })?;
@@ -193,11 +183,31 @@ pub(super) fn client_config(pem: &ClientPem, options: &ClientTlsOptions) -> Resu
 }
 
 /// The rules of rustls, with two exceptions that phone systems need: many have a self-signed certificate, and
-/// many have their name only in the common name.
+/// many have their name only in the common name. Both apply only if the administrator has named a file.
 #[derive(Debug)]
-struct ServerVerifier {
+pub(super) struct ServerVerifier {
     standard: Arc<WebPkiServerVerifier>,
     trusted: Vec<CertificateDer<'static>>,
+}
+
+impl ServerVerifier {
+    /// `trusted`: those that the administrator has named. `None`: one of them is unusable, or there is none at all.
+    pub fn new(trusted: Vec<CertificateDer<'static>>, of_machine: Vec<CertificateDer<'static>>) -> Option<Self> {
+        let mut roots = RootCertStore::empty();
+        for authority in &trusted {
+            roots.add(authority.clone()).ok()?;
+        }
+        roots.add_parsable_certificates(of_machine);
+        let standard = WebPkiServerVerifier::builder_with_provider(Arc::new(roots), Arc::new(ring::default_provider()));
+        Some(Self { standard: standard.build().ok()?, trusted })
+    }
+
+    pub fn into_builder(self) -> Result<ConfigBuilder<ClientConfig, WantsClientCert>, TlsError> {
+        Ok(ClientConfig::builder_with_provider(Arc::new(ring::default_provider()))
+            .with_protocol_versions(&[&rustls::version::TLS13, &rustls::version::TLS12])?
+            .dangerous()
+            .with_custom_certificate_verifier(Arc::new(self)))
+    }
 }
 
 impl ServerCertVerifier for ServerVerifier {
@@ -224,7 +234,9 @@ impl ServerCertVerifier for ServerVerifier {
             // The name is checked last: chain, dates and purpose are valid.
             Err(rustls::Error::InvalidCertificate(
                 CertificateError::NotValidForName | CertificateError::NotValidForNameContext { .. },
-            )) if facts()?.names.iter().any(|name| name.eq_ignore_ascii_case(&server_name.to_str())) => {
+            )) if !self.trusted.is_empty()
+                && facts()?.names.iter().any(|name| name.eq_ignore_ascii_case(&server_name.to_str())) =>
+            {
                 Ok(ServerCertVerified::assertion())
             }
             judged => judged,

@@ -25,7 +25,7 @@ pub enum FileForm {
 
 impl FileForm {
     /// Err: the file contains no PEM certificate, but something known.
-    pub(super) fn of_certificates(bytes: &[u8]) -> Result<(), Self> {
+    pub(crate) fn of_certificates(bytes: &[u8]) -> Result<(), Self> {
         match Self::of(bytes) {
             Some(Self::CertificateOnly) | None => Ok(()),
             Some(other) => Err(other),
@@ -33,7 +33,7 @@ impl FileForm {
     }
 
     /// As [`Self::of_certificates`], for a key.
-    pub(super) fn of_key(bytes: &[u8]) -> Result<(), Self> {
+    pub(crate) fn of_key(bytes: &[u8]) -> Result<(), Self> {
         if holds(bytes, "-----BEGIN ENCRYPTED PRIVATE KEY-----") || holds(bytes, "Proc-Type: 4,ENCRYPTED") {
             return Err(Self::EncryptedKey);
         }

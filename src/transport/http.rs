@@ -1,14 +1,17 @@
 //! The client for web services: HTTP/1.1, with TLS and through a proxy if configured. It follows no redirect.
+//!
+//! It reads the authorities and the proxy's password when it needs them, so a change needs no reload.
 
 use std::io;
-use std::path::Path;
 use std::time::Duration;
 
+use base64::Engine;
+use base64::prelude::BASE64_STANDARD;
 use bytes::Bytes;
 use http_body_util::{BodyExt, Full};
 use hyper::client::conn::http1::{SendRequest, handshake};
-use hyper::header::{HOST, RETRY_AFTER, USER_AGENT};
-use hyper::{Method, Request};
+use hyper::header::{HOST, PROXY_AUTHORIZATION, RETRY_AFTER, USER_AGENT};
+use hyper::{Method, Request, StatusCode};
 use hyper_util::rt::TokioIo;
 use parking_lot::Mutex;
 use rustls::pki_types::ServerName;
@@ -19,9 +22,10 @@ use tokio::task::JoinSet;
 use tokio::time::{Instant, timeout};
 use tokio_rustls::TlsConnector;
 
-use super::{Connector, Gate, TlsError, chain, library_tls};
+use super::{Connector, Gate, TlsError, Trust, chain};
 use crate::clock::seconds_until;
-use crate::config::HttpUrl;
+use crate::config::{HttpUrl, Proxy, SecretError};
+use crate::runtime::run_blocking;
 
 const BODY_BYTES_MAX: usize = 1024 * 1024;
 const IDLE_CONNECTIONS_MAX: usize = 64;
@@ -43,6 +47,15 @@ pub(crate) enum HttpError {
     /// Nothing was sent.
     #[error("the proxy answered {0}")]
     Tunnel(u16),
+    /// Nothing was sent.
+    #[error("the proxy demands a log-in, or has refused it (407); check proxy_user and proxy_password_file")]
+    ProxyLogin,
+    /// Nothing was sent.
+    #[error("the proxy's password cannot be used: {}", chain(.0))]
+    ProxyPassword(SecretError),
+    /// Nothing was sent.
+    #[error("{}", chain(.0))]
+    Authorities(TlsError),
     /// Nothing was sent.
     #[error("TLS failed: {0}")]
     Tls(io::Error),
@@ -66,8 +79,8 @@ pub(crate) struct HttpResponse {
 /// Opens a connection for each request in flight, and reuses it. The caller limits the number of requests.
 pub(crate) struct HttpClient {
     connector: Connector,
-    tls: TlsConnector,
-    proxy: Option<HttpUrl>,
+    trust: Trust,
+    proxy: Option<Proxy>,
     timeout: Duration,
     idle: Mutex<Vec<Idle>>,
 }
@@ -79,10 +92,9 @@ struct Idle {
 }
 
 impl HttpClient {
-    /// Without `authorities`, it trusts those of this machine. `timeout` covers a whole request. Reads files.
-    pub fn new(authorities: Option<&Path>, proxy: Option<HttpUrl>, timeout: Duration) -> Result<Self, TlsError> {
-        let tls = library_tls(authorities)?.into();
-        Ok(Self { connector: Connector::default(), tls, proxy, timeout, idle: Mutex::default() })
+    /// `timeout` covers a whole request.
+    pub fn new(trust: Trust, proxy: Option<Proxy>, timeout: Duration) -> Self {
+        Self { connector: Connector::default(), trust, proxy, timeout, idle: Mutex::default() }
     }
 
     /// Puts every connection behind this gate.
@@ -99,8 +111,12 @@ impl HttpClient {
         body: Vec<u8>,
     ) -> Result<HttpResponse, HttpError> {
         // Without TLS, a proxy gets the request itself, with the whole URL (RFC 9112 §3.2.2).
-        let origin = if self.proxy.is_some() && !url.is_secure() { url.origin() } else { "" };
-        let request = request(method, &format!("{origin}{}", url.target()), url.authority(), headers, body)?;
+        let proxy = self.proxy.as_ref().filter(|_| !url.is_secure());
+        let origin = if proxy.is_some() { url.origin() } else { "" };
+        let mut request = request(method, &format!("{origin}{}", url.target()), url.authority(), headers, body)?;
+        if let Some(proxy) = proxy {
+            log_in(&mut request, proxy).await?;
+        }
         let response = async {
             if let Some(connection) = self.reuse(url)
                 && let Ok(response) = self.exchange(connection, url, request.clone()).await
@@ -109,7 +125,13 @@ impl HttpClient {
             }
             self.exchange(self.open(url).await?, url, request).await.map_err(HttpError::Broken)
         };
-        timeout(self.timeout, Box::pin(response)).await.unwrap_or(Err(HttpError::TimedOut(self.timeout)))
+        match timeout(self.timeout, Box::pin(response)).await {
+            Ok(Ok(response)) if proxy.is_some() && response.status == StatusCode::PROXY_AUTHENTICATION_REQUIRED => {
+                Err(HttpError::ProxyLogin)
+            }
+            Ok(response) => response,
+            Err(_) => Err(HttpError::TimedOut(self.timeout)),
+        }
     }
 
     fn reuse(&self, url: &HttpUrl) -> Option<Connection> {
@@ -121,15 +143,19 @@ impl HttpClient {
 
     async fn open(&self, url: &HttpUrl) -> Result<Connection, HttpError> {
         let mut stream: Box<dyn Duplex> = Box::new(match &self.proxy {
-            Some(proxy) => self.connector.connect(proxy.host(), proxy.port(), false).await.map_err(HttpError::Proxy)?,
+            Some(Proxy { url: proxy, .. }) => {
+                self.connector.connect(proxy.host(), proxy.port(), false).await.map_err(HttpError::Proxy)?
+            }
             None => self.connector.connect(url.host(), url.port(), false).await.map_err(HttpError::Connect)?,
         });
         if url.is_secure() {
-            if self.proxy.is_some() {
-                stream = Connection::over(stream).await?.tunnel(url).await?;
+            if let Some(proxy) = &self.proxy {
+                stream = Connection::over(stream).await?.tunnel(proxy, url).await?;
             }
+            let trust = self.trust.clone();
+            let tls = run_blocking(move || trust.client_config()).await.map_err(HttpError::Authorities)?;
             let name = ServerName::try_from(url.host().to_owned()).map_err(io::Error::other).map_err(HttpError::Tls)?;
-            stream = Box::new(self.tls.connect(name, stream).await.map_err(HttpError::Tls)?);
+            stream = Box::new(TlsConnector::from(tls).connect(name, stream).await.map_err(HttpError::Tls)?);
         }
         Connection::over(stream).await
     }
@@ -177,11 +203,15 @@ impl Connection {
     }
 
     /// Asks the proxy at the other end for a stream to the server (RFC 9110 §9.3.6).
-    async fn tunnel(mut self, url: &HttpUrl) -> Result<Box<dyn Duplex>, HttpError> {
+    async fn tunnel(mut self, proxy: &Proxy, url: &HttpUrl) -> Result<Box<dyn Duplex>, HttpError> {
         let port = format!(":{}", url.port());
         let server = format!("{}{port}", url.authority().trim_end_matches(&port));
-        let request = request(Method::CONNECT, &server, &server, &[], Vec::new())?;
+        let mut request = request(Method::CONNECT, &server, &server, &[], Vec::new())?;
+        log_in(&mut request, proxy).await?;
         let response = self.sender.send_request(request).await.map_err(HttpError::Broken)?;
+        if response.status() == StatusCode::PROXY_AUTHENTICATION_REQUIRED {
+            return Err(HttpError::ProxyLogin);
+        }
         if !response.status().is_success() {
             return Err(HttpError::Tunnel(response.status().as_u16()));
         }
@@ -200,6 +230,15 @@ fn request(
     let head = head.header(USER_AGENT, concat!("Lyncpin/", env!("CARGO_PKG_VERSION")));
     let head = headers.iter().fold(head, |head, (name, value)| head.header(*name, *value));
     head.body(Full::from(body)).map_err(HttpError::Malformed)
+}
+
+/// Adds the proxy's account, if it has one (RFC 7617).
+async fn log_in(request: &mut Request<Full<Bytes>>, proxy: &Proxy) -> Result<(), HttpError> {
+    let Some((user, password)) = proxy.login.clone() else { return Ok(()) };
+    let password = run_blocking(move || password.load()).await.map_err(HttpError::ProxyPassword)?;
+    let value = format!("Basic {}", BASE64_STANDARD.encode(format!("{user}:{}", password.reveal())));
+    request.headers_mut().insert(PROXY_AUTHORIZATION, value.try_into().expect("base64 is a valid header"));
+    Ok(())
 }
 
 /// Seconds or a date (RFC 9110 §10.2.3). Microsoft Graph also sends fractions.

@@ -14,11 +14,11 @@ use tokio::sync::mpsc;
 use tokio::task::{AbortHandle, Id, JoinError, JoinHandle, JoinSet};
 use tokio::time::{Instant, sleep_until, timeout};
 
-use super::descriptors;
 use super::proxy::{self, Announced};
 use super::slot::{Slot, Slots};
 use super::stream::tune;
 use super::{Counters, Network, Peer, Refused, Secured, Stream, TlsEngine, TlsRefused};
+use super::{descriptors, inherited};
 use crate::backoff::Backoff;
 
 /// The settings of one listener. Everything that a peer can use up has a limit here.
@@ -105,7 +105,15 @@ pub struct Listener {
 impl Listener {
     /// Binds and starts accepting. With `tls`, every flow is TLS.
     pub async fn bind(options: ListenOptions, tls: Option<Arc<dyn TlsEngine>>) -> io::Result<Self> {
-        let listener = listen(&options)?;
+        Self::over(listen(&options, false)?, options, tls)
+    }
+
+    /// As [`Self::bind`], for an address that this machine has only at times.
+    pub(crate) fn bind_ahead(options: ListenOptions, tls: Option<Arc<dyn TlsEngine>>) -> io::Result<Self> {
+        Self::over(listen(&options, true)?, options, tls)
+    }
+
+    fn over(listener: TcpListener, options: ListenOptions, tls: Option<Arc<dyn TlsEngine>>) -> io::Result<Self> {
         let address = listener.local_addr()?;
         let counters = Arc::new(Counters::new());
         let slots = Slots::new(options.connections_max, options.connections_per_peer_max);
@@ -160,11 +168,20 @@ impl Drop for Listener {
     }
 }
 
-fn listen(options: &ListenOptions) -> io::Result<TcpListener> {
+fn listen(options: &ListenOptions, may_be_absent: bool) -> io::Result<TcpListener> {
+    if let Some(socket) = inherited::socket_for(options.address).transpose()? {
+        socket.set_nonblocking(true)?;
+        return TcpListener::from_std(socket);
+    }
     let socket = Socket::new(Domain::for_address(options.address), Type::STREAM, Some(Protocol::TCP))?;
     // A restarted gateway can bind although connections of its former process linger.
     socket.set_reuse_address(true)?;
     socket.set_nonblocking(true)?;
+    match options.address {
+        SocketAddr::V4(_) if may_be_absent => socket.set_freebind_v4(true)?,
+        SocketAddr::V6(_) if may_be_absent => socket.set_freebind_v6(true)?,
+        _ => {}
+    }
     socket.bind(&options.address.into())?;
     socket.listen(i32::try_from(options.backlog_max).unwrap_or(i32::MAX))?;
     TcpListener::from_std(socket.into())

@@ -18,12 +18,14 @@ mod file_form;
 pub(crate) mod flow;
 mod gate;
 mod http;
+mod inherited;
 mod kept;
 #[cfg(feature = "legacy-tls")]
 mod legacy;
-mod library_tls;
 mod listen;
+mod own_address;
 mod peer;
+mod preferred;
 mod proxy;
 mod refused;
 mod rustls_engine;
@@ -33,6 +35,7 @@ mod slow_peer;
 mod srv;
 mod stream;
 mod tls;
+mod trust;
 mod verifier;
 mod weak;
 
@@ -47,12 +50,14 @@ pub use descriptors::{OpenFiles, RESERVE_MAX, are_short, raise_limit};
 pub use file_form::FileForm;
 pub(crate) use gate::{Gate, LeaseState, Withheld};
 pub(crate) use http::{HttpClient, HttpError, HttpResponse};
+pub(crate) use inherited::take_inherited_sockets;
 pub use kept::{Copies, KeptEngine, chain};
 #[cfg(feature = "legacy-tls")]
 pub use legacy::LegacyEngine;
-pub use library_tls::library_tls;
 pub use listen::{Accepted, ListenOptions, Listener};
+pub(crate) use own_address::{DISCARD_PORT, any_address, is_own_address, source_address};
 pub use peer::{BadName, NamePattern, Peer};
+pub(crate) use preferred::{PreferredCertificate, ServerCertificate};
 pub use proxy::{Announced, read_header as read_proxy_header};
 pub use refused::{Counters, Refused};
 pub use rustls_engine::RustlsEngine;
@@ -64,3 +69,5 @@ pub use tls::{
     ClientCertificates, Reloaded, Secured, TlsClient, TlsEngine, TlsError, TlsFiles, TlsOptions, TlsRefused,
     TlsVersion, watch,
 };
+pub(crate) use trust::Trust;
+pub use trust::library_tls;

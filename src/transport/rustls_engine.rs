@@ -20,15 +20,18 @@ use super::tls::{Material, Pem, Pending, Reloading};
 use super::verifier::{ClientVerifier, ServerVerifier};
 use super::weak::Weak;
 use super::{
-    CertificateFacts, ClientCertificates, FileForm, Refused, Reloaded, Secured, Stream, TlsClient, TlsEngine, TlsError,
-    TlsOptions, TlsRefused, TlsVersion,
+    CertificateFacts, ClientCertificates, FileForm, PreferredCertificate, Refused, Reloaded, Secured, Stream,
+    TlsClient, TlsEngine, TlsError, TlsOptions, TlsRefused, TlsVersion,
 };
 
 /// The default engine: TLS 1.2 and 1.3, with forward secrecy only.
 ///
 /// Sessions are never resumed. A resumed session would rely on an earlier check of the certificate, perhaps
 /// against authorities that have been removed since. Flows here stay open for days.
-pub struct RustlsEngine(Reloading<Configs>);
+pub struct RustlsEngine {
+    files: Reloading<Configs>,
+    preferred: PreferredCertificate,
+}
 
 struct Configs {
     server: Arc<ServerConfig>,
@@ -38,13 +41,17 @@ struct Configs {
 
 impl RustlsEngine {
     pub fn new(options: TlsOptions) -> Result<Self, TlsError> {
-        Ok(Self(Reloading::new(options)?))
+        Self::preferring(options, PreferredCertificate::default())
+    }
+
+    pub(crate) fn preferring(options: TlsOptions, preferred: PreferredCertificate) -> Result<Self, TlsError> {
+        Ok(Self { files: Reloading::new(options)?, preferred })
     }
 }
 
 impl fmt::Debug for RustlsEngine {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("RustlsEngine").field("options", &self.0.options).finish_non_exhaustive()
+        f.debug_struct("RustlsEngine").field("options", &self.files.options).finish_non_exhaustive()
     }
 }
 
@@ -53,7 +60,7 @@ impl TlsClient for RustlsEngine {
         Box::pin(async move {
             let name = ServerName::try_from(host.to_owned())
                 .map_err(|error| io::Error::new(io::ErrorKind::InvalidInput, error))?;
-            let connector = TlsConnector::from(Arc::clone(&self.0.current().client));
+            let connector = TlsConnector::from(Arc::clone(&self.files.current().client));
             let tls = connector.connect(name, socket).await.map_err(with_plain_message)?;
             let names = names_of(tls.get_ref().1.peer_certificates());
             Ok(Secured { stream: Stream::tls(tls), names })
@@ -61,14 +68,14 @@ impl TlsClient for RustlsEngine {
     }
 
     fn reload(&self) -> Result<Reloaded, TlsError> {
-        self.0.reload()
+        self.files.reload()
     }
 }
 
 impl TlsEngine for RustlsEngine {
     fn accept(&self, socket: TcpStream) -> Pending<'_, Result<Secured, TlsRefused>> {
         Box::pin(async move {
-            let acceptor = TlsAcceptor::from(Arc::clone(&self.0.current().server));
+            let acceptor = TlsAcceptor::from(self.preferred.applied_to(&self.files.current().server));
             let tls = acceptor
                 .accept(socket)
                 .await
@@ -79,7 +86,7 @@ impl TlsEngine for RustlsEngine {
     }
 
     fn certificate(&self) -> CertificateFacts {
-        self.0.certificate()
+        self.files.certificate()
     }
 }
 

@@ -103,6 +103,8 @@ pub enum TlsError {
     BadCertificate { path: PathBuf },
     #[error("{} holds no key, or one under a passphrase", path.display())]
     NoKey { path: PathBuf },
+    #[error("this machine trusts no authority; install the package ca-certificates")]
+    NoAuthorities,
     #[error("the key does not belong to the certificate, which must come first in its file")]
     KeyMismatch,
     #[error("the new certificate has already expired; the one in use stays")]

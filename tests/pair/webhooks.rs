@@ -122,17 +122,25 @@ fn the_reference_library_verifies_both_signatures_over_https_through_a_proxy() {
         let mut lines = BufReader::new(python.stdout.take().unwrap()).lines();
         let mut next_line = async || timeout(PATIENCE, lines.next_line()).await.unwrap().unwrap().unwrap();
         let (port, proxy, log) = (next_line().await, free_address().unwrap(), write(&folder, "log", ""));
-        let rules = format!("Listen {}\nPort {}\nConnectPort {port}\nLogFile {log:?}\n", proxy.ip(), proxy.port());
+        let rules = format!(
+            "Listen {}\nPort {}\nConnectPort {port}\nLogFile {log:?}\nBasicAuth grace s3cret\n",
+            proxy.ip(),
+            proxy.port()
+        );
         let rules = write(&folder, "proxy.conf", &rules);
         let _proxy = Command::new("tinyproxy").arg("-dc").arg(rules).kill_on_drop(true).spawn().unwrap();
 
-        let (url, proxy) = (format!("https://127.0.0.1:{port}/calls?code=1"), format!("proxy = 'http://{proxy}'\n"));
+        let url = format!("https://127.0.0.1:{port}/calls?code=1");
+        let no_login = format!("proxy = 'http://{proxy}'\n");
+        let password = write(&folder, "proxy-password", "s3cret\n");
+        let proxy = format!("{no_login}proxy_user = 'grace'\nproxy_password_file = {password:?}\n");
         let trust = format!("authorities = {:?}\n", write(&folder, "ca.pem", &made.cert.pem()));
         let all = format!("{proxy}{trust}second_password_file = {:?}", write(&folder, "second", SECOND_SECRET));
-        let cases: [((&str, &str, &str), &str); 7] = [
+        let cases: [((&str, &str, &str), &str); 8] = [
             (("crm", &url, &all), "has accepted"),
             (("plain", &plain.url(), &proxy), "has accepted"),
             (("one-secret", &url, &trust), "it answered 401"),
+            (("no-login", &url, &no_login), "the proxy demands a log-in"),
             (("untrusted", &url, ""), "TLS failed"),
             (("moved", &url.replace("calls", "old"), &all), "307; redirects are not followed"),
             (("denied", &plain.url().replace("http", "https"), &proxy), "the proxy answered 403"),

@@ -12,8 +12,9 @@ from typing import Any
 
 TESTS = Path(__file__).parent.parent
 NETWORK = "10.33.0"
-# Of this process, Asterisk, the domain controller and the balancer.
+# Of this process, Asterisk and the domain controller.
 ADDRESS = f"{NETWORK}.1"
+PAIR_ADDRESS = f"{NETWORK}.20"
 
 
 class Lab:
@@ -55,8 +56,11 @@ class Company:
             subprocess.Popen(["haproxy", "-db", "-f", file], stdout=log, stderr=log)
 
     def run(self, machine: str, command: str) -> str:
-        """The only way to a machine's shell, so that every command is counted."""
+        """A command of the installation. Each is counted."""
         self.commands += 1
+        return self.operate(machine, command)
+
+    def operate(self, machine: str, command: str) -> str:
         print(f"{machine}# {command}", flush=True)
         enter = ["nsenter", "--all", "--root", "--wd", "--target", str(self.pid(machine))]
         return subprocess.run([*enter, *command.split()], check=True, stdout=subprocess.PIPE, text=True).stdout
@@ -64,6 +68,9 @@ class Company:
     def kill(self, machine: str) -> None:
         """Ends all of its processes at once, systemd included."""
         os.kill(self.pid(machine), signal.SIGKILL)
+        # Its network namespace outlives it, and would still answer for its addresses.
+        namespace = subprocess.run(["ip", "netns", "identify"], check=True, stdout=subprocess.PIPE, text=True).stdout
+        subprocess.run(["ip", "-n", namespace.strip().replace("site", "hub"), "link", "set", machine, "down"], check=True)
 
     def pid(self, machine: str) -> int:
         return int((self.work / f"{machine}.pid").read_text())

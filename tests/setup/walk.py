@@ -1,13 +1,15 @@
-"""Follows docs/install/pair.md, then changes the dial plan and kills a node during a call. .ci/setup.sh runs it."""
+"""Follows docs/install/pair.md, then changes the dial plan, and stops and kills nodes during a call. .ci/setup.sh runs it."""
 
+import errno
 import re
+import socket
 import sys
 import time
 from contextlib import closing
 from pathlib import Path
 
 from browser import Browser, start_driver, until
-from company import ADDRESS, Company
+from company import NETWORK, PAIR_ADDRESS, Company
 
 COMMANDS_MAX = 6
 NAME = "phone.contoso.test"
@@ -19,10 +21,10 @@ class Walk:
     def __init__(self, company: Company) -> None:
         self.company, self.asterisk = company, company.asterisk
         company.run("n1", INSTALL)
-        self.welcome = company.run("n1", f"lyncpin init --name {NAME}")
+        self.welcome = company.run("n1", f"lyncpin init --name {NAME} --pair-address {PAIR_ADDRESS}")
         print(self.welcome)
         start_driver(company.work / "home", company.work / "n1/root/var/lib/lyncpin/pair/authority.pem")
-        self.admin, self.bert = Browser(NAME, ADDRESS), Browser(NAME, ADDRESS)
+        self.admin, self.bert = Browser(NAME, PAIR_ADDRESS), Browser(NAME, PAIR_ADDRESS)
         self.sign_in(self.printed("Admin page"))
 
     def printed(self, label: str) -> str:
@@ -86,12 +88,9 @@ class Walk:
         self.admin.click("a[data-icon=overview]")
         self.admin.sees("#verdict-title", "All is well")
 
-    def use_the_balancer(self) -> None:
-        self.admin.click("#guide-link")
-        self.admin.click("#guide-step-balancer")
-        self.company.start_haproxy("balancer", self.admin.sees("#balancer-text", "server node2"))
-        self.sign_in(self.admin.sees("#balancer-address", NAME))
-        self.sign_bert_in(f"https://{NAME}:8443/")
+    def use_the_pairs_name(self) -> None:
+        self.sign_in(f"https://{NAME}:8480/")
+        self.sign_bert_in(f"http://{NAME}/")
 
     def change_the_dial_plan(self) -> None:
         self.admin.click("a[data-icon=settings]")
@@ -110,12 +109,29 @@ class Walk:
         until(f"Asterisk dials {dialled} once", lambda: self.asterisk.ask("dialled").get(dialled) == 1)
         self.bert.sees("#calls", "Hold")
 
-    def kill_the_first_node(self) -> None:
-        """Both pages stay open, and neither signs in again."""
+    def holder(self) -> str:
+        """The number of the node with the pair's address, once all is well."""
         self.admin.click("a[data-icon=overview]")
         self.admin.sees("#verdict-title", "All is well")
-        self.company.kill("n1")
-        self.admin.sees("#verdict", "node1 does not answer")
+        return self.admin.sees("#verdict", f"The address {PAIR_ADDRESS} is at node").split(" is at node")[1][0]
+
+    def restart_and_stop_the_holder(self) -> None:
+        """A request to port 443 must not start a node that was stopped."""
+        for command in ("restart", "kill --signal KILL", "stop"):
+            number = self.holder()
+            self.company.operate(f"n{number}", f"systemctl {command} lyncpin")
+            self.admin.sees("#verdict", f"is at node{3 - int(number)}")
+        with socket.socket() as browser:
+            assert browser.connect_ex((f"{NETWORK}.3{number}", 443)) == errno.ECONNREFUSED
+        self.company.operate(f"n{number}", "systemctl start lyncpin")
+        with socket.socket() as browser:
+            assert browser.connect_ex((f"{NETWORK}.3{number}", 443)) == 0
+
+    def kill_the_holder(self) -> None:
+        """Both pages stay open, and neither signs in again."""
+        number = self.holder()
+        self.company.kill(f"n{number}")
+        self.admin.sees("#verdict", f"node{number} does not answer")
         self.bert.sees("#own-status[data-status=ready]", "5102")
         self.bert_presses("Hang up")
         self.phone_is("5102")
@@ -131,9 +147,10 @@ def main() -> None:
             walk.read_the_people,
             walk.make_the_first_call,
             walk.join_during_that_call,
-            walk.use_the_balancer,
+            walk.use_the_pairs_name,
             walk.change_the_dial_plan,
-            walk.kill_the_first_node,
+            walk.restart_and_stop_the_holder,
+            walk.kill_the_holder,
         ):
             step()
             print(f"{time.monotonic() - began:4.0f} s  done: {step.__name__.replace('_', ' ')}", flush=True)

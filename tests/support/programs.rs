@@ -14,6 +14,7 @@ pub enum Program {
     Amtool,
     Asterisk,
     Baresip,
+    Certbot,
     Chromium,
     CiscoBridge,
     Dnsmasq,
@@ -45,6 +46,7 @@ impl Program {
                 "run `tests/asterisk/lab.py --install` and the test as root",
             ),
             Self::Baresip => ("command -v baresip", "apt-get install baresip-core"),
+            Self::Certbot => ("command -v certbot && command -v pebble", "apt-get install certbot pebble"),
             Self::Chromium => (
                 "test -x /usr/lib/chromium/chromium-headless-shell && test -x /usr/bin/chromedriver",
                 "apt-get install chromium-headless-shell chromium-driver",

@@ -30,7 +30,7 @@ pub(crate) mod golden;
 
 use serde::{Deserialize, Serialize};
 
-pub(crate) use recovery::{EXAMPLE_BALANCER, SILENT_EXITS};
+pub(crate) use recovery::{EXAMPLE_BALANCER, PAIR_ADDRESS, SILENT_EXITS};
 pub use recovery::{Recovery, recoveries};
 
 use crate::history::{History, What};

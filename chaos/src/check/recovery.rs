@@ -14,6 +14,7 @@ const AFTER_US: u64 = 5_000_000;
 pub(crate) const SILENT_EXITS: &str = "previous version";
 /// A value of the run's option `balancer`.
 pub(crate) const EXAMPLE_BALANCER: &str = "HAProxy, as in the example";
+pub(crate) const PAIR_ADDRESS: &str = "none, the pair has its own address";
 /// The example leaves a frozen node after `inter`, two times `timeout check`, and `fastinter` between them.
 const EXAMPLE_CHECKS_MS: u64 = 500 + 2 * 500 + 100;
 const VOTERS: usize = 3;
@@ -90,7 +91,12 @@ fn goal_ms(history: &History, before: &[FaultSeen], kind: Kind) -> Option<u64> {
     let is_upgraded = count(&[Kind::Upgrade, Kind::UpgradeCut]) >= VOTERS + count(&[Kind::RollBack]);
     let is_silent = history.run.options.contains_key(SILENT_EXITS) && !is_upgraded;
     let is_example = history.run.options.get("balancer").is_some_and(|name| name == EXAMPLE_BALANCER);
+    let has_address = history.run.options.get("balancer").is_some_and(|name| name == PAIR_ADDRESS);
     match kind {
+        Kind::Kill | Kind::Isolate if has_address => Some(1_000),
+        Kind::Pause if has_address => Some(2_000),
+        // Clients connect again.
+        Kind::PlannedRestart if has_address => Some(300),
         Kind::Kill | Kind::UpgradeCut if is_silent => Kind::PowerCutOne.goal_ms(),
         Kind::Pause if is_example => Some(EXAMPLE_CHECKS_MS),
         _ => kind.goal_ms(),

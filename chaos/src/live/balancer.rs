@@ -39,6 +39,8 @@ pub enum Make {
     /// HAProxy with `deploy/haproxy/tcp.cfg`. Its health checks are slower. Scenarios with a node that is alone use it.
     Example,
     BuiltIn,
+    /// No balancer: the nodes move their own address. The scenarios `address` and `address-…` use it.
+    Address,
 }
 
 pub struct BalancerProcess {
@@ -51,6 +53,7 @@ impl BalancerProcess {
     /// `Err`: also if the balancer does not listen. `balancer.log` has the reason.
     pub fn start(make: Make, folder: &Path, address: SocketAddr, nodes: &[SocketAddr]) -> io::Result<Self> {
         let make = match make {
+            Make::Address => return Ok(Self { address, make, process: Process::new(Launch::default()) }),
             Make::Auto if shell::has("haproxy") => Make::Haproxy,
             Make::Auto => Make::BuiltIn,
             chosen => chosen,
@@ -98,6 +101,7 @@ impl BalancerProcess {
         match self.make {
             Make::Haproxy => "HAProxy",
             Make::Example => crate::check::EXAMPLE_BALANCER,
+            Make::Address => crate::check::PAIR_ADDRESS,
             Make::Auto | Make::BuiltIn => "built in",
         }
     }

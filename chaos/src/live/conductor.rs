@@ -55,13 +55,18 @@ impl Conductor {
         let recorder = Recorder::new();
         let head_timeout_s = if plan.has(&[Kind::Slowloris]) { HURRIED_HEAD_S } else { HEAD_S };
         let has_world = live.inside.is_some();
+        let balancer = match (scenario.has_address(), serves_alone) {
+            (true, _) => Make::Address,
+            (false, true) => Make::Example,
+            (false, false) => live.balancer,
+        };
         let options = SiteOptions {
             folder: folder.clone(),
             products: live.products(scenario)?,
             slack: live.slack.unwrap_or(Live::SLACK),
             users: live.users as usize,
             seed,
-            balancer: if serves_alone { Make::Example } else { live.balancer },
+            balancer,
             has_witness: scenario.has_witness(),
             serves_alone,
             has_network: has_world,
@@ -259,7 +264,7 @@ impl Conductor {
         self.site.restart_the_ended()?;
         self.watch.look(&self.site);
         if let Some(lab) = &self.site.trunk {
-            lab.follow_health(&self.site.doctor.health());
+            lab.follow_health(&self.site.doctor.health(), self.site.addresses.has_address);
         }
         if now_us - self.account_us >= ACCOUNT_EVERY_US {
             self.account_us = now_us;

@@ -1,7 +1,7 @@
 //! The files of a run: a configuration for each voter, the users, and the voters' certificates.
 
 use std::fs;
-use std::net::{IpAddr, SocketAddr};
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 
@@ -11,7 +11,8 @@ use lyncpin::lab::pair::{self, Settings, csta_links};
 use lyncpin::lab::workload::Mix;
 use rcgen::{BasicConstraints, CertificateParams, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair, date_time_ymd};
 
-use super::{LiveError, name_servers, page, presence, watched};
+use super::network::PAIR;
+use super::{LiveError, name_servers, page, pair_address, presence, watched};
 
 /// The first user's extension and device.
 pub const FIRST: usize = 10_001;
@@ -58,6 +59,8 @@ pub struct Addresses {
     pub has_page: bool,
     /// The sections of both nodes for watched phones, the webhook receiver and Teams.
     pub watched: Option<String>,
+    /// The pair has an address of its own.
+    pub has_address: bool,
     pub needs_tls: bool,
     pub has_witness: bool,
     pub serves_alone: bool,
@@ -100,6 +103,9 @@ pub fn write(folder: &Path, users: usize, addresses: &Addresses) -> Result<(), L
             text += addresses.watched.as_deref().unwrap_or_default();
             text += if addresses.has_page { page::SECTION } else { "" };
             text += addresses.trunk.get(node as usize - 1).map_or("", String::as_str);
+            if addresses.has_address {
+                text = text.replace(&format!("://{PAIR}:"), "://0.0.0.0:") + &pair_address::section();
+            }
         }
         if addresses.has_names { name_servers::with_names(text) } else { text }
     };
@@ -118,7 +124,16 @@ pub fn write(folder: &Path, users: usize, addresses: &Addresses) -> Result<(), L
         sections: Box::new(sections),
         ..Settings::default()
     };
-    pair::configure(folder, &addresses.pair, &settings)?;
+    let mut listeners = addresses.pair;
+    if addresses.has_address {
+        listeners.sip.iter_mut().for_each(|sip| sip.set_ip(Ipv4Addr::UNSPECIFIED.into()));
+    }
+    pair::configure(folder, &listeners, &settings)?;
+    for node in [1, 2].into_iter().filter(|_| addresses.has_address) {
+        let path = pair::config_of(folder, node);
+        let text = fs::read_to_string(&path)?.replace("[sip]\n", &format!("[sip]\nfqdn = \"{PAIR}\"\n"));
+        fs::write(path, text.replace("[node]\n", &format!("[node]\n{}", pair_address::socket_key(node))))?;
+    }
     Ok((1..=VOTERS).try_for_each(|node| fs::create_dir_all(data_dir(folder, node)))?)
 }
 

@@ -146,6 +146,7 @@ impl Injection {
             Kind::CutBoth => {
                 self.rules(site, vec![one_way(port, other), one_way(other, port)], &Action::Drop)?;
             }
+            Kind::CutVrrp => self.rules(site, vec![Match::default()], &Action::DropVrrp)?,
             Kind::CutOneWay => self.rules(site, vec![one_way(port, other)], &Action::Drop)?,
             Kind::Isolate | Kind::CutWitness => self.rules(site, all_of(port).to_vec(), &Action::Drop)?,
             Kind::LinkRefused | Kind::LinkFlaps | Kind::LinksFlapInTurn | Kind::RestartWithoutLink => {

@@ -25,6 +25,7 @@ mod observer;
 mod options;
 mod page;
 mod page_user;
+mod pair_address;
 mod pbx_faults;
 mod pbx_history;
 mod phones;

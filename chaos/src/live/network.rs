@@ -12,6 +12,8 @@ use super::shell::run;
 use super::switch::{Action, Match, Power, Switch};
 
 pub const CLIENTS: Ipv4Addr = Ipv4Addr::new(10, 77, 0, 254);
+/// The pair's own address. Only a node has it.
+pub const PAIR: Ipv4Addr = Ipv4Addr::new(10, 77, 0, 20);
 pub const BALANCER: Ipv4Addr = Ipv4Addr::new(10, 77, 0, 200);
 /// No node trusts this address.
 pub const INTRUDER: Ipv4Addr = Ipv4Addr::new(10, 77, 0, 66);

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::io::{self, Write};
-use std::net::SocketAddr;
+use std::net::{Ipv4Addr, SocketAddr};
 use std::ops::Range;
 use std::path::Path;
 use std::process::{Command, Stdio};
@@ -40,19 +40,19 @@ const COUNT_EVERY: Duration = Duration::from_millis(600);
 
 pub struct PageLab {
     pub way: PageWay,
-    _balancer: Process,
+    _balancer: Option<Process>,
 }
 
-/// The way to the page through the balancer.
+/// The way to the page: through the balancer, or to the pair's own address.
 #[derive(Clone)]
-pub struct PageWay(TlsConnector);
+pub struct PageWay(TlsConnector, Ipv4Addr);
 
 /// The status of a response, and its body, which ends with the connection.
 pub type Answer = (u16, BufReader<TlsStream<TcpStream>>);
 
 impl PageLab {
-    /// Writes the page's certificate, and starts the balancer.
-    pub fn start(folder: &Path, has_network: bool) -> Result<Self, LiveError> {
+    /// Writes the page's certificate, and starts the balancer if the pair needs one.
+    pub fn start(folder: &Path, has_network: bool, has_address: bool) -> Result<Self, LiveError> {
         if !has_network || !super::shell::has("haproxy") {
             return Err(LiveError::Unavailable("the phone page: it needs HAProxy, root, /dev/net/tun and ip"));
         }
@@ -80,21 +80,23 @@ impl PageLab {
             std::fs::write(file(name), text)?;
         }
         let (arguments, log) = (vec!["-db".into(), "-f".into(), file("phone.cfg")], folder.join("phone-balancer.log"));
-        let mut balancer = Process::new(Launch { program: "haproxy".into(), arguments, log, ..Launch::default() });
-        balancer.start()?;
+        let launch = Launch { program: "haproxy".into(), arguments, log, ..Launch::default() };
+        let mut balancer = (!has_address).then(|| Process::new(launch));
+        balancer.iter_mut().try_for_each(Process::start)?;
+        let host = if has_address { network::PAIR } else { network::BALANCER };
         let mut roots = RootCertStore::empty();
         roots.add(ca.der().clone()).map_err(io::Error::other)?;
         let config = ClientConfig::builder_with_provider(Arc::new(crypto::ring::default_provider()));
         let config = config.with_safe_default_protocol_versions().map_err(io::Error::other)?;
         let config = config.with_root_certificates(roots).with_no_client_auth();
-        Ok(Self { way: PageWay(Arc::new(config).into()), _balancer: balancer })
+        Ok(Self { way: PageWay(Arc::new(config).into(), host), _balancer: balancer })
     }
 }
 
 impl PageWay {
     /// Sends one request. `line`: method and path. `headers`: complete lines.
     pub async fn send(&self, line: &str, headers: &str, body: &str) -> io::Result<Answer> {
-        let socket = TcpStream::connect(SocketAddr::from((network::BALANCER, PORT))).await?;
+        let socket = TcpStream::connect(SocketAddr::from((self.1, PORT))).await?;
         socket.set_nodelay(true)?;
         let mut stream = self.0.connect(ServerName::try_from(NAME).map_err(io::Error::other)?, socket).await?;
         let request = format!("{line} HTTP/1.0\r\n{headers}Content-Length: {}\r\n\r\n{body}", body.len());

@@ -131,6 +131,11 @@ scenarios! {
     "large-packets", "packets over 1,400 bytes between the owner and the other voters are lost", [(LargeLost, Owner)];
     "large-one-way", "as large-packets, but only those that one node sends", [(LargeLostOneWay, Any)];
     "two-hung-disk", "the disk of one node of a pair without a witness hangs; the other node serves alone", [(NeededDiskHangs, Any)];
+    "address", "Lync users, the page and the trunk at the pair's own address; its node loses its cable, is killed, frozen, and drained and restarted", [
+        (Isolate, Owner), (Kill, Owner), (Pause, Owner), (PlannedRestart, Owner)];
+    "address-vrrp", "as address, but only VRRP is cut, so both nodes have the address", [(CutVrrp, NoNode)];
+    "address-last-node", "the witness and the node with the address are killed; the other node takes it, and serves alone", [(VotersLost, Owner)];
+    "address-cut-off", "the node with the address is cut off from the other voters; it is alone, and must lose its users", [(CutFromVoters, Owner)];
     "mixed", "six faults of any kind, drawn from the seed", [(Kill, Any)];
 }
 
@@ -202,6 +207,8 @@ impl Scenario {
             Kind::DisksCrawl => 32_000,
             Kind::Pause if self.name == "freezes" => 5_000,
             Kind::LinksFlapInTurn | Kind::SlowReader => 24_000,
+            Kind::CutVrrp => 16_000,
+            Kind::Pause if self.has_address() => 7_000,
             Kind::Pause if self.has_page() => 12_000,
             kind if kind.tests_handover() => 16_000,
             _ => 0,
@@ -224,6 +231,11 @@ impl Scenario {
         self.faults.iter().any(|(kind, _)| kind.leaves_a_node_alone())
     }
 
+    /// Whether the pair has an address of its own, and no balancer.
+    pub fn has_address(&self) -> bool {
+        self.name.starts_with("address")
+    }
+
     pub fn has_witness(&self) -> bool {
         !matches!(self.name, "two-machines" | "two-hung-disk")
     }
@@ -240,7 +252,7 @@ impl Scenario {
 
     /// Whether people also use the phone page.
     pub fn has_page(&self) -> bool {
-        self.name == "phone-page" || self.has_watches()
+        matches!(self.name, "phone-page" | "address" | "address-vrrp") || self.has_watches()
     }
 
     /// Whether the pair watches all phones, and reports their calls to a webhook receiver and to Teams.
@@ -250,7 +262,7 @@ impl Scenario {
 
     /// Whether the pair also has a trunk between a Mediation Server and a phone system.
     pub fn has_trunk(&self) -> bool {
-        matches!(self.name, "trunk" | "trunk-upgrade")
+        matches!(self.name, "trunk" | "trunk-upgrade" | "address" | "address-vrrp")
     }
 }
 
@@ -272,6 +284,7 @@ impl Plan {
                 Kind::FsyncLies => length_ms,
                 // The node must be back before the other one is killed.
                 Kind::Pause if scenario.has_watches() => share_ms * 30 / 100,
+                Kind::Pause if scenario.has_address() => share_ms * 55 / 100,
                 Kind::Pause if scenario.has_page() => share_ms * 80 / 100,
                 Kind::Pause => rng.between(PAUSE_MS.0, PAUSE_MS.1.min(share_ms * 60 / 100)),
                 Kind::Reset | Kind::Switchover | Kind::EarlyStop | Kind::CertRotated => 200,

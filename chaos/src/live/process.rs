@@ -81,15 +81,18 @@ pub struct Voter {
 
 impl Voter {
     pub fn launch(&self) -> Launch {
-        let Self { product, part, config, log, namespace, environment, .. } = self;
+        let mut launch = Self::command(&self.product, self.namespace.as_deref());
+        launch.arguments.extend([self.part.to_owned(), "--config".to_owned(), self.config.display().to_string()]);
+        let environment = [self.environment.clone(), launch.environment].concat();
+        Launch { environment, log: self.log.clone(), restart_after: RESTART_AFTER, ..launch }
+    }
+
+    /// The product in a network namespace, still without its subcommand.
+    pub fn command(product: &Product, namespace: Option<&str>) -> Launch {
         let entered = namespace.iter().flat_map(|name| ["nsenter".to_owned(), format!("--net=/run/netns/{name}")]);
-        let mut command_line =
-            entered.chain([product.program.display().to_string()]).chain(product.arguments.iter().cloned());
-        let program = command_line.next().unwrap_or_default().into();
-        let own = [(*part).to_owned(), "--config".to_owned(), config.display().to_string()];
-        let arguments = command_line.chain(own).collect();
-        let environment = environment.iter().chain(&product.environment).cloned().collect();
-        Launch { program, arguments, environment, log: log.clone(), restart_after: RESTART_AFTER }
+        let mut line = entered.chain([product.program.display().to_string()]).chain(product.arguments.iter().cloned());
+        let program = line.next().unwrap_or_default().into();
+        Launch { program, arguments: line.collect(), environment: product.environment.clone(), ..Launch::default() }
     }
 }
 

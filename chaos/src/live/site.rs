@@ -20,6 +20,7 @@ use super::disk::{Disk, ImageStore};
 use super::network::{self, Network};
 use super::observer::Observers;
 use super::page::{self, PageLab};
+use super::pair_address::{self, Keepers};
 use super::pbx_history::PbxHistory;
 use super::presence::PresenceLab;
 use super::process::{Process, Products, Version, Voter, ended_how};
@@ -91,6 +92,7 @@ pub struct Site {
     pub products: Products,
     pub slack: u64,
     users: usize,
+    _keepers: Option<Keepers>,
     _cellar: Option<ImageStore>,
 }
 
@@ -99,6 +101,10 @@ impl Site {
         let SiteOptions { folder, products, slack, users, seed, balancer, has_network, has_disks, .. } = options;
         if balancer == Make::Example && !has_network {
             return Err(LiveError::Unavailable("the example for HAProxy: it needs root, /dev/net/tun and ip"));
+        }
+        let has_address = balancer == Make::Address;
+        if has_address && !(has_network && shell::has("keepalived")) {
+            return Err(LiveError::Unavailable("the pair's address: it needs keepalived, root, /dev/net/tun and ip"));
         }
         std::fs::create_dir_all(&folder)?;
         let network = if has_network { Some(Network::start(VOTERS, seed)?) } else { None };
@@ -120,7 +126,7 @@ impl Site {
             history_has_events: true,
             ..PbxOptions::default()
         };
-        let page = options.has_page.then(|| PageLab::start(&folder, has_network)).transpose()?;
+        let page = options.has_page.then(|| PageLab::start(&folder, has_network, has_address)).transpose()?;
         let (watched, people) = match page.as_ref().zip(options.watched_stretch) {
             Some((page, stretch)) => {
                 (Some(Arc::new(WatchedLab::start(page.way.clone(), stretch, recorder.clone()).await?)), watched::PHONES)
@@ -137,7 +143,8 @@ impl Site {
         if let Some(lab) = presence.as_ref().filter(|_| products.previous.is_some()) {
             lab.pool.accept_any_instance();
         }
-        let trunk = if options.has_trunk { Some(Arc::new(super::trunk::start(has_network).await?)) } else { None };
+        let trunk =
+            if options.has_trunk { Some(Arc::new(super::trunk::start(has_network, has_address).await?)) } else { None };
         let pbx_history = PbxHistory::new(recorder.clone(), Instant::now());
         let links: Vec<Vec<SocketAddr>> = pbx.addresses().chunks(2).map(<[SocketAddr]>::to_vec).collect();
         let mut pair = pair::Addresses { admin: None, ..pair::Addresses::free()? };
@@ -161,6 +168,7 @@ impl Site {
             trunk: trunk.iter().flat_map(|lab| [0, 1].map(|node| lab.sides.section(node))).collect(),
             has_page: page.is_some(),
             watched: watched.as_ref().map(|lab| lab.sections(&folder)).transpose()?,
+            has_address,
             needs_tls: has_network,
             has_witness: options.has_witness,
             serves_alone: options.serves_alone,
@@ -176,6 +184,7 @@ impl Site {
             }
         }
         let front: SocketAddr = match has_network {
+            true if has_address => SocketAddr::from((network::PAIR, 5060)),
             true => SocketAddr::from((network::BALANCER, 5060)),
             false => free_address()?,
         };
@@ -184,6 +193,7 @@ impl Site {
         let shim = if options.needs_shim { Some(preload::build_shim(&folder)?) } else { None };
         let clock = if options.needs_clock { Some(preload::faketime()?) } else { None };
         let (version, product) = products.first();
+        let keepers = has_address.then(|| Keepers::start(&folder, product)).transpose()?;
         let voter = |node: u32| Voter {
             product: product.clone(),
             version,
@@ -216,12 +226,16 @@ impl Site {
             products,
             slack,
             users,
+            _keepers: keepers,
             _cellar: cellar,
         };
         for node in (1..=VOTERS).filter(|node| *node != WITNESS || options.has_witness) {
             site.start_node(node)?;
         }
         site.until_both_serve().await?;
+        if has_address {
+            pair_address::until_it_answers(front).await?;
+        }
         if has_network {
             site.observers = Some(Observers::start(&[1, 2])?);
         }

@@ -20,6 +20,9 @@ const QUEUE_MAX: usize = 65_536;
 const FRAME_BYTES_MAX: usize = 65_536;
 /// A packet of 1,400 bytes, with its Ethernet header.
 const SMALL_FRAME_BYTES_MAX: usize = 1_414;
+/// The place of the protocol in an IPv4 frame.
+const PROTOCOL_AT: usize = 23;
+const VRRP: u8 = 112;
 /// A slow link drops frames that it would have to queue for longer, as real links do.
 const SLOW_QUEUE_MAX: Duration = Duration::from_millis(250);
 
@@ -38,6 +41,8 @@ pub enum Action {
     Drop,
     /// As with a wrong MTU: the sender gets no ICMP message.
     DropLarge,
+    /// As a firewall that permits only TCP and UDP.
+    DropVrrp,
     /// Percentage of lost frames.
     Lose(u64),
     /// Minimum and maximum delay.
@@ -200,6 +205,10 @@ impl Table {
                     return Vec::new();
                 }
                 Action::DropLarge if frame.len() > SMALL_FRAME_BYTES_MAX => {
+                    hit();
+                    return Vec::new();
+                }
+                Action::DropVrrp if addresses(frame).is_some() && frame[PROTOCOL_AT] == VRRP => {
                     hit();
                     return Vec::new();
                 }

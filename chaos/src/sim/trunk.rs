@@ -158,7 +158,7 @@ impl World {
         }
         spawn_local(async move {
             loop {
-                lab.follow_health(&is_healthy());
+                lab.follow_health(&is_healthy(), false);
                 sleep(HEALTH_EVERY).await;
             }
         });

@@ -9,6 +9,7 @@ use utoipa_axum::routes;
 use super::audit::Audit;
 use super::state::{AdminState, Shared};
 use super::table::{Access, RouteTable};
+use crate::admin::health_checks;
 use crate::admin::metrics::Scrape;
 use crate::admin::view::SERVES_ALONE;
 use crate::admin::view::health::Verdict;
@@ -43,6 +44,7 @@ async fn livez() -> &'static str {
     ),
 )]
 async fn readyz(State(state): Shared, uri: Uri) -> Response {
+    health_checks::note();
     match state.backend().readiness().await {
         Ok(()) => "ready\n".into_response(),
         Err(reasons) if reasons == [SERVES_ALONE] && uri.query() == Some(LAST_RESORT) => {

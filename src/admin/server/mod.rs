@@ -3,10 +3,11 @@
 mod body_timeout;
 mod connections;
 pub(crate) mod listener;
+mod pair_address;
 mod write_timeout;
 
 use std::io;
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::thread::JoinHandle;
@@ -27,8 +28,8 @@ use super::routes::Api;
 use super::routes::state::AdminState;
 use crate::config::{Admin, LastGood, Secret, SecretError, SecretSource};
 use crate::transport::{
-    ClientCertificates, Copies, KeptEngine, ListenOptions, Listener, RustlsEngine, TlsEngine, TlsError, TlsFiles,
-    TlsOptions,
+    ClientCertificates, Copies, KeptEngine, ListenOptions, Listener, PreferredCertificate, RustlsEngine, TlsEngine,
+    TlsError, TlsFiles, TlsOptions,
 };
 
 /// Interval between two checks of the certificate files. The same as the default of `[sip.tls] reload_s`.
@@ -46,7 +47,7 @@ pub enum StartError {
         #[source]
         source: io::Error,
     },
-    #[error("the phone page cannot listen on {address}: is the port taken? Name another one in [phone_page] listen")]
+    #[error("the phone page cannot listen on {address}: {}", page_port_remedy(.source))]
     PhonePageListen {
         address: String,
         #[source]
@@ -62,6 +63,14 @@ pub enum StartError {
     Thread(#[source] io::Error),
 }
 
+fn page_port_remedy(error: &io::Error) -> &'static str {
+    if error.kind() == io::ErrorKind::PermissionDenied {
+        "systemd must open a port below 1024, see docs/features/phone-page.md#port-443"
+    } else {
+        "is the port taken? Name another one in [phone_page] listen"
+    }
+}
+
 /// Serves until it is dropped.
 pub struct AdminServer {
     pub(crate) slot: Arc<BackendSlot>,
@@ -71,6 +80,8 @@ pub struct AdminServer {
     /// Stops the phone page at once. It is closed when the ports are free.
     pub(crate) phone_stop: Option<watch::Sender<bool>>,
     pub(crate) closing: watch::Sender<bool>,
+    /// The admin page answers there, too.
+    pub(crate) pair_address: watch::Sender<Option<IpAddr>>,
     thread: Option<JoinHandle<()>>,
 }
 
@@ -95,10 +106,11 @@ impl AdminServer {
         getrandom::fill(&mut run_id).map_err(|reason| StartError::Thread(io::Error::other(reason.to_string())))?;
         let journal = Arc::new(Journal::new(u64::from_le_bytes(run_id)));
         let slot = BackendSlot::new(backend);
-        let certificate = engine(config, copies, "admin")?;
+        let certificate = engine(config, copies, "admin", slot.page_certificate.clone())?;
         let reporter = Reporter::new(slot.clone(), journal.clone());
         let state = Arc::new(AdminState::new(api, slot.clone(), authenticator, journal.clone(), certificate.clone()));
         let (closing, closed) = watch::channel(false);
+        let (pair_address, wanted) = watch::channel(None);
         let (publish, receiver) = oneshot::channel();
         let config = config.clone();
         let troubles = alerts_of(&state);
@@ -116,9 +128,18 @@ impl AdminServer {
                 let addresses = listeners.iter().map(Listener::address).collect();
                 let _ = publish.send(Ok(addresses));
                 let reporting = tokio::spawn(report(reporter, journal, closed.clone()));
-                // Ends with the runtime.
-                certificate.map(|engine| tokio::spawn(crate::transport::watch(engine, RELOAD_EVERY, reloaded)));
                 let app = routes::router(state);
+                if let Some(engine) = certificate {
+                    // Both end with the runtime.
+                    tokio::spawn(pair_address::follow(
+                        wanted,
+                        config.clone(),
+                        engine.clone(),
+                        app.clone(),
+                        closed.clone(),
+                    ));
+                    tokio::spawn(crate::transport::watch(engine, RELOAD_EVERY, reloaded));
+                }
                 let serving = |listener| serve(listener, app.clone(), config.connections_max, closed.clone());
                 futures_util::future::join_all(listeners.into_iter().map(serving)).await;
                 reporting.abort();
@@ -133,6 +154,7 @@ impl AdminServer {
             phone_addresses: Vec::new(),
             phone_stop: None,
             closing,
+            pair_address,
             thread: Some(thread),
         })
     }
@@ -178,22 +200,25 @@ pub(crate) async fn bind(config: &Admin, certificate: Option<&Arc<KeptEngine>>) 
         let target = format!("{}:{}", address.host, address.port);
         let socket = crate::dns::lookup_with_port(&target).await.map_err(failed)?.into_iter().next();
         let socket = socket.ok_or_else(|| failed(io::ErrorKind::AddrNotAvailable.into()))?;
-        let usual = ListenOptions::new(socket);
-        // `Connections` enforces the configured limit. It can only choose among connections that the listener accepts.
-        let arriving = usual.handshakes_pending_max + 2 * usual.accepted_queue_max;
-        let connections_max = config.connections_max + 2 * SURPLUS_MAX + arriving;
-        let options = ListenOptions {
-            peers_allowed: config.trusted_peers.clone(),
-            connections_max,
-            connections_per_peer_max: connections_max,
-            spare_descriptors: SPARE_DESCRIPTORS,
-            ..usual
-        };
         let engine = if address.security.is_secure() { certificate.cloned() } else { None };
         let engine = engine.map(|engine| -> Arc<dyn TlsEngine> { engine });
-        listeners.push(Listener::bind(options, engine).await.map_err(failed)?);
+        listeners.push(Listener::bind(listen_options(config, socket), engine).await.map_err(failed)?);
     }
     Ok(listeners)
+}
+
+fn listen_options(config: &Admin, socket: SocketAddr) -> ListenOptions {
+    let usual = ListenOptions::new(socket);
+    // `Connections` enforces the configured limit. It can only choose among connections that the listener accepts.
+    let arriving = usual.handshakes_pending_max + 2 * usual.accepted_queue_max;
+    let connections_max = config.connections_max + 2 * SURPLUS_MAX + arriving;
+    ListenOptions {
+        peers_allowed: config.trusted_peers.clone(),
+        connections_max,
+        connections_per_peer_max: connections_max,
+        spare_descriptors: SPARE_DESCRIPTORS,
+        ..usual
+    }
 }
 
 /// The TLS engine of all listeners. `None`: no listener uses TLS.
@@ -201,6 +226,7 @@ pub(crate) fn engine(
     config: &Admin,
     copies: Option<LastGood>,
     name: &'static str,
+    preferred: PreferredCertificate,
 ) -> Result<Option<Arc<KeptEngine>>, TlsError> {
     if !config.listen.iter().any(|address| address.security.is_secure()) {
         return Ok(None);
@@ -208,17 +234,17 @@ pub(crate) fn engine(
     let file = |path: &Option<PathBuf>| path.clone().unwrap_or_default();
     let files = TlsFiles { certificate: file(&config.cert), key: file(&config.key), authorities: file(&config.cert) };
     let copies = copies.map(|last_good| Copies { last_good, name });
-    let make = |files| -> Result<Arc<dyn TlsEngine>, TlsError> {
+    let make = move |files| -> Result<Arc<dyn TlsEngine>, TlsError> {
         // Administrators authenticate with a token, not with a certificate.
         let options = TlsOptions { clients: ClientCertificates::NotAsked, ..TlsOptions::new(files) };
-        Ok(Arc::new(RustlsEngine::new(options)?))
+        Ok(Arc::new(RustlsEngine::preferring(options, preferred.clone())?))
     };
     Ok(Some(Arc::new(KeptEngine::new(files, copies, make)?)))
 }
 
 /// Loads the certificate as a start does.
 pub fn check_certificate(config: &Admin) -> Result<(), StartError> {
-    Ok(engine(config, None, "admin").map(drop)?)
+    Ok(engine(config, None, "admin", PreferredCertificate::default()).map(drop)?)
 }
 
 /// Checks the token, or its hash, as a start does.

@@ -1,4 +1,4 @@
-//! Steps of a user's way that fail at a node: the phone page, a sign-in, a call.
+//! Steps of a user's way that fail at a node: the pair's address and name, the phone page, a sign-in, a call.
 //!
 //! Each node tests these steps itself, and reports a failure as a trouble.
 
@@ -11,7 +11,9 @@ use crate::mutant::{Mutant, mutant};
 
 /// The name of each trouble, and its level if all nodes that serve have it. People who are signed in can still
 /// telephone while sign-ins fail.
-const STEPS: [(AlertName, Level); 5] = [
+const STEPS: [(AlertName, Level); 7] = [
+    (AlertName::PairAddress, Bad),
+    (AlertName::WayIn, Bad),
     (AlertName::PhonePage, Bad),
     (AlertName::DomainControllers, Warn),
     (AlertName::DialContext, Bad),

@@ -135,6 +135,26 @@ pub struct ServiceView {
     #[serde(default)]
     #[schema(required)]
     pub backup: Option<BackupView>,
+    /// `None`: the pair has no address of its own, and this node has not reached the pair by its name.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub way_in: Option<WayInView>,
+}
+
+/// How users are led to a node.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct WayInView {
+    /// The pair's own address. `None`: it has a balancer.
+    #[schema(required)]
+    pub address: Option<String>,
+    /// `None`: this node does not have that address now.
+    #[schema(required)]
+    pub held_for_ms: Option<u64>,
+    /// The time since the last request for `/readyz`, or since the start.
+    pub unchecked_for_ms: u64,
+    /// The time between the last two of these requests.
+    #[schema(required)]
+    pub check_interval_ms: Option<u64>,
 }
 
 /// A node's user list, for comparison with another node.

@@ -10,7 +10,7 @@ use rustix::fs::{Access, access};
 use super::super::serve::chain;
 use crate::admin::EXPIRES_SOON_S;
 use crate::clock::seconds_until;
-use crate::config::{ActiveDirectory, Config, Cti, ListenAddress, Problem, SecretError, SecretSource};
+use crate::config::{ActiveDirectory, Config, Cti, ListenAddress, MailSecurity, Problem, SecretError, SecretSource};
 use crate::cti::icws::{Accounts, AccountsError};
 use crate::transport::{CertificateFacts, TlsError, TlsFiles, library_tls};
 use crate::webhooks::machine::SigningKey;
@@ -34,6 +34,9 @@ pub(super) fn check(config: &Config) -> Vec<Problem> {
     problems.extend(config.webhooks.receivers.iter().enumerate().filter_map(|(n, receiver)| {
         authorities(&format!("webhooks.receivers[{n}].authorities"), receiver.authorities.as_deref(), "receiver")
     }));
+    problems.extend(authorities("mail.proxy_authorities", config.mail.proxy_authorities.as_deref(), "proxy"));
+    problems.extend(machine_authorities(config));
+    problems.extend(client_purpose(config));
     problems.extend(secrets(config));
     problems.extend(accounts(config));
     problems.extend(data_dir(config));
@@ -180,6 +183,35 @@ fn authorities(key: &str, path: Option<&Path>, whose: &str) -> Option<Problem> {
     }
 }
 
+/// Checks that this machine trusts any authority, for each section that relies on that.
+fn machine_authorities(config: &Config) -> Vec<Problem> {
+    let Config { active_directory: domain, mail, teams, webhooks, .. } = config;
+    let has_mail_tls = mail.server.is_some() && mail.security != MailSecurity::Plain;
+    let mut users = vec![
+        ("active_directory.authorities".to_owned(), domain.is_used(), &domain.authorities),
+        ("mail.authorities".to_owned(), has_mail_tls, &mail.authorities),
+        ("teams.authorities".to_owned(), teams.is_on() && teams.sign_in_url.is_secure(), &teams.authorities),
+    ];
+    for (n, receiver) in webhooks.receivers.iter().enumerate() {
+        users.push((format!("webhooks.receivers[{n}].authorities"), receiver.url.is_secure(), &receiver.authorities));
+    }
+    users.retain(|(_, has_tls, file)| *has_tls && file.is_none());
+    if users.is_empty() || library_tls(None).is_ok() {
+        return Vec::new();
+    }
+    let fault = |(key, ..): (String, _, _)| {
+        let problem = Problem::fault("no_authorities", key).allowed("this machine trusts no authority");
+        problem.remedy("install the package ca-certificates, or name a PEM file here")
+    };
+    users.into_iter().map(fault).collect()
+}
+
+fn client_purpose(config: &Config) -> Option<Problem> {
+    let facts = CertificateFacts::of_file(config.sip.tls.cert.as_deref()?).ok()?;
+    let alert = gateway::client_purpose_alert(&facts).filter(|_| config.presence.uses_sip_certificate())?;
+    Some(Problem::warning("certificate_purpose", "sip.tls.cert").allowed(alert.says).remedy(alert.remedy))
+}
+
 /// Checks the certificates that Lync pools have of their own.
 fn pool_certificates(config: &Config) -> Vec<Problem> {
     let problem = |(at, error): (usize, gateway::StartError)| {
@@ -204,7 +236,9 @@ fn secrets(config: &Config) -> Vec<Problem> {
     let peers = config.trunk.peers.iter().enumerate();
     let passwords = passwords.chain(peers.map(|(n, peer)| (format!("trunk.peers[{n}].password"), peer.password())));
     let passwords = passwords.chain(config.webhooks.receivers.iter().enumerate().flat_map(|(n, receiver)| {
-        receiver.secrets().map(move |(key, source)| (format!("webhooks.receivers[{n}].{key}"), Some(source)))
+        let secrets =
+            receiver.secrets().chain(receiver.proxy_keys().password().map(|source| ("proxy_password", source)));
+        secrets.map(move |(key, source)| (format!("webhooks.receivers[{n}].{key}"), Some(source)))
     }));
     let domain = Some(&config.active_directory).filter(|domain| domain.is_used()).and_then(ActiveDirectory::password);
     let others = [
@@ -212,6 +246,8 @@ fn secrets(config: &Config) -> Vec<Problem> {
         ("active_directory.password".to_owned(), domain),
         ("mail.password".to_owned(), config.mail.password()),
         ("teams.password".to_owned(), config.teams.password()),
+        ("mail.proxy_password".to_owned(), config.mail.proxy_keys().password()),
+        ("teams.proxy_password".to_owned(), config.teams.proxy_keys().password()),
     ];
     for (name, source) in passwords.chain(others) {
         let Some(source) = source else { continue };
@@ -220,10 +256,12 @@ fn secrets(config: &Config) -> Vec<Problem> {
             SecretSource::Environment(_) => format!("{name}_env"),
         };
         problems.extend(match source.load() {
-            Ok(secret) if name.starts_with("webhooks.") => SigningKey::from_secret(&secret).err().map(|error| {
-                let problem = Problem::fault("secret_unfit", key).allowed(error.to_string());
-                problem.remedy("generate one on the admin page, or with `echo whsec_$(openssl rand -base64 32)`")
-            }),
+            Ok(secret) if name.starts_with("webhooks.") && !name.ends_with("proxy_password") => {
+                SigningKey::from_secret(&secret).err().map(|error| {
+                    let problem = Problem::fault("secret_unfit", key).allowed(error.to_string());
+                    problem.remedy("generate one on the admin page, or with `echo whsec_$(openssl rand -base64 32)`")
+                })
+            }
             Ok(secret) if secret.reveal().trim() != secret.reveal() => Some(
                 Problem::warning("secret_blank", key)
                     .allowed("the secret begins or ends with a blank; `echo secret > file` on Windows leaves one")

@@ -49,6 +49,7 @@ impl Process {
     /// Serves until a signal arrives or a part fails. `Err`: a gateway does not start.
     pub async fn run(mut self, on_first_start: impl FnOnce(&Gateway)) -> Result<ExitCode, Box<dyn Error>> {
         let mut on_first_start = Some(on_first_start);
+        self.membership.page_certificate = self.admin.slot.page_certificate.clone();
         let mut trial = None;
         let mut is_drained = false;
         loop {
@@ -100,6 +101,8 @@ impl Process {
             self.phone_page = config.phone_page.clone();
             self.admin.serve_phone_page(&config.phone_page, directory.copies().cloned()).await?;
         }
+        let address = config.pair_address.ip;
+        self.admin.pair_address.send_if_modified(|present| std::mem::replace(present, address) != address);
         let options = Options { arbiters: self.threads, ..Options::default() };
         let start = Gateway::start_as(&mut self.membership, config.clone(), directory.clone(), options);
         let gateway = tokio::select! {

@@ -5,6 +5,7 @@ use std::net::{IpAddr, SocketAddr};
 use std::path::PathBuf;
 
 use crate::cli::ctl::Failed;
+use crate::pair_address::keeper::AddressError;
 use crate::setup::authority::CertificateError;
 use crate::setup::token::MalformedToken;
 
@@ -44,6 +45,10 @@ pub(super) enum SetupError {
     NotAllowed(IpAddr),
     #[error("cannot listen on {address}: {source}. Stop the program that has this port, or correct the address")]
     Listen { address: SocketAddr, source: io::Error },
+    #[error("the phone page needs the ports 443 and 80: stop the program that has them, then repeat the command")]
+    PagePortsTaken,
+    #[error("the pair cannot have this address: {0}")]
+    PairAddress(#[from] AddressError),
     #[error(transparent)]
     Token(#[from] MalformedToken),
     #[error("the machine at {0} does not belong to the token's pair; the token was not sent")]

@@ -1,26 +1,29 @@
 //! `lyncpin init`: sets up the first machine, as a cluster of one voter.
 
 use std::io::{self, Write};
-use std::net::{IpAddr, Ipv4Addr, SocketAddr};
+use std::net::{IpAddr, Ipv4Addr, SocketAddr, TcpListener};
 use std::process::ExitCode;
 
 use clap::Args;
 use serde_json::{Map, Value, json};
 
 use super::error::SetupError;
-use super::installation::{Installation, MachineOptions, any_address};
+use super::installation::{Installation, MachineOptions};
 use super::machine_file::MachineFile;
 use super::service::Service;
 use crate::accounts::routes::accounts::AccountView;
 use crate::admin::Role;
 use crate::cli::ctl::{Call, Failed, Method, create_join_token, exit_status, read};
 use crate::clock::now_ms;
-use crate::config::site::SettingsFolder;
-use crate::config::{Host, Network, Pace, PairFile, PhonePage, WithoutQuorum, load};
+use crate::config::site::{Merged, SettingsFolder};
+use crate::config::{Host, Network, Pace, PairFile, PhonePage, WithoutQuorum};
+use crate::pair_address::keeper;
+use crate::pair_address::order::Placement;
 use crate::setup::admission::SharedKeys;
 use crate::setup::authority::Authority;
 use crate::setup::token::MachineRole;
-use crate::setup::{ADMIN_PORT, PHONE_PAGE_PORT, SIP_PORT, host_and_port, random_bytes};
+use crate::setup::{ADMIN_PORT, HTTP_PORT, HTTPS_PORT, PHONE_PAGE_PORT, SIP_PORT, page_url, random_bytes};
+use crate::transport::any_address;
 
 const ADMINISTRATOR: &str = "admin";
 const ACCOUNTS: &str = "/api/v1/accounts";
@@ -34,6 +37,9 @@ pub struct Init {
     /// The DNS name under which people and Lync will reach the pair. You can set it later, as sip.fqdn.
     #[arg(long, value_name = "NAME")]
     name: Option<Host>,
+    /// A free address in the network of both nodes, which follows the one that works. You can set it later, as pair_address.ip.
+    #[arg(long, value_name = "IP")]
+    pair_address: Option<IpAddr>,
     /// A network that may open the pages and join, besides the private ones; may be repeated.
     #[arg(long, value_name = "NETWORK")]
     allow: Vec<Network>,
@@ -69,6 +75,9 @@ impl Init {
         if !networks.iter().any(|network| network.contains(address)) {
             return Err(SetupError::NotAllowed(address));
         }
+        if let Some(pair_address) = self.pair_address {
+            keeper::examine(Placement { address: pair_address, own: address, peer: None })?;
+        }
         let shared = SharedKeys {
             cluster: format!("pair-{}", readable_random::<5>()?),
             pace: Pace::Default.keyword().to_owned(),
@@ -82,19 +91,37 @@ impl Init {
         let certificate = credentials.certify_voter(1, &credentials.create_key()?.public_key_pem())?;
         credentials.folder.write(PairFile::VoterCertificate, &certificate)?;
         credentials.folder.keep_machines(&[])?;
-        let sections = self.first_settings(address, &shared.trusted_peers);
+        let sections = self.first_settings(installation, address, &shared.trusted_peers);
         SettingsFolder::of(&installation.data_dir).seed(sections, "lyncpin init", now_ms())?;
         installation.complete(&MachineFile { role: MachineRole::Node, number: 1, address, shared })
     }
 
     /// SIP accepts no other machine until the administrator names the front ends.
-    fn first_settings(&self, address: IpAddr, trusted_peers: &[String]) -> Map<String, Value> {
+    fn first_settings(
+        &self,
+        installation: &Installation,
+        address: IpAddr,
+        trusted_peers: &[String],
+    ) -> Map<String, Value> {
         let listen = |scheme: &str, port| [format!("{scheme}://{}", SocketAddr::new(any_address(address), port))];
-        let name = self.name.as_ref().map_or_else(|| address.to_string(), ToString::to_string);
+        let name =
+            self.name.as_ref().map_or_else(|| self.pair_address.unwrap_or(address).to_string(), ToString::to_string);
         let sip = json!({ "fqdn": name, "listen": listen("tcp", SIP_PORT) });
-        let phone_page = json!({ "listen": listen("tls", PHONE_PAGE_PORT), "trusted_peers": trusted_peers });
+        let is_free = |port| TcpListener::bind((any_address(address), port)).is_ok();
+        let mut phone_page = if Service::of(installation).has_unit() && is_free(HTTPS_PORT) && is_free(HTTP_PORT) {
+            json!({ "listen": listen("tls", HTTPS_PORT), "redirect_port": HTTP_PORT })
+        } else {
+            json!({ "listen": listen("tls", PHONE_PAGE_PORT) })
+        };
+        phone_page["trusted_peers"] = json!(trusted_peers);
         let sections = [("sip", sip), ("phone_page", phone_page), ("calls", json!({ "list": "full" }))];
-        Map::from_iter(sections.map(|(name, section)| (name.to_owned(), section)))
+        let way_in = match (self.pair_address, &self.name) {
+            (Some(address), _) => Some(json!({ "ip": address })),
+            (None, Some(_)) => Some(json!({ "test_name": true })),
+            (None, None) => None,
+        };
+        let sections = sections.into_iter().chain(way_in.map(|section| ("pair_address", section)));
+        sections.map(|(name, section)| (name.to_owned(), section)).collect()
     }
 }
 
@@ -105,18 +132,21 @@ fn welcome(installation: &Installation, call: &Call, out: &mut impl Write) -> Re
     let password = (0..4).map(|_| readable_random::<5>()).collect::<io::Result<Vec<_>>>()?.join("-");
     let account = json!({ "name": ADMINISTRATOR, "role": Role::Administrator, "password": password });
     call.send(Method::Post, ACCOUNTS, account.to_string().as_bytes())?;
-    let machine = load(&installation.config()).config.own_machine();
-    let host = machine.as_ref().map_or("localhost", |machine| machine.host());
-    let [admin_page, phone_page] = [ADMIN_PORT, PHONE_PAGE_PORT].map(|port| host_and_port(host, port));
+    let config = Merged::load(&installation.config()).checked.config;
+    let machine = config.own_machine();
+    let own_host = machine.as_ref().map_or("localhost", |machine| machine.host());
+    let host = config.pair_address.ip.map_or_else(|| own_host.to_owned(), |address| address.to_string());
+    let page_port = config.phone_page.secure_listener().map_or(PHONE_PAGE_PORT, |listener| listener.port);
+    let [admin_page, phone_page] = [ADMIN_PORT, page_port].map(|port| page_url(&host, port));
     let authority = installation.credentials.folder.path(PairFile::Authority);
     Ok(writeln!(
         out,
         "Lyncpin is running. Open its admin page to connect your phone system:
 
-  Admin page   https://{admin_page}/
+  Admin page   {admin_page}
   Name         {ADMINISTRATOR}
   Password     {password}
-  Phone page   https://{phone_page}/
+  Phone page   {phone_page}
 
 Browsers warn until they trust {}.
 

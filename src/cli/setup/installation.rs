@@ -2,7 +2,7 @@
 
 use std::fs::{self, DirBuilder, Permissions};
 use std::io::{self, Write};
-use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, TcpListener, UdpSocket};
+use std::net::{IpAddr, SocketAddr, TcpListener};
 use std::os::unix::fs::{DirBuilderExt, MetadataExt, PermissionsExt, fchown};
 use std::path::{Path, PathBuf};
 
@@ -18,6 +18,7 @@ use crate::config::{Machine, PairFile, PairFolder, load, write_private_with};
 use crate::setup::credentials::{Credentials, page_names};
 use crate::setup::token::MachineRole;
 use crate::setup::{ADMIN_PORT, JOIN_PORT, PHONE_PAGE_PORT, SIP_PORT, VOTER_PORT, random_bytes};
+use crate::transport::source_address;
 
 /// One of these is in the data folder of a voter or a single node that has run.
 const STORES: [&str; 2] = ["identity.json", "site"];
@@ -50,18 +51,6 @@ impl MachineOptions {
         }
         Ok(address)
     }
-}
-
-/// Sends no packet: connecting a UDP socket only selects a route.
-fn source_address(peer: IpAddr) -> io::Result<IpAddr> {
-    let socket = UdpSocket::bind((any_address(peer), 0))?;
-    socket.connect((peer, VOTER_PORT))?;
-    Ok(socket.local_addr()?.ip())
-}
-
-/// `0.0.0.0` or `::`.
-pub(super) fn any_address(family: IpAddr) -> IpAddr {
-    if family.is_ipv4() { Ipv4Addr::UNSPECIFIED.into() } else { Ipv6Addr::UNSPECIFIED.into() }
 }
 
 pub(super) struct Installation {

@@ -13,10 +13,13 @@ use super::installation::Installation;
 use super::machine_file::ADMIN_TOKEN;
 use crate::admin::NodeView;
 use crate::cli::ctl::{Call, Failed, NodeOptions, read};
+use crate::config::site::Merged;
+use crate::setup::HTTPS_PORT;
 use crate::setup::token::MachineRole;
 
 /// A new voter may need a whole snapshot.
 const VOTING_TIMEOUT: Duration = Duration::from_secs(120);
+const PAGE_SOCKET: &str = "lyncpin-page.socket";
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 pub(super) struct Service<'a> {
@@ -34,6 +37,10 @@ impl<'a> Service<'a> {
         };
         let has_systemd = installation.is_package && Path::new("/run/systemd/system").exists();
         Self { installation, subcommand, unit: has_systemd.then_some(unit) }
+    }
+
+    pub fn has_unit(&self) -> bool {
+        self.unit.is_some()
     }
 
     pub fn print_how_to_start(&self, out: &mut impl Write) -> Result<(), Failed> {
@@ -79,8 +86,11 @@ impl<'a> Service<'a> {
     fn launch(&self, is_running: bool, out: &mut impl Write) -> Result<Option<Child>, SetupError> {
         match self.unit {
             Some(unit) => {
-                let enabled = Command::new("systemctl").args(["enable", "--quiet", "--now", unit]).status()?;
-                if enabled.success() { Ok(None) } else { Err(SetupError::NotStarted { log: self.log() }) }
+                let enable = |unit| Command::new("systemctl").args(["enable", "--quiet", "--now", unit]).status();
+                if self.needs_page_socket() && !is_running && !enable(PAGE_SOCKET)?.success() {
+                    return Err(SetupError::PagePortsTaken);
+                }
+                if enable(unit)?.success() { Ok(None) } else { Err(SetupError::NotStarted { log: self.log() }) }
             }
             None if is_running => Ok(None),
             None => {
@@ -90,6 +100,11 @@ impl<'a> Service<'a> {
                 Ok(Some(child))
             }
         }
+    }
+
+    fn needs_page_socket(&self) -> bool {
+        let page = Merged::load(&self.installation.config()).checked.config.phone_page;
+        page.listen.iter().any(|listener| listener.port == HTTPS_PORT)
     }
 
     /// In a process group of its own, so that Ctrl-C in this terminal does not reach it.

@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 
-use super::key_ring::{Key, KeyRing};
+use super::key_ring::{Key, KeyRing, Sealed};
 use super::sections::Sections;
 use super::version::Version;
 use crate::config::write_private;
@@ -23,6 +23,12 @@ pub struct SettingsFolder(PathBuf);
 pub struct SettingsBundle {
     version: Version,
     keys: KeyRing,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SealedSecret {
+    name: String,
+    sealed: Sealed,
 }
 
 impl SettingsFolder {
@@ -77,6 +83,17 @@ impl SettingsFolder {
         let present = self.keys();
         let mut missing = keys.0.difference(&present.0);
         missing.try_for_each(|key| write(&self.keys_path(), &file_name(key), format!("{}\n", key.0).as_bytes()))
+    }
+
+    /// Encrypts a secret that is stored outside the settings.
+    pub fn seal(&self, content: Vec<u8>) -> io::Result<SealedSecret> {
+        let (name, sealed) = self.sealing_key()?.seal(content)?;
+        Ok(SealedSecret { name, sealed })
+    }
+
+    /// `None`: this node does not have its key.
+    pub fn open(&self, secret: &SealedSecret) -> Option<Vec<u8>> {
+        self.keys().open(&secret.name, &secret.sealed)
     }
 
     /// Creates a key if there is none.

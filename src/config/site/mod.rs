@@ -15,7 +15,7 @@ mod three_way;
 mod version;
 
 pub(crate) use self::config_file::ConfigFile;
-pub(crate) use self::folder::{SettingsBundle, SettingsFolder};
+pub(crate) use self::folder::{SealedSecret, SettingsBundle, SettingsFolder};
 pub(crate) use self::key_ring::KeyRing;
 pub(crate) use self::merged::Merged;
 pub(crate) use self::sections::{

@@ -44,7 +44,7 @@ impl WitnessBackend {
     /// Also reports its status to the other nodes.
     pub fn of(pair: ClusterNode, config: &Config) -> Arc<Self> {
         let certificates = Arc::new(Certificates::new(config, None));
-        let alerts = MachineAlerts::new(None, Some(&pair));
+        let alerts = MachineAlerts::new(None, false, Some(&pair));
         let renewal = Renewal::new(config, Some(&pair), &certificates);
         let data_dir = config.node.data_dir.clone();
         let backend = Arc::new(Self { pair, certificates, alerts, renewal, data_dir, started_at: Instant::now() });

@@ -70,7 +70,9 @@ impl Registration {
             Some((400, "unsupported_grant_type", 70_003, "The grant type is not supported."))
         } else if field("client_id") != CLIENT_ID {
             Some((400, "unauthorized_client", 700_016, "Application was not found in the directory."))
-        } else if field("scope") != format!("{origin}/.default") {
+        } else if field("scope") != format!("{origin}/.default")
+            && field("scope") != "https://outlook.office365.com/.default"
+        {
             Some((400, "invalid_scope", 70_011, "The scope is not valid."))
         } else if field("client_assertion_type") == "urn:ietf:params:oauth:client-assertion-type:jwt-bearer" {
             let is_valid = self.is_valid(field("client_assertion"), &token_endpoint(origin), now) == Some(true);

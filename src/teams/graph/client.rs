@@ -3,102 +3,69 @@
 use std::time::Duration;
 
 use hyper::Method;
-use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::{Value, json};
-use tokio::time::Instant;
 
-use super::credential;
-use super::error::GraphError;
 use super::person::Person;
-use crate::config::{HttpUrl, Secret, Teams};
+use crate::config::Teams;
+use crate::entra::{self, EntraError, Token, encoded};
 use crate::machine::directory::address_of_record;
-use crate::runtime;
 use crate::teams::machine::{Action, EXPIRY_MINUTES, ObjectId, Outcome};
-use crate::transport::{Gate, HttpClient};
+use crate::transport::{Gate, HttpClient, Trust};
 
 const TIMEOUT: Duration = Duration::from_secs(10);
-const TOKEN_LIFETIME_S_MAX: u64 = 86_400;
 
 pub(crate) struct GraphClient {
     http: HttpClient,
     settings: Teams,
 }
 
-pub(crate) struct Token {
-    authorization: Secret,
-    /// After half its lifetime. The rest bridges an outage of the sign-in service.
-    pub renew_at: Instant,
-    pub expires_at: Instant,
-}
-
 impl GraphClient {
-    pub async fn new(settings: &Teams) -> Result<Self, GraphError> {
-        let authorities = settings.authorities.clone();
-        let proxy = settings.proxy.clone();
-        let http = runtime::run_blocking(move || HttpClient::new(authorities.as_deref(), proxy, TIMEOUT));
-        Ok(Self { http: http.await?, settings: settings.clone() })
+    pub fn new(settings: &Teams) -> Self {
+        let trust = Trust::file_and_machine(settings.authorities.as_deref());
+        Self { http: HttpClient::new(trust, settings.proxy_keys().proxy(), TIMEOUT), settings: settings.clone() }
     }
 
     pub fn behind(self, gate: Gate) -> Self {
         Self { http: self.http.behind(gate), ..self }
     }
 
-    /// The client credentials grant (RFC 6749 §4.4).
-    pub async fn sign_in(&self) -> Result<Token, GraphError> {
-        let Teams { tenant, client_id, sign_in_url, graph_url, .. } = &self.settings;
-        let url = format!("{}/{}/oauth2/v2.0/token", sign_in_url.origin(), tenant.as_deref().unwrap_or_default());
-        let settings = self.settings.clone();
-        let endpoint = url.clone();
-        let credential = runtime::run_blocking(move || credential::fields(&settings, &endpoint));
-        let mut form = credential.await?;
-        form.extend([
-            ("grant_type", "client_credentials".to_owned()),
-            ("client_id", client_id.clone().unwrap_or_default()),
-            ("scope", format!("{}/.default", graph_url.origin())),
-        ]);
-        let headers = [("content-type", "application/x-www-form-urlencoded")];
-        let sent_at = Instant::now();
-        let body = self.send(Method::POST, &url, &headers, encoded(&form)).await?;
-        let (token, seconds) =
-            body["access_token"].as_str().zip(body["expires_in"].as_u64()).ok_or(GraphError::Malformed)?;
-        let lifetime = Duration::from_secs(seconds.min(TOKEN_LIFETIME_S_MAX));
-        let authorization = Secret::new(format!("Bearer {token}"));
-        Ok(Token { authorization, renew_at: sent_at + lifetime / 2, expires_at: sent_at + lifetime })
+    pub async fn sign_in(&self) -> Result<Token, EntraError> {
+        entra::sign_in(&self.http, &self.settings.application(), self.settings.graph_url.origin()).await
     }
 
     /// `user`: a SIP address, with or without its scheme.
-    pub async fn find(&self, token: &Token, user: &str) -> Result<Option<Person>, GraphError> {
+    pub async fn find(&self, token: &Token, user: &str) -> Result<Option<Person>, EntraError> {
         let Some((name, host)) = address_of_record(user) else { return Ok(None) };
         let address = format!("{name}@{host}");
         let url = format!("{}/v1.0/users?{}", self.settings.graph_url.origin(), encoded(&Person::query(&address)));
-        match self.send(Method::GET, &url, &[("authorization", token.authorization.reveal())], String::new()).await {
+        match self.send(token, Method::GET, &url, None).await {
             // No account has such a long address.
-            Err(GraphError::TooLong) => Ok(None),
-            body => Ok(Person::among(body?["value"].as_array().ok_or(GraphError::Malformed)?, &address)),
+            Err(EntraError::TooLong) => Ok(None),
+            body => Ok(Person::among(body?["value"].as_array().ok_or(EntraError::Malformed)?, &address)),
         }
     }
 
-    pub async fn set(&self, token: &Token, id: ObjectId) -> Result<(), GraphError> {
+    pub async fn set(&self, token: &Token, id: ObjectId) -> Result<(), EntraError> {
         let expiry = format!("PT{EXPIRY_MINUTES}M");
         let body = json!({ "availability": "Busy", "activity": "InACall", "expirationDuration": expiry });
         self.change(token, id, "setPresence", body).await
     }
 
     /// Also succeeds if no status was set.
-    pub async fn clear(&self, token: &Token, id: ObjectId) -> Result<(), GraphError> {
+    pub async fn clear(&self, token: &Token, id: ObjectId) -> Result<(), EntraError> {
         match self.change(token, id, "clearPresence", json!({})).await {
-            Err(GraphError::Refused { status: 404, .. }) => Ok(()),
+            Err(EntraError::Refused { status: 404, .. }) => Ok(()),
             result => result,
         }
     }
 
-    pub async fn execute(&self, token: &Token, action: &Action) -> Result<Outcome, GraphError> {
+    pub async fn execute(&self, token: &Token, action: &Action) -> Result<Outcome, EntraError> {
         match action {
             Action::Find(user) => {
                 Ok(self.find(token, user).await?.map_or(Outcome::NoAccount, |person| Outcome::Found(person.id)))
             }
             Action::Set(id) => match self.set(token, *id).await {
-                Err(GraphError::Refused { status: 404, .. }) => Ok(Outcome::NoAccount),
+                Err(EntraError::Refused { status: 404, .. }) => Ok(Outcome::NoAccount),
                 result => result.map(|()| Outcome::Done),
             },
             Action::Clear(id) => self.clear(token, *id).await.map(|()| Outcome::Done),
@@ -106,33 +73,16 @@ impl GraphClient {
     }
 
     /// Both nodes use the same session, so one can clear what the other has set.
-    async fn change(&self, token: &Token, id: ObjectId, action: &str, mut body: Value) -> Result<(), GraphError> {
+    async fn change(&self, token: &Token, id: ObjectId, action: &str, mut body: Value) -> Result<(), EntraError> {
         body["sessionId"] = json!(self.settings.client_id);
         let url = format!("{}/v1.0/users/{id}/presence/{action}", self.settings.graph_url.origin());
-        let headers = [("authorization", token.authorization.reveal()), ("content-type", "application/json")];
-        self.send(Method::POST, &url, &headers, body.to_string()).await.map(drop)
+        self.send(token, Method::POST, &url, Some(body)).await.map(drop)
     }
 
-    /// A body that is not JSON is returned as null.
-    async fn send(
-        &self,
-        method: Method,
-        url: &str,
-        headers: &[(&str, &str)],
-        body: String,
-    ) -> Result<Value, GraphError> {
-        let url: HttpUrl = url.parse().map_err(|_| GraphError::TooLong)?;
-        let response = self.http.send(method, &url, headers, body.into_bytes()).await?;
-        match response.status {
-            200..300 => Ok(serde_json::from_slice(&response.body).unwrap_or_default()),
-            _ => Err(GraphError::refusal(response)),
-        }
+    async fn send(&self, token: &Token, method: Method, url: &str, body: Option<Value>) -> Result<Value, EntraError> {
+        let authorization = format!("Bearer {}", token.secret.reveal());
+        let mut headers = vec![("authorization", authorization.as_str())];
+        headers.extend(body.is_some().then_some(("content-type", "application/json")));
+        entra::send(&self.http, method, url, &headers, body.map(|body| body.to_string()).unwrap_or_default()).await
     }
-}
-
-/// A form or a query.
-fn encoded(fields: &[(&str, String)]) -> String {
-    const RESERVED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_');
-    let pairs = fields.iter().map(|(name, value)| format!("{name}={}", utf8_percent_encode(value, RESERVED)));
-    pairs.collect::<Vec<_>>().join("&")
 }

@@ -67,7 +67,8 @@ async function find_phone_page() {
   by("guide-phone-page").hidden = !listener;
   if (!listener) return;
   const url = `${listener.startsWith("tcp:") ? "http" : "https"}://${location.hostname}:${listener.split(":").at(-1)}/`;
-  Object.assign(by("guide-phone-page-link"), { href: url, textContent: url });
+  const { href } = new URL(url);
+  Object.assign(by("guide-phone-page-link"), { href, textContent: href });
 }
 
 async function call() {

@@ -1,6 +1,6 @@
-// Completes the pair: the commands with which the second node and the witness join, and the balancer's configuration.
+// Completes the pair: the commands with which the second node and the witness join, and the way in for its users.
 
-import { fetch_json, send } from "./api.js";
+import { fetch_blob, fetch_json, send } from "./api.js";
 import { button, copyable, note } from "./controls.js";
 import { by, el, fill, save, with_code } from "./dom.js";
 import { error_text, list, machine_name, machine_place, minute } from "./labels.js";
@@ -26,7 +26,19 @@ async function invite(role) {
 
 const names = new SectionForm("sip", { prefix: "balancer", only: ["fqdn", "balancers"], next: read_balancer });
 
+const address = new SectionForm("pair_address", { prefix: "way", only: ["ip"] });
+let has_address = false;
+
+async function download_authority() {
+  try {
+    save(await fetch_blob("/api/v1/authority"), "lyncpin-authority.crt");
+  } catch (error) {
+    fill(by("authority-result"), [note("warn", error_text(error))]);
+  }
+}
+
 async function read_balancer() {
+  if (has_address) return by("balancer-result").replaceChildren();
   try {
     const { haproxy, address } = await fetch_json("/api/v1/balancer");
     const shown = ["balancer-text", "balancer-address"].map((id) => document.getElementById(id)?.textContent);
@@ -64,7 +76,8 @@ export const open_joins = (place) => place.append(by("joins"));
 
 /** @param {HTMLElement} place */
 export function open_balancer(place) {
-  place.append(by("balancer"));
+  place.append(by("way-in"));
+  address.open();
   names.open();
   read_balancer();
 }
@@ -87,10 +100,13 @@ export function show(cluster) {
     by(`join-${role}`).hidden = has_joined;
     if (has_joined) by(`join-${role}-result`).replaceChildren();
   }
+  has_address = cluster.nodes.some(({ says }) => says?.service?.way_in?.address);
   if (by("balancer").checkVisibility()) read_balancer();
 }
 
 export function begin() {
+  by("pair-address").append(address.element);
+  by("authority-download").addEventListener("click", download_authority);
   by("balancer-result").before(names.element);
   for (const role of ROLES) by(`join-${role}`).addEventListener("click", () => invite(role));
 }

@@ -42,9 +42,9 @@ pub async fn the_guide_leads_from_no_phone_system_to_a_first_call(browser: &Brow
     let _second = Machine::set_up(&["join", command.rsplit(' ').next().unwrap()]).await;
     browser.until_text("#join-node-state", "Joined: node1 and node2").await;
     browser.click("guide-next").await;
-    browser.enter("balancer-sip-fqdn", "phones.contoso.com").await;
+    browser.enter("balancer-sip-fqdn", "phones.contoso.test").await;
     browser.click("balancer-sip-save").await;
-    browser.until_text("#balancer-address", "https://phones.contoso.com").await;
+    browser.until_text("#balancer-address", "https://phones.contoso.test").await;
     browser.until_text("#balancer-text", "server node2").await;
 }
 

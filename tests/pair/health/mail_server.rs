@@ -1,13 +1,20 @@
-//! A mail server without TLS that accepts exactly one order of commands (RFC 5321, RFC 4954).
+//! A mail server that accepts exactly one order of commands (RFC 5321, RFC 3207, RFC 4954).
 
 use std::cell::{Cell, RefCell};
 use std::io;
 use std::rc::Rc;
 
-use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
-use tokio::net::{TcpListener, TcpStream};
+use tokio::io::{AsyncBufReadExt, AsyncRead, AsyncWrite, AsyncWriteExt, BufReader};
+use tokio::net::TcpListener;
+use tokio_rustls::TlsAcceptor;
 
-/// The beginning of each command, and its reply. The account is `lyncpin`, with the password `secret`.
+trait Duplex: AsyncRead + AsyncWrite + Unpin {}
+
+impl<T: AsyncRead + AsyncWrite + Unpin> Duplex for T {}
+
+type Stream = BufReader<Box<dyn Duplex>>;
+
+/// The usual one. The account is `lyncpin`, with the password `secret`.
 const DIALOGUE: [(&str, &str); 5] = [
     ("EHLO ", "250-mail.contoso.com\r\n250 AUTH PLAIN\r\n"),
     ("AUTH PLAIN AGx5bmNwaW4Ac2VjcmV0\r\n", "235 OK\r\n"),
@@ -21,28 +28,36 @@ pub struct MailServer {
     pub port: u16,
     /// If set, each connection is answered 421.
     pub is_busy: Cell<bool>,
+    /// The beginning of each command, and its reply.
+    pub dialogue: RefCell<Vec<(&'static str, &'static str)>>,
+    /// For a dialogue with STARTTLS.
+    pub tls: RefCell<Option<TlsAcceptor>>,
     pub mails: RefCell<Vec<String>>,
 }
 
 impl MailServer {
     pub async fn start() -> Rc<Self> {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-        let server = Rc::new(Self { port: listener.local_addr().unwrap().port(), ..Self::default() });
+        let server = Rc::new(Self {
+            port: listener.local_addr().unwrap().port(),
+            dialogue: DIALOGUE.to_vec().into(),
+            ..Self::default()
+        });
         let shared = server.clone();
         tokio::task::spawn_local(async move {
             while let Ok((stream, _)) = listener.accept().await {
-                tokio::task::spawn_local(shared.clone().serve(BufReader::new(stream)));
+                tokio::task::spawn_local(shared.clone().serve(BufReader::new(Box::new(stream))));
             }
         });
         server
     }
 
-    async fn serve(self: Rc<Self>, mut stream: BufReader<TcpStream>) -> io::Result<()> {
+    async fn serve(self: Rc<Self>, mut stream: Stream) -> io::Result<()> {
         if self.is_busy.get() {
             return stream.write_all(b"421 Try again later\r\n").await;
         }
         stream.write_all(b"220 mail.contoso.com\r\n").await?;
-        let mut dialogue = DIALOGUE.iter();
+        let mut dialogue = self.dialogue.borrow().clone().into_iter();
         loop {
             let command = read_until(&mut stream, "\r\n").await?;
             let reply = match (command.as_str(), dialogue.next()) {
@@ -52,6 +67,10 @@ impl MailServer {
                 _ => return stream.write_all(b"503 Bad sequence of commands\r\n").await,
             };
             stream.write_all(reply.as_bytes()).await?;
+            if command == "STARTTLS\r\n" {
+                let tls = self.tls.borrow().clone().unwrap();
+                stream = BufReader::new(Box::new(tls.accept(stream.into_inner()).await?));
+            }
             if command == "DATA\r\n" {
                 let mail = read_until(&mut stream, "\r\n.\r\n").await?;
                 // Joins the soft line breaks of quoted-printable.
@@ -62,7 +81,7 @@ impl MailServer {
     }
 }
 
-async fn read_until(stream: &mut BufReader<TcpStream>, end: &str) -> io::Result<String> {
+async fn read_until(stream: &mut Stream, end: &str) -> io::Result<String> {
     let mut text = String::new();
     while !text.ends_with(end) {
         if stream.read_line(&mut text).await? == 0 {

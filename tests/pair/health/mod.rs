@@ -1,7 +1,7 @@
 //! The verdict of a real pair: in `lyncpin ctl`, in the API, and by mail.
 
 mod mail;
-mod mail_server;
+pub mod mail_server;
 
 use lyncpin::lab::accounts;
 use lyncpin::lab::pbx::Request;

@@ -43,10 +43,24 @@ fn one_address_serves_both_pages_and_sip_down_to_the_last_node() {
         let (mut witness, _) = Machine::set_up(&["join", &tokens[1]]).await;
         first.until_redundant().await;
 
-        let file = second.path("haproxy.cfg");
-        fs::write(&file, second.operate(&["ctl", "balancer"]).await).unwrap();
-        let arguments = ["-db", "-n", "100", "-f", file.to_str().unwrap()].map(str::to_owned);
-        let _haproxy = Part::start("haproxy", tempfile::tempdir().unwrap(), |_| arguments.to_vec());
+        // The unit of HAProxy creates it.
+        fs::create_dir_all("/run/haproxy").unwrap();
+        let printed = second.operate(&["ctl", "balancer"]).await;
+        let start_haproxy = |text: String| {
+            let file = second.path("haproxy.cfg");
+            fs::write(&file, text).unwrap();
+            let arguments = ["-db", "-n", "100", "-f", file.to_str().unwrap()].map(str::to_owned);
+            Part::start("haproxy", tempfile::tempdir().unwrap(), |_| arguments.to_vec())
+        };
+        let without_second = printed.split_inclusive('\n').filter(|line| !line.contains("node2")).collect();
+        let outdated = start_haproxy(without_second);
+        first.until_problem("not_balanced/node2").await;
+        drop(outdated);
+        let (verdict, _) = first.until_problem("way_in/node1").await;
+        assert!(verdict["says"].as_str().unwrap().contains("some users could not telephone"), "{verdict}");
+
+        let _haproxy = start_haproxy(printed);
+        first.until("/api/v1/health", |verdict| verdict["headline"] == "All is well").await;
         pages_load(&name, &authority).await;
         POLL.until_async("SIP is answered", async || answers((address, 5065).into()).await).await;
         let callers = Callers::sign_in(address).await;

@@ -79,11 +79,14 @@ impl Machine {
         lyncpin(&["set-address", "--dir", self.folder.path().to_str().unwrap()], addresses).await
     }
 
-    /// Repeats a command that takes `--config` until it succeeds.
+    /// Runs a command that takes `--config`.
+    pub async fn try_to_operate(&self, command: &[&str]) -> Result<String, CommandError> {
+        lyncpin(command, &["--config", self.config().to_str().unwrap()]).await
+    }
+
+    /// Repeats it until it succeeds.
     pub async fn operate(&self, command: &[&str]) -> String {
-        let config = self.config();
-        POLL.until_async(command.join(" "), async || lyncpin(command, &["--config", config.to_str().unwrap()]).await)
-            .await
+        POLL.until_async(command.join(" "), async || self.try_to_operate(command).await).await
     }
 
     pub async fn token(&self, role: &str, length: &str) -> String {

@@ -2,7 +2,9 @@
 
 mod addresses;
 mod balancer;
+mod certificate;
 pub mod machine;
+mod outgoing;
 mod reverts;
 mod tokens;
 

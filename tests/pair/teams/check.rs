@@ -15,7 +15,7 @@ async fn each_fault_of_the_set_up_has_its_remedy() {
         ("password_file", "key", "set password_file, or cert and key"),
         ("contoso.on", "../contoso.on", "a GUID or a domain"),
         ("contoso.on", "fabrikam.on", "directory (tenant) ID"),
-        ("-aaaa-", "-eeee-", "to [teams] client_id"),
+        ("-aaaa-", "-eeee-", "to `client_id`"),
         ("teams-secret", "lyncpin.toml", "the value of the client secret"),
     ] {
         tenant.settings = good.replace(right, wrong);

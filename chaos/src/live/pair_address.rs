@@ -1,0 +1,62 @@
+//! The pair's own address in place of a balancer: a keeper with the real keepalived on each node.
+
+use std::io;
+use std::net::{SocketAddr, TcpStream};
+use std::path::Path;
+use std::time::{Duration, Instant};
+
+use super::network::{self, PAIR};
+use super::process::{Process, Product, Voter};
+
+const START_TIMEOUT: Duration = Duration::from_secs(20);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
+
+/// The section of both nodes.
+pub fn section() -> String {
+    format!("[pair_address]\nip = \"{PAIR}\"\n")
+}
+
+/// A key of `[node]`.
+pub fn socket_key(node: u32) -> String {
+    format!("address_socket = \"keeper{node}/socket\"\n")
+}
+
+/// They run as long as the site, like units of their own.
+pub struct Keepers(Vec<Process>);
+
+impl Keepers {
+    pub fn start(folder: &Path, product: &Product) -> io::Result<Self> {
+        let mut keepers = Self(Vec::new());
+        for node in [1, 2] {
+            let mut launch = Voter::command(product, Some(&network::namespace(node)));
+            let own_folder = folder.join(format!("keeper{node}"));
+            launch.arguments.extend(["keep-address".to_owned(), "--dir".to_owned(), own_folder.display().to_string()]);
+            launch.log = own_folder.with_extension("log");
+            let mut keeper = Process::new(launch);
+            keeper.start()?;
+            keepers.0.push(keeper);
+        }
+        Ok(keepers)
+    }
+}
+
+/// A killed keeper would leave its keepalived behind.
+impl Drop for Keepers {
+    fn drop(&mut self) {
+        self.0.retain_mut(|keeper| keeper.signal("TERM").is_ok());
+        while self.0.iter_mut().any(|keeper| keeper.pid().is_some() && keeper.exit_status().is_none()) {
+            std::thread::sleep(POLL_INTERVAL);
+        }
+    }
+}
+
+pub async fn until_it_answers(address: SocketAddr) -> io::Result<()> {
+    let started_at = Instant::now();
+    while let Err(error) = TcpStream::connect_timeout(&address, POLL_INTERVAL) {
+        if started_at.elapsed() > START_TIMEOUT {
+            return Err(io::Error::other(format!("no node has the address ({error}); see keeper1.log")));
+        }
+        tokio::time::sleep(POLL_INTERVAL).await;
+    }
+    Ok(())
+}

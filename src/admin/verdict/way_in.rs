@@ -1,0 +1,94 @@
+//! Whether users are led to exactly the nodes that can serve them. Each node reports by itself if the way leads nowhere.
+
+use super::Site;
+use crate::admin::view::WayInView;
+use crate::admin::view::health::Finding;
+use crate::admin::view::health::Level::Warn;
+use crate::plural::listed;
+
+/// During a move, both nodes may report the address.
+const MOVE_MS_MAX: u64 = 3_000;
+/// A node is unknown to the balancer if it has had no check for this long, and for several of the other node's intervals.
+const UNCHECKED_MS_MAX: u64 = 6_000;
+const MISSED_CHECKS_MAX: u64 = 4;
+/// Requests that are further apart are a person's, not a balancer's.
+const CHECK_INTERVAL_MS_MAX: u64 = 30_000;
+
+fn ways(site: Site<'_>) -> impl Iterator<Item = (&str, &WayInView)> {
+    site.services().filter_map(|(name, service)| Some((name, service.way_in.as_ref()?)))
+}
+
+/// The nodes that have had the pair's address for at least this time, each with the address.
+fn holders(site: Site<'_>, for_ms: u64) -> Vec<(&str, &str)> {
+    let holding = ways(site).filter(|(_, way)| way.held_for_ms >= Some(for_ms));
+    holding.filter_map(|(name, way)| Some((name, way.address.as_deref()?))).collect()
+}
+
+/// For the summary.
+pub(super) fn holder_sentence(site: Site<'_>) -> String {
+    match holders(site, 0)[..] {
+        [(name, address)] => format!(" The address {address} is at {name}."),
+        _ => String::new(),
+    }
+}
+
+pub(super) fn findings(site: Site<'_>) -> Vec<Finding> {
+    let mut found = Vec::new();
+    if let [(one, address), (other, same)] = holders(site, MOVE_MS_MAX)[..]
+        && address == same
+    {
+        let says = format!("{} both have the address {address}, so connections break", listed(&[one, other]));
+        found.push(Finding::new(Warn, "address_twice", says, "let VRRP (IP protocol 112) pass between the nodes"));
+    }
+    let with_balancer = || ways(site).filter(|(_, way)| way.address.is_none());
+    let checked = with_balancer().filter_map(|(_, way)| {
+        let interval_ms = way.check_interval_ms.filter(|ms| *ms <= CHECK_INTERVAL_MS_MAX)?;
+        (way.unchecked_for_ms <= interval_ms * 2 + 1_000).then_some(interval_ms)
+    });
+    if let Some(interval_ms) = checked.max() {
+        let silence_ms = UNCHECKED_MS_MAX.max(interval_ms * MISSED_CHECKS_MAX);
+        for (name, _) in with_balancer().filter(|(_, way)| way.unchecked_for_ms > silence_ms) {
+            let says = format!("the balancer checks the other node, but not {name}, so it would lead no user there");
+            let remedy = "give the balancer the present configuration: `lyncpin ctl balancer` prints it";
+            found.push(Finding::new(Warn, format!("not_balanced/{name}"), says, remedy));
+        }
+    }
+    found
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::admin::view::{ClusterView, NodeView, SeenNode, ServiceView};
+
+    fn ids(ways: [WayInView; 2]) -> Vec<String> {
+        let node = |(id, way): (u64, WayInView)| {
+            let service = Some(ServiceView { way_in: Some(way), ..ServiceView::default() });
+            let says = Some(NodeView { service, ..NodeView::default() });
+            SeenNode { id, name: format!("node{id}"), role: "data".into(), address: String::new(), lag: None, says }
+        };
+        let cluster = ClusterView { nodes: (1..).zip(ways).map(node).collect(), ..ClusterView::default() };
+        findings(Site(&cluster)).into_iter().map(|finding| finding.id).collect()
+    }
+
+    #[test]
+    fn two_holders_are_reported_unless_the_address_is_moving() {
+        let held = |held_for_ms| WayInView { address: Some("10.0.0.20".into()), held_for_ms, ..WayInView::default() };
+        assert_eq!(ids([Some(60_000), Some(3_000)].map(held)), ["address_twice"]);
+        assert_eq!(ids([Some(60_000), Some(200)].map(held)), [""; 0]);
+        assert_eq!(ids([Some(60_000), None].map(held)), [""; 0]);
+    }
+
+    #[test]
+    fn a_node_without_health_checks_is_reported_only_if_the_other_one_gets_them() {
+        let checked = |(unchecked_for_ms, check_interval_ms)| WayInView {
+            unchecked_for_ms,
+            check_interval_ms,
+            ..WayInView::default()
+        };
+        assert_eq!(ids([(100, Some(500)), (7_000, None)].map(checked)), ["not_balanced/node2"]);
+        assert_eq!(ids([(100, Some(30_000)), (29_000, Some(30_000))].map(checked)), [""; 0]);
+        assert_eq!(ids([(100, Some(600_000)), (900_000, None)].map(checked)), [""; 0]);
+        assert_eq!(ids([(7_000, Some(500)), (7_000, Some(500))].map(checked)), [""; 0]);
+    }
+}

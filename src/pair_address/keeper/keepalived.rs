@@ -1,0 +1,152 @@
+//! One keepalived process, with its configuration and the file from which it reads the node's rank.
+
+use std::fs;
+use std::net::IpAddr;
+use std::path::{Path, PathBuf};
+use std::process::{Child, Stdio};
+use std::time::{Duration, Instant};
+
+use rustix::process::{Pid, Signal, kill_process};
+
+use super::network::{AddressError, program};
+use crate::pair_address::order::{Placement, Rank};
+
+pub(super) const PROGRAM: &str = "keepalived";
+const CONFIG_FILE: &str = "keepalived.conf";
+const RANK_FILE: &str = "rank";
+const PID_FILES: [(&str, &str); 2] = [("--pid", "keepalived.pid"), ("--vrrp_pid", "vrrp.pid")];
+/// Before this time, a signal would end keepalived instead of reloading it.
+const STARTED_AFTER: Duration = Duration::from_secs(1);
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Instance {
+    pub placement: Placement,
+    pub interface: String,
+    /// If the nodes cannot reach each other, both have the address. Clients then follow the one that announces it.
+    pub is_announcing: bool,
+}
+
+/// Dropping it stops keepalived, which releases the address.
+pub(super) struct Keepalived {
+    child: Child,
+    folder: PathBuf,
+    instance: Instance,
+    rank: Rank,
+    loaded_at: Instant,
+}
+
+impl Keepalived {
+    pub fn start(folder: &Path, instance: Instance, rank: Rank) -> Result<Self, AddressError> {
+        write_rank(folder, rank)?;
+        fs::write(folder.join(CONFIG_FILE), instance.config(folder))?;
+        let mut command = program(PROGRAM);
+        command
+            .args(["--dont-fork", "--log-console", "--no-syslog", "--vrrp", "--use-file"])
+            .arg(folder.join(CONFIG_FILE));
+        for (option, name) in PID_FILES {
+            // keepalived refuses to start if another process has the number in a file that was left.
+            fs::remove_file(folder.join(name)).ok();
+            command.arg(option).arg(folder.join(name));
+        }
+        let child = command.env("TMPDIR", folder).stdout(Stdio::null()).spawn()?;
+        Ok(Self { child, folder: folder.to_owned(), instance, rank, loaded_at: Instant::now() })
+    }
+
+    pub fn instance(&self) -> &Instance {
+        &self.instance
+    }
+
+    /// A changed instance is reloaded, so the address stays where it is. `Err`: also if keepalived has ended.
+    pub fn update(&mut self, instance: Instance, rank: Rank) -> Result<(), AddressError> {
+        if let Some(status) = self.child.try_wait()? {
+            return Err(AddressError::Ended(status));
+        }
+        if rank != self.rank {
+            write_rank(&self.folder, rank)?;
+            self.rank = rank;
+        }
+        if instance != self.instance && self.loaded_at.elapsed() > STARTED_AFTER {
+            fs::write(self.folder.join(CONFIG_FILE), instance.config(&self.folder))?;
+            self.signal(Signal::HUP)?;
+            self.instance = instance;
+            self.loaded_at = Instant::now();
+        }
+        Ok(())
+    }
+
+    fn signal(&self, signal: Signal) -> std::io::Result<()> {
+        Ok(kill_process(Pid::from_child(&self.child), signal)?)
+    }
+}
+
+impl Drop for Keepalived {
+    fn drop(&mut self) {
+        if matches!(self.child.try_wait(), Ok(None)) && self.signal(Signal::TERM).is_ok() {
+            // Err: it is gone.
+            let _ = self.child.wait();
+        }
+    }
+}
+
+/// keepalived adds the number to its priority.
+fn write_rank(folder: &Path, rank: Rank) -> std::io::Result<()> {
+    let bonus = match rank {
+        Rank::Absent => 0,
+        Rank::NotReady => 10,
+        Rank::Alone => 20,
+        Rank::AloneAndFirst => 30,
+        Rank::Ready => 40,
+    };
+    let draft = folder.join(RANK_FILE).with_extension("new");
+    fs::write(&draft, format!("{bonus}\n"))?;
+    fs::rename(draft, folder.join(RANK_FILE))
+}
+
+impl Instance {
+    /// The messages go only to the other node, so they cannot disturb a router with the same id. Until that node has
+    /// joined, they go to the groups for experiments (RFC 4727).
+    fn config(&self, folder: &Path) -> String {
+        let Self { placement: Placement { address, own, peer }, interface, is_announcing } = self;
+        // With the longest prefix, the machine never chooses it as the source of a connection.
+        let (prefix, last_byte) = match address {
+            IpAddr::V4(address) => (32, address.octets()[3]),
+            IpAddr::V6(address) => (128, address.octets()[15]),
+        };
+        let unicast =
+            peer.map(|peer| format!("    unicast_src_ip {own}\n    unicast_peer {{\n        {peer}\n    }}\n"));
+        format!(
+            r#"global_defs {{
+    vrrp_version 3
+    vrrp_mcast_group4 224.0.0.254
+    vrrp_mcast_group6 ff02::114
+    max_auto_priority -1
+}}
+
+track_file rank {{
+    file "{rank_file}"
+}}
+
+vrrp_instance lyncpin {{
+    state BACKUP
+    interface {interface}
+    virtual_router_id {router_id}
+    priority 200
+    advert_int 0.2
+    higher_prio_send_advert true
+    garp_master_delay 1
+    garp_master_refresh {refresh_s}
+{unicast}    virtual_ipaddress {{
+        {address}/{prefix}
+    }}
+    track_file {{
+        rank weight 1
+    }}
+}}
+"#,
+            rank_file = folder.join(RANK_FILE).display(),
+            router_id = last_byte.max(1),
+            refresh_s = if *is_announcing { 2 } else { 60 },
+            unicast = unicast.unwrap_or_default(),
+        )
+    }
+}

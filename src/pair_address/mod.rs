@@ -1,0 +1,194 @@
+//! The way in: one address that follows the node that can serve, and the test of the pair's name.
+//!
+//! ```text
+//!   node, no privilege          keeper, may change the network         the other machine
+//!     Order, every 200 ms  ──▶  rank file ──▶ keepalived  ◀── VRRP ──▶  keepalived
+//!     its problem, if any  ◀──  checks the address; resets connections after a move
+//! ```
+//!
+//! The address is no fence. Only the lease decides who acts, so two holders cost time, but never a second call.
+
+pub(crate) mod keeper;
+mod name_test;
+pub(crate) mod order;
+
+use std::convert::Infallible;
+use std::net::IpAddr;
+use std::path::{Path, PathBuf};
+use std::sync::atomic::Ordering;
+use std::sync::{Arc, Weak};
+use std::time::Duration;
+
+use parking_lot::Mutex;
+use tokio::time::{Instant, sleep};
+use tracing::info;
+
+use self::name_test::NameTest;
+use self::order::{KeeperLink, ORDER_INTERVAL, Order, Placement, Rank, Request};
+use crate::actor::node::Node;
+use crate::admin::view::{DRAINING, SERVES_ALONE, WayInView};
+use crate::admin::{Backend, ServiceView, TroubleView, health_checks};
+use crate::alert_name::AlertName;
+use crate::config::{Config, Machine};
+use crate::dns;
+use crate::feature::{Context, Feature};
+use crate::store::cluster_node::ClusterNode;
+use crate::supervision::spec::ChildSpec;
+use crate::transport::is_own_address;
+
+/// The other node needs less than a second to take the address.
+const RELEASE_TIMEOUT: Duration = Duration::from_secs(3);
+/// A keeper that restarts is no problem.
+const KEEPER_MISSING_AFTER: Duration = Duration::from_secs(2);
+
+pub(crate) struct PairAddress {
+    /// `None`: the pair has no address of its own.
+    address: Option<IpAddr>,
+    number: u32,
+    socket: PathBuf,
+    node: Arc<Node>,
+    pair: ClusterNode,
+    backend: Weak<dyn Backend>,
+    name_test: Arc<NameTest>,
+    /// Why this node could not take the address.
+    problem: Mutex<Option<String>>,
+    /// `None`: this node does not have the address.
+    held_since: Mutex<Option<Instant>>,
+}
+
+impl Feature for PairAddress {
+    fn children(self: Arc<Self>) -> Vec<ChildSpec> {
+        let mut children = vec![ChildSpec::task("name test", self.name_test.clone(), NameTest::run)];
+        if let Some(address) = self.address {
+            children.push(ChildSpec::task("pair address", self, move |this| this.send_orders(address)));
+        }
+        children
+    }
+
+    fn alerts(&self) -> Vec<TroubleView> {
+        let own = self.problem.lock().clone().map(|problem| TroubleView {
+            what: AlertName::PairAddress.into(),
+            says: format!("it cannot take the pair's address: {problem}"),
+            remedy: "see docs/install/address.md#if-it-fails".to_owned(),
+        });
+        own.into_iter().chain(self.name_test.alert()).collect()
+    }
+
+    fn describe(&self, service: &mut ServiceView) {
+        let ms = |time: Duration| u64::try_from(time.as_millis()).unwrap_or(u64::MAX);
+        let checks = health_checks::seen();
+        service.way_in = (self.address.is_some() || self.name_test.works()).then(|| WayInView {
+            address: self.address.map(|address| address.to_string()),
+            held_for_ms: self.held_since.lock().map(|since| ms(since.elapsed())),
+            unchecked_for_ms: ms(checks.none_for),
+            check_interval_ms: checks.interval.map(ms),
+        });
+    }
+}
+
+impl PairAddress {
+    /// `None`: this is a single node.
+    pub fn new(context: &Context<'_>) -> Option<Self> {
+        let config: &Config = context.config;
+        let pair = context.voter?.clone();
+        Some(Self {
+            address: config.pair_address.ip,
+            number: config.node.id,
+            socket: config.node.address_socket.clone(),
+            node: context.node.clone(),
+            name_test: Arc::new(NameTest::new(config, pair.clone())),
+            pair,
+            backend: context.backend.clone(),
+            problem: Mutex::default(),
+            held_since: Mutex::default(),
+        })
+    }
+
+    /// Whether the pair could begin to use this address. `Err`: the reason why not.
+    pub async fn examine(&self, address: IpAddr) -> Result<(), String> {
+        let request = Request::Examine(self.placement(address).await);
+        let answer = async { KeeperLink::open(&self.socket).await?.ask(&request).await };
+        answer.await.map_err(|error| no_keeper(&self.socket, &error))?.map_or(Ok(()), Err)
+    }
+
+    /// After a drain: waits until the other node has taken the address.
+    pub async fn until_released(&self) {
+        let started_at = Instant::now();
+        while self.address.is_some_and(is_own_address) && started_at.elapsed() < RELEASE_TIMEOUT {
+            sleep(Duration::from_millis(20)).await;
+        }
+    }
+
+    async fn send_orders(self: Arc<Self>, address: IpAddr) -> Infallible {
+        let mut link = None;
+        let mut answered_at = Instant::now();
+        loop {
+            let order = Request::Hold(Order { placement: self.placement(address).await, rank: self.rank().await });
+            let answer = async {
+                let link = match &mut link {
+                    Some(link) => link,
+                    None => link.insert(KeeperLink::open(&self.socket).await?),
+                };
+                link.ask(&order).await
+            };
+            match answer.await {
+                Ok(problem) => {
+                    answered_at = Instant::now();
+                    *self.problem.lock() = problem;
+                }
+                Err(error) => {
+                    link = None;
+                    if answered_at.elapsed() > KEEPER_MISSING_AFTER {
+                        *self.problem.lock() = Some(no_keeper(&self.socket, &error));
+                    }
+                }
+            }
+            self.note_holding(address);
+            sleep(ORDER_INTERVAL).await;
+        }
+    }
+
+    fn note_holding(&self, address: IpAddr) {
+        let is_held = is_own_address(address);
+        let mut held_since = self.held_since.lock();
+        if is_held != held_since.is_some() {
+            info!("this node has {} the pair's address {address}", if is_held { "taken" } else { "released" });
+            *held_since = is_held.then(Instant::now);
+        }
+    }
+
+    /// Follows the health check of a balancer. A node that drains keeps its rank until its users have moved, so that the
+    /// answer to the drain still reaches an admin page at this address.
+    async fn rank(&self) -> Rank {
+        let Some(backend) = self.backend.upgrade() else { return Rank::NotReady };
+        let mut reasons = backend.readiness().await.err().unwrap_or_default();
+        reasons.retain(|reason| reason != DRAINING || self.node.is_red.load(Ordering::Relaxed));
+        match reasons.as_slice() {
+            [] => Rank::Ready,
+            [reason] if reason != SERVES_ALONE => Rank::NotReady,
+            [_] if other_node(&self.pair, self.number).is_none_or(|other| self.number < other.number) => {
+                Rank::AloneAndFirst
+            }
+            [_] => Rank::Alone,
+            _ => Rank::NotReady,
+        }
+    }
+
+    async fn placement(&self, address: IpAddr) -> Placement {
+        let found = match other_node(&self.pair, self.number) {
+            Some(other) => dns::lookup_with_port(&other.address).await.unwrap_or_default(),
+            None => Vec::new(),
+        };
+        let own = self.pair.own_address();
+        let peer = found.iter().map(|peer| peer.ip()).min_by_key(|peer| peer.is_ipv4() != own.is_ipv4());
+        Placement { address, own, peer }
+    }
+}
+
+fn other_node(pair: &ClusterNode, own_number: u32) -> Option<Machine> {
+    pair.machines().into_iter().find(|machine| !machine.is_witness && machine.number != own_number)
+}
+
+fn no_keeper(socket: &Path, error: &std::io::Error) -> String {
+    format!("lyncpin-address.service does not answer at {}: {error}", socket.display())
+}

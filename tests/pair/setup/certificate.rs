@@ -1,0 +1,151 @@
+//! `lyncpin ctl certificate`, also as the hook of a real certbot, with Let's Encrypt's test authority.
+
+use std::fs;
+use std::io;
+use std::net::SocketAddr;
+use std::sync::Arc;
+use std::time::Duration;
+
+use lyncpin::lab::ports::free_address;
+use serde_json::json;
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::net::TcpStream;
+use tokio::process::Command;
+use tokio_rustls::TlsConnector;
+use tokio_rustls::client::TlsStream;
+use tokio_rustls::rustls::pki_types::pem::PemObject;
+use tokio_rustls::rustls::pki_types::{CertificateDer, ServerName};
+use tokio_rustls::rustls::{ClientConfig, RootCertStore};
+
+use super::machine::{Machine, POLL, tokens_in};
+use crate::support::programs::{Program, require};
+use crate::support::voters::{PROGRAM, run};
+
+const NAME: &str = "phone.contoso.test";
+const PAGES: [u16; 2] = [8443, 8480];
+
+/// As a browser that trusts only this authority, and was given this name.
+async fn connect(address: SocketAddr, name: &str, authority: &str) -> io::Result<TlsStream<TcpStream>> {
+    let mut roots = RootCertStore::empty();
+    roots.add(CertificateDer::from_pem_slice(authority.as_bytes()).unwrap()).unwrap();
+    let config = ClientConfig::builder().with_root_certificates(roots).with_no_client_auth();
+    let name = ServerName::try_from(name.to_owned()).unwrap();
+    TlsConnector::from(Arc::new(config)).connect(name, TcpStream::connect(address).await?).await
+}
+
+/// Waits until both pages of these nodes show the first certificate of `chain` for the pair's name.
+async fn until_shown(nodes: &[&Machine], chain: &str, authority: &str) {
+    let wanted = CertificateDer::from_pem_slice(chain.as_bytes()).unwrap();
+    for address in nodes.iter().flat_map(|node| PAGES.map(|port| SocketAddr::new(node.address, port))) {
+        let is_shown = async || {
+            let stream = connect(address, NAME, authority).await;
+            stream.is_ok_and(|stream| stream.get_ref().1.peer_certificates().unwrap()[0] == wanted)
+        };
+        POLL.until_async(format!("{address} shows the certificate"), is_shown).await;
+    }
+}
+
+/// Fails as soon as the connection is closed.
+async fn keep_using(mut page: TlsStream<TcpStream>) {
+    loop {
+        page.write_all(b"GET /livez HTTP/1.1\r\nHost: phone\r\n\r\n").await.unwrap();
+        let mut response = Vec::new();
+        while !response.ends_with(b"ok\n") {
+            assert_ne!(page.read_buf(&mut response).await.unwrap(), 0, "the connection was closed");
+        }
+        tokio::time::sleep(Duration::from_millis(200)).await;
+    }
+}
+
+#[test]
+#[ignore = "needs certbot and Pebble"]
+fn certbot_installs_and_renews_the_certificate_of_both_nodes_and_no_connection_closes() {
+    require(Program::Certbot);
+    run(async {
+        let (first, welcome) = Machine::set_up(&["init", "--name", NAME]).await;
+        let (mut second, _) = Machine::set_up(&["join", &tokens_in(&welcome)[0]]).await;
+        let own_authority = first.read("data/pair/authority.pem");
+        let [acme, management] = [(); 2].map(|()| SocketAddr::new(first.address, free_address().unwrap().port()));
+        let [certificate, key] = ["page.pem", "machine.key"].map(|name| first.path("data/pair").join(name));
+        let settings = json!({ "pebble": {
+            "listenAddress": acme, "managementListenAddress": management, "certificate": certificate, "privateKey": key,
+        } });
+        fs::write(first.path("pebble.json"), settings.to_string()).unwrap();
+        // The proof that the name is ours is between certbot and the authority.
+        let environment =
+            [("PEBBLE_VA_ALWAYS_VALID", "1"), ("PEBBLE_VA_NOSLEEP", "1"), ("PEBBLE_WFE_NONCEREJECT", "0")];
+        let mut pebble = Command::new("pebble");
+        pebble.arg("-config").arg(first.path("pebble.json")).envs(environment).stdout(std::process::Stdio::null());
+        let _pebble = pebble.kill_on_drop(true).spawn().unwrap();
+        let read_root = async || {
+            let mut stream = connect(management, &first.address.to_string(), &own_authority).await?;
+            stream.write_all(b"GET /roots/0 HTTP/1.0\r\n\r\n").await?;
+            let mut response = String::new();
+            stream.read_to_string(&mut response).await.map(|_| response)
+        };
+        let root = POLL.until_async("Pebble answers", read_root).await;
+
+        let certbot = async |arguments: &[&str]| {
+            let mut command = Command::new("certbot");
+            command.args(arguments).args(["--non-interactive", "--server", &format!("https://{acme}/dir")]);
+            for folder in ["config", "work", "logs"] {
+                command.arg(format!("--{folder}-dir")).arg(first.path("certbot").join(folder));
+            }
+            command.env("REQUESTS_CA_BUNDLE", first.path("data/pair/authority.pem")).env("no_proxy", "*");
+            let output = command.output().await.unwrap();
+            assert!(output.status.success(), "{output:?}");
+            let chain = first.read(&format!("certbot/config/live/{NAME}/fullchain.pem"));
+            until_shown(&[&first, &second], &chain, &root).await;
+            chain
+        };
+        let hook = format!("{PROGRAM} ctl certificate install --config {}", first.config().display());
+        let order = "certonly --agree-tos --register-unsafely-without-email --manual --preferred-challenges dns";
+        let order: Vec<&str> =
+            order.split(' ').chain(["--manual-auth-hook", "true", "-d", NAME, "--deploy-hook", &hook]).collect();
+        let renewing = async {
+            let ordered = certbot(&order).await;
+            let renewed = certbot(&["renew", "--force-renewal", "--no-random-sleep-on-renew"]).await;
+            assert_ne!(ordered, renewed);
+            renewed
+        };
+        let open_page = connect((second.address, PAGES[0]).into(), NAME, &own_authority).await.unwrap();
+        let chain = tokio::select! {
+            chain = renewing => chain,
+            () = keep_using(open_page) => unreachable!(),
+        };
+
+        connect((first.address, PAGES[1]).into(), &first.address.to_string(), &own_authority).await.unwrap();
+        second.kill();
+        second.start();
+        until_shown(&[&second], &chain, &root).await;
+    });
+}
+
+#[test]
+fn a_wrong_certificate_is_refused_and_an_installed_one_can_be_removed() {
+    run(async {
+        let (node, _) = Machine::set_up(&["init", "--name", NAME]).await;
+        let write = |file: &str, name: &str| {
+            let made = rcgen::generate_simple_self_signed([name.to_owned()]).unwrap();
+            fs::write(node.path(file), made.signing_key.serialize_pem() + &made.cert.pem()).unwrap();
+            (node.path(file).display().to_string(), made.cert.pem())
+        };
+        let (foreign, _) = write("foreign.pem", "www.contoso.test");
+        let (wildcard, certificate) = write("wildcard.pem", "*.contoso.test");
+        for (files, reason) in [
+            (vec![foreign.as_str()], "is for www.contoso.test, but the pair's name"),
+            (vec![wildcard.as_str(), foreign.as_str()], "the key does not belong to the certificate"),
+            (vec![], "name the files"),
+        ] {
+            let command = [&["ctl", "certificate", "install"], files.as_slice()].concat();
+            let refusal = node.try_to_operate(&command).await.unwrap_err().stderr;
+            assert!(refusal.contains(reason), "{refusal}");
+        }
+        node.operate(&["ctl", "certificate", "install", &wildcard]).await;
+        until_shown(&[&node], &certificate, &certificate).await;
+
+        node.operate(&["ctl", "certificate", "remove"]).await;
+        let authority = node.until("/api/v1/authority", |_| true).await;
+        until_shown(&[&node], &node.read("data/pair/page.pem"), authority.as_str().unwrap()).await;
+    });
+}
