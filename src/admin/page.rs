@@ -171,6 +171,15 @@ mod tests {
     }
 
     #[test]
+    fn each_file_is_served_with_its_type_and_content() {
+        for listed in files::list().unwrap() {
+            let (kind, content) = file(&listed.name).unwrap();
+            assert_eq!(kind, listed.kind, "{}", listed.name);
+            assert!(content == std::fs::read(listed.path).unwrap(), "{} is outdated", listed.name);
+        }
+    }
+
+    #[test]
     fn every_part_the_page_names_is_there_and_every_part_is_named() {
         let all: String = [texts(".js"), texts(".html")].concat().into_iter().map(|(_, text)| text).collect();
         for (name, _) in texts("").iter().filter(|(name, _)| !name.ends_with(".html")) {
