@@ -9,8 +9,9 @@
 //! | 1 | [`machine`] | decisions, `step(state, input, now) -> effects`: no clock, no I/O, no randomness |
 //! | 1 | [`clock`] | the time, which decisions get as an argument |
 //! | 1 | `dns` | name lookups for all outgoing connections |
+//! | 1 | [`runtime`] | tasks and random numbers, which the simulator can replace |
 //! | 2 | [`transport`], [`cti`], [`store`], [`history`] | connections and records |
-//! | 2 | [`supervision`], [`runtime`] | restarts, tasks |
+//! | 2 | [`supervision`] | restarts |
 //! | 2 | [`telemetry`], [`trace`], [`logging`] | counters, traces, log |
 //! | 3 | `calls` | the replicated calls of all phones |
 //! | 3 | [`client`] | signs in like Lync, for the phone page and for tests |
@@ -44,12 +45,12 @@ pub mod clock;
 pub(crate) mod disk_space;
 pub(crate) mod dns;
 pub mod machine;
+pub mod runtime;
 // layer 2: I/O
 pub mod cti;
 pub mod history;
 pub mod logging;
 pub(crate) mod memory;
-pub mod runtime;
 pub mod store;
 pub mod supervision;
 pub mod telemetry;

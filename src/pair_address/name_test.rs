@@ -15,7 +15,7 @@ use crate::admin::TroubleView;
 use crate::alert_name::AlertName;
 use crate::config::{Config, HttpUrl, PairFile, PairFolder};
 use crate::store::cluster_node::ClusterNode;
-use crate::transport::{HttpClient, HttpError, Trust};
+use crate::transport::{HttpClient, Trust};
 
 const INTERVAL: Duration = Duration::from_secs(1);
 const TIMEOUT: Duration = Duration::from_secs(2);
@@ -112,7 +112,7 @@ impl NameTest {
             Ok(response) if response.status == 200 => None,
             Ok(response) => Some(format!("another server answers, with the status {}", response.status)),
             // Browsers may trust an authority that this machine does not have.
-            Err(error) if is_about_certificate(&error) => None,
+            Err(error) if error.is_about_certificate() => None,
             Err(error) => Some(error.to_string()),
         };
         let mut state = target.state.lock();
@@ -127,9 +127,4 @@ impl NameTest {
         other_node(&self.pair, self.number).is_some()
             && self.pair.machines().iter().all(|machine| machine.host() != name)
     }
-}
-
-fn is_about_certificate(error: &HttpError) -> bool {
-    let HttpError::Tls(error) = error else { return false };
-    matches!(error.get_ref().and_then(|inner| inner.downcast_ref()), Some(rustls::Error::InvalidCertificate(_)))
 }

@@ -67,6 +67,14 @@ pub(crate) enum HttpError {
     TimedOut(Duration),
 }
 
+impl HttpError {
+    /// Whether a server has answered, but its certificate was not accepted.
+    pub(crate) fn is_about_certificate(&self) -> bool {
+        let Self::Tls(error) = self else { return false };
+        matches!(error.get_ref().and_then(|inner| inner.downcast_ref()), Some(rustls::Error::InvalidCertificate(_)))
+    }
+}
+
 #[derive(Debug)]
 pub(crate) struct HttpResponse {
     pub status: u16,
