@@ -17,6 +17,7 @@ const RANK_FILE: &str = "rank";
 const PID_FILES: [(&str, &str); 2] = [("--pid", "keepalived.pid"), ("--vrrp_pid", "vrrp.pid")];
 /// Before this time, a signal would end keepalived instead of reloading it.
 const STARTED_AFTER: Duration = Duration::from_secs(1);
+const STOP_TIMEOUT: Duration = Duration::from_secs(5);
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Instance {
@@ -88,6 +89,26 @@ impl Drop for Keepalived {
     }
 }
 
+/// Stops a keepalived that has outlived a killed keeper. It would hold its address for ever, with an outdated rank.
+pub(super) fn stop_orphan(folder: &Path) {
+    let config = folder.join(CONFIG_FILE);
+    // Another process may have its number by now.
+    let uses_config = |pid: &Pid| {
+        let arguments = fs::read(format!("/proc/{}/cmdline", pid.as_raw_nonzero())).unwrap_or_default();
+        arguments.split(|byte| *byte == 0).any(|argument| argument == config.as_os_str().as_encoded_bytes())
+    };
+    for (_, name) in PID_FILES {
+        let pid = fs::read_to_string(folder.join(name)).ok().and_then(|text| Pid::from_raw(text.trim().parse().ok()?));
+        let Some(pid) = pid.filter(uses_config) else { continue };
+        let deadline = Instant::now() + STOP_TIMEOUT;
+        // Err: it is gone.
+        let _ = kill_process(pid, Signal::TERM);
+        while uses_config(&pid) && Instant::now() < deadline {
+            std::thread::sleep(super::STEP_INTERVAL);
+        }
+    }
+}
+
 /// keepalived adds the number to its priority.
 fn write_rank(folder: &Path, rank: Rank) -> std::io::Result<()> {
     let bonus = match rank {
@@ -148,5 +169,29 @@ vrrp_instance lyncpin {{
             refresh_s = if *is_announcing { 2 } else { 60 },
             unicast = unicast.unwrap_or_default(),
         )
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::os::unix::process::ExitStatusExt;
+    use std::process::Command;
+
+    use super::*;
+
+    #[test]
+    fn an_orphan_is_stopped_but_no_other_process_with_its_number() {
+        let folder = tempfile::tempdir().unwrap();
+        for (config, expected) in [(CONFIG_FILE, Signal::TERM), ("other.conf", Signal::KILL)] {
+            let config = folder.path().join(config);
+            fs::write(&config, "x").unwrap();
+            let mut process = Command::new("tail").arg("-f").arg(config).stdout(Stdio::piped()).spawn().unwrap();
+            // Its arguments are visible only once it runs.
+            std::io::Read::read_exact(process.stdout.as_mut().unwrap(), &mut [0]).unwrap();
+            fs::write(folder.path().join(PID_FILES[0].1), format!("{}\n", process.id())).unwrap();
+            stop_orphan(folder.path());
+            process.kill().unwrap();
+            assert_eq!(process.wait().unwrap().signal(), Some(expected.as_raw()));
+        }
     }
 }

@@ -106,6 +106,7 @@ impl Keeper {
     }
 
     fn run(mut self) {
+        keepalived::stop_orphan(&self.folder);
         while !self.shared.is_stopping.load(Ordering::Relaxed) {
             let latest = *self.shared.latest.lock();
             let order = latest.and_then(|(order, at)| in_force(order, at.elapsed()));
