@@ -173,7 +173,8 @@ fn with_plain_line_ends(mut text: String) -> String {
 /// dashes: the whole file in UTF-16, and the first certificate after a byte-order mark.
 pub fn pem(bytes: Vec<u8>) -> Vec<u8> {
     match Text::of(&bytes) {
-        Ok(text) if !text.is_guess => text.text.into_bytes(),
+        // `cat` joins two blocks in one line if the first file has no final line break. PEM readers skip the second.
+        Ok(text) if !text.is_guess => text.text.replace("----------BEGIN", "-----\n-----BEGIN").into_bytes(),
         // DER, or remarks in a code page, which PEM readers skip.
         _ => bytes,
     }

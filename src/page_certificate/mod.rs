@@ -109,6 +109,9 @@ impl PageCertificate {
         if seconds_until(facts.not_after_unix_s) < 0 {
             return Err(refused("the certificate has expired".to_owned()));
         }
+        if facts.purposes.is_present && !facts.purposes.server_auth {
+            return Err(refused("the certificate does not allow server authentication".to_owned()));
+        }
         let keys = self.keys.clone().ok_or_else(|| refused("this node has no [node] data_dir".to_owned()))?;
         let key = run_blocking(move || keys.seal(key_pem.into_bytes())).await;
         let key = key.map_err(|error| NotDone::Failed(format!("the key cannot be encrypted: {error}")))?;

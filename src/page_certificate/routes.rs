@@ -1,7 +1,6 @@
 //! `/api/v1/certificate` and `/api/v1/authority`.
 
 use axum::extract::State;
-use axum::http::header;
 use axum::response::{IntoResponse, Response};
 use serde::Deserialize;
 use utoipa::ToSchema;
@@ -66,13 +65,13 @@ async fn remove(State(state): Shared) -> Response {
 #[utoipa::path(
     get, path = "/api/v1/authority", operation_id = "authority", tag = "Look",
     responses(
-        (status = 200, body = String, content_type = "application/x-pem-file", description = "The certificate."),
+        (status = 200, body = String, content_type = "text/plain", description = "The certificate, as PEM."),
         Refused, Failed,
     ),
 )]
 async fn authority(State(state): Shared) -> Response {
     match state.backend().feature::<PageCertificate>().and_then(|certificate| certificate.authority()) {
-        Ok(pem) => ([(header::CONTENT_TYPE, "application/x-pem-file")], pem).into_response(),
+        Ok(pem) => pem.into_response(),
         Err(error) => answer(Err(error)),
     }
 }

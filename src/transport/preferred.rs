@@ -16,6 +16,7 @@ use rustls::sign::CertifiedKey;
 
 use super::rustls_engine::{certificates, key_error};
 use super::{CertificateFacts, FileForm, TlsError};
+use crate::config::pem;
 
 /// A chain with its key.
 #[derive(Debug)]
@@ -27,7 +28,7 @@ pub(crate) struct ServerCertificate {
 impl ServerCertificate {
     pub fn from_pem(chain: &[u8], key: &[u8]) -> Result<Self, TlsError> {
         let [chain_file, key_file] = ["the certificate's file", "the key's file"].map(Path::new);
-        let chain = certificates(chain, chain_file)?;
+        let chain = certificates(&pem(chain.to_vec()), chain_file)?;
         let facts = CertificateFacts::parse(&chain[0]).ok_or(TlsError::BadCertificate { path: chain_file.into() })?;
         FileForm::of_key(key).map_err(|form| TlsError::Form { path: key_file.into(), form })?;
         let key =

@@ -192,6 +192,7 @@ impl Material for Configs {
 pub(super) fn key_error(error: rustls::Error) -> TlsError {
     match error {
         rustls::Error::InconsistentKeys(InconsistentKeys::KeyMismatch) => TlsError::KeyMismatch,
+        rustls::Error::General(_) => TlsError::UnsupportedKey,
         other => TlsError::Rustls(other),
     }
 }

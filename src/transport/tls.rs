@@ -107,6 +107,8 @@ pub enum TlsError {
     NoAuthorities,
     #[error("the key does not belong to the certificate, which must come first in its file")]
     KeyMismatch,
+    #[error("the key must be RSA with 2,048 to 4,096 bits, ECDSA with the curve P-256 or P-384, or Ed25519")]
+    UnsupportedKey,
     #[error("the new certificate has already expired; the one in use stays")]
     Expired { not_after_unix_s: i64 },
     #[error("TLS 1.0 and 1.1 need the legacy engine")]

@@ -127,12 +127,22 @@ fn a_wrong_certificate_is_refused_and_an_installed_one_can_be_removed() {
         let (node, _) = Machine::set_up(&["init", "--name", NAME]).await;
         let write = |file: &str, name: &str| {
             let made = rcgen::generate_simple_self_signed([name.to_owned()]).unwrap();
-            fs::write(node.path(file), made.signing_key.serialize_pem() + &made.cert.pem()).unwrap();
+            // As `cat` joins them if the first file has no final line break.
+            fs::write(node.path(file), made.signing_key.serialize_pem().trim_end().to_owned() + &made.cert.pem())
+                .unwrap();
             (node.path(file).display().to_string(), made.cert.pem())
         };
         let (foreign, _) = write("foreign.pem", "www.contoso.test");
         let (wildcard, certificate) = write("wildcard.pem", "*.contoso.test");
+        let mut of_client = rcgen::CertificateParams::new([NAME.to_owned()]).unwrap();
+        of_client.extended_key_usages = vec![rcgen::ExtendedKeyUsagePurpose::ClientAuth];
+        let key = rcgen::KeyPair::generate().unwrap();
+        let [client, odd_key] = ["client.pem", "odd.key"].map(|file| node.path(file).display().to_string());
+        fs::write(&client, key.serialize_pem() + &of_client.self_signed(&key).unwrap().pem()).unwrap();
+        fs::write(&odd_key, "-----BEGIN PRIVATE KEY-----\nMAA=\n-----END PRIVATE KEY-----\n").unwrap();
         for (files, reason) in [
+            (vec![client.as_str()], "does not allow server authentication"),
+            (vec![wildcard.as_str(), odd_key.as_str()], "P-256 or P-384"),
             (vec![foreign.as_str()], "is for www.contoso.test, but the pair's name"),
             (vec![wildcard.as_str(), foreign.as_str()], "the key does not belong to the certificate"),
             (vec![], "name the files"),
