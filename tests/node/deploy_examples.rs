@@ -127,10 +127,15 @@ fn each_pod_makes_itself_a_configuration_that_is_good() {
     let (certs, run) = (etc(), tempfile::tempdir().unwrap());
     let at = |name: &str| run.path().join(name);
     fs::create_dir(at("config")).unwrap();
+    for (from, to) in [("sip.pem", "phone.pem"), ("sip.key", "phone.key")] {
+        fs::copy(certs.path().join(from), certs.path().join(to)).unwrap();
+    }
     let manifest = fs::read_to_string(deploy("kubernetes/lyncpin.yaml")).unwrap();
     for (name, text) in config_map(&manifest) {
         let text = text
             .replace("/certs/", &format!("{}/", certs.path().display()))
+            .replace("own=/certs;", &format!("own={};", certs.path().display()))
+            .replace("own=/voter;", &format!("own={};", certs.path().display()))
             .replace("/config/", &format!("{}/", at("config").display()))
             .replace("/run/lyncpin/", &format!("{}/", run.path().display()))
             .replace("exec lyncpin", "echo lyncpin");
@@ -144,8 +149,24 @@ fn each_pod_makes_itself_a_configuration_that_is_good() {
         assert!(manifest.contains(&format!("[sh, /config/start.sh, {role}]")));
         let started = Command::new("sh").arg(at("config/start.sh")).arg(role).env("HOSTNAME", pod).output().unwrap();
         assert!(started.status.success() && printed(&started).starts_with(command), "{pod}: {}", printed(&started));
-        assert!(fs::read_to_string(at("lyncpin.toml")).unwrap().contains(id), "{pod}");
-        assert_eq!(check(&at("lyncpin.toml"))["links"], links, "{pod}");
+        let own = fs::read_to_string(at("lyncpin.toml")).unwrap();
+        assert!(own.contains(id), "{pod}");
+        check(&at("lyncpin.toml"));
+        let mut whole: toml::Table = own.parse().unwrap();
+        if role == "node" {
+            add_keys(&mut whole, fs::read_to_string(at("config/site.toml")).unwrap().parse().unwrap());
+        }
+        fs::write(at("whole.toml"), whole.to_string()).unwrap();
+        assert_eq!(check(&at("whole.toml"))["links"], links, "{pod} with the stored settings");
+    }
+}
+
+fn add_keys(table: &mut toml::Table, more: toml::Table) {
+    for (key, value) in more {
+        match (table.get_mut(&key), value) {
+            (Some(toml::Value::Table(inner)), toml::Value::Table(more)) => add_keys(inner, more),
+            (_, value) => assert_eq!(table.insert(key.clone(), value), None, "{key} is set twice"),
+        }
     }
 }
 
