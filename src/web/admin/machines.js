@@ -26,7 +26,7 @@ async function invite(role) {
 
 const names = new SectionForm("sip", { prefix: "balancer", only: ["fqdn", "balancers"], next: read_balancer });
 
-const address = new SectionForm("pair_address", { prefix: "way", only: ["ip"] });
+const address = new SectionForm("pair_address", { prefix: "way" });
 let has_address = false;
 
 async function download_authority() {

@@ -166,6 +166,20 @@ const flag = ({ form, key, field, table }, id) =>
     form.redraw();
   });
 
+/**
+ * For a switch whose default depends on other settings.
+ * @type {Control}
+ */
+function flag_or_default({ field, table }, id) {
+  /** @param {string} value */
+  const choose = (value) => (table[field.name] = value ? value === "true" : undefined);
+  return text_control("select", { id }, `${table[field.name] ?? ""}`, choose, [
+    ["", "Default"],
+    ["true", "Yes"],
+    ["false", "No"],
+  ]);
+}
+
 /** @type {(setting: Setting, id: string) => HTMLElement | null} */
 function remove_button({ form, key, field, table }, id) {
   if (table[field.name] === undefined) return null;
@@ -241,7 +255,7 @@ function upload(setting, id) {
  * @returns {Control}
  */
 function control_of({ form, key, field }) {
-  if (field.kind === "boolean") return flag;
+  if (field.kind === "boolean") return field.default ? flag : flag_or_default;
   if (field.kind === "choice") return field.is_list ? several_choices : one_choice;
   if (field.is_list) return lines;
   // In a node's file, passwords and files are paths.

@@ -250,6 +250,7 @@ const ADVANCED = {
   sign_in_url: "Address of the sign-in service",
   system: "Name of the phone system",
   talk_events: "Remote control of phones",
+  test_name: "Test the pair's name",
   tls_cert: "Client certificate",
   tls_key: "Private key",
   tls_legacy: "Allow old TLS versions",

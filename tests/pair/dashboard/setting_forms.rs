@@ -67,8 +67,9 @@ pub async fn forms_keep_their_input_until_it_is_in_use(browser: &Browser) {
 async fn every_section_has_a_form(browser: &Browser, pair: &Pair) {
     for section in request(pair, "GET", "/api/v1/settings/schema", Value::Null).await.as_array().unwrap() {
         let name = section["name"].as_str().unwrap();
-        browser.click(&format!("topic-{name}")).await;
-        browser.until(&format!("document.querySelector('#set-{name}-form:not([data-changed]) button')")).await;
+        let (topic, prefix) = if name == "pair_address" { ("machines", "way") } else { (name, "set") };
+        browser.click(&format!("topic-{topic}")).await;
+        browser.until(&format!("document.querySelector('#{prefix}-{name}-form:not([data-changed]) button')")).await;
     }
 }
 
