@@ -62,6 +62,11 @@ impl Party<'_> {
         matches!(self.phase(), Some(Phase::Ended(_)))
     }
 
+    /// The method of its last request that was answered, and the status.
+    fn last_answer(self) -> Option<(String, u16)> {
+        self.side.seen(self.id)?.answers.pop()
+    }
+
     /// The direction of the other party's media.
     fn remote_direction(self) -> Option<&'static str> {
         self.side.seen(self.id)?.remote_media.map(|(_, direction)| direction)
@@ -179,7 +184,9 @@ impl TrunkCaller {
     }
 
     fn used(&self, talk: &Talk<'_>, how: &str, start_us: u64, is_done: bool) {
-        let shows = || format!("{:?}", talk.parties.map(|party| (party.phase(), party.remote_direction())));
+        let shows = || {
+            format!("{:?}", talk.parties.map(|party| (party.phase(), party.remote_direction(), party.last_answer())))
+        };
         let (number, how, failed) = (talk.number.clone(), how.to_owned(), (!is_done).then(shows));
         self.recorder.add(What::Trunk(TrunkSeen::Used { number, how, start_us, failed }));
     }

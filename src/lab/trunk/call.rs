@@ -297,6 +297,8 @@ impl Call {
             }
             return Some(ack);
         }
+        // Each of our INVITEs has an offer. A person who tries again has two open, and the other may be finished first.
+        self.exchange = Exchange::Offered;
         faults.extend(self.receive_description(response, true));
         match response.headers.contact() {
             Ok(Some(contact)) => self.target = contact.uri.text.clone(),

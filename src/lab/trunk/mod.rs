@@ -414,4 +414,21 @@ mod tests {
         assert_eq!(due_after_900_s("uac"), [Some(1800), None]);
         assert_eq!(due_after_900_s("uas"), [None, None]);
     }
+
+    #[tokio::test]
+    async fn two_open_offers_are_settled_in_any_order_of_their_responses() {
+        let listen = ([127, 0, 0, 1], 5060).into();
+        let options = PeerOptions { listen, gateways: Vec::new(), is_lync: false, answering: Answering::AtOnce };
+        let peer = TrunkPeer::without_listener(options, None);
+        for responses in [[(1, 500), (0, 200)], [(0, 200), (1, 500)], [(0, 200), (1, 200)]] {
+            let mut call = Call { phase: Phase::Talking, ..peer.shared.new_call(1, 1) };
+            let invites = [call.invite("sendonly"), call.invite("sendonly")];
+            for (nth, status) in responses {
+                let mut response = call.response(&invites[nth], status);
+                call::describe(&mut response, &call.media);
+                call.responded(&response, &mut Vec::new()).expect("an ACK");
+            }
+            assert!(call.exchange == Exchange::Settled, "{responses:?}");
+        }
+    }
 }
