@@ -167,6 +167,7 @@ def main() -> None:
         os.execvp("unshare", ["unshare", "--net", "--mount-proc", "--pid", "--fork", "--kill-child", sys.executable, *sys.argv])
     os.makedirs("/run/netns", exist_ok=True)
     run("mount -t tmpfs tmpfs /run/netns")
+    run("ip link set lo up")
     run("ip link add wire up type bridge")
     run(f"ip address add {NETWORK}100/{PREFIX} dev wire {'nodad' * IPV6}")
     with tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as work:
