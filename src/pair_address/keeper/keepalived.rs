@@ -89,7 +89,7 @@ impl Drop for Keepalived {
     }
 }
 
-/// Stops a keepalived that has outlived a killed keeper. It would hold its address for ever, with an outdated rank.
+/// If an earlier keeper was killed, its keepalived may still run and hold the address. This stops that process.
 pub(super) fn stop_orphan(folder: &Path) {
     let config = folder.join(CONFIG_FILE);
     // Another process may have its number by now.
