@@ -260,6 +260,10 @@ pub(crate) mod machine {
         pub use crate::presence::machine::*;
     }
 
+    pub mod trunk {
+        pub use crate::trunk::machine::*;
+    }
+
     pub mod user_import {
         pub use crate::users::machine::*;
     }

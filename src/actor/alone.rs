@@ -20,6 +20,7 @@ use tracing::{info, warn};
 
 use self::merge::Merge;
 use crate::actor::node::Node;
+use crate::actor::node::call_service::CallReader;
 use crate::actor::record;
 use crate::clock::Clock;
 use crate::machine::alone::{Mode, QuorumTimer, has_sign_ins};
@@ -37,6 +38,7 @@ const JOIN_LINGERS: Duration = Duration::from_millis(PROPOSAL_MS + 200);
 pub struct Modes<V> {
     voter: V,
     clock: Clock,
+    calls: CallReader,
     timer: QuorumTimer,
     /// While the node serves alone.
     copy: Option<Arc<DetachedStore>>,
@@ -51,10 +53,9 @@ pub struct Modes<V> {
 }
 
 impl<V: LocalVoter> Modes<V> {
-    /// `clock` measures only durations, and must not step.
-    pub fn new(voter: V, clock: Clock) -> Self {
+    pub(crate) fn with_calls(voter: V, clock: Clock, calls: CallReader) -> Self {
         let (timer, join_after) = (QuorumTimer::new(clock.now()), Instant::now());
-        Self { voter, clock, timer, copy: None, former: Vec::new(), joined: None, join_after, merge: None }
+        Self { voter, clock, calls, timer, copy: None, former: Vec::new(), joined: None, join_after, merge: None }
     }
 
     pub fn voter(&self) -> &V {
@@ -63,7 +64,7 @@ impl<V: LocalVoter> Modes<V> {
 
     /// Waits until the node can serve in either mode. `Err`: the store has failed, and the process must exit.
     pub async fn begin(&mut self) -> Result<(Mode, Records), CommitRefused> {
-        let Self { voter, clock, timer, copy, former, joined, join_after, merge } = self;
+        let Self { voter, clock, calls, timer, copy, former, joined, join_after, merge } = self;
         *merge = None;
         let before = std::mem::take(former);
         // Dropped if the quorum is lost again. Some may be replicated by then, and must not continue here.
@@ -77,7 +78,7 @@ impl<V: LocalVoter> Modes<V> {
             };
             let step_ms = voter.set_time(&records).await;
             if let Some(local) = local {
-                *merge = Some(Merge::run(&records, local, &before, step_ms).await);
+                *merge = Some(Merge::run(&records, *calls, local, &before, step_ms).await);
             }
             Ok((Mode::Paired, records))
         };
@@ -91,12 +92,12 @@ impl<V: LocalVoter> Modes<V> {
         warn!("no quorum: this node serves alone, with the users and accounts that it last stored");
         voter.keep_time();
         *former = voter.replica().scan(record::PREFIX);
-        let store = Arc::new(DetachedStore::of(voter.replica().records().machine().snapshot()));
+        let store = Arc::new(DetachedStore::new(voter.replica().records().machine().snapshot(), calls.continues_alone));
         *copy = Some(store.clone());
         let records = Records::join(store, &voter.name()).await?;
         if !unmerged.is_empty() {
             // Otherwise a quorum that returns only for a moment would undo a sign-out.
-            Merge::run(&records, unmerged, &[], 0).await;
+            Merge::run(&records, *calls, unmerged, &[], 0).await;
         }
         Ok((Mode::Alone, records))
     }

@@ -14,7 +14,6 @@ use crate::actor::tasks;
 use crate::id::{CALL_PREFIX, SessionId};
 use crate::machine::effect::Effect;
 use crate::machine::session::Session;
-use crate::machine::trunk::Call;
 use crate::store::kinds::RecordType;
 use crate::store::{Claims, Commit, RecordBody, Records, part_of};
 
@@ -30,10 +29,6 @@ impl RecordBody for Session {
     const KEYS: &'static [&'static str] =
         &["/xref", "/ask", "/cseq", "/fingerprint", "/open/cseq", "/open/fingerprint"];
     const DICTIONARY: &'static [u8] = include_bytes!("record/level-4.dictionary");
-}
-
-impl RecordBody for Call {
-    const KIND: u8 = RecordType::TrunkCall as u8;
 }
 
 pub fn key(id: &SessionId) -> String {

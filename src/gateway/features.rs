@@ -4,7 +4,9 @@ use std::any::{Any, TypeId};
 use std::sync::Arc;
 
 use crate::accounts::Accounts;
+use crate::actor::alone::Modes;
 use crate::backup::Backups;
+use crate::clock::Clock;
 use crate::feature::{Context, Feature};
 use crate::mail::Mail;
 use crate::page_certificate::PageCertificate;
@@ -14,9 +16,11 @@ use crate::phone_page::{InnerFrontEnd, PhoneChoices};
 use crate::presence::feature::Presence;
 use crate::settings::{NodeSettings, Settings};
 use crate::setup::feature::Setup;
+use crate::store::voter::LocalVoter;
 use crate::teams::Teams;
 use crate::transport::PreferredCertificate;
 use crate::trunk::feature::{Listeners, Trunk};
+use crate::trunk::records::CALL_READER;
 use crate::users::UserList;
 use crate::users::feature::Users;
 use crate::users::files::DirectoryWatch;
@@ -117,5 +121,12 @@ impl List {
 
     fn add_if_on<F: Feature>(&mut self, feature: Option<F>) -> Option<Arc<F>> {
         feature.map(|feature| self.add(feature))
+    }
+}
+
+impl<V: LocalVoter> Modes<V> {
+    /// `clock` measures only durations, and must not step.
+    pub fn new(voter: V, clock: Clock) -> Self {
+        Self::with_calls(voter, clock, CALL_READER)
     }
 }

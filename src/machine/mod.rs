@@ -47,7 +47,6 @@ pub mod sign_in;
 pub mod tel;
 pub mod text_rows;
 pub mod transaction;
-pub mod trunk;
 pub mod user_list;
 
 #[doc(hidden)]

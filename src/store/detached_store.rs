@@ -6,10 +6,9 @@ use std::sync::Arc;
 use lyncpin_cluster::{Body, SITE, Snapshot};
 use parking_lot::RwLock;
 
-use super::{Change, Command, CommitError, FencedStore, Member, MemoryStore, Pending, Record, Reply, Watch, part_of};
+use super::{Change, Command, CommitError, FencedStore, Member, MemoryStore, Pending, Record, Reply, Watch};
 use crate::id::CALL_PREFIX;
 use crate::machine::alone::RecordKind;
-use crate::machine::trunk::Call;
 use crate::mutant::{Mutant, mutant};
 
 /// No change reaches the replicated store. [`RecordKind`] decides which ones the copy accepts. The others fail as they
@@ -33,15 +32,14 @@ pub(crate) struct LocalRecord {
 }
 
 impl DetachedStore {
-    pub fn of(replicated: Snapshot) -> Self {
+    /// `call_continues`: whether the node continues this call of the trunk.
+    pub fn new(replicated: Snapshot, call_continues: fn(&Record) -> bool) -> Self {
         let memory = MemoryStore::restore(match mutant(Mutant::AloneContinuesDialogs) {
             false => replicated.detached(|key| RecordKind::of(key).is_copied()),
             true => replicated,
         });
         let merged = memory.scan(SITE).into_iter().filter(|record| RecordKind::of(&record.key).is_merged());
-        let may_continue =
-            |record: &Record| part_of::<Call, Call>(record).is_ok_and(|call| call.is_emergency_in_set_up());
-        let calls = memory.scan(CALL_PREFIX).into_iter().filter(may_continue);
+        let calls = memory.scan(CALL_PREFIX).into_iter().filter(call_continues);
         let originals = merged.chain(calls).map(|record| (record.key.clone(), record)).collect();
         Self { memory, originals, is_closed: RwLock::new(false) }
     }
@@ -154,7 +152,7 @@ mod tests {
             assert!(put(&pair, key, 1).await);
         }
         let before = replicated.snapshot();
-        let store = Arc::new(DetachedStore::of(before.clone()));
+        let store = Arc::new(DetachedStore::new(before.clone(), |_| false));
         let alone = Records::join(store.clone(), "node1").await.unwrap();
         assert_eq!(store.read("session/old"), None);
         for key in ["trunk/old", "site/users/entered/a", "site/presence/node"] {

@@ -9,10 +9,10 @@ use tracing::{error, info};
 
 use super::Trunk;
 use super::load::Counted;
+use super::machine::{Begun, Call, Context, Effect, key_of};
 use crate::actor::{record, router, tasks};
 use crate::id::SessionId;
 use crate::machine::input::FlowId;
-use crate::machine::trunk::{Begun, Call, Context, Effect, key_of};
 use crate::runtime;
 use crate::sip::Message;
 use crate::store::settle::Expected;

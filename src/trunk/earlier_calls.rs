@@ -10,12 +10,12 @@ use tokio::time::Instant;
 use tracing::info;
 
 use super::Trunk;
+use super::machine::{Call, begins_emergency_call};
 use super::mode_change::UNANSWERED_FOR_MAX;
 use super::routing::RETRY_AFTER_S;
 use crate::actor::{record, router, tasks};
 use crate::id::SessionId;
 use crate::machine::input::FlowId;
-use crate::machine::trunk::{Call, begins_emergency_call};
 use crate::sip::Message;
 
 /// When a node has served alone for this long, another node with a quorum has acknowledged or cancelled its INVITEs.

@@ -13,6 +13,7 @@ use tokio::sync::{mpsc, oneshot};
 use tokio::task::spawn_local;
 use tokio::time::Instant;
 
+use super::machine::AnsweredInLync;
 use super::{Answer, Moved, Options, PeerMessage, Trunk, TrunkState};
 use crate::actor::failover::takeover;
 use crate::actor::node::Node;
@@ -22,7 +23,6 @@ use crate::clock::Clock;
 use crate::config::{self, TrunkPeer};
 use crate::machine::effect::NextHop;
 use crate::machine::rules::Rules;
-use crate::machine::trunk::AnsweredInLync;
 use crate::sip::stream::Limits;
 use crate::store::peers::Peers;
 use crate::store::{Incarnation, Records};

@@ -7,6 +7,7 @@ use parking_lot::Mutex;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep, timeout};
 
+use super::machine::AnsweredInLync;
 use crate::actor::node::Node;
 use crate::admin::{ServiceView, TroubleView, TrunkPeerView, TrunkView};
 use crate::alert_name::AlertName;
@@ -15,7 +16,6 @@ use crate::feature::listen::listen;
 use crate::feature::start_error::StartError;
 use crate::feature::tls::Engines;
 use crate::feature::{Context, Feature};
-use crate::machine::trunk::AnsweredInLync;
 use crate::phone_page::PhonePage;
 use crate::supervision::spec::ChildSpec;
 use crate::transport::{ConnectOptions, Connector, KeptEngine, Listener};

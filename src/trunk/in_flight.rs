@@ -4,8 +4,8 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
+use super::machine::{Call, Outgoing, begins_call};
 use crate::machine::input::FlowId;
-use crate::machine::trunk::{Call, Outgoing, begins_call};
 use crate::sip::Message;
 
 /// The flow that a request was written to, once it has one. Clones share it.

@@ -7,7 +7,7 @@ use parking_lot::{RwLockReadGuard, RwLockWriteGuard};
 use tracing::{info, warn};
 
 use super::Trunk;
-use crate::machine::trunk::{Call, Peers};
+use super::machine::{Call, Peers};
 
 #[derive(Default)]
 pub(super) struct Load {

@@ -1,9 +1,9 @@
 //! Calls between Lync's Mediation Servers and the phone systems, as one node carries them out.
 //!
 //! ```text
-//! peer ─▶ flow ─▶ routing ─▶ actor::router ─▶ actor ─▶ machine::trunk ─▶ store ─▶ sending ─▶ flow ─▶ other peer
-//!                    │             │                                                 │
-//!                  begin           └──▶ other node: it has the call, or the flow ◀───┘
+//! peer ─▶ flow ─▶ routing ─▶ actor::router ─▶ actor ─▶ machine ─▶ store ─▶ sending ─▶ flow ─▶ other peer
+//!                    │             │                                          │
+//!                  begin           └──▶ other node: has the call or flow ◀───┘
 //! ```
 //!
 //! Each call is a supervised actor with a replicated record. The flows, the router, the takeover and the switchover are
@@ -18,12 +18,14 @@ mod embedded;
 pub(crate) mod feature;
 mod in_flight;
 mod load;
+pub mod machine;
 pub(crate) mod metrics;
 mod mode_change;
 mod other_node;
 mod passwords;
 mod peer_message;
 mod probes;
+pub(crate) mod records;
 mod routing;
 mod sending;
 mod serving_nodes;
@@ -49,6 +51,7 @@ use self::begin::Beginning;
 use self::connections::Connections;
 pub use self::embedded::{Ask, Connect, REQUESTS_MAX, Reading, Request, Setup, run};
 use self::load::Load;
+use self::machine::{AnsweredInLync, Settings};
 pub(crate) use self::mode_change::Inheritance;
 use self::mode_change::ModeChange;
 use self::other_node::Redirected;
@@ -61,7 +64,6 @@ use crate::actor::node::call_service::CallService;
 use crate::config::{self, TrunkPeer};
 use crate::id::SessionId;
 use crate::machine::effect::NextHop;
-use crate::machine::trunk::{AnsweredInLync, Settings};
 use crate::supervision::dynamic::DynamicSupervisor;
 use crate::transport::{Connector, Stream};
 

@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 
+use super::machine::{Key, begins_call, key_of};
 use super::mode_change::UNANSWERED_FOR_MAX;
 use super::routing::call_id;
 use super::{Answer, PeerMessage, Trunk};
@@ -16,7 +17,6 @@ use crate::actor::node::flows::FlowHandle;
 use crate::actor::router::relay::{self, Offer, PeerReply};
 use crate::actor::{record, router, tasks};
 use crate::machine::input::FlowId;
-use crate::machine::trunk::{Key, begins_call, key_of};
 use crate::sip::Message;
 
 /// New calls that are being offered to other nodes, and messages for each. Further ones are refused.

@@ -10,8 +10,8 @@ use tracing::{debug, info, warn};
 
 use super::Trunk;
 use super::connections::Target;
+use super::machine::probe;
 use crate::config;
-use crate::machine::trunk::probe;
 use crate::sip::Message;
 
 /// Time-out of one request.

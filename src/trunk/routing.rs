@@ -5,13 +5,14 @@ use std::sync::Arc;
 use futures_util::future::BoxFuture;
 use tokio::time::Instant;
 
+use super::machine::{Call, Side, begins_call, id_of, key_of, key_replaced, refusal, stray};
+use super::records::CALL_READER;
 use super::{PeerMessage, Trunk};
-use crate::actor::node::call_service::CallService;
+use crate::actor::node::call_service::{CallReader, CallService};
 use crate::actor::{record, router};
 use crate::id::SessionId;
 use crate::machine::input::FlowId;
 use crate::machine::routing::{Input, NotRouted, Sequence};
-use crate::machine::trunk::{Call, Side, begins_call, id_of, key_of, key_replaced, refusal, stray};
 use crate::sip::Message;
 
 /// The peer repeats a refused request within a call after this time (RFC 3261 §21.5.1).
@@ -91,6 +92,10 @@ pub(super) fn call_id(text: &str) -> Option<SessionId> {
 }
 
 impl CallService for Trunk {
+    fn record_reader(&self) -> CallReader {
+        CALL_READER
+    }
+
     fn start(&self, call: &SessionId) {
         self.request_start(call);
     }

@@ -6,11 +6,11 @@ use std::time::Duration;
 use tokio::time::sleep;
 use tracing::info;
 
+use super::machine::Call;
 use super::{PREFIX, Trunk, serving_nodes};
 use crate::actor::failover::{successor, switchover};
 use crate::actor::record;
 use crate::actor::router::relay::Offer;
-use crate::machine::trunk::Call;
 use crate::store::{Loaded, Records};
 
 /// Further rounds move the calls that were just beginning, or that the successor has refused.

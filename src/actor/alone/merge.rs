@@ -8,6 +8,7 @@ use tokio::time::sleep;
 use tracing::{info, warn};
 
 use crate::actor::node::Node;
+use crate::actor::node::call_service::CallReader;
 use crate::actor::record;
 use crate::id::SessionId;
 use crate::machine::alone::{
@@ -15,7 +16,6 @@ use crate::machine::alone::{
 };
 use crate::machine::profile::is_phone_page;
 use crate::machine::session::Session;
-use crate::machine::trunk::Call;
 use crate::mutant::{Mutant, mutant};
 use crate::runtime;
 use crate::store::detached_store::LocalRecord;
@@ -41,9 +41,15 @@ pub(super) struct Merge {
 impl Merge {
     /// Returns when the records are replicated. Retries while there is no quorum. `step_ms`: by how much this
     /// node's time has changed since it wrote `local`.
-    pub async fn run(records: &Records, mut local: Vec<LocalRecord>, former: &[Record], step_ms: i64) -> Self {
+    pub async fn run(
+        records: &Records,
+        calls: CallReader,
+        mut local: Vec<LocalRecord>,
+        former: &[Record],
+        step_ms: i64,
+    ) -> Self {
         if step_ms != 0 && !mutant(Mutant::LocalTimesKept) {
-            local.iter_mut().for_each(|local| move_times(records, local, step_ms));
+            local.iter_mut().for_each(|local| move_times(records, calls, local, step_ms));
         }
         let mut sessions = Vec::new();
         local.retain(|local| {
@@ -155,10 +161,15 @@ impl Merge {
 }
 
 /// Brings the deadlines of a session, a call or sign-ins into the node's new time. A record that cannot be read stays as it is.
-fn move_times(records: &Records, LocalRecord { record, original, .. }: &mut LocalRecord, by_ms: i64) {
+fn move_times(
+    records: &Records,
+    calls: CallReader,
+    LocalRecord { record, original, .. }: &mut LocalRecord,
+    by_ms: i64,
+) {
     let body = match RecordKind::of(&record.key) {
         RecordKind::Session => rewrite::move_times::<Session>(records, record, by_ms),
-        RecordKind::Call => rewrite::move_times::<Call>(records, record, by_ms),
+        RecordKind::Call => (calls.move_times)(records, record, by_ms),
         _ if has_sign_ins(&record.key) => edit_json(&record.body, original.as_ref(), |base, mut local| {
             move_new_sign_ins(base, &mut local, by_ms);
             Some(local)

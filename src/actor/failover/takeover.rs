@@ -13,13 +13,13 @@ use tracing::{info, warn};
 
 use crate::actor::messages::{Lease, SessionNotice};
 use crate::actor::node::Node;
+use crate::actor::node::call_service::CallReader;
 use crate::actor::node::last_takeover::Takeover;
 use crate::actor::node::takeovers::Lost;
 use crate::actor::{record, router};
 use crate::id::{CALL_PREFIX, SessionId};
 use crate::machine::input::Retire;
 use crate::machine::session::Session;
-use crate::machine::trunk::Call;
 use crate::runtime;
 use crate::store::peers::Peers;
 use crate::store::{Incarnation, Notice, Records, Watch, Watched, part_of};
@@ -82,11 +82,10 @@ pub(crate) async fn take_over(node: &Arc<Node>) -> Vec<SessionId> {
     let started_at = Instant::now();
     // On another thread, because this one also serves requests of users.
     let looking = node.clone();
-    // A node without a trunk leaves the calls to the other one.
-    let is_served =
-        move |id: &SessionId| looking.routes_of(id).is_served(id) || (id.call().is_some() && looking.trunk().is_none());
+    let is_served = move |id: &SessionId| looking.routes_of(id).is_served(id);
+    let calls = node.trunk().map(|trunk| trunk.record_reader());
     let records = node.records.clone();
-    let scanned = runtime::run_blocking(move || unserved(&records, is_served)).await;
+    let scanned = runtime::run_blocking(move || unserved(&records, calls, is_served)).await;
     let unserved: Vec<SessionId> = scanned.into_iter().map(|(_, id)| id).collect();
     for some in unserved.chunks(AT_ONCE) {
         some.iter().for_each(|id| router::start(node, id));
@@ -119,7 +118,12 @@ async fn record_when_served(node: &Node, peers: &dyn Peers, lost: Lost, unserved
 }
 
 /// Sessions and calls that this node owns and no actor serves, with whether they are idle. Idle ones come last.
-fn unserved(records: &Records, is_served: impl Fn(&SessionId) -> bool) -> Vec<(bool, SessionId)> {
+/// `calls`: `None` at a node without a trunk, which leaves the calls to the other one.
+fn unserved(
+    records: &Records,
+    calls: Option<CallReader>,
+    is_served: impl Fn(&SessionId) -> bool,
+) -> Vec<(bool, SessionId)> {
     let mut unserved = Vec::new();
     for stored in [record::PREFIX, CALL_PREFIX].into_iter().flat_map(|prefix| records.store().scan(prefix)) {
         // Decoding takes most of the time. After a start or a short loss of the lease, few records need it.
@@ -127,9 +131,10 @@ fn unserved(records: &Records, is_served: impl Fn(&SessionId) -> bool) -> Vec<(b
             continue;
         }
         let Some(id) = record::id_of(&stored.key).filter(|id| !is_served(id)) else { continue };
-        let is_idle = match id.call() {
-            None => part_of::<Session, record::CallIds>(&stored).map(|session| session.calls.is_empty()),
-            Some(_) => records.load::<Call>(&stored.key).map(|call| call.is_none_or(|call| call.value.has_ended())),
+        let is_idle = match (id.call(), calls) {
+            (None, _) => part_of::<Session, record::CallIds>(&stored).map(|session| session.calls.is_empty()),
+            (Some(_), Some(calls)) => (calls.has_ended)(&stored),
+            (Some(_), None) => continue,
         };
         match is_idle {
             Ok(is_idle) => unserved.push((is_idle, id)),
@@ -298,7 +303,7 @@ mod tests {
             let key = record::key(&SessionId::new(id));
             records.commit(&key, 0, Claims::default(), &PartialRecord { calls }).await.unwrap();
         }
-        let unserved = unserved(&records, |id| id.as_str() == "served");
+        let unserved = unserved(&records, None, |id| id.as_str() == "served");
         let order: Vec<&str> = unserved.iter().map(|(_, id)| id.as_str()).collect();
         assert_eq!(order, ["2", "4", "1", "3"]);
     }

@@ -9,6 +9,7 @@ use crate::id::SessionId;
 use crate::machine::input::FlowId;
 use crate::machine::routing::{NotRouted, Sequence};
 use crate::sip::Message;
+use crate::store::{Record, Records, Unreadable};
 
 /// Begins every message between the trunks of two nodes.
 pub(crate) const BEGIN: &[u8] = b"{\"trunk\":";
@@ -36,8 +37,19 @@ impl Family {
     }
 }
 
+/// Reads the records of calls, whose type only the trunk has.
+#[derive(Clone, Copy)]
+pub struct CallReader {
+    pub has_ended: fn(&Record) -> Result<bool, Unreadable>,
+    /// Whether a node that begins to serve alone continues this call.
+    pub continues_alone: fn(&Record) -> bool,
+    /// The record's body with all its times later by these milliseconds. `None`: it cannot be read.
+    pub move_times: fn(&Records, &Record, i64) -> Option<Vec<u8>>,
+}
+
 /// The trunk of a node, as the router and the failover need it.
 pub trait CallService: Send + Sync {
+    fn record_reader(&self) -> CallReader;
     /// Starts the actor of a call that this node owns. Has no effect if it runs.
     fn start(&self, call: &SessionId);
     /// Whether this is an open flow of this node's trunk.

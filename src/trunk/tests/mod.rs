@@ -3,8 +3,8 @@
 mod lost_connections;
 mod rig;
 
+use super::machine::{AnsweredInLync, Input};
 use crate::lab::trunk::{Answering, Phase};
-use crate::machine::trunk::{AnsweredInLync, Input};
 use crate::store::Records;
 use rig::{Site, test, until};
 

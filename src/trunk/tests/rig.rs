@@ -15,11 +15,11 @@ use crate::clock::Clock;
 use crate::config::{Config, check};
 use crate::lab::trunk::{Answering, PeerOptions, Phase, SeenCall, TrunkPeer};
 use crate::machine::directory::Directory;
-use crate::machine::trunk::{AnsweredInLync, Call};
 use crate::sip::stream::Limits;
 use crate::store::{FencedStore, MemoryStore, Records};
 use crate::trace::Tap;
 use crate::transport::{Connector, ListenOptions, Listener};
+use crate::trunk::machine::{AnsweredInLync, Call};
 use crate::users::files::dial_plan;
 
 pub const PATIENCE: Duration = Duration::from_secs(30);

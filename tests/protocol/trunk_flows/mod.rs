@@ -36,8 +36,8 @@ use std::fmt::Write;
 use std::path::{Path, PathBuf};
 
 use bytes::Bytes;
-use lyncpin::machine::trunk::Input;
 use lyncpin::sip::Message;
+use lyncpin::trunk::machine::Input;
 use rig::Rig;
 
 fn play(script: &str) -> String {

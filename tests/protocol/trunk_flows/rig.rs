@@ -12,10 +12,10 @@ use lyncpin::machine::dial_plan::{DialPlan, Rule};
 use lyncpin::machine::directory::{Appearance, Directory};
 use lyncpin::machine::input::FlowId;
 use lyncpin::machine::rules::Rules;
-use lyncpin::machine::trunk::{
+use lyncpin::sip::Message;
+use lyncpin::trunk::machine::{
     AnsweredInLync, Begun, Call, Context, Effect, Input, Key, Peers, Settings, begins_call, key_of, key_replaced, stray,
 };
-use lyncpin::sip::Message;
 
 use super::phone::Phone;
 use super::standard::{Raw, faults};

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use lyncpin::machine::input::FlowId;
-use lyncpin::machine::trunk::probe;
+use lyncpin::trunk::machine::probe;
 
 use super::rig::Rig;
 use super::standard::{Raw, faults};

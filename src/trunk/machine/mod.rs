@@ -56,12 +56,12 @@ pub(crate) use self::emergency::begins_emergency_call;
 pub use self::key::{Key, begins_call, id_of, key_of, key_replaced};
 pub use self::peers::Peers;
 pub use self::stray::{probe, refusal, stray};
-use super::effect::NextHop;
-use super::input::FlowId;
-use super::rules::Rules;
-use super::session_timer::{Agreed, Refresher};
 use crate::config::{self, TrunkSide};
 use crate::id::Moment;
+use crate::machine::effect::NextHop;
+use crate::machine::input::FlowId;
+use crate::machine::rules::Rules;
+use crate::machine::session_timer::{Agreed, Refresher};
 use crate::sip::Message;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
