@@ -42,7 +42,7 @@ impl AccountStore for SiteAccounts {
         let version = self.records.store().read(KEY).map_or(0, |record| record.version);
         let mut decoded = self.decoded.lock();
         if decoded.1 != version {
-            let loaded = self.records.load::<AccountBook>(KEY).map_err(|error| NotDone::Failed(error.to_string()))?;
+            let loaded = self.records.load::<AccountBook>(KEY).map_err(NotDone::failed)?;
             *decoded = loaded.map_or_else(Default::default, |loaded| (Arc::new(loaded.value), loaded.version));
         }
         Ok(decoded.0.clone())

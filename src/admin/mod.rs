@@ -42,6 +42,7 @@ pub(crate) use self::backend::phone::{PeopleChanges, TokensChange};
 pub use self::backend::phone::{PhoneBackend, PhoneChange};
 pub(crate) use self::backend::phone_error::PhoneError;
 pub(crate) use self::backend::phone_order::{DialKey, NodeTime, OrderError, PhoneAction, PhoneOrder};
+pub(crate) use self::backend::refusal::Refusal;
 pub use self::backend::restore::BackupParts;
 pub use self::backend::{
     AdminCommand, Author, Backend, NodeCommand, NotDone, TRACE_S_MAX, TraceRequest, TroubleSource,

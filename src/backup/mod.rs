@@ -23,6 +23,7 @@ mod settings;
 mod store_mark;
 mod tokens;
 
+use std::error::Error;
 use std::sync::Arc;
 
 use self::contents::Contents;
@@ -32,6 +33,7 @@ use crate::accounts::Accounts;
 use crate::accounts::records::SiteAccounts;
 use crate::actor::node::Node;
 use crate::admin::{BackupParts, NotDone, RestoredView, ServiceView, TroubleView};
+use crate::config::Problem;
 use crate::feature::{Context, Feature};
 use crate::memory::{ListSize, MemoryLimit};
 use crate::settings::{NodeSettings, Settings};
@@ -77,6 +79,23 @@ async fn snapshot(records: &Records) -> (Snapshot, usize) {
     records.snapshot()
 }
 
+/// Why a restore has changed nothing.
+#[derive(Debug, thiserror::Error)]
+enum RestoreRefusal {
+    #[error("nothing was restored: this node serves alone; wait for a quorum")]
+    ServesAlone,
+    #[error("nothing was restored: another restore runs at this node")]
+    Busy,
+    #[error("nothing was restored: {}; raise the memory limit of each node and of the witness", .0.allowed)]
+    TooLarge(Box<Problem>),
+    #[error("nothing was restored: {0}")]
+    Unreadable(Box<dyn Error + Send + Sync>),
+}
+
+fn unreadable(error: impl Error + Send + Sync + 'static) -> NotDone {
+    NotDone::refused(RestoreRefusal::Unreadable(Box::new(error)))
+}
+
 /// A restore has stopped half-way.
 fn interrupted(error: impl std::fmt::Display) -> NotDone {
     NotDone::Failed(format!("the restore is not complete; run it again: {error}"))
@@ -95,10 +114,8 @@ async fn if_they_fit(
             size.add_user(&user.appearance, &user.person);
             written += usize::from(is_saved);
         }
-        size.too_large(written, 0, voters.as_deref()).map_or(Ok(saved), |problem| {
-            let hint = "raise the memory limit of each node and of the witness";
-            Err(NotDone::Refused(format!("nothing was restored: {}; {hint}", problem.allowed)))
-        })
+        size.too_large(written, 0, voters.as_deref())
+            .map_or(Ok(saved), |problem| Err(NotDone::refused(RestoreRefusal::TooLarge(Box::new(problem)))))
     });
     checking.await.map_err(interrupted)?
 }
@@ -117,11 +134,9 @@ impl Backups {
 
     pub async fn backup_file(&self) -> Result<Vec<u8>, NotDone> {
         let records = &self.node.records;
-        records.store().catch_up().await.map_err(|error| NotDone::Failed(error.to_string()))?;
+        records.store().catch_up().await.map_err(NotDone::failed)?;
         let (snapshot, _) = snapshot(records).await;
-        tokio::task::spawn_blocking(|| backup::write(snapshot))
-            .await
-            .map_err(|error| NotDone::Failed(error.to_string()))
+        tokio::task::spawn_blocking(|| backup::write(snapshot)).await.map_err(NotDone::failed)
     }
 
     /// Reads the whole file before it changes anything. `memory_limits`: those of the other voters.
@@ -132,18 +147,16 @@ impl Backups {
         memory_limits: impl Future<Output = Option<Vec<MemoryLimit>>>,
     ) -> Result<RestoredView, NotDone> {
         if self.node.serves_alone {
-            return Err(NotDone::Refused("nothing was restored: this node serves alone; wait for a quorum".to_owned()));
+            return Err(NotDone::refused(RestoreRefusal::ServesAlone));
         }
-        let busy = |_| NotDone::Refused("nothing was restored: another restore runs at this node".to_owned());
+        let busy = |_| NotDone::refused(RestoreRefusal::Busy);
         let _only_one = self.restoring.try_lock().map_err(busy)?;
-        let refused = |error: &dyn std::fmt::Display| NotDone::Refused(format!("nothing was restored: {error}"));
-        let contents = Contents::read(file).await.map_err(|error| refused(&error))?;
+        let contents = Contents::read(file).await.map_err(unreadable)?;
         let records = &self.node.records;
         records.store().catch_up().await.map_err(interrupted)?;
         let saved_users = if_they_fit(self.users.list.clone(), contents.users, memory_limits.await).await?;
-        let saved_removals = Arc::new(Removals::from_records(&contents.removals).map_err(|error| refused(&error))?);
-        let removals =
-            Removals::from_records(&records.store().scan(removals::PREFIX)).map_err(|error| refused(&error))?;
+        let saved_removals = Arc::new(Removals::from_records(&contents.removals).map_err(unreadable)?);
+        let removals = Removals::from_records(&records.store().scan(removals::PREFIX)).map_err(unreadable)?;
         let is_revoked = {
             let removals = Arc::new(removals);
             let saved = saved_removals.clone();

@@ -41,8 +41,8 @@ use crate::actor::node::Node;
 use crate::admin::{
     AccountStore, AdminCommand, Author, Backend, BackupParts, ClusterView, DRAINING, DirectoryColumn,
     DirectoryEntryView, DomainCheck, Done, Figures, HistoryFiguresView, HistoryView, LinkTestView, LinkView,
-    ListedUserView, NodeCommand, NodeView, NotDone, PhoneBackend, RefusalView, RestoredView, SERVES_ALONE, ServiceView,
-    SessionColumn, SessionView, TraceRequest, TroubleSource, TroubleView, UserColumn, UserSourceView,
+    ListedUserView, NodeCommand, NodeView, NotDone, PhoneBackend, Refusal, RefusalView, RestoredView, SERVES_ALONE,
+    ServiceView, SessionColumn, SessionView, TraceRequest, TroubleSource, TroubleView, UserColumn, UserSourceView,
 };
 use crate::config::Users;
 use crate::config::site::Merged;
@@ -124,9 +124,7 @@ impl NodeBackend {
     }
 
     fn pair(&self) -> Result<&ClusterNode, NotDone> {
-        let alone =
-            || NotDone::Refused("this needs a pair, and this node is alone: it has no [[cluster.voter]]".to_owned());
-        self.node.pair.as_ref().ok_or_else(alone)
+        Ok(self.node.pair.as_ref().ok_or(Refusal::NoPair)?)
     }
 }
 
@@ -264,8 +262,7 @@ impl Backend for NodeBackend {
     }
 
     fn phone(&self) -> Result<&dyn PhoneBackend, NotDone> {
-        let off = || NotDone::Refused("the phone page is off; [phone_page] listen turns it on".to_owned());
-        Ok(self.features.phone_page.phones.as_deref().ok_or_else(off)?)
+        Ok(self.features.phone_page.phones.as_deref().ok_or(Refusal::PhonePageOff)?)
     }
 
     fn watch(&self) -> Option<Watch> {
@@ -311,12 +308,13 @@ impl Backend for NodeBackend {
     }
 
     fn test_mail(&self) -> BoxFuture<'_, Result<Done, NotDone>> {
-        let off = || NotDone::Refused("no mail server is configured; set [mail] server".to_owned());
-        Box::pin(async move { (self as &dyn Backend).feature::<Mail>().map_err(|_| off())?.mailer.test().await })
+        Box::pin(
+            async move { (self as &dyn Backend).feature::<Mail>().map_err(|_| Refusal::MailOff)?.mailer.test().await },
+        )
     }
 
     fn find_feature(&self, kind: TypeId) -> Result<Arc<dyn Any + Send + Sync>, NotDone> {
-        self.features.find(kind).ok_or_else(|| NotDone::Refused("this feature is off".to_owned()))
+        Ok(self.features.find(kind).ok_or(Refusal::FeatureOff)?)
     }
 
     fn record(&self, entry: Entry) {

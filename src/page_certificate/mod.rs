@@ -13,7 +13,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use tokio::time::sleep;
 
-use crate::admin::{Done, Figures, NotDone, TroubleView};
+use crate::admin::{Done, Figures, NotDone, Refusal, TroubleView};
 use crate::alert_name::AlertName;
 use crate::clock::{seconds_until, utc};
 use crate::config::site::{SealedSecret, SettingsFolder};
@@ -22,9 +22,9 @@ use crate::feature::{Alerts, Context, Feature};
 use crate::runtime::run_blocking;
 use crate::store::kinds::RecordType;
 use crate::store::site::Edit;
-use crate::store::{RecordBody, Records};
+use crate::store::{RecordBody, Records, Unreadable};
 use crate::supervision::spec::ChildSpec;
-use crate::transport::{PreferredCertificate, ServerCertificate, chain};
+use crate::transport::{PreferredCertificate, ServerCertificate, TlsError, chain};
 
 const KEY: &str = RecordType::PageCertificate.prefix();
 /// The label of its expiry in the metrics.
@@ -33,6 +33,34 @@ const USE: &str = "pages";
 const RENEWAL_OVERDUE_S: i64 = 10 * 86_400;
 /// The key may still be on its way from the other node.
 const RETRY_DELAY: Duration = Duration::from_secs(1);
+
+/// Why a request for a certificate is refused.
+#[derive(Debug, thiserror::Error)]
+enum CertificateRefusal {
+    #[error("nothing was changed: {}", chain(.0))]
+    Unreadable(TlsError),
+    #[error("nothing was changed: the certificate is for {names}, but the pair's name (sip.fqdn) is {pair_name}")]
+    OtherName { names: String, pair_name: Host },
+    #[error("nothing was changed: the certificate has expired")]
+    Expired,
+    #[error("nothing was changed: the certificate does not allow server authentication")]
+    NotForServers,
+    #[error("nothing was changed: this node has no [node] data_dir")]
+    NoDataDir,
+    #[error("this node was set up by files, so it has no authority of its own")]
+    NoAuthority,
+}
+
+/// Why the stored certificate cannot be shown.
+#[derive(Debug, thiserror::Error)]
+enum ShowError {
+    #[error("{0}")]
+    Record(Unreadable),
+    #[error("this node cannot decrypt its key")]
+    Sealed,
+    #[error("{}", chain(.0))]
+    Tls(TlsError),
+}
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 struct Stored {
@@ -97,22 +125,21 @@ impl PageCertificate {
 
     /// Both are PEM. This node shows the certificate when this returns, and the other one a moment later.
     async fn install(&self, chain_pem: String, key_pem: String) -> Result<Done, NotDone> {
-        let refused = |reason: String| NotDone::Refused(format!("nothing was changed: {reason}"));
         let certificate = ServerCertificate::from_pem(chain_pem.as_bytes(), key_pem.as_bytes());
-        let certificate = certificate.map_err(|error| refused(chain(&error)))?;
+        let certificate = certificate.map_err(|error| NotDone::refused(CertificateRefusal::Unreadable(error)))?;
         let facts = &certificate.facts;
         let names = if facts.names.is_empty() { "no name".to_owned() } else { facts.names.join(", ") };
         if !certificate.covers(self.pair_name.as_str()) {
-            let name = &self.pair_name;
-            return Err(refused(format!("the certificate is for {names}, but the pair's name (sip.fqdn) is {name}")));
+            let pair_name = self.pair_name.clone();
+            return Err(NotDone::refused(CertificateRefusal::OtherName { names, pair_name }));
         }
         if seconds_until(facts.not_after_unix_s) < 0 {
-            return Err(refused("the certificate has expired".to_owned()));
+            return Err(NotDone::refused(CertificateRefusal::Expired));
         }
         if facts.purposes.is_present && !facts.purposes.server_auth {
-            return Err(refused("the certificate does not allow server authentication".to_owned()));
+            return Err(NotDone::refused(CertificateRefusal::NotForServers));
         }
-        let keys = self.keys.clone().ok_or_else(|| refused("this node has no [node] data_dir".to_owned()))?;
+        let keys = self.keys.clone().ok_or_else(|| NotDone::refused(CertificateRefusal::NoDataDir))?;
         let key = run_blocking(move || keys.seal(key_pem.into_bytes())).await;
         let key = key.map_err(|error| NotDone::Failed(format!("the key cannot be encrypted: {error}")))?;
         self.store(Edit::Put(Stored { chain: certificate.chain_pem(), key })).await?;
@@ -127,19 +154,17 @@ impl PageCertificate {
 
     async fn store(&self, edit: Edit<Stored>) -> Result<(), NotDone> {
         if self.serves_alone {
-            return Err(NotDone::Refused("nothing was changed: this node serves alone; wait for a quorum".to_owned()));
+            return Err(Refusal::ServesAlone.into());
         }
         let stored = self.records.edit(KEY, |_| Ok::<_, Infallible>(edit.clone())).await;
-        stored.map_err(|error| NotDone::Failed(error.to_string()))?;
-        self.show_stored().await.map_err(NotDone::Failed)
+        stored.map_err(NotDone::failed)?;
+        self.show_stored().await.map_err(NotDone::failed)
     }
 
     /// The certificate of the pair's own authority, as PEM.
     fn authority(&self) -> Result<String, NotDone> {
-        let by_files =
-            || NotDone::Refused("this node was set up by files, so it has no authority of its own".to_owned());
-        let folder = self.pair_folder.as_ref().ok_or_else(by_files)?;
-        folder.read(PairFile::Authority).map_err(|error| NotDone::Failed(error.to_string()))
+        let folder = self.pair_folder.as_ref().ok_or_else(|| NotDone::refused(CertificateRefusal::NoAuthority))?;
+        folder.read(PairFile::Authority).map_err(NotDone::failed)
     }
 
     fn left_s(&self) -> Option<i64> {
@@ -166,15 +191,15 @@ impl PageCertificate {
     }
 
     /// After a failure, the former certificate stays in use.
-    async fn show_stored(&self) -> Result<(), String> {
-        let Some(stored) = self.records.load::<Stored>(KEY).map_err(|error| error.to_string())? else {
+    async fn show_stored(&self) -> Result<(), ShowError> {
+        let Some(stored) = self.records.load::<Stored>(KEY).map_err(ShowError::Record)? else {
             self.shown.set(None);
             return Ok(());
         };
         let Stored { chain: chain_pem, key } = stored.value;
         let keys = self.keys.clone();
-        let key = run_blocking(move || keys?.open(&key)).await.ok_or("this node cannot decrypt its key")?;
-        let certificate = ServerCertificate::from_pem(chain_pem.as_bytes(), &key).map_err(|error| chain(&error))?;
+        let key = run_blocking(move || keys?.open(&key)).await.ok_or(ShowError::Sealed)?;
+        let certificate = ServerCertificate::from_pem(chain_pem.as_bytes(), &key).map_err(ShowError::Tls)?;
         self.shown.set(Some(certificate));
         Ok(())
     }

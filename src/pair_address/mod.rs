@@ -13,8 +13,9 @@ mod name_test;
 pub(crate) mod order;
 
 use std::convert::Infallible;
+use std::io;
 use std::net::IpAddr;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
@@ -41,6 +42,15 @@ const RELEASE_TIMEOUT: Duration = Duration::from_secs(3);
 /// A keeper that restarts is no problem.
 const KEEPER_MISSING_AFTER: Duration = Duration::from_secs(2);
 
+/// Why this machine cannot take the address.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum KeeperError {
+    #[error("lyncpin-address.service does not answer at {}: {error}", socket.display())]
+    Silent { socket: PathBuf, error: io::Error },
+    #[error("{problem}")]
+    Reported { problem: String },
+}
+
 pub(crate) struct PairAddress {
     /// `None`: the pair has no address of its own.
     address: Option<IpAddr>,
@@ -51,7 +61,7 @@ pub(crate) struct PairAddress {
     backend: Weak<dyn Backend>,
     name_test: Arc<NameTest>,
     /// Why this node could not take the address.
-    problem: Mutex<Option<String>>,
+    problem: Mutex<Option<KeeperError>>,
     /// `None`: this node does not have the address.
     held_since: Mutex<Option<Instant>>,
 }
@@ -66,7 +76,7 @@ impl Feature for PairAddress {
     }
 
     fn alerts(&self) -> Vec<TroubleView> {
-        let own = self.problem.lock().clone().map(|problem| TroubleView {
+        let own = self.problem.lock().as_ref().map(|problem| TroubleView {
             what: AlertName::PairAddress.into(),
             says: format!("it cannot take the pair's address: {problem}"),
             remedy: "see docs/install/address.md#if-it-fails".to_owned(),
@@ -104,11 +114,19 @@ impl PairAddress {
         })
     }
 
-    /// Whether the pair could begin to use this address. `Err`: the reason why not.
-    pub async fn examine(&self, address: IpAddr) -> Result<(), String> {
+    /// Whether the pair could begin to use this address.
+    pub async fn examine(&self, address: IpAddr) -> Result<(), KeeperError> {
         let request = Request::Examine(self.placement(address).await);
         let answer = async { KeeperLink::open(&self.socket).await?.ask(&request).await };
-        answer.await.map_err(|error| no_keeper(&self.socket, &error))?.map_or(Ok(()), Err)
+        match answer.await {
+            Ok(None) => Ok(()),
+            Ok(Some(problem)) => Err(KeeperError::Reported { problem }),
+            Err(error) => Err(self.silent(error)),
+        }
+    }
+
+    fn silent(&self, error: io::Error) -> KeeperError {
+        KeeperError::Silent { socket: self.socket.clone(), error }
     }
 
     /// After a drain: waits until the other node has taken the address.
@@ -134,12 +152,12 @@ impl PairAddress {
             match answer.await {
                 Ok(problem) => {
                     answered_at = Instant::now();
-                    *self.problem.lock() = problem;
+                    *self.problem.lock() = problem.map(|problem| KeeperError::Reported { problem });
                 }
                 Err(error) => {
                     link = None;
                     if answered_at.elapsed() > KEEPER_MISSING_AFTER {
-                        *self.problem.lock() = Some(no_keeper(&self.socket, &error));
+                        *self.problem.lock() = Some(self.silent(error));
                     }
                 }
             }
@@ -187,8 +205,4 @@ impl PairAddress {
 
 fn other_node(pair: &ClusterNode, own_number: u32) -> Option<Machine> {
     pair.machines().into_iter().find(|machine| !machine.is_witness && machine.number != own_number)
-}
-
-fn no_keeper(socket: &Path, error: &std::io::Error) -> String {
-    format!("lyncpin-address.service does not answer at {}: {error}", socket.display())
 }

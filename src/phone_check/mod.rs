@@ -19,9 +19,11 @@ pub(crate) use self::function::ANSWER;
 use self::function::functions;
 use crate::actor::node::Node;
 use crate::actor::worker_threads::block_on;
+use crate::admin::Refusal;
 use crate::admin::{self, LinkTestView, PhoneTestView};
 use crate::config::{Config, Cti};
 use crate::feature::{Context, Feature};
+use crate::machine::number::NumberError;
 use crate::users::UserList;
 
 /// An administrator's requests to the phone systems. Each uses a connection of its own.
@@ -34,6 +36,10 @@ pub struct PhoneCheck {
 impl Feature for PhoneCheck {}
 
 impl PhoneCheck {
+    fn running(backend: &dyn admin::Backend) -> Result<Arc<Self>, admin::NotDone> {
+        backend.feature().map_err(|_| admin::NotDone::refused(TestRefusal::NoPhoneSystems))
+    }
+
     pub(crate) fn new(context: &Context<'_>, users: &Arc<UserList>) -> Self {
         Self { link_tests: LinkTests::from_config(context.config), node: context.node.clone(), users: users.clone() }
     }
@@ -106,7 +112,7 @@ impl LinkTests {
     /// The settings of a link, and its phone system.
     pub fn link(&self, name: &str) -> Result<(Cti, Option<String>), admin::NotDone> {
         let found = self.links.iter().find(|(config, _)| config.name == name).cloned();
-        found.ok_or_else(|| admin::NotDone::Refused(format!("this node has no link {name}")))
+        found.ok_or_else(|| Refusal::NoSuchLink { link: name.to_owned() }.into())
     }
 
     /// Runs a conversation with a phone system, unless another one is running.
@@ -114,7 +120,7 @@ impl LinkTests {
         &self,
         converse: impl FnOnce() -> F + Send + 'static,
     ) -> Result<T, admin::NotDone> {
-        let busy = |_| admin::NotDone::Refused("another test is running; try again in a moment".to_owned());
+        let busy = |_| admin::NotDone::refused(TestRefusal::Busy);
         let permit = self.permit.clone().try_acquire_owned().map_err(busy)?;
         let (reply, receiver) = oneshot::channel();
         // On a thread of its own: the threads of the users have other work.
@@ -131,4 +137,17 @@ impl LinkTests {
             admin::NotDone::Failed("the test failed internally; please report the panic in the log".into())
         })
     }
+}
+
+/// Why a test is not carried out.
+#[derive(Debug, thiserror::Error)]
+enum TestRefusal {
+    #[error("this machine has no phone systems, or is still starting")]
+    NoPhoneSystems,
+    #[error("another test is running; try again in a moment")]
+    Busy,
+    #[error("the number {0}")]
+    BadNumber(NumberError),
+    #[error("{}; {}", .0.cause, .0.remedy)]
+    AtPhoneSystem(admin::Trouble),
 }

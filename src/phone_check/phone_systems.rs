@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use super::PhoneCheck;
 use super::conversation::{self, Conversation};
 use super::view::{ExtensionView, PhoneSystemView};
+use super::{PhoneCheck, TestRefusal};
 use crate::admin::{Done, NotDone, Trouble};
 use crate::config::Cti;
 use crate::csta::Service;
@@ -50,14 +50,14 @@ impl PhoneCheck {
     pub async fn call(&self, link: String, phone: String, number: String) -> Result<Done, NotDone> {
         let (link, _) = self.link_tests.link(&link)?;
         let number = self.node.rules.load().numbers(&link.name).dialled(&number);
-        let number = number.map_err(|error| NotDone::Refused(format!("the number {error}")))?;
+        let number = number.map_err(|error| NotDone::refused(TestRefusal::BadNumber(error)))?;
         self.link_tests.exclusively(move || place_call(link, phone, number)).await?.map_err(refused)?;
         Ok(Done::new("the call was placed. If the calling phone rings first, pick it up"))
     }
 }
 
-fn refused(Trouble { cause, remedy }: Trouble) -> NotDone {
-    NotDone::Refused(format!("{cause}; {remedy}"))
+fn refused(trouble: Trouble) -> NotDone {
+    NotDone::refused(TestRefusal::AtPhoneSystem(trouble))
 }
 
 async fn list_phones(link: Cti) -> Result<Vec<NamedPhone>, Trouble> {

@@ -22,7 +22,7 @@ impl PhonePage {
         if let Some(user) = user {
             return Ok(self.record(user).tokens);
         }
-        let loaded = self.node.records.load::<Tokens>(KEY).map_err(|error| NotDone::Failed(error.to_string()))?;
+        let loaded = self.node.records.load::<Tokens>(KEY).map_err(NotDone::failed)?;
         Ok(loaded.map(|loaded| loaded.value).unwrap_or_default())
     }
 

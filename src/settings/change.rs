@@ -8,7 +8,7 @@ use super::error::SettingsError;
 use super::peers::Report;
 use super::view::{SettingsChange, SettingsChangedView};
 use super::{Settings, versions};
-use crate::admin::NotDone;
+use crate::admin::{NotDone, Refusal};
 use crate::clock::now_ms;
 use crate::config::site::{ConfigFile, KeyChange, Merged, SECTIONS, Version, is_within, set, three_way, value_at};
 use crate::config::{Checked, Config, Problem, Users};
@@ -53,7 +53,7 @@ impl Settings {
     pub(super) async fn draft(&self, change: &SettingsChange) -> Result<Draft, SettingsError> {
         let settings = self.node_settings()?;
         let records = &self.node.records;
-        records.store().catch_up().await.map_err(|error| NotDone::Failed(error.to_string()))?;
+        records.store().catch_up().await.map_err(NotDone::failed)?;
         let mut stored = versions::all(records);
         if stored.is_empty() {
             stored.push(settings.in_use().version.clone());
@@ -71,7 +71,7 @@ impl Settings {
                 Ok(Draft { merged, changes, warnings: problems })
             }
         });
-        let draft = drafting.await.map_err(|error| NotDone::Failed(error.to_string()))??;
+        let draft = drafting.await.map_err(NotDone::failed)??;
         if !change.is_adoption {
             draft.check_against_file(&self.name, &draft.merged.file.overrides())?;
         }
@@ -85,9 +85,7 @@ impl Settings {
     ) -> Result<SettingsChangedView, SettingsError> {
         let settings = self.node_settings()?;
         if self.node.serves_alone {
-            return Err(
-                NotDone::Refused("nothing was changed: this node serves alone; wait for a quorum".into()).into()
-            );
+            return Err(NotDone::from(Refusal::ServesAlone).into());
         }
         for _ in 0..ATTEMPTS_MAX {
             let draft = self.draft(&change).await?;
@@ -99,7 +97,7 @@ impl Settings {
             for (node, answer) in self.settings_of_peers(settings).await {
                 match answer {
                     Err(error @ RequestError::Unsupported { .. }) => {
-                        return Err(NotDone::Refused(error.to_string()).into());
+                        return Err(NotDone::refused(error).into());
                     }
                     Ok(report) if !change.is_adoption => {
                         draft.check_against_file(&node, &report.in_file)?;

@@ -11,3 +11,16 @@ pub enum SettingsError {
     #[error(transparent)]
     NotDone(#[from] NotDone),
 }
+
+/// Why a request for the settings is refused, whatever it contains.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum SettingsRefusal {
+    #[error("this machine has no settings of the site; ask a node that serves users")]
+    NoSettings,
+    #[error("this node runs without a configuration file, so it has no settings")]
+    NoFile,
+    #[error("there is no version {number} of the settings")]
+    NoSuchVersion { number: u64 },
+    #[error("{name} serves no users")]
+    NotANode { name: String },
+}

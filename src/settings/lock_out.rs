@@ -42,7 +42,7 @@ impl Settings {
     async fn address_fault(&self, old: &Config, new: &Config) -> Option<Problem> {
         let address = new.pair_address.ip.filter(|address| Some(*address) != old.pair_address.ip)?;
         let reason = self.pair_address.as_ref()?.examine(address).await.err()?;
-        Some(fault("pair_address.ip", reason))
+        Some(fault("pair_address.ip", reason.to_string()))
     }
 
     async fn links_fault(&self, old: &Config, new: &Config, links_up: &[String]) -> Result<Option<Problem>, NotDone> {

@@ -26,11 +26,12 @@ mod visitors;
 pub(crate) use self::node_settings::NodeSettings;
 use std::sync::Arc;
 
-use self::error::SettingsError;
+use self::error::{SettingsError, SettingsRefusal};
 use self::view::{
     DirectoryTestView, NodeSettingsView, SettingsChange, SettingsChangedView, SettingsVersionView, SettingsView,
 };
 use crate::actor::node::Node;
+use crate::admin::Backend;
 use crate::admin::{LinkTestView, NotDone, TroubleView};
 use crate::config::site::{SECTIONS, Version};
 use crate::feature::{Context, Feature};
@@ -57,6 +58,13 @@ impl Feature for Settings {
 }
 
 impl Settings {
+    fn running(backend: &dyn Backend) -> Result<Arc<Self>, NotDone> {
+        backend.feature().map_err(|error| match error {
+            NotDone::Refused(_) => NotDone::refused(SettingsRefusal::NoSettings),
+            not_yet => not_yet,
+        })
+    }
+
     pub(crate) fn new(
         context: &Context<'_>,
         process: Option<Arc<NodeSettings>>,
@@ -75,7 +83,7 @@ impl Settings {
     }
 
     fn node_settings(&self) -> Result<&NodeSettings, NotDone> {
-        let no_file = || NotDone::Refused("this node runs without a configuration file, so it has no settings".into());
+        let no_file = || NotDone::refused(SettingsRefusal::NoFile);
         self.process.as_deref().ok_or_else(no_file)
     }
 }
@@ -132,7 +140,7 @@ impl Settings {
     ) -> Result<SettingsChangedView, SettingsError> {
         let all = versions::all(&self.node.records);
         let (Some(earlier), Some(newest)) = (all.iter().find(|one| one.number == number), all.last()) else {
-            return Err(NotDone::Refused(format!("there is no version {number} of the settings")).into());
+            return Err(NotDone::refused(SettingsRefusal::NoSuchVersion { number }).into());
         };
         let section = |name: &str| (name.to_owned(), earlier.sections.get(name).cloned().unwrap_or_default());
         let sections = SECTIONS.into_iter().map(section).collect();

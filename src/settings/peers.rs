@@ -10,6 +10,7 @@ use tokio::time::{Instant, sleep};
 use tracing::warn;
 
 use super::Settings;
+use super::error::SettingsRefusal;
 use super::node_settings::NodeSettings;
 use super::view::{DifferenceView, NodeSettingsView};
 use crate::admin::NotDone;
@@ -57,7 +58,7 @@ impl Settings {
     /// Answers another node. A witness gets no keys.
     pub(crate) async fn exchange_settings(&self, from: &str, keys: KeyRing) -> Result<Report, NotDone> {
         if !self.node.pair.iter().flat_map(|pair| pair.other_data_nodes()).any(|name| name == from) {
-            return Err(NotDone::Refused(format!("{from} serves no users")));
+            return Err(NotDone::refused(SettingsRefusal::NotANode { name: from.to_owned() }));
         }
         let settings = self.node_settings()?;
         let missing = settings.folder.keys().without(&keys.ids());

@@ -112,7 +112,7 @@ fn audited(changed: SettingsChangedView) -> Response {
     responses((status = 200, body = SettingsView, description = "Without passwords and files."), Refused, Failed),
 )]
 async fn show(State(state): Shared) -> Result<Json<SettingsView>, SettingsError> {
-    Ok(Json(state.backend().feature::<Settings>()?.view().await?))
+    Ok(Json(Settings::running(&*state.backend())?.view().await?))
 }
 
 /// Every key that can be stored.
@@ -134,7 +134,7 @@ async fn schema() -> Json<Vec<Field>> {
     responses((status = 200, body = Vec<SettingsVersionView>, description = "Newest first."), Refused, Failed),
 )]
 async fn versions(State(state): Shared) -> Result<Json<Vec<SettingsVersionView>>, SettingsError> {
-    Ok(Json(state.backend().feature::<Settings>()?.versions()))
+    Ok(Json(Settings::running(&*state.backend())?.versions()))
 }
 
 /// Check a change without storing it.
@@ -148,7 +148,7 @@ async fn versions(State(state): Shared) -> Result<Json<Vec<SettingsVersionView>>
     ),
 )]
 async fn check(State(state): Shared, JsonBody(change): JsonBody<SettingsChange>) -> Result<Response, SettingsError> {
-    Ok(Json(state.backend().feature::<Settings>()?.check(change).await?).into_response())
+    Ok(Json(Settings::running(&*state.backend())?.check(change).await?).into_response())
 }
 
 /// Store a new version. The nodes then apply it, one at a time. After a 503, send the same request again.
@@ -161,7 +161,7 @@ async fn change(
     Extension(by): Extension<Identity>,
     JsonBody(change): JsonBody<SettingsChange>,
 ) -> Result<Response, SettingsError> {
-    Ok(audited(state.backend().feature::<Settings>()?.change(change, by.name).await?))
+    Ok(audited(Settings::running(&*state.backend())?.change(change, by.name).await?))
 }
 
 /// Store the content of an earlier version as a new one.
@@ -176,7 +176,7 @@ async fn restore(
     Extension(by): Extension<Identity>,
     JsonBody(SettingsRestore { force }): JsonBody<SettingsRestore>,
 ) -> Result<Response, SettingsError> {
-    Ok(audited(state.backend().feature::<Settings>()?.restore_version(number, force, by.name).await?))
+    Ok(audited(Settings::running(&*state.backend())?.restore_version(number, force, by.name).await?))
 }
 
 /// Log in to a phone system with settings that are not stored yet. No phone rings.
@@ -193,7 +193,7 @@ async fn test_link(
         return Ok(problem(StatusCode::BAD_REQUEST, NO_PHONE));
     }
     let phone = Some(test.phone.trim().to_owned()).filter(|phone| !phone.is_empty());
-    let result = state.backend().feature::<Settings>()?.try_link(test.change, test.link, phone).await?;
+    let result = Settings::running(&*state.backend())?.try_link(test.change, test.link, phone).await?;
     Ok((Extension(AuditDetail(result.address.clone())), Json(result)).into_response())
 }
 
@@ -207,5 +207,5 @@ async fn test_directory(
     State(state): Shared,
     JsonBody(change): JsonBody<SettingsChange>,
 ) -> Result<Json<DirectoryTestView>, SettingsError> {
-    Ok(Json(state.backend().feature::<Settings>()?.try_directory(change).await?))
+    Ok(Json(Settings::running(&*state.backend())?.try_directory(change).await?))
 }

@@ -60,7 +60,7 @@ impl Setup {
     /// A new certificate for a member. `name` must come from the authenticated link between the voters.
     pub fn certify(&self, name: &str, public_key: &str) -> Result<String, NotDone> {
         let member = self.pair()?.machines().into_iter().find(|machine| Cluster::voter_name(machine.number) == name);
-        let member = member.ok_or_else(|| refused(format!("{name} was removed from the pair")))?;
+        let member = member.ok_or_else(|| NotDone::refused(SetupRefusal::Removed { name: name.to_owned() }))?;
         if self.pair()?.date() == Date::Contradicted {
             return Err(failed("the other machines contradict this node's clock"));
         }
@@ -68,13 +68,11 @@ impl Setup {
     }
 
     fn pair(&self) -> Result<&ClusterNode, NotDone> {
-        self.pair.as_ref().ok_or_else(|| refused("this is a single node; `lyncpin init` sets up one that can grow"))
+        self.pair.as_ref().ok_or_else(|| NotDone::refused(SetupRefusal::SingleNode))
     }
 
     fn credentials(&self) -> Result<Credentials, NotDone> {
-        let by_files =
-            || refused("this node was set up by files, so further machines are too: see docs/install/by-files.md");
-        Credentials::from_config(&self.config).ok_or_else(by_files)
+        Credentials::from_config(&self.config).ok_or_else(|| NotDone::refused(SetupRefusal::ByFiles))
     }
 
     fn records(&self) -> Result<&Records, NotDone> {
@@ -88,13 +86,13 @@ impl Setup {
         let credentials = self.credentials()?;
         let level = pair.status().feature_level;
         if request.feature_level < level {
-            return Err(refused(JoinRefusal::TooOld(level)));
+            return Err(NotDone::refused(JoinRefusal::TooOld(level)));
         }
         let answering = pair.answering_numbers().await;
         let mut others = pair.machines();
-        let number = choose_number(role, request.address, &others, &answering).map_err(refused)?;
+        let number = choose_number(role, request.address, &others, &answering).map_err(NotDone::refused)?;
         if request.is_listening {
-            check_reachable(SocketAddr::new(request.address, VOTER_PORT)).await.map_err(refused)?;
+            check_reachable(SocketAddr::new(request.address, VOTER_PORT)).await.map_err(NotDone::refused)?;
         }
         others.retain(|machine| machine.number != number);
         let secrets = match role {
@@ -111,7 +109,7 @@ impl Setup {
             without_quorum: cluster.without_quorum.keyword().to_owned(),
             trusted_peers: admin.trusted_peers.iter().map(ToString::to_string).collect(),
         };
-        let certificate = credentials.certify_voter(number, &request.public_key).map_err(refused)?;
+        let certificate = credentials.certify_voter(number, &request.public_key).map_err(NotDone::refused)?;
         Ok(Admission { number, certificate, others, shared, secrets })
     }
 }
@@ -132,7 +130,7 @@ impl Setup {
 
     /// Uses up the request's token.
     pub async fn admit(&self, request: JoinRequest) -> Result<Admission, NotDone> {
-        let token: JoinToken = request.token.parse().map_err(refused)?;
+        let token: JoinToken = request.token.parse().map_err(NotDone::refused)?;
         let machine = Fingerprint::of([request.retry_secret.as_ref(), request.public_key.as_bytes()].concat());
         let redeem = |tokens: Option<&IssuedTokens>| {
             let mut tokens = tokens.cloned().unwrap_or_default();
@@ -140,24 +138,31 @@ impl Setup {
         };
         // On a copy first: a client without a valid token causes no work, and gets no facts about the pair.
         let stored = self.records()?.load::<IssuedTokens>(KEY).map_err(failed)?;
-        redeem(stored.as_ref().map(|stored| &stored.value)).map_err(refused)?;
+        redeem(stored.as_ref().map(|stored| &stored.value)).map_err(NotDone::refused)?;
         let admission = self.admission(token.role, &request).await?;
         match self.records()?.edit(KEY, redeem).await {
             Ok(()) => Ok(admission),
-            Err(EditError::Rejected(refusal)) => Err(refused(refusal)),
+            Err(EditError::Rejected(refusal)) => Err(NotDone::refused(refusal)),
             Err(error) => Err(failed(error)),
         }
     }
 
     pub fn balancer(&self) -> Result<BalancerView, NotDone> {
         let machines = self.pair()?.machines();
-        let balancer = Balancer::new(&self.config, &machines).map_err(refused)?;
+        let balancer = Balancer::new(&self.config, &machines).map_err(NotDone::refused)?;
         Ok(BalancerView { haproxy: balancer.haproxy(), address: balancer.address() })
     }
 }
 
-fn refused(reason: impl Display) -> NotDone {
-    NotDone::Refused(reason.to_string())
+/// Why this node admits or certifies no machine.
+#[derive(Debug, thiserror::Error)]
+enum SetupRefusal {
+    #[error("this is a single node; `lyncpin init` sets up one that can grow")]
+    SingleNode,
+    #[error("this node was set up by files, so further machines are too: see docs/install/by-files.md")]
+    ByFiles,
+    #[error("{name} was removed from the pair")]
+    Removed { name: String },
 }
 
 fn failed(reason: impl Display) -> NotDone {

@@ -74,7 +74,7 @@ async fn authority(State(state): State<Arc<JoinState>>, ConnectInfo(Caller(from)
     }
     match state.folder.read(PairFile::Authority) {
         Ok(pem) => pem.into_response(),
-        Err(error) => answer(Err(NotDone::Failed(error.to_string()))),
+        Err(error) => answer(Err(NotDone::failed(error))),
     }
 }
 

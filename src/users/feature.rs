@@ -96,7 +96,7 @@ impl Users {
     pub async fn accept_loss(&self) -> Result<(), NotDone> {
         let file = self.file.clone();
         // It waits for a read in progress.
-        spawn_blocking(move || file.accept_loss()).await.map_err(|error| NotDone::Failed(error.to_string()))?;
+        spawn_blocking(move || file.accept_loss()).await.map_err(NotDone::failed)?;
         self.contacts.accept_loss().await;
         Ok(())
     }
@@ -155,7 +155,7 @@ impl Users {
             file.expect(shared);
             read(&file)
         });
-        reading.await.map_err(|error| NotDone::Failed(error.to_string()))
+        reading.await.map_err(NotDone::failed)
     }
 
     async fn apply(&self, outcome: Reload) {

@@ -163,8 +163,8 @@ impl Users {
 
 fn not_done(error: UserRefused) -> NotDone {
     match error {
-        UserRefused::Store(_) | UserRefused::Unreadable(_) => NotDone::Failed(error.to_string()),
-        _ => NotDone::Refused(error.to_string()),
+        UserRefused::Store(_) | UserRefused::Unreadable(_) => NotDone::failed(error),
+        _ => NotDone::refused(error),
     }
 }
 

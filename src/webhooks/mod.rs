@@ -88,7 +88,8 @@ impl Webhooks {
     /// Sends a test event from this node. If the receiver accepts it, its queue is resumed.
     pub async fn test(&self, name: String) -> Result<Done, NotDone> {
         let found = self.settings.receivers.iter().enumerate().find(|(_, receiver)| receiver.name == name);
-        let (at, receiver) = found.ok_or_else(|| NotDone::Refused(format!("there is no receiver {name}")))?;
+        let (at, receiver) =
+            found.ok_or_else(|| NotDone::refused(WebhookRefusal::NoSuchReceiver { name: name.clone() }))?;
         let timestamp = utc(now_ms()).replace(' ', "T") + "Z";
         let payload = json!({ "type": "webhook.test", "timestamp": timestamp, "data": { "receiver": name } });
         let attempt = self.post(at, format!("test_{:x}", since_epoch().as_nanos()), payload).await;
@@ -101,4 +102,13 @@ impl Webhooks {
             Err(error) => Err(NotDone::Failed(format!("{passed}, but its queue was not resumed: {error}"))),
         }
     }
+}
+
+/// Why a receiver is not tested.
+#[derive(Debug, thiserror::Error)]
+enum WebhookRefusal {
+    #[error("only a running node sends webhooks")]
+    NotRunning,
+    #[error("there is no receiver {name}")]
+    NoSuchReceiver { name: String },
 }

@@ -5,15 +5,15 @@ use axum::extract::{Path, State};
 use axum::response::Response;
 use utoipa_axum::routes;
 
-use super::Webhooks;
 use super::view::ReceiverView;
-use crate::admin::Backend;
+use super::{WebhookRefusal, Webhooks};
 use crate::admin::http::response::answer;
 use crate::admin::routes::audit::Audit;
 use crate::admin::routes::responses::{Executed, Failed, Refused};
 use crate::admin::routes::state::{AdminState, Shared};
 use crate::admin::routes::table::RouteTable;
 use crate::admin::view::role::Role;
+use crate::admin::{Backend, NotDone};
 
 pub(crate) fn declare(table: &mut RouteTable<AdminState>) {
     table.add(routes!(receivers), Role::Viewer, Audit::None);
@@ -36,7 +36,8 @@ async fn receivers(State(state): Shared) -> Json<Vec<ReceiverView>> {
 )]
 async fn test_receiver(State(state): Shared, Path(name): Path<String>) -> Response {
     let backend = state.backend();
-    answer(async { backend.feature::<Webhooks>()?.test(name).await }.await)
+    let webhooks = backend.feature::<Webhooks>().map_err(|_| NotDone::refused(WebhookRefusal::NotRunning));
+    answer(async { webhooks?.test(name).await }.await)
 }
 
 /// Empty at a witness, and while a node starts.

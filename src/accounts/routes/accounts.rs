@@ -10,7 +10,7 @@ use utoipa_axum::routes;
 use crate::accounts::phone_holders::{Release, release_local};
 use crate::admin::PhoneError;
 use crate::admin::auth::password::hash_of;
-use crate::admin::backend::account_book::{Account, AccountBook, account_name};
+use crate::admin::backend::account_book::{Account, AccountBook, AccountRefusal, account_name};
 use crate::admin::backend::{Backend, NotDone};
 use crate::admin::http::json_body::{JsonBody, RequestBody};
 use crate::admin::http::response::answer;
@@ -89,14 +89,16 @@ pub(crate) fn phone_user(text: &str) -> Result<Option<String>, NotDone> {
     if text.trim().is_empty() {
         return Ok(None);
     }
-    let reason = || NotDone::Refused(format!("{text:?} is not a SIP address; write e.g. sip:alice@contoso.com"));
+    let reason = || NotDone::refused(AccountRefusal::BadAddress { text: text.to_owned() });
     let (user, host) = address_of_record(text).ok_or_else(reason)?;
     Ok(Some(format!("sip:{user}@{host}")))
 }
 
 fn check_user(account: &Account) -> Result<(), NotDone> {
-    let reason = "an account with the role user needs the SIP address of its user: \"user\": \"sip:alice@contoso.com\"";
-    if account.role == Role::User && account.user.is_none() { Err(NotDone::Refused(reason.to_owned())) } else { Ok(()) }
+    if account.role == Role::User && account.user.is_none() {
+        return Err(NotDone::refused(AccountRefusal::NoAddress));
+    }
+    Ok(())
 }
 
 /// A warning if the user list lacks this user. It is no fault: the user may be added later.

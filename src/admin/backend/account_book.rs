@@ -89,15 +89,33 @@ pub fn account_name(text: &str) -> Result<String, NotDone> {
     let name = text.trim().to_lowercase();
     let is_allowed = |c: char| c.is_alphanumeric() || ".-_@".contains(c);
     if name.is_empty() || name.len() > NAME_BYTES_MAX || !name.chars().all(is_allowed) {
-        return Err(refused(format!(
-            "an account's name has 1 to {NAME_BYTES_MAX} letters, digits or the characters . - _ @"
-        )));
+        return Err(NotDone::refused(AccountRefusal::BadName));
     }
     Ok(name)
 }
 
-fn refused(reason: impl Into<String>) -> NotDone {
-    NotDone::Refused(reason.into())
+/// Why an account is not added or changed.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum AccountRefusal {
+    #[error("an account's name has 1 to {NAME_BYTES_MAX} letters, digits or the characters . - _ @")]
+    BadName,
+    #[error("{text:?} is not a SIP address; write e.g. sip:alice@contoso.com")]
+    BadAddress { text: String },
+    #[error("an account with the role user needs the SIP address of its user: \"user\": \"sip:alice@contoso.com\"")]
+    NoAddress,
+    #[error("there is an account {name} already; change that one")]
+    Exists { name: String },
+    #[error("there is no account {name}")]
+    Unknown { name: String },
+    #[error("there are {ACCOUNTS_MAX} accounts already; remove an unused one")]
+    TooMany,
+    #[error(
+        "{name} is the last administrator; make another account administrator first, or configure a token \
+         ([admin] secret_file)"
+    )]
+    LastAdministrator { name: String },
+    #[error("the account has just been changed; sign in again")]
+    ChangedMeanwhile,
 }
 
 impl AccountBook {
@@ -117,10 +135,10 @@ impl AccountBook {
 
     pub fn add(&mut self, account: Account) -> Result<(), NotDone> {
         if self.account(&account.name).is_some() {
-            return Err(refused(format!("there is an account {} already; change that one", account.name)));
+            return Err(NotDone::refused(AccountRefusal::Exists { name: account.name }));
         }
         if self.accounts.len() >= ACCOUNTS_MAX {
-            return Err(refused(format!("there are {ACCOUNTS_MAX} accounts already; remove an unused one")));
+            return Err(NotDone::refused(AccountRefusal::TooMany));
         }
         self.accounts.push(account);
         self.accounts.sort_by(|one, other| one.name.cmp(&other.name));
@@ -181,10 +199,9 @@ impl AccountBook {
     fn check_not_last(&self, name: &str) -> Result<(), NotDone> {
         let mut administrators = self.accounts.iter().filter(|account| account.role == Role::Administrator);
         match (administrators.next(), administrators.next()) {
-            (Some(last), None) if last.name == name => Err(refused(format!(
-                "{name} is the last administrator; make another account administrator first, or configure a token \
-                 ([admin] secret_file)"
-            ))),
+            (Some(last), None) if last.name == name => {
+                Err(NotDone::refused(AccountRefusal::LastAdministrator { name: name.to_owned() }))
+            }
             _ => Ok(()),
         }
     }
@@ -276,11 +293,11 @@ impl AccountBook {
 }
 
 fn changed_meanwhile() -> NotDone {
-    refused("the account has just been changed; sign in again")
+    NotDone::refused(AccountRefusal::ChangedMeanwhile)
 }
 
 fn unknown(name: &str) -> NotDone {
-    refused(format!("there is no account {name}"))
+    NotDone::refused(AccountRefusal::Unknown { name: name.to_owned() })
 }
 
 #[cfg(test)]

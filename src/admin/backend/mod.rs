@@ -7,6 +7,7 @@ pub(crate) mod page_refusal;
 pub(crate) mod phone;
 pub(super) mod phone_error;
 pub(crate) mod phone_order;
+pub(super) mod refusal;
 pub(super) mod restore;
 
 use std::any::{Any, TypeId};
@@ -19,6 +20,7 @@ use utoipa::ToSchema;
 use self::account_store::AccountStore;
 use self::domain_check::DomainCheck;
 use self::phone::PhoneBackend;
+use self::refusal::Refusal;
 use self::restore::{BackupParts, restore_whole};
 use super::view::backup::RestoredView;
 use super::view::figures::Figures;
@@ -234,9 +236,7 @@ pub trait Backend: Send + Sync + 'static {
 
     /// The accounts that may sign in. Err: this node has none, or cannot read them yet.
     fn accounts(&self) -> Result<&dyn AccountStore, NotDone> {
-        Err(NotDone::Refused(
-            "this machine has no accounts; sign in at a node that serves users, or use the token".into(),
-        ))
+        Err(Refusal::NoAccounts.into())
     }
 
     /// Checks domain accounts. `None`: no group of the domain has a role here.
@@ -246,7 +246,7 @@ pub trait Backend: Send + Sync + 'static {
 
     /// Err: this node has no phone page, or none yet.
     fn phone(&self) -> Result<&dyn PhoneBackend, NotDone> {
-        Err(NotDone::Refused("the phone page is off; [phone_page] listen turns it on".into()))
+        Err(Refusal::PhonePageOff.into())
     }
 
     /// Changes applied to the records from now on. `None`: this node shows no sessions.
@@ -279,23 +279,23 @@ pub trait Backend: Send + Sync + 'static {
 
     /// Lets a node of the pair carry out a command. That node writes the audit lines.
     fn execute_at(&self, node: String, _: NodeCommand, _: Author) -> BoxFuture<'_, Result<Done, NotDone>> {
-        Box::pin(async move { Err(NotDone::Refused(format!("there is no node {node} that serves users"))) })
+        Box::pin(async move { Err(Refusal::NoSuchNode { node }.into()) })
     }
 
     /// Logs in to a phone system over a connection of its own, and tries a phone without a call.
     fn test_link(&self, link: String, _phone: Option<String>) -> BoxFuture<'_, Result<LinkTestView, NotDone>> {
-        Box::pin(async move { Err(NotDone::Refused(format!("this node has no link {link}"))) })
+        Box::pin(async move { Err(Refusal::NoSuchLink { link }.into()) })
     }
 
     /// Sends a mail to the recipients of alerts, and waits until the server has accepted it.
     fn test_mail(&self) -> BoxFuture<'_, Result<Done, NotDone>> {
-        Box::pin(async { Err(NotDone::Refused("only a running node sends mail".to_owned())) })
+        Box::pin(async { Err(Refusal::SendsNoMail.into()) })
     }
 
     /// The running feature of this type. Err: this machine serves no users, or not yet.
     #[doc(hidden)]
     fn find_feature(&self, _kind: TypeId) -> Result<Arc<dyn Any + Send + Sync>, NotDone> {
-        Err(NotDone::Refused("this machine serves no users; send the request to a node".into()))
+        Err(Refusal::ServesNoUsers.into())
     }
 
     /// Named counters: group, name, value.
@@ -317,7 +317,7 @@ pub trait Backend: Send + Sync + 'static {
 
     /// Traces the messages of one user until the result is dropped. Reads every record, like `sessions`.
     fn trace(&self, request: TraceRequest) -> Result<Tracing, NotDone> {
-        Err(NotDone::Refused(format!("this node serves no users; ask a data node about {}", request.who)))
+        Err(Refusal::TracesNoUser { who: request.who }.into())
     }
 
     fn execute(&self, command: AdminCommand) -> BoxFuture<'_, Result<Done, NotDone>>;

@@ -6,6 +6,7 @@ use axum::body::Bytes;
 use futures_util::TryStreamExt;
 use futures_util::stream::BoxStream;
 
+use super::refusal::Refusal;
 use super::{AdminCommand, Backend, NotDone};
 use crate::admin::view::backup::RestoredView;
 
@@ -21,9 +22,9 @@ pub(super) async fn restore_whole(
     mut parts: BackupParts,
 ) -> Result<RestoredView, NotDone> {
     let mut bytes = Vec::new();
-    while let Some(part) = parts.try_next().await.map_err(|error| NotDone::Refused(error.to_string()))? {
+    while let Some(part) = parts.try_next().await.map_err(NotDone::refused)? {
         if bytes.len() + part.len() > WHOLE_BYTES_MAX {
-            return Err(NotDone::Refused("send a backup to a node that has started and serves users".to_owned()));
+            return Err(Refusal::TakesNoBackup.into());
         }
         bytes.extend(part);
     }

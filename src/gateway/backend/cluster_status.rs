@@ -11,8 +11,8 @@ use super::NodeBackend;
 use super::store_troubles::store_troubles;
 use crate::actor::node::last_takeover::Takeover;
 use crate::admin::{
-    AdminCommand, Backend, ClusterView, Done, DrainedView, NodeView, NotDone, Readiness, RefusalView, Revert, SeenNode,
-    ServiceView, TakeoverView, TroubleView, missing_links,
+    AdminCommand, Backend, ClusterView, Done, DrainedView, NodeView, NotDone, Readiness, Refusal, RefusalView, Revert,
+    SeenNode, ServiceView, TakeoverView, TroubleView, missing_links,
 };
 use crate::alert_name::AlertName;
 use crate::id::Moment;
@@ -214,6 +214,8 @@ pub(super) enum NoSuccessorError {
     /// With one reason for each other node.
     #[error("no other node can take the users: {}", reasons.join("; "))]
     NotReady { reasons: Vec<String> },
+    #[error("no other node can take all users: {reason}")]
+    NotForAll { reason: String },
 }
 
 /// The node that can take this one's users.
@@ -254,44 +256,40 @@ pub(super) fn may_have_successor_soon(cluster: &ClusterView, local_name: &str, i
 }
 
 pub(super) async fn backup(pair: &ClusterNode) -> Result<Vec<u8>, NotDone> {
-    pair.backup().await.map_err(|error| NotDone::Failed(error.to_string()))
+    pair.backup().await.map_err(NotDone::failed)
 }
 
 pub(super) async fn execute(pair: &ClusterNode, local_view: NodeView, command: AdminCommand) -> Result<Done, NotDone> {
-    let failed = |error: std::io::Error| NotDone::Failed(error.to_string());
     match command {
         AdminCommand::AddVoter { id, address, is_witness } => {
-            pair.add_voter(id, &address, is_witness).await.map_err(failed)?;
+            pair.add_voter(id, &address, is_witness).await.map_err(NotDone::failed)?;
             Ok(Done::new(format!("voter {id} has caught up and votes")))
         }
         AdminCommand::RemoveVoter { id } => {
-            pair.remove_voter(id).await.map_err(|error| NotDone::Refused(error.to_string()))?;
+            pair.remove_voter(id).await.map_err(NotDone::refused)?;
             Ok(Done::new(format!("voter {id} is removed permanently")))
         }
         AdminCommand::RaiseFeatureLevel => {
             let cluster = cluster_view(pair, local_view).await;
-            let silent: Vec<&str> =
-                cluster.nodes.iter().filter(|node| node.says.is_none()).map(|node| node.name.as_str()).collect();
+            let silent: Vec<String> =
+                cluster.nodes.iter().filter(|node| node.says.is_none()).map(|node| node.name.clone()).collect();
             if !silent.is_empty() {
-                let error = format!("{} does not answer, and may be of an older version", silent.join(", "));
-                return Err(NotDone::Refused(error));
+                return Err(Refusal::SilentVoters { names: silent }.into());
             }
             let common = cluster.nodes.iter().filter_map(|node| Some(node.says.as_ref()?.feature_level_max)).min();
             let common = common.unwrap_or_default();
             if pair.allows(common) {
                 return Ok(Done::new(format!("the cluster is at feature level {} already", cluster.feature_level)));
             }
-            let level = pair.raise(common).await.map_err(failed)?;
+            let level = pair.raise(common).await.map_err(NotDone::failed)?;
             Ok(Done::new(format!("the cluster is at feature level {level}")))
         }
-        AdminCommand::Restore { .. } => {
-            Err(NotDone::Refused("a witness owns no records; send the backup to a node".to_owned()))
-        }
+        AdminCommand::Restore { .. } => Err(Refusal::WitnessOwnsNoRecords.into()),
         AdminCommand::Drain | AdminCommand::Undrain | AdminCommand::Switchover | AdminCommand::Reload => {
-            Err(NotDone::Refused("a witness serves no users".to_owned()))
+            Err(Refusal::WitnessServesNoUsers.into())
         }
         AdminCommand::SaveUser { .. } | AdminCommand::RemoveUser { .. } | AdminCommand::ImportUsers { .. } => {
-            Err(NotDone::Refused("a witness has no list of users; send the request to a node".to_owned()))
+            Err(Refusal::WitnessHasNoUserList.into())
         }
     }
 }

@@ -9,13 +9,15 @@ use parking_lot::Mutex;
 use tracing::warn;
 
 use super::NodeBackend;
-use super::cluster_status::{cluster_view, may_have_successor_soon, ms, node_view, successor, successor_for_calls};
+use super::cluster_status::{
+    NoSuccessorError, cluster_view, may_have_successor_soon, ms, node_view, successor, successor_for_calls,
+};
 use crate::actor::failover::handover;
 use crate::actor::failover::switchover::{self, HandedOver};
 use crate::actor::node::Node;
 use crate::actor::tasks::has_panicked;
 use crate::admin::{
-    AdminCommand, Backend, ClusterView, Done, DrainEndedView, DrainedView, NotDone, SeenNode, ServiceView,
+    AdminCommand, Backend, ClusterView, Done, DrainEndedView, DrainedView, NotDone, Refusal, SeenNode, ServiceView,
 };
 use crate::plural::counted;
 use crate::store::cluster_node::ClusterNode;
@@ -36,6 +38,17 @@ const POLL_INTERVAL: Duration = Duration::from_millis(250);
 const TRANSIENT_MAX: Duration = Duration::from_secs(1);
 /// A node that does not answer this one may still serve, as long as the cluster has not fenced it.
 const SILENT_MAX: Duration = Duration::from_secs(5);
+
+/// Why a drain or switchover has left users at this node.
+#[derive(Debug, thiserror::Error)]
+enum Unfinished {
+    #[error("{reason}; the calls of the trunk have moved to {successor}")]
+    OnlyCallsMoved { reason: NoSuccessorError, successor: String },
+    #[error("{reason}; the trunk still has {} here, too", counted(*stayed, "call"))]
+    CallsStayed { reason: NoSuccessorError, stayed: usize },
+    #[error("the drain was cancelled after {} had moved; the others stay", counted(*moved, "session"))]
+    Cancelled { moved: usize },
+}
 
 /// The state of a drain or switchover.
 #[derive(Default)]
@@ -87,7 +100,7 @@ impl NodeBackend {
         let is_wanted = || self.drain_state.undrains.load(Ordering::Relaxed) == undrains;
         let _lock = self.drain_state.in_progress.lock().await;
         if self.drain_state.is_stopping() {
-            return Err(NotDone::Refused(format!("{} is being stopped", self.name)));
+            return Err(Refusal::IsStopping { node: self.name.clone() }.into());
         }
         match command {
             AdminCommand::Drain => {
@@ -123,25 +136,25 @@ impl NodeBackend {
     /// As [`Self::successor`]. If the users must stay, the trunk's calls move all the same: they need no CTI link.
     async fn successor_or_move_calls(&self, pair: &ClusterNode) -> Result<String, NotDone> {
         let (reason, trunk) = match (self.successor(pair).await, &self.features.trunk) {
-            (Err(NotDone::Refused(reason)), Some(trunk)) => (reason, trunk),
-            (found, _) => return found,
+            (Err(reason), Some(trunk)) => (reason, trunk),
+            (found, _) => return found.map_err(NotDone::refused),
         };
         let Some(successor) = successor_for_calls(&cluster_view(pair, self.node()).await, &self.name) else {
-            return Err(NotDone::Refused(reason));
+            return Err(NotDone::refused(reason));
         };
         if self.drain_state.is_stopping() {
             // New calls go to the other node, too.
             self.node.is_draining.store(true, Ordering::Relaxed);
         }
-        Err(NotDone::Refused(match trunk.hand_over(&successor).await {
-            0 => format!("{reason}; the calls of the trunk have moved to {successor}"),
-            stayed => format!("{reason}; the trunk still has {} here, too", counted(stayed, "call")),
+        Err(NotDone::refused(match trunk.hand_over(&successor).await {
+            0 => Unfinished::OnlyCallsMoved { reason, successor },
+            stayed => Unfinished::CallsStayed { reason, stayed },
         }))
     }
 
     /// Returns the node that can take this one's users. Waits if a node may be ready soon: without a switchover,
     /// the users of a stopped node have no service until its failure is detected.
-    async fn successor(&self, pair: &ClusterNode) -> Result<String, NotDone> {
+    async fn successor(&self, pair: &ClusterNode) -> Result<String, NoSuccessorError> {
         let started_at = Instant::now();
         let is_stopping = self.drain_state.is_stopping();
         loop {
@@ -150,7 +163,7 @@ impl NodeBackend {
                 Ok(successor) if is_stopping => return Ok(successor),
                 Ok(successor) => {
                     return match handover::needed_for(&self.node).await {
-                        Some(reason) => Err(NotDone::Refused(format!("no other node can take all users: {reason}"))),
+                        Some(reason) => Err(NoSuccessorError::NotForAll { reason }),
                         None => Ok(successor),
                     };
                 }
@@ -161,7 +174,7 @@ impl NodeBackend {
                 {
                     tokio::time::sleep(SUCCESSOR_POLL).await;
                 }
-                Err(error) => return Err(NotDone::Refused(error.to_string())),
+                Err(error) => return Err(error),
             }
         }
     }
@@ -202,12 +215,7 @@ impl NodeBackend {
 
     /// `is_wanted`: false if the drain was cancelled meanwhile.
     async fn drain(&self, is_wanted: impl Fn() -> bool) -> Result<Done, NotDone> {
-        let taken_back = |moved: usize| {
-            Err(NotDone::Refused(format!(
-                "the drain was cancelled after {} had moved; the others stay",
-                counted(moved, "session")
-            )))
-        };
+        let taken_back = |moved| Err(NotDone::refused(Unfinished::Cancelled { moved }));
         let node = &self.node;
         let name = &self.name;
         let Some(pair) = &node.pair else {

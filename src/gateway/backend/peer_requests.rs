@@ -7,7 +7,7 @@ use tracing::info;
 
 use super::NodeBackend;
 use crate::actor::peers::PeerReceiver;
-use crate::admin::{AdminCommand, Author, Backend, Done, NodeCommand, NotDone};
+use crate::admin::{AdminCommand, Author, Backend, Done, NodeCommand, NotDone, Refusal};
 use crate::feature::peers::{BEGIN, Envelope, PeerRequest, request_one};
 use crate::history::{Entry, Kind};
 use crate::logging::AUDIT;
@@ -74,7 +74,7 @@ pub(super) async fn execute_at(
     author: Author,
 ) -> Result<Done, NotDone> {
     if !pair.other_data_nodes().iter().any(|name| name == node) {
-        return Err(NotDone::Refused(format!("there is no node {node} that serves users")));
+        return Err(Refusal::NoSuchNode { node: node.to_string() }.into());
     }
     let done: Result<Result<Done, NotDone>, _> =
         request_one(pair, node, &PeerRequest::Execute { command, author }).await;

@@ -28,7 +28,7 @@ impl NodeBackend {
             let of_engines: Result<Vec<_>, _> = engines.iter().map(|engine| engine.reload()).collect();
             (of_engines, pair.map_or(Ok(()), |pair| pair.reload_certificates()))
         });
-        let (of_engines, between_voters) = reloading.await.map_err(|error| NotDone::Failed(error.to_string()))?;
+        let (of_engines, between_voters) = reloading.await.map_err(NotDone::failed)?;
         between_voters.map_err(|error| {
             NotDone::Failed(format!("the certificates between voters are rejected, the old ones stay in use: {error}"))
         })?;

@@ -5,21 +5,15 @@ use std::time::Duration;
 use super::session_summary::{SessionSummary, session_summaries};
 use crate::actor::node::Node;
 use crate::actor::record;
-use crate::admin::{NotDone, TraceRequest};
+use crate::admin::{NotDone, Refusal, TraceRequest};
 use crate::id::SessionId;
-use crate::machine::directory::Directory;
-use crate::machine::directory::address_of_record;
+use crate::machine::directory::{Directory, address_of_record};
 use crate::store::Loaded;
 use crate::trace::{Filter, Tracing, What};
 
 pub(super) fn follow(node: &Node, name: &str, request: &TraceRequest) -> Result<Tracing, NotDone> {
     let who = request.who.trim();
-    let whom = found(&node.rules.load().directory, who).ok_or_else(|| {
-        NotDone::Refused(format!(
-            "no user is known as {who}: expected a user's SIP address or its part before the @, a Line URI, a number or a device, \
-             as in the users file"
-        ))
-    })?;
+    let whom = found(&node.rules.load().directory, who).ok_or_else(|| Refusal::UnknownUser { who: who.to_owned() })?;
     let mut served_by = Vec::new();
     for Loaded { key, value: SessionSummary { appearance, .. }, owner, .. } in session_summaries(&node.records) {
         if whom.has(&appearance.sip, &appearance.device) {
@@ -39,7 +33,7 @@ pub(super) fn follow(node: &Node, name: &str, request: &TraceRequest) -> Result<
         ends_in_s: request.for_s,
     };
     let tracing = node.tap.begin(whom, begun, request.shows_numbers, Duration::from_secs(request.for_s));
-    tracing.map_err(|error| NotDone::Failed(error.to_string()))
+    tracing.map_err(NotDone::failed)
 }
 
 /// A full SIP address is traced even if it is not in the user list: the trace then shows why the user is refused.

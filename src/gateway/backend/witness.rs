@@ -63,7 +63,7 @@ impl WitnessBackend {
     async fn reload(&self) -> Result<Done, NotDone> {
         let pair = self.pair.clone();
         let reloading = tokio::task::spawn_blocking(move || pair.reload_certificates());
-        let reloaded = reloading.await.map_err(|error| NotDone::Failed(error.to_string()))?;
+        let reloaded = reloading.await.map_err(NotDone::failed)?;
         reloaded.map_err(|error| {
             NotDone::Failed(format!("the certificates between voters are rejected, the old ones stay in use: {error}"))
         })?;

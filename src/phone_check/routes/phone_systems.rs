@@ -32,7 +32,7 @@ pub(super) fn declare(table: &mut RouteTable<AdminState>) {
     responses((status = 200, body = Vec<PhoneSystemView>, description = "The default one first."), Refused),
 )]
 async fn list(State(state): Shared) -> Response {
-    match state.backend().feature::<PhoneCheck>() {
+    match PhoneCheck::running(&*state.backend()) {
         Ok(systems) => Json(systems.list()).into_response(),
         Err(error) => answer(Err(error)),
     }
@@ -45,7 +45,7 @@ async fn list(State(state): Shared) -> Response {
     responses((status = 200, body = Vec<ExtensionView>, description = "Sorted by number."), Refused, Failed),
 )]
 async fn extensions(State(state): Shared, Path(link): Path<String>) -> Response {
-    let listing = async { state.backend().feature::<PhoneCheck>()?.extensions(link).await };
+    let listing = async { PhoneCheck::running(&*state.backend())?.extensions(link).await };
     match listing.await {
         Ok(extensions) => Json(extensions).into_response(),
         Err(error) => answer(Err(error)),
@@ -80,6 +80,6 @@ async fn call(State(state): Shared, Path(link): Path<String>, JsonBody(call): Js
         return problem(StatusCode::BAD_REQUEST, "expected the name of a phone, as the phone system writes it");
     }
     let detail = AuditDetail(format!("from {} to {}", masked(&phone), masked(&call.number)));
-    let calling = async { state.backend().feature::<PhoneCheck>()?.call(link, phone, call.number).await };
+    let calling = async { PhoneCheck::running(&*state.backend())?.call(link, phone, call.number).await };
     (Extension(detail), answer(calling.await)).into_response()
 }

@@ -1,0 +1,66 @@
+//! Why a machine refuses a command. A feature has an enum of its own for its reasons.
+
+use std::error::Error;
+
+use super::NotDone;
+
+/// The reasons that belong to no feature.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum Refusal {
+    #[error("this machine serves no users; send the request to a node")]
+    ServesNoUsers,
+    #[error("nothing was changed: this node serves alone; wait for a quorum")]
+    ServesAlone,
+    #[error("{node} is being stopped")]
+    IsStopping { node: String },
+    #[error("this needs a pair, and this node is alone: it has no [[cluster.voter]]")]
+    NoPair,
+    #[error("this machine has no accounts; sign in at a node that serves users, or use the token")]
+    NoAccounts,
+    #[error("there is no node {node} that serves users")]
+    NoSuchNode { node: String },
+    #[error("this node has no link {link}")]
+    NoSuchLink { link: String },
+    #[error("this feature is off")]
+    FeatureOff,
+    #[error("the phone page is off; [phone_page] listen turns it on")]
+    PhonePageOff,
+    #[error("no mail server is configured; set [mail] server")]
+    MailOff,
+    #[error("only a running node sends mail")]
+    SendsNoMail,
+    #[error("send a backup to a node that has started and serves users")]
+    TakesNoBackup,
+    #[error("this node serves no users; ask a data node about {who}")]
+    TracesNoUser { who: String },
+    #[error(
+        "no user is known as {who}: expected a user's SIP address or its part before the @, a Line URI, a number or a \
+         device, as in the users file"
+    )]
+    UnknownUser { who: String },
+    #[error("{} does not answer, and may be of an older version", names.join(", "))]
+    SilentVoters { names: Vec<String> },
+    #[error("a witness owns no records; send the backup to a node")]
+    WitnessOwnsNoRecords,
+    #[error("a witness serves no users")]
+    WitnessServesNoUsers,
+    #[error("a witness has no list of users; send the request to a node")]
+    WitnessHasNoUserList,
+}
+
+/// The text of a [`NotDone`] is only shown. It is the released form, in which a reason reaches a client or another node.
+impl NotDone {
+    pub(crate) fn refused(reason: impl Error) -> Self {
+        Self::Refused(reason.to_string())
+    }
+
+    pub(crate) fn failed(error: impl Error) -> Self {
+        Self::Failed(error.to_string())
+    }
+}
+
+impl From<Refusal> for NotDone {
+    fn from(reason: Refusal) -> Self {
+        Self::refused(reason)
+    }
+}
