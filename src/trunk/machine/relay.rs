@@ -17,6 +17,9 @@ use crate::sip::Message;
 impl Step<'_> {
     /// A new request of a dialog.
     pub fn in_dialog(&mut self, no: u32, flow: FlowId, message: &Message) {
+        if message.method() == Some("INVITE") {
+            self.assume_lost_acks(no);
+        }
         let Some(leg) = self.leg(no) else { return };
         let served = Served::new((&leg.peer, leg.side), flow, message);
         let has_ended = leg.state == State::Ending;
@@ -326,12 +329,30 @@ impl Step<'_> {
     /// An ACK: to a refusal it is the end of the transaction, to a 2xx it is passed on (RFC 3261 §13.2.2.4).
     pub fn confirmed(&mut self, ack: &Message) {
         let Some(at) = self.call.pending.iter().position(|pending| pending.is_confirmed_by(ack)) else { return };
+        self.take_as_received(at, Some(ack));
+    }
+
+    /// A peer sends a re-INVITE only after it has received our last final response (RFC 3261 §14.1). So the ACK is late,
+    /// or lost with its connection, and the call continues without it (RFC 5407 §3.1.4). An ACK that must carry an
+    /// answer is still needed.
+    fn assume_lost_acks(&mut self, no: u32) {
+        let needs_answer = self.leg(no).is_some_and(|leg| leg.offer != Offer::None);
+        let is_received = |pending: &Pending| {
+            pending.leg == Some(no) && pending.is_final() && !(needs_answer && pending.is_success())
+        };
+        while let Some(at) = self.call.pending.iter().position(is_received) {
+            self.take_as_received(at, None);
+        }
+    }
+
+    /// The peer has received this pending final response.
+    fn take_as_received(&mut self, at: usize, ack: Option<&Message>) {
         let pending = self.call.pending.remove(at);
         if !pending.is_success() {
             return;
         }
         if let Some((no, cseq)) = pending.source {
-            self.acknowledge(no, cseq, Some(ack));
+            self.acknowledge(no, cseq, ack);
         }
         let Some(leg) = pending.leg.and_then(|no| self.leg(no)) else { return };
         leg.offer = Offer::None;
