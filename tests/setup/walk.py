@@ -1,4 +1,4 @@
-"""Follows docs/install/pair.md, then changes the dial plan, and stops and kills nodes during a call. .ci/setup.sh runs it."""
+"""Follows docs/install/pair.md, then changes the dial plan, and stops, freezes and kills nodes during a call. .ci/setup.sh runs it."""
 
 import errno
 import re
@@ -117,10 +117,13 @@ class Walk:
 
     def restart_and_stop_the_holder(self) -> None:
         """A request to port 443 must not start a node that was stopped."""
-        for command in ("restart", "kill --signal KILL", "stop"):
+        for command in ("restart", "kill --signal KILL", "kill --signal STOP", "stop"):
             number = self.holder()
             self.company.operate(f"n{number}", f"systemctl {command} lyncpin")
             self.admin.sees("#verdict", f"is at node{3 - int(number)}")
+            self.bert.sees("#calls", "Hold")
+            if "STOP" in command:
+                self.company.operate(f"n{number}", "systemctl kill --signal CONT lyncpin")
         with socket.socket() as browser:
             assert browser.connect_ex((f"{NETWORK}.3{number}", 443)) == errno.ECONNREFUSED
         self.company.operate(f"n{number}", "systemctl start lyncpin")

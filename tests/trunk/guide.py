@@ -10,6 +10,9 @@ GUIDE = Path(os.environ.get("LYNCPIN_TRUNK_GUIDE", Path(__file__).parents[2] / "
 GATEWAY = "gw.contoso.com"
 NODES = {1: "192.0.2.31", 2: "192.0.2.32"}
 VOTERS = NODES | {3: "192.0.2.33"}
+PAIR_ADDRESS = "192.0.2.20"
+# In place of a node's number: the node that has the pair's address.
+HOLDER = 0
 LYNC, LYNC_NAME = "192.0.2.12", "med01.contoso.com"
 PHONE_SYSTEM = "192.0.2.21"
 TLS_PORT = 5067

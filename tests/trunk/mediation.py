@@ -9,7 +9,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from urllib.parse import quote
 
-from guide import GATEWAY, LYNC, LYNC_NAME, NODES, TLS_PORT, whole
+from guide import GATEWAY, HOLDER, LYNC, LYNC_NAME, NODES, PAIR_ADDRESS, TLS_PORT, whole
 from network import NameServer
 from phones import Headers, Message, branch_of, number_of, target_of, token
 from waiting import PATIENCE, Failed, until
@@ -18,6 +18,7 @@ ALLOW = "INVITE, ACK, CANCEL, BYE, OPTIONS, UPDATE, REFER, NOTIFY"
 # RFC 3261 §13.3.1.4: without an ACK for this long, the call is ended.
 ACK_TIMEOUT = 32.0
 CONNECT_TIMEOUT = 20.0
+ADDRESSES = NODES | {HOLDER: PAIR_ADDRESS}
 
 
 def tag_of(address: str) -> str:
@@ -190,7 +191,7 @@ class MediationServer:
         # The numbers of users who answer 486.
         self.busy: set[str] = set()
         self.flows: dict[int, Flow] = {}
-        self.connecting = {node: asyncio.Lock() for node in NODES}
+        self.connecting = {node: asyncio.Lock() for node in ADDRESSES}
         self.transactions: dict[str, asyncio.Queue[Message]] = {}
         # By the branch of their INVITE, whose response may be repeated.
         self.acks: dict[str, Message] = {}
@@ -214,18 +215,18 @@ class MediationServer:
         await asyncio.start_server(accepted, LYNC, TLS_PORT, ssl=self.server)
 
     def serve(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> Flow:
-        [node] = [node for node, address in NODES.items() if address == writer.get_extra_info("peername")[0]]
+        [node] = [node for node, address in ADDRESSES.items() if address == writer.get_extra_info("peername")[0]]
         flow = Flow(node, writer, self.log)
         self.start_task(self.read(reader, flow))
         return flow
 
     async def flow_to(self, uri: str, preferred: int) -> Flow:
         host = re.split("[:;]", uri.removeprefix("sip:").rpartition("@")[2])[0]
-        nodes = [node for node, address in NODES.items() if address in self.names.names.get(host, [host])]
+        nodes = [node for node, address in ADDRESSES.items() if address in self.names.names.get(host, [host])]
         for node in sorted(nodes, key=lambda node: node != preferred):
             async with self.connecting[node]:
                 if node not in self.flows or self.flows[node].writer.is_closing():
-                    opening = asyncio.open_connection(NODES[node], TLS_PORT, ssl=self.client, server_hostname=host, local_addr=(LYNC, 0))
+                    opening = asyncio.open_connection(ADDRESSES[node], TLS_PORT, ssl=self.client, server_hostname=host, local_addr=(LYNC, 0))
                     try:
                         self.flows[node] = self.serve(*await asyncio.wait_for(opening, CONNECT_TIMEOUT))
                     except OSError as why:
@@ -233,6 +234,17 @@ class MediationServer:
                         continue
                 return self.flows[node]
         raise Failed(f"Lync cannot reach {host}")
+
+    async def until_reset(self, node: int) -> None:
+        """Sends keep-alives (RFC 5626 §3.5.1) until the present connection with this node proves to be dead."""
+        writer = self.flows[node].writer
+
+        def is_reset() -> bool:
+            if not writer.is_closing():
+                writer.write(b"\r\n\r\n")
+            return writer.is_closing()
+
+        await until("Lync's connection is reset", is_reset)
 
     def dial(self, user: int, number: str, node: int, name: str = GATEWAY, more: Headers | None = None) -> Call:
         local, target = f"<sip:{whole(user)}@{LYNC_NAME};user=phone>;tag={token()}", f"sip:{number}@{name};user=phone"

@@ -10,7 +10,7 @@ import subprocess
 from pathlib import Path
 from typing import Any
 
-from guide import GATEWAY, LYNC, LYNC_NAME, NODES, PHONE_SYSTEM, VOTERS
+from guide import GATEWAY, LYNC, LYNC_NAME, NODES, PAIR_ADDRESS, PHONE_SYSTEM, VOTERS
 
 
 def run(command: str) -> None:
@@ -45,6 +45,15 @@ def build(folder: Path) -> None:
 def unplug(voter: int) -> None:
     """No packet of the machine arrives any more, so its connections are never closed."""
     run(f"ip link set cable{voter} nomaster")
+
+
+def plug_in(voter: int) -> None:
+    run(f"ip link set cable{voter} master switch")
+
+
+def has_pair_address(node: int) -> bool:
+    listing = subprocess.run(["ip", "-n", f"voter{node}", "address", "show", "eth0"], check=True, capture_output=True, text=True)
+    return f" {PAIR_ADDRESS}/" in listing.stdout
 
 
 def cut_off(voter: int) -> None:

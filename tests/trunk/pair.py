@@ -10,7 +10,7 @@ from typing import Any
 
 import guide
 import network
-from guide import GATEWAY, LYNC_NAME, NODES, VOTERS
+from guide import GATEWAY, LYNC_NAME, NODES, PAIR_ADDRESS, VOTERS
 from waiting import PATIENCE, require, until_reported
 
 WITNESS = 3
@@ -24,6 +24,7 @@ class Settings:
     """What a site has beside the guide's tables."""
 
     has_name_for_each_node: bool = False
+    has_pair_address: bool = False
     # More keys of these tables.
     node: str = ""
     trunk: str = ""
@@ -62,6 +63,9 @@ class Pair:
             name = network.own_name(voter)
             cert, key = self.certificate(name)
             tables = tables.replace(GATEWAY, name).replace("gw.pem", cert.name).replace("gw.key", key.name)
+        if settings.has_pair_address:
+            text = text.replace("[node]\n", f'[node]\naddress_socket = "keeper{voter}/socket"\n')
+            tables += f'[pair_address]\nip = "{PAIR_ADDRESS}"\ntest_name = false\n'
         return text + tables + settings.links.get(voter, "")
 
     async def start(self, settings: Settings) -> None:
@@ -70,16 +74,21 @@ class Pair:
             file.write_text(self.configuration(voter, settings))
             is_good, report = await self.command(voter, "check-config", str(file))
             require(is_good and "warning" not in report, f"check-config finds nothing: {report}")
+        for node in NODES if settings.has_pair_address else []:
+            await self.spawn(node, "keep-address", "--dir", f"{self.folder}/keeper{node}")
         for voter in VOTERS:
             await self.start_voter(voter)
         for node in NODES:
             await self.until_ready(node)
 
     async def start_voter(self, voter: int) -> None:
-        command = [str(self.program), "witness" if voter == WITNESS else "serve", "--config", f"{self.folder}/voter{voter}.toml"]
+        command = "witness" if voter == WITNESS else "serve"
+        self.processes[voter] = await self.spawn(voter, command, "--config", f"{self.folder}/voter{voter}.toml")
+
+    async def spawn(self, voter: int, *arguments: str) -> asyncio.subprocess.Process:
         with (self.folder / f"voter{voter}.log").open("a") as log:
-            self.processes[voter] = await asyncio.create_subprocess_exec(
-                *network.on_machine(voter), *command, stdin=subprocess.DEVNULL, stdout=log, stderr=log
+            return await asyncio.create_subprocess_exec(
+                *network.on_machine(voter), self.program, *arguments, stdin=subprocess.DEVNULL, stdout=log, stderr=log
             )
 
     async def command(self, voter: int, *arguments: str) -> tuple[bool, str]:

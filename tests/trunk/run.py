@@ -17,7 +17,9 @@ import scripted
 from customer import PREPARED, Site
 from waiting import within
 
-CASES = cases.CASES | interruptions.CASES | scripted.CASES
+import pair_address
+
+CASES = pair_address.CASES | cases.CASES | interruptions.CASES | scripted.CASES
 # A site needs the processor mostly while it starts. With more sites at a time, a busy machine would fence their nodes.
 STARTING_MAX, RUNNING_MAX = 2, 7
 starting, running = asyncio.Semaphore(STARTING_MAX), asyncio.Semaphore(RUNNING_MAX)

@@ -1,0 +1,71 @@
+"""Asterisk and Lync reach the trunk only at the pair's own address, which the real keepalived moves."""
+
+import asyncio
+from collections.abc import Callable, Coroutine
+from typing import Any
+
+import network
+from cases import (
+    LATER,
+    held_then_ended_by_lync,
+    new_calls_arrive,
+    no_call_is_left,
+    start_with_asterisk,
+)
+from customer import Site
+from guide import GATEWAY, HOLDER, NODES, PAIR_ADDRESS
+from pair import Pair, Settings
+from waiting import require, until
+
+
+def at_pair_address(trunk: str) -> str:
+    """One contact in place of the guide's two. The nodes still connect from their own addresses."""
+    trunk = "\n\n".join(section for section in trunk.split("\n\n") if not section.startswith("[node1]"))
+    trunk = trunk.replace(f"sip:{NODES[2]}", f"sip:{PAIR_ADDRESS}")
+    return trunk.replace("aors = node1,node2", "aors = node2").replace("match = ", f"match = {PAIR_ADDRESS},")
+
+
+def holders() -> list[int]:
+    return [node for node in NODES if network.has_pair_address(node)]
+
+
+def stop(pair: Pair, node: int) -> None:
+    pair.processes[node].terminate()
+
+
+async def calls_survive(site: Site, fail: Callable[[Pair, int], None]) -> None:
+    await until("one node has the address", lambda: len(holders()) == 1)
+    [lost] = holders()
+    other = 3 - lost
+    calls = [await site.phone_calls(), await site.phone_calls(), await site.lync_calls(HOLDER), await site.lync_calls(HOLDER)]
+    await asyncio.gather(*(call.settled() for call in calls))
+    fail(site.pair, lost)
+    await until("the other node takes the address", lambda: other in holders())
+    await site.pair.until_calls(other, range(len(calls), len(calls) + 1))
+    await site.lync.until_reset(HOLDER)
+    await asyncio.sleep(LATER)
+    for call in calls:
+        require(call.is_up(), f"the call continues, once on each side: {call}")
+    for ended_by_lync, ended_by_phone in (calls[:2], calls[2:]):
+        await held_then_ended_by_lync(ended_by_lync)
+        await ended_by_phone.phone_hangs_up()
+    await new_calls_arrive(site, HOLDER)
+    await no_call_is_left(site, other)
+
+    if site.pair.processes[lost].returncode is None:
+        site.pair.kill(lost)
+    await site.pair.processes[lost].wait()
+    network.plug_in(lost)
+    await site.pair.start_voter(lost)
+    await site.pair.until_service(lost, "is_ready", True)
+
+
+async def pair_address(site: Site) -> None:
+    site.names.names[GATEWAY] = [PAIR_ADDRESS]
+    await start_with_asterisk(site, Settings(has_pair_address=True), at_pair_address)
+    for name, fail in {"unplugged": Pair.unplug, "killed": Pair.kill, "frozen": Pair.freeze, "stopped": stop}.items():
+        if not site.has_failed:
+            await site.checks(**{f"calls_continue_if_its_node_is_{name}": calls_survive(site, fail)})
+
+
+CASES: dict[str, Callable[[Site], Coroutine[Any, Any, None]]] = {"pair_address": pair_address}
