@@ -96,7 +96,7 @@ fn goal_ms(history: &History, before: &[FaultSeen], kind: Kind) -> Option<u64> {
         Kind::Kill | Kind::Isolate if has_address => Some(1_000),
         Kind::Pause if has_address => Some(2_000),
         // Clients connect again.
-        Kind::PlannedRestart if has_address => Some(300),
+        Kind::PlannedRestart | Kind::Upgrade if has_address => Some(300),
         Kind::Kill | Kind::UpgradeCut if is_silent => Kind::PowerCutOne.goal_ms(),
         Kind::Pause if is_example => Some(EXAMPLE_CHECKS_MS),
         _ => kind.goal_ms(),

@@ -74,6 +74,7 @@ impl Conductor {
             has_branch: scenario.has_branch(),
             has_presence: scenario.has_presence(),
             has_trunk: scenario.has_trunk(),
+            has_one_trunk_address: scenario.has_one_trunk_address(),
             has_default_heartbeat: scenario.tests_handover(),
             has_names: scenario.has_names(),
             has_page: scenario.has_page(),
@@ -264,7 +265,7 @@ impl Conductor {
         self.site.restart_the_ended()?;
         self.watch.look(&self.site);
         if let Some(lab) = &self.site.trunk {
-            lab.follow_health(&self.site.doctor.health(), self.site.addresses.has_address);
+            lab.follow_health(&self.site.doctor.health());
         }
         if now_us - self.account_us >= ACCOUNT_EVERY_US {
             self.account_us = now_us;

@@ -15,12 +15,16 @@ use tokio::net::TcpListener;
 use super::LiveError;
 use super::branch_office::{BranchOffice, Exchange, WithoutEvents};
 use super::config::{BRANCH_PHONES, FIRST};
+use super::network;
 use super::recorder::{Recorder, Wire, device_of};
 use crate::history::Difference;
 
 const USERS_PER_FRONT_END: usize = 3;
 /// A node limits the connections from one address.
 const FRONT_ENDS_MAX: usize = 200;
+/// As in a real pool, many users share a connection. Without a balancer, a front end notices a pulled cable only when it
+/// sends the next request of any of them.
+const FRONT_ENDS_AT_PAIR_ADDRESS: usize = 2;
 /// Longer than a node needs to settle an unacknowledged service, shorter than Timer F.
 const ANSWER_WITHIN: Duration = Duration::from_secs(15);
 const SIGN_INS_AT_ONCE: usize = 25;
@@ -65,7 +69,11 @@ impl Population {
         recorder: &Arc<Recorder>,
         history: Arc<dyn client::History>,
     ) -> Result<Vec<RccUser>, LiveError> {
-        let count = extensions.len().div_ceil(USERS_PER_FRONT_END).clamp(1, FRONT_ENDS_MAX);
+        let count = if balancer.ip() == network::PAIR {
+            FRONT_ENDS_AT_PAIR_ADDRESS
+        } else {
+            extensions.len().div_ceil(USERS_PER_FRONT_END).clamp(1, FRONT_ENDS_MAX)
+        };
         let mut listeners = Vec::new();
         for _ in 0..count {
             listeners.push(TcpListener::bind(SocketAddr::new(front, 0)).await?);

@@ -52,6 +52,8 @@ pub struct SiteOptions {
     pub has_presence: bool,
     /// Include a trunk between a Mediation Server and a phone system.
     pub has_trunk: bool,
+    /// The peers of the trunk reach it only at the pair's address.
+    pub has_one_trunk_address: bool,
     /// The links to the PBX have the default heartbeat, not one of a second.
     pub has_default_heartbeat: bool,
     /// The nodes find the PBX by name servers.
@@ -143,8 +145,11 @@ impl Site {
         if let Some(lab) = presence.as_ref().filter(|_| products.previous.is_some()) {
             lab.pool.accept_any_instance();
         }
-        let trunk =
-            if options.has_trunk { Some(Arc::new(super::trunk::start(has_network, has_address).await?)) } else { None };
+        let trunk = if options.has_trunk {
+            Some(Arc::new(super::trunk::start(has_network, options.has_one_trunk_address).await?))
+        } else {
+            None
+        };
         let pbx_history = PbxHistory::new(recorder.clone(), Instant::now());
         let links: Vec<Vec<SocketAddr>> = pbx.addresses().chunks(2).map(<[SocketAddr]>::to_vec).collect();
         let mut pair = pair::Addresses { admin: None, ..pair::Addresses::free()? };

@@ -13,10 +13,10 @@ use crate::trunk::{Observer, TrunkLab};
 /// The trunk's port at the nodes, if they have their own networks.
 const PORT: u16 = 5_066;
 
-pub async fn start(has_network: bool, has_address: bool) -> Result<TrunkLab, LiveError> {
+pub async fn start(has_network: bool, is_at_pair_address: bool) -> Result<TrunkLab, LiveError> {
     let (hosts, gateways) = match has_network {
         true => {
-            let host = |node| if has_address { network::PAIR } else { network::node(node) };
+            let host = |node| if is_at_pair_address { network::PAIR } else { network::node(node) };
             let gateways = [1, 2].map(|node| SocketAddr::from((host(node), PORT)));
             (network::TRUNK.map(IpAddr::from), gateways)
         }

@@ -158,7 +158,7 @@ impl World {
         }
         spawn_local(async move {
             loop {
-                lab.follow_health(&is_healthy(), false);
+                lab.follow_health(&is_healthy());
                 sleep(HEALTH_EVERY).await;
             }
         });

@@ -36,11 +36,8 @@ impl TrunkLab {
     }
 
     /// The health of the nodes, which both sides check like a balancer.
-    /// With `has_one_address`, they cannot choose a node.
-    pub fn follow_health(&self, serving: &[bool], has_one_address: bool) {
-        if !has_one_address {
-            self.sides.follow_health(serving);
-        }
+    pub fn follow_health(&self, serving: &[bool]) {
+        self.sides.follow_health(serving);
         for (node, serves) in self.serving.iter().zip(serving) {
             node.store(*serves, Ordering::Relaxed);
         }

@@ -39,6 +39,10 @@ impl Sides {
 
     /// Both peers send further requests only to the nodes that serve, as after a health check.
     pub fn follow_health(&self, serving: &[bool]) {
+        // With one address for both nodes, they cannot choose.
+        if self.gateways[0] == self.gateways[1] {
+            return;
+        }
         for (node, serves) in serving.iter().enumerate() {
             [&self.lync, &self.phones].into_iter().for_each(|peer| peer.avoid(node, !serves));
         }
