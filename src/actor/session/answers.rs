@@ -35,6 +35,8 @@ pub(super) struct Answers {
     undelivered: VecDeque<(Moment, Bytes)>,
     /// Our requests that must not overtake an answer.
     behind: VecDeque<(Message, NextHop)>,
+    /// Since our last request, the client has used another connection. That one may have closed again.
+    has_client_moved: bool,
 }
 
 impl Answers {
@@ -158,6 +160,7 @@ impl SessionActor {
 
     /// A request has arrived over this connection.
     pub(super) fn received_over(&mut self, flow: FlowId) {
+        self.answers.has_client_moved |= flow != self.last_flows.requested();
         self.last_flows.set(flow);
         self.note_sent(flow);
         let now = self.now();
@@ -175,6 +178,7 @@ impl SessionActor {
             return self.answers.behind.push_back((message, next_hop));
         }
         self.node.counters.count("sip_sent", "requests");
+        self.answers.has_client_moved = false;
         let bytes = message.to_bytes();
         let flows = [self.last_flows.sent(), self.last_flows.received()];
         let sent = flows.into_iter().find(|flow| self.node.flows.send(*flow, bytes.clone()));
@@ -244,7 +248,7 @@ impl SessionActor {
         let received_on = self.last_flows.received();
         let has_moved =
             received_on != self.last_flows.requested() && self.node.flows.if_open(received_on) != FlowId::GONE;
-        let is_lost = has_moved && self.session.is_event_overdue(now);
+        let is_lost = (has_moved || self.answers.has_client_moved) && self.session.is_event_overdue(now);
         if is_lost {
             self.last_flows.set_sent(received_on);
         }

@@ -267,3 +267,30 @@ fn an_event_whose_connection_is_cut_comes_again_although_another_one_had_an_answ
         },
     );
 }
+
+/// Its connection stays open at the gateway, as it does when another machine has taken the address.
+#[test]
+fn an_unanswered_event_comes_again_if_the_client_has_used_a_connection_that_has_closed_since() {
+    let front_end = Reachable::at(&["fe01"]);
+    run(
+        Wanted { sip: "event_wait_ms = 5000", ..front_end.wanted() },
+        |_| {},
+        Files::new(),
+        async |rig| {
+            let alice = front_end.alice(rig).await;
+            alice.set_do_not_disturb(true).await.unwrap();
+            alice.set_do_not_disturb(false).await.unwrap();
+            until("both events are there", || front_end.count("DoNotDisturbEvent") == 2).await;
+            alice.answer_events(EventAnswer::Silent);
+            let event = front_end.ring(rig, &alice).await;
+            let its_connection = *front_end.last_over.lock().unwrap();
+            let connections = front_end.front_end.get().expect("it is there");
+            connections.connect(rig.address(0)).await.unwrap();
+            while *front_end.last_over.lock().unwrap() == its_connection {
+                alice.refresh().await.unwrap();
+            }
+            connections.close(front_end.last_over.lock().unwrap().expect("the answer came over one"));
+            until("the same event is there again", || front_end.copies_of(&event) >= 2).await;
+        },
+    );
+}
