@@ -23,9 +23,10 @@ const SITE_BYTES_MAX: usize = 192 * 1024 * 1024;
 const DIALOGS_BYTES_MAX: usize = 64 * 1024 * 1024;
 /// State that the nodes build again by themselves, idempotency keys, join tokens, past calls, and a certificate that
 /// lasts only weeks.
-const REBUILT: [&str; 8] = [
+const REBUILT: [&str; 9] = [
     dialling::PREFIX,
     issued_tokens::KEY,
+    "site/address/",
     "site/calls/",
     "site/mail/",
     "site/pages/",

@@ -16,7 +16,7 @@ use std::convert::Infallible;
 use std::io;
 use std::net::IpAddr;
 use std::path::PathBuf;
-use std::sync::atomic::Ordering;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
@@ -34,9 +34,13 @@ use crate::config::{Config, Machine};
 use crate::dns;
 use crate::feature::{Context, Feature};
 use crate::store::cluster_node::ClusterNode;
+use crate::store::job::Roster;
+use crate::store::kinds::RecordType;
 use crate::supervision::spec::ChildSpec;
 use crate::transport::is_own_address;
 
+/// A seat for each node that has the address.
+const HOLDERS: Roster<{ RecordType::AddressSeat as u8 }> = Roster { prefix: RecordType::AddressSeat.prefix() };
 /// The other node needs less than a second to take the address.
 const RELEASE_TIMEOUT: Duration = Duration::from_secs(3);
 /// A keeper that restarts is no problem.
@@ -64,12 +68,15 @@ pub(crate) struct PairAddress {
     problem: Mutex<Option<KeeperError>>,
     /// `None`: this node does not have the address.
     held_since: Mutex<Option<Instant>>,
+    /// See [`Order::is_quiet`].
+    is_quiet: AtomicBool,
 }
 
 impl Feature for PairAddress {
     fn children(self: Arc<Self>) -> Vec<ChildSpec> {
         let mut children = vec![ChildSpec::task("name test", self.name_test.clone(), NameTest::run)];
         if let Some(address) = self.address {
+            children.push(ChildSpec::task("holders of the address", self.clone(), Self::follow_holders));
             children.push(ChildSpec::task("pair address", self, move |this| this.send_orders(address)));
         }
         children
@@ -111,6 +118,7 @@ impl PairAddress {
             backend: context.backend.clone(),
             problem: Mutex::default(),
             held_since: Mutex::default(),
+            is_quiet: AtomicBool::new(false),
         })
     }
 
@@ -141,7 +149,11 @@ impl PairAddress {
         let mut link = None;
         let mut answered_at = Instant::now();
         loop {
-            let order = Request::Hold(Order { placement: self.placement(address).await, rank: self.rank().await });
+            let order = Request::Hold(Order {
+                placement: self.placement(address).await,
+                rank: self.rank().await,
+                is_quiet: self.is_quiet.load(Ordering::Relaxed),
+            });
             let answer = async {
                 let link = match &mut link {
                     Some(link) => link,
@@ -162,6 +174,22 @@ impl PairAddress {
                 }
             }
             self.note_holding(address);
+            sleep(ORDER_INTERVAL).await;
+        }
+    }
+
+    /// If a network blocks VRRP, both nodes take the address. Clients already follow the later one, so it alone
+    /// continues to announce it.
+    async fn follow_holders(self: Arc<Self>) -> Infallible {
+        let records = &self.node.records;
+        let mut was_only_holder = false;
+        loop {
+            let is_held = self.held_since.lock().is_some();
+            HOLDERS.stand(records, is_held).await;
+            let has_other =
+                HOLDERS.candidates(records).iter().any(|holder| holder.incarnation != records.incarnation());
+            was_only_holder = is_held && (was_only_holder || !has_other);
+            self.is_quiet.store(was_only_holder && has_other, Ordering::Relaxed);
             sleep(ORDER_INTERVAL).await;
         }
     }

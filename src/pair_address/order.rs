@@ -43,6 +43,9 @@ pub(super) enum Rank {
 pub(super) struct Order {
     pub placement: Placement,
     pub rank: Rank,
+    /// The other node has taken the address, too. If both announced it, connections would break again and again.
+    #[serde(default)]
+    pub is_quiet: bool,
 }
 
 /// Each is answered with null, or with the text of a problem.

@@ -49,6 +49,7 @@ kinds! {
     QueuedEvent = 81 at "site/calls/outbox/",
     SiteTokens = 83 at "site/tokens/all",
     DialKeys = 84 at "site/dialled/",
+    AddressSeat = 85 at "site/address/holders/",
     WebhookSeat = 87 at "site/calls/senders/",
     WebhookReceiver = 88 at "site/calls/receivers/",
     TeamsSeat = 90 at "site/calls/teams/nodes/",

@@ -126,11 +126,11 @@ impl Keeper {
         let place = |placement: Placement| (placement.address, placement.own);
         self.running
             .take_if(|running| order.map(|order| place(order.placement)) != Some(place(running.instance().placement)));
-        let Some(Order { placement, rank }) = order else { return Ok(()) };
+        let Some(Order { placement, rank, is_quiet }) = order else { return Ok(()) };
         if rank == Rank::Ready {
             self.ready_at = Some(Instant::now());
         }
-        let is_announcing = self.ready_at.is_some_and(|at| at.elapsed() < READY_FOR);
+        let is_announcing = !is_quiet && self.ready_at.is_some_and(|at| at.elapsed() < READY_FOR);
         if let Some(running) = &mut self.running {
             let instance = Instance { placement, is_announcing, ..running.instance().clone() };
             return running.update(instance, rank);
@@ -182,7 +182,10 @@ mod tests {
     #[test]
     fn a_silent_node_loses_its_rank_and_later_the_address() {
         let placement = Placement { address: [10, 0, 0, 20].into(), own: [10, 0, 0, 1].into(), peer: None };
-        let rank = |ms| in_force(Order { placement, rank: Rank::Ready }, Duration::from_millis(ms)).map(|one| one.rank);
+        let rank = |ms| {
+            in_force(Order { placement, rank: Rank::Ready, is_quiet: false }, Duration::from_millis(ms))
+                .map(|one| one.rank)
+        };
         assert_eq!([900, 1_100, 10_100].map(rank), [Some(Rank::Ready), Some(Rank::Absent), None]);
     }
 }
