@@ -1,6 +1,7 @@
 //! Turns the results of requests into counters, log lines and one alert.
 
 use std::cell::{Cell, RefCell};
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use tokio::time::Instant;
@@ -22,6 +23,11 @@ const LAG_MS_MAX: u64 = 60_000;
 pub(super) struct Health {
     /// One for each [`Step`].
     streaks: RefCell<[Option<Streak>; 3]>,
+    /// The people whose presence Graph forbids to change.
+    forbidden: RefCell<BTreeMap<String, Streak>>,
+    /// Those of them who were refused since a presence was last set.
+    forbidden_in_a_row: RefCell<BTreeSet<String>>,
+    has_set_presence: Cell<bool>,
     pub lag_ms: Cell<u64>,
 }
 
@@ -63,6 +69,29 @@ impl Health {
         *streak = Some(Streak { failures, last_at: Instant::now(), alert });
     }
 
+    /// Graph has answered 403 for one person. Returns whether the application's own permission may be the cause.
+    pub fn note_forbidden(&self, user: &str, error: &EntraError, counters: &Counters) -> bool {
+        counters.count("teams_presence", "failed");
+        let mut forbidden = self.forbidden.borrow_mut();
+        forbidden.retain(|_, streak| streak.last_at.elapsed() < ALERT_LIFETIME);
+        let failures = forbidden.get(user).map_or(0, |streak| streak.failures).saturating_add(1);
+        let says = format!("for Teams, the change of presence fails for {user}: {error}");
+        let alert = alert(says, Step::Presence.remedy(error));
+        if failures == FAILURES_MIN {
+            error!("{}; {}", alert.says, alert.remedy);
+        }
+        forbidden.insert(user.to_owned(), Streak { failures, last_at: Instant::now(), alert });
+        let mut in_a_row = self.forbidden_in_a_row.borrow_mut();
+        in_a_row.insert(user.to_owned());
+        in_a_row.len() >= FAILURES_MIN as usize || (failures >= FAILURES_MIN && !self.has_set_presence.get())
+    }
+
+    pub fn note_allowed(&self, user: &str) {
+        self.forbidden.borrow_mut().remove(user);
+        self.forbidden_in_a_row.borrow_mut().clear();
+        self.has_set_presence.set(true);
+    }
+
     pub fn is_failing(&self, step: Step) -> bool {
         self.streaks.borrow()[step as usize].as_ref().is_some_and(Streak::is_alarming)
     }
@@ -70,11 +99,15 @@ impl Health {
     /// The other node sends now, and reports these faults if they last.
     pub fn stopped_sending(&self) {
         self.streaks.borrow_mut()[Step::Lookup as usize..].fill_with(|| None);
+        self.forbidden.borrow_mut().clear();
         self.lag_ms.set(0);
     }
 
     pub fn alert(&self) -> Option<TroubleView> {
-        if let Some(streak) = self.streaks.borrow().iter().flatten().find(|streak| streak.is_alarming()) {
+        let forbidden = self.forbidden.borrow();
+        if let Some(streak) =
+            self.streaks.borrow().iter().flatten().chain(forbidden.values()).find(|streak| streak.is_alarming())
+        {
             return Some(streak.alert.clone());
         }
         let remedy = "if Microsoft does not throttle the requests, raise [teams] requests_per_second";

@@ -8,8 +8,7 @@ use tokio::time::{interval, sleep};
 use tracing::{debug, info};
 
 use super::access::Access;
-use super::graph::outcome_of;
-use super::graph::{GraphClient, Step};
+use super::graph::{GraphClient, Step, outcome_of};
 use super::health::Health;
 use super::machine::{Action, Batch, Outcome, Statuses};
 use super::records::{self, ROSTER};
@@ -54,7 +53,8 @@ impl Sender<'_> {
                 && let Some(token) = self.access.token()
                 && let Some(request) = statuses.next_request(clock.now())
             {
-                requests.push(async move { (self.send(&token, &request.action).await, request) });
+                let user = statuses.user_of(&request.action);
+                requests.push(async move { (self.send(&token, &request.action, &user).await, request) });
             }
             self.health.lag_ms.set(statuses.lag_ms(clock.now()));
             tokio::select! {
@@ -82,12 +82,27 @@ impl Sender<'_> {
         None
     }
 
-    async fn send(&self, token: &Token, action: &Action) -> Outcome {
+    async fn send(&self, token: &Token, action: &Action, user: &str) -> Outcome {
         let step = if matches!(action, Action::Find(_)) { Step::Lookup } else { Step::Presence };
         let result = self.client.execute(token, action).await;
+        if step == Step::Presence
+            && let Err(error) = &result
+            && error.status() == Some(403)
+        {
+            if self.health.note_forbidden(user, error, &self.node.counters) {
+                self.access.renew();
+            }
+            return Outcome::Forbidden;
+        }
         self.health.note(step, result.as_ref().err(), &self.node.counters);
+        if matches!((action, &result), (Action::Set(_), Ok(Outcome::Done))) {
+            self.health.note_allowed(user);
+        }
         match &result {
-            Ok(Outcome::NoAccount) => self.node.counters.count("teams", "no_account"),
+            Ok(Outcome::NoAccount) => {
+                info!(user, "Entra ID has no account with this address, so its calls are not shown in Teams");
+                self.node.counters.count("teams", "no_account");
+            }
             // A new token has the permissions that were granted since. And if this node has lost its route to
             // Microsoft, the sign-in fails, too, and the other node continues.
             Err(error) if error.status() == Some(401) || self.health.is_failing(step) => self.access.renew(),

@@ -88,6 +88,12 @@ impl Graph {
         self.cloud.registration.lock().permissions = permissions.to_vec();
     }
 
+    /// Each change of this user's presence then gets 403.
+    #[doc(hidden)]
+    pub fn forbid(&self, sip: &str) {
+        self.cloud.tenant.lock().forbidden.push(sip.to_owned());
+    }
+
     pub fn register_certificate(&self, der: Vec<u8>) {
         self.cloud.registration.lock().certificate = der;
     }

@@ -68,6 +68,9 @@ pub(super) fn presence(tenant: &mut Tenant, id: &str, action: &str, body: &str, 
     let mut body: Fields = serde_json::from_str(body).ok()?;
     body.remove("sessionId").filter(|session| session == CLIENT_ID)?;
     let person: usize = id.strip_prefix(ID_PREFIX)?.parse().ok()?;
+    if tenant.people.get(person).is_some_and(|person| tenant.forbidden.contains(&person.name)) {
+        return Some(error(403, "Forbidden", "The presence of this user cannot be changed."));
+    }
     let exists = match action {
         _ if person >= tenant.people.len() => false,
         "setPresence" => {

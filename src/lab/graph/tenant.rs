@@ -64,6 +64,8 @@ pub(crate) struct Person {
 #[derive(Default)]
 pub(crate) struct Tenant {
     pub people: Vec<Person>,
+    /// The names of the people whose presence the application may not change.
+    pub forbidden: Vec<String>,
     /// `Some`: one request in twenty has a mishap.
     pub mishaps: Option<Rng>,
     pub counts: Counts,

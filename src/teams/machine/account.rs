@@ -110,10 +110,10 @@ impl Account {
                     self.gone_at = now;
                 }
             }
-            Outcome::Failed { is_definite, .. } => {
+            Outcome::Failed { .. } | Outcome::Forbidden => {
                 self.failures = self.failures.saturating_add(1);
                 self.retry_at = now.after_ms(BACKOFF.delay_ms(self.failures));
-                if !is_definite {
+                if matches!(outcome, Outcome::Failed { is_definite: false, .. }) {
                     self.doubt_until = Some(now.after_ms(LATE_MS));
                 }
             }

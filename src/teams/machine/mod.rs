@@ -164,6 +164,16 @@ impl Statuses {
         }
     }
 
+    /// The SIP address that a request is for.
+    pub fn user_of(&self, action: &Action) -> Arc<str> {
+        match action {
+            Action::Find(user) => user.clone(),
+            Action::Set(id) | Action::Clear(id) => {
+                self.accounts.get(id).and_then(|account| Some(account.mark.as_ref()?.user.clone())).unwrap_or_default()
+            }
+        }
+    }
+
     /// Whether only a call can cause more work.
     pub fn is_idle(&self) -> bool {
         self.in_call.is_empty() && self.accounts.is_empty() && self.unsaved.is_empty()

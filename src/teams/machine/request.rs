@@ -43,6 +43,8 @@ pub(crate) enum Outcome {
     Done,
     Found(ObjectId),
     NoAccount,
+    /// Graph forbids the change for this account. That delays no other one.
+    Forbidden,
     /// Unless it `is_definite`, the request may have taken effect, or may still do so.
     Failed {
         is_definite: bool,

@@ -103,3 +103,27 @@ fn calls_are_shown_after_a_late_consent_and_through_a_drain_and_a_kill() {
         assert_eq!((counts.violations, counts.throttled, counts.expired), (0, 0, 0));
     });
 }
+
+#[test]
+fn a_refusal_for_one_person_names_that_person_and_renews_no_token() {
+    run(async {
+        let tenant = Tenant::start().await;
+        let graph = &tenant.graph;
+        (0..3).for_each(|n| graph.add_user(&account(n).user));
+        graph.forbid(&account(0).user);
+        let beside = Beside { links: [1, 2].map(|id| (id, tenant.settings.clone())).into(), ..Beside::default() };
+        let pair = Pair::start_beside("wan", 3, false, None, beside).await;
+        talk(&pair, 1).await;
+        until_shown(graph, &[1]).await;
+        SLOWLY.until("both nodes have signed in", || graph.tokens_issued() >= 2).await;
+        let issued = graph.tokens_issued();
+
+        talk(&pair, 0).await;
+        let status = async || ask(pair.admin_address(1), "", "GET", "/api/v1/cluster", Value::Null).await.1;
+        let names_person = |status: &Value| status.to_string().contains(&format!("fails for {}", account(0).user));
+        SLOWLY.until_async("the person is named", async || accept_if(status().await, names_person)).await;
+        talk(&pair, 2).await;
+        until_shown(graph, &[1, 2]).await;
+        assert_eq!(graph.tokens_issued(), issued);
+    });
+}
