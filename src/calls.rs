@@ -1,13 +1,14 @@
 //! The replicated stream of call events for each phone. It feeds recent calls, webhooks, tokens' streams and Teams.
 //!
 //! ```text
-//!  session ──report──▶ writer ──one commit──▶ the phone's journal ──▶ feed, on every node
-//!                                        └──▶ outbox ──▶ webhooks
+//!  session ─────report──┬──▶ writer ──one commit──▶ the phone's journal ──▶ feed, on every node
+//!  link ──whole calls───┘                      └──▶ outbox ──▶ webhooks
 //! ```
 //!
 //! `machine::call_journal` decides.
 
 mod feed;
+mod links;
 mod payload;
 mod privacy;
 mod upkeep;

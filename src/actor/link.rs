@@ -20,6 +20,7 @@ mod services;
 mod sessions;
 mod timers;
 mod trace;
+mod whole_calls;
 
 #[cfg(test)]
 mod tests;
@@ -48,6 +49,7 @@ use crate::cti::{Connector, Driver, LinkFailed};
 use crate::id::{Moment, SessionId};
 use crate::machine::link::{Effect, Input, Link, LinkRequest, LinkState, LinkTiming, Ticket, Trouble};
 use crate::machine::recovery::Recovery;
+use crate::machine::whole_call::CallNews;
 use crate::trace::Tap;
 
 #[doc(hidden)]
@@ -94,6 +96,7 @@ pub struct LinkActor {
     on_centre: Arc<dyn Fn(CentreReport) + Send + Sync>,
     on_faults: Box<dyn Fn(Vec<CentreFault>) + Send>,
     on_phones: OnPhones,
+    on_calls: Box<dyn Fn(CallNews) + Send>,
     on_sent: OnSent,
     on_status_ids: Box<dyn Fn(Vec<String>) + Send>,
     /// Advice for the phone system's administrator. The link works without it.
@@ -135,6 +138,7 @@ impl LinkActor {
             on_unreadable: Arc::new(|| {}),
             on_centre: Arc::new(|_| {}),
             on_faults: Box::new(drop),
+            on_calls: Box::new(drop),
             on_phones: Arc::new(|_, _| {}),
             on_sent: Box::new(|_, _| {}),
             on_status_ids: Box::new(drop),

@@ -13,19 +13,20 @@ pub mod tasks;
 // layer 1
 pub mod node;
 // layer 2
+pub mod personal_phone;
+// layer 3
 pub mod history_entries;
 pub mod link;
-pub mod personal_phone;
 pub mod record;
-// layer 3
-pub mod router;
 // layer 4
-pub mod flow;
+pub mod router;
 // layer 5
+pub mod flow;
+// layer 6
 pub mod failover;
 pub mod session;
 pub(crate) mod worker_threads;
-// layer 6
+// layer 7
 pub mod alone;
 pub mod peers;
 

@@ -7,13 +7,16 @@ use tokio::time::sleep;
 use tracing::warn;
 
 use crate::actor::node::Node;
-use crate::machine::directory::address_of_record;
-use crate::machine::personal_phone::{Choice, PersonalPhone};
+use crate::machine::directory::{Appearance, address_of_record};
+use crate::machine::personal_phone::{Choice, PersonalPhone, own_phones};
 use crate::store::kinds::RecordType;
 use crate::store::{Notice, RecordBody, Records, Watched};
 
 /// Sessions of a lost node start here within this time. A choice that their node has missed applies to them then.
 const INHERITED_AFTER: Duration = Duration::from_secs(5);
+
+/// Users of a shared phone to whom its calls are credited.
+const SHARERS_MAX: usize = 16;
 
 impl RecordBody for PersonalPhone {
     const KIND: u8 = RecordType::PersonalPhone as u8;
@@ -38,6 +41,20 @@ pub fn choice(records: &Records, sip: &str) -> Option<Choice> {
             None
         }
     }
+}
+
+/// The user of this entry, and all who share the phone.
+pub(crate) fn users_of_phone(node: &Node, phone: &Appearance) -> Vec<String> {
+    let rules = node.rules.load();
+    let mut users = vec![phone.sip.clone()];
+    for entry in rules.directory.entries_of_device(&phone.device, phone.system.as_deref()) {
+        let own = || own_phones(&rules.directory, entry.sip, choice(&node.records, entry.sip).as_ref());
+        let is_new = users.len() < SHARERS_MAX && users.iter().all(|user| user != entry.sip);
+        if is_new && own().iter().any(|own| own.phone_hash() == phone.phone_hash()) {
+            users.push(entry.sip.to_owned());
+        }
+    }
+    users
 }
 
 /// The phones that users have chosen, each with the key of the user's record.

@@ -61,8 +61,8 @@ pub(crate) use self::view::health::{Finding, Level, RefusedPhoneView, RefusedPho
 pub use self::view::history::{HistoryEntryView, HistoryFiguresView, HistoryView, MissingNodeView, NodePointsView};
 pub use self::view::link_test::{FunctionView, LinkTestView, PhoneTestView, Trouble, Works};
 pub use self::view::phone::{
-    AppearanceView, MissedCallView, PhoneCallState, PhoneCallView, PhoneCommand, PhoneSignedInView, PhoneStatus,
-    PhoneView,
+    AppearanceView, CallRouteView, FrontDeskView, MissedCallView, ParkedCallView, PhoneCallState, PhoneCallView,
+    PhoneCommand, PhoneSignedInView, PhoneStatus, PhoneView, QueueView, WaitingCallerView,
 };
 pub(crate) use self::view::phone::{
     CallFailure, ColleagueView, FailedCallView, PeopleView, RecentCallView, RecentResult,

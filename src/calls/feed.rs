@@ -8,11 +8,13 @@ use parking_lot::Mutex;
 use serde::Deserialize;
 use tokio::sync::broadcast;
 
+use super::links::{Links, are_others_seated};
 use super::privacy::Privacy;
 use super::writer::Queue;
-use super::{CallEvent, JOURNALS, PhoneCall, Stage};
+use super::{CallEvent, JOURNALS, PhoneCall};
 use crate::clock::Clock;
 use crate::config::{CallRecords, Config};
+use crate::id::Moment;
 use crate::machine::call_journal::{Journal, OpenCall, RECENT_MAX};
 use crate::machine::directory::user_hash;
 use crate::runtime;
@@ -29,6 +31,9 @@ pub struct CallFeed {
     pub(super) privacy: Privacy,
     pub(super) has_outbox: bool,
     pub(super) queue: Queue,
+    pub(super) links: Links,
+    /// `[calls] watch`.
+    pub(crate) watches_all: bool,
     index: Mutex<Index>,
     events: broadcast::Sender<Arc<CallEvent>>,
 }
@@ -49,6 +54,8 @@ struct JournalSummary {
     users: Vec<String>,
     ended: u64,
     open: Vec<OpenCall>,
+    #[serde(default)]
+    finished: Vec<OpenCall>,
 }
 
 impl JournalSummary {
@@ -97,7 +104,18 @@ impl CallFeed {
         let privacy = Privacy::from_config(config);
         let has_outbox = config.has_webhooks();
         let events = broadcast::Sender::new(UNREAD_MAX);
-        Arc::new(Self { records, clock, privacy, has_outbox, queue: Queue::default(), index: Mutex::default(), events })
+        let links = Links::new(config, are_others_seated(&records));
+        Arc::new(Self {
+            records,
+            clock,
+            privacy,
+            has_outbox,
+            queue: Queue::default(),
+            links,
+            watches_all: config.calls.watch,
+            index: Mutex::default(),
+            events,
+        })
     }
 
     /// The events of all phones, from now on.
@@ -117,6 +135,15 @@ impl CallFeed {
         let users: BTreeSet<String> =
             self.index.lock().phones.values().flat_map(JournalSummary::talking).cloned().collect();
         users.into_iter().collect()
+    }
+
+    /// The calls that a user's phones have now.
+    pub(crate) fn open_of(&self, user: &str) -> Vec<PhoneCall> {
+        let index = self.index.lock();
+        let user = user_hash(user);
+        let phones = index.keys_of(user).iter().filter_map(|key| index.phones.get(key));
+        let calls = phones.flat_map(|phone| &phone.open).map(|open| &open.call);
+        calls.filter(|call| call.users.iter().any(|other| user_hash(other) == user)).cloned().collect()
     }
 
     /// A user's ended calls, newest first.
@@ -142,6 +169,13 @@ impl CallFeed {
     pub(super) fn open_calls(&self) -> Vec<(Arc<str>, OpenCall)> {
         let index = self.index.lock();
         index.phones.iter().flat_map(|(key, phone)| phone.open.iter().map(|open| (key.clone(), open.clone()))).collect()
+    }
+
+    /// The keys of the journals with finished calls that are no longer needed.
+    pub(super) fn outdated(&self, now: Moment) -> Vec<Arc<str>> {
+        let index = self.index.lock();
+        let is_outdated = |phone: &JournalSummary| phone.finished.iter().any(|call| call.is_outdated(now));
+        index.phones.iter().filter(|(_, phone)| is_outdated(phone)).map(|(key, _)| key.clone()).collect()
     }
 
     /// Reads the journals that have changed.
@@ -209,18 +243,11 @@ fn events_between(
             None => ended.push(PhoneCall { ended_ms: Some(now_ms), ..gone.clone() }),
         }
     }
-    let has_reached = |call: &PhoneCall, stage: Stage| match stage {
-        Stage::Ringing => true,
-        Stage::Answered => call.answered_ms.is_some(),
-        Stage::Ended => call.ended_ms.is_some(),
-    };
-    let mut events = Vec::new();
-    for call in ended.iter().chain(now.open.iter().map(|open| &open.call)) {
-        for stage in [Stage::Ringing, Stage::Answered, Stage::Ended] {
-            if has_reached(call, stage) && !before.call(&call.id).is_some_and(|known| has_reached(known, stage)) {
-                events.push(CallEvent::of(stage, call));
-            }
-        }
+    let is_new = |finished: &&OpenCall| before.finished.iter().all(|known| known.call.id != finished.call.id);
+    for OpenCall { call, .. } in now.finished.iter().filter(is_new) {
+        ended.retain(|other| other.id != call.id);
+        ended.push(call.clone());
     }
-    events
+    let calls = ended.iter().chain(now.open.iter().map(|open| &open.call));
+    calls.flat_map(|call| call.events_since(before.call(&call.id))).collect()
 }

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::{CallEvent, PhoneCall};
+use super::CallEvent;
 use crate::clock::utc;
 use crate::machine::tel::Tel;
 
@@ -10,7 +10,7 @@ impl CallEvent {
     pub fn payload(&self) -> Value {
         let call = &self.call;
         let talked_s = |ended: u64| ended.saturating_sub(call.answered_ms.unwrap_or(ended)) / 1_000;
-        json!({
+        let mut payload = json!({
             "type": format!("call.{}", self.stage.name()),
             "timestamp": timestamp(self.at_ms()),
             "data": {
@@ -24,10 +24,26 @@ impl CallEvent {
                 "answered_at": call.answered_ms.map(timestamp),
                 "ended_at": call.ended_ms.map(timestamp),
                 "duration_s": call.ended_ms.map(talked_s),
-                "result": call.ended_ms.map(|_| result(call)),
+                "result": call.ended_ms.map(|_| call.result()),
+                "key": given(&call.key),
+                "pbx_id": given(&call.pbx_id),
+                "called": given(plain(&call.called)),
+                "group": given(&call.group),
+                "answered_by": given(plain(&call.answered_by)),
+                "failure": call.ended_ms.and(call.failure),
+                "is_estimated": call.is_estimated,
             },
-        })
+        });
+        if let Some(whole) = &call.whole {
+            payload["data"]["users"] = json!(whole.users);
+            payload["data"]["joined"] = json!(given(&whole.joined));
+        }
+        payload
     }
+}
+
+fn given(text: &str) -> Option<&str> {
+    (!text.is_empty()).then_some(text)
 }
 
 /// A number as a CRM stores it, without `tel:` and parameters.
@@ -35,15 +51,6 @@ fn plain(party: &str) -> &str {
     match party.strip_prefix("tel:") {
         Some(number) if Tel::parse(party).is_ok() => number.split(';').next().unwrap_or(party),
         _ => party,
-    }
-}
-
-fn result(call: &PhoneCall) -> &'static str {
-    match call {
-        PhoneCall { answered_ms: Some(_), .. } => "answered",
-        PhoneCall { is_outgoing: false, .. } => "missed",
-        PhoneCall { has_failed: true, .. } => "failed",
-        _ => "no_answer",
     }
 }
 
@@ -55,7 +62,7 @@ fn timestamp(at_ms: u64) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::calls::Stage;
+    use crate::calls::{PhoneCall, Stage};
 
     #[test]
     fn the_example_in_the_guide_is_true() {
@@ -68,6 +75,10 @@ mod tests {
             started_ms: 1_800_000_000_000,
             answered_ms: Some(1_800_000_004_020),
             ended_ms: Some(1_800_000_064_500),
+            key: "5d0c7b9e41f2a683".to_owned(),
+            pbx_id: "1800000000.42".to_owned(),
+            called: "tel:+14255550100".to_owned(),
+            group: "600".to_owned(),
             ..PhoneCall::default()
         };
         let guide =

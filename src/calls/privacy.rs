@@ -23,6 +23,8 @@ impl Privacy {
     pub fn keep(self, call: &mut PhoneCall, now: Moment) -> bool {
         if self.list == CallRecords::Masked {
             call.name.clear();
+            call.called.clear();
+            call.answered_by.clear();
             call.number = if is_masked(&call.number) { strictly_masked(&call.number) } else { anonymous(&call.number) };
         }
         let age_ms = now.ms_from(Moment(call.ended_ms.unwrap_or(call.started_ms)));

@@ -1,4 +1,5 @@
-//! Ends calls that no session follows any more, and deletes old ones. One node does it.
+//! Ends calls that no session or link follows any more, and deletes old ones. One node does it, but each
+//! node looks at its own links.
 
 use std::collections::BTreeMap;
 use std::convert::Infallible;
@@ -34,13 +35,15 @@ impl CallFeed {
         let mut upkeep = Upkeep::default();
         loop {
             sleep(CHECK_EVERY).await;
-            if job::worker(&self.records).is_none_or(|worker| worker.incarnation != self.records.incarnation()) {
-                continue;
-            }
+            let is_worker =
+                job::worker(&self.records).is_some_and(|worker| worker.incarnation == self.records.incarnation());
             let feed = self.clone();
             let looking = runtime::run_blocking(move || {
-                let mut updates = upkeep.abandoned(&feed, has_call);
-                updates.extend(upkeep.untidy(&feed));
+                let mut updates = upkeep.abandoned(&feed, is_worker.then_some(has_call));
+                if is_worker {
+                    updates.extend(feed.outdated(feed.clock.now()).into_iter().map(|key| (key, Update::Tidy)));
+                    updates.extend(upkeep.untidy(&feed));
+                }
                 (upkeep, updates)
             });
             let (next, updates) = looking.await;
@@ -53,12 +56,20 @@ impl CallFeed {
 }
 
 impl Upkeep {
-    fn abandoned(&mut self, feed: &CallFeed, has_call: HasCall) -> Vec<KeyedUpdate> {
+    /// `has_call`: `None` if another node looks at the sessions.
+    fn abandoned(&mut self, feed: &CallFeed, has_call: Option<HasCall>) -> Vec<KeyedUpdate> {
         let now = feed.clock.now();
         let unseen = std::mem::take(&mut self.unseen);
         let mut updates = Vec::new();
         for (key, open) in feed.open_calls() {
-            if open.seen_by.iter().any(|(session, call)| has_call(&feed.records, session, call)) {
+            let is_gone = match (&open.source, has_call) {
+                (Some(source), _) => feed.links.show_end_of(&open, source),
+                (None, Some(has_call)) => {
+                    !open.seen_by.iter().any(|(session, call)| has_call(&feed.records, session, call))
+                }
+                (None, None) => false,
+            };
+            if !is_gone {
                 continue;
             }
             let since = unseen.get(&open.call.id).copied().unwrap_or(now);

@@ -14,10 +14,11 @@ use crate::backoff::Backoff;
 use crate::id::Moment;
 use crate::machine::call_journal::{Journal, OpenCall, Report};
 use crate::machine::directory::Appearance;
+use crate::machine::transaction::fingerprint;
 use crate::store::site::{Edit, EditError};
 use crate::store::{Change, CommitRefused};
 
-/// Updates that wait. Each report follows a commit of its session, so none arrives while the store is down.
+/// Updates that wait. A session's report follows its commit, so only those of links arrive while the store is down.
 const QUEUED_MAX: usize = 65_536;
 /// Updates in one commit.
 pub(super) const AT_ONCE: usize = 64;
@@ -26,6 +27,8 @@ const RETRY: Backoff = Backoff { first_ms: 20, ceiling_ms: 500 };
 /// A reason to change a journal. Repeating it is harmless.
 pub(super) enum Update {
     Report(Report),
+    /// A link reports this call.
+    Merge(OpenCall),
     /// No session has had this call since then.
     Abandoned(OpenCall, Moment),
     /// Calls have become too old, or the site keeps less than it did.
@@ -44,10 +47,20 @@ pub(super) struct Queue {
 impl CallFeed {
     /// False: the queue is full.
     pub(crate) fn report(&self, phone: &Appearance, report: Report) -> bool {
+        self.push(phone.phone_hash(), Update::Report(report))
+    }
+
+    /// Enters a call that a link reports. `phone`: `None` for a whole call, which has a journal of its own.
+    pub(crate) fn merge(&self, phone: Option<&Appearance>, call: OpenCall) -> bool {
+        let journal = phone.map_or_else(|| fingerprint(call.call.key.as_bytes()), Appearance::phone_hash);
+        self.push(journal, Update::Merge(call))
+    }
+
+    fn push(&self, journal: u64, update: Update) -> bool {
         let mut updates = self.queue.updates.lock();
         let has_room = updates.len() < QUEUED_MAX;
         if has_room {
-            updates.push_back((format!("{JOURNALS}{:016x}", phone.phone_hash()).into(), Update::Report(report)));
+            updates.push_back((format!("{JOURNALS}{journal:016x}").into(), update));
             self.queue.filled.notify_one();
         }
         has_room
@@ -103,14 +116,16 @@ impl CallFeed {
         let mut journal = stored.cloned().unwrap_or_default();
         let mut events = Vec::new();
         let mut may_remove = false;
+        let now = self.clock.now();
         for update in updates {
             match update {
                 Update::Report(report) => events.extend(journal.apply(report)),
+                Update::Merge(call) => events.extend(journal.merge(call, now)),
                 Update::Abandoned(open, since) => events.extend(journal.end_abandoned(open, *since)),
                 Update::Tidy => may_remove = true,
             }
         }
-        let now = self.clock.now();
+        journal.forget_finished(now);
         journal.tidy(&|call| self.privacy.keep(call, now));
         if self.has_outbox {
             for event in events {
@@ -118,7 +133,7 @@ impl CallFeed {
                 outbox.extend(self.records.creation(&queued.key(), &queued)?);
             }
         }
-        let is_empty = journal.open.is_empty() && journal.recent.is_empty();
+        let is_empty = journal.open.is_empty() && journal.recent.is_empty() && journal.finished.is_empty();
         Ok(if may_remove && is_empty { Edit::Remove } else { Edit::Put(journal) })
     }
 }

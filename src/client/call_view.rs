@@ -7,6 +7,7 @@ use serde::Serialize;
 
 use super::classify;
 use crate::csta::{ConnectionId, ConnectionListItem, DeviceRef, Event, EventBody, LocalState};
+use crate::machine::call_journal::result::is_answered_elsewhere;
 
 /// Limit of stored ended calls. They show that an event arrived after its call had ended.
 const ENDED_MAX: usize = 16;
@@ -310,7 +311,7 @@ impl CallView {
         }
         if call.local == LocalState::Null {
             let call = self.calls.remove(at);
-            if rang {
+            if rang && !body.cause().is_some_and(is_answered_elsewhere) {
                 push(&mut self.missed, Missed { id: call.id.as_str().into(), calling: call.calling });
             }
             self.remember(call.id);

@@ -137,6 +137,20 @@ settings! {
         side_effects: Vec<SideEffect> = vec![SideEffect::Answer, SideEffect::Resume];
         /// Read the caller ID of every phone once an hour, for the phone book (ami only).
         read_names: bool = true;
+        /// For the phone page: what a phone dials before a colleague's extension to pick up that call. FreePBX: "**".
+        pickup_code: Option<String> = None;
+        /// The same to reach a colleague's mailbox. FreePBX: "*".
+        mailbox_code: Option<String> = None;
+        /// The number of one's own mailbox. FreePBX: "*97".
+        own_mailbox_number: Option<String> = None;
+        /// The number to which a call is transferred to park it. FreePBX: "70".
+        park_number: Option<String> = None;
+        /// The queues that the phone page shows, by their names in Asterisk (ami only). They are read every second.
+        queues: Vec<String> = Vec::new();
+        /// What a phone dials before a queue's name to log in or out (ami only). FreePBX: "*45".
+        queue_log_in_code: Option<String> = None;
+        /// The same to begin or end a pause (ami only). FreePBX: "*46".
+        queue_pause_code: Option<String> = None;
     }
 }
 
@@ -155,6 +169,11 @@ impl Cti {
     pub(crate) fn has_features_by_phone(&self) -> bool {
         // Its phones differ in the remote control that they obey.
         self.address.system.facts().uses.contains(&"talk_events")
+    }
+
+    /// Whether its driver follows all calls without monitors. It then also has the parked calls and the queues.
+    pub(crate) fn has_whole_calls(&self) -> bool {
+        self.address.system.facts().uses.contains(&"queues")
     }
 
     /// The address with the user, for status and logs.

@@ -17,6 +17,7 @@ mod cti;
 mod dial_plan;
 mod entra;
 mod field;
+pub(crate) mod front_desk;
 mod history;
 mod http_url;
 mod last_good;

@@ -14,11 +14,13 @@ const RECEIVERS_MAX: usize = 8;
 const NAME_BYTES_MAX: usize = 32;
 
 choice! {
-    /// The events of a call, in their order.
+    /// The events of a call at one phone, and the end of a whole call.
     pub enum WebhookEvent {
         Ringing = "ringing",
         Answered = "answered",
         Ended = "ended",
+        Changed = "changed",
+        Completed = "completed",
     }
 }
 
@@ -44,7 +46,9 @@ settings! {
         password_file: PathBuf;
         /// A file with another secret. Each request then has both signatures, so that the secret can be changed.
         second_password_file: Option<PathBuf> = None;
-        /// The events that it gets.
+        /// A file whose first line is sent as the header Authorization, such as "Bearer" and a token.
+        authorization_password_file: Option<PathBuf> = None;
+        /// The events that it gets. completed: one for each whole call, instead of several for each phone.
         events: Vec<WebhookEvent> = vec![WebhookEvent::Ringing, WebhookEvent::Answered, WebhookEvent::Ended];
         /// A PEM file with the authorities that signed its certificate. Default: those that this machine trusts.
         authorities: Option<PathBuf> = None;
@@ -67,6 +71,7 @@ impl Webhooks {
     pub(super) fn paths(&mut self) -> impl Iterator<Item = &mut PathBuf> {
         self.receivers.iter_mut().flat_map(|receiver| {
             let optional = receiver.second_password_file.iter_mut().chain(&mut receiver.authorities);
+            let optional = optional.chain(&mut receiver.authorization_password_file);
             optional.chain(&mut receiver.proxy_password_file).chain([&mut receiver.password_file])
         })
     }
@@ -113,6 +118,13 @@ pub(super) fn check(config: &Config, found: &mut Vec<Problem>) {
             found.push(problem.allowed("names and numbers cross the network unencrypted").remedy("use https://"));
         }
         receiver.proxy_keys().check(&format!("webhooks.receivers[{n}]"), found);
+    }
+}
+
+impl WebhookEvent {
+    /// Whether the event is still of use when it is late.
+    pub(crate) fn is_end(self) -> bool {
+        matches!(self, Self::Ended | Self::Completed)
     }
 }
 

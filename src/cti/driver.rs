@@ -9,6 +9,7 @@ use crate::csta::Service;
 use crate::id::Moment;
 use crate::machine::link::{LinkRequest, Received, Ticket, Unreadable};
 use crate::machine::phone_book::NamedPhone;
+use crate::machine::whole_call::CallNews;
 
 #[doc(hidden)]
 pub use crate::old_paths::cti::driver::*;
@@ -108,6 +109,16 @@ pub trait Driver: Send {
     /// The ids of a contact centre's statuses. `None`: they have not been read since the last call.
     fn take_status_ids(&mut self) -> Option<Vec<String>> {
         None
+    }
+
+    /// From now on the driver follows all calls of the phone system, if it can do that without monitors.
+    #[doc(hidden)]
+    fn follow_all_calls(&mut self) {}
+
+    /// What it has found about them since the last call.
+    #[doc(hidden)]
+    fn take_call_news(&mut self) -> Vec<CallNews> {
+        Vec::new()
     }
 
     /// When to call `tick` next; `None`: this driver has no timers of its own.

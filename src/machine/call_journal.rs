@@ -7,7 +7,11 @@
 //!  in a report ──▶ ringing ──▶ answered ──┬── missing in the report of a session that had it ──▶ ended
 //!                     └───────────────────┴── in no session's record for some time ───────────▶ ended
 //! ```
+//!
+//! If a driver follows whole calls, its links write the journals instead of the sessions: see [`merge`].
 
+mod merge;
+pub(crate) mod result;
 pub(crate) mod sighting;
 #[cfg(test)]
 mod tests;
@@ -16,6 +20,7 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
+use self::result::{CallFailure, CallResult, is_answered_elsewhere};
 use self::sighting::Sighting;
 use super::call::CALLS_MAX;
 use super::transaction::fingerprint;
@@ -47,6 +52,98 @@ pub(crate) struct PhoneCall {
     pub answered_ms: Option<u64>,
     pub ended_ms: Option<u64>,
     pub has_failed: bool,
+    /// The same at all phones of a whole call. Empty: the phone system has no whole calls.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub key: String,
+    /// The phone system's id of the whole call, or else of this call.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub pbx_id: String,
+    /// The id under which the phone's clients have the call.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub leg: String,
+    /// The number that the caller has dialled.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub called: String,
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub group: String,
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub answered_by: String,
+    /// `None`: see [`Self::result`].
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub result: Option<CallResult>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub failure: Option<CallFailure>,
+    /// The call began or ended while no node had a link, so its times are estimates.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_estimated: bool,
+    /// It was for this phone, but went elsewhere or was refused at once.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub has_not_rung: bool,
+    /// The last change of the other party or of the key.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub change: Option<PartyChange>,
+    /// `Some`: this is a whole call, with the caller as its party. It is in no person's list.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub whole: Option<Whole>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct PartyChange {
+    pub count: u32,
+    pub at_ms: u64,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct Whole {
+    /// All whose phones were in the call.
+    pub users: BTreeSet<String>,
+    /// The key of the call in which it continues.
+    pub joined: String,
+}
+
+impl PhoneCall {
+    /// For a call that has ended.
+    pub fn result(&self) -> CallResult {
+        match self {
+            Self { answered_ms: Some(_), .. } => CallResult::Answered,
+            Self { result: Some(result), .. } => *result,
+            Self { is_outgoing: false, .. } => CallResult::Missed,
+            Self { has_failed: true, .. } => CallResult::Failed,
+            _ => CallResult::NoAnswer,
+        }
+    }
+
+    pub fn changes(&self) -> u32 {
+        self.change.map_or(0, |change| change.count)
+    }
+
+    /// The events that lead to this call from an earlier state of it. `None`: the call is new.
+    pub fn events_since(&self, before: Option<&Self>) -> Vec<CallEvent> {
+        let is_answered = self.answered_ms.is_some() && before.is_none_or(|before| before.answered_ms.is_none());
+        let has_ended = self.ended_ms.is_some();
+        // The other events name the new party themselves.
+        let has_changed = !is_answered && !has_ended && before.is_some_and(|before| before.changes() < self.changes());
+        let stages = if self.whole.is_some() {
+            vec![(Stage::Completed, has_ended)]
+        } else {
+            vec![
+                (Stage::Ringing, before.is_none() && !self.has_not_rung),
+                (Stage::Answered, is_answered),
+                (Stage::Changed, has_changed),
+                (Stage::Ended, has_ended),
+            ]
+        };
+        stages.into_iter().filter(|(_, is_due)| *is_due).map(|(stage, _)| CallEvent::of(stage, self)).collect()
+    }
+
+    /// No session or link has seen the end.
+    fn estimate_end(&mut self) {
+        self.is_estimated = true;
+        if self.answered_ms.is_none() && !self.has_failed {
+            self.result = Some(CallResult::Unknown);
+        }
+    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -56,6 +153,10 @@ pub(crate) enum Stage {
     Ringing,
     Answered,
     Ended,
+    /// The phone has another party, or is in another whole call.
+    Changed,
+    /// The whole call has ended.
+    Completed,
 }
 
 impl Stage {
@@ -64,6 +165,8 @@ impl Stage {
             Self::Ringing => "ringing",
             Self::Answered => "answered",
             Self::Ended => "ended",
+            Self::Changed => "changed",
+            Self::Completed => "completed",
         }
     }
 }
@@ -78,17 +181,21 @@ impl CallEvent {
     /// The call as it was at this stage.
     pub fn of(stage: Stage, call: &PhoneCall) -> Self {
         let answered_ms = call.answered_ms.filter(|_| stage >= Stage::Answered);
-        let ended_ms = call.ended_ms.filter(|_| stage == Stage::Ended);
+        let ended_ms = call.ended_ms.filter(|_| matches!(stage, Stage::Ended | Stage::Completed));
         Self { stage, call: PhoneCall { answered_ms, ended_ms, ..call.clone() } }
     }
 
     /// The same on every node and in every attempt.
     pub fn id(&self) -> String {
-        format!("{}_{}", self.call.id, self.stage.name())
+        let id = format!("{}_{}", self.call.id, self.stage.name());
+        if self.stage == Stage::Changed { format!("{id}_{}", self.call.changes()) } else { id }
     }
 
     pub fn at_ms(&self) -> u64 {
-        self.call.ended_ms.or(self.call.answered_ms).unwrap_or(self.call.started_ms)
+        match (self.stage, self.call.change) {
+            (Stage::Changed, Some(change)) => change.at_ms,
+            _ => self.call.ended_ms.or(self.call.answered_ms).unwrap_or(self.call.started_ms),
+        }
     }
 }
 
@@ -102,6 +209,17 @@ pub(crate) struct Report {
     pub users: Vec<String>,
     pub line: String,
     pub calls: Vec<ReportedCall>,
+    /// For the calls that have just ended, by their ids in the session.
+    pub endings: Vec<(String, Ending)>,
+}
+
+/// What a session knows about the end of a call.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Ending {
+    /// The cause of its Failed event, or else of its last one (ECMA-269, EventCause).
+    Cause(String),
+    /// It was missing in a snapshot.
+    Unseen,
 }
 
 #[derive(Clone, Debug)]
@@ -112,12 +230,25 @@ pub(crate) struct ReportedCall {
     pub name: String,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct OpenCall {
     pub call: PhoneCall,
-    pbx_id: String,
+    pub pbx_id: String,
     /// The last sessions that have reported it, each with its id for the call.
     pub seen_by: Vec<(SessionId, String)>,
+    /// `Some`: links report it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub source: Option<Source>,
+    /// When it was moved to [`Journal::finished`].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub finished_at: Option<Moment>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Source {
+    pub system: Option<String>,
+    /// The link has come up during the call, so it may have another id for it.
+    pub is_partial: bool,
 }
 
 /// A call that another session may still report.
@@ -139,6 +270,10 @@ pub(crate) struct Journal {
     /// Calls that have ever ended here.
     pub ended: u64,
     pub open: Vec<OpenCall>,
+    /// The calls that links have ended within the last minute, whatever the site's lists keep. They stop the second
+    /// node's report, and complete the event streams.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub finished: Vec<OpenCall>,
     just_ended: Vec<JustEnded>,
     /// The version of each session's last report.
     reporters: Vec<(SessionId, (u64, u64))>,
@@ -158,7 +293,18 @@ impl Journal {
         let is_gone = |open: &mut OpenCall| {
             !present.contains(&open.call.id) && open.seen_by.iter().any(|(session, _)| *session == report.session)
         };
-        for OpenCall { call, pbx_id, .. } in self.open.extract_if(.., is_gone).collect::<Vec<_>>() {
+        for OpenCall { mut call, pbx_id, seen_by, .. } in self.open.extract_if(.., is_gone).collect::<Vec<_>>() {
+            let ending = report.endings.iter().find(|(id, _)| seen_by.contains(&(report.session.clone(), id.clone())));
+            match ending {
+                Some((_, Ending::Unseen)) => call.estimate_end(),
+                Some((_, Ending::Cause(cause))) if call.has_failed => {
+                    call.failure = Some(CallFailure::from_cause(cause))
+                }
+                Some((_, Ending::Cause(cause))) if !call.is_outgoing && is_answered_elsewhere(cause) => {
+                    call.result = Some(CallResult::AnsweredElsewhere);
+                }
+                _ => {}
+            }
             self.just_ended.push(JustEnded { pbx_id, by: report.session.clone(), at: report.at });
             events.push(self.end(call, report.at));
         }
@@ -168,8 +314,9 @@ impl Journal {
 
     /// Ends a call that no session follows, unless one has reported it since.
     pub fn end_abandoned(&mut self, abandoned: &OpenCall, at: Moment) -> Option<CallEvent> {
-        let open = self.open.remove(self.open.iter().position(|open| open == abandoned)?);
-        Some(self.end(open.call, at))
+        let mut open = self.open.remove(self.open.iter().position(|open| open == abandoned)?);
+        open.call.estimate_end();
+        Some(if open.source.is_some() { self.finish(open, at, at) } else { self.end(open.call, at) })
     }
 
     /// Applies the limit, and the site's rule for privacy: `keep` may shorten a call, and returns false to delete it.
@@ -189,18 +336,19 @@ impl Journal {
         open.pbx_id.clone_from(pbx_id);
         remember(&mut open.seen_by, &report.session, witness.1);
         let call = &mut open.call;
+        let before = known.map(|_| call.clone());
+        if call.answered_ms.is_some() && !call.number.is_empty() && !seen.with.is_empty() && call.number != seen.with {
+            call.change = Some(PartyChange { count: call.changes() + 1, at_ms: report.at.0 });
+        }
         if !seen.with.is_empty() && (call.number != seen.with || call.name.is_empty()) {
             (call.number, call.name) = (seen.with.clone(), name.clone());
-        }
-        if known.is_none() {
-            events.push(CallEvent::of(Stage::Ringing, call));
         }
         if let (None, Some(answered)) = (call.answered_ms, seen.answered) {
             // The clocks of two nodes may differ.
             (call.answered_ms, call.has_failed) = (Some(answered.0.max(call.started_ms)), false);
-            events.push(CallEvent::of(Stage::Answered, call));
         }
         call.has_failed |= seen.has_failed && call.answered_ms.is_none();
+        events.extend(call.events_since(before.as_ref()));
         Some(call.id.clone())
     }
 
@@ -217,14 +365,18 @@ impl Journal {
             line: report.line.clone(),
             is_outgoing: seen.is_outgoing,
             started_ms: seen.started_at.0,
+            pbx_id: pbx_id.clone(),
             ..PhoneCall::default()
         };
-        self.open.push(OpenCall { call, pbx_id: pbx_id.clone(), seen_by: Vec::new() });
+        self.open.push(OpenCall { call, pbx_id: pbx_id.clone(), ..OpenCall::default() });
         Some(self.open.len() - 1)
     }
 
     fn end(&mut self, mut call: PhoneCall, at: Moment) -> CallEvent {
         call.ended_ms = Some(at.0.max(call.answered_ms.unwrap_or(call.started_ms)));
+        if call.whole.is_some() {
+            return CallEvent { stage: Stage::Completed, call };
+        }
         self.ended += 1;
         self.recent.push(call.clone());
         CallEvent { stage: Stage::Ended, call }

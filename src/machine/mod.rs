@@ -48,6 +48,7 @@ pub mod tel;
 pub mod text_rows;
 pub mod transaction;
 pub mod user_list;
+pub(crate) mod whole_call;
 
 #[doc(hidden)]
 pub use crate::old_paths::machine::*;

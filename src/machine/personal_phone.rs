@@ -22,6 +22,7 @@ const DISMISSED_MAX: usize = 8;
 const DISMISS_TIMEOUT_MS: u64 = 10 * 60_000;
 /// Ids of commands that dial. A copy of a command arrives within seconds.
 const DIALLED_MAX: usize = 8;
+const CONSULTATIONS_MAX: usize = 4;
 const FAVOURITES_MAX: usize = 40;
 
 /// A sign-in ends after this time without a request.
@@ -59,6 +60,16 @@ pub struct PersonalPhone {
     pub(crate) marks: CallMarks,
     #[serde(default, skip_serializing_if = "Tokens::is_empty")]
     pub(crate) tokens: Tokens,
+    /// The last consultations, newest first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) consultations: Vec<Consultation>,
+}
+
+/// A call that the person has made to ask about a held one.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Consultation {
+    pub id: String,
+    pub held: String,
 }
 
 /// The line appearance that its user has chosen to control.
@@ -217,6 +228,11 @@ impl PersonalPhone {
     /// Ends the sign-ins for which this is true.
     pub fn end(&mut self, is_meant: impl Fn(&PhoneSignIn) -> bool) {
         self.sign_ins.retain(|sign_in| !is_meant(sign_in));
+    }
+
+    pub(crate) fn add_consultation(&mut self, consultation: Consultation) {
+        self.consultations.insert(0, consultation);
+        self.consultations.truncate(CONSULTATIONS_MAX);
     }
 
     /// Both nodes may report the same call.

@@ -165,7 +165,7 @@ fn cut_v_tail(number: &str) -> &str {
 /// Includes the dashes that word processors write instead of `-`.
 fn is_separator(c: char) -> bool {
     let is_direction_mark = matches!(c, '\u{200b}'..='\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2060}'..='\u{2069}');
-    matches!(c, '-' | '.' | '(' | ')' | '\u{2010}'..='\u{2015}' | '\u{2212}')
+    matches!(c, '-' | '.' | '/' | '(' | ')' | '\u{2010}'..='\u{2015}' | '\u{2212}')
         || c.is_whitespace()
         || is_direction_mark
         || c == '\u{feff}'

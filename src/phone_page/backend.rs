@@ -281,7 +281,7 @@ impl PhonePage {
 
     /// `None`: all phones of its system have the same features, or the system does not answer now.
     pub(super) async fn features_of(&self, phone: &Appearance) -> Option<Features> {
-        self.systems.get(&phone.system).filter(|system| system.has_features_by_phone)?;
+        self.systems.get(&phone.system).filter(|link| link.has_features_by_phone())?;
         let line = Some(self.node.rules.load().device_id(phone));
         match self.ask_about(phone, Service::GetCstaFeatures { line }).await? {
             Outcome::GetCstaFeatures { features } => Some(features),

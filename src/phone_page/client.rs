@@ -319,6 +319,11 @@ impl PhoneClient {
     }
 
     fn note_missed(&self, before: &CallView, now: &CallView) {
+        let Some(phones) = self.phones.upgrade() else { return };
+        let system = self.state(|state| state.controlled.as_ref().and_then(|phone| phone.system.clone()));
+        if phones.node.call_feed.is_written_by_links(&system) {
+            return;
+        }
         let is_new = |call: &&Missed| before.missed().all(|existing| existing.id != call.id);
         for call in now.missed().filter(is_new) {
             if self.state(|state| state.dismissed.iter().any(|(dismissed, _)| **dismissed == *call.id)) {
@@ -326,9 +331,7 @@ impl PhoneClient {
             }
             let number = call.calling.as_device().unwrap_or_default().to_owned();
             let missed = MissedCall { id: call.id.as_ref().into(), number, at_ms: now_ms(), is_seen: false };
-            if let Some(phones) = self.phones.upgrade() {
-                phones.missed(&self.user, missed);
-            }
+            phones.missed(&self.user, missed);
         }
     }
 
@@ -531,6 +534,8 @@ impl PhoneClient {
         // Without a session, the phone that the next one will control.
         let controlled = if state.session.is_some() { state.controlled.clone() } else { None };
         let phone = controlled.or_else(|| phones.own_phone(&self.user).ok());
+        let mut can = commands(|leaf| state.can(leaf));
+        can.extend(phone.iter().flat_map(|phone| phones.front_desk_commands(phone, |leaf| state.can(leaf))));
         let (line, device) = phone.map(|phone| (phone.line.clone(), phone.without_phone().device)).unwrap_or_default();
         let mut view = PhoneView {
             status: state.status,
@@ -538,7 +543,7 @@ impl PhoneClient {
             problem_code: state.problem.as_ref().and_then(|problem| problem.code),
             line,
             device,
-            can: commands(|leaf| state.can(leaf)),
+            can,
             ..phones.stored_view(&self.user, &record)
         };
         if let Some(session) = &state.session {
@@ -548,6 +553,7 @@ impl PhoneClient {
                 let since_ms = *state.started_at.entry(call.id.clone()).or_insert_with(now_ms);
                 view.calls.push(phones.call_view(&self.user, call, session.number_dialled(&call.id), since_ms));
             }
+            phones.add_call_facts(&self.user, &record, &mut view.calls);
             let failed = if state.failure_until.is_some() { seen.last_failed } else { None };
             view.failed = failed.map(|call| phones.failed_view(&self.user, &call, session.number_dialled(&call.id)));
             [view.forwarded_to, view.forwarded_if_busy, view.forwarded_if_no_answer] = seen.forwarded_to;

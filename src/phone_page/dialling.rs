@@ -39,6 +39,9 @@ struct UsedKey {
     key: DialKey,
     at_ms: u64,
     result: Option<Result<(), NotDone>>,
+    /// The call that was dialled.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pbx_id: Option<String>,
 }
 
 impl RecordBody for UsedKeys {
@@ -54,11 +57,11 @@ impl UsedKey {
 
 impl UsedKeys {
     /// The answer to a copy. `None`: the key is unused.
-    fn result_of(&self, key: DialKey, now_ms: u64) -> Option<Result<(), PhoneError>> {
+    fn result_of(&self, key: DialKey, now_ms: u64) -> Option<Result<Option<String>, PhoneError>> {
         let used = self.all.iter().find(|used| used.key.id == key.id && used.is_kept(now_ms))?;
         Some(match &used.result {
             _ if used.key != key => Err(PhoneProblem::KeyReused.refused()),
-            Some(result) => result.clone().map_err(PhoneError::from_released_form),
+            Some(result) => result.clone().map(|()| used.pbx_id.clone()).map_err(PhoneError::from_released_form),
             None => Err(PhoneProblem::MaybeDialled.failed()),
         })
     }
@@ -72,7 +75,7 @@ impl UsedKeys {
         if self.all.len() >= KEYS_MAX {
             return Err(PhoneProblem::TooManyKeys.refused());
         }
-        self.all.push(UsedKey { key, at_ms: now_ms, result: None });
+        self.all.push(UsedKey { key, at_ms: now_ms, result: None, pbx_id: None });
         Ok(())
     }
 }
@@ -86,7 +89,7 @@ impl PhonePage {
         key: Option<DialKey>,
         id: Option<&str>,
         deadline: Moment,
-    ) -> Result<(), OrderError> {
+    ) -> Result<Option<String>, OrderError> {
         let command = PhoneCommand::Call { number: checked(number)?.to_owned() };
         let record = format!("{PREFIX}{:016x}", fingerprint(personal_phone::key(&client.user).as_bytes()));
         // A copy that arrives meanwhile waits for the result.
@@ -107,9 +110,12 @@ impl PhonePage {
             OrderError::Late | OrderError::Unanswered => PhoneProblem::MaybeDialled.failed(),
             error => error.into(),
         });
-        let stored = result.clone().map_err(|error| error.reason);
+        let stored = result.clone().map(drop).map_err(|error| error.reason);
         let settle = |keys: &mut UsedKeys| {
-            keys.all.iter_mut().filter(|used| used.key == key).for_each(|used| used.result = Some(stored.clone()));
+            for used in keys.all.iter_mut().filter(|used| used.key == key) {
+                used.result = Some(stored.clone());
+                used.pbx_id = result.clone().unwrap_or_default();
+            }
             Ok(())
         };
         // Err: a copy gets "maybe dialled".

@@ -6,22 +6,33 @@ use tokio::sync::broadcast::error::RecvError;
 
 use super::PhonePage;
 use crate::actor::personal_phone::key;
-use crate::calls::Stage;
+use crate::calls::{PhoneCall, Stage};
+use crate::machine::call_journal::result::CallResult;
 use crate::machine::directory::user_hash;
+use crate::machine::personal_phone::MissedCall;
 
 impl PhonePage {
-    /// Updates the recent calls of a person's pages when a call ends.
+    /// Updates a person's pages when a call ends, or when the phone system reports more about it.
     pub(super) async fn follow_calls(&self) {
         let mut events = self.node.call_feed.subscribe();
         loop {
             match events.recv().await {
-                Ok(event) if event.stage == Stage::Ended => {
+                Ok(event) if event.stage == Stage::Ended || !event.call.key.is_empty() => {
+                    self.note_if_missed(&event.call);
                     event.call.users.iter().for_each(|user| self.changed(Some(&key(user))));
                 }
                 Ok(_) => {}
                 Err(RecvError::Lagged(_)) => self.changed(None),
                 Err(RecvError::Closed) => return,
             }
+        }
+    }
+
+    /// Only a whole call shows that nobody has answered it. Both nodes note it, with the same result.
+    fn note_if_missed(&self, call: &PhoneCall) {
+        if let (Some(at_ms), CallResult::Missed, false) = (call.ended_ms, call.result(), call.key.is_empty()) {
+            let missed = MissedCall { id: call.leg.clone(), number: call.number.clone(), at_ms, is_seen: false };
+            call.users.iter().for_each(|user| self.missed(user, missed.clone()));
         }
     }
 

@@ -7,6 +7,7 @@ mod client;
 mod closed_pages;
 pub(super) mod dialling;
 mod feed;
+mod front_desk;
 mod holders;
 mod home;
 mod inner;
@@ -33,6 +34,7 @@ use tokio::task::AbortHandle;
 use tracing::warn;
 
 use self::client::PhoneClient;
+use self::front_desk::CallerRights;
 use self::home::ClientOwner;
 pub(super) use self::inner::InnerFrontEnd;
 use self::mirror::Mirror;
@@ -46,8 +48,8 @@ use crate::actor::worker_threads::WorkerThreads;
 use crate::admin::{AccountStore, PhoneError, PhoneProblem, PhoneStatus};
 use crate::client::{RccUser, SignInError};
 use crate::clock::now_ms;
-use crate::config::CallRecords;
 use crate::config::crm_url::CrmUrl;
+use crate::config::{CallRecords, Cti};
 use crate::feature::{Context, Feature};
 use crate::machine::api_token::TokenScope;
 use crate::machine::directory::Appearance;
@@ -124,19 +126,12 @@ pub(super) struct PhonePage {
     crm_url: Option<CrmUrl>,
     /// Every phone has call events, also without a client here.
     watches_all: bool,
-    /// By their names. `None`: the default one.
-    systems: HashMap<Option<String>, System>,
+    /// The first link of each phone system, for the dial plan and the codes of the front desk. `None`: the default one.
+    systems: HashMap<Option<String>, Cti>,
+    caller_rights: CallerRights,
     /// The clients queue here to poll their phones.
     polling: tokio::sync::Mutex<()>,
     is_closed: watch::Sender<bool>,
-}
-
-/// A phone system.
-struct System {
-    /// One of its links, for the dial plan.
-    link: String,
-    /// Its driver answers GetCSTAFeatures for a single phone.
-    has_features_by_phone: bool,
 }
 
 struct Running {
@@ -155,10 +150,7 @@ impl PhonePage {
         if !config.phone_page.is_on() {
             return None;
         }
-        let systems = config.cti.iter().rev().map(|link| {
-            let has_features_by_phone = link.has_features_by_phone();
-            (config.system_of(link), System { link: link.name.clone(), has_features_by_phone })
-        });
+        let systems = config.cti.iter().rev().map(|link| (config.system_of(link), link.clone()));
         Some(Arc::new_cyclic(|itself| Self {
             node: node.clone(),
             threads: threads.for_others(),
@@ -175,6 +167,7 @@ impl PhonePage {
             crm_url: config.phone_page.crm_url.as_deref().and_then(|text| CrmUrl::parse(text).ok()),
             watches_all: config.calls.watch,
             systems: systems.collect(),
+            caller_rights: CallerRights::from_config(&config.phone_page),
             polling: tokio::sync::Mutex::default(),
             is_closed: watch::Sender::default(),
         }))
@@ -367,7 +360,7 @@ impl PhonePage {
     fn shown_number(&self, user: &str, typed: &str) -> Option<String> {
         let rules = self.node.rules.load();
         let system = rules.directory.appearances_of(user).next()?.system.map(str::to_owned);
-        let numbers = rules.numbers(&self.systems.get(&system)?.link);
+        let numbers = rules.numbers(&self.systems.get(&system)?.name);
         Some(numbers.shown(&numbers.dialled(typed).ok()?))
     }
 

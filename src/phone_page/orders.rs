@@ -13,7 +13,7 @@ use crate::admin::{Done, NodeTime, OrderError, PhoneAction, PhoneCommand, PhoneE
 use crate::client::{Phase, RccUser, Reply, Unanswered};
 use crate::clock::now_ms;
 use crate::id::Moment;
-use crate::machine::personal_phone::PersonalPhone;
+use crate::machine::personal_phone::{Consultation, PersonalPhone};
 
 /// A command is sent to the phone system within this time, or never. The page reports it one second later.
 const SEND_TIMEOUT_MS: u64 = 9_000;
@@ -84,33 +84,35 @@ impl PhonePage {
         let client = self.client(user)?;
         let carrying_out = async || match action {
             PhoneAction::Choose(choice) => Ok(self.choose_phone(user.to_owned(), choice).await?),
-            PhoneAction::Dial { number, key } => {
-                self.dial(&client, &number, key, id.as_deref(), deadline).await.map(|()| Done::new("dialled"))
-            }
+            PhoneAction::Dial { number, key } => self
+                .dial(&client, &number, key, id.as_deref(), deadline)
+                .await
+                .map(|pbx_id| Done { pbx_id, ..Done::new("dialled") }),
             PhoneAction::Poll => {
                 client.poll.notify_one();
                 Ok(Done::new("done"))
             }
             PhoneAction::Command(command) => {
-                self.execute(&client, &command, id.as_deref(), deadline).await.map(|()| Done::new("done"))
+                self.execute(&client, &command, id.as_deref(), deadline).await.map(|_| Done::new("done"))
             }
         };
         client.result_of(id.as_deref()).get_or_init(carrying_out).await.clone()
     }
 
+    /// Returns the id of the call that the command has begun.
     pub(super) async fn execute(
         &self,
         client: &PhoneClient,
         command: &PhoneCommand,
         id: Option<&str>,
         deadline: Moment,
-    ) -> Result<(), OrderError> {
+    ) -> Result<Option<String>, OrderError> {
         let user = &client.user;
         let see = |phone: &mut PersonalPhone| {
             phone.see_missed();
             phone.marks.seen_ms = now_ms();
         };
-        Ok(match command {
+        match command {
             PhoneCommand::SeeMissed => self.change_record(user, see).await,
             PhoneCommand::ClearRecent => self.change_record(user, |phone| phone.clear_recent(now_ms())).await,
             PhoneCommand::AddFavourite { number } => self.add_favourite(user, checked(number)?).await,
@@ -121,8 +123,9 @@ impl PhonePage {
                 client.refresh.notify_one();
                 Ok(())
             }
-            _ => return self.execute_at_phone(client, command, id, deadline).await,
-        }?)
+            _ => return self.execute_at_phone(client, &self.as_dialled(user, command)?, id, deadline).await,
+        }?;
+        Ok(None)
     }
 
     async fn execute_at_phone(
@@ -131,7 +134,7 @@ impl PhonePage {
         command: &PhoneCommand,
         id: Option<&str>,
         deadline: Moment,
-    ) -> Result<(), OrderError> {
+    ) -> Result<Option<String>, OrderError> {
         let left = |grace_ms| Duration::from_millis(deadline.after_ms(grace_ms).ms_from(self.node.clock.now()));
         let places_call = matches!(command, PhoneCommand::Call { .. } | PhoneCommand::Consult { .. });
         let mut unrecorded_call = if places_call { id } else { None };
@@ -146,9 +149,14 @@ impl PhonePage {
                 Err(error) if error.is_definite() && error.is_for_now() => sleep(RETRY_AFTER).await,
                 Ok(reply) if !reply.is_done() && left(0).is_zero() => break,
                 reply => {
+                    let begun = reply.as_ref().ok().and_then(Reply::call).map(|call| call.call.clone());
                     outcome(reply)?;
+                    if let (PhoneCommand::Consult { call: held, .. }, Some(id)) = (command, &begun) {
+                        let consultation = Consultation { id: id.clone(), held: held.clone() };
+                        self.change_soon(&client.user, move |phone| phone.add_consultation(consultation.clone()));
+                    }
                     client.show();
-                    return Ok(());
+                    return Ok(begun);
                 }
             }
         }
@@ -226,6 +234,8 @@ async fn send(
         | PhoneCommand::ClearRecent
         | PhoneCommand::AddFavourite { .. }
         | PhoneCommand::RemoveFavourite { .. }
+        | PhoneCommand::PickUp { .. }
+        | PhoneCommand::ToMailbox { .. }
         | PhoneCommand::Refresh => return Err(PhoneProblem::Internal.failed()),
     })
 }

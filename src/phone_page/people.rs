@@ -7,9 +7,9 @@ use std::time::Duration;
 
 use super::PhonePage;
 use crate::actor::personal_phone::key;
-use crate::admin::{ColleagueView, PeopleChanges, PeopleView, PhoneError, PhoneProblem, PhoneState};
+use crate::admin::{ColleagueView, PeopleChanges, PeopleView, PhoneError, PhoneProblem, PhoneState, WaitingCallerView};
 use crate::machine::directory::user_hash;
-use crate::machine::personal_phone::PersonalPhone;
+use crate::machine::personal_phone::{Choice, PersonalPhone};
 use crate::machine::phone_book::{Contact, PhoneBook};
 use crate::machine::tel::Tel;
 
@@ -22,6 +22,9 @@ struct Lists {
     view: PeopleView,
     /// The [`user_hash`] of each favourite, then of each colleague.
     users: Vec<Option<u64>>,
+    /// In the same order: the addresses of those whose callers this person may see.
+    shown_callers: Vec<Option<String>>,
+    chosen: Option<Choice>,
     /// The phone book and the version of the person's record, from which they were made.
     book: Weak<PhoneBook>,
     version: Option<u64>,
@@ -29,8 +32,14 @@ struct Lists {
 
 impl Lists {
     fn make(&mut self, phones: &PhonePage, user: &str, book: &PhoneBook) {
-        let row = |id, name, number| ColleagueView { id, name, number, state: PhoneState::Unknown };
-        for id in phones.record(user).favourites {
+        let row = |id, name, number| ColleagueView { id, name, number, state: PhoneState::Unknown, caller: None };
+        let department = book.contact_of(user).unwrap_or_default().person.department;
+        let rights = &phones.caller_rights;
+        let sees_callers =
+            |of: &str| rights.sees_all(user) || (rights.is_department && !of.is_empty() && of == department);
+        let record = phones.record(user);
+        self.chosen = record.chosen;
+        for id in record.favourites {
             let contact = book.contact_of(&id).or_else(|| book.contact_of(&phones.shown_number(user, &id)?));
             let Contact { person, sip, numbers, .. } = contact.unwrap_or_default();
             let number = match numbers.into_iter().next() {
@@ -38,14 +47,15 @@ impl Lists {
                 _ => id.clone(),
             };
             self.users.push(user_hash(&sip));
+            self.shown_callers.push(sees_callers(&person.department).then(|| sip.clone()));
             self.view.favourites.push(row(id, person.name, number));
         }
-        let department = book.contact_of(user).unwrap_or_default().person.department;
         let left_out = [&self.users[..], &[user_hash(user)]].concat();
         let others = book.users_from(&department).filter(|contact| !left_out.contains(&user_hash(&contact.sip)));
         for Contact { person, sip, numbers, .. } in others.take(COLLEAGUES_MAX) {
             let number = numbers.into_iter().next().unwrap_or_else(|| sip.clone());
             self.users.push(user_hash(&sip));
+            self.shown_callers.push(sees_callers(&person.department).then(|| sip.clone()));
             self.view.colleagues.push(row(sip, person.name, number));
         }
     }
@@ -58,8 +68,16 @@ impl Lists {
             *self = Self { book: Arc::downgrade(&book), version, ..Self::default() };
             self.make(phones, user, &book);
         }
-        for (row, user) in self.view.favourites.iter_mut().chain(&mut self.view.colleagues).zip(&self.users) {
+        let phone = phones.node.rules.load().directory.chosen_appearance(user, None, self.chosen.as_ref());
+        let front_desk = phone.map(|phone| phones.front_desk_of(user, &phone)).unwrap_or_default();
+        has_changed |= self.view.front_desk != front_desk;
+        self.view.front_desk = front_desk;
+        let rows = self.view.favourites.iter_mut().chain(&mut self.view.colleagues);
+        for ((row, user), sip) in rows.zip(&self.users).zip(&self.shown_callers) {
             let state = phones.states.state_of(*user);
+            let caller = sip.as_ref().filter(|_| state == PhoneState::Ringing).and_then(|sip| phones.caller_of(sip));
+            has_changed |= row.caller != caller;
+            row.caller = caller;
             has_changed |= std::mem::replace(&mut row.state, state) != state;
         }
         has_changed.then(|| self.view.clone())
@@ -72,6 +90,13 @@ impl PhonePage {
         let user = user.to_owned();
         let mut lists = Lists::default();
         Box::new(move || lists.changes(&*itself.upgrade()?, &user))
+    }
+
+    /// Who is ringing this user's phone.
+    fn caller_of(&self, user: &str) -> Option<WaitingCallerView> {
+        let calls = self.node.call_feed.open_of(user);
+        let call = calls.into_iter().rfind(|call| !call.is_outgoing && call.answered_ms.is_none())?;
+        Some(WaitingCallerView { number: call.number, name: call.name, since_ms: call.started_ms })
     }
 
     pub(super) async fn follow_states(&self) -> Infallible {

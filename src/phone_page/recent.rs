@@ -5,10 +5,12 @@
 
 use std::cmp::Reverse;
 
-use crate::admin::{RecentCallView, RecentResult};
+use crate::admin::{CallRouteView, RecentCallView, RecentResult};
 use crate::calls::PhoneCall;
+use crate::machine::call_journal::result::CallResult;
 use crate::machine::personal_phone::call_marks::last_digits;
 use crate::machine::personal_phone::{MISSED_MAX, PersonalPhone};
+use crate::machine::tel::Tel;
 
 /// Journal and record note the end of a call this far apart at most, also during a takeover.
 pub(super) const SAME_END_MS: u64 = 15_000;
@@ -22,14 +24,29 @@ struct Row {
 
 impl Row {
     fn from_call(call: PhoneCall, seen_ms: u64) -> Self {
-        let PhoneCall { id, number, name, is_outgoing, started_ms, answered_ms, .. } = call;
-        let ended_ms = call.ended_ms.unwrap_or(started_ms);
-        let result = match (answered_ms, is_outgoing, call.has_failed) {
-            (Some(_), ..) => RecentResult::Answered,
-            (None, false, _) => RecentResult::Missed,
-            (None, true, true) => RecentResult::Failed,
-            (None, true, false) => RecentResult::NoAnswer,
+        let result = match call.result() {
+            CallResult::Answered => RecentResult::Answered,
+            CallResult::Missed => RecentResult::Missed,
+            CallResult::Declined => RecentResult::Declined,
+            CallResult::AnsweredElsewhere => RecentResult::AnsweredElsewhere,
+            CallResult::NoAnswer => RecentResult::NoAnswer,
+            CallResult::Failed => RecentResult::Failed,
+            CallResult::Unknown => RecentResult::Unknown,
         };
+        let route = route_of(&call);
+        let ended_ms = call.ended_ms.unwrap_or(call.started_ms);
+        let PhoneCall {
+            id,
+            number,
+            name,
+            is_outgoing,
+            started_ms,
+            answered_ms,
+            answered_by,
+            failure,
+            is_estimated,
+            ..
+        } = call;
         let view = RecentCallView {
             id,
             number,
@@ -41,10 +58,21 @@ impl Row {
             is_pending: true,
             is_new: ended_ms > seen_ms,
             can_redial: false,
+            route,
+            answered_by,
+            failure,
+            is_estimated,
             crm_url: None,
         };
         Self { view, ended_ms, is_matched: false }
     }
+}
+
+/// Without the name of the called number. `None`: the caller has dialled this line.
+pub(super) fn route_of(call: &PhoneCall) -> Option<CallRouteView> {
+    let is_direct = call.called.is_empty() || Tel::parse(&call.line).is_ok_and(|line| line.shown() == call.called);
+    let route = CallRouteView { called: call.called.clone(), called_name: String::new(), group: call.group.clone() };
+    (!call.is_outgoing && (!is_direct || !call.group.is_empty())).then_some(route)
 }
 
 /// The index of the row that a missed call or a mark belongs to.

@@ -1,7 +1,9 @@
 //! The content of a person's pages.
 
 use super::{PhonePage, recent};
-use crate::admin::{CallFailure, FailedCallView, MissedCallView, PhoneCallState, PhoneCallView, PhoneView};
+use crate::admin::{
+    CallFailure, CallRouteView, FailedCallView, MissedCallView, PhoneCallState, PhoneCallView, PhoneView,
+};
 use crate::client::{Call, Phase};
 use crate::csta::DeviceRef;
 use crate::machine::personal_phone::{MissedCall, PersonalPhone};
@@ -47,6 +49,13 @@ impl PhonePage {
             is_seen: call.is_seen,
         };
         let mut recent = recent::merged(self.node.call_feed.recent(user), record);
+        for call in &mut recent {
+            call.route.iter_mut().for_each(|route| route.called_name = self.name_of(&route.called));
+            let colleague = self.name_of(&call.answered_by);
+            if !colleague.is_empty() {
+                call.answered_by = colleague;
+            }
+        }
         for call in recent.iter_mut().filter(|call| Tel::parse(&call.number).is_ok()) {
             if call.name.is_empty() {
                 call.name = self.name_of(&call.number);
@@ -79,33 +88,48 @@ impl PhonePage {
             number,
             others: call.parties.len(),
             since_ms,
-            failure: (call.phase() == Phase::Failed).then(|| failure(call)),
+            failure: (call.phase() == Phase::Failed)
+                .then(|| CallFailure::from_cause(call.failed.as_deref().unwrap_or_default())),
+            consults_for: None,
+            route: None,
+        }
+    }
+
+    /// Adds what the events of a monitor lack: the consultations, and what the journal has about each call.
+    pub(super) fn add_call_facts(&self, user: &str, record: &PersonalPhone, calls: &mut [PhoneCallView]) {
+        if calls.is_empty() {
+            return;
+        }
+        let ids: Vec<String> = calls.iter().map(|call| call.id.clone()).collect();
+        let in_journal = self.node.call_feed.open_of(user);
+        for call in calls {
+            let mut consultations = record.consultations.iter();
+            let consultation =
+                consultations.find(|one| one.id == call.id && call.is_outgoing && ids.contains(&one.held));
+            call.consults_for = consultation.map(|one| one.held.clone());
+            let Some(entry) = in_journal.iter().find(|entry| entry.leg == call.id) else { continue };
+            if call.name.is_empty() && entry.number == call.number {
+                call.name.clone_from(&entry.name);
+                call.crm_url = self.crm_link(user, &call.number, &call.name);
+            }
+            call.route = recent::route_of(entry)
+                .map(|route| CallRouteView { called_name: self.name_of(&route.called), ..route });
         }
     }
 
     pub(super) fn failed_view(&self, user: &str, call: &Call, typed: Option<String>) -> FailedCallView {
         let PhoneCallView { id, number, name, .. } = self.call_view(user, call, typed.clone(), 0);
-        FailedCallView { id, number: typed.unwrap_or(number), name, reason: failure(call) }
+        FailedCallView {
+            id,
+            number: typed.unwrap_or(number),
+            name,
+            reason: CallFailure::from_cause(call.failed.as_deref().unwrap_or_default()),
+        }
     }
 
     fn crm_link(&self, user: &str, number: &str, name: &str) -> Option<String> {
         let user = user.trim_start_matches("sip:").to_lowercase();
         Some(self.crm_url.as_ref()?.filled(&Tel::parse(number).ok()?.number, name, &user))
-    }
-}
-
-/// From the cause of the Failed event (ECMA-269, EventCause).
-fn failure(call: &Call) -> CallFailure {
-    match call.failed.as_deref().unwrap_or_default() {
-        "busy" | "busyOverflow" | "aCDBusy" => CallFailure::Busy,
-        "callNotAnswered" | "alertTimeExpired" | "timeout" => CallFailure::NoAnswer,
-        "doNotDisturb" | "blocked" => CallFailure::Declined,
-        "destNotObtainable" | "invalidNumberFormat" | "numberUnallocated" | "numberChanged" => {
-            CallFailure::InvalidNumber
-        }
-        "invalidAccountCode" | "unauthorisedBearerService" | "lockout" => CallFailure::NotAllowed,
-        "trunksBusy" | "selectedTrunkBusy" | "networkCongestion" | "resourcesNotAvailable" => CallFailure::Congestion,
-        _ => CallFailure::Unreachable,
     }
 }
 

@@ -47,6 +47,7 @@ kinds! {
     MailLedger = 77 at "site/mail/reported",
     CallJournal = 80 at "site/calls/phones/",
     QueuedEvent = 81 at "site/calls/outbox/",
+    CallFollowerSeat = 82 at "site/calls/followers/",
     SiteTokens = 83 at "site/tokens/all",
     DialKeys = 84 at "site/dialled/",
     AddressSeat = 85 at "site/address/holders/",

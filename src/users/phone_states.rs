@@ -49,6 +49,10 @@ struct PhoneSummary {
     is_out_of_service: bool,
     #[serde(default)]
     is_do_not_disturb: bool,
+    #[serde(default)]
+    is_forwarded: bool,
+    #[serde(default)]
+    is_unregistered: bool,
     calls: BTreeMap<String, CallSummary>,
 }
 
@@ -65,14 +69,22 @@ struct CallSummary {
 impl PhoneSummary {
     fn state(&self) -> PhoneState {
         // Without a monitor, the phone system reports no calls.
-        if self.is_out_of_service || self.monitors.is_empty() {
+        if self.monitors.is_empty() {
             return PhoneState::Unknown;
+        }
+        if self.is_out_of_service {
+            return PhoneState::NotConnected;
         }
         let of_call = |call: &CallSummary| match call.local {
             LocalState::Alerting => PhoneState::Ringing,
             _ => PhoneState::InCall,
         };
-        let without_calls = if self.is_do_not_disturb { PhoneState::DoNotDisturb } else { PhoneState::Idle };
+        let without_calls = match self {
+            Self { is_do_not_disturb: true, .. } => PhoneState::DoNotDisturb,
+            Self { is_forwarded: true, .. } => PhoneState::Forwarded,
+            Self { is_unregistered: true, .. } => PhoneState::NotConnected,
+            _ => PhoneState::Idle,
+        };
         self.calls.values().map(of_call).max().unwrap_or(without_calls)
     }
 }
@@ -152,6 +164,6 @@ mod tests {
             (PhoneState::DoNotDisturb, PhoneState::InCall)
         );
         assert_eq!(state(&[], "\"monitors\":[],\"is_out_of_service\":false"), PhoneState::Unknown);
-        assert_eq!(state(&["connected"], "\"monitors\":[1],\"is_out_of_service\":true"), PhoneState::Unknown);
+        assert_eq!(state(&["connected"], "\"monitors\":[1],\"is_out_of_service\":true"), PhoneState::NotConnected);
     }
 }

@@ -36,6 +36,7 @@ impl WatchedCalls {
         tokio::select! {
             () = WatchScheduler::run(self.node.clone(), self.alerts.clone(), self.systems.clone()) => {}
             () = feed.follow() => {}
+            never = feed.agree_on_links() => match never {},
             never = feed.write_reports() => match never {},
             never = feed.keep_up(record::has_call) => match never {},
         }

@@ -9,7 +9,7 @@ use tokio::task::{JoinError, spawn_blocking};
 
 use super::machine::{Attempt, MalformedSecret, SigningKey};
 use crate::clock::since_epoch;
-use crate::config::{SecretError, WebhookReceiver};
+use crate::config::{Secret, SecretError, SecretSource, WebhookReceiver};
 use crate::transport::{Gate, HttpClient, HttpError, HttpResponse, Trust};
 
 /// Except after `Http`, nothing was sent.
@@ -47,16 +47,25 @@ impl Endpoint {
 
     async fn send(self: &Arc<Self>, id: &str, body: String) -> Result<HttpResponse, PostError> {
         let this = self.clone();
-        let keys = spawn_blocking(move || this.keys()).await??;
+        let (keys, authorization) = spawn_blocking(move || (this.keys(), this.authorization())).await?;
+        let keys = keys?;
+        let authorization = authorization?;
         let unix_s = since_epoch().as_secs();
         let signatures: Vec<String> = keys.iter().map(|key| key.sign(id, unix_s, &body)).collect();
-        let headers: [(&str, &str); 4] = [
+        let timestamp = unix_s.to_string();
+        let signature = signatures.join(" ");
+        let mut headers = vec![
             ("content-type", "application/json"),
             ("webhook-id", id),
-            ("webhook-timestamp", &unix_s.to_string()),
-            ("webhook-signature", &signatures.join(" ")),
+            ("webhook-timestamp", &timestamp),
+            ("webhook-signature", &signature),
         ];
+        headers.extend(authorization.as_ref().map(|secret| ("authorization", secret.reveal())));
         Ok(self.client.send(Method::POST, &self.receiver.url, &headers, body.into_bytes()).await?)
+    }
+
+    fn authorization(&self) -> Result<Option<Secret>, SecretError> {
+        self.receiver.authorization_password_file.clone().map(|file| SecretSource::File(file).load()).transpose()
     }
 
     /// Reads the files each time, so a corrected secret needs no restart.

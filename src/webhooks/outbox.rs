@@ -40,6 +40,8 @@ fn kind(queued: &QueuedEvent) -> WebhookEvent {
         Stage::Ringing => WebhookEvent::Ringing,
         Stage::Answered => WebhookEvent::Answered,
         Stage::Ended => WebhookEvent::Ended,
+        Stage::Changed => WebhookEvent::Changed,
+        Stage::Completed => WebhookEvent::Completed,
     }
 }
 

@@ -8,7 +8,7 @@ the Unix socket that the first line of output names; its answer is a line of JSO
   phone 5101~b plain      plug in one phone by name; this one is a further contact of the endpoint 5101
   baresip 5101            start the softphone baresip as a phone
   5101 dial 5102          a person at a phone: dial, answer, hold, resume, hangup, digits 12, transfer 5103, join, state,
-                          mode busy, forward 5103, register, unregister
+                          mode busy, forward 5103, name Bob, becomes 0309999, register, unregister
   outside dial 5101       a call from outside
   outside:0301 dial 5101  the same from one person outside, who also gets the calls to that number
   storm 5100 100, calm    hundred phones call each other at the same moment, later they hang up

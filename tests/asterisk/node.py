@@ -34,7 +34,7 @@ class Node:
     def configure(self) -> None:
         """The lab's files on top of Debian's own."""
         etc = self.folder / "etc"
-        for name in ["var/keys", "spool/monitor", "run", "log/cdr-csv"]:
+        for name in ["var/keys", "spool/monitor", "run", "log/cdr-csv", "log/cel-custom"]:
             (self.folder / name).mkdir(parents=True)
         shutil.copytree(self.root / "etc/asterisk", etc, symlinks=True)
         for file in CONF.iterdir():

@@ -213,6 +213,8 @@ class Phone:
     ended: float = 0.0
     # Forwarding that is set in the phone's own menu.
     forwards_to: str = ""
+    # The name that it sends when it calls.
+    display_name: str = ""
     # Set while it registers a port at which it no longer listens.
     old_port: int = 0
     # Calls that have rung, those among them that asked to be picked up, and those that the phone lists as missed.
@@ -236,7 +238,8 @@ class Phone:
         privacy: Headers = []
         if "withheld" in self.mode:
             privacy, own = [("Privacy", "id"), ("P-Asserted-Identity", f"<sip:{own}@{host}>")], "anonymous"
-        call = Call(self, token(), f"<sip:{own}@{host}>;tag={token()}", f"<{far}>", far, "dialling", number)
+        name = f'"{self.display_name}" ' if self.display_name else ""
+        call = Call(self, token(), f"{name}<sip:{own}@{host}>;tag={token()}", f"<{far}>", far, "dialling", number)
         call.request("INVITE", call.sdp(), more=privacy)
 
     def join(self) -> None:
@@ -260,8 +263,12 @@ class Phone:
             case "state", []:
                 calls = [call.shown() for call in self.calls]
                 return {"calls": calls, "registered": self.is_registered, "messages": self.has_messages, "rang": self.rang, **self.counts}
-            case "forward", [number]:
-                self.forwards_to = number
+            case "forward", number:
+                self.forwards_to = "".join(number)
+            case "name", words:
+                self.display_name = " ".join(words)
+            case "becomes", [number] if self.calls:  # the far phone system has transferred the call
+                self.calls[-1].request("INVITE", self.calls[-1].sdp(), more=[("P-Asserted-Identity", f"<sip:{number}@{self.wire.host}>")])
             case "forget", []:  # as after a power cut
                 for call in list(self.calls):
                     call.end()

@@ -36,9 +36,15 @@ async fn open_page(page: SocketAddr, name: &str) -> String {
     SLOWLY.until_async("the sign-in", async || sign_in().await["token"].as_str().map(str::to_owned)).await
 }
 
+/// The results of a call that stops ringing around a takeover. It is unknown if the phone had no monitor at that moment.
+const NOT_ANSWERED: &[&str] = &["missed", "unknown"];
+
+/// Waits for one call with one of these results, or for none if there are none.
 async fn until_recent(page: SocketAddr, token: &str, results: &[&str]) {
-    let has_them = |phone: &Value| {
-        phone["recent"].as_array().is_some_and(|calls| calls.iter().map(|call| &call["result"]).eq(results))
+    let has_them = |phone: &Value| match phone["recent"].as_array().map(Vec::as_slice) {
+        Some([]) => results.is_empty(),
+        Some([call]) => results.iter().any(|result| call["result"] == *result),
+        _ => false,
     };
     let read = async || ask(page, token, "GET", "/api/v1/phone", Value::Null).await.1;
     SLOWLY.until_async("the recent calls", async || accept_if(read().await, has_them)).await;
@@ -78,7 +84,7 @@ pub async fn miss_a_call_during_a_takeover(mut pair: Pair, pages: [SocketAddr; 2
     let is_cleared = async || users[0].hang_up(&call).await.is_ok_and(|reply| reply.is_done());
     SLOWLY.until_async("the caller hangs up", is_cleared).await;
     SLOWLY.until_async("the ringing ends", async || watch_with(0).await).await;
-    until_recent(pages[1], &open_page(pages[1], "user10002").await, &["missed"]).await;
+    until_recent(pages[1], &open_page(pages[1], "user10002").await, NOT_ANSWERED).await;
 }
 
 #[test]
@@ -115,8 +121,8 @@ fn a_phone_has_one_monitor_and_its_call_is_listed_once_whoever_follows_it() {
             pair.ask_pbx(Request::Hangup { device: device(n), call: None }).await;
         }
         until_sessions(&pair, 2, &[("watch", 0), ("watch", 0)]).await;
-        for (name, result) in [("user10001", "answered"), ("user10002", "missed")] {
-            until_recent(pages[1], &open_page(pages[1], name).await, &[result]).await;
+        for (name, results) in [("user10001", &["answered"][..]), ("user10002", NOT_ANSWERED)] {
+            until_recent(pages[1], &open_page(pages[1], name).await, results).await;
         }
     });
 }

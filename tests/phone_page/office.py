@@ -18,6 +18,9 @@ MARKUP = "<img src=x> & {number}"
 # Grace uses the page.
 GRACE, ZOE, KENJI, MARKED, WITHOUT_REMOTE_CONTROL = "5101", "5102", "5103", "5104", "5105"
 NAMES = {GRACE: "Grace Hopper", ZOE: "Zoë Weiß", KENJI: "Kenji Sato", MARKED: MARKUP, WITHOUT_REMOTE_CONTROL: "Olive Stone"}
+# Callers from outside, by their names.
+CUSTOMERS = {"Anna Sommer": "0301110", "Ben Winter": "0302220", "Cem Herbst": "0303330"}
+CONTACTS = "name,phone,mobile\nHafen GmbH,0405550,01715550\n"
 
 CONFIGURATION = """
 [[cti]]
@@ -27,6 +30,16 @@ password_file = "secret"
 astdb = "freepbx"
 side_effects = []
 read_names = false
+pickup_code = "**"
+mailbox_code = "*"
+own_mailbox_number = "*97"
+park_number = "700"
+queues = ["600"]
+queue_log_in_code = "*45"
+queue_pause_code = "*46"
+
+[users]
+contacts_file = "contacts.csv"
 
 [calls]
 watch = true
@@ -35,6 +48,7 @@ list = "full"
 [phone_page]
 listen = ["tcp://127.0.0.1:8081"]
 crm_url = "{crm}?phone={{number}}&name={{name}}"
+callers_shown_to = ["all"]
 """
 
 
@@ -55,9 +69,10 @@ class Office(Lab):
         self.inbox = Path(asterisk["folder"]) / f"spool/voicemail/default/{GRACE}/INBOX"
         self.inbox.mkdir(parents=True)
         (work / "secret").write_text("lab")
+        (work / "contacts.csv").write_text(CONTACTS)
         (work / "node.toml").write_text(CONFIGURATION.format(host=asterisk["host"], crm=CRM))
         with (work / "node.log").open("w") as log:
-            subprocess.Popen([os.environ["LYNCPIN"], "serve", "--config", work / "node.toml"], stderr=log)
+            self.node = subprocess.Popen([os.environ["LYNCPIN"], "serve", "--config", work / "node.toml"], stderr=log)
         for phone in NAMES:
             self.add_person(phone)
 
@@ -77,6 +92,13 @@ class Office(Lab):
     def picks_up(self, phone: str) -> None:
         self.phone_is(phone, "ringing")
         self.ask(f"{phone} answer")
+
+    def customer_dials(self, name: str, number: str) -> str:
+        """Returns the customer's phone. Only the provider names the caller."""
+        phone = f"outside:{CUSTOMERS[name]}"
+        self.ask(f"{phone} name {name}")
+        self.ask(f"{phone} dial {number}")
+        return phone
 
     def stores(self, family: str, value: str | None) -> None:
         """Waits for a setting of Grace's phone in Asterisk's database."""

@@ -9,6 +9,7 @@ from typing import Any
 from browser import Browser, NotYet, ask, until
 
 TAB, ENTER, SHIFT, ALT, ESCAPE, UP, DOWN = "\ue004", "\ue007", "\ue008", "\ue00a", "\ue00c", "\ue013", "\ue015"
+BACKSPACE = "\ue003"
 AXE = Path("target/axe/node_modules/axe-core/axe.min.js")
 KEY_PRESSES_MAX = 40
 

@@ -4,6 +4,7 @@ To save processor time, each step runs at one width, and those that load many pa
 """
 
 import re
+import signal
 import sys
 import tempfile
 from contextlib import closing
@@ -13,6 +14,7 @@ from urllib.parse import quote
 from browser import start_driver, until
 from office import (
     CRM,
+    CUSTOMERS,
     GRACE,
     KENJI,
     MARKED,
@@ -24,7 +26,7 @@ from office import (
     Office,
     post,
 )
-from page import ALT, ENTER, ESCAPE, TAB, Page
+from page import ALT, BACKSPACE, ENTER, ESCAPE, TAB, Page
 
 ZOE_CALLS = ["Zoë Weiß is calling", "Answer", "Decline"]
 NEWEST_CALL = "#recent-calls > :nth-child(2)"
@@ -103,7 +105,7 @@ class Steps:
         page.devtools("Target.closeTarget", targetId=page.target(record))
         page.switch_to(page.first_tab)
         self.hang_up(MARKED)
-        page.notifies()
+        page.notifies([f"Missed call: {MARKUP}"])
         page.has("document.title", "(1) Grace Hopper")
         page.shows(f"{NEWEST_CALL}[data-pending]:has([href='{record}'])", MARKUP)
         page.has("document.querySelectorAll('#phone-main img').length", 0)
@@ -114,6 +116,7 @@ class Steps:
         self.hang_up(MARKED)
         page.has("document.title", "Grace Hopper")
         page.lacks("[data-pending]")
+        page.notifies()
         page.use("#recent-clear")
         page.use("#clear-yes")
         page.shows("#recent-none")
@@ -124,7 +127,7 @@ class Steps:
         page.use(f"#colleagues [data-number$='{ZOE}'] + button")
         page.shows("#favourites li:focus-within", "free")
         office.ask(f"{KENJI} dial {ZOE}")
-        page.shows("#favourites", "ringing")
+        page.shows("#favourites", "Kenji Sato is calling")
         office.picks_up(ZOE)
         page.shows("#favourites li:focus-within", "in a call")
         page.check("colleagues")
@@ -195,6 +198,109 @@ class Steps:
         self.office.ask(f"{KENJI} hangup")
         self.page.shows("#calls h2", "Zoë")
         self.hang_up(ZOE)
+
+    def answer_customer(self, name: str) -> str:
+        phone = self.office.customer_dials(name, GRACE)
+        self.page.use("[data-do=answer]", ALT + "a")
+        self.page.shows("[data-state=talking]", name)
+        return phone
+
+    def several_customers(self) -> None:
+        office, page = self.office, self.page
+        anna, ben, cem = map(self.answer_customer, CUSTOMERS)
+        page.lacks("#calls [data-do=connect]")
+        self.ask_kenji("transfer", "t")
+        page.shows("[data-state=talking]:has([data-do=swap])", "about Cem Herbst")
+        page.check("four-calls")
+        page.use("#calls [data-do=connect]")
+        page.has("document.querySelectorAll('#calls li').length", 2)
+        assert office.ask(f"{cem} state")["calls"] and office.ask(f"{KENJI} state")["calls"]
+        office.ask(f"{cem} hangup")
+        page.use("[data-do=resume]")
+        page.use("[data-do=join]")
+        for name in ("Anna Sommer", "Ben Winter"):
+            page.shows("#join-title", name)
+        page.check("join")
+        page.use("#join-connect")
+        office.phone_is(GRACE)
+        assert office.ask(f"{ben} state")["calls"]
+        self.hang_up(anna)
+
+    def hold_while_another_call_rings(self) -> None:
+        self.talk_to_zoe()
+        self.office.customer_dials("Anna Sommer", GRACE)
+        self.page.shows("[data-state=incoming]")
+        self.page.use("[data-do=hold]", ALT + "h")
+        self.office.phone_is(GRACE, "held", "ringing")
+        self.page.use("[data-state=incoming] [data-do=end]")
+        self.office.phone_is(GRACE, "held")
+        self.hang_up(ZOE)
+
+    def pickup_parking_and_mailbox(self) -> None:
+        office, page = self.office, self.page
+        page.choose_list("people")
+        anna = office.customer_dials("Anna Sommer", ZOE)
+        page.shows("#people-part", "Anna Sommer is calling")
+        page.check("pickup")
+        page.use("[data-do=pick_up]")
+        page.shows("[data-state=talking]", "Anna Sommer")
+        office.phone_is(ZOE)
+        page.use("[data-do=park]", ALT + "p")
+        page.shows("#parked", "Anna Sommer")
+        office.phone_is(GRACE)
+        page.check("parked")
+        page.use("#parked .person")
+        page.shows("[data-state=talking]", "Anna Sommer")
+        page.lacks("#parked li")
+        page.use(f"#colleagues .person[data-number$='{KENJI}']")
+        page.use("[value=do_to_mailbox]")
+        until("Anna is in Kenji's mailbox", lambda: CUSTOMERS["Anna Sommer"] in str(office.ask(f"cli database get VOICEMAIL {KENJI}")))
+        self.hang_up(anna)
+        page.choose_list("recent")
+        page.use("#mailbox")
+        until("Grace is in her mailbox", lambda: "VoiceMailMain" in str(office.ask("channels")))
+        self.hang_up(GRACE)
+
+    def queue(self) -> None:
+        office, page = self.office, self.page
+        page.choose_list("people")
+        for code, state in [("45", "0 waiting"), ("46", "You are paused")]:
+            page.use(f"#queues [data-number='*{code}600']")
+            page.shows("#queues", state)
+            self.hang_up()
+        ben = office.customer_dials("Ben Winter", "600")
+        page.shows("#queues", "Ben Winter")
+        page.check("queue")
+        page.use("#queues [data-number='*46600']")
+        page.shows("[data-state=incoming]", "Sales:Ben Winter")
+        office.ask(f"{GRACE} mode auto")
+        page.shows("[data-state=talking]", "for 600")
+        office.ask(f"{GRACE} mode")
+        self.hang_up(ben)
+        page.use("#queues [data-number='*45600']")
+        page.shows("#queues", "You are logged out")
+        self.hang_up()
+        page.choose_list("recent")
+
+    def second_number_and_filter(self) -> None:
+        page = self.page
+        page.press("/")
+        page.paste("hafen")
+        page.use("#dial-found [data-number*='1715550']")
+        page.shows("[data-state=talking]", "Hafen GmbH")
+        self.hang_up(GRACE)
+        page.use("#recent-filter")
+        page.paste("hafen")
+        page.has("[...document.querySelectorAll('#recent-calls .person b')].map((name) => name.innerText)", ["Hafen GmbH"])
+        page.press(*BACKSPACE * len("hafen"))
+
+    def lost_connection(self) -> None:
+        self.office.node.send_signal(signal.SIGSTOP)
+        self.page.shows("body", "No connection")
+        self.page.has("document.body.innerText.includes('Ready for calls')", False)
+        self.page.check("lost")
+        self.office.node.send_signal(signal.SIGCONT)
+        self.page.has("document.body.innerText.includes('No connection')", False)
 
     def failed_calls(self) -> None:
         # The last digit decides how an outside number of the lab behaves.
@@ -391,13 +497,18 @@ DAILY = [
     Steps.transfer_now,
     Steps.ask_first,
     Steps.conference,
+    Steps.several_customers,
+    Steps.hold_while_another_call_rings,
+    Steps.pickup_parking_and_mailbox,
+    Steps.queue,
     Steps.failed_calls,
+    Steps.second_number_and_filter,
     Steps.forwarding_and_voicemail,
     Steps.links,
     Steps.tokens_and_help,
 ]
 CHEAP = [Steps.numbers_in_links, Steps.no_text_is_missing]
-COSTLY = [Steps.several_tabs, Steps.app, Steps.phone_without_remote_control, Steps.languages]
+COSTLY = [Steps.lost_connection, Steps.several_tabs, Steps.app, Steps.phone_without_remote_control, Steps.languages]
 ALL = DAILY + CHEAP + COSTLY
 
 

@@ -11,7 +11,7 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
-PATIENCE = 90.0
+PATIENCE = float(os.environ.get("LYNCPIN_PATIENCE_S", "90"))
 DRIVER_PORT = 9515
 
 

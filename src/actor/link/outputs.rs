@@ -40,6 +40,7 @@ impl LinkActor {
         if let Some(ids) = self.driver.take_status_ids() {
             (self.on_status_ids)(ids);
         }
+        self.driver.take_call_news().into_iter().for_each(&self.on_calls);
         match outputs {
             Ok(outputs) => {
                 for output in outputs {

@@ -22,7 +22,7 @@ const REASON_TIMEOUT: Duration = Duration::from_millis(200);
 
 impl LinkActor {
     /// Runs this link as `entry` of a node. `start` starts the actor. The sessions of a former actor bind to this one.
-    pub fn start_in(self, node: &Arc<Node>, entry: Arc<LinkEntry>, start: impl FnOnce(Self) -> Addr<Self>) {
+    pub fn start_in(mut self, node: &Arc<Node>, entry: Arc<LinkEntry>, start: impl FnOnce(Self) -> Addr<Self>) {
         let may_act = {
             let node = node.clone();
             Arc::new(move || node.may_act())
@@ -39,6 +39,12 @@ impl LinkActor {
             let (centre_state, name) = (node.centre.clone(), entry.name.clone());
             Box::new(move |faults| centre_state.set_faults(&name, faults))
         };
+        if node.call_feed.follows(&entry.system) {
+            let node = node.clone();
+            let entry = entry.clone();
+            self.driver.follow_all_calls();
+            self.on_calls = Box::new(move |news| super::whole_calls::deliver(&node, &entry, news));
+        }
         entry.set_features_by_phone(self.config.has_features_by_phone());
         let leave_after = Some(Duration::from_secs(self.config.leave_after_s.into())).filter(|after| !after.is_zero());
         let link = Self { clock: node.clock, in_pair: node.peers.is_some().then(|| entry.clone()), on_faults, ..self };

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use actix::Recipient;
-use arc_swap::ArcSwapOption;
+use arc_swap::{ArcSwap, ArcSwapOption};
 use parking_lot::Mutex;
 
 use super::link_status::{AskStatus, LinkCheck};
@@ -15,6 +15,7 @@ use crate::id::Moment;
 use crate::machine::handover::Handover;
 use crate::machine::link::Contact;
 use crate::machine::selection::{LinkCountRefused, Selection};
+use crate::machine::whole_call::FrontDesk;
 
 /// The addresses of a link actor. New after each restart of the actor.
 pub struct LinkMail {
@@ -43,6 +44,8 @@ pub struct LinkEntry {
     features: ArcSwapOption<Features>,
     has_features_by_phone: AtomicBool,
     times_up: Arc<AtomicU64>,
+    /// Outdated while the link is down.
+    pub(crate) front_desk: ArcSwap<FrontDesk>,
 }
 
 impl LinkEntry {
@@ -163,6 +166,7 @@ impl Links {
                 features: ArcSwapOption::empty(),
                 has_features_by_phone: AtomicBool::new(false),
                 times_up: Arc::default(),
+                front_desk: ArcSwap::default(),
             });
             entries.push(entry.clone());
             grouped.entry(system).or_default().push(entry);

@@ -4,7 +4,7 @@ use tracing::warn;
 
 use crate::actor::history_entries::{length, of_session};
 use crate::actor::node::Node;
-use crate::actor::personal_phone::choice;
+use crate::actor::personal_phone::users_of_phone;
 use crate::calls::anonymous;
 use crate::config::CallRecords;
 use crate::history::{Entry, Kind};
@@ -12,12 +12,7 @@ use crate::id::Moment;
 use crate::machine::call::Calls;
 use crate::machine::call_journal::sighting::{Sighting, Sightings};
 use crate::machine::call_journal::{Report, ReportedCall};
-use crate::machine::directory::Appearance;
-use crate::machine::personal_phone::own_phones;
 use crate::machine::session::Session;
-
-/// Users of a shared phone to whom its calls are credited.
-const SHARERS_MAX: usize = 16;
 
 #[derive(Debug, Default)]
 pub struct CallLog {
@@ -34,10 +29,13 @@ impl CallLog {
         }
         self.steps += 1;
         // A client that stops its monitor has not ended its calls.
-        let before = (session.feeds_journal() && !session.monitors.is_empty()).then(|| self.seen.clone());
-        self.record(node, session, &session.calls);
+        let feeds_journal = session.feeds_journal()
+            && !session.monitors.is_empty()
+            && !node.call_feed.is_written_by_links(&session.appearance.system);
+        let before = feeds_journal.then(|| self.seen.clone());
+        let ended = self.record(node, session, &session.calls);
         let has_changed = before.is_some_and(|before| before != self.seen);
-        if has_changed && !node.call_feed.report(&session.appearance, self.report(node, session, version)) {
+        if has_changed && !node.call_feed.report(&session.appearance, self.report(node, session, version, &ended)) {
             warn!(session = %session.id, "a call may be missing in its phone's journal: the store is too slow");
         }
     }
@@ -47,7 +45,8 @@ impl CallLog {
         self.record(node, session, &Calls::default());
     }
 
-    fn record(&mut self, node: &Node, session: &Session, calls: &Calls) {
+    /// Returns the calls that have ended.
+    fn record(&mut self, node: &Node, session: &Session, calls: &Calls) -> Vec<Sighting> {
         let local_devices = [session.line.as_str(), session.appearance.device.as_str()];
         let now = node.clock.now();
         let ended = self.seen.update(calls, &session.calls_began, local_devices, now);
@@ -57,9 +56,10 @@ impl CallLog {
                 .iter()
                 .for_each(|call| node.history.record(of_session(session, entry(call, records, &*node.name_of, now))));
         }
+        ended
     }
 
-    fn report(&self, node: &Node, session: &Session, version: u64) -> Report {
+    fn report(&self, node: &Node, session: &Session, version: u64, ended: &[Sighting]) -> Report {
         let call = |seen: &Sighting| ReportedCall {
             seen: seen.clone(),
             pbx_id: session.pbx_call_ids.get(&seen.id).unwrap_or(&seen.id).clone(),
@@ -70,25 +70,15 @@ impl CallLog {
             session: session.id.clone(),
             version: (version, self.steps),
             at: node.clock.now(),
-            users: if session.is_watch() { users_of(node, phone) } else { vec![phone.sip.clone()] },
+            users: if session.is_watch() { users_of_phone(node, phone) } else { vec![phone.sip.clone()] },
             line: phone.line.clone(),
             calls: self.seen.0.iter().map(call).collect(),
+            endings: ended
+                .iter()
+                .filter_map(|call| Some((call.id.clone(), session.ending_of(&call.id)?.clone())))
+                .collect(),
         }
     }
-}
-
-/// The user of this entry, and all who share the phone.
-fn users_of(node: &Node, phone: &Appearance) -> Vec<String> {
-    let rules = node.rules.load();
-    let mut users = vec![phone.sip.clone()];
-    for entry in rules.directory.entries_of_device(&phone.device, phone.system.as_deref()) {
-        let own = || own_phones(&rules.directory, entry.sip, choice(&node.records, entry.sip).as_ref());
-        let is_new = users.len() < SHARERS_MAX && users.iter().all(|user| user != entry.sip);
-        if is_new && own().iter().any(|own| own.phone_hash() == phone.phone_hash()) {
-            users.push(entry.sip.to_owned());
-        }
-    }
-    users
 }
 
 /// `name_of`: the phone book.

@@ -441,6 +441,10 @@ pub struct Done {
     #[serde(default)]
     #[schema(required)]
     pub drained: Option<DrainedView>,
+    /// The phone system's id of the call that a program has dialled.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(ignore)]
+    pub pbx_id: Option<String>,
 }
 
 impl Done {

@@ -5,6 +5,7 @@ use utoipa::ToSchema;
 
 use super::phone_book::PhoneState;
 use super::phone_problem::PhoneProblem;
+pub use crate::machine::call_journal::result::CallFailure;
 use crate::machine::personal_phone::Choice;
 
 /// A person's phone and its calls.
@@ -73,7 +74,7 @@ pub struct PhoneCallView {
     pub is_outgoing: bool,
     /// The other party: a `tel:` URI or what the phone system shows. Empty: not known.
     pub number: String,
-    /// From the phone book. Empty: not known.
+    /// From the phone book, or else from the phone system. Empty: not known.
     pub name: String,
     /// Number of the other parties: more than one in a conference.
     pub others: usize,
@@ -84,19 +85,24 @@ pub struct PhoneCallView {
     /// The other party in the CRM.
     #[schema(required)]
     pub crm_url: Option<String>,
+    /// The id of the held call that this one asks about.
+    #[serde(default)]
+    #[schema(required)]
+    pub consults_for: Option<String>,
+    #[serde(default)]
+    #[schema(required)]
+    pub route: Option<CallRouteView>,
 }
 
-/// Why a call was not connected.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[serde(rename_all = "snake_case")]
-pub enum CallFailure {
-    Busy,
-    NoAnswer,
-    Declined,
-    InvalidNumber,
-    NotAllowed,
-    Congestion,
-    Unreachable,
+/// How an incoming call has reached this phone, if it was not called directly.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct CallRouteView {
+    /// The number that the caller has dialled. Empty: not known.
+    pub called: String,
+    /// Its name in the phone book. Empty: it has none.
+    pub called_name: String,
+    /// The queue's name, or the group's number. Empty: there is none.
+    pub group: String,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -125,6 +131,20 @@ pub struct RecentCallView {
     pub is_new: bool,
     /// False: the number is masked or not known.
     pub can_redial: bool,
+    #[serde(default)]
+    #[schema(required)]
+    pub route: Option<CallRouteView>,
+    /// The name or number of the colleague who has answered instead. Empty: not known.
+    #[serde(default)]
+    #[schema(required)]
+    pub answered_by: String,
+    #[serde(default)]
+    #[schema(required)]
+    pub failure: Option<CallFailure>,
+    /// It began or ended while the phone system could not be reached, so its times are estimates.
+    #[serde(default)]
+    #[schema(required)]
+    pub is_estimated: bool,
     #[schema(required)]
     pub crm_url: Option<String>,
 }
@@ -136,11 +156,13 @@ pub enum RecentResult {
     Missed,
     /// Declined or sent elsewhere on the page.
     Declined,
-    /// Answered in Lync.
+    /// Answered in Lync, or at another phone.
     AnsweredElsewhere,
     /// The called party did not answer.
     NoAnswer,
     Failed,
+    /// It has ended while the phone system could not be reached.
+    Unknown,
 }
 
 /// The people whose phones a person sees.
@@ -149,6 +171,51 @@ pub struct PeopleView {
     pub favourites: Vec<ColleagueView>,
     /// At most 40, beginning with the person's department.
     pub colleagues: Vec<ColleagueView>,
+    pub front_desk: FrontDeskView,
+}
+
+/// The callers who wait, and the numbers with which the person's phone reaches them.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, ToSchema)]
+pub struct FrontDeskView {
+    /// A call is parked by a transfer to this number.
+    #[schema(required)]
+    pub park_number: Option<String>,
+    #[schema(required)]
+    pub own_mailbox_number: Option<String>,
+    pub parked: Vec<ParkedCallView>,
+    /// Those that the person is in, or may log in to.
+    pub queues: Vec<QueueView>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
+pub struct ParkedCallView {
+    /// A call to this number retrieves it.
+    pub space: String,
+    pub caller: WaitingCallerView,
+}
+
+/// Number and name are empty if they are withheld, or if this person may not see them.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
+pub struct WaitingCallerView {
+    pub number: String,
+    pub name: String,
+    /// In milliseconds since 1970.
+    pub since_ms: u64,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
+pub struct QueueView {
+    pub name: String,
+    pub is_logged_in: bool,
+    pub is_paused: bool,
+    /// A call to this number logs in or out.
+    #[schema(required)]
+    pub log_in_number: Option<String>,
+    /// A call to this number begins or ends a pause.
+    #[schema(required)]
+    pub pause_number: Option<String>,
+    /// The next one first. Empty unless the person is logged in.
+    pub callers: Vec<WaitingCallerView>,
 }
 
 #[derive(Clone, Debug, Serialize, ToSchema)]
@@ -158,6 +225,9 @@ pub struct ColleagueView {
     pub name: String,
     pub number: String,
     pub state: PhoneState,
+    /// Who is calling, while the phone rings and this person may see it.
+    #[schema(required)]
+    pub caller: Option<WaitingCallerView>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -272,6 +342,15 @@ pub enum PhoneCommand {
         number: String,
     },
     RemoveFavourite {
+        number: String,
+    },
+    /// Answers the call that rings at a colleague's phone. A present call is held.
+    PickUp {
+        number: String,
+    },
+    /// Sends a call to a colleague's mailbox.
+    ToMailbox {
+        call: String,
         number: String,
     },
     /// Reads forwarding, do-not-disturb, voicemail and the supported commands again. Changes follow as events.

@@ -56,10 +56,14 @@ pub enum DirectoryColumn {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum PhoneState {
-    /// No signed-in user controls it, or it is out of service.
+    /// No signed-in user controls it, and it is not watched.
     #[default]
     Unknown,
+    /// It is not registered, or its phone system cannot be reached.
+    NotConnected,
     Idle,
+    /// All its calls are forwarded.
+    Forwarded,
     DoNotDisturb,
     Ringing,
     InCall,

@@ -121,6 +121,7 @@ impl Demo {
 listen = ["tcp://{local}"]
 nodes = ["http://{one}", "http://{two}"]
 crm_url = "http://{crm}/customers/{{digits}}"
+callers_shown_to = ["alice@contoso.com"]
 [calls]
 watch = true
 watch_contact_centre = true
@@ -170,6 +171,7 @@ Try a failure:
   3. The call stays on the page, and Hold still works. No user is signed out.
      The admin page shows the takeover, and node1 is started again.
 A call to Dave fails, and the page shows why. Bob can sign in, too, as bob.
+Alice is the front desk: she sees who calls a colleague, and can pick that call up.
 "
         )
     }

@@ -134,11 +134,16 @@ pub struct Channel {
     pub was_bridged: bool,
     /// `CallerIDNum`. On an outside line this is the number of the remote party.
     pub number: Arc<str>,
+    /// `CallerIDName`.
+    pub caller_name: Arc<str>,
+    /// Its party has sent another number during the call, as a far phone system does after a transfer.
+    pub is_renamed: bool,
     /// The number that the dial plan has shown to the other party instead.
     pub alias: Option<Arc<str>>,
     pub presentation: Presentation,
     /// `ConnectedLineNum`: the number that its phone shows.
     pub connected: Arc<str>,
+    pub connected_name: Arc<str>,
     /// The number with which its party began the call, empty while unknown. `None` if the party was called.
     pub dialled: Option<Arc<str>>,
     pub route: Option<Route>,
@@ -181,6 +186,9 @@ impl Channel {
             bridge: None,
             was_bridged: false,
             number: given(block.get("CallerIDNum")).into(),
+            caller_name: given(block.get("CallerIDName")).into(),
+            is_renamed: false,
+            connected_name: given(block.get("ConnectedLineName")).into(),
             alias: None,
             presentation: Presentation::Unknown,
             connected: given(block.get("ConnectedLineNum")).into(),
@@ -216,6 +224,16 @@ impl Channel {
     /// Whether Asterisk has called an outside number on it.
     pub fn is_called_line(&self) -> bool {
         self.dial.as_ref().is_some_and(|dial| dial.line_number.is_some())
+    }
+
+    /// From now on it is shown with its own number, and no longer as it was dialled.
+    pub fn rename(&mut self) {
+        self.is_renamed = true;
+        self.presentation = Presentation::Unknown;
+        if let Some(dial) = &mut self.dial {
+            dial.line_number = None;
+            dial.dialled_as = None;
+        }
     }
 
     pub fn dial_is(&self, state: DialState) -> bool {

@@ -58,6 +58,11 @@ impl Channels {
         self.all.get_mut(id)
     }
 
+    /// In no order.
+    pub fn all(&self) -> impl Iterator<Item = &Channel> {
+        self.all.values()
+    }
+
     /// The channels of a device, oldest first.
     pub fn of_device(&self, device: &str) -> impl Iterator<Item = &Channel> {
         self.listed(self.of_device.get(device))

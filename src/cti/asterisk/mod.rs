@@ -2,7 +2,8 @@
 //!
 //! ```text
 //! bytes ─▶ block ─▶ channels (bridges, Local pairs, dials) ─▶ view (calls of a device) ─▶ report (CSTA events)
-//!                      └─▶ watch (asks for what no event reports)
+//!                      ├─▶ watch (asks for what no event reports)
+//!                      └─▶ whole_calls (every call, for the journals; parked calls and queues)
 //! service ─▶ plan (questions, then steps) ─▶ job: actions, then the event that proves them ─▶ outcome
 //! ```
 //!
@@ -39,6 +40,7 @@ mod survey;
 mod system;
 mod view;
 mod watch;
+mod whole_calls;
 
 #[cfg(test)]
 mod tests;
@@ -55,22 +57,25 @@ pub(crate) use self::dial_context::CONTEXT_REMEDY;
 use self::dial_context::{DIAL_CONTEXT, DialContext};
 use self::examination::Examination;
 pub(crate) use self::examination::{Finding, effect};
-use self::job::Job;
+use self::job::{Answers, Job};
 use self::login::Login;
 use self::monitors::Monitors;
 use self::originated::{Purpose, original};
 use self::phones::Phones;
+use self::plan::Planner;
 use self::route::USER_BUSY;
 use self::stand_in::StandIns;
 use self::survey::{SURVEY, Survey};
 pub use self::system::SYSTEM;
 use self::watch::{Checks, UNANSWERED, ask};
+use self::whole_calls::{FRONT_DESK, WholeCalls};
 use super::centre::CentreFault;
 use super::{Driver, EncodeError, LinkBroken, Output};
 use crate::config::{Cti, Secret, TalkEvents};
 use crate::csta::{FORWARDING_TYPES, Failure, Outcome, Service};
 use crate::id::Moment;
 use crate::machine::link::{LinkRequest, Received, SystemStatus, Ticket};
+use crate::machine::whole_call::CallNews;
 
 /// Prefixes of the ActionIDs of the three questions about a phone in a call: its address, its events and its user agent.
 /// The last one has the answer before it in it.
@@ -97,6 +102,8 @@ pub struct AsteriskDriver {
     dial_context: DialContext,
     jobs: BTreeMap<Ticket, Job>,
     examination: Option<Examination>,
+    /// `None`: only monitored phones are followed.
+    whole_calls: Option<WholeCalls>,
 }
 
 impl AsteriskDriver {
@@ -115,6 +122,7 @@ impl AsteriskDriver {
             dial_context: DialContext::new(link.context_for_all()),
             jobs: BTreeMap::new(),
             examination: None,
+            whole_calls: None,
         }
     }
 
@@ -136,6 +144,11 @@ impl AsteriskDriver {
         }
         match event {
             _ if id == DIAL_CONTEXT => self.context_checked(block, now),
+            _ if id == FRONT_DESK => {
+                if let Some(whole_calls) = &mut self.whole_calls {
+                    whole_calls.front_desk_listed(block, &mut self.channels, now);
+                }
+            }
             "Status" if id == login::STATUS => self.channels.list_channel(block, now),
             "StatusComplete" if id == login::STATUS => self.listed(now, outputs),
             "" | "Status" | "DBGetResponse" => self.answered(id, block, now, outputs),
@@ -153,6 +166,9 @@ impl AsteriskDriver {
     }
 
     fn channel_event(&mut self, event: &str, block: &Block, now: Moment, outputs: &mut Vec<Output>) {
+        if let ("DialEnd" | "BridgeLeave" | "Hangup", Some(whole_calls)) = (event, &mut self.whole_calls) {
+            whole_calls.before_loss(block.get("Uniqueid"), event == "Hangup", &self.channels, now);
+        }
         let Some(change) = self.channels.apply(event, block, now) else { return };
         self.follow_up(event, block, &change, now, outputs);
         match event {
@@ -187,6 +203,11 @@ impl AsteriskDriver {
             outputs.extend(self.monitors.ask_for_user(&device));
         }
         self.changed(&change, now, outputs);
+        if let ("DialBegin" | "MusicOnHoldStart", Some(whole_calls)) = (event, &mut self.whole_calls) {
+            outputs.extend(
+                self.channels.get(block.get("Uniqueid")).and_then(|channel| whole_calls.ask_for_queue(channel)),
+            );
+        }
         if event == "OriginateResponse" {
             self.originated(block, now, outputs);
         }
@@ -194,6 +215,9 @@ impl AsteriskDriver {
 
     fn changed(&mut self, change: &Change, now: Moment, outputs: &mut Vec<Output>) {
         self.monitors.changed(&self.channels, change, now, outputs);
+        if let Some(whole_calls) = &mut self.whole_calls {
+            whole_calls.changed(change, &self.channels, now, outputs);
+        }
         self.continue_jobs(&change.channels, now, outputs);
     }
 
@@ -226,6 +250,9 @@ impl AsteriskDriver {
         listed.channels.iter().for_each(|id| self.check_later(id, now));
         outputs
             .extend(listed.possible_holders.iter().map(|id| ask(read_on(id, "CHANNEL(rtp,hold)"), watch::HOLDER, id)));
+        if let Some(whole_calls) = &mut self.whole_calls {
+            whole_calls.listed(&self.link, &self.channels, now, outputs);
+        }
         outputs.push(Output::Write(Action::new("Ping").written(login::LISTED)));
     }
 
@@ -283,6 +310,14 @@ impl AsteriskDriver {
             (Some((monitors::FORWARDING, device)), Ok(to)) => {
                 self.monitors.forwards(device, FORWARDING_TYPES[0], to, outputs)
             }
+            (Some((kind, channel)), _) if WholeCalls::is_question(kind) => {
+                let Self { link, channels, phones, login, whole_calls: Some(whole_calls), .. } = self else { return };
+                let missing = &login.missing_modules;
+                let answers = &Answers::new();
+                let site =
+                    Planner { link, channels, phones, missing, answers, takes_one_call: false, ticket: Ticket(0), now };
+                outputs.extend(whole_calls.answered(kind, channel, block, value.unwrap_or_default(), site));
+            }
             (Some((kind, channel)), _) => {
                 if let Some(change) = self.channel_answered(kind, channel, block, now) {
                     self.changed(&change, now, outputs);
@@ -326,6 +361,17 @@ impl Driver for AsteriskDriver {
         self.survey.reset();
         self.dial_context.reset();
         self.jobs.clear();
+        if self.whole_calls.is_some() {
+            self.follow_all_calls();
+        }
+    }
+
+    fn follow_all_calls(&mut self) {
+        self.whole_calls = Some(WholeCalls::default());
+    }
+
+    fn take_call_news(&mut self) -> Vec<CallNews> {
+        self.whole_calls.as_mut().map(WholeCalls::take_news).unwrap_or_default()
     }
 
     fn received(&mut self, bytes: &[u8], now: Moment) -> Result<Vec<Output>, LinkBroken> {
@@ -378,7 +424,8 @@ impl Driver for AsteriskDriver {
         let of_examination = self.examination.as_ref().and_then(Examination::deadline);
         let of_calls = [of_jobs, self.monitors.deadline(), self.checks.deadline(), self.stand_ins.deadline()];
         let of_link = [self.login.deadline(), self.survey.deadline(), self.dial_context.deadline(), of_examination];
-        of_calls.into_iter().chain(of_link).flatten().min()
+        let of_whole_calls = self.whole_calls.as_ref().and_then(WholeCalls::deadline);
+        of_calls.into_iter().chain(of_link).chain([of_whole_calls]).flatten().min()
     }
 
     fn tick(&mut self, now: Moment) -> Result<Vec<Output>, LinkBroken> {
@@ -387,6 +434,9 @@ impl Driver for AsteriskDriver {
         outputs.extend(self.survey.tick(now));
         outputs.extend(self.dial_context.tick(now));
         self.monitors.tick(&self.channels, now, &mut outputs);
+        if let Some(whole_calls) = &mut self.whole_calls {
+            whole_calls.tick(&self.link, &self.channels, now, &mut outputs);
+        }
         self.check_channels(now, &mut outputs);
         self.jobs_overdue(now, &mut outputs);
         if let Some(examination) = &mut self.examination {

@@ -101,7 +101,13 @@ impl Monitors {
             let call = Call::new(LocalState::Initiated);
             monitor.reported.insert(
                 channel.call.to_string(),
-                Leg { local: channel.id.clone(), call, remote: Vec::new(), was_answered: false },
+                Leg {
+                    local: channel.id.clone(),
+                    call,
+                    remote: Vec::new(),
+                    was_answered: false,
+                    has_renamed_party: false,
+                },
             );
             monitor.report(&initiated(&channel.call, device, "makeCall"), outputs);
         }
@@ -196,6 +202,7 @@ fn keep_names_of(before: &Leg, leg: &mut Leg) {
     if let (Some((name, LocalState::Connected | LocalState::Hold)), Some((_, state))) =
         (only_party(before), only_party(leg))
         && name != ANONYMOUS
+        && !leg.has_renamed_party
         && leg.remote.len() == 1
         && leg.remote == before.remote
     {

@@ -33,6 +33,10 @@ pub fn passed_to_line(dial_string: &str) -> Option<&str> {
     number(user).filter(|user| *user != endpoint)
 }
 
+pub fn is_feature_code(number: &str) -> bool {
+    !number.starts_with(|first: char| first.is_ascii_digit() || first == '+')
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -10,7 +10,7 @@ use std::sync::Arc;
 use super::channel::Channel;
 use super::channels::{Channels, End};
 use super::number::number;
-use super::route::{ANSWERED_ELSEWHERE, USER_BUSY, is_refusal};
+use super::route::{ANSWERED_ELSEWHERE, CALL_REJECTED, USER_BUSY, is_refusal};
 use super::view::{ANONYMOUS, Leg, Legs};
 use crate::csta::{ConnectionId, ConnectionListItem, DeviceRef, EventBody, LocalState, RedirectionRef};
 use crate::id::Moment;
@@ -309,8 +309,13 @@ pub fn rows<'a>(id: &str, parties: impl Iterator<Item = &'a str>) -> Vec<Connect
 fn name_refusal(event: &mut EventBody, channels: &Channels, after: &Legs) {
     let EventBody::Failed { connection, cause: reason, .. } = event else { return };
     let Some(device_channel) = after.get(&connection.call).and_then(|leg| channels.get(&leg.local)) else { return };
+    *reason = cause(refusal_for(channels, device_channel)).into();
+}
+
+/// Why the call of this channel has failed (Q.850).
+pub fn refusal_for(channels: &Channels, device_channel: &Channel) -> u16 {
     let refusal = |end: &End| if let End::DialPlan(channel) = end { channel.route.as_ref()?.refusal } else { None };
-    *reason = cause(channels.reach(device_channel).ends.iter().find_map(refusal).unwrap_or(USER_BUSY)).into();
+    channels.reach(device_channel).ends.iter().find_map(refusal).unwrap_or(USER_BUSY)
 }
 
 /// Sets the cause when a phone rings in a call that was answered before.
@@ -323,13 +328,13 @@ fn name_late_ringing(event: &mut EventBody, after: &Legs) {
 }
 
 /// The CSTA EventCause for a Q.850 cause.
-fn cause(code: u16) -> &'static str {
+pub fn cause(code: u16) -> &'static str {
     match code {
         1 | 3 | 22 | 28 => "destNotObtainable",
         USER_BUSY => "busy",
         18 | 19 => "callNotAnswered",
         20 | 27 => "destOutOfOrder",
-        21 => "blocked",
+        CALL_REJECTED => "blocked",
         34 | 42 | 44 => "trunksBusy",
         38 | 41 => "networkOutOfOrder",
         ANSWERED_ELSEWHERE => "multipleAlerting",

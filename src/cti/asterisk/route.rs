@@ -14,6 +14,7 @@ const ANSWERED_WAIT_S: f64 = 10.0;
 
 pub const UNALLOCATED_NUMBER: u16 = 1;
 pub const USER_BUSY: u16 = 17;
+pub const CALL_REJECTED: u16 = 21;
 pub const ANSWERED_ELSEWHERE: u16 = 26;
 pub const NO_CIRCUIT: u16 = 34;
 

@@ -29,6 +29,8 @@ pub struct Leg {
     pub remote: Vec<ChannelId>,
     /// The call was answered before: a phone that rings now was added later.
     pub was_answered: bool,
+    /// See [`Channel::is_renamed`].
+    pub has_renamed_party: bool,
 }
 
 /// By call id.
@@ -58,8 +60,22 @@ pub fn view(channels: &Channels, device: &str, now: Moment) -> View {
     View { legs, settles_at: viewer.settles_at }
 }
 
+/// The call of one channel, which may also be an outside line. It has no leg until the call has reached it.
+pub fn view_of(channels: &Channels, channel: &Channel, now: Moment) -> (Option<Leg>, Option<Moment>) {
+    let mut viewer = Viewer { channels, device: device_of(channel), now, settles_at: None };
+    (viewer.is_reported(channel).then(|| viewer.leg(channel)), viewer.settles_at)
+}
+
+/// The endpoint, or for another channel driver the channel's name without its serial number.
+pub fn device_of(channel: &Channel) -> &str {
+    match channel.device() {
+        Some(device) => device,
+        None => channel.name.rsplit_once('-').map_or(&*channel.name, |(name, _)| name),
+    }
+}
+
 /// Which channel represents a call that has several at the device.
-fn precedence(channel: &Channel) -> (usize, bool, bool) {
+pub fn precedence(channel: &Channel) -> (usize, bool, bool) {
     let replacements = if matches!(channel.purpose(), Some(Purpose::Replaces(_))) { channel.id.len() } else { 0 };
     (replacements, !channel.dial_is(DialState::Cancelled), channel.stage == Stage::Up)
 }
@@ -104,8 +120,13 @@ impl<'a> Viewer<'a> {
             Stage::Up if self.channels.is_holding(channel) => LocalState::Hold,
             Stage::Calling | Stage::Up | Stage::Busy => LocalState::Connected,
         };
-        let mut leg =
-            Leg { local: channel.id.clone(), call: Call::new(local), remote: Vec::new(), was_answered: false };
+        let mut leg = Leg {
+            local: channel.id.clone(),
+            call: Call::new(local),
+            remote: Vec::new(),
+            was_answered: false,
+            has_renamed_party: false,
+        };
         if local == LocalState::Initiated {
             return leg;
         }
@@ -113,6 +134,7 @@ impl<'a> Viewer<'a> {
             self.wait(channel.moved_at, MOVE_TIMEOUT_MS);
         }
         let parties = self.parties(channel, &mut leg.remote);
+        leg.has_renamed_party = leg.remote.iter().any(|id| self.channels.get(id).is_some_and(|party| party.is_renamed));
         let device = DeviceRef::device(self.device);
         (leg.call.calling, leg.call.called) = match (&channel.dialled, &parties[..]) {
             (Some(dialled), _) => (device, named(dialled)),

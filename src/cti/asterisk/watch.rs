@@ -75,7 +75,9 @@ impl AsteriskDriver {
         out: &mut Vec<Output>,
     ) {
         for id in &change.channels {
-            if matches!(event, "DialBegin" | "DialEnd" | "BridgeEnter") {
+            if matches!(event, "DialBegin" | "DialEnd" | "BridgeEnter")
+                || self.channels.get(id).is_some_and(|channel| channel.is_renamed)
+            {
                 self.request_presentation(id, now, out);
             }
             self.check_later(id, now);

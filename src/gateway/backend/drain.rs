@@ -248,7 +248,7 @@ impl NodeBackend {
 }
 
 fn summary(done: String, all: HandedOver) -> Done {
-    Done { done, moved: all.moved, stayed: all.stayed, pause_max_ms: Some(ms(all.pause_max)), drained: None }
+    Done { done, moved: all.moved, stayed: all.stayed, pause_max_ms: Some(ms(all.pause_max)), ..Done::default() }
 }
 
 /// Watches a drained node until its drain ends. Ends the drain if no other node serves, or if only this one

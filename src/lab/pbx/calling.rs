@@ -7,6 +7,9 @@ use super::model::{Applied, At, Due, Emitted, Model, operation, state};
 use super::routing::Target;
 use crate::csta::{ConnectionId, DeviceRef, EventBody, Failure, LocalState, Outcome};
 
+/// As at FreePBX, it is dialled before an extension.
+const PICKUP_CODE: &str = "**";
+
 impl Model {
     /// Calls a device from outside; `from: None` withholds the number. The outcome contains the caller's
     /// connection. If the device is busy or does not want to be disturbed, it refuses and there is no call.
@@ -64,11 +67,39 @@ impl Model {
         emitted: &mut Emitted,
     ) -> Result<Outcome, Failure> {
         let (from, to) = self.may_call(calling, called)?;
-        if prompts {
+        if let Some(colleague) = to.strip_prefix(PICKUP_CODE) {
+            self.pick_up(&from, colleague, correlator, emitted)
+        } else if prompts {
             self.prompt(&from, &to, correlator, emitted)
         } else {
             self.originate(&from, &to, correlator, "makeCall", "newCall", emitted)
         }
+    }
+
+    /// The call with the code ends at once, and the colleague's ringing call moves to this device.
+    fn pick_up(
+        &mut self,
+        from: &Arc<str>,
+        colleague: &str,
+        correlator: Option<String>,
+        emitted: &mut Emitted,
+    ) -> Result<Outcome, Failure> {
+        let device = self.device_named(colleague).ok_or_else(|| operation("invalidCalledDeviceID"))?;
+        let mut calls = device.calls.iter().map(|call| At { call: *call, name: device.name.clone() });
+        let ringing = calls.find(|at| self.state(at) == LocalState::Alerting).ok_or_else(|| state("noCallToAnswer"))?;
+        let mut pickup = Emitted::default();
+        self.room_for_a_call()?;
+        self.deflect(&ringing, from, &mut pickup)?;
+        for (_, event) in &mut pickup.events {
+            if let EventBody::Diverted { cause, .. } = event {
+                "callPickup".clone_into(cause);
+            }
+        }
+        let code = self.off_hook(from, PICKUP_CODE, correlator, "makeCall", "newCall", emitted)?;
+        self.clear(&code, "normalClearing", emitted);
+        emitted.events.append(&mut pickup.events);
+        self.answer(&At { call: ringing.call, name: from.clone() }, emitted)?;
+        Ok(self.outcome_of(&code))
     }
 
     /// Checks that the device has no active or ringing call, and that the number is not its own.

@@ -37,8 +37,9 @@ impl Sighting {
         }
         self.has_failed |= call.parties.values().chain([&call.local]).any(|state| *state == LocalState::Fail);
         let called = call.called.as_device().filter(|_| self.is_outgoing && self.with.is_empty());
-        if let Some(with) = call.parties.keys().next().map(String::as_str).or(called)
-            && self.with != with
+        // In a conference, the party stays the same.
+        if !call.parties.contains_key(&self.with)
+            && let Some(with) = call.parties.keys().next().map(String::as_str).or(called)
         {
             self.with = with.to_owned();
         }

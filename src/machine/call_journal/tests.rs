@@ -24,6 +24,7 @@ fn report(session: &str, version: u64, calls: &[(&str, bool)]) -> Report {
         users,
         line: "tel:5101".to_owned(),
         calls: calls.iter().map(call).collect(),
+        endings: Vec::new(),
     }
 }
 

@@ -97,6 +97,12 @@ pub struct Session {
     /// As the phone system has reported it since the user signed in.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_do_not_disturb: bool,
+    /// The same for the forwarding of all calls.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    is_forwarded: bool,
+    /// The phone system has reported that the phone itself is out of service.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    is_unregistered: bool,
     /// Why the phone system has refused the last MonitorStart, for the admin API.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) monitor_refusal: Option<Box<Failure>>,
@@ -204,6 +210,8 @@ impl Session {
             keepalive_at: None,
             is_out_of_service: false,
             is_do_not_disturb: false,
+            is_forwarded: false,
+            is_unregistered: false,
             monitor_refusal: None,
             next_ask: 1,
             next_xref: 1,

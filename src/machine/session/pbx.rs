@@ -25,6 +25,7 @@ use super::{Context, MONITORS_MAX, Session};
 use crate::csta::{CallInSnapshot, Failure, Features, MonitorObject, Outcome, Service};
 use crate::id::Moment;
 use crate::machine::call::Calls;
+use crate::machine::call_journal::Ending;
 use crate::machine::effect::{Effect, Note};
 use crate::machine::reconcile::reconcile;
 use crate::machine::service_request::{LinkFailed, ServiceId};
@@ -75,6 +76,8 @@ pub struct Pbx {
     pub(super) inherited: Vec<String>,
     /// The last calls whose end the session has reported without an event of the PBX.
     ended: VecDeque<String>,
+    /// How the last calls have ended, newest first. Only for the journal.
+    endings: VecDeque<(String, Ending)>,
     last_service_id: u64,
 }
 

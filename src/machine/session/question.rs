@@ -97,7 +97,9 @@ impl Session {
         result: Result<Outcome, LinkFailed>,
         effects: &mut Vec<Effect>,
     ) {
-        let learned = |session: &Self| (session.is_do_not_disturb, session.calls.len(), session.pbx_call_ids.clone());
+        let learned = |session: &Self| {
+            (session.is_do_not_disturb, session.is_forwarded, session.calls.len(), session.pbx_call_ids.clone())
+        };
         let before = learned(self);
         let outcome = result.unwrap_or_else(|_| Outcome::Failed(Failure::resource_out_of_service()));
         self.answer_pending(cx, pending, outcome, effects);

@@ -4,7 +4,7 @@ use super::pbx::Coverage;
 use super::request::{reply, xml};
 use super::snapshot::no_such_call;
 use super::{Asked, Context, MONITORS_MAX, Monitor, Session, Waiting};
-use crate::csta::{ConnectionId, Failure, Features, MonitorObject, Outcome, Payload, Service};
+use crate::csta::{ConnectionId, FORWARDING_TYPES, Failure, Features, MonitorObject, Outcome, Payload, Service};
 use crate::id::Moment;
 use crate::machine::call::CALLS_MAX;
 use crate::machine::effect::{Effect, Note};
@@ -358,6 +358,9 @@ impl Session {
         match (&outcome, &pending.service) {
             (Outcome::GetDoNotDisturb { on }, _) | (Outcome::SetDoNotDisturb, Service::SetDoNotDisturb { on, .. }) => {
                 self.is_do_not_disturb = *on;
+            }
+            (Outcome::GetForwarding { list }, _) => {
+                self.is_forwarded = list.iter().any(|item| item.on && item.forwarding_type == FORWARDING_TYPES[0]);
             }
             _ => {}
         }

@@ -19,6 +19,8 @@ pub(super) struct Phone {
     pbx_call_ids: BTreeMap<String, String>,
     is_out_of_service: bool,
     is_do_not_disturb: bool,
+    is_forwarded: bool,
+    is_unregistered: bool,
     monitor_refusal: Option<Box<Failure>>,
 }
 
@@ -63,6 +65,8 @@ impl Session {
             pbx_call_ids: self.pbx_call_ids.clone(),
             is_out_of_service: self.is_out_of_service,
             is_do_not_disturb: self.is_do_not_disturb,
+            is_forwarded: self.is_forwarded,
+            is_unregistered: self.is_unregistered,
             monitor_refusal: self.monitor_refusal.clone(),
         }
     }

@@ -1,16 +1,19 @@
 //! `GET /api/v1/phone/call-events`: ringing, answered and ended calls as server-sent events, for programs.
 
 use std::convert::Infallible;
+use std::future::ready;
 use std::sync::Arc;
 use std::time::Duration;
 
 use axum::Extension;
 use axum::body::Body;
-use axum::extract::State;
+use axum::extract::{Query, State};
 use axum::response::Response;
 use futures_util::StreamExt;
 use futures_util::stream::{BoxStream, unfold};
+use serde::Deserialize;
 use tokio::time::timeout;
+use utoipa::IntoParams;
 use utoipa_axum::routes;
 
 use super::bearer::Bearer;
@@ -27,6 +30,15 @@ const SILENCE: Duration = Duration::from_secs(1);
 
 pub(super) fn declare(table: &mut RouteTable<PhoneState>) {
     table.add(routes!(call_events), Access::Token(TokenScope::Events), Audit::None);
+}
+
+#[derive(Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+struct Parameters {
+    /// The types of events, separated by commas: ringing, answered, changed, ended and completed. Default: ringing,
+    /// answered and ended.
+    #[param(nullable = false)]
+    events: Option<String>,
 }
 
 struct Subscription {
@@ -53,6 +65,7 @@ impl Subscription {
 /// sent. Events from before the request are not repeated.
 #[utoipa::path(
     get, path = "/api/v1/phone/call-events", operation_id = "callEvents", tag = "Phone",
+    params(Parameters),
     responses(
         (status = 200, body = Object, content_type = "text/event-stream", description = "Each is a webhook's body."),
     ),
@@ -61,13 +74,19 @@ async fn call_events(
     State(state): Shared,
     Extension(bearer): Extension<Bearer>,
     Extension(streams): Extension<Arc<StreamLimit>>,
+    Query(wanted): Query<Parameters>,
 ) -> Response {
+    let names = wanted.events.as_deref().unwrap_or("ringing,answered,ended").split(',');
+    let types: Vec<String> = names.map(|name| format!("call.{name}")).collect();
     let open = match streams.open(Reader::Person(bearer.user().unwrap_or(bearer.id()).to_lowercase())) {
         Ok(open) => open,
         Err(error) => return too_many(&error),
     };
     let events = match state.backend().phone() {
-        Ok(backend) => backend.call_events(bearer.user()),
+        Ok(backend) => backend
+            .call_events(bearer.user())
+            .filter(move |(_, payload)| ready(types.iter().any(|wanted| payload["type"] == **wanted)))
+            .boxed(),
         Err(error) => return answer(Err(error)),
     };
     event_stream(Body::from_stream(unfold(Subscription { state, bearer, events }, Subscription::next)), open)

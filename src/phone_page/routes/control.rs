@@ -13,7 +13,6 @@ use utoipa_axum::routes;
 use super::identity::Owner;
 use super::order::{OrderErrors, OrderHeaders};
 use super::state::{PhoneState, Shared};
-use crate::admin::NotDone;
 use crate::admin::backend::phone_order::{PhoneAction, PhoneOrder};
 use crate::admin::http::json_body::{JsonBody, RequestBody};
 use crate::admin::http::response::{answer, problem};
@@ -24,6 +23,7 @@ use crate::admin::view::phone::{AppearanceView, PeopleView, PhoneCommand, PhoneV
 use crate::admin::view::phone_book::DirectoryEntryView;
 use crate::admin::view::phone_problem::PhoneProblem;
 use crate::admin::view::role::Role;
+use crate::admin::{Done, NotDone};
 use crate::machine::personal_phone::Choice;
 
 /// People in one answer of the phone book.
@@ -106,6 +106,17 @@ async fn command(
 }
 
 pub(super) async fn order(state: Arc<PhoneState>, user: String, headers: &HeaderMap, action: PhoneAction) -> Response {
+    order_with(state, user, headers, action, |done| answer(Ok::<_, NotDone>(done))).await
+}
+
+/// As [`order`], with another answer to a success.
+pub(super) async fn order_with(
+    state: Arc<PhoneState>,
+    user: String,
+    headers: &HeaderMap,
+    action: PhoneAction,
+    success: fn(Done) -> Response,
+) -> Response {
     let order = match PhoneOrder::read(action, headers) {
         Ok(order) => order,
         Err(error) => return problem(StatusCode::BAD_REQUEST, error.to_string()),
@@ -114,7 +125,7 @@ pub(super) async fn order(state: Arc<PhoneState>, user: String, headers: &Header
     // In a task of its own: if the page is closed, a command must not stop half-way.
     let done = tokio::spawn(async move { state.backend().phone()?.order(user, order).await });
     match done.await {
-        Ok(Ok(done)) => answer(Ok::<_, NotDone>(done)),
+        Ok(Ok(done)) => success(done),
         Ok(Err(error)) => error.response(has_deadline),
         Err(_) => answer(Err(PhoneProblem::Internal.failed())),
     }

@@ -1,23 +1,26 @@
 //! `POST /api/v1/phone/dial`: a program places a call from a person's phone.
 
 use axum::Extension;
+use axum::Json;
 use axum::extract::State;
 use axum::http::{HeaderMap, StatusCode};
+use axum::response::IntoResponse;
 use axum::response::Response;
 use serde::Deserialize;
+use serde::Serialize;
 use tracing::info;
 use utoipa::ToSchema;
 use utoipa_axum::routes;
 
 use super::bearer::Bearer;
-use super::control::order;
+use super::control::order_with;
 use super::state::{PhoneState, Shared};
 use crate::accounts::routes::accounts::phone_user;
+use crate::admin::Done;
 use crate::admin::backend::phone_order::{DialKey, PhoneAction};
 use crate::admin::http::json_body::{JsonBody, RequestBody};
 use crate::admin::http::response::{answer, phone_problem, problem};
 use crate::admin::routes::audit::Audit;
-use crate::admin::routes::responses::Executed;
 use crate::admin::routes::table::{Access, RouteTable};
 use crate::admin::view::phone_problem::PhoneProblem;
 use crate::logging::AUDIT;
@@ -40,6 +43,14 @@ struct DialRequest {
     user: Option<String>,
 }
 
+#[derive(Serialize, ToSchema)]
+struct DialledView {
+    done: String,
+    /// The same as in the first events of this call. Null: a node of an older version has dialled.
+    #[schema(required)]
+    pbx_id: Option<String>,
+}
+
 impl RequestBody for DialRequest {
     const EXAMPLE: &str = r#"{"number": "+14255550102", "user": "alice@contoso.com"}"#;
 }
@@ -52,7 +63,7 @@ impl RequestBody for DialRequest {
     post, path = "/api/v1/phone/dial", operation_id = "dial", tag = "Phone",
     params(("Idempotency-Key" = Option<String>, Header, description = "Random, such as a UUID.", nullable = false)),
     request_body(content = DialRequest, example = json!({"number": "5102"})),
-    responses(Executed),
+    responses((status = 200, body = DialledView, description = "The phone has dialled.")),
 )]
 async fn dial(
     State(state): Shared,
@@ -73,5 +84,6 @@ async fn dial(
         return answer(Err(PhoneProblem::UnknownUser.refused()));
     };
     info!(target: AUDIT, user, token = bearer.id(), "audit: a program requested a call");
-    order(state, user, &headers, PhoneAction::Dial { number, key }).await
+    let dialled = |Done { done, pbx_id, .. }| Json(DialledView { done, pbx_id }).into_response();
+    order_with(state, user, &headers, PhoneAction::Dial { number, key }, dialled).await
 }

@@ -25,6 +25,8 @@ let reading;
 /** The words, and the call whose colour they have. @type {Record<Api.PhoneState, [words: string, call: string]>} */
 const STATES = {
   unknown: ["", ""],
+  not_connected: ["not connected", ""],
+  forwarded: ["forwarded", ""],
   idle: ["free", "connected"],
   do_not_disturb: ["do not disturb", "fail"],
   ringing: ["ringing", "alerting"],

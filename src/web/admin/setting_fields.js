@@ -260,7 +260,7 @@ function control_of({ form, key, field }) {
   if (field.is_list) return lines;
   // In a node's file, passwords and files are paths.
   if (form.is_in_file(key)) return line;
-  if (field.kind === "password" && key.startsWith("webhooks.") && field.name !== "proxy_password_file")
+  if (field.kind === "password" && key.startsWith("webhooks.") && /^(second_)?password_file$/.test(field.name))
     return signing_secret;
   return field.kind === "password" ? password : field.kind === "file" ? upload : line;
 }

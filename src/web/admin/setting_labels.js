@@ -133,6 +133,7 @@ const USUAL = {
     "Link to the CRM",
     "The full address of a search, with `{number}` for the caller. Also `{digits}`, `{name}` and `{user}`.",
   ],
+  "phone_page.callers_shown_to": ["Who sees the callers of others", "One SIP address a line, or `all`."],
   "phone_page.cert": ["Certificate", "With its chain (PEM). Without one, that of the admin page is used."],
   "phone_page.key": ["Private key"],
   "pair_address.ip": ["Address", "A free one in the network of both nodes, outside the range of DHCP."],
@@ -194,6 +195,7 @@ const USUAL = {
  * @type {Record<string, string>}
  */
 const ADVANCED = {
+  authorization_password_file: "Authorization header",
   address_book_rules: "Address-book rules of Lync",
   all_people: "All people in the phone book",
   answer_timeout_ms: "Time-out until ringing",

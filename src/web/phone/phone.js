@@ -3,10 +3,11 @@
 import { by, fill, set_text } from "./dom.js";
 import * as icons from "./icons.js";
 import { sentence } from "./labels.js";
-import { can, execute, show_busy, shown } from "./phone_actions.js";
+import { NO_DESK, can, execute, show_busy, shown } from "./phone_actions.js";
 import * as calls from "./phone_calls.js";
 import { offer_choice } from "./phone_choice.js";
 import { follow } from "./phone_events.js";
+import * as front_desk from "./phone_front_desk.js";
 import { problem_text, t, translate_page } from "./phone_language.js";
 import * as link from "./phone_link.js";
 import { on_button } from "./phone_lists.js";
@@ -49,6 +50,7 @@ function show_outside() {
   const is_live = is_current && by("phone-lost").hidden;
   const ringing = is_live ? phone.calls.filter(({ state }) => state === "incoming") : [];
   void notifications.show(ringing);
+  if (is_live) void notifications.show_missed(recent.unseen_calls());
   const missed = is_current ? recent.unseen() : 0;
   const own = `${missed ? `(${missed}) ` : ""}${(is_current && phone.name) || t("my_phone")}`;
   document.title = ringing.length ? t("is_calling", { who: people.who(ringing[0]) }) : own;
@@ -80,7 +82,7 @@ function show_switches({ status, is_do_not_disturb, forwarded_to, forwarded_if_b
 const listed = (phone) => phone && JSON.stringify({ ...phone, calls: null });
 
 function show_lists() {
-  for (const list of [recent, people, search, prompt.search]) list.show();
+  for (const list of [recent, people, front_desk, search, prompt.search]) list.show();
 }
 
 /** @param {Api.PhoneView} phone */
@@ -109,6 +111,7 @@ function show(phone) {
 function show_lost(is_lost) {
   if (by("phone-lost").hidden !== is_lost) return;
   by("phone-lost").hidden = !is_lost;
+  by("phone-main").toggleAttribute("data-lost", is_lost);
   show_outside();
 }
 
@@ -121,8 +124,10 @@ const follower = {
     else show(phone);
   },
   on_people(now) {
-    shown.people = now;
+    // A node of an older version has no front desk.
+    shown.people = { ...now, front_desk: now.front_desk ?? NO_DESK };
     show_lists();
+    if (shown.phone) calls.show(shown.phone);
   },
   on_connection(is_live) {
     if (!is_live) return void (losing ??= setTimeout(show_lost, LOST_MS, true));
@@ -157,6 +162,13 @@ on_button(by("dial-found"), (button) => {
   if (button.number) search.clear();
   people.act_on_row(button);
 });
+
+for (const list of [by("favourites"), by("colleagues")])
+  on_button(list, (button) => {
+    const { favourites, colleagues } = shown.people;
+    const person = [...favourites, ...colleagues].find(({ number }) => number === button.number);
+    if (!calls.offer_transfer(person)) people.act_on_row(button);
+  });
 
 by("quiet").addEventListener("change", () => execute({ do: "do_not_disturb", is_on: by("quiet").checked }));
 by("forward").addEventListener("click", () => {

@@ -4,8 +4,11 @@ import { by, el, set_text } from "./dom.js";
 import { command } from "./phone_commands.js";
 import { explain } from "./phone_language.js";
 
+/** @type {Api.FrontDeskView} */
+export const NO_DESK = { park_number: null, own_mailbox_number: null, parked: [], queues: [] };
+
 /** What the page shows at present. @type {{ phone: Api.PhoneView | null, people: Api.PeopleView }} */
-export const shown = { phone: null, people: { favourites: [], colleagues: [] } };
+export const shown = { phone: null, people: { favourites: [], colleagues: [], front_desk: NO_DESK } };
 
 /** The commands that have no result yet. @type {Set<Api.PhoneCommand>} */
 const under_way = new Set();

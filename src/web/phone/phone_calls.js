@@ -8,9 +8,10 @@ import { shortcut_of } from "./phone_keyboard.js";
 import { open_keypad } from "./phone_keypad.js";
 import { t } from "./phone_language.js";
 import { on_button, update } from "./phone_lists.js";
-import { act_on_row, crm_link, dotted, face, plain_number, who } from "./phone_people.js";
+import { act_on_row, crm_link, dotted, face, plain_number, route_text, who } from "./phone_people.js";
 import { prompt_number } from "./phone_prompt.js";
 
+/** @import { Person } from "./phone_people.js" */
 /** @import { Way } from "./phone_prompt.js" */
 
 const ICONS = /** @type {const} */ ({
@@ -20,15 +21,16 @@ const ICONS = /** @type {const} */ ({
   resume: "play",
   transfer: "onward",
   invite: "users",
+  park: "flag",
   digits: "keypad",
 });
-/** Commands for a held and an active call together. */
+/** Commands for a consultation and its held call together. */
 const FOR_PAIR = /** @type {const} */ (["connect", "conference", "swap", "reconnect"]);
 
 /** The buttons in each state. Calls are listed in this order. @type {Record<Api.PhoneCallState, Array<keyof typeof ICONS>>} */
 const BUTTONS = {
   incoming: ["answer", "transfer", "end"],
-  talking: ["hold", "transfer", "invite", "digits", "end"],
+  talking: ["hold", "transfer", "invite", "park", "digits", "end"],
   ringing: ["end"],
   dialling: ["end"],
   failed: ["end"],
@@ -46,24 +48,33 @@ function clock(since_ms) {
   return hours ? `${hours}:${two(minutes)}:${two(seconds % 60)}` : `${minutes}:${two(seconds % 60)}`;
 }
 
-/** One held call and one other, as during a consultation. A waiting call does not count. */
-function pair() {
-  const calls = shown.phone?.calls.filter(({ state }) => state !== "incoming") ?? [];
-  const [held, active] = [calls.find(({ state }) => state === "held"), calls.find(({ state }) => state !== "held")];
-  return calls.length === 2 && held && active ? { held: held.id, active: active.id } : null;
+const talking = () => shown.phone?.calls.find(({ state }) => state === "talking");
+
+/**
+ * The consultation that a call belongs to. After a swap, the consultation is the held one.
+ * @param {Api.PhoneCallView} call
+ */
+function pair_of(call) {
+  const other = shown.phone?.calls.find((one) => one.id === call.consults_for || one.consults_for === call.id);
+  if (!other || (call.state === "held") === (other.state === "held")) return null;
+  return call.state === "held" ? { held: call.id, active: other.id } : { held: other.id, active: call.id };
 }
 
 /** A phone without consultation holds the present call when it dials. @type {(call: string) => Way["command"]} */
 const second_call = (call) => (number) => (can("consult") ? { do: "consult", call, number } : { do: "call", number });
 
 /** @param {Api.PhoneCallView} call */
-function ways_to_transfer({ id, state, others }) {
+function ways_to_transfer(call) {
+  const { id, state, others } = call;
   /** @type {Way[]} */
   const ways = [];
   if (state === "talking" && others > 1) return ways;
-  if (state === "talking" && can("connect") && !pair()) ways.push({ label: "do_consult", command: second_call(id) });
+  if (state === "talking" && can("connect") && !pair_of(call))
+    ways.push({ label: "do_consult", command: second_call(id) });
   if (can(state === "incoming" ? "deflect" : "transfer"))
     ways.push({ label: "transfer_now", command: (number) => ({ do: "transfer", call: id, number }) });
+  if (ways.length && can("to_mailbox"))
+    ways.push({ label: "do_to_mailbox", command: (number) => ({ do: "to_mailbox", call: id, number }) });
   return ways;
 }
 
@@ -73,8 +84,9 @@ function ways_to_transfer({ id, state, others }) {
  */
 function is_possible(what, call) {
   if (what === "transfer") return ways_to_transfer(call).length > 0;
-  if (what === "invite") return can("conference") && !pair();
-  if (what === "resume") return can(what) && !(pair() && can("swap"));
+  if (what === "invite") return can("conference") && !pair_of(call);
+  if (what === "park") return can("transfer") && call.others < 2 && Boolean(shown.people.front_desk.park_number);
+  if (what === "resume") return can(what) && !(pair_of(call) && can("swap"));
   if (what === "connect") return can(what) && ["talking", "ringing"].includes(call.state);
   if (what === "conference" || what === "swap") return can(what) && call.state === "talking";
   return can(what);
@@ -102,14 +114,20 @@ function card(call) {
   const about = dotted(t(failure ? `failure_${failure}` : `call_${state}`), detail);
   const since = began.get(id) ?? call.since_ms;
   const buttons = BUTTONS[state].filter((what) => is_possible(what, call)).map((what) => round_button(what, call));
-  const for_pair = FOR_PAIR.filter((what) => pair()?.active === id && is_possible(what, call)).map((what) =>
+  const pair = pair_of(call);
+  const subject = shown.phone?.calls.find((one) => one.id === call.consults_for);
+  const route = subject ? t("call_about", { who: who(subject) }) : route_text(call.route);
+  /** @type {Array<(typeof FOR_PAIR)[number] | "join">} */
+  const with_other = FOR_PAIR.filter((what) => pair?.active === id && is_possible(what, call));
+  if (state === "held" && !pair && talking() && (can("connect") || can("conference"))) with_other.push("join");
+  const for_pair = with_other.map((what) =>
     el("button.soft-button", { type: "button", "data-key": what, "data-do": what, "data-call": id }, t(`do_${what}`)),
   );
   return el(
     "li.call-card",
     { "data-key": id, "data-state": state, "data-outgoing": call.is_outgoing },
     is_conference ? el("span.face", {}, icon("users")) : face(name),
-    el("div.who", {}, el("h2", {}, title), el("p", {}, about), crm_link(call)),
+    el("div.who", {}, el("h2", {}, title), el("p", {}, about), el("p.route", {}, route), crm_link(call)),
     el("time.clock", { "data-since": String(since), "aria-hidden": "true" }, clock(since)),
     el("div.call-actions", {}, ...buttons),
     el("div.pair-actions", {}, ...for_pair),
@@ -128,7 +146,7 @@ export function show({ calls, failed }) {
   for (const id of began.keys()) if (!calls.some((call) => call.id === id)) began.delete(id);
   for (const { id, since_ms } of calls) began.set(id, Math.min(began.get(id) ?? since_ms, since_ms));
   for (const dialog of document.querySelectorAll("dialog"))
-    if (dialog.dataset.call && !began.has(dialog.dataset.call)) dialog.close();
+    if ([dialog.dataset.call, dialog.dataset.active].some((id) => id && !began.has(id))) dialog.close();
   const sorted = Object.keys(BUTTONS).flatMap((state) => calls.filter((call) => call.state === state));
   update(by("calls"), sorted.map(card));
   update(by("call-failed"), failed && calls.every(({ state }) => state === "held") ? failure_note(failed) : []);
@@ -136,12 +154,48 @@ export function show({ calls, failed }) {
   if (has_new) by("calls").scrollIntoView({ block: "nearest" });
 }
 
+/**
+ * Offers to transfer the call in progress to a colleague.
+ * @param {Person | undefined} person
+ * @returns {boolean} false: there is no such call
+ */
+export function offer_transfer(person) {
+  const call = talking();
+  const ways = call ? ways_to_transfer(call) : [];
+  if (person && ways.length) prompt_number("transfer_title", ways, call?.id, person);
+  return Boolean(person && ways.length);
+}
+
+/**
+ * Two calls that are no consultation may be those of two customers. So the person sees both names first.
+ * @param {Api.PhoneCallView} held
+ * @param {Api.PhoneCallView} active
+ */
+function offer_join(held, active) {
+  set_text(by("join-title"), t("join_title", { one: who(active), other: who(held) }));
+  by("join-connect").hidden = !can("connect");
+  by("join-conference").hidden = !can("conference");
+  Object.assign(by("join-dialog").dataset, { call: held.id, active: active.id });
+  by("join-dialog").showModal();
+}
+
+on_button(by("join-dialog"), ({ do: what }) => {
+  const { call: held = "", active = "" } = by("join-dialog").dataset;
+  by("join-dialog").close();
+  if (what === "connect" || what === "conference") void execute({ do: what, held, active });
+});
 on_button(by("call-failed"), act_on_row);
 on_button(by("calls"), ({ do: what, call: id }) => {
   const call = shown.phone?.calls.find((one) => one.id === id);
   if (!call) return;
-  const [both, for_both] = [pair(), FOR_PAIR.find((one) => one === what)];
-  if (both && for_both) void execute({ do: for_both, ...both });
+  const pair = pair_of(call);
+  const for_pair = FOR_PAIR.find((one) => one === what);
+  if (pair && for_pair) void execute({ do: for_pair, ...pair });
+  const active = talking();
+  if (what === "join" && active) offer_join(call, active);
+  if (what === "resume" && active && can("swap")) return void execute({ do: "swap", held: call.id, active: active.id });
+  const park_number = shown.people.front_desk.park_number;
+  if (what === "park" && park_number) void execute({ do: "transfer", call: call.id, number: park_number });
   if (what === "transfer") prompt_number("transfer_title", ways_to_transfer(call), id);
   if (what === "invite") prompt_number("invite_title", [{ label: "do_call", command: second_call(call.id) }], id);
   if (what === "digits") open_keypad(call.id);

@@ -1,4 +1,4 @@
-// The keyboard shortcuts. Each presses a button of the topmost call, so it does only what the page offers.
+// The keyboard shortcuts. Each presses its button at the topmost call that has one, so it does only what the page offers.
 
 import { by } from "./dom.js";
 
@@ -9,6 +9,7 @@ export const SHORTCUTS = /** @type {const} */ ([
   ["H", ["hold", "resume"]],
   ["T", ["transfer"]],
   ["C", ["invite"]],
+  ["P", ["park"]],
   ["K", ["digits"]],
 ]);
 
@@ -22,7 +23,7 @@ export function shortcut_of(what) {
 function press_button(event) {
   // On a Mac, Alt changes the character. Then the key's position counts.
   const letter = /^[a-z]$/i.test(event.key) ? event.key.toUpperCase() : event.code.replace("Key", "");
-  const buttons = by("calls").firstElementChild?.querySelectorAll("button") ?? [];
+  const buttons = by("calls").querySelectorAll("button");
   const button = [...buttons].find(({ dataset }) => shortcut_of(dataset.do) === `Alt+${letter}`);
   if (!button) return;
   event.preventDefault();
@@ -34,7 +35,8 @@ addEventListener("keydown", (event) => {
   if (event.repeat && event.key === "Enter") event.preventDefault();
   if (event.ctrlKey || event.metaKey || by("phone-main").hidden) return;
   if (event.altKey) return press_button(event);
-  const is_typing = document.activeElement === by("dial-text") && by("dial-text").value !== "";
+  const is_dialling = document.activeElement === by("dial-text") && by("dial-text").value !== "";
+  const is_typing = is_dialling || document.activeElement === by("recent-filter");
   if (is_typing || document.querySelector("dialog[open]")) return;
   if (/^[\p{L}\d+*#/]$/u.test(event.key)) by("dial-text").focus();
   if (event.key === "/") event.preventDefault();

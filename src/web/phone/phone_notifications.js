@@ -1,9 +1,9 @@
-// A notification for each ringing call. Only those of a service worker can have buttons.
+// A notification for each ringing call, and one for the missed calls. Only those of a service worker can have buttons.
 
 import { by, set_text } from "./dom.js";
 import { can, execute, shown } from "./phone_actions.js";
 import { t } from "./phone_language.js";
-import { dotted, plain_number, who } from "./phone_people.js";
+import { dotted, plain_number, route_text, who } from "./phone_people.js";
 import { is_leading } from "./phone_tabs.js";
 
 /** @typedef {{ user?: string, page: string, call?: string, crm_url?: string | null }} NotificationData */
@@ -20,6 +20,8 @@ const announced = new Map();
 let open = [];
 let is_outdated = false;
 let is_updating = false;
+/** The missed calls at the last look. Those from before the page was opened are not announced. @type {number | undefined} */
+let missed_count;
 
 async function start_worker() {
   if (!("Notification" in window)) return null;
@@ -33,7 +35,7 @@ async function start_worker() {
 }
 
 /** @param {Api.PhoneCallView} call */
-function options_of({ id, name, number, crm_url }) {
+function options_of({ id, name, number, crm_url, route }) {
   const buttons = [
     { action: "answer", title: t("do_answer") },
     { action: "end", title: t("do_decline") },
@@ -42,7 +44,7 @@ function options_of({ id, name, number, crm_url }) {
   const link = "maxActions" in Notification ? crm_url : null;
   return {
     tag: `${shown.phone?.user} ${id}`,
-    body: dotted(name && plain_number(number), link && t("notification_crm")),
+    body: dotted(name && plain_number(number), route_text(route), link && t("notification_crm")),
     lang: document.documentElement.lang,
     requireInteraction: true,
     actions: buttons.filter(({ action }) => can(action)),
@@ -78,6 +80,23 @@ export async function show(calls) {
     await update().catch(reportError);
   }
   is_updating = false;
+}
+
+/**
+ * Announces a further missed call. The notification closes when the person has looked at the list.
+ * @param {Api.RecentCallView[]} missed newest first
+ */
+export async function show_missed(missed) {
+  const before = missed_count ?? missed.length;
+  missed_count = missed.length;
+  const registration = await worker;
+  if (!registration || Notification.permission !== "granted" || !is_leading() || missed.length === before) return;
+  const tag = `${shown.phone?.user} missed`;
+  if (missed.length > before) {
+    const options = { tag, body: route_text(missed[0].route), data: { page: location.pathname } };
+    await registration.showNotification(t("missed_call", { who: who(missed[0]) }), options);
+  }
+  if (missed_count === 0) for (const one of await registration.getNotifications({ tag })) one.close();
 }
 
 async function show_permission() {

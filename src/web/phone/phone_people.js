@@ -4,10 +4,10 @@ import { by, el } from "./dom.js";
 import { icon } from "./icons.js";
 import { can, execute, shown } from "./phone_actions.js";
 import { t } from "./phone_language.js";
-import { on_button, update } from "./phone_lists.js";
+import { update } from "./phone_lists.js";
 
 /** @typedef {{ name: string, number: string }} Party */
-/** @typedef {Api.ColleagueView & { department?: string, presence?: Api.ShownPresenceView | null }} Person */
+/** @typedef {Api.ColleagueView & { department?: string, presence?: Api.ShownPresenceView | null, is_further?: boolean }} Person */
 
 const TINTS = 5;
 
@@ -26,6 +26,16 @@ export const who = ({ name, number }) => name || plain_number(number) || t("unkn
 
 /** @param {Array<string | false | null | undefined>} parts */
 export const dotted = (...parts) => parts.filter(Boolean).join(" · ");
+
+/**
+ * For whom a call is: "for Sales · queue or group 600".
+ * @param {Api.CallRouteView | null | undefined} route
+ */
+export function route_text(route) {
+  const called = route?.called_name || plain_number(route?.called ?? "");
+  const group = route?.group !== called && route?.group;
+  return dotted(called && t("call_for", { who: called }), group && t("call_group", { group }));
+}
 
 /**
  * A circle with the initials. Its colour follows from the name.
@@ -78,30 +88,41 @@ export function crm_link(party) {
 export function portrait(person) {
   const { name, number, state, department, presence } = person;
   const in_lync = presence && (presence.text || t(`presence_${presence.availability}`));
-  const about = dotted(department, name && plain_number(number), state !== "unknown" && t(`state_${state}`), in_lync);
+  const doing = person.caller
+    ? t("is_calling", { who: who(person.caller) })
+    : state !== "unknown" && t(`state_${state}`);
+  const about = dotted(department, name && plain_number(number), doing, in_lync);
   return [face(name, state), el("span.lines", {}, el("b", {}, who(person)), el("span.quiet", {}, about))];
 }
 
 /** @param {Person} person */
+function pick_up_button(person) {
+  if (person.state !== "ringing" || !can("pick_up")) return null;
+  const data = { "data-key": "pick_up", "data-do": "pick_up", "data-id": person.number };
+  const label = `${t("do_pick_up")}, ${who(person)}`;
+  return el("button.call-button", { type: "button", ...data, "aria-label": label }, t("do_pick_up"));
+}
+
+/** @param {Person} person */
 export const person_row = (person) =>
-  el("li", { "data-key": person.id }, callable(person.number, portrait(person)), star(person));
+  el("li", { "data-key": person.id }, callable(person.number, portrait(person)), pick_up_button(person), star(person));
 
 /** @param {DOMStringMap} button of a row */
 export function act_on_row({ number, id, do: what }) {
   if (number) void execute({ do: "call", number });
-  if (id && (what === "add_favourite" || what === "remove_favourite")) void execute({ do: what, number: id });
+  if (id && (what === "add_favourite" || what === "remove_favourite" || what === "pick_up"))
+    void execute({ do: what, number: id });
 }
 
 export function show() {
   const { favourites, colleagues } = shown.people;
-  const starred = document.activeElement?.closest("#people-part [data-id]")?.getAttribute("data-id");
+  const starred = document.activeElement?.closest("#people-part .icon-button")?.getAttribute("data-id");
   update(by("favourites"), favourites.map(person_row));
   update(by("colleagues"), colleagues.map(person_row));
   by("favourites-none").hidden = favourites.length > 0;
   by("colleagues-title").hidden = colleagues.length === 0;
   // The focus follows a person from one list to the other.
   for (const button of by("people-part").querySelectorAll("button"))
-    if (starred && button.dataset.id === starred) button.focus({ preventScroll: true });
+    if (starred && button.dataset.id === starred && button.matches(".icon-button"))
+      button.focus({ preventScroll: true });
 }
-
-on_button(by("people-part"), act_on_row);

@@ -21,16 +21,21 @@ function row(person) {
   return el("li", { "data-key": person.id }, el("button.person", attributes, ...portrait(person)));
 }
 
-const proposals = () => [...shown.people.favourites, ...shown.people.colleagues];
+/** The colleague with whom the dialog was opened. @type {import("./phone_people.js").Person | undefined} */
+let preset;
+const proposals = () => (preset ? [preset] : [...shown.people.favourites, ...shown.people.colleagues]);
 export const search = new Search(by("number-text"), by("number-found"), row, proposals);
 
 /**
  * @param {TextKey} title
  * @param {Way[]} offered one button each; Enter takes the first
  * @param {string} call the dialog closes when this call ends
+ * @param {import("./phone_people.js").Person} [person] is marked at once
  */
-export function prompt_number(title, offered, call = "") {
-  [ways, picked] = [offered, ""];
+export function prompt_number(title, offered, call = "", person = undefined) {
+  ways = offered;
+  preset = person;
+  picked = person?.number ?? "";
   set_text(by("number-title"), t(title));
   fill(
     by("number-ways"),
@@ -39,6 +44,7 @@ export function prompt_number(title, offered, call = "") {
   search.clear();
   by("number-dialog").dataset.call = call;
   by("number-dialog").showModal();
+  if (person) by("number-ways").querySelector("button")?.focus();
 }
 
 by("number-text").addEventListener("input", () => (picked = ""));

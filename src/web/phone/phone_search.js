@@ -11,8 +11,25 @@ const PAUSE_MS = 150;
 const ROWS_MAX = 6;
 const NUMBER = /^([\d\s+*#()./-]+|(tel|sips?):\S+|\S+@\S+)$/i;
 
-/** @type {(entry: Api.DirectoryEntryView) => Person} */
-const person_of = (entry) => ({ ...entry, id: entry.user || entry.numbers[0], number: entry.numbers[0] ?? entry.user });
+/**
+ * One row for each number. Only the first is the desk phone, so the others show no state.
+ * @param {Api.DirectoryEntryView} entry
+ * @returns {Person[]}
+ */
+function rows_of(entry) {
+  const [first = entry.user, ...others] = entry.numbers;
+  const person = { ...entry, id: entry.user || first, number: first, caller: null };
+  /** @type {Person[]} */
+  const further = others.map((number) => ({
+    ...person,
+    id: number,
+    number,
+    state: "unknown",
+    presence: null,
+    is_further: true,
+  }));
+  return [person, ...further];
+}
 
 export class Search {
   /** The answer for one text. @type {{ text: string, people: Person[], note: string }} */
@@ -51,7 +68,7 @@ export class Search {
     const found = { text, people: /** @type {Person[]} */ ([]), note: "" };
     try {
       const answer = text ? await fetch_json("/api/v1/phone/directory", `?search=${encodeURIComponent(text)}`) : null;
-      found.people = answer?.entries.map(person_of).filter(({ number }) => number) ?? [];
+      found.people = answer?.entries.flatMap(rows_of).filter(({ number }) => number) ?? [];
       if (text && !found.people.length && !NUMBER.test(text)) found.note = t("no_match");
     } catch (error) {
       found.note = explain(error);
@@ -80,6 +97,7 @@ export class Search {
     const was_seen = this.#found.text === text && !this.#found.note;
     if (!was_seen) await this.#search();
     const { people } = this.#found;
-    return text === this.#text && (was_seen || people.length === 1) ? people.at(0)?.number : undefined;
+    const is_one_person = people.filter(({ is_further }) => !is_further).length === 1;
+    return text === this.#text && (was_seen || is_one_person) ? people.at(0)?.number : undefined;
   }
 }

@@ -81,7 +81,7 @@ impl Lane {
     fn for_event(event: &Event, failures: u32) -> Self {
         match (failures, event.kind) {
             (1.., _) => Self::Retries,
-            (0, WebhookEvent::Ended) => Self::Ends,
+            (0, kind) if kind.is_end() => Self::Ends,
             (0, _) => Self::Live,
         }
     }
@@ -95,7 +95,7 @@ impl Queue {
 
     /// The events of a call are sent in the order in which they are pushed.
     pub fn push(&mut self, event: Arc<Event>) {
-        let all = if event.kind == WebhookEvent::Ended { &mut self.ends } else { &mut self.live };
+        let all = if event.kind.is_end() { &mut self.ends } else { &mut self.live };
         if all.insert(event.clone()) {
             let call = self.calls.entry(event.call.clone()).or_default();
             call.events.push(event.clone());

@@ -29,6 +29,8 @@ impl Default for OnePhone {
             since_ms: 1_700_000_000_000,
             failure: None,
             crm_url: None,
+            consults_for: None,
+            route: None,
         };
         let missed = MissedCallView { number: String::new(), name: String::new(), at_ms: 1, is_seen: false };
         let phone = PhoneView {

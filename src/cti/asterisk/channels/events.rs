@@ -39,7 +39,7 @@ impl Channels {
             "BridgeLeave" => Self::left,
             "Hold" | "Unhold" => |channels, id, block, _| channels.set_held(id, block.get("Event") == "Hold"),
             "BlindTransfer" => Self::transferred,
-            "ParkedCall" => |channels, _, block, _| channels.set_parking_space(block),
+            "ParkedCall" => |channels, _, block, now| channels.set_parking_space(block, now),
             "OriginateResponse" => |channels, id, block, _| channels.set_dialled(id, block.get("Exten")),
             "SoftHangupRequest" => |channels, id, _, _| channels.is_ending(id),
             "MusicOnHoldStart" => |channels, _, block, _| channels.note_if_parked(block),
@@ -107,8 +107,17 @@ impl Channels {
         let number = given(block.get("CallerIDNum"));
         if *channel.number != *number {
             (channel.number, channel.alias) = (number.into(), None);
+            if channel.bridge.is_some() && channel.is_party() && block.get("Event") == "NewCallerid" {
+                channel.rename();
+            }
         }
-        for (current, field) in [(&mut channel.connected, "ConnectedLineNum"), (&mut channel.linked, "Linkedid")] {
+        let fields = [
+            (&mut channel.caller_name, "CallerIDName"),
+            (&mut channel.connected, "ConnectedLineNum"),
+            (&mut channel.connected_name, "ConnectedLineName"),
+            (&mut channel.linked, "Linkedid"),
+        ];
+        for (current, field) in fields {
             if **current != *given(block.get(field)) {
                 *current = given(block.get(field)).into();
             }
@@ -249,7 +258,10 @@ impl Channels {
         let is_in = |channel: &&mut Channel| channel.bridge.as_deref() == Some(block.get("BridgeUniqueid"));
         let Some(channel) = self.all.get_mut(id).filter(is_in) else { return };
         channel.linked = block.get("Linkedid").into();
-        channel.parking_space = None;
+        // `ParkedCall` can overtake the event for the bridge that the caller was in before.
+        if block.get("BridgeType") == "parking" {
+            channel.parking_space = None;
+        }
         if let Some(route) = channel.route.as_mut().filter(|route| !route.is_open()) {
             route.is_over = true;
         }
@@ -290,9 +302,11 @@ impl Channels {
         transferee.route = Some(route);
     }
 
-    fn set_parking_space(&mut self, block: &Block) {
+    pub fn set_parking_space(&mut self, block: &Block, now: Moment) {
         if let Some(parked) = self.all.get_mut(block.get("ParkeeUniqueid")) {
             parked.parking_space = number(block.get("ParkingSpace")).map(Arc::from);
+            let parked_ms = block.get("ParkingDuration").parse::<u64>().unwrap_or(0).saturating_mul(1_000);
+            parked.moved_at.get_or_insert(Moment(now.0.saturating_sub(parked_ms)));
         }
     }
 

@@ -13,7 +13,7 @@ use crate::cti::asterisk::actions::{NORMAL_CLEARING, hang_up, read, read_databas
 use crate::cti::asterisk::block::Action;
 use crate::cti::asterisk::dial_plan::{CONTEXT, NO_RECORD};
 use crate::cti::asterisk::modules::Module;
-use crate::cti::asterisk::number::caller_id;
+use crate::cti::asterisk::number::{caller_id, is_feature_code};
 use crate::cti::asterisk::originated::call_id;
 use crate::cti::asterisk::refusal::Refusal;
 use crate::cti::asterisk::stand_in;
@@ -138,10 +138,6 @@ impl Planner<'_> {
         let (dial, id) = self.as_second_call(&existing.device, originate, id)?;
         Ok(([hold, dial].concat(), id))
     }
-}
-
-fn is_feature_code(number: &str) -> bool {
-    !number.starts_with(|first: char| first.is_ascii_digit() || first == '+')
 }
 
 fn sent_to(originate: Action, context: &str, number: &str) -> Action {

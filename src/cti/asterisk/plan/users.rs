@@ -71,7 +71,7 @@ impl<'a> Planner<'a> {
     }
 
     /// Whether the phone's owner has logged out there, or another user has logged in.
-    pub(super) fn is_lent(&self, device: &str) -> Planned<bool> {
+    pub fn is_lent(&self, device: &str) -> Planned<bool> {
         let Some(owner) = self.owner(device)? else { return Ok(false) };
         let [user] = self.ask([logged_in_user(device)])?;
         Ok(!user.is_empty() && user != owner)

@@ -20,6 +20,7 @@ impl Session {
 
     pub(super) fn back_in_service(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
         if std::mem::take(&mut self.is_out_of_service) {
+            self.is_unregistered = false;
             let device = DeviceRef::device(self.line.as_str());
             self.enqueue(cx, EventBody::BackInService { device, cause: Some("normal".into()) }, effects);
         }

@@ -5,6 +5,7 @@ use super::events::Early;
 use super::{Pbx, SNAPSHOT_RETRY_MS, Snapshot, Sync, View};
 use crate::csta::{CallInSnapshot, ConnectionId, DeviceRef, EventBody, Failure, LocalState, Outcome, Service};
 use crate::machine::call::{CALLS_MAX, Call, Calls};
+use crate::machine::call_journal::Ending;
 use crate::machine::effect::{Effect, Note};
 use crate::machine::reconcile::reconcile;
 
@@ -150,7 +151,10 @@ impl Session {
             self.calls = snapshot.clone();
             self.reported_calls = snapshot;
         } else {
-            self.calls.0.keys().filter(|call| !snapshot.contains(call)).for_each(|call| self.pbx.on_call_end(call));
+            for call in self.calls.0.keys().filter(|call| !snapshot.contains(call)).cloned().collect::<Vec<_>>() {
+                self.pbx.on_call_end(&call);
+                self.note_ending(&call, Ending::Unseen);
+            }
             let events = reconcile(&self.line, &self.calls, &snapshot);
             if !events.is_empty() {
                 effects.push(Effect::Note(Note::Reconciled { events: events.len() }));

@@ -1,0 +1,131 @@
+//! The parked calls and the queues. Events of queues need a further right, so they are read once a second instead.
+
+use super::WholeCalls;
+use crate::config::Cti;
+use crate::cti::Output;
+use crate::cti::asterisk::block::{Action, Block};
+use crate::cti::asterisk::channel::Channel;
+use crate::cti::asterisk::channels::Channels;
+use crate::id::Moment;
+use crate::machine::whole_call::{CallNews, FrontDesk, Party, Queue, QueueMember, WaitingCaller};
+
+/// ActionID of both lists.
+pub const FRONT_DESK: &str = "front-desk";
+const READ_EVERY_MS: u64 = 1_000;
+/// Of the callers, and of the members, in one list.
+const ROWS_MAX: usize = 500;
+
+#[derive(Debug, Default)]
+pub(super) struct DeskReader {
+    /// `None`: the site shows neither list.
+    due: Option<Moment>,
+    /// The lists that are being read.
+    open: usize,
+    queues: Vec<Queue>,
+    shown: Option<FrontDesk>,
+}
+
+impl DeskReader {
+    pub fn begin(&mut self, link: &Cti, now: Moment, outputs: &mut Vec<Output>) {
+        if link.park_number.is_some() {
+            outputs.push(Output::Write(Action::new("ParkedCalls").written(FRONT_DESK)));
+            self.open = 1;
+        }
+        self.due = (link.park_number.is_some() || !link.queues.is_empty()).then_some(now);
+    }
+
+    pub fn deadline(&self) -> Option<Moment> {
+        self.due
+    }
+}
+
+impl WholeCalls {
+    /// An Asterisk that has not answered the last round gets no further one.
+    pub(super) fn read_front_desk(&mut self, link: &Cti, channels: &Channels, now: Moment, outputs: &mut Vec<Output>) {
+        if self.desk.due.is_none_or(|due| now < due) {
+            return;
+        }
+        self.desk.due = Some(now.after_ms(READ_EVERY_MS));
+        if self.desk.open > 0 {
+            return;
+        }
+        self.desk.queues.clear();
+        self.desk.open = link.queues.len();
+        let question =
+            |queue: &String| Output::Write(Action::new("QueueStatus").with("Queue", queue).written(FRONT_DESK));
+        outputs.extend(link.queues.iter().map(question));
+        self.show_front_desk(channels);
+    }
+
+    /// Handles a response or a row of either list.
+    pub fn front_desk_listed(&mut self, block: &Block, channels: &mut Channels, now: Moment) {
+        match block.get("Event") {
+            "ParkedCall" => channels.set_parking_space(block, now),
+            "QueueParams" => self.desk.queues.push(Queue { name: block.get("Queue").to_owned(), ..Queue::default() }),
+            "QueueMember" => {
+                let member = QueueMember {
+                    phone: phone_of(block.get("Location")).to_owned(),
+                    is_paused: block.get("Paused") == "1",
+                };
+                if let Some(queue) = self.desk.queues.last_mut().filter(|queue| queue.members.len() < ROWS_MAX) {
+                    queue.members.push(member);
+                }
+            }
+            "QueueEntry" => {
+                let caller = self.queue_caller(block, channels, now);
+                if let Some(queue) = self.desk.queues.last_mut().filter(|queue| queue.callers.len() < ROWS_MAX) {
+                    queue.callers.push(caller);
+                }
+            }
+            "" if block.get("Response") != "Error" => {}
+            // The list is complete, or its module is not loaded.
+            _ => {
+                self.desk.open = self.desk.open.saturating_sub(1);
+                self.show_front_desk(channels);
+            }
+        }
+    }
+
+    fn queue_caller(&self, row: &Block, channels: &Channels, now: Moment) -> WaitingCaller {
+        let waited_ms = row.get("Wait").parse::<u64>().unwrap_or(0).saturating_mul(1_000);
+        let since = Moment(now.0.saturating_sub(waited_ms));
+        let party =
+            channels.get(row.get("Uniqueid")).map(|channel| self.caller_at(channel, channels)).unwrap_or_default();
+        // The row has whole seconds. A caller who was listed before keeps that time, so the list stays the same.
+        let before = self.desk.shown.iter().flat_map(|desk| &desk.queues).flat_map(|queue| &queue.callers);
+        let mut same = before.filter(|caller| caller.party == party && caller.since.0.abs_diff(since.0) < 2_000);
+        same.next().cloned().unwrap_or(WaitingCaller { party, since })
+    }
+
+    /// A transferred caller may wait behind a Local pair.
+    fn caller_at(&self, channel: &Channel, channels: &Channels) -> Party {
+        let behind = || channels.reach(channels.other_half(channel)?).parties().next();
+        let caller = if channel.is_party() { Some(channel) } else { behind() };
+        caller.map(|caller| self.party_at(caller)).unwrap_or_default()
+    }
+
+    fn show_front_desk(&mut self, channels: &Channels) {
+        if self.desk.open > 0 {
+            return;
+        }
+        let parked = channels.all().filter_map(|channel| {
+            let space = channel.parking_space.as_deref()?.to_owned();
+            Some((
+                space,
+                WaitingCaller { party: self.caller_at(channel, channels), since: channel.moved_at.unwrap_or_default() },
+            ))
+        });
+        let mut parked: Vec<_> = parked.take(ROWS_MAX).collect();
+        parked.sort_by(|(one, _), (other, _)| one.cmp(other));
+        let desk = FrontDesk { parked, queues: self.desk.queues.clone() };
+        if self.desk.shown.as_ref() != Some(&desk) {
+            self.news.push(CallNews::FrontDesk(desk.clone()));
+            self.desk.shown = Some(desk);
+        }
+    }
+}
+
+/// `5101` of `PJSIP/5101`, or of FreePBX's `Local/5101@from-queue/n`.
+fn phone_of(interface: &str) -> &str {
+    interface.split(['/', '@']).nth(1).unwrap_or_default()
+}

@@ -1,0 +1,246 @@
+//! Follows every call of an Asterisk, from its first channel to its last. It needs no monitor, so both nodes do it.
+//!
+//! ```text
+//! events ─▶ channels ─▶ members: the phones and lines of each call ─▶ story: its parts and its result ─▶ news
+//!                          └─▶ questions: is the phone lent, is the number withheld, which queue?
+//! ```
+//!
+//! A channel begins in the call that its `Linkedid` names. Two calls become one when their channels are connected, as
+//! after a pickup, a consultation or a conference. A conference room joins no calls.
+
+mod front_desk;
+mod questions;
+mod story;
+
+use std::collections::{BTreeSet, HashMap};
+use std::sync::Arc;
+
+use self::front_desk::DeskReader;
+pub use self::front_desk::FRONT_DESK;
+use self::questions::Lending;
+use self::story::Story;
+use super::Output;
+use super::channel::{Channel, ChannelId, Presentation};
+use super::channels::{Change, Channels};
+use super::number::{is_extension, is_feature_code, number};
+use super::originated::Purpose;
+use crate::config::Cti;
+use crate::id::Moment;
+use crate::machine::whole_call::{CallNews, Party};
+
+/// The events of one step arrive within this time, and give one report.
+const COLLECT_MS: u64 = 30;
+
+type CallId = Arc<str>;
+
+/// A phone or an outside line in a call.
+#[derive(Debug)]
+struct Member {
+    call: CallId,
+    lending: Lending,
+    /// Of its number when it began to call. The dial plan may still withhold it.
+    presentation: Presentation,
+    /// It has dialled a feature code or a parking space. `None`: its number is not known yet.
+    is_fetching: Option<bool>,
+    /// It has dialled, and was connected to a call that was waiting.
+    has_fetched: bool,
+    /// This is the last look at its channel.
+    is_hanging_up: bool,
+}
+
+#[derive(Debug, Default)]
+pub struct WholeCalls {
+    /// The channels have been listed on this connection.
+    is_listed: bool,
+    stories: HashMap<CallId, Story>,
+    /// The call that each `Linkedid` leads to.
+    by_link: HashMap<Arc<str>, CallId>,
+    members: HashMap<ChannelId, Member>,
+    due: BTreeSet<(Moment, CallId)>,
+    calls_begun: u64,
+    desk: DeskReader,
+    news: Vec<CallNews>,
+}
+
+impl WholeCalls {
+    pub fn take_news(&mut self) -> Vec<CallNews> {
+        std::mem::take(&mut self.news)
+    }
+
+    /// The first list of channels is complete.
+    pub fn listed(&mut self, link: &Cti, channels: &Channels, now: Moment, outputs: &mut Vec<Output>) {
+        self.news.push(CallNews::Listed);
+        let mut listed: Vec<&Channel> = channels.all().filter(|channel| channel.is_party()).collect();
+        // Both nodes must take them in the same order. An id begins with the channel's time.
+        listed.sort_by_key(|channel| &channel.id);
+        for channel in listed {
+            self.channel_changed(channel, channels, now, outputs);
+        }
+        self.is_listed = true;
+        self.desk.begin(link, now, outputs);
+    }
+
+    pub fn changed(&mut self, change: &Change, channels: &Channels, now: Moment, outputs: &mut Vec<Output>) {
+        if !self.is_listed {
+            return;
+        }
+        if let Some((channel, cause)) = &change.ended
+            && let Some(member) = self.members.remove(&channel.id)
+            && let Some(story) = self.stories.get_mut(&member.call)
+        {
+            story.hung_up(channel, *cause, now);
+            self.check_at(&member.call, now.after_ms(COLLECT_MS));
+        }
+        for channel in change.channels.iter().filter_map(|id| channels.get(id)) {
+            if channel.is_party() {
+                self.channel_changed(channel, channels, now, outputs);
+            } else if let Some(call) = self.by_link.get(&channel.linked).cloned() {
+                self.check_at(&call, now.after_ms(COLLECT_MS));
+            }
+        }
+    }
+
+    /// The next event ends a dial, a bridge or this channel. A call may be so short that it has not been checked yet.
+    pub fn before_loss(&mut self, id: &str, is_hanging_up: bool, channels: &Channels, now: Moment) {
+        let Some(member) = self.members.get_mut(id) else { return };
+        member.is_hanging_up = is_hanging_up;
+        let call = member.call.clone();
+        if self.stories.get(&call).is_some_and(|story| story.due.is_some() || is_hanging_up) {
+            self.check(call, channels, now);
+        }
+    }
+
+    fn channel_changed(&mut self, channel: &Channel, channels: &Channels, now: Moment, outputs: &mut Vec<Output>) {
+        if !self.members.contains_key(&channel.id) {
+            self.add(channel, now, outputs);
+        }
+        let Some(member) = self.members.get_mut(&channel.id) else { return };
+        if let (None, Some(dialled)) =
+            (member.is_fetching, channel.dialled.as_ref().filter(|dialled| !dialled.is_empty()))
+        {
+            let is_space =
+                || is_extension(dialled) && channels.all().any(|one| one.parking_space.as_ref() == Some(dialled));
+            member.is_fetching = Some(is_feature_code(dialled) || is_space());
+        }
+        let call = member.call.clone();
+        self.check_at(&call, now.after_ms(COLLECT_MS));
+    }
+
+    fn add(&mut self, channel: &Channel, now: Moment, outputs: &mut Vec<Output>) {
+        let replaced = match channel.purpose() {
+            Some(Purpose::Replaces(replaced)) => self.members.get(replaced),
+            _ => None,
+        };
+        let has_fetched = replaced.is_some_and(|replaced| replaced.has_fetched);
+        let known = replaced.map(|replaced| &replaced.call).or_else(|| self.by_link.get(&channel.linked));
+        let call = known.unwrap_or(&channel.linked).clone();
+        let story = self.stories.entry(call.clone()).or_insert_with(|| {
+            self.calls_begun += 1;
+            Story::new(&call, channel, self.calls_begun, !self.is_listed, now)
+        });
+        story.channels.insert(channel.id.clone());
+        if self.by_link.insert(channel.linked.clone(), call.clone()).is_none() {
+            story.links.push(channel.linked.clone());
+        }
+        let (lending, presentation) = questions::ask_about(channel, now, outputs);
+        self.members.insert(
+            channel.id.clone(),
+            Member { call, lending, presentation, is_fetching: None, has_fetched, is_hanging_up: false },
+        );
+    }
+
+    fn check_at(&mut self, call: &CallId, at: Moment) {
+        if let Some(story) = self.stories.get_mut(call).filter(|story| story.due.is_none_or(|due| at < due)) {
+            story.due = Some(at);
+            self.due.insert((at, call.clone()));
+        }
+    }
+
+    pub fn deadline(&self) -> Option<Moment> {
+        self.due.first().map(|(at, _)| *at).into_iter().chain(self.desk.deadline()).min()
+    }
+
+    pub fn tick(&mut self, link: &Cti, channels: &Channels, now: Moment, outputs: &mut Vec<Output>) {
+        while self.due.first().is_some_and(|(at, _)| *at <= now) {
+            let Some((at, call)) = self.due.pop_first() else { break };
+            if self.stories.get_mut(&call).is_some_and(|story| story.due.take_if(|due| *due == at).is_some()) {
+                self.check(call, channels, now);
+            }
+        }
+        self.read_front_desk(link, channels, now, outputs);
+    }
+
+    fn check(&mut self, mut call: CallId, channels: &Channels, now: Moment) {
+        while let Some(other) = self.connected_call(&call, channels) {
+            call = self.join(call, other, now);
+        }
+        let Some(story) = self.stories.get_mut(&call) else { return };
+        let again_at = story.update(channels, &self.members, now);
+        self.news.extend(story.report());
+        if story.has_ended() {
+            self.remove(&call);
+        } else if let Some(at) = again_at {
+            self.check_at(&call, at);
+        }
+    }
+
+    fn connected_call(&self, call: &CallId, channels: &Channels) -> Option<CallId> {
+        let own = self.stories.get(call)?.channels.iter().filter_map(|id| channels.get(id));
+        let parties = own
+            .map(|channel| channels.reach(channel))
+            .filter(|reach| !reach.has_room)
+            .flat_map(|reach| reach.parties().collect::<Vec<_>>());
+        let mut calls = parties.filter_map(|party| Some(&self.members.get(&party.id)?.call));
+        calls.find(|other| *other != call).cloned()
+    }
+
+    /// Returns the call that continues.
+    fn join(&mut self, one: CallId, other: CallId, now: Moment) -> CallId {
+        let rank = |call: &CallId| self.stories.get(call).map(Story::rank);
+        let (stays, ends) = if rank(&one) < rank(&other) { (one, other) } else { (other, one) };
+        let Some(mut ended) = self.stories.remove(&ends) else { return stays };
+        for id in &ended.channels {
+            if let Some(member) = self.members.get_mut(id) {
+                member.call = stays.clone();
+                member.has_fetched |= ended.is_alone();
+            }
+        }
+        for link in &ended.links {
+            self.by_link.insert(link.clone(), stays.clone());
+        }
+        if let Some(story) = self.stories.get_mut(&stays) {
+            self.news.extend(story.absorb(&mut ended, now));
+        }
+        stays
+    }
+
+    fn remove(&mut self, call: &CallId) {
+        for link in self.stories.remove(call).map(|story| story.links).unwrap_or_default() {
+            self.by_link.remove(&link);
+        }
+    }
+
+    /// The person at a channel, as other phones may show it.
+    fn party_at(&self, channel: &Channel) -> Party {
+        party_at(channel, self.members.get(&channel.id))
+    }
+}
+
+fn party_at(channel: &Channel, member: Option<&Member>) -> Party {
+    if let Some(line_number) = channel.dial.as_ref().and_then(|dial| dial.line_number.as_deref()) {
+        return Party { number: line_number.to_owned(), name: String::new() };
+    }
+    let known = [channel.presentation, member.map_or(Presentation::Unknown, |member| member.presentation)];
+    if known.contains(&Presentation::Withheld) || !known.contains(&Presentation::Allowed) {
+        return Party::default();
+    }
+    party(channel.alias.as_deref().unwrap_or(&channel.number), &channel.caller_name)
+}
+
+/// Many providers send the number as the name, too. A dial plan's prefix such as `Sales:` is no name by itself.
+fn party(text: &str, name: &str) -> Party {
+    const NAME_CHARS_MAX: usize = 80;
+    let Some(text) = number(text) else { return Party::default() };
+    let name = if number(name).is_some() || name.ends_with(':') { "" } else { name };
+    Party { number: text.to_owned(), name: name.chars().take(NAME_CHARS_MAX).collect() }
+}

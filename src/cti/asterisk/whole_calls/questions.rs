@@ -1,0 +1,99 @@
+//! Asks for what no event reports about a call: whether a phone is lent, a caller's number withheld, and which queue
+//! has the caller.
+
+use std::collections::VecDeque;
+
+use super::WholeCalls;
+use crate::cti::Output;
+use crate::cti::asterisk::actions::read_on;
+use crate::cti::asterisk::block::{Action, Block};
+use crate::cti::asterisk::channel::{Channel, Presentation};
+use crate::cti::asterisk::job::Answers;
+use crate::cti::asterisk::plan::{Planner, Stop, logged_in_user};
+use crate::cti::asterisk::watch::ask;
+use crate::id::Moment;
+
+/// Prefixes of ActionIDs. The id of the channel follows.
+const LENT: &str = "lent";
+const CALLER: &str = "caller";
+const QUEUE: &str = "queue";
+
+/// In FreePBX's device-and-user mode, another person may be logged in at a user's phone.
+#[derive(Debug)]
+pub(super) enum Lending {
+    Asked { open: VecDeque<Action>, answers: Answers },
+    Own,
+    Lent,
+}
+
+impl Lending {
+    pub fn is_open(&self) -> bool {
+        matches!(self, Self::Asked { .. })
+    }
+}
+
+/// The questions about a new channel.
+pub(super) fn ask_about(channel: &Channel, now: Moment, outputs: &mut Vec<Output>) -> (Lending, Presentation) {
+    let lending = channel.device().map_or(Lending::Own, |device| {
+        outputs.push(ask(logged_in_user(device), LENT, &channel.id));
+        Lending::Asked { open: [logged_in_user(device)].into(), answers: Answers::new() }
+    });
+    // A phone is shown with its line.
+    if channel.dialled.is_none() || channel.purpose().is_some() || channel.device() == Some(&channel.number) {
+        return (lending, Presentation::Unknown);
+    }
+    outputs.push(ask(read_on(&channel.id, "CALLERID(num-pres)"), CALLER, &channel.id));
+    (lending, Presentation::Requested(now))
+}
+
+impl WholeCalls {
+    /// A channel dials, or plays music. Only its application shows whether a queue does that.
+    pub fn ask_for_queue(&mut self, channel: &Channel) -> Option<Output> {
+        let story = self.stories.get_mut(&self.members.get(&channel.id)?.call)?;
+        if story.has_queue || story.is_asked || channel.bridge.is_some() {
+            return None;
+        }
+        story.is_asked = true;
+        Some(ask(Action::new("Status").with("Channel", &channel.id), QUEUE, &channel.id))
+    }
+
+    /// Handles an answer about the channel `id`. `site`: a planner without answers.
+    pub fn answered(&mut self, kind: &str, id: &str, block: &Block, value: &str, site: Planner<'_>) -> Vec<Output> {
+        let Some((member, channel)) = self.members.get_mut(id).zip(site.channels.get(id)) else { return Vec::new() };
+        let mut outputs = Vec::new();
+        let now = site.now;
+        match (kind, &mut member.lending) {
+            (CALLER, _) if block.get("Response") != "Error" => member.presentation = Presentation::of(value),
+            (QUEUE, _) => {
+                let Some(story) = self.stories.get_mut(&member.call) else { return outputs };
+                story.is_asked = false;
+                if block.get("Application").eq_ignore_ascii_case("Queue") {
+                    story.set_queue(block.get("Data").split(',').next().unwrap_or_default());
+                }
+            }
+            (LENT, Lending::Asked { open, answers }) => {
+                answers.extend(open.pop_front().map(|question| (question, value.to_owned())));
+                let device = channel.device().map_or("", |device| device);
+                // One answer is enough for nearly every phone.
+                let is_own = answers.len() == 1 && (value.is_empty() || value == device);
+                match if is_own { Ok(false) } else { Planner { answers, ..site }.is_lent(device) } {
+                    Err(Stop::Ask(_)) if !open.is_empty() => {}
+                    Err(Stop::Ask(questions)) => {
+                        outputs.extend(questions.iter().map(|question| ask(question.clone(), LENT, id)));
+                        *open = questions.into();
+                    }
+                    Ok(true) => member.lending = Lending::Lent,
+                    _ => member.lending = Lending::Own,
+                }
+            }
+            _ => return outputs,
+        }
+        let call = member.call.clone();
+        self.check_at(&call, now.after_ms(super::COLLECT_MS));
+        outputs
+    }
+
+    pub fn is_question(kind: &str) -> bool {
+        [LENT, CALLER, QUEUE].contains(&kind)
+    }
+}

@@ -1,0 +1,413 @@
+//! One whole call: its parts, who has answered, and how it has ended.
+//!
+//! ```text
+//! a part:  rings ──▶ answered ──▶ ends
+//!            │ ▲
+//!            ▼ │ the queue rings again
+//!          waits ──▶ answered elsewhere, if another phone answers
+//!            └─────▶ missed or declined, when the whole call ends
+//! ```
+
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::sync::Arc;
+
+use super::questions::Lending;
+use super::{Member, party, party_at};
+use crate::csta::LocalState;
+use crate::cti::asterisk::channel::{Channel, ChannelId, Stage};
+use crate::cti::asterisk::channels::Channels;
+use crate::cti::asterisk::number::is_extension;
+use crate::cti::asterisk::report::{cause, only_party, refusal_for};
+use crate::cti::asterisk::route::{ANSWERED_ELSEWHERE, CALL_REJECTED, USER_BUSY, is_refusal};
+use crate::cti::asterisk::view::{Leg, device_of, precedence, view_of};
+use crate::id::Moment;
+use crate::machine::call_journal::result::{CallFailure, CallResult};
+use crate::machine::whole_call::{Answer, CallChange, CallNews, End, Part, Party, WholeCall};
+
+/// A link that has missed the beginning of a call lets the other node report its end first.
+const PARTIAL_END_MS: u64 = 1_000;
+
+#[derive(Debug)]
+pub(super) struct Story {
+    call: WholeCall,
+    reported: Option<WholeCall>,
+    /// The live channels of its phones and lines.
+    pub channels: BTreeSet<ChannelId>,
+    /// Each `Linkedid` that they have had.
+    pub links: Vec<Arc<str>>,
+    pub due: Option<Moment>,
+    /// A question for its queue is open.
+    pub is_asked: bool,
+    /// The group is a queue.
+    pub has_queue: bool,
+    parts: Vec<OpenPart>,
+    /// The channel that has begun it, with its caller ID before the dial plan changed that.
+    origin: Option<(ChannelId, Party)>,
+    origin_cause: u16,
+    is_from_outside: bool,
+    order: u64,
+    last_answer: Option<Answer>,
+    last_hang_up: Moment,
+    failure: Option<CallFailure>,
+}
+
+#[derive(Debug, Default)]
+struct OpenPart {
+    part: Part,
+    reported: Option<Part>,
+    /// The other party's leg.
+    remote: Option<ChannelId>,
+    /// A feature code is no call unless it leads to a person. The calls of a lent phone are not its user's.
+    is_hidden: bool,
+    /// The number that was passed to an outside line, or else the device.
+    address: String,
+    /// When its last channel ended, with that channel's cause (Q.850).
+    hung_up: Option<(Moment, u16)>,
+    /// It has stopped ringing, and its result is open.
+    is_waiting: bool,
+    failure: Option<CallFailure>,
+}
+
+/// A device's leg with its channel. `None`: Asterisk is in the middle of a step, or a question is open.
+type Legs<'a> = BTreeMap<&'a str, (&'a Channel, Option<Leg>)>;
+
+impl OpenPart {
+    fn end(&mut self, result: CallResult, now: Moment) {
+        let at = self.hung_up.map_or(now, |(at, _)| at);
+        self.part.end = Some(End { at, result, failure: self.failure.filter(|_| result == CallResult::Failed) });
+    }
+
+    fn is_declined(&self) -> bool {
+        matches!(self.hung_up, Some((_, USER_BUSY | CALL_REJECTED)))
+    }
+
+    fn talks_to(&self, leg: &Leg, channels: &Channels) -> bool {
+        leg.remote.iter().filter_map(|id| channels.get(id)).any(|other| Some(&other.call) == self.remote.as_ref())
+    }
+}
+
+impl Story {
+    pub fn new(id: &str, first: &Channel, order: u64, is_partial: bool, now: Moment) -> Self {
+        let is_caller = first.dialled.is_some();
+        Self {
+            call: WholeCall { id: id.to_owned(), is_partial, started_at: now, ..WholeCall::default() },
+            reported: None,
+            channels: BTreeSet::new(),
+            links: Vec::new(),
+            due: None,
+            is_asked: false,
+            has_queue: false,
+            parts: Vec::new(),
+            origin: is_caller.then(|| (first.id.clone(), party(&first.number, &first.caller_name))),
+            origin_cause: 0,
+            is_from_outside: is_caller && first.purpose().is_none() && !is_extension(&first.number),
+            order,
+            last_answer: None,
+            last_hang_up: now,
+            failure: None,
+        }
+    }
+
+    /// Of two calls that are joined, the lower one continues: the customer's, or else the older one.
+    pub fn rank(&self) -> (bool, u64) {
+        (!self.is_from_outside, self.order)
+    }
+
+    /// Whether it has called no phone or line.
+    pub fn is_alone(&self) -> bool {
+        self.origin.is_some() && self.channels.len() == 1 && self.call.devices.len() <= 1
+    }
+
+    pub fn has_ended(&self) -> bool {
+        self.call.end.is_some()
+    }
+
+    fn has_group(&self) -> bool {
+        !self.call.group.is_empty()
+    }
+
+    pub fn set_queue(&mut self, name: &str) {
+        name.clone_into(&mut self.call.group);
+        self.has_queue = true;
+    }
+
+    pub fn hung_up(&mut self, channel: &Channel, cause: u16, now: Moment) {
+        self.channels.remove(&channel.id);
+        self.last_hang_up = now;
+        if self.origin.as_ref().is_some_and(|(id, _)| *id == channel.id) {
+            self.origin_cause = cause;
+        }
+        for at in 0..self.parts.len() {
+            let open = &mut self.parts[at];
+            if open.part.leg != *channel.call {
+                continue;
+            }
+            open.hung_up = Some((now, cause));
+            if open.part.is_outgoing && is_refusal(cause) {
+                open.failure.get_or_insert(CallFailure::from_cause(self::cause(cause)));
+            }
+            // The answer and the end were one step.
+            if !open.part.is_outgoing && channel.stage == Stage::Up {
+                self.answer(at, now);
+            }
+        }
+    }
+
+    /// Takes over the channels and parts of another call. Returns the last report of that one.
+    pub fn absorb(&mut self, other: &mut Self, now: Moment) -> Option<CallNews> {
+        self.channels.append(&mut other.channels);
+        self.links.append(&mut other.links);
+        for mut open in other.parts.drain(..) {
+            open.part.changes += 1;
+            self.call.devices.insert(open.part.device.clone());
+            self.parts.push(open);
+        }
+        if self.call.answer.is_none() && other.call.answer.is_some() {
+            self.call.answer = other.call.answer.clone().map(|answer| Answer { at: now, ..answer });
+        }
+        other.reported.as_ref()?;
+        other.call.joined.clone_from(&self.call.id);
+        other.call.end = Some(End { at: now, result: CallResult::AnsweredElsewhere, failure: None });
+        other.report()
+    }
+
+    /// Compares the parts with the channels. Returns when to do that again, even without an event.
+    pub fn update(&mut self, channels: &Channels, members: &HashMap<ChannelId, Member>, now: Moment) -> Option<Moment> {
+        let (legs, mut again_at) = self.legs(channels, members, now);
+        self.follow_ended_legs(&legs, channels, now);
+        for (channel, leg) in legs.values() {
+            if let (Some(leg), Some(member)) = (leg, members.get(&channel.id)) {
+                self.follow_leg(channel, leg, member, channels, now);
+            }
+        }
+        self.name_caller(channels, members);
+        if self.channels.is_empty() {
+            let ends_at = self.last_hang_up.after_ms(if self.call.is_partial { PARTIAL_END_MS } else { 0 });
+            if ends_at <= now {
+                self.call.end = Some(End { at: self.last_hang_up, result: self.result(), failure: self.failure });
+            } else {
+                again_at = Some(ends_at);
+            }
+        }
+        self.end_waiting_parts(now);
+        again_at
+    }
+
+    fn legs<'a>(
+        &self,
+        channels: &'a Channels,
+        members: &HashMap<ChannelId, Member>,
+        now: Moment,
+    ) -> (Legs<'a>, Option<Moment>) {
+        let mut own: Vec<&Channel> = self.channels.iter().filter_map(|id| channels.get(id)).collect();
+        own.sort_by_key(|channel| precedence(channel));
+        let mut legs = Legs::new();
+        let mut again_at = None;
+        for channel in own {
+            let (leg, settles_at) = view_of(channels, channel, now);
+            again_at = again_at.into_iter().chain(settles_at).min();
+            let member = members.get(&channel.id);
+            let is_settled = settles_at.is_none() && !member.is_some_and(|member| member.lending.is_open());
+            let has_part = || self.parts.iter().any(|open| open.part.leg == *channel.call);
+            let is_last_chance = member.is_some_and(|member| member.is_hanging_up) && !has_part();
+            let leg = leg.filter(|leg| (is_settled || is_last_chance) && leg.call.local != LocalState::Initiated);
+            if leg.is_some() || !legs.contains_key(&*channel.call) {
+                legs.insert(&channel.call, (channel, leg));
+            }
+        }
+        (legs, again_at)
+    }
+
+    fn follow_ended_legs(&mut self, legs: &Legs<'_>, channels: &Channels, now: Moment) {
+        for open in self.parts.iter_mut().filter(|open| !open.is_waiting && !legs.contains_key(&*open.part.leg)) {
+            // In a conference, one channel of the phone carries both of its calls.
+            let mut at_device = legs.values().filter(|(channel, _)| device_of(channel) == open.part.device);
+            let carries_it = |(channel, _): &&(&Channel, Option<Leg>)| {
+                channels.reach(channel).parties().any(|other| Some(&other.call) == open.remote.as_ref())
+            };
+            if let Some((channel, _)) = at_device.find(carries_it).filter(|_| open.part.answered_at.is_some()) {
+                open.part.leg = channel.call.to_string();
+                open.hung_up = None;
+            } else if open.part.answered_at.is_some() {
+                open.end(CallResult::Answered, now);
+            } else if open.part.is_outgoing {
+                open.end(if open.failure.is_some() { CallResult::Failed } else { CallResult::NoAnswer }, now);
+                self.failure = self.failure.or(open.failure);
+            } else {
+                open.is_waiting = true;
+            }
+        }
+    }
+
+    fn follow_leg(&mut self, channel: &Channel, leg: &Leg, member: &Member, channels: &Channels, now: Moment) {
+        let is_outgoing = channel.dialled.is_some() && !member.has_fetched;
+        let own = self.parts_of(channel, is_outgoing, now);
+        for at in own.iter().copied() {
+            let open = &mut self.parts[at];
+            if open.part.is_outgoing && member.has_fetched && own.len() == 1 && open.remote.is_none() {
+                open.part.is_outgoing = false;
+                open.part.answered_at = None;
+                open.part.changes += 1;
+            }
+            let is_feature = is_outgoing && member.is_fetching == Some(true) && leg.remote.is_empty();
+            open.is_hidden = open.reported.is_none() && (is_feature || matches!(member.lending, Lending::Lent));
+            // The other party of a conference has left it.
+            if own.len() > 1 && !open.talks_to(leg, channels) {
+                open.end(CallResult::Answered, now);
+                continue;
+            }
+            follow_party(open, channel, leg, channels);
+            if leg.call.parties.values().any(|state| *state == LocalState::Fail) {
+                open.failure = Some(CallFailure::from_cause(cause(refusal_for(channels, channel))));
+            }
+            if is_outgoing && self.call.origin.is_empty() {
+                self.call.origin = device_of(channel).to_owned();
+                self.call.called = leg.call.called.as_device().unwrap_or_default().to_owned();
+            }
+            if leg.was_answered {
+                self.answer(at, now);
+            }
+        }
+        if is_outgoing && leg.was_answered && self.call.answer.is_none() && channels.reach(channel).has_room {
+            self.call.answer = Some(Answer { at: now, by: String::new() });
+        }
+        let ringing = self.parts.iter().filter(|open| open.address == open.part.device && !open.part.is_outgoing);
+        if !self.has_group()
+            && !self.is_asked
+            && ringing.filter(|open| open.part.answered_at.is_none() && !open.is_waiting).count() > 1
+        {
+            let dialled = channels.first_caller(channel).and_then(|caller| channels.number_dialled(caller));
+            self.call.group = dialled.as_deref().unwrap_or_default().to_owned();
+        }
+    }
+
+    /// The places of the parts on this channel's leg. There is at least one afterwards.
+    fn parts_of(&mut self, channel: &Channel, is_outgoing: bool, now: Moment) -> Vec<usize> {
+        let leg = &*channel.call;
+        let on_leg = |at: &usize| self.parts[*at].part.leg == leg && self.parts[*at].part.end.is_none();
+        let own: Vec<usize> = (0..self.parts.len()).filter(on_leg).collect();
+        if !own.is_empty() {
+            return own;
+        }
+        let device = device_of(channel);
+        let line_number = channel.dial.as_ref().and_then(|dial| dial.line_number.as_deref());
+        let address = line_number.unwrap_or(device);
+        let rings_again = |open: &OpenPart| open.is_waiting && open.address == address && !is_outgoing;
+        let at = self.parts.iter().position(rings_again).unwrap_or_else(|| {
+            let part =
+                Part { id: leg.to_owned(), device: device.to_owned(), is_outgoing, started_at: now, ..Part::default() };
+            self.call.devices.insert(device.to_owned());
+            self.parts.push(OpenPart { part, address: address.to_owned(), ..OpenPart::default() });
+            self.parts.len() - 1
+        });
+        let open = &mut self.parts[at];
+        leg.clone_into(&mut open.part.leg);
+        open.is_waiting = false;
+        open.hung_up = None;
+        vec![at]
+    }
+
+    fn answer(&mut self, at: usize, now: Moment) {
+        let open = &mut self.parts[at];
+        if open.part.answered_at.is_some() {
+            return;
+        }
+        open.part.answered_at = Some(now);
+        if !open.part.is_outgoing {
+            let answer = Answer { at: now, by: open.address.clone() };
+            self.call.answer.get_or_insert_with(|| answer.clone());
+            self.last_answer = Some(answer);
+        }
+    }
+
+    /// The caller is as the first called phone shows it. Until one rings, it is as it has arrived.
+    fn name_caller(&mut self, channels: &Channels, members: &HashMap<ChannelId, Member>) {
+        if self.call.changes > 0 {
+            return;
+        }
+        let is_at_phone = |open: &&OpenPart| !open.part.is_outgoing && open.address == open.part.device;
+        if let Some(open) = self.parts.iter().find(is_at_phone).filter(|_| !self.call.is_partial) {
+            self.call.caller = open.part.other.clone();
+            self.call.changes = 1;
+        } else if let Some((id, caller)) = &self.origin
+            && let Some(channel) = channels.get(id)
+        {
+            let is_shown = !party_at(channel, members.get(id)).number.is_empty();
+            self.call.caller = if is_shown { caller.clone() } else { Party::default() };
+        }
+    }
+
+    fn result(&self) -> CallResult {
+        match self {
+            Self { call: WholeCall { answer: Some(_), .. }, .. } => CallResult::Answered,
+            Self { call: WholeCall { is_partial: true, .. }, .. } => CallResult::Unknown,
+            Self { failure: Some(_), .. } => CallResult::Failed,
+            _ => CallResult::Missed,
+        }
+    }
+
+    fn end_waiting_parts(&mut self, now: Moment) {
+        let has_group = self.has_group();
+        for open in self.parts.iter_mut().filter(|open| open.is_waiting) {
+            if open.is_declined() && !has_group {
+                open.end(CallResult::Declined, now);
+            } else if let Some(answer) = self.last_answer.as_ref().filter(|answer| answer.at >= open.part.started_at) {
+                open.part.answered_by.clone_from(&answer.by);
+                open.end(CallResult::AnsweredElsewhere, now);
+            } else if self.origin_cause == ANSWERED_ELSEWHERE {
+                // A consultation that still rings gives way to the transferred caller.
+                open.end(CallResult::AnsweredElsewhere, now);
+            } else if self.call.end.is_some() {
+                open.end(if open.is_declined() { CallResult::Declined } else { CallResult::Missed }, now);
+            }
+        }
+    }
+
+    /// What has changed since the last report.
+    pub fn report(&mut self) -> Option<CallNews> {
+        let mut parts = Vec::new();
+        for open in self.parts.iter_mut().filter(|open| !open.is_hidden) {
+            if open.reported.as_ref() != Some(&open.part) {
+                open.reported = Some(open.part.clone());
+                parts.push(open.part.clone());
+            }
+        }
+        self.parts.retain(|open| open.part.end.is_none());
+        let is_new = self.reported.as_ref() != Some(&self.call);
+        if parts.is_empty() && !(is_new && self.reported.is_some()) {
+            return None;
+        }
+        let is_decided = |call: &WholeCall| call.answer.is_some() || call.end.is_some();
+        let before = self.reported.replace(self.call.clone());
+        Some(CallNews::Changed(Box::new(CallChange {
+            is_decided: is_decided(&self.call) && !before.as_ref().is_some_and(is_decided),
+            call: self.call.clone(),
+            legs: self.parts.iter().map(|open| open.part.leg.clone()).collect(),
+            parts,
+            is_new,
+        })))
+    }
+}
+
+/// A part keeps its party for as long as that one is in the call.
+fn follow_party(open: &mut OpenPart, channel: &Channel, leg: &Leg, channels: &Channels) {
+    if open.talks_to(leg, channels) && !open.part.other.number.is_empty() && !leg.has_renamed_party {
+        return;
+    }
+    let remote = if let [remote] = &leg.remote[..] { channels.get(remote) } else { None };
+    let other = match (only_party(leg), remote) {
+        (Some((number, LocalState::Connected | LocalState::Hold)), Some(remote)) => {
+            open.remote = Some(remote.call.clone());
+            let is_ringing = channel.stage < Stage::Up && !channel.connected_name.is_empty();
+            let name = if is_ringing { &channel.connected_name } else { &remote.caller_name };
+            party(number, if remote.is_called_line() { "" } else { name })
+        }
+        _ if !open.part.other.number.is_empty() => return,
+        _ if open.part.is_outgoing => party(leg.call.called.as_device().unwrap_or_default(), ""),
+        _ => party(leg.call.calling.as_device().unwrap_or_default(), &channel.connected_name),
+    };
+    if other.number != open.part.other.number {
+        open.part.changes += u32::from(open.reported.is_some());
+    }
+    open.part.other = other;
+}

@@ -1,0 +1,180 @@
+//! Enters the calls that links report. Both nodes report each call, in any order and at their own times. So a report can
+//! only add facts, and the first end is final.
+
+use super::{CALLS_MAX, CallEvent, Journal, OpenCall, PhoneCall, keep_last};
+use crate::id::Moment;
+
+/// A node that is later than this has been fenced, and cannot write.
+const FINISHED_MS: u64 = 60_000;
+
+impl OpenCall {
+    pub fn is_outdated(&self, now: Moment) -> bool {
+        self.finished_at.is_some_and(|at| now.ms_from(at) >= FINISHED_MS)
+    }
+
+    /// Whether every reporter of both has the same id for the same call.
+    fn has_ids_like(&self, other: &Self) -> bool {
+        [self, other].iter().all(|one| one.source.as_ref().is_some_and(|source| !source.is_partial))
+    }
+
+    fn has_leg_of(&self, other: &Self) -> bool {
+        !self.has_ids_like(other) && self.pbx_id == other.pbx_id
+    }
+
+    /// A queue rings on a new leg each time.
+    fn rings_for(&self, other: &Self) -> bool {
+        let is_waiting = self.call.answered_ms.is_none() && !self.call.is_outgoing && !other.call.is_outgoing;
+        !self.has_ids_like(other) && is_waiting && self.call.key == other.call.key
+    }
+}
+
+impl PhoneCall {
+    fn add_facts(&mut self, reported: &Self) {
+        if reported.changes() > self.changes() {
+            let is_other = self.number != reported.number || self.key != reported.key;
+            self.change = if is_other { reported.change } else { self.change };
+            self.is_outgoing = reported.is_outgoing;
+            self.number.clone_from(&reported.number);
+            self.name.clone_from(&reported.name);
+            for (own, theirs) in self.of_whole_call(reported) {
+                own.clone_from(theirs);
+            }
+        }
+        if self.number.is_empty() && self.changes() == reported.changes() {
+            self.number.clone_from(&reported.number);
+        }
+        if self.name.is_empty() && self.number == reported.number {
+            self.name.clone_from(&reported.name);
+        }
+        if self.key.is_empty() || self.key == reported.key {
+            self.key.clone_from(&reported.key);
+            for (own, theirs) in self.of_whole_call(reported).into_iter().filter(|(own, _)| own.is_empty()) {
+                own.clone_from(theirs);
+            }
+        }
+        if self.answered_by.is_empty() {
+            self.answered_by.clone_from(&reported.answered_by);
+        }
+        if let Some((own, theirs)) = self.whole.as_mut().zip(reported.whole.as_ref()) {
+            own.users.extend(theirs.users.iter().cloned());
+            own.joined.clone_from(&theirs.joined);
+        }
+        self.leg.clone_from(&reported.leg);
+        // The clocks of two nodes may differ.
+        self.answered_ms = self.answered_ms.or(reported.answered_ms.map(|at_ms| at_ms.max(self.started_ms)));
+        if self.answered_ms.is_none() {
+            self.result = reported.result;
+            self.failure = reported.failure;
+            self.has_failed = reported.has_failed;
+        }
+    }
+
+    /// The members that all phones of a call share, each with its value in `other`.
+    fn of_whole_call<'a>(&'a mut self, other: &'a Self) -> [(&'a mut String, &'a String); 4] {
+        [
+            (&mut self.key, &other.key),
+            (&mut self.pbx_id, &other.pbx_id),
+            (&mut self.called, &other.called),
+            (&mut self.group, &other.group),
+        ]
+    }
+}
+
+impl Journal {
+    /// A repeated or overtaken report changes nothing.
+    pub fn merge(&mut self, reported: &OpenCall, now: Moment) -> Vec<CallEvent> {
+        let id = &reported.call.id;
+        if self.finished.iter().map(|finished| &finished.call).chain(&self.recent).any(|call| call.id == *id) {
+            return Vec::new();
+        }
+        let find = |is_it: &dyn Fn(&OpenCall) -> bool| self.open.iter().position(is_it);
+        let known = find(&|open| open.call.id == *id)
+            .or_else(|| find(&|open| open.has_leg_of(reported)))
+            .or_else(|| find(&|open| open.rings_for(reported)));
+        let before = known.map(|at| self.open[at].call.clone());
+        let Some(at) = known.or_else(|| self.begin_reported(reported)) else { return Vec::new() };
+        let open = &mut self.open[at];
+        open.pbx_id.clone_from(&reported.pbx_id);
+        open.source = open.source.take().or_else(|| reported.source.clone());
+        open.call.add_facts(&reported.call);
+        let Some(ended_ms) = reported.call.ended_ms else { return open.call.events_since(before.as_ref()) };
+        let open = self.open.remove(at);
+        self.finish(open, Moment(ended_ms), now).call.events_since(before.as_ref())
+    }
+
+    pub fn forget_finished(&mut self, now: Moment) {
+        self.finished.retain(|finished| !finished.is_outdated(now));
+    }
+
+    /// Returns the place of the new call.
+    fn begin_reported(&mut self, reported: &OpenCall) -> Option<usize> {
+        let has_ended = self.finished.iter().any(|finished| finished.has_leg_of(reported))
+            || self.just_ended.iter().any(|ended| ended.pbx_id == reported.pbx_id);
+        if has_ended || self.open.len() >= CALLS_MAX {
+            return None;
+        }
+        let call = PhoneCall { answered_ms: None, ended_ms: None, ..reported.call.clone() };
+        self.open.push(OpenCall { call, ..reported.clone() });
+        Some(self.open.len() - 1)
+    }
+
+    pub(super) fn finish(&mut self, open: OpenCall, at: Moment, now: Moment) -> CallEvent {
+        let event = self.end(open.call, at);
+        self.finished.push(OpenCall { call: event.call.clone(), finished_at: Some(now), ..open });
+        keep_last(&mut self.finished, CALLS_MAX);
+        event
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use super::super::result::CallResult;
+    use super::super::{PartyChange, Source};
+    use super::*;
+
+    /// The reports of a call that rings, is answered, gets another party and ends.
+    fn reports(id: &str, is_partial: bool) -> [OpenCall; 4] {
+        let ringing = PhoneCall { id: id.into(), key: "k".into(), number: "5101".into(), ..PhoneCall::default() };
+        let answered = PhoneCall { answered_ms: Some(1), ..ringing.clone() };
+        let change = Some(PartyChange { count: 1, at_ms: 2 });
+        let changed = PhoneCall { number: "0301234".into(), key: "other".into(), change, ..answered.clone() };
+        let ended = PhoneCall { ended_ms: Some(3), ..changed.clone() };
+        let source = Some(Source { system: None, is_partial });
+        [ringing, answered, changed, ended].map(|call| OpenCall {
+            call,
+            pbx_id: "leg".into(),
+            source: source.clone(),
+            ..OpenCall::default()
+        })
+    }
+
+    proptest! {
+        #[test]
+        fn two_nodes_cause_each_event_once(turns in prop::collection::vec(any::<bool>(), 8), is_partial: bool) {
+            let second_id = if is_partial { "b" } else { "a" };
+            let mut nodes = [reports("a", false).into_iter(), reports(second_id, is_partial).into_iter()];
+            let mut order: Vec<OpenCall> = turns.iter().filter_map(|turn| nodes[usize::from(*turn)].next()).collect();
+            order.extend(nodes.into_iter().flatten());
+            let mut journal = Journal::default();
+            let events = order.iter().flat_map(|report| journal.merge(report, Moment(9)));
+            let events: Vec<_> = events.map(|event| format!("{} {}", event.stage.name(), event.call.number)).collect();
+            prop_assert_eq!(events, ["ringing 5101", "answered 5101", "changed 0301234", "ended 0301234"]);
+            prop_assert_eq!((journal.open.len(), journal.recent.len()), (0, 1));
+        }
+    }
+
+    #[test]
+    fn an_end_that_no_link_has_seen_is_an_estimate() {
+        for (steps, result) in [(1, CallResult::Unknown), (2, CallResult::Answered)] {
+            let mut journal = Journal::default();
+            reports("a", false)[..steps].iter().for_each(|report| drop(journal.merge(report, Moment(1))));
+            let open = journal.open[0].clone();
+            let ended = journal.end_abandoned(&open, Moment(9)).unwrap().call;
+            assert_eq!((ended.result(), ended.is_estimated), (result, true));
+            journal.forget_finished(Moment(9 + FINISHED_MS));
+            assert_eq!(journal.finished, []);
+        }
+    }
+}

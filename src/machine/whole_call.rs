@@ -1,0 +1,123 @@
+//! What a driver reports about all calls of its phone system, without monitors. Numbers are as that system writes them.
+//!
+//! A whole call runs from the first dial to the last hang-up, through groups, queues, transfers and conferences. Each
+//! phone or outside line in it has a part. The links of both nodes report the same calls under the same ids.
+
+use std::collections::BTreeSet;
+
+use super::call_journal::result::{CallFailure, CallResult};
+use crate::id::Moment;
+
+#[derive(Clone, Debug, PartialEq)]
+pub enum CallNews {
+    /// The link has read which calls exist. Each of them is reported next.
+    Listed,
+    Changed(Box<CallChange>),
+    FrontDesk(FrontDesk),
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub struct CallChange {
+    pub(crate) call: WholeCall,
+    /// The parts that have changed. One that has ended is reported only once.
+    pub(crate) parts: Vec<Part>,
+    /// The legs of all parts that have not ended.
+    pub(crate) legs: Vec<String>,
+    /// `call` differs from its last report.
+    pub(crate) is_new: bool,
+    /// It has just been answered, or has ended without an answer.
+    pub(crate) is_decided: bool,
+}
+
+/// Both are empty if they are withheld or not known.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Party {
+    pub number: String,
+    pub name: String,
+}
+
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(crate) struct WholeCall {
+    /// The phone system's own id, which its call records have.
+    pub id: String,
+    /// The call began before the link came up.
+    pub is_partial: bool,
+    pub started_at: Moment,
+    /// The phone or outside line that has begun it.
+    pub origin: String,
+    pub caller: Party,
+    /// How often `caller` was corrected.
+    pub changes: u32,
+    pub called: String,
+    /// The queue's name, or the group's number.
+    pub group: String,
+    /// All that have or had a part.
+    pub devices: BTreeSet<String>,
+    /// The first answer by a person.
+    pub answer: Option<Answer>,
+    pub end: Option<End>,
+    /// The id of the call in which it continues.
+    pub joined: String,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct Answer {
+    pub at: Moment,
+    /// A device, or the number that was passed to an outside line. Empty: a conference room.
+    pub by: String,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct End {
+    pub at: Moment,
+    pub result: CallResult,
+    pub failure: Option<CallFailure>,
+}
+
+/// One phone's share in a call. If a queue rings it several times, that is one part.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(crate) struct Part {
+    /// Its first leg.
+    pub id: String,
+    /// The id under which a monitor of the device has the call now.
+    pub leg: String,
+    pub device: String,
+    pub is_outgoing: bool,
+    pub other: Party,
+    /// How often `other`, the direction or the whole call has changed.
+    pub changes: u32,
+    pub started_at: Moment,
+    pub answered_at: Option<Moment>,
+    /// As [`Answer::by`], if another phone has answered instead.
+    pub answered_by: String,
+    pub end: Option<End>,
+}
+
+/// The callers who wait for a person.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct FrontDesk {
+    /// Each with the number that retrieves it.
+    pub(crate) parked: Vec<(String, WaitingCaller)>,
+    pub(crate) queues: Vec<Queue>,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct WaitingCaller {
+    pub party: Party,
+    pub since: Moment,
+}
+
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(crate) struct Queue {
+    pub name: String,
+    /// The next one first.
+    pub callers: Vec<WaitingCaller>,
+    pub members: Vec<QueueMember>,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct QueueMember {
+    /// A device or an extension.
+    pub phone: String,
+    pub is_paused: bool,
+}

@@ -1,0 +1,296 @@
+"""A customer's call, as the CRM and the phone page get it. Each case begins and ends without calls."""
+
+import os
+import signal
+import time
+from collections.abc import Callable
+from pathlib import Path
+
+from browser import until
+from office import NODES, WITNESS, A, B, C, Office, request
+
+CUSTOMER, ITS_NUMBER = "outside:0301234", "+49301234"
+GIVES_UP_AFTER_S = 0.8
+
+
+def whole(extension: str) -> str:
+    return f"+4989123{extension}"
+
+
+def recent(office: Office, phone: str, call: dict[str, str]) -> dict[str, object]:
+    """The row of a call that the CRM has got."""
+    row: dict[str, object] = office.page_shows(phone, "recent", id=call["id"])
+    return row
+
+
+def ring_group(office: Office) -> None:
+    office.ask(f"{CUSTOMER} dial *1{B}")
+    office.phone_is(C, "ringing")
+    office.picks_up(B)
+    office.hang_up(CUSTOMER)
+    other = office.crm.gets("ended", C, result="answered_elsewhere", answered_by=whole(B))
+    assert recent(office, C, other).items() >= {"result": "answered_elsewhere", "answered_by": f"Person {B}", "is_pending": False}.items()
+    office.crm.gets("completed", key=other["key"], result="answered", number=ITS_NUMBER, answered_by=whole(B), group=f"*1{B}")
+
+
+def unanswered_group(office: Office) -> None:
+    office.ask(f"{CUSTOMER} dial *2{B}")
+    for phone in (B, C):
+        office.page_shows(phone, "calls", state="incoming")
+    [linked] = {channel["call"] for channel in office.ask("channels")}
+    office.hang_up(CUSTOMER)
+    key = office.crm.gets("ended", B, result="missed", pbx_id=linked)["key"]
+    office.crm.gets("ended", C, result="missed", key=key)
+    office.crm.gets("completed", result="missed", key=key)
+
+
+def queue_in_rounds(office: Office) -> None:
+    for phone in (B, C):
+        office.ask(f"cli queue add member Local/{phone}@from-internal/n to 600")
+    rings = office.ask(f"{B} state").get("rings", 0)
+    office.ask(f"{CUSTOMER} dial 600")
+    until("the second round begins", lambda: office.ask(f"{B} state").get("rings", 0) > rings + 1)
+    office.ask(f"{B} mode auto")
+    office.page_shows(B, "calls", state="talking")
+    office.ask(f"{B} mode")
+    office.hang_up(CUSTOMER)
+    for phone in (B, C):
+        office.ask(f"cli queue remove member Local/{phone}@from-internal/n from 600")
+    answered = office.crm.gets("ended", B, result="answered")
+    office.crm.gets("ended", C, result="answered_elsewhere")
+    office.crm.gets("completed", result="answered", group="600", called="600")
+    assert len(office.crm.events("ended")) == 2
+    office.page_shows(B, "recent", id=answered["id"], route={"called": "tel:600;phone-context=dialstring", "called_name": "", "group": "600"})
+
+
+def transfer_with_consultation(office: Office) -> None:
+    office.ask(f"{CUSTOMER} dial {A}")
+    office.picks_up(A)
+    held = office.page_shows(A, "calls")["id"]
+    office.do(A, "consult", call=held, number=B)
+    office.picks_up(B)
+    office.do(A, "connect", held=held, active=office.page_shows(A, "calls", state="talking", is_outgoing=True)["id"])
+    office.phone_is(A)
+    changed = office.crm.gets("changed", B, number=ITS_NUMBER)
+    office.hang_up(CUSTOMER)
+    office.crm.gets("ended", A, number=ITS_NUMBER, key=changed["key"])
+    office.crm.gets("ended", B, number=ITS_NUMBER, key=changed["key"], id=changed["id"])
+    office.crm.gets("completed", joined=None, key=changed["key"], number=ITS_NUMBER, answered_by=whole(A))
+
+
+def calls_that_ring_no_phone(office: Office) -> None:
+    office.ask(f"cli database put DND {A} YES")
+    office.ask(f"{CUSTOMER} dial {A}")
+    office.phone_is(CUSTOMER)
+    office.ask(f"cli database del DND {A}")
+    office.ask(f"cli database put CF {B} 01715550")
+    office.ask(f"{CUSTOMER} dial {B}")
+    office.phone_is(CUSTOMER, "up")
+    office.ask(f"cli database del CF {B}")
+    office.hang_up(CUSTOMER)
+    office.ask(f"{CUSTOMER} dial 64{C}")
+    until("the customer waits in the queue", lambda: "'application': 'Queue'" in str(office.ask("channels")))
+    time.sleep(GIVES_UP_AFTER_S)
+    office.hang_up(CUSTOMER)
+    assert recent(office, A, office.crm.gets("ended", A, result="missed"))["result"] == "missed"
+    office.crm.gets("ended", B, result="answered_elsewhere", number=ITS_NUMBER)
+    office.crm.gets("completed", called=whole(A), result="missed")
+    office.crm.gets("completed", called=whole(B), result="answered", answered_by="+491715550")
+    office.crm.gets("completed", group=f"q{C}", result="missed")
+
+
+def name_of_the_caller(office: Office) -> None:
+    name = "Praxis <b>Dr. Sömmer"
+    office.ask(f"outside:0695550 name {name}")
+    office.ask(f"outside:0695550 dial {A}")
+    office.page_shows(A, "calls", name=name)
+    office.hang_up("outside:0695550")
+    office.crm.gets("ended", A, name=name, number="+49695550")
+
+
+def forwarded_by_the_phone(office: Office) -> None:
+    office.ask(f"{A} forward {B}")
+    office.ask(f"{CUSTOMER} dial {A}")
+    office.page_shows(B, "calls", route={"called": f"tel:{whole(A)}", "called_name": f"Person {A}", "group": ""})
+    office.picks_up(B)
+    office.ask(f"{A} forward")
+    office.hang_up(CUSTOMER)
+    office.crm.gets("ended", B, result="answered", called=whole(A))
+    assert not office.crm.events("ended", result="missed")
+
+
+def transferred_by_the_far_system(office: Office) -> None:
+    office.ask(f"{CUSTOMER} dial {A}")
+    office.picks_up(A)
+    office.ask(f"{CUSTOMER} becomes 0309999")
+    office.page_shows(A, "calls", number="tel:+49309999")
+    office.crm.gets("changed", A, number="+49309999")
+    office.hang_up(CUSTOMER)
+
+
+def pickup(office: Office) -> None:
+    office.ask(f"{CUSTOMER} dial {A}")
+    office.page_shows(A, "calls", state="incoming")
+    office.ask(f"{B} dial **{A}")
+    office.page_shows(B, "calls", state="talking", number=f"tel:{ITS_NUMBER}")
+    office.hang_up(CUSTOMER)
+    key = office.crm.gets("ended", B, direction="incoming", number=ITS_NUMBER, result="answered")["key"]
+    office.crm.gets("ended", A, key=key, result="answered_elsewhere", answered_by=whole(B))
+    assert {event["number"] for event in office.crm.by_id.values()} == {ITS_NUMBER}
+
+
+def conference(office: Office) -> None:
+    office.ask(f"{CUSTOMER} dial {A}")
+    office.picks_up(A)
+    first = office.page_shows(A, "calls")["id"]
+    office.do(A, "consult", call=first, number=B)
+    office.picks_up(B)
+    second = office.page_shows(A, "calls", state="talking", is_outgoing=True)["id"]
+    for held, active in [(first, second), (second, first)]:
+        office.do(A, "swap", held=held, active=active)
+        office.page_shows(A, "calls", id=held, state="talking")
+    office.do(A, "conference", held=first, active=second)
+    office.page_shows(A, "calls", others=2)
+    office.ask(f"{B} hangup")
+    office.crm.gets("ended", A, number=whole(B), direction="outgoing")
+    assert not office.crm.events("ended", A, number=ITS_NUMBER)
+    office.hang_up(CUSTOMER)
+    office.crm.gets("ended", A, number=ITS_NUMBER, direction="incoming")
+    office.crm.gets("completed", joined=None, number=ITS_NUMBER)
+    assert len(office.crm.events("ended", A)) == 2
+
+
+def both_links_cut(office: Office) -> None:
+    office.ask(f"{CUSTOMER} dial {A}")
+    office.picks_up(A)
+    office.ask(f"outside:0305 dial {B}")
+    office.crm.gets("answered", A)
+    office.crm.gets("ringing", B)
+    for node in NODES:
+        office.cut_link(node)
+    office.ask(f"{B} answer")
+    office.hang_up(CUSTOMER, B)
+    for node in NODES:
+        office.connect_link(node)
+    office.until_whole()
+    office.crm.gets("ended", A, result="answered", is_estimated=True)
+    assert not recent(office, B, office.crm.gets("ended", B, result="unknown", is_estimated=True))["is_pending"]
+
+
+def one_link_cut(office: Office) -> None:
+    callers: list[str] = []
+    for node in NODES:
+        office.cut_link(node)
+        for _ in range(3):
+            callers.append(f"0304{len(callers):02}")
+            office.ask(f"outside:{callers[-1]} dial {A}")
+            office.phone_is(A, "ringing")
+            time.sleep(GIVES_UP_AFTER_S)
+            office.hang_up(f"outside:{callers[-1]}")
+        office.connect_link(node)
+        office.until_whole()
+    for caller in callers:
+        office.crm.gets("ended", A, number=f"+49{caller[1:]}", result="missed")
+
+
+def states_of_colleagues(office: Office) -> None:
+    office.ask(f"{B} unregister")
+    office.page_shows(A, "colleagues", name=f"Person {B}", state="not_connected")
+    office.ask(f"{B} register")
+    office.page_shows(B, status="ready")
+    office.do(B, "forward", number=C)
+    office.page_shows(A, "colleagues", name=f"Person {B}", state="forwarded")
+    office.page(B, "/command", {"do": "forward", "number": None})
+    office.page_shows(A, "colleagues", name=f"Person {B}", state="idle")
+
+
+def slash_in_a_number(office: Office) -> None:
+    office.ask(f"outside:040555012 dial {A}")
+    office.page_shows(A, "calls", name="Hafen GmbH")
+    office.hang_up("outside:040555012")
+    dial_by_token(office, "030/5550")
+
+
+def dial_by_token(office: Office, number: str = "0305550") -> None:
+    token = request("http://127.0.0.1:8481/api/v1/tokens", {"name": f"crm{time.time_ns()}", "scope": "dial"})["token"]
+    answer = request("http://127.0.0.1:8081/api/v1/phone/dial", {"number": number, "user": office.page(A)["user"]}, token)
+    office.page_shows(A, "calls", state="talking")
+    office.hang_up(A)
+    assert answer.keys() == {"done", "pbx_id"}
+    office.crm.gets("completed", pbx_id=answer["pbx_id"], direction="outgoing", called="+49305550", result="answered")
+    assert office.crm.authorization == "Bearer for-the-crm"
+
+
+def reasons_of_failures(office: Office) -> None:
+    # The last digit decides how an outside number of the lab behaves.
+    for number, failure in {"305551": "busy", "305553": "invalid_number"}.items():
+        office.ask(f"{A} dial 0{number}")
+        failed = office.crm.gets("ended", A, number=f"+49{number}", result="failed", failure=failure)
+        assert recent(office, A, failed)["failure"] == failure
+        office.hang_up()
+    office.ask(f"{CUSTOMER} dial {A}")
+    office.do(A, "end", call=office.page_shows(A, "calls", state="incoming")["id"])
+    office.hang_up()
+    assert recent(office, A, office.crm.gets("ended", A, result="declined"))["result"] == "declined"
+
+
+def feature_code(office: Office) -> None:
+    for code in (f"*72{C}", "*73"):
+        office.ask(f"{A} dial {code}")
+        office.phone_is(A)
+        office.hang_up()
+    office.ask(f"{A} dial {B}")
+    office.picks_up(B)
+    office.hang_up(B)
+    office.crm.gets("ended", A, number=whole(B))
+    assert len(office.crm.events("ended", A)) == 1
+
+
+def upgrade(office: Office) -> None:
+    """From the office's program to LYNCPIN_NEXT, during a call, and while the CRM is down."""
+    office.crm.is_down = True
+    callers: list[str] = []
+
+    def misses_a_call() -> None:
+        callers.append(f"0304{len(callers):02}")
+        office.ask(f"outside:{callers[-1]} dial {B}")
+        office.page_shows(B, "calls", state="incoming")
+        office.ask(f"outside:{callers[-1]} hangup")
+        office.page_shows(B, "recent", number=f"tel:+49{callers[-1][1:]}")
+
+    misses_a_call()
+    office.ask(f"{CUSTOMER} dial {A}")
+    office.picks_up(A)
+    office.program = Path(os.environ["LYNCPIN_NEXT"])
+    for voter in (WITNESS, *NODES):
+        office.stop(voter, signal.SIGTERM)
+        office.start(voter)
+        office.until_whole()
+        misses_a_call()
+    office.hang_up(CUSTOMER)
+    office.crm.is_down = False
+    office.crm.gets("ended", A, number=ITS_NUMBER, result="answered")
+    for caller in callers:
+        assert recent(office, B, office.crm.gets("ended", B, number=f"+49{caller[1:]}", result="missed"))["result"] == "missed"
+    assert len(office.page(B)["recent"]) == len(callers)
+
+
+CASES: list[Callable[[Office], None]] = [
+    ring_group,
+    unanswered_group,
+    queue_in_rounds,
+    transfer_with_consultation,
+    calls_that_ring_no_phone,
+    name_of_the_caller,
+    forwarded_by_the_phone,
+    transferred_by_the_far_system,
+    pickup,
+    conference,
+    both_links_cut,
+    one_link_cut,
+    states_of_colleagues,
+    slash_in_a_number,
+    dial_by_token,
+    reasons_of_failures,
+    feature_code,
+]

@@ -1,0 +1,202 @@
+"""An office: a real Asterisk, a pair that watches its phones, and a CRM. .ci/calls.sh ends the processes."""
+
+import json
+import signal
+import subprocess
+import threading
+import urllib.request
+from functools import partial
+from pathlib import Path
+from typing import Any
+
+from browser import NotYet, until
+from company import TESTS, Lab
+from crm import PORT, Crm
+
+PHONES = A, B, C, D, E, F = "5101", "5102", "5103", "5104", "5105", "5106"
+NODES, WITNESS = (1, 2), 3
+PASSWORD = "correct horse battery"
+FILES = {
+    "secret": "lab",
+    "signature": "whsec_bHluY3Bpbi10ZXN0LXZlY3Rvci0zMi1ieXRlcy1rZXk=",
+    "authorization": "Bearer for-the-crm\n",
+    "contacts.csv": "name,phone\nHafen GmbH,040 / 55 50 12\n",
+}
+
+VOTER = """
+[node]
+id = {voter}
+data_dir = "data{voter}"
+
+[cluster]
+name = "office"
+pace = "wan"
+voter = [
+    {{ id = 1, address = "127.0.0.1:7401", role = "data" }},
+    {{ id = 2, address = "127.0.0.1:7402", role = "data" }},
+    {{ id = 3, address = "127.0.0.1:7403", role = "witness" }},
+]
+tls = {{ cert = "node-{voter}.pem", key = "node-{voter}.key", ca = "voters-ca.pem" }}
+
+[admin]
+listen = ["tcp://127.0.0.1:848{voter}"]
+"""
+NODE = """
+[sip]
+listen = ["tcp://127.0.0.1:507{voter}"]
+
+[users]
+contacts_file = "contacts.csv"
+
+[dial_plan]
+country_code = "49"
+area_code = "89"
+company_number = "+4989123"
+extension_digits = 4
+
+[[cti]]
+name = "pbx"
+address = "ami://lyncpin@127.0.0.1:504{voter}"
+password_file = "secret"
+astdb = "freepbx"
+read_names = false
+
+[calls]
+watch = true
+list = "full"
+
+[phone_page]
+listen = ["tcp://127.0.0.1:808{voter}"]
+
+[[webhooks.receivers]]
+name = "crm"
+url = "http://127.0.0.1:{port}/calls"
+password_file = "signature"
+"""
+# Version 0.3.0 refuses these keys of the receiver.
+NEW_KEYS = """
+authorization_password_file = "authorization"
+events = ["ringing", "answered", "changed", "ended", "completed"]
+"""
+
+
+def request(url: str, body: object = None, token: str = "") -> Any:
+    headers = {"content-type": "application/json"} | ({"authorization": f"Bearer {token}"} if token else {"lyncpin-operator": "test"})
+    data = None if body is None else json.dumps(body).encode()
+    with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(urllib.request.Request(url, data, headers), timeout=15) as answer:
+        return json.load(answer)
+
+
+class Office(Lab):
+    def __init__(self, program: Path, work: Path) -> None:
+        super().__init__(TESTS / "asterisk/lab.py", "--first", A, "--numbers", str(len(PHONES)))
+        self.asking = threading.Lock()
+        [asterisk] = json.loads(self.read())["nodes"]
+        self.host, self.event_log = asterisk["host"], Path(asterisk["folder"]) / "log/cel-custom/Master.csv"
+        self.program, self.work, self.crm = program, work, Crm()
+        self.voters: dict[int, subprocess.Popen[bytes]] = {}
+        self.relays: dict[int, subprocess.Popen[bytes]] = {}
+        self.tokens: dict[str, str] = {}
+        self.ask(f"phones {A} {len(PHONES)}")
+        for name, text in FILES.items():
+            (work / name).write_text(text)
+        subprocess.run([program, "certs", "--dir", work], check=True, capture_output=True)
+        for node in NODES:
+            self.connect_link(node)
+        for voter in (*NODES, WITNESS):
+            self.start(voter)
+        self.until_whole()
+        for phone in PHONES:
+            self.add_person(phone)
+
+    def ask(self, line: str) -> Any:
+        with self.asking:
+            return super().ask(line)
+
+    def begin_case(self) -> None:
+        """Forgets the earlier calls, as soon as the CRM has all their events."""
+        for phone in PHONES:
+            self.page_shows(phone, status="ready", calls=[])
+        self.crm.forget_ended()
+        self.event_log.write_text("")
+
+    def close(self) -> None:
+        self.process.communicate()
+
+    def start(self, voter: int) -> None:
+        is_old = b" 0.3." in subprocess.run([self.program, "--version"], check=True, capture_output=True).stdout
+        text = VOTER if voter == WITNESS else VOTER + NODE + ("" if is_old else NEW_KEYS)
+        file = self.work / f"voter{voter}.toml"
+        file.write_text(text.format(voter=voter, port=PORT))
+        with file.with_suffix(".log").open("a") as log:
+            command = "witness" if voter == WITNESS else "serve"
+            self.voters[voter] = subprocess.Popen([self.program, command, "--config", file], stdout=log, stderr=log)
+
+    def stop(self, voter: int, how: signal.Signals) -> None:
+        self.voters[voter].send_signal(how)
+        self.voters[voter].wait()
+
+    def connect_link(self, node: int) -> None:
+        file = self.work / f"link{node}.cfg"
+        file.write_text(f"listen link\n bind 127.0.0.1:504{node}\n server asterisk {self.host}:5038\n")
+        self.relays[node] = subprocess.Popen(["haproxy", "-q", "-db", "-f", file])
+
+    def cut_link(self, node: int) -> None:
+        self.relays[node].kill()
+        self.relays[node].wait()
+
+    def is_ready(self, node: int) -> bool:
+        service = request(f"http://127.0.0.1:848{node}/api/v1/node")["service"]
+        return bool(service and not service["not_ready"] and service["links_up"])
+
+    def until_whole(self) -> None:
+        for node in NODES:
+            until(f"node {node} is ready, with its link", partial(self.is_ready, node))
+
+    def add_person(self, phone: str) -> None:
+        person = {"name": f"Person {phone}", "device": phone, "password": PASSWORD}
+        until(f"{phone} is added", lambda: request("http://127.0.0.1:8481/api/v1/people", person))
+
+        def signs_in() -> bool:
+            self.tokens[phone] = request("http://127.0.0.1:8081/api/v1/phone/sign-in", {"name": phone, "password": PASSWORD})["token"]
+            return True
+
+        until(f"{phone} signs in", signs_in)
+        self.page_shows(phone, status="ready")
+
+    def page(self, phone: str, path: str = "", body: object = None) -> Any:
+        """What this person's phone page gets."""
+        return request(f"http://127.0.0.1:8081/api/v1/phone{path}", body, self.tokens[phone])
+
+    def page_shows(self, phone: str, place: str = "", **members: object) -> Any:
+        """Waits for these values: in the page's own data, or in a row of `calls`, `recent` or `colleagues`."""
+        found: list[Any] = []
+
+        def is_shown() -> bool:
+            view = self.page(phone, "/people" if place == "colleagues" else "")
+            rows = view[place] if place else [view]
+            found.extend(row for row in rows if all(row.get(name) == value for name, value in members.items()))
+            if not found:
+                raise NotYet(f"It has {rows}")
+            return True
+
+        until(f"the page of {phone} shows {place} {members}", is_shown)
+        return found[0]
+
+    def do(self, phone: str, command: str, **members: str) -> None:
+        self.page(phone, "/command", {"do": command} | members)
+
+    def phone_is(self, phone: str, *states: str) -> None:
+        """Waits for these calls at the phone itself, oldest first."""
+        until(f"the calls of {phone} are {states}", lambda: tuple(call["state"] for call in self.ask(f"{phone} state")["calls"]) == states)
+
+    def picks_up(self, phone: str) -> None:
+        self.phone_is(phone, "ringing")
+        self.ask(f"{phone} answer")
+        self.page_shows(phone, "calls", state="talking")
+
+    def hang_up(self, *phones: str) -> None:
+        """No call may be left afterwards."""
+        for phone in phones:
+            self.ask(f"{phone} hangup")
+        until("Asterisk has no channel", lambda: not self.ask("channels"))
