@@ -79,6 +79,11 @@ impl Part {
         Self { process, manager, folder }
     }
 
+    /// It is no longer started again if it exits.
+    pub fn stop_restarting(&self) {
+        self.manager.abort();
+    }
+
     /// Ends it without time to stop in order.
     pub fn kill(self) {
         self.process.borrow_mut().kill().unwrap();

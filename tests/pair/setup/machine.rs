@@ -124,6 +124,7 @@ impl Machine {
 
     /// Waits until the process has exited, because the other machines have rejected its store.
     pub async fn until_excluded(&mut self) {
+        self.service.as_ref().expect("it was started").stop_restarting();
         let has_exited = || std::net::TcpStream::connect((self.address, 8481)).is_err();
         POLL.until("it exits", || self.path("data/excluded.json").exists() && has_exited()).await;
         self.kill();
