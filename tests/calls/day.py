@@ -21,8 +21,8 @@ from office import NODES, PHONES, Office
 # The lab's groups ring a phone and the next one.
 TEAMS = list(zip(PHONES[::2], PHONES[1::2], strict=True))
 PROVIDER = "1234567"
-# Longer than a lease, so the frozen node is fenced.
-FREEZE_S = 8.0
+# The freeze is longer than a lease. Afterwards the node has time to report what it has missed.
+FREEZE_S, AWAKE_S = 8.0, 2.0
 # One call is parked at a time, so it gets the first space.
 PARKING = threading.Lock()
 
@@ -95,9 +95,9 @@ def break_nodes(office: Office, draw: random.Random, is_over: threading.Event) -
             office.voters[node].send_signal(signal.SIGSTOP)
             time.sleep(FREEZE_S)
             office.voters[node].send_signal(signal.SIGCONT)
-            office.voters[node].wait()
-        else:
-            office.stop(node, signal.SIGKILL)
+            # A node that was fenced exits by itself. One that owned no record may continue.
+            time.sleep(AWAKE_S)
+        office.stop(node, signal.SIGKILL)
         office.start(node)
         office.until_whole()
     return faults
