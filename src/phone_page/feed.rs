@@ -28,7 +28,8 @@ impl PhonePage {
         }
     }
 
-    /// Only a whole call shows that nobody has answered it. Both nodes note it, with the same result.
+    /// Stores a missed call if it has a key: only then is it certain that no other phone has answered. Both nodes store
+    /// the same entry.
     fn note_if_missed(&self, call: &PhoneCall) {
         if let (Some(at_ms), CallResult::Missed, false) = (call.ended_ms, call.result(), call.key.is_empty()) {
             let missed = MissedCall { id: call.leg.clone(), number: call.number.clone(), at_ms, is_seen: false };

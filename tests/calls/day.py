@@ -139,7 +139,7 @@ def judge(office: Office, calls: dict[str, LoggedCall]) -> None:
     further = [call for call in office.crm.events("completed", joined=None) if call["pbx_id"] not in calls]
     assert not further, f"the CRM has further calls: {further}"
     missed = sum(len(call.phones) for call in calls.values() if not call.talked)
-    assert len(office.crm.events("ended", result="missed")) == missed, "a call is missed only if nobody has answered"
+    assert len(office.crm.events("ended", result="missed")) == missed, "a call is missed only if no phone has answered it"
 
 
 def random_day(office: Office) -> None:

@@ -7,7 +7,7 @@ use utoipa::ToSchema;
 #[serde(rename_all = "snake_case")]
 pub(crate) enum CallResult {
     Answered,
-    /// Nobody has answered an incoming call.
+    /// An incoming call was not answered at any phone.
     Missed,
     Declined,
     AnsweredElsewhere,
