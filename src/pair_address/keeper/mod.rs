@@ -95,6 +95,7 @@ struct Keeper {
     running: Option<Keepalived>,
     /// The address that this machine had at the last step.
     held: Option<IpAddr>,
+    was_quiet: bool,
     ready_at: Option<Instant>,
     /// The placement that could not be started, and when.
     failed: Option<(Placement, Instant)>,
@@ -102,7 +103,15 @@ struct Keeper {
 
 impl Keeper {
     fn new(folder: &Path, shared: Arc<Shared>) -> Self {
-        Self { folder: folder.to_owned(), shared, running: None, held: None, ready_at: None, failed: None }
+        Self {
+            folder: folder.to_owned(),
+            shared,
+            running: None,
+            held: None,
+            was_quiet: false,
+            ready_at: None,
+            failed: None,
+        }
     }
 
     fn run(mut self) {
@@ -115,11 +124,11 @@ impl Keeper {
                 self.failed = order.map(|order| (order.placement, Instant::now()));
                 self.report(Some(error.to_string()));
             }
-            self.reset_connections_after_a_move();
+            self.reset_connections_after_a_move(order.is_some_and(|order| order.is_quiet));
             std::thread::sleep(STEP_INTERVAL);
         }
         self.running = None;
-        self.reset_connections_after_a_move();
+        self.reset_connections_after_a_move(false);
     }
 
     fn step(&mut self, order: Option<Order>) -> Result<(), AddressError> {
@@ -153,8 +162,11 @@ impl Keeper {
     }
 
     /// A client that only reads would otherwise wait on its connection to this machine, and the node would write to it.
-    fn reset_connections_after_a_move(&mut self) {
-        if let Some(address) = self.held.take_if(|address| !is_own_address(*address))
+    /// Clients have also moved if the other node has taken the address while this one keeps it.
+    fn reset_connections_after_a_move(&mut self, is_quiet: bool) {
+        let is_displaced = is_quiet && !self.was_quiet;
+        self.was_quiet = is_quiet;
+        if let Some(address) = self.held.take_if(|address| is_displaced || !is_own_address(*address))
             && let Err(error) = network::reset_connections(address)
         {
             warn!(reason = %error, "connections to {address} were not reset; their clients notice the move later");
