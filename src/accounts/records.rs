@@ -5,6 +5,7 @@ use std::sync::Arc;
 use futures_util::future::BoxFuture;
 use parking_lot::Mutex;
 
+use crate::admin::backend::account_book::AccountRefusal;
 use crate::admin::{Account, AccountBook, AccountStore, AccountsChange, NotDone};
 use crate::clock::now_ms;
 use crate::store::kinds::RecordType;
@@ -50,8 +51,7 @@ impl AccountStore for SiteAccounts {
 
     fn change(&self, change: AccountsChange) -> BoxFuture<'_, Result<(), NotDone>> {
         Box::pin(async move {
-            let failed =
-                |error: &dyn std::fmt::Display| NotDone::Failed(format!("the accounts cannot be changed now: {error}"));
+            let failed = |error| NotDone::failed(AccountRefusal::NotStored(error));
             // A removal is noted before it is made, so that no restore undoes it.
             let mut noted: Vec<String> = Vec::new();
             loop {
@@ -61,9 +61,7 @@ impl AccountStore for SiteAccounts {
                     let mut book = before.clone();
                     change(&mut book)?;
                     if self.is_sign_ins_only && book.accounts() != before.accounts() {
-                        return Err(NotDone::Failed(
-                            "accounts cannot be changed while this node serves alone".to_owned(),
-                        ));
+                        return Err(NotDone::failed(AccountRefusal::ServesAlone));
                     }
                     let gone = before.accounts().iter().filter(|account| book.account(&account.name).is_none());
                     removed = gone.map(right_of).filter(|right| !noted.contains(right)).collect();
@@ -71,12 +69,12 @@ impl AccountStore for SiteAccounts {
                 };
                 self.records.edit(KEY, edit).await.map_err(|error| match error {
                     EditError::Rejected(error) => error,
-                    error => failed(&error),
+                    error => failed(error.into()),
                 })?;
                 if removed.is_empty() {
                     return Ok(());
                 }
-                self.records.note_removed(&removed, now_ms()).await.map_err(|error| failed(&error))?;
+                self.records.note_removed(&removed, now_ms()).await.map_err(|error| failed(error.into()))?;
                 noted.extend(removed);
             }
         })

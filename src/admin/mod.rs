@@ -37,11 +37,13 @@ pub use self::backend::account_book::{Account, AccountBook, SignIn};
 pub use self::backend::account_store::{AccountStore, AccountsChange};
 pub(crate) use self::backend::domain_check::FoundAccount;
 pub use self::backend::domain_check::{DomainCheck, DomainRefusal, DomainRole, DomainSignIn};
+pub(crate) use self::backend::not_ready::{MissingVoters, NotReady};
 pub(crate) use self::backend::page_refusal::PageRefusal;
 pub(crate) use self::backend::phone::{PeopleChanges, TokensChange};
 pub use self::backend::phone::{PhoneBackend, PhoneChange};
 pub(crate) use self::backend::phone_error::PhoneError;
 pub(crate) use self::backend::phone_order::{DialKey, NodeTime, OrderError, PhoneAction, PhoneOrder};
+pub(crate) use self::backend::refusal::Failure;
 pub(crate) use self::backend::refusal::Refusal;
 pub use self::backend::restore::BackupParts;
 pub use self::backend::{
@@ -77,7 +79,7 @@ pub use self::view::{
     CallView, ClusterView, Done, DrainEndedView, DrainedView, LinkView, NearestView, NodeView, Readiness, RefusalView,
     SeenNode, ServiceView, SessionColumn, SessionView, TakeoverView, TroubleView, UsersFileView, UsersView, VoterView,
 };
-pub(crate) use self::view::{DRAINING, EXPIRES_SOON_S, Revert, SERVES_ALONE};
+pub(crate) use self::view::{EXPIRES_SOON_S, Revert};
 
 #[doc(hidden)]
 pub use crate::old_paths::admin::*;

@@ -15,7 +15,7 @@ use std::cmp::Reverse;
 
 use super::backend::Backend;
 use super::view::health::{Finding, Level, Verdict};
-use super::view::{ClusterView, DRAINING, NodeView, Revert, SeenNode, ServiceView, TroubleView};
+use super::view::{ClusterView, NodeView, Revert, SeenNode, ServiceView, TroubleView};
 use crate::alert_name::AlertName;
 use crate::mutant::{Mutant, mutant};
 use crate::plural::{counted, listed};
@@ -163,7 +163,7 @@ impl<'a> Site<'a> {
 
     fn node_to_upgrade(self) -> Option<String> {
         let name = &self.0.drained.as_ref()?.can_be_stopped;
-        let own_drain = format!("{name}: {DRAINING}");
-        self.0.ready_for_upgrade.reasons.iter().all(|reason| *reason == own_drain).then(|| name.clone())
+        // Its own drain is always one of the reasons.
+        (self.0.ready_for_upgrade.reasons.len() <= 1).then(|| name.clone())
     }
 }

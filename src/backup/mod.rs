@@ -79,7 +79,7 @@ async fn snapshot(records: &Records) -> (Snapshot, usize) {
     records.snapshot()
 }
 
-/// Why a restore has changed nothing.
+/// Why a restore was not carried out, or only in part.
 #[derive(Debug, thiserror::Error)]
 enum RestoreRefusal {
     #[error("nothing was restored: this node serves alone; wait for a quorum")]
@@ -90,6 +90,8 @@ enum RestoreRefusal {
     TooLarge(Box<Problem>),
     #[error("nothing was restored: {0}")]
     Unreadable(Box<dyn Error + Send + Sync>),
+    #[error("the restore is not complete; run it again: {0}")]
+    Interrupted(Box<dyn Error + Send + Sync>),
 }
 
 fn unreadable(error: impl Error + Send + Sync + 'static) -> NotDone {
@@ -97,8 +99,8 @@ fn unreadable(error: impl Error + Send + Sync + 'static) -> NotDone {
 }
 
 /// A restore has stopped half-way.
-fn interrupted(error: impl std::fmt::Display) -> NotDone {
-    NotDone::Failed(format!("the restore is not complete; run it again: {error}"))
+fn interrupted(error: impl Error + Send + Sync + 'static) -> NotDone {
+    NotDone::failed(RestoreRefusal::Interrupted(Box::new(error)))
 }
 
 /// The same records, if the voters have the memory for their users.

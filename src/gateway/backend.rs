@@ -39,10 +39,10 @@ use super::alerts::MachineAlerts;
 use super::features::Features;
 use crate::actor::node::Node;
 use crate::admin::{
-    AccountStore, AdminCommand, Author, Backend, BackupParts, ClusterView, DRAINING, DirectoryColumn,
-    DirectoryEntryView, DomainCheck, Done, Figures, HistoryFiguresView, HistoryView, LinkTestView, LinkView,
-    ListedUserView, NodeCommand, NodeView, NotDone, PhoneBackend, Refusal, RefusalView, RestoredView, SERVES_ALONE,
-    ServiceView, SessionColumn, SessionView, TraceRequest, TroubleSource, TroubleView, UserColumn, UserSourceView,
+    AccountStore, AdminCommand, Author, Backend, BackupParts, ClusterView, DirectoryColumn, DirectoryEntryView,
+    DomainCheck, Done, Figures, HistoryFiguresView, HistoryView, LinkTestView, LinkView, ListedUserView, NodeCommand,
+    NodeView, NotDone, NotReady, PhoneBackend, Refusal, RefusalView, RestoredView, ServiceView, SessionColumn,
+    SessionView, TraceRequest, TroubleSource, TroubleView, UserColumn, UserSourceView,
 };
 use crate::config::Users;
 use crate::config::site::Merged;
@@ -77,30 +77,29 @@ pub struct NodeBackend {
 }
 
 impl NodeBackend {
-    fn reasons(&self) -> Vec<String> {
+    fn reasons(&self) -> Vec<NotReady> {
         let node = &self.node;
         let mut reasons = Vec::new();
         if !node.may_act() {
-            reasons.push("no quorum".to_owned());
+            reasons.push(NotReady::NoQuorum);
         }
         if node.serves_alone {
-            reasons.push(SERVES_ALONE.to_owned());
+            reasons.push(NotReady::ServesAlone);
         }
         if node.is_draining() {
-            reasons.push(DRAINING.to_owned());
+            reasons.push(NotReady::Draining);
         }
         if node.links.are_awaited(node.clock.now()) {
-            reasons.push("it waits for its CTI links".to_owned());
+            reasons.push(NotReady::WaitsForLinks);
         }
         if node.is_full() {
-            reasons.push(format!("it has reached its limit of {} sessions", node.sessions_max));
+            reasons.push(NotReady::Full { sessions_max: node.sessions_max });
         }
         if are_short() {
-            reasons
-                .push("it has no file descriptor left for new connections; raise LimitNOFILE of its unit".to_owned());
+            reasons.push(NotReady::NoFileDescriptor);
         }
         if self.alerts.has_no_certificate() && node.rules.load().via_transport == "TLS" {
-            reasons.push("it has no certificate that can be used".to_owned());
+            reasons.push(NotReady::NoCertificate);
         }
         reasons
     }
@@ -131,7 +130,7 @@ impl NodeBackend {
 impl Backend for NodeBackend {
     fn node(&self) -> NodeView {
         let node = &self.node;
-        let not_ready = self.reasons();
+        let not_ready = NotReady::texts(&self.reasons());
         let links_up = node.links.iter().filter(|link| link.is_up()).count();
         let LinkReport { link_states, unlinked_systems } = self.link_report.lock().clone();
         let mut service = ServiceView {
@@ -177,12 +176,16 @@ impl Backend for NodeBackend {
     }
 
     fn readiness(&self) -> BoxFuture<'_, Result<(), Vec<String>>> {
+        Box::pin(async move { NotReady::readiness(&self.not_ready().await) })
+    }
+
+    fn not_ready(&self) -> BoxFuture<'_, Vec<NotReady>> {
         Box::pin(async move {
             let mut reasons = self.reasons();
             if !self.threads_answer().await {
-                reasons.push("a session thread does not answer".to_owned());
+                reasons.push(NotReady::SilentThread);
             }
-            if reasons.is_empty() { Ok(()) } else { Err(reasons) }
+            reasons
         })
     }
 

@@ -91,9 +91,11 @@ impl Mailer {
     /// Sends a test mail now, also during a back-off.
     pub async fn test(&self) -> Result<Done, NotDone> {
         let test = Request::Test(self.sender.test(now_ms()));
-        self.execute(test).await.map_err(|error| NotDone::Failed(self.describe(&error)))?;
+        self.execute(test)
+            .await
+            .map_err(|error| NotDone::failed(TestError::NotSent { description: self.describe(&error) }))?;
         match self.refusals.lock().clone() {
-            Some(refusals) => Err(NotDone::Failed(refusals)),
+            Some(refusals) => Err(NotDone::failed(TestError::RecipientsRefused { refusals })),
             None => Ok(Done::new(format!("{} has accepted a test mail to {}", self.server, listed(&self.settings.to)))),
         }
     }
@@ -173,4 +175,13 @@ impl Mailer {
         let reason: String = error.to_string().chars().take(REASON_CHARS_MAX).collect();
         format!("mail cannot be sent through {}: {reason}", self.server)
     }
+}
+
+/// Why a test mail has not reached all recipients.
+#[derive(Debug, thiserror::Error)]
+enum TestError {
+    #[error("{description}")]
+    NotSent { description: String },
+    #[error("{refusals}")]
+    RecipientsRefused { refusals: String },
 }

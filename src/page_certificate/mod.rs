@@ -34,7 +34,7 @@ const RENEWAL_OVERDUE_S: i64 = 10 * 86_400;
 /// The key may still be on its way from the other node.
 const RETRY_DELAY: Duration = Duration::from_secs(1);
 
-/// Why a request for a certificate is refused.
+/// Why a request for a certificate is not carried out.
 #[derive(Debug, thiserror::Error)]
 enum CertificateRefusal {
     #[error("nothing was changed: {}", chain(.0))]
@@ -49,6 +49,8 @@ enum CertificateRefusal {
     NoDataDir,
     #[error("this node was set up by files, so it has no authority of its own")]
     NoAuthority,
+    #[error("the key cannot be encrypted: {0}")]
+    NotSealed(std::io::Error),
 }
 
 /// Why the stored certificate cannot be shown.
@@ -141,7 +143,7 @@ impl PageCertificate {
         }
         let keys = self.keys.clone().ok_or_else(|| NotDone::refused(CertificateRefusal::NoDataDir))?;
         let key = run_blocking(move || keys.seal(key_pem.into_bytes())).await;
-        let key = key.map_err(|error| NotDone::Failed(format!("the key cannot be encrypted: {error}")))?;
+        let key = key.map_err(|error| NotDone::failed(CertificateRefusal::NotSealed(error)))?;
         self.store(Edit::Put(Stored { chain: certificate.chain_pem(), key })).await?;
         let until = utc(facts.not_after_unix_s.unsigned_abs() * 1_000);
         Ok(Done::new(format!("both pages now use the certificate for {names}, which is valid until {until} UTC")))

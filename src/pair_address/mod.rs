@@ -27,7 +27,8 @@ use tracing::info;
 use self::name_test::NameTest;
 use self::order::{KeeperLink, ORDER_INTERVAL, Order, Placement, Rank, Request};
 use crate::actor::node::Node;
-use crate::admin::view::{DRAINING, SERVES_ALONE, WayInView};
+use crate::admin::NotReady;
+use crate::admin::view::WayInView;
 use crate::admin::{Backend, ServiceView, TroubleView, health_checks};
 use crate::alert_name::AlertName;
 use crate::config::{Config, Machine};
@@ -207,15 +208,13 @@ impl PairAddress {
     /// answer to the drain still reaches an admin page at this address.
     async fn rank(&self) -> Rank {
         let Some(backend) = self.backend.upgrade() else { return Rank::NotReady };
-        let mut reasons = backend.readiness().await.err().unwrap_or_default();
-        reasons.retain(|reason| reason != DRAINING || self.node.is_red.load(Ordering::Relaxed));
+        let mut reasons = backend.not_ready().await;
+        reasons.retain(|reason| *reason != NotReady::Draining || self.node.is_red.load(Ordering::Relaxed));
+        let is_first = || other_node(&self.pair, self.number).is_none_or(|other| self.number < other.number);
         match reasons.as_slice() {
             [] => Rank::Ready,
-            [reason] if reason != SERVES_ALONE => Rank::NotReady,
-            [_] if other_node(&self.pair, self.number).is_none_or(|other| self.number < other.number) => {
-                Rank::AloneAndFirst
-            }
-            [_] => Rank::Alone,
+            [NotReady::ServesAlone] if is_first() => Rank::AloneAndFirst,
+            [NotReady::ServesAlone] => Rank::Alone,
             _ => Rank::NotReady,
         }
     }

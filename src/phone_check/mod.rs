@@ -132,10 +132,8 @@ impl LinkTests {
             let _ = reply.send(result);
         };
         let begun = std::thread::Builder::new().name("link-test".into()).spawn(test);
-        begun.map_err(|reason| admin::NotDone::Failed(format!("the test cannot be started: {reason}")))?;
-        receiver.await.map_err(|_| {
-            admin::NotDone::Failed("the test failed internally; please report the panic in the log".into())
-        })
+        begun.map_err(|reason| admin::NotDone::failed(TestRefusal::NoThread(reason)))?;
+        receiver.await.map_err(|_| admin::NotDone::failed(TestRefusal::Panicked))
     }
 }
 
@@ -150,4 +148,8 @@ enum TestRefusal {
     BadNumber(NumberError),
     #[error("{}; {}", .0.cause, .0.remedy)]
     AtPhoneSystem(admin::Trouble),
+    #[error("the test cannot be started: {0}")]
+    NoThread(std::io::Error),
+    #[error("the test failed internally; please report the panic in the log")]
+    Panicked,
 }

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use tokio::task::spawn_blocking;
 
 use super::error::SettingsError;
+use super::error::SettingsFailure;
 use super::peers::Report;
 use super::view::{SettingsChange, SettingsChangedView};
 use super::{Settings, versions};
@@ -117,7 +118,7 @@ impl Settings {
                 return Ok(draft.view());
             }
         }
-        Err(NotDone::Failed("nothing was changed: other changes are in progress; try again".into()).into())
+        Err(NotDone::failed(SettingsFailure::Contended).into())
     }
 }
 

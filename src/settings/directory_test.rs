@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use tokio::sync::{Semaphore, oneshot};
 
+use super::error::SettingsFailure;
 use super::view::DirectoryTestView;
 use crate::actor::worker_threads::block_on;
 use crate::admin::{NotDone, Trouble};
@@ -15,16 +16,16 @@ use crate::users::files::dial_plan;
 /// One at a time, on a thread of its own: each holds all users in memory.
 pub(super) async fn run(merged: Arc<Merged>) -> Result<DirectoryTestView, NotDone> {
     static RUNNING: Semaphore = Semaphore::const_new(1);
-    let failed = |error: &dyn std::error::Error| NotDone::Failed(format!("the test did not run: {error}"));
-    let permit = RUNNING.acquire().await.map_err(|error| failed(&error))?;
+    let failed = |error| NotDone::failed(SettingsFailure::TestNotRun(error));
+    let permit = RUNNING.acquire().await.map_err(|error| failed(error.into()))?;
     let (reply, receiver) = oneshot::channel();
     let test = move || {
         let _permit = permit;
         // Err: the administrator no longer waits.
         let _ = reply.send(block_on(read(merged.config())));
     };
-    std::thread::Builder::new().name("directory-test".into()).spawn(test).map_err(|error| failed(&error))?;
-    receiver.await.map_err(|error| failed(&error))
+    std::thread::Builder::new().name("directory-test".into()).spawn(test).map_err(|error| failed(error.into()))?;
+    receiver.await.map_err(|error| failed(error.into()))
 }
 
 async fn read(config: &Config) -> DirectoryTestView {

@@ -24,3 +24,14 @@ pub(super) enum SettingsRefusal {
     #[error("{name} serves no users")]
     NotANode { name: String },
 }
+
+/// Why a request for the settings has failed. It may work later.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum SettingsFailure {
+    #[error("nothing was changed: other changes are in progress; try again")]
+    Contended,
+    #[error("the settings may not be stored; try again: {0}")]
+    Unsettled(Box<dyn std::error::Error + Send + Sync>),
+    #[error("the test did not run: {0}")]
+    TestNotRun(Box<dyn std::error::Error + Send + Sync>),
+}

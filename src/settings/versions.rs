@@ -1,5 +1,6 @@
 //! The versions in the record store. Each is a record that is created once, so two changes cannot get one number.
 
+use super::error::SettingsFailure;
 use crate::admin::NotDone;
 use crate::config::site::Version;
 use crate::store::kinds::RecordType;
@@ -37,7 +38,7 @@ pub(crate) async fn append(records: &Records, version: &Version) -> Result<bool,
     match records.edit(&format!("{PREFIX}{:012}", version.number), create).await {
         Ok(()) => {}
         Err(EditError::Rejected(_)) => return Ok(false),
-        Err(error) => return Err(NotDone::Failed(format!("the settings may not be stored; try again: {error}"))),
+        Err(error) => return Err(NotDone::failed(SettingsFailure::Unsettled(error.into()))),
     }
     let stored = records.store().scan(PREFIX);
     let oldest: Vec<_> = stored.iter().rev().skip(VERSIONS_MAX).map(|record| record.key.clone()).collect();

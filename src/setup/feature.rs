@@ -1,7 +1,6 @@
 //! A node's part in the set-up: it issues join tokens, admits machines, and describes the balancer.
 
 use std::convert::Infallible;
-use std::fmt::Display;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
@@ -62,9 +61,9 @@ impl Setup {
         let member = self.pair()?.machines().into_iter().find(|machine| Cluster::voter_name(machine.number) == name);
         let member = member.ok_or_else(|| NotDone::refused(SetupRefusal::Removed { name: name.to_owned() }))?;
         if self.pair()?.date() == Date::Contradicted {
-            return Err(failed("the other machines contradict this node's clock"));
+            return Err(NotDone::failed(SetupRefusal::ClockContradicted));
         }
-        self.credentials()?.certify_voter(member.number, public_key).map_err(failed)
+        self.credentials()?.certify_voter(member.number, public_key).map_err(NotDone::failed)
     }
 
     fn pair(&self) -> Result<&ClusterNode, NotDone> {
@@ -76,7 +75,7 @@ impl Setup {
     }
 
     fn records(&self) -> Result<&Records, NotDone> {
-        let alone = || failed("no machine can join without a quorum: see docs/operate/recovery.md#a-lost-quorum");
+        let alone = || NotDone::failed(SetupRefusal::NoQuorum);
         self.records.as_ref().ok_or_else(alone)
     }
 
@@ -98,8 +97,8 @@ impl Setup {
         let secrets = match role {
             MachineRole::Witness => None,
             MachineRole::Node => Some(NodeSecrets {
-                authority_key: credentials.authority().map_err(failed)?.key,
-                settings: SettingsFolder::of(&self.config.node.data_dir).export().map_err(failed)?,
+                authority_key: credentials.authority().map_err(NotDone::failed)?.key,
+                settings: SettingsFolder::of(&self.config.node.data_dir).export().map_err(NotDone::failed)?,
             }),
         };
         let Config { cluster, admin, .. } = &self.config;
@@ -116,15 +115,15 @@ impl Setup {
 
 impl Setup {
     pub async fn create_token(&self, role: MachineRole, valid_for: Duration) -> Result<JoinTokenView, NotDone> {
-        let authority = self.credentials()?.authority().map_err(failed)?.certificate;
-        let token = JoinToken::new(role, self.pair()?.own_address(), &authority).map_err(failed)?;
+        let authority = self.credentials()?.authority().map_err(NotDone::failed)?.certificate;
+        let token = JoinToken::new(role, self.pair()?.own_address(), &authority).map_err(NotDone::failed)?;
         let expires_at_ms = now_ms() + valid_for.as_secs() * 1_000;
         let add = |tokens: Option<&IssuedTokens>| {
             let mut tokens = tokens.cloned().unwrap_or_default();
             tokens.add(token.fingerprint(), expires_at_ms);
             Ok::<_, Infallible>(Edit::Put(tokens))
         };
-        self.records()?.edit(KEY, add).await.map_err(failed)?;
+        self.records()?.edit(KEY, add).await.map_err(NotDone::failed)?;
         Ok(JoinTokenView { command: format!("lyncpin join {token}"), expires_at_ms })
     }
 
@@ -137,13 +136,13 @@ impl Setup {
             tokens.redeem(token.fingerprint(), machine, now_ms()).map(|()| Edit::Put(tokens))
         };
         // On a copy first: a client without a valid token causes no work, and gets no facts about the pair.
-        let stored = self.records()?.load::<IssuedTokens>(KEY).map_err(failed)?;
+        let stored = self.records()?.load::<IssuedTokens>(KEY).map_err(NotDone::failed)?;
         redeem(stored.as_ref().map(|stored| &stored.value)).map_err(NotDone::refused)?;
         let admission = self.admission(token.role, &request).await?;
         match self.records()?.edit(KEY, redeem).await {
             Ok(()) => Ok(admission),
             Err(EditError::Rejected(refusal)) => Err(NotDone::refused(refusal)),
-            Err(error) => Err(failed(error)),
+            Err(error) => Err(NotDone::failed(error)),
         }
     }
 
@@ -163,8 +162,8 @@ enum SetupRefusal {
     ByFiles,
     #[error("{name} was removed from the pair")]
     Removed { name: String },
-}
-
-fn failed(reason: impl Display) -> NotDone {
-    NotDone::Failed(reason.to_string())
+    #[error("the other machines contradict this node's clock")]
+    ClockContradicted,
+    #[error("no machine can join without a quorum: see docs/operate/recovery.md#a-lost-quorum")]
+    NoQuorum,
 }

@@ -106,17 +106,15 @@ impl Users {
         let outcome = self.read_file(DirectoryWatch::reload).await?;
         let lines = |faults: &[Problem]| Vec::from_iter(faults.iter().map(ToString::to_string)).join("\n");
         let users = match &outcome {
-            Reload::Kept { problems } => Err(lines(problems)),
-            Reload::Settling => Err("it is being written at this moment".to_owned()),
+            Reload::Kept { problems } => Err(ReloadError::Rejected { file: "users", faults: lines(problems) }),
+            Reload::Settling => Err(ReloadError::BeingWritten),
             Reload::Loaded { .. } | Reload::Unchanged => Ok(self.file.current().len()),
         };
         self.apply(outcome).await;
         let contacts = self.contacts.poll(true).await;
-        let rejected = |file: &str, faults: String| {
-            NotDone::Failed(format!("the {file} file is rejected, the old one stays in use:\n{faults}"))
-        };
-        let users = users.map_err(|faults| rejected("users", faults))?;
-        let contacts = contacts.map_err(|faults| rejected("contacts", lines(&faults)))?;
+        let users = users.map_err(NotDone::failed)?;
+        let contacts = contacts
+            .map_err(|faults| NotDone::failed(ReloadError::Rejected { file: "contacts", faults: lines(&faults) }))?;
         let counts = [(users, "user"), (contacts, "contact")].into_iter().filter(|(count, _)| *count > 0);
         Ok(counts.map(|(count, noun)| counted(count, noun)).collect())
     }
@@ -174,4 +172,13 @@ impl Users {
             }
         }
     }
+}
+
+/// Why a reload has kept an old file.
+#[derive(Debug, thiserror::Error)]
+enum ReloadError {
+    #[error("the {file} file is rejected, the old one stays in use:\n{faults}")]
+    Rejected { file: &'static str, faults: String },
+    #[error("the users file is rejected, the old one stays in use:\nit is being written at this moment")]
+    BeingWritten,
 }

@@ -88,27 +88,29 @@ impl Webhooks {
     /// Sends a test event from this node. If the receiver accepts it, its queue is resumed.
     pub async fn test(&self, name: String) -> Result<Done, NotDone> {
         let found = self.settings.receivers.iter().enumerate().find(|(_, receiver)| receiver.name == name);
-        let (at, receiver) =
-            found.ok_or_else(|| NotDone::refused(WebhookRefusal::NoSuchReceiver { name: name.clone() }))?;
+        let (at, receiver) = found.ok_or_else(|| NotDone::refused(TestError::NoSuchReceiver { name: name.clone() }))?;
         let timestamp = utc(now_ms()).replace(' ', "T") + "Z";
         let payload = json!({ "type": "webhook.test", "timestamp": timestamp, "data": { "receiver": name } });
         let attempt = self.post(at, format!("test_{:x}", since_epoch().as_nanos()), payload).await;
         if attempt != Attempt::Accepted {
-            return Err(NotDone::Failed(format!("the receiver {name} did not accept the test event: {attempt}")));
+            return Err(NotDone::failed(TestError::NotAccepted { name: name.to_owned(), attempt }));
         }
-        let passed = format!("the receiver {name} has accepted a test event");
         match Status::edit(&self.node.records, receiver, &|status| status.tests_passed += 1).await {
-            Ok(()) => Ok(Done::new(passed)),
-            Err(error) => Err(NotDone::Failed(format!("{passed}, but its queue was not resumed: {error}"))),
+            Ok(()) => Ok(Done::new(format!("the receiver {name} has accepted a test event"))),
+            Err(error) => Err(NotDone::failed(TestError::NotResumed { name: name.to_owned(), error: error.into() })),
         }
     }
 }
 
-/// Why a receiver is not tested.
+/// Why a receiver has not passed a test.
 #[derive(Debug, thiserror::Error)]
-enum WebhookRefusal {
+enum TestError {
     #[error("only a running node sends webhooks")]
     NotRunning,
     #[error("there is no receiver {name}")]
     NoSuchReceiver { name: String },
+    #[error("the receiver {name} did not accept the test event: {attempt}")]
+    NotAccepted { name: String, attempt: Attempt },
+    #[error("the receiver {name} has accepted a test event, but its queue was not resumed: {error}")]
+    NotResumed { name: String, error: Box<dyn std::error::Error + Send + Sync> },
 }

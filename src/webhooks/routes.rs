@@ -6,7 +6,7 @@ use axum::response::Response;
 use utoipa_axum::routes;
 
 use super::view::ReceiverView;
-use super::{WebhookRefusal, Webhooks};
+use super::{TestError, Webhooks};
 use crate::admin::http::response::answer;
 use crate::admin::routes::audit::Audit;
 use crate::admin::routes::responses::{Executed, Failed, Refused};
@@ -36,7 +36,7 @@ async fn receivers(State(state): Shared) -> Json<Vec<ReceiverView>> {
 )]
 async fn test_receiver(State(state): Shared, Path(name): Path<String>) -> Response {
     let backend = state.backend();
-    let webhooks = backend.feature::<Webhooks>().map_err(|_| NotDone::refused(WebhookRefusal::NotRunning));
+    let webhooks = backend.feature::<Webhooks>().map_err(|_| NotDone::refused(TestError::NotRunning));
     answer(async { webhooks?.test(name).await }.await)
 }
 

@@ -8,6 +8,7 @@ use utoipa::ToSchema;
 use utoipa_axum::routes;
 
 use crate::accounts::phone_holders::{Release, release_local};
+use crate::admin::Failure;
 use crate::admin::PhoneError;
 use crate::admin::auth::password::hash_of;
 use crate::admin::backend::account_book::{Account, AccountBook, AccountRefusal, account_name};
@@ -123,7 +124,7 @@ pub(super) async fn hashed(password: String) -> Result<String, PhoneError> {
         return Err(PhoneProblem::WeakPassword.because(NotDone::Refused(PhoneProblem::WeakPassword.text_with(&limits))));
     }
     let hashing = tokio::task::spawn_blocking(move || hash_of(&password)).await;
-    hashing.ok().flatten().ok_or_else(|| NotDone::Failed("there is no randomness".to_owned()).into())
+    hashing.ok().flatten().ok_or_else(|| NotDone::failed(Failure::NoRandomness).into())
 }
 
 /// The accounts that may sign in, sorted by name.

@@ -14,6 +14,7 @@ use utoipa_axum::routes;
 use super::accounts::{hashed, phone_user};
 use crate::accounts::phone_holders::{Release, release_local};
 use crate::admin::auth::identity::Identity;
+use crate::admin::backend::account_book::AccountRefusal;
 use crate::admin::backend::account_book::{Account, AccountBook, account_name};
 use crate::admin::backend::{AdminCommand, Backend, NotDone};
 use crate::admin::http::json_body::{JsonBody, RequestBody};
@@ -191,8 +192,7 @@ async fn store(state: &AdminState, user: ListedUser, account: Option<Account>) -
     backend.execute(AdminCommand::SaveUser { user: Box::new(user), expected: 0 }).await?;
     let (id, version) = entered(state, appearance).await.map(|saved| (saved.id, saved.version)).unwrap_or_default();
     let Some(account) = account else { return Ok(AddedPerson { id, done, warnings }) };
-    let incomplete =
-        |error: NotDone| NotDone::Failed(format!("the account may be missing, so add the same person again: {error}"));
+    let incomplete = |error: NotDone| NotDone::failed(AccountRefusal::Incomplete(error));
     let new = account.clone();
     match backend.accounts()?.change(Box::new(move |book| put(book, &new))).await {
         Ok(()) => release_local(&*backend, &account, Release::IfHolder).await,

@@ -13,6 +13,7 @@ use tracing::info;
 use utoipa::ToSchema;
 use utoipa_axum::routes;
 
+use crate::admin::Failure;
 use crate::admin::auth::guesses::{Guesser, Page, locked_out};
 use crate::admin::auth::identity::{Identity, new_token, unauthorized};
 use crate::admin::auth::password::Verdict;
@@ -218,7 +219,7 @@ async fn begin_domain(
 }
 
 fn fresh_token() -> Result<(String, String), NotDone> {
-    new_token().ok_or_else(|| NotDone::Failed("there is no randomness".to_owned()))
+    new_token().ok_or_else(|| NotDone::failed(Failure::NoRandomness))
 }
 
 /// End the sign-in that this request uses.

@@ -116,6 +116,12 @@ pub(crate) enum AccountRefusal {
     LastAdministrator { name: String },
     #[error("the account has just been changed; sign in again")]
     ChangedMeanwhile,
+    #[error("accounts cannot be changed while this node serves alone")]
+    ServesAlone,
+    #[error("the accounts cannot be changed now: {0}")]
+    NotStored(Box<dyn std::error::Error + Send + Sync>),
+    #[error("the account may be missing, so add the same person again: {0}")]
+    Incomplete(NotDone),
 }
 
 impl AccountBook {

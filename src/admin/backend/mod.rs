@@ -3,6 +3,7 @@
 pub(crate) mod account_book;
 pub(super) mod account_store;
 pub(crate) mod domain_check;
+pub(super) mod not_ready;
 pub(crate) mod page_refusal;
 pub(crate) mod phone;
 pub(super) mod phone_error;
@@ -19,6 +20,7 @@ use utoipa::ToSchema;
 
 use self::account_store::AccountStore;
 use self::domain_check::DomainCheck;
+use self::not_ready::NotReady;
 use self::phone::PhoneBackend;
 use self::refusal::Refusal;
 use self::restore::{BackupParts, restore_whole};
@@ -160,6 +162,14 @@ pub trait Backend: Send + Sync + 'static {
     /// Whether the node can serve users. Checks every part that a user's request needs. Err: every reason why
     /// not.
     fn readiness(&self) -> BoxFuture<'_, Result<(), Vec<String>>>;
+
+    /// The reasons of [`Backend::readiness`] as values, for a caller that acts on them.
+    fn not_ready(&self) -> BoxFuture<'_, Vec<NotReady>> {
+        Box::pin(async {
+            let texts = self.readiness().await.err().unwrap_or_default();
+            texts.into_iter().map(|text| NotReady::Other { text }).collect()
+        })
+    }
 
     /// `None`: the node runs alone, or has no contact with the others yet.
     fn cluster(&self) -> BoxFuture<'_, Option<ClusterView>>;

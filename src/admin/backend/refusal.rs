@@ -1,8 +1,11 @@
-//! Why a machine refuses a command. A feature has an enum of its own for its reasons.
+//! Why a machine refuses a command, or fails at it. A feature has an enum of its own for its reasons.
 
 use std::error::Error;
+use std::io;
 
 use super::NotDone;
+use super::not_ready::NotReady;
+use crate::transport::TlsError;
 
 /// The reasons that belong to no feature.
 #[derive(Debug, thiserror::Error)]
@@ -48,6 +51,23 @@ pub(crate) enum Refusal {
     WitnessHasNoUserList,
 }
 
+/// The failures that belong to no feature. The command may work later.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum Failure {
+    #[error("this node is {0}")]
+    NotStarted(NotReady),
+    #[error("there is no randomness")]
+    NoRandomness,
+    #[error("it is not known whether it was done: {0}")]
+    Unsettled(Box<dyn Error + Send + Sync>),
+    #[error("the certificates are rejected, the old ones stay in use: {0}")]
+    Certificates(TlsError),
+    #[error("the certificate of the admin API is rejected, the old one stays in use: {0}")]
+    AdminCertificate(TlsError),
+    #[error("the certificates between voters are rejected, the old ones stay in use: {0}")]
+    VoterCertificates(io::Error),
+}
+
 /// The text of a [`NotDone`] is only shown. It is the released form, in which a reason reaches a client or another node.
 impl NotDone {
     pub(crate) fn refused(reason: impl Error) -> Self {
@@ -62,5 +82,11 @@ impl NotDone {
 impl From<Refusal> for NotDone {
     fn from(reason: Refusal) -> Self {
         Self::refused(reason)
+    }
+}
+
+impl From<Failure> for NotDone {
+    fn from(failure: Failure) -> Self {
+        Self::failed(failure)
     }
 }

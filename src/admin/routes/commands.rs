@@ -10,6 +10,7 @@ use super::audit::Audit;
 use super::responses::{Executed, Failed, Refused};
 use super::state::{AdminState, Shared};
 use super::table::RouteTable;
+use crate::admin::Failure;
 use crate::admin::backend::{AdminCommand, NotDone};
 use crate::admin::http::json_body::{JsonBody, RequestBody};
 use crate::admin::http::response::answer;
@@ -78,8 +79,7 @@ async fn reload(State(state): Shared, Query(how): Query<ReloadOptions>) -> Respo
     if let Some(engine) = state.certificate.clone()
         && let Ok(Err(reason)) = tokio::task::spawn_blocking(move || engine.reload()).await
     {
-        let reason = format!("the certificate of the admin API is rejected, the old one stays in use: {reason}");
-        return answer(Err(NotDone::Failed(reason)));
+        return answer(Err(NotDone::failed(Failure::AdminCertificate(reason))));
     }
     match how.accept_loss {
         true => answer(state.backend().reload_with_loss().await),

@@ -9,9 +9,9 @@ use utoipa_axum::routes;
 use super::audit::Audit;
 use super::state::{AdminState, Shared};
 use super::table::{Access, RouteTable};
+use crate::admin::NotReady;
 use crate::admin::health_checks;
 use crate::admin::metrics::Scrape;
-use crate::admin::view::SERVES_ALONE;
 use crate::admin::view::health::Verdict;
 use crate::admin::view::role::Role;
 use crate::machine::alone::LAST_RESORT;
@@ -45,13 +45,12 @@ async fn livez() -> &'static str {
 )]
 async fn readyz(State(state): Shared, uri: Uri) -> Response {
     health_checks::note();
-    match state.backend().readiness().await {
-        Ok(()) => "ready\n".into_response(),
-        Err(reasons) if reasons == [SERVES_ALONE] && uri.query() == Some(LAST_RESORT) => {
-            format!("{SERVES_ALONE}\n").into_response()
-        }
-        Err(reasons) => {
-            (StatusCode::SERVICE_UNAVAILABLE, format!("not ready: {}\n", reasons.join("; "))).into_response()
+    match state.backend().not_ready().await.as_slice() {
+        [] => "ready\n".into_response(),
+        [reason @ NotReady::ServesAlone] if uri.query() == Some(LAST_RESORT) => format!("{reason}\n").into_response(),
+        reasons => {
+            let text = format!("not ready: {}\n", NotReady::texts(reasons).join("; "));
+            (StatusCode::SERVICE_UNAVAILABLE, text).into_response()
         }
     }
 }

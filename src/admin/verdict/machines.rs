@@ -30,7 +30,7 @@ fn machine_finding(site: Site<'_>, node: &SeenNode) -> Option<Finding> {
     let Some(report) = &node.says else { return Some(missing(site, node)) };
     let (kind, says, remedy) = match &report.service {
         Some(service) if service.is_starting => {
-            let waits = service.not_ready.iter().find_map(|reason| reason.strip_prefix("starting: "));
+            let waits = service.waits_for.as_ref();
             let remedy = waits.map_or("wait a moment".to_owned(), |waits| format!("{waits}: {RESTORE_QUORUM}"));
             ("starting", format!("{name} is starting"), remedy)
         }

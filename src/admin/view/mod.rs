@@ -59,11 +59,6 @@ pub struct NodeView {
     pub troubles: Vec<TroubleView>,
 }
 
-/// Why a node is not ready during and after a drain.
-pub(crate) const DRAINING: &str = "it is draining";
-/// Why a node that serves alone is not ready. The health check for the last resort ignores this reason.
-pub(crate) const SERVES_ALONE: &str = "serves alone";
-
 /// The service of a data node for its users.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct ServiceView {
@@ -84,6 +79,10 @@ pub struct ServiceView {
     #[serde(default)]
     #[schema(required)]
     pub is_starting: bool,
+    /// The voters that a starting node cannot reach, in plain words.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub waits_for: Option<String>,
     /// It has no quorum and serves from its own copy of the records. It is not ready, except as the last resort.
     #[serde(default)]
     #[schema(required)]

@@ -235,11 +235,16 @@ impl Call {
     }
 
     fn unreachable(&self, error: &ureq::Error) -> Failed {
+        let tls_error = match error {
+            ureq::Error::Io(error) => error.get_ref().and_then(|inner| inner.downcast_ref()),
+            ureq::Error::Rustls(error) => Some(error),
+            _ => None,
+        };
         let error = match error {
             ureq::Error::Io(error) => error.to_string(),
             error => error.to_string(),
         };
-        let advice = if error.contains("certificate") {
+        let advice = if matches!(tls_error, Some(rustls::Error::InvalidCertificate(_))) {
             "Name its authority with --ca, and give --admin a name from its certificate. On the node itself, \
                  it is simpler to put tcp://127.0.0.1:8480 first in [admin] listen"
         } else {

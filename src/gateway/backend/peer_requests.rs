@@ -7,6 +7,7 @@ use tracing::info;
 
 use super::NodeBackend;
 use crate::actor::peers::PeerReceiver;
+use crate::admin::Failure;
 use crate::admin::{AdminCommand, Author, Backend, Done, NodeCommand, NotDone, Refusal};
 use crate::feature::peers::{BEGIN, Envelope, PeerRequest, request_one};
 use crate::history::{Entry, Kind};
@@ -78,7 +79,7 @@ pub(super) async fn execute_at(
     }
     let done: Result<Result<Done, NotDone>, _> =
         request_one(pair, node, &PeerRequest::Execute { command, author }).await;
-    done.unwrap_or_else(|error| Err(NotDone::Failed(format!("it is not known whether it was done: {error}"))))
+    done.unwrap_or_else(|error| Err(Failure::Unsettled(error.into()).into()))
 }
 
 impl NodeBackend {

@@ -3,6 +3,7 @@
 
 use super::NodeBackend;
 use crate::actor::node::link_status::LinkCheck;
+use crate::admin::Failure;
 use crate::admin::{Done, NotDone};
 use crate::alert_name::AlertName;
 
@@ -29,13 +30,9 @@ impl NodeBackend {
             (of_engines, pair.map_or(Ok(()), |pair| pair.reload_certificates()))
         });
         let (of_engines, between_voters) = reloading.await.map_err(NotDone::failed)?;
-        between_voters.map_err(|error| {
-            NotDone::Failed(format!("the certificates between voters are rejected, the old ones stay in use: {error}"))
-        })?;
+        between_voters.map_err(Failure::VoterCertificates)?;
         self.certificates.cluster_reloaded();
         self.alerts.reported.set(AlertName::VoterCertificate, None);
-        of_engines.map(drop).map_err(|error| {
-            NotDone::Failed(format!("the certificates are rejected, the old ones stay in use: {error}"))
-        })
+        of_engines.map(drop).map_err(|error| Failure::Certificates(error).into())
     }
 }

@@ -1,18 +1,22 @@
 //! Describes the problems of machines that were reverted or replaced.
 
+use crate::admin::NotReady;
 use crate::admin::{Revert, TroubleView};
 use crate::store::cluster_node::ClusterNode;
 use crate::store::cluster_node::reverts::PeerProblem;
 
 const GUIDE: &str = "docs/operate/recovery.md#a-reverted-machine";
 const EMPTY_IT: &str = "To use it again, empty it and let it join: docs/operate/recovery.md#empty-a-machine";
-pub(super) const REPLACED: &str = "this machine was replaced or removed, and serves no users";
 
 /// Those that this machine has noticed. Each text names its machine.
 pub(super) fn revert_troubles(pair: &ClusterNode) -> Vec<TroubleView> {
     let own = pair.name();
     if pair.is_replaced() {
-        return vec![Revert::Replaced.trouble(&own, REPLACED.to_owned(), format!("switch it off. {EMPTY_IT}"))];
+        return vec![Revert::Replaced.trouble(
+            &own,
+            NotReady::Replaced.to_string(),
+            format!("switch it off. {EMPTY_IT}"),
+        )];
     }
     let of_others = pair.peer_problems().into_iter().map(|problem| match problem {
         PeerProblem::Older(voter) => Revert::OlderData.trouble(

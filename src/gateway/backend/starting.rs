@@ -10,11 +10,12 @@ use tokio::sync::watch;
 use tokio::time::{sleep, timeout};
 
 use super::cluster_status::{NodeStatusSource, node_view};
-use super::revert_troubles::{REPLACED, revert_troubles};
+use super::revert_troubles::revert_troubles;
 use crate::admin::{
     AccountStore, AdminCommand, Backend, ClusterView, Done, LinkView, NodeView, NotDone, PhoneBackend, RefusalView,
     ServiceView, SessionColumn, SessionView,
 };
+use crate::admin::{Failure, MissingVoters, NotReady};
 use crate::config::{Cluster, Config};
 use crate::machine::order::Order;
 use crate::store::cluster_node::ClusterNode;
@@ -29,7 +30,7 @@ pub struct StartingBackend {
     started_at: Instant,
     /// The other voters and their addresses.
     others: Vec<(u32, String)>,
-    waits: watch::Sender<String>,
+    waits: watch::Sender<NotReady>,
     /// This node's voter, after it has started.
     pair: OnceLock<ClusterNode>,
 }
@@ -43,7 +44,7 @@ impl StartingBackend {
             name: Cluster::voter_name(config.node.id),
             started_at: Instant::now(),
             others: others.map(|voter| (voter.id, voter.address.clone())).collect(),
-            waits: watch::Sender::new("starting".to_owned()),
+            waits: watch::Sender::new(NotReady::Starting),
             pair: OnceLock::new(),
         })
     }
@@ -66,44 +67,40 @@ impl StartingBackend {
             });
             let missing_ids: Vec<u32> = join_all(pending).await.into_iter().flatten().collect();
             let is_replaced = self.pair.get().is_some_and(ClusterNode::is_replaced);
-            let waits = if is_replaced { REPLACED.to_owned() } else { waits_for(&missing_ids, self.others.len() + 1) };
+            let waits = if is_replaced {
+                NotReady::Replaced
+            } else if missing_ids.is_empty() {
+                NotReady::Starting
+            } else {
+                NotReady::WaitsForVoters(MissingVoters { ids: missing_ids, voters: self.others.len() + 1 })
+            };
             if *self.waits.borrow() != waits {
-                on_change(&waits);
+                on_change(&waits.to_string());
                 self.waits.send_replace(waits);
             }
         }
     }
 
     fn not_yet<T>(&self) -> Result<T, NotDone> {
-        let waits = self.waits.borrow().clone();
-        Err(NotDone::Failed(if waits == REPLACED { waits } else { format!("this node is {waits}") }))
-    }
-}
-
-fn waits_for(missing_ids: &[u32], voters: usize) -> String {
-    let ids: Vec<String> = missing_ids.iter().map(u32::to_string).collect();
-    let missing = match ids.as_slice() {
-        [] => return "starting".to_owned(),
-        [one] => format!("voter {one} does not answer"),
-        [most @ .., last] => format!("voters {} and {last} do not answer", most.join(", ")),
-    };
-    if (voters - missing_ids.len()) > voters / 2 {
-        format!("starting: {missing}, and the first start of a pair needs all of them")
-    } else {
-        format!("starting: waits for a quorum; {missing}")
+        Err(match self.waits.borrow().clone() {
+            reason @ NotReady::Replaced => NotDone::failed(reason),
+            reason => Failure::NotStarted(reason).into(),
+        })
     }
 }
 
 impl Backend for StartingBackend {
     fn node(&self) -> NodeView {
-        let not_ready = vec![self.waits.borrow().clone()];
-        let service = ServiceView { not_ready, is_starting: true, ..ServiceView::default() };
+        let reason = self.waits.borrow().clone();
+        let waits_for = if let NotReady::WaitsForVoters(missing) = &reason { Some(missing.to_string()) } else { None };
+        let service =
+            ServiceView { not_ready: vec![reason.to_string()], waits_for, is_starting: true, ..ServiceView::default() };
         let troubles = self.pair.get().map(revert_troubles).unwrap_or_default();
         NodeView { troubles, ..node_view(&self.name, self.started_at, self.pair.get(), Some(service)) }
     }
 
     fn readiness(&self) -> BoxFuture<'_, Result<(), Vec<String>>> {
-        Box::pin(async { Err(vec![self.waits.borrow().clone()]) })
+        Box::pin(async { Err(vec![self.waits.borrow().to_string()]) })
     }
 
     fn cluster(&self) -> BoxFuture<'_, Option<ClusterView>> {
@@ -144,25 +141,5 @@ impl Backend for StartingBackend {
 
     fn execute(&self, _: AdminCommand) -> BoxFuture<'_, Result<Done, NotDone>> {
         Box::pin(async { self.not_yet() })
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_starting_node_names_the_missing_voters() {
-        let reported = [&[][..], &[2, 3], &[3], &[2, 3, 4]]
-            .map(|missing_ids| waits_for(missing_ids, if missing_ids.len() > 2 { 5 } else { 3 }));
-        assert_eq!(
-            reported,
-            [
-                "starting",
-                "starting: waits for a quorum; voters 2 and 3 do not answer",
-                "starting: voter 3 does not answer, and the first start of a pair needs all of them",
-                "starting: waits for a quorum; voters 2, 3 and 4 do not answer",
-            ]
-        );
     }
 }

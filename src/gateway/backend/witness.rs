@@ -16,6 +16,7 @@ use crate::admin::{
     AdminCommand, Author, Backend, ClusterView, Done, Figures, HistoryFiguresView, HistoryView, LinkView, NodeCommand,
     NodeView, NotDone, RefusalView, SessionColumn, SessionView, TroubleSource, TroubleView,
 };
+use crate::admin::{Failure, NotReady};
 use crate::alert_name::AlertName;
 use crate::config::Config;
 use crate::feature::certificates::Certificates;
@@ -64,9 +65,7 @@ impl WitnessBackend {
         let pair = self.pair.clone();
         let reloading = tokio::task::spawn_blocking(move || pair.reload_certificates());
         let reloaded = reloading.await.map_err(NotDone::failed)?;
-        reloaded.map_err(|error| {
-            NotDone::Failed(format!("the certificates between voters are rejected, the old ones stay in use: {error}"))
-        })?;
+        reloaded.map_err(Failure::VoterCertificates)?;
         self.certificates.cluster_reloaded();
         self.alerts.reported.set(AlertName::VoterCertificate, None);
         Ok(Done::new("the certificates are reloaded. Other changes to the configuration file need a restart"))
@@ -90,7 +89,7 @@ impl Backend for WitnessBackend {
 
     fn readiness(&self) -> BoxFuture<'_, Result<(), Vec<String>>> {
         let is_ready = self.pair.may_act() || self.started_at.elapsed() < STARTING;
-        Box::pin(async move { if is_ready { Ok(()) } else { Err(vec!["no leader".to_owned()]) } })
+        Box::pin(async move { if is_ready { Ok(()) } else { NotReady::readiness(&[NotReady::NoLeader]) } })
     }
 
     fn cluster(&self) -> BoxFuture<'_, Option<ClusterView>> {

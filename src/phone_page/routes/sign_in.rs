@@ -16,6 +16,7 @@ use super::identity::{Owner, new_token};
 use super::state::{PhoneState, Shared};
 use crate::accounts::phone_holders::{begin, is_with_its_person, local_account};
 use crate::accounts::routes::sign_in::{Credentials, MeView, REFUSED_AFTER, run_detached};
+use crate::admin::Failure;
 use crate::admin::PhoneError;
 use crate::admin::auth::guesses::{Guesser, Page, locked_out};
 use crate::admin::auth::identity::Proof;
@@ -129,7 +130,7 @@ impl PhoneState {
             PhoneAccount::Local { .. } => backend.listed_account(user.clone()).await,
             PhoneAccount::Domain(_) => None,
         };
-        let (token, id) = new_token(&user).ok_or_else(|| NotDone::Failed("there is no randomness".to_owned()))?;
+        let (token, id) = new_token(&user).ok_or_else(|| NotDone::failed(Failure::NoRandomness))?;
         let mut sign_in = PhoneSignIn::new(id, account, now_ms());
         sign_in.password_set_ms = password_set_ms;
         let address = user.clone();
