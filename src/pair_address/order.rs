@@ -12,7 +12,7 @@ use tokio::net::UnixStream;
 use tokio::time::timeout;
 
 pub(super) const ORDER_INTERVAL: Duration = Duration::from_millis(200);
-/// An examination takes more than a second.
+/// An examination takes up to four seconds.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(5);
 const LINE_BYTES_MAX: u64 = 4_096;
 
@@ -53,7 +53,7 @@ pub(super) struct Order {
 #[serde(rename_all = "snake_case")]
 pub(super) enum Request {
     Hold(Order),
-    /// For an address that the pair does not use yet. Changes nothing.
+    /// For an address that the pair does not use yet. The machine has it only for the moment of a probe.
     Examine(Placement),
 }
 

@@ -1,6 +1,7 @@
 """Asterisk and Lync reach the trunk only at the pair's own address, which the real keepalived moves."""
 
 import asyncio
+import json
 from collections.abc import Callable, Coroutine
 from typing import Any
 
@@ -60,9 +61,24 @@ async def calls_survive(site: Site, fail: Callable[[Pair, int], None]) -> None:
     await site.pair.until_service(lost, "is_ready", True)
 
 
+async def filtered_address_is_refused(site: Site) -> None:
+    free = PAIR_ADDRESS.rsplit(".", 1)[0] + ".77"
+    reader, writer = await asyncio.open_unix_connection(site.pair.folder / "keeper1/socket")
+
+    async def problem() -> object:
+        writer.write(json.dumps({"examine": {"address": free, "own": NODES[1], "peer": NODES[2]}}).encode() + b"\n")
+        return json.loads(await reader.readline())
+
+    require(await problem() is None, "a free address is accepted")
+    network.run(f"ip -n voter2 route add blackhole {free}")
+    require(f"the network filters {free}" in str(await problem()), "it is refused if its packets do not pass")
+    writer.close()
+
+
 async def pair_address(site: Site) -> None:
     site.names.names[GATEWAY] = [PAIR_ADDRESS]
     await start_with_asterisk(site, Settings(has_pair_address=True), at_pair_address)
+    await site.checks(a_filtered_address_is_refused=filtered_address_is_refused(site))
     for name, fail in {"unplugged": Pair.unplug, "killed": Pair.kill, "frozen": Pair.freeze, "stopped": stop}.items():
         if not site.has_failed:
             await site.checks(**{f"calls_continue_if_its_node_is_{name}": calls_survive(site, fail)})

@@ -1,12 +1,13 @@
 //! Asks and changes the machine's network, with the programs of iproute2. Everything here blocks.
 
 use std::io;
-use std::net::{IpAddr, UdpSocket};
+use std::net::{IpAddr, SocketAddr, UdpSocket};
 use std::process::{Command, ExitStatus, Stdio};
 use std::time::{Duration, Instant};
 
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
+use socket2::{Domain, Socket, Type};
 
 use super::keepalived;
 use crate::config::is_shareable;
@@ -37,6 +38,11 @@ pub(crate) enum AddressError {
         "{address} is in use: the machine {mac} answers for it. A cloud may answer for every address; use a balancer there"
     )]
     InUse { address: IpAddr, mac: String },
+    #[error(
+        "the network filters {0}: this node reaches the other one from its own address, but not from that one. Permit \
+         the address for both nodes, or use a balancer"
+    )]
+    Filtered(IpAddr),
     #[error("{0} is missing: run `apt-get install keepalived iproute2`")]
     NotInstalled(&'static str),
     #[error("`{line}` has failed: {output}")]
@@ -69,12 +75,45 @@ struct Neighbour {
 
 /// Whether a pair can begin to use the address.
 pub(crate) fn examine(placement: Placement) -> Result<(), AddressError> {
-    let Placement { address, own, .. } = placement;
+    let Placement { address, own, peer } = placement;
     let (interface, is_assigned) = survey(placement)?;
     if is_assigned {
         return Err(AddressError::OfNode(address));
     }
-    mac_of(address, own, &interface)?.map_or(Ok(()), |mac| Err(AddressError::InUse { address, mac }))
+    if let Some(mac) = mac_of(address, own, &interface)? {
+        return Err(AddressError::InUse { address, mac });
+    }
+    match peer {
+        // If the other node's firewall drops the probe anyway, it proves nothing.
+        Some(peer) if answers(peer, own)? => {
+            let is_passed = with_address(address, &interface, || Ok(answers(peer, address)?))?;
+            is_passed.then_some(()).ok_or(AddressError::Filtered(address))
+        }
+        _ => Ok(()),
+    }
+}
+
+/// Whether the machine `peer` accepts or refuses a connection from the local address `source`.
+fn answers(peer: IpAddr, source: IpAddr) -> io::Result<bool> {
+    let source = SocketAddr::new(source, 0);
+    let socket = Socket::new(Domain::for_address(source), Type::STREAM, None)?;
+    socket.bind(&source.into())?;
+    let connected = socket.connect_timeout(&SocketAddr::new(peer, DISCARD_PORT).into(), PROBE_TIME);
+    Ok(connected.err().is_none_or(|error| error.kind() == io::ErrorKind::ConnectionRefused))
+}
+
+/// The interface has the address while `work` runs. If this process dies meanwhile, the address expires after 2 s.
+fn with_address<T>(
+    address: IpAddr,
+    interface: &str,
+    work: impl FnOnce() -> Result<T, AddressError>,
+) -> Result<T, AddressError> {
+    let no_wait = if address.is_ipv4() { "" } else { "nodad" };
+    let assigned = format!("{address}/{} dev {interface}", bits(address).1);
+    run("ip", &format!("address replace {assigned} valid_lft 2 preferred_lft 0 {no_wait}"))?;
+    let result = work();
+    run("ip", &format!("address delete {assigned}"))?;
+    result
 }
 
 /// As [`examine`], for an address that either node may have already. Returns the name of the interface.
@@ -152,15 +191,10 @@ fn mac_of(address: IpAddr, own: IpAddr, interface: &str) -> Result<Option<String
 }
 
 /// Resets the TCP connections to an address that this machine has just lost. The kernel sends a reset only from an own
-/// address, so the machine has it again for that moment. If this process dies meanwhile, it expires after a second.
+/// address, so the machine has it again for that moment.
 pub(super) fn reset_connections(address: IpAddr) -> Result<(), AddressError> {
-    let (filter, no_wait) =
-        if address.is_ipv4() { (address.to_string(), "") } else { (format!("[{address}]"), "nodad") };
-    let assigned = format!("{address}/{} dev lo", bits(address).1);
-    run("ip", &format!("address replace {assigned} valid_lft 1 preferred_lft 0 {no_wait}"))?;
-    let killed = run("ss", &format!("--kill --tcp --numeric state connected src {filter}"));
-    run("ip", &format!("address delete {assigned}"))?;
-    killed.map(drop)
+    let filter = if address.is_ipv4() { address.to_string() } else { format!("[{address}]") };
+    with_address(address, "lo", || run("ss", &format!("--kill --tcp --numeric state connected src {filter}"))).map(drop)
 }
 
 pub(super) fn program(name: &str) -> Command {
