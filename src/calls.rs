@@ -18,6 +18,7 @@ use serde::{Deserialize, Serialize};
 
 pub(crate) use self::feed::CallFeed;
 pub(crate) use self::privacy::anonymous;
+pub(crate) use self::writer::Queue as UnwrittenCalls;
 use crate::machine::call_journal::Journal;
 pub(crate) use crate::machine::call_journal::{CallEvent, PhoneCall, Stage};
 use crate::store::RecordBody;

@@ -150,6 +150,7 @@ impl Gateway {
         let rules = Arc::new(rules(&config, users.in_use().directory.clone(), plan, bound_port));
         let links = Links::new(config.cti.iter().map(|link| (link.name.clone(), config.system_of(link))))?;
         let call_feed = CallFeed::new(records.clone(), Clock::start(), &config);
+        call_feed.continue_queue(&mut membership.unwritten_calls);
         call_feed.read_all().await;
         let node = Arc::new(Node {
             call_feed,

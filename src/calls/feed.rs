@@ -30,7 +30,7 @@ pub struct CallFeed {
     pub(super) clock: Clock,
     pub(super) privacy: Privacy,
     pub(super) has_outbox: bool,
-    pub(super) queue: Queue,
+    pub(super) queue: Arc<Queue>,
     pub(super) links: Links,
     /// `[calls] watch`.
     pub(crate) watches_all: bool,
@@ -110,7 +110,7 @@ impl CallFeed {
             clock,
             privacy,
             has_outbox,
-            queue: Queue::default(),
+            queue: Arc::default(),
             links,
             watches_all: config.calls.watch,
             index: Mutex::default(),

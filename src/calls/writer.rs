@@ -25,6 +25,7 @@ pub(super) const AT_ONCE: usize = 64;
 const RETRY: Backoff = Backoff { first_ms: 20, ceiling_ms: 500 };
 
 /// A reason to change a journal. Repeating it is harmless.
+#[derive(Clone)]
 pub(super) enum Update {
     Report(Report),
     /// A link reports this call.
@@ -39,7 +40,7 @@ pub(super) enum Update {
 pub(super) type KeyedUpdate = (Arc<str>, Update);
 
 #[derive(Default)]
-pub(super) struct Queue {
+pub(crate) struct Queue {
     updates: Mutex<VecDeque<KeyedUpdate>>,
     filled: Notify,
 }
@@ -66,14 +67,25 @@ impl CallFeed {
         has_room
     }
 
+    /// Takes over the updates that the node's previous gateway could not write, and leaves this feed's queue in their
+    /// place. So a node that begins to serve alone stores the calls of the time without a quorum.
+    pub(crate) fn continue_queue(&self, previous: &mut Arc<Queue>) {
+        let unwritten = std::mem::take(&mut *previous.updates.lock());
+        self.queue.updates.lock().extend(unwritten);
+        *previous = self.queue.clone();
+    }
+
     pub(crate) async fn write_reports(&self) -> Infallible {
         loop {
-            let next: Vec<KeyedUpdate> =
-                std::iter::from_fn(|| self.queue.updates.lock().pop_front()).take(AT_ONCE).collect();
+            // They stay in the queue until they are written, because this task may be aborted.
+            let next: Vec<KeyedUpdate> = self.queue.updates.lock().iter().take(AT_ONCE).cloned().collect();
             if next.is_empty() {
                 self.queue.filled.notified().await;
             } else {
                 self.write(&next).await;
+                let mut updates = self.queue.updates.lock();
+                let written = next.len().min(updates.len());
+                updates.drain(..written);
             }
             // A store in memory never waits.
             tokio::task::yield_now().await;

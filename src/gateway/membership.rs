@@ -8,6 +8,7 @@ use std::time::Instant;
 use super::backend::starting::StartingBackend;
 use crate::actor::alone::Modes;
 use crate::actor::node::Node;
+use crate::calls::UnwrittenCalls;
 use crate::clock::Clock;
 use crate::config::{Cluster, Config, WithoutQuorum};
 use crate::feature::start_error::StartError;
@@ -37,6 +38,8 @@ pub(crate) struct Membership {
     pub page_certificate: PreferredCertificate,
     /// The trunk's listeners and connections, between the gateways of two modes.
     pub(super) trunk: Option<crate::trunk::feature::Listeners>,
+    /// Those of the latest gateway.
+    pub(super) unwritten_calls: Arc<UnwrittenCalls>,
 }
 
 impl Membership {
@@ -51,6 +54,7 @@ impl Membership {
             settings: None,
             page_certificate: PreferredCertificate::default(),
             trunk: None,
+            unwritten_calls: Arc::default(),
         }
     }
 

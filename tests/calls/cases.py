@@ -193,6 +193,26 @@ def one_link_cut(office: Office) -> None:
         office.crm.gets("ended", A, number=f"+49{caller[1:]}", result="missed")
 
 
+def two_machines_lost(office: Office) -> None:
+    office.stop(1, signal.SIGTERM)
+    office.start(1, without_quorum="serve_alone")
+    office.until_whole()
+    office.page_shows(A, status="ready")
+    for voter in (2, WITNESS):
+        office.stop(voter, signal.SIGKILL)
+    office.ask(f"{CUSTOMER} dial {A}")
+    office.phone_is(A, "ringing")
+    time.sleep(GIVES_UP_AFTER_S)
+    office.ask(f"{CUSTOMER} hangup")
+    office.crm.gets("ended", A, number=ITS_NUMBER, result="missed")
+    for voter in (2, WITNESS):
+        office.start(voter)
+    office.until_whole()
+    office.stop(1, signal.SIGTERM)
+    office.start(1)
+    office.until_whole()
+
+
 def states_of_colleagues(office: Office) -> None:
     office.ask(f"{B} unregister")
     office.page_shows(A, "colleagues", name=f"Person {B}", state="not_connected")
@@ -293,4 +313,5 @@ CASES: list[Callable[[Office], None]] = [
     dial_by_token,
     reasons_of_failures,
     feature_code,
+    two_machines_lost,
 ]

@@ -31,6 +31,7 @@ data_dir = "data{voter}"
 [cluster]
 name = "office"
 pace = "wan"
+without_quorum = "{without_quorum}"
 voter = [
     {{ id = 1, address = "127.0.0.1:7401", role = "data" }},
     {{ id = 2, address = "127.0.0.1:7402", role = "data" }},
@@ -123,11 +124,11 @@ class Office(Lab):
     def close(self) -> None:
         self.process.communicate()
 
-    def start(self, voter: int) -> None:
+    def start(self, voter: int, without_quorum: str = "stop") -> None:
         is_old = b" 0.3." in subprocess.run([self.program, "--version"], check=True, capture_output=True).stdout
         text = VOTER if voter == WITNESS else VOTER + NODE + ("" if is_old else NEW_KEYS)
         file = self.work / f"voter{voter}.toml"
-        file.write_text(text.format(voter=voter, port=PORT))
+        file.write_text(text.format(voter=voter, port=PORT, without_quorum=without_quorum))
         with file.with_suffix(".log").open("a") as log:
             command = "witness" if voter == WITNESS else "serve"
             self.voters[voter] = subprocess.Popen([self.program, command, "--config", file], stdout=log, stderr=log)
