@@ -392,6 +392,8 @@ class Steps:
             "": None,
         }.items():
             self.page.has(f"(await import('/page/phone_link.js')).parse_link('{quote(link)}')?.text", text)
+        for number, text in {"tel:+49301234567": "+49 30 1234567", "+12065550111": "+1 206 555 0111", "tel:+1;ext=5102": "5102", "+1": "+1"}.items():
+            self.page.has(f"(await import('/page/phone_people.js')).plain_number('{number}')", text)
 
     def several_tabs(self) -> None:
         office, page = self.office, self.page

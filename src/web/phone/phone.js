@@ -37,7 +37,7 @@ let connecting;
 /** @param {Api.PhoneView} phone */
 function status_of({ status, problem, problem_code, device, line }) {
   const number = people.plain_number(line);
-  if (status === "ready" && (!device || device === number)) return number;
+  if (status === "ready" && (!device || device === number.replaceAll(" ", ""))) return number;
   if (status === "refused" && problem) return problem_text(problem_code, device) ?? sentence(problem);
   return t(`status_${status}`, { number, device });
 }

@@ -5,6 +5,7 @@ import { icon } from "./icons.js";
 import { can, execute, shown } from "./phone_actions.js";
 import { t } from "./phone_language.js";
 import { update } from "./phone_lists.js";
+import { FORMATS } from "./phone_number_formats.js";
 
 /** @typedef {{ name: string, number: string }} Party */
 /** @typedef {Api.ColleagueView & { department?: string, presence?: Api.ShownPresenceView | null, is_further?: boolean }} Person */
@@ -12,13 +13,28 @@ import { update } from "./phone_lists.js";
 const TINTS = 5;
 
 /**
- * A number as people dial it: the extension, or else the digits.
+ * An international number in the groups of its country: `+49 30 123456`. Other text stays as it is.
+ * @param {string} number
+ */
+export function grouped(number) {
+  for (const length of /^\+\d+$/.test(number) ? [1, 2, 3] : []) {
+    const country = number.slice(1, 1 + length);
+    for (const pattern of FORMATS.match(`\n${country} (.*)`)?.[1].split(" ") ?? []) {
+      const groups = number.slice(1 + length).match(`^${pattern}$`);
+      if (groups) return [`+${country}`, ...groups.slice(1)].join(" ");
+    }
+  }
+  return number;
+}
+
+/**
+ * A number as people write it: the extension, or else the digits.
  * @param {string} uri
  */
 export function plain_number(uri) {
   const [number, ...parameters] = uri.replace(/^(tel|sips?):/i, "").split(";");
   const extension = parameters.find((one) => one.toLowerCase().startsWith("ext="));
-  return extension ? extension.slice("ext=".length) : number;
+  return extension ? extension.slice("ext=".length) : grouped(number);
 }
 
 /** @param {Party} party */
