@@ -5,6 +5,8 @@
 
 use std::collections::BTreeSet;
 
+use serde::{Deserialize, Serialize};
+
 use super::call_journal::result::{CallFailure, CallResult};
 use crate::id::Moment;
 
@@ -30,7 +32,7 @@ pub struct CallChange {
 }
 
 /// Both are empty if they are withheld or not known.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Party {
     pub number: String,
     pub name: String,
@@ -94,20 +96,20 @@ pub(crate) struct Part {
 }
 
 /// The callers who wait for a person.
-#[derive(Clone, Debug, Default, PartialEq)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct FrontDesk {
     /// Each with the number that retrieves it.
     pub(crate) parked: Vec<(String, WaitingCaller)>,
     pub(crate) queues: Vec<Queue>,
 }
 
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) struct WaitingCaller {
     pub party: Party,
     pub since: Moment,
 }
 
-#[derive(Clone, Debug, Default, PartialEq)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Queue {
     pub name: String,
     /// The next one first.
@@ -115,7 +117,7 @@ pub(crate) struct Queue {
     pub members: Vec<QueueMember>,
 }
 
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) struct QueueMember {
     /// A device or an extension.
     pub phone: String,

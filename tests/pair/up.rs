@@ -191,6 +191,7 @@ fn the_printed_pages_work_and_a_call_survives_the_printed_kill() {
     webhooks.until_text("/", "+12065550111");
     let phone = Page::sign_in(&phone, "/api/v1/phone/sign-in");
     explore(&phone, &crm);
+    use_front_desk(&up, &phone);
     let found = phone.until("/api/v1/phone/directory?search=Carol", "Carol is found", |found| found["total"] == 1);
     phone.until_accepted(COMMAND, &json!({ "do": "call", "number": found["entries"][0]["numbers"][0] }));
     let is_in =
@@ -217,6 +218,39 @@ fn the_printed_pages_work_and_a_call_survives_the_printed_kill() {
     });
     up.ask("pbx", r#"{"op":"hangup","device":"100005"}"#).expect("an answer");
     teams.until("/in-call", "her status is cleared", |people| !has_alice(people));
+}
+
+/// Alice parks a caller, takes that call back, and sends it to her own queue. Leaves no call behind.
+fn use_front_desk(up: &Up, phone: &Page) {
+    let call_in =
+        |state: &str| phone.until(PHONE, state, |view| view["calls"][0]["state"] == state)["calls"][0].clone();
+    let is_idle = || drop(phone.until(PHONE, "she has no call", |view| view["calls"] == json!([])));
+    let desk_has = |pointer: &str| {
+        let has = |people: &Value| people["front_desk"].pointer(pointer).is_some_and(|value| value != false);
+        phone.until("/api/v1/phone/people", pointer, has)["front_desk"].pointer(pointer).unwrap().clone()
+    };
+    let dial = |number: Value| drop(phone.until_accepted(COMMAND, &json!({ "do": "call", "number": number })));
+    let transfer = |number: &str| {
+        phone.until_accepted(COMMAND, &json!({ "do": "transfer", "call": call_in("talking")["id"], "number": number }));
+        is_idle();
+    };
+    phone.until_accepted(COMMAND, &json!({ "do": "forward", "number": null }));
+    dial(desk_has("/queues/0/log_in_number"));
+    desk_has("/queues/0/is_logged_in");
+    is_idle();
+    dial(desk_has("/queues/0/pause_number"));
+    desk_has("/queues/0/is_paused");
+    is_idle();
+    up.ask("pbx", r#"{"op":"ring","device":"100005","from":"+12065550111"}"#).expect("an answer");
+    phone.until_accepted(COMMAND, &json!({ "do": "answer", "call": call_in("incoming")["id"] }));
+    transfer("70");
+    assert_eq!(desk_has("/parked/0/caller/name"), "Erin Ellis");
+    dial(desk_has("/parked/0/space"));
+    transfer("600");
+    assert_eq!(desk_has("/queues/0/callers/0/name"), "Erin Ellis");
+    dial(desk_has("/queues/0/pause_number"));
+    phone.until_accepted(COMMAND, &json!({ "do": "end", "call": call_in("incoming")["id"] }));
+    is_idle();
 }
 
 /// Looks at Alice's recent calls and colleagues, and uses the CRM. Leaves no call behind.

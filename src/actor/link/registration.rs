@@ -40,11 +40,13 @@ impl LinkActor {
             Box::new(move |faults| centre_state.set_faults(&name, faults))
         };
         if node.call_feed.follows(&entry.system) {
+            self.driver.follow_all_calls();
+        }
+        self.on_calls = Box::new({
             let node = node.clone();
             let entry = entry.clone();
-            self.driver.follow_all_calls();
-            self.on_calls = Box::new(move |news| super::whole_calls::deliver(&node, &entry, news));
-        }
+            move |news| super::whole_calls::deliver(&node, &entry, news)
+        });
         entry.set_features_by_phone(self.config.has_features_by_phone());
         let leave_after = Some(Duration::from_secs(self.config.leave_after_s.into())).filter(|after| !after.is_zero());
         let link = Self { clock: node.clock, in_pair: node.peers.is_some().then(|| entry.clone()), on_faults, ..self };

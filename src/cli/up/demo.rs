@@ -19,6 +19,7 @@ use crate::csta::LocalState;
 use crate::lab::accounts::{account, line_of};
 use crate::lab::graph::Graph;
 use crate::lab::pair::Pair;
+use crate::lab::pbx::front_desk::{LOG_IN_CODE, PARK_NUMBER, PAUSE_CODE, QUEUE};
 use crate::lab::pbx::{CallSeen, PartySeen, Request};
 use crate::lab::pbx_control::PbxControl;
 use crate::lab::ports::free_address;
@@ -86,6 +87,20 @@ impl Demo {
         lync_users.clone().for_each(|extension| teams.add_user(&account(extension).user));
         PEOPLE.iter().for_each(|person| teams.add_user(&person.sip_address()));
         Ok(Self { lync_users, admin_pages, phone_pages, pbx, crm, receiver, teams })
+    }
+
+    /// For each link. A mailbox is a number that the simulated phone system answers like an outside one.
+    pub fn front_desk_codes() -> String {
+        format!(
+            r#"pickup_code = "**"
+mailbox_code = "*"
+own_mailbox_number = "*97"
+park_number = "{PARK_NUMBER}"
+queues = ["{QUEUE}"]
+queue_log_in_code = "{LOG_IN_CODE}"
+queue_pause_code = "{PAUSE_CODE}"
+"#
+        )
     }
 
     fn people(&self) -> impl Iterator<Item = (usize, &'static Person)> {
@@ -172,6 +187,7 @@ Try a failure:
      The admin page shows the takeover, and node1 is started again.
 A call to Dave fails, and the page shows why. Bob can sign in, too, as bob.
 Alice is the front desk: she sees who calls a colleague, and can pick that call up.
+She can park a call, and log in to the queue {QUEUE}, which Bob can call.
 "
         )
     }
@@ -181,6 +197,7 @@ Alice is the front desk: she sees who calls a colleague, and can pick that call 
         let alice = self.lync_users.end;
         let dave = self.lync_users.end + PEOPLE.len() - 1;
         tokio::spawn(first_calls::make(alice.to_string(), self.pbx.clone(), self.receiver.clone()));
+        self.pbx.ask(&Request::OpenFrontDesk).await?;
         self.pbx.ask(&Request::Dnd { device: dave.to_string(), on: true }).await.map(drop)
     }
 
@@ -190,7 +207,8 @@ Alice is the front desk: she sees who calls a colleague, and can pick that call 
         let page_phones: Vec<String> = with_account.map(|(extension, _)| extension.to_string()).collect();
         let has_page = |party: &PartySeen| page_phones.contains(&party.party);
         for call in calls.iter().filter(|call| call.parties.iter().any(has_page)) {
-            if call.parties.iter().any(|party| party.state == LocalState::Alerting && !has_page(party)) {
+            let answers = |party: &PartySeen| !has_page(party) && ![PARK_NUMBER, QUEUE].contains(&party.party.as_str());
+            if call.parties.iter().any(|party| party.state == LocalState::Alerting && answers(party)) {
                 // Err: the phone system restarts, and its calls are gone.
                 let _ = self.pbx.ask(&Request::Answer { device: None, call: Some(call.call.clone()) }).await;
             }

@@ -25,8 +25,6 @@ use crate::presence::machine::rules::CALL_TOKEN;
 
 /// Extension of the first demo user. All extensions of 100,000 users have the same number of digits.
 const FIRST: usize = 100_001;
-/// The simulated phone system has pickup. A mailbox is a number that it answers like an outside one.
-const FRONT_DESK: &str = "pickup_code = \"**\"\nmailbox_code = \"*\"\nown_mailbox_number = \"*97\"\n";
 /// The presence "Available" in Lync.
 const AVAILABLE: u32 = 3_500;
 /// For the progress line: a view must be wrong for this long to count, because an event may still be on its way.
@@ -78,8 +76,11 @@ impl Site {
             _ => None,
         };
         let phones = users + demo.as_ref().map_or(0, |_| Demo::PHONES);
-        let mut cti =
-            if options.icws { contact_centre(&folder, phones, links[0])? } else { csta_links(&links, FRONT_DESK) };
+        let mut cti = if options.icws {
+            contact_centre(&folder, phones, links[0])?
+        } else {
+            csta_links(&links, &Demo::front_desk_codes())
+        };
         let pool = if options.presence { Some(lync_pool(users).await?) } else { None };
         for address in pool.iter().flat_map(PoolLab::addresses) {
             cti += &format!(

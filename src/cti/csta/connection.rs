@@ -4,10 +4,12 @@
 use super::app_session::{self, AppSession};
 use super::frame::{self, EVENT_ID, Frame, FrameReader};
 use super::invoke::InvokeTable;
+use super::lab_front_desk;
 use crate::csta::{self, ED3, Event, Namespace, Outcome, Payload, Service, XmlError};
 use crate::cti::{EncodeError, LinkBroken, UNREADABLE_IN_A_ROW_MAX};
 use crate::id::Moment;
 use crate::machine::link::{Ticket, Unreadable};
+use crate::machine::whole_call::FrontDesk;
 
 /// The purpose of one of our open requests.
 #[derive(Clone, Debug, PartialEq)]
@@ -35,6 +37,7 @@ pub(in crate::cti) enum Decoded {
     Event(Event),
     EventUnreadable { xref: Option<String>, what: Unreadable },
     Terminated,
+    FrontDesk(FrontDesk),
     Noise,
 }
 
@@ -130,6 +133,9 @@ impl Connection {
             Payload::Event(event) => Decoded::Event(event),
             Payload::Service(service) => Decoded::Service { invoke, service },
             Payload::Outcome(outcome) => self.answered(invoke, Content::Outcome(outcome)),
+            Payload::Unknown { root } if root == lab_front_desk::ROOT => {
+                lab_front_desk::read(&frame.body).map_or(Decoded::Noise, Decoded::FrontDesk)
+            }
             Payload::Unknown { root } => match app_session::read(&frame.body) {
                 Ok(Some(AppSession::Terminated { .. })) => Decoded::Terminated,
                 Ok(Some(document)) if document.is_response() => self.answered(invoke, Content::Session(document)),

@@ -4,6 +4,7 @@ pub mod app_session;
 pub(super) mod connection;
 pub mod frame;
 pub mod invoke;
+pub(crate) mod lab_front_desk;
 pub(super) mod parameters;
 mod system;
 
@@ -16,6 +17,7 @@ use crate::config::{ApplicationSession, Cti};
 use crate::csta::{ED3, ED4, ED5, Failure, Outcome, Service};
 use crate::id::Moment;
 use crate::machine::link::{LinkRequest, LoginRefusal, Received, SystemStatus, Ticket, Unreadable};
+use crate::machine::whole_call::CallNews;
 
 const APPLICATION_ID: &str = "lyncpin";
 
@@ -26,6 +28,7 @@ pub struct CstaDriver {
     session_id: Option<String>,
     duration_s: u32,
     session: ApplicationSession,
+    news: Vec<CallNews>,
 }
 
 impl CstaDriver {
@@ -36,6 +39,7 @@ impl CstaDriver {
             session_id: None,
             duration_s: link.session_duration_s,
             session: link.application_session,
+            news: Vec::new(),
         }
     }
 
@@ -49,6 +53,10 @@ impl CstaDriver {
         }
         Ok(vec![match decoded {
             Decoded::Answer { purpose: RequestKind::Login, content } => Output::Received(self.logged_in(content)),
+            Decoded::FrontDesk(desk) => {
+                self.news.push(CallNews::FrontDesk(desk));
+                Output::Received(Received::Noise)
+            }
             other => interpret(&self.connection, other)?,
         }])
     }
@@ -123,6 +131,10 @@ impl Driver for CstaDriver {
         Ok(vec![Output::WriteFor { ticket, bytes }])
     }
 
+    fn take_call_news(&mut self) -> Vec<CallNews> {
+        std::mem::take(&mut self.news)
+    }
+
     fn abandon(&mut self, ticket: Ticket, now: Moment) {
         self.parameters.abandon(ticket);
         self.connection.invokes.abandon(now, |purpose| *purpose == RequestKind::Service(ticket));
@@ -185,7 +197,7 @@ pub(super) fn interpret(connection: &Connection, decoded: Decoded) -> Result<Out
         Decoded::Event(event) => Received::Event(event),
         Decoded::EventUnreadable { xref, what } => return Ok(Output::EventUnreadable { xref, what }),
         Decoded::Terminated => Received::Terminated,
-        Decoded::Noise => Received::Noise,
+        Decoded::FrontDesk(_) | Decoded::Noise => Received::Noise,
     };
     Ok(Output::Received(received))
 }

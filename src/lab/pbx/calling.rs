@@ -68,7 +68,13 @@ impl Model {
     ) -> Result<Outcome, Failure> {
         let (from, to) = self.may_call(calling, called)?;
         if let Some(colleague) = to.strip_prefix(PICKUP_CODE) {
-            self.pick_up(&from, colleague, correlator, emitted)
+            self.pick_up(&from, &self.ringing_at(colleague)?, correlator, emitted)
+        } else if let Some(parked) = self.desk.as_ref().and_then(|desk| desk.parked_at(&to)) {
+            self.pick_up(&from, &parked, correlator, emitted)
+        } else if self.desk.as_mut().is_some_and(|desk| desk.dial_code(&from, &to)) {
+            let code = self.off_hook(&from, &to, correlator, "makeCall", "newCall", emitted)?;
+            self.clear(&code, "normalClearing", emitted);
+            Ok(self.outcome_of(&code))
         } else if prompts {
             self.prompt(&from, &to, correlator, emitted)
         } else {
@@ -76,20 +82,26 @@ impl Model {
         }
     }
 
-    /// The call with the code ends at once, and the colleague's ringing call moves to this device.
+    fn ringing_at(&self, colleague: &str) -> Result<At, Failure> {
+        let device = self.device_named(colleague).ok_or_else(|| operation("invalidCalledDeviceID"))?;
+        let mut calls = device.calls.iter().map(|call| At { call: *call, name: device.name.clone() });
+        calls.find(|at| self.state(at) == LocalState::Alerting).ok_or_else(|| state("noCallToAnswer"))
+    }
+
+    /// The call with the code ends at once, and the ringing call moves to this device.
     fn pick_up(
         &mut self,
         from: &Arc<str>,
-        colleague: &str,
+        ringing: &At,
         correlator: Option<String>,
         emitted: &mut Emitted,
     ) -> Result<Outcome, Failure> {
-        let device = self.device_named(colleague).ok_or_else(|| operation("invalidCalledDeviceID"))?;
-        let mut calls = device.calls.iter().map(|call| At { call: *call, name: device.name.clone() });
-        let ringing = calls.find(|at| self.state(at) == LocalState::Alerting).ok_or_else(|| state("noCallToAnswer"))?;
+        if self.call_with(ringing.call).is_none() {
+            return Err(state("noCallToAnswer"));
+        }
         let mut pickup = Emitted::default();
         self.room_for_a_call()?;
-        self.deflect(&ringing, from, &mut pickup)?;
+        self.divert(ringing, from, &mut pickup)?;
         for (_, event) in &mut pickup.events {
             if let EventBody::Diverted { cause, .. } = event {
                 "callPickup".clone_into(cause);

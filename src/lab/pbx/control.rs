@@ -56,6 +56,8 @@ pub enum Request {
         device: String,
         on: bool,
     },
+    /// From now on, calls can wait in the parking lot 70 and in the queue 600.
+    OpenFrontDesk,
     /// Closes every connection of the link.
     Drop {
         link: String,

@@ -179,6 +179,11 @@ impl Model {
     /// A ringing device sends its call elsewhere; the call id stays.
     pub(super) fn deflect(&mut self, at: &At, to: &str, emitted: &mut Emitted) -> Result<(), Failure> {
         self.require_device(at)?;
+        self.divert(at, to, emitted)
+    }
+
+    /// As [`Self::deflect`], for any ringing party.
+    pub(super) fn divert(&mut self, at: &At, to: &str, emitted: &mut Emitted) -> Result<(), Failure> {
         self.require(at, LocalState::Alerting, "invalidConnectionState")?;
         let call = self.call(at.call);
         if call.connections.len() > 2 {

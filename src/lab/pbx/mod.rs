@@ -13,6 +13,7 @@ mod device;
 mod documents;
 mod fault;
 mod flow;
+pub(crate) mod front_desk;
 mod history;
 mod joining;
 mod model;

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::call::{Call, Connection};
 use super::device::Device;
+use super::front_desk::Desk;
 use super::number::{self, NumberPlan};
 use crate::csta::{ConnectionId, EventBody, Failure, LocalState, Outcome, Service};
 
@@ -117,6 +118,8 @@ pub struct Model {
     pub(super) calls: BTreeMap<u64, Call>,
     pub(super) next_call: u64,
     pub(super) next_alert: u64,
+    /// `None`: it has no parking lot and no queue.
+    pub(super) desk: Option<Desk>,
 }
 
 /// Devices that could not be added.
@@ -130,7 +133,7 @@ pub enum AddDevicesError {
 
 impl Model {
     pub fn new(options: ModelOptions) -> Self {
-        Self { options, devices: BTreeMap::new(), calls: BTreeMap::new(), next_call: 1_001, next_alert: 1 }
+        Self { options, devices: BTreeMap::new(), calls: BTreeMap::new(), next_call: 1_001, next_alert: 1, desk: None }
     }
 
     /// Adds `count` extensions from `first` on, with as many digits as `first` has; all or none. Devices that exist

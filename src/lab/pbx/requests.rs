@@ -59,6 +59,10 @@ impl Switch {
             Request::Mwi { device, on } => {
                 self.model.apply(&Service::SetMessageWaitingIndicator { device: device.clone(), on: *on }, None)
             }
+            Request::OpenFrontDesk => {
+                self.open_front_desk();
+                return Ok(Reply::Done);
+            }
             Request::History { after, max } => {
                 return Ok(Reply::History(self.history.page(*after, (*max).min(PAGE_MAX))));
             }

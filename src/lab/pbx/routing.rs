@@ -59,6 +59,9 @@ impl Model {
             }
             via.push(std::mem::replace(&mut to, next.clone()));
         }
+        if self.desk.as_ref().is_some_and(|desk| desk.keeps_waiting(&to)) {
+            return Route { via, target: Target::Outside(to, OutsideDoes::RingOn) };
+        }
         let rule = self.options.outside.iter().find(|rule| to.starts_with(rule.prefix.as_str()));
         let by_default = self.options.outside_answer_after_ms.map_or(OutsideDoes::RingOn, OutsideDoes::AnswerAfterMs);
         let target = match rule.map_or(by_default, |rule| rule.does) {

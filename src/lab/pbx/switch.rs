@@ -85,6 +85,7 @@ pub(super) enum Task {
     Model(Due),
     Expire(u64),
     CleanUp(u64),
+    FrontDesk,
 }
 
 pub struct Switch {
@@ -271,7 +272,7 @@ impl Switch {
             let model = &self.model;
             self.timers.retain(|Reverse((_, _, task))| match task {
                 Task::Model(due) => model.is_still_due(due),
-                Task::Expire(_) | Task::CleanUp(_) => true,
+                Task::Expire(_) | Task::CleanUp(_) | Task::FrontDesk => true,
             });
             self.timers_purged_above = (self.timers.len() * 2).max(TIMERS_PURGED_ABOVE);
         }
@@ -302,6 +303,7 @@ impl Switch {
                 Task::Model(_) => {}
                 Task::Expire(session) => self.expire(session, now),
                 Task::CleanUp(session) => self.clean_up(session, now),
+                Task::FrontDesk => self.report_front_desk(),
             }
         }
     }
