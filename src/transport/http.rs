@@ -70,8 +70,15 @@ pub(crate) enum HttpError {
 impl HttpError {
     /// Whether a server has answered, but its certificate was not accepted.
     pub(crate) fn is_about_certificate(&self) -> bool {
-        let Self::Tls(error) = self else { return false };
-        matches!(error.get_ref().and_then(|inner| inner.downcast_ref()), Some(rustls::Error::InvalidCertificate(_)))
+        matches!(self, Self::Tls(error) if is_about_certificate(error))
+    }
+}
+
+/// Whether a handshake failed because the peer's certificate was not accepted. An I/O error may wrap the cause.
+pub(crate) fn is_about_certificate(error: &(dyn std::error::Error + 'static)) -> bool {
+    match error.downcast_ref::<std::io::Error>().and_then(std::io::Error::get_ref) {
+        Some(cause) => is_about_certificate(cause),
+        None => matches!(error.downcast_ref(), Some(rustls::Error::InvalidCertificate(_))),
     }
 }
 

@@ -49,7 +49,7 @@ pub use connect::{ConnectOptions, Connector};
 pub use descriptors::{OpenFiles, RESERVE_MAX, are_short, raise_limit};
 pub use file_form::FileForm;
 pub(crate) use gate::{Gate, LeaseState, Withheld};
-pub(crate) use http::{HttpClient, HttpError, HttpResponse};
+pub(crate) use http::{HttpClient, HttpError, HttpResponse, is_about_certificate};
 pub(crate) use inherited::take_inherited_sockets;
 pub use kept::{Copies, KeptEngine, chain};
 #[cfg(feature = "legacy-tls")]

@@ -18,6 +18,7 @@ use crate::admin::OPERATOR_HEADER;
 use crate::cli::installed::configs;
 use crate::cli::password;
 use crate::config::{Problem, SecretError, SecretSource, load, pem};
+use crate::transport::is_about_certificate;
 
 const DEFAULT: &str = "http://127.0.0.1:8480";
 /// Time-out of a request. A drain waits for the phone system, and a new voter may need a whole snapshot.
@@ -235,16 +236,16 @@ impl Call {
     }
 
     fn unreachable(&self, error: &ureq::Error) -> Failed {
-        let tls_error = match error {
-            ureq::Error::Io(error) => error.get_ref().and_then(|inner| inner.downcast_ref()),
-            ureq::Error::Rustls(error) => Some(error),
-            _ => None,
+        let refused_certificate = match error {
+            ureq::Error::Io(error) => is_about_certificate(error),
+            ureq::Error::Rustls(error) => is_about_certificate(error),
+            _ => false,
         };
         let error = match error {
             ureq::Error::Io(error) => error.to_string(),
             error => error.to_string(),
         };
-        let advice = if matches!(tls_error, Some(rustls::Error::InvalidCertificate(_))) {
+        let advice = if refused_certificate {
             "Name its authority with --ca, and give --admin a name from its certificate. On the node itself, \
                  it is simpler to put tcp://127.0.0.1:8480 first in [admin] listen"
         } else {
