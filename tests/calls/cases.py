@@ -11,6 +11,8 @@ from office import NODES, WITNESS, A, B, C, Office, request
 
 CUSTOMER, ITS_NUMBER = "outside:0301234", "+49301234"
 GIVES_UP_AFTER_S = 0.8
+# Asterisk announces a transfer before it accepts the number.
+PROMPT_S = 1.5
 
 
 def whole(extension: str) -> str:
@@ -78,6 +80,32 @@ def transfer_with_consultation(office: Office) -> None:
     office.crm.gets("completed", joined=None, key=changed["key"], number=ITS_NUMBER, answered_by=whole(A))
 
 
+def transfer_by_key_presses(office: Office) -> None:
+    office.ask(f"{CUSTOMER} dial {A}")
+    office.picks_up(A)
+    office.ask(f"{A} digits *2")
+    time.sleep(PROMPT_S)
+    office.ask(f"{A} digits {B}#")
+    office.picks_up(B)
+    office.ask(f"{A} hangup")
+    changed = office.crm.gets("changed", B, number=ITS_NUMBER)
+    office.hang_up(CUSTOMER)
+    office.crm.gets("ended", A, number=ITS_NUMBER, key=changed["key"])
+
+
+def consultation_with_a_queue(office: Office) -> None:
+    office.ask(f"{CUSTOMER} dial {A}")
+    office.picks_up(A)
+    key = office.crm.gets("answered", A)["key"]
+    office.ask(f"{A} hold")
+    office.ask(f"{A} dial 63{B}")
+    office.crm.gets("ringing", B)
+    office.ask(f"{A} join")
+    office.crm.gets("completed", joined=key)
+    office.hang_up(CUSTOMER)
+    office.crm.gets("ended", B, key=key)
+
+
 def calls_that_ring_no_phone(office: Office) -> None:
     office.ask(f"cli database put DND {A} YES")
     office.ask(f"{CUSTOMER} dial {A}")
@@ -100,7 +128,7 @@ def calls_that_ring_no_phone(office: Office) -> None:
 
 
 def name_of_the_caller(office: Office) -> None:
-    name = "Praxis <b>Dr. Sömmer"
+    name = "Praxis <b>Dr. O'Sömmer?"
     office.ask(f"outside:0695550 name {name}")
     office.ask(f"outside:0695550 dial {A}")
     office.page_shows(A, "calls", name=name)
@@ -300,6 +328,8 @@ CASES: list[Callable[[Office], None]] = [
     unanswered_group,
     queue_in_rounds,
     transfer_with_consultation,
+    transfer_by_key_presses,
+    consultation_with_a_queue,
     calls_that_ring_no_phone,
     name_of_the_caller,
     forwarded_by_the_phone,

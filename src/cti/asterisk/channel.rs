@@ -1,5 +1,6 @@
 //! One leg of a call in Asterisk, built from its events and from `Status`.
 
+use std::borrow::Cow;
 use std::sync::Arc;
 
 use super::block::Block;
@@ -186,9 +187,9 @@ impl Channel {
             bridge: None,
             was_bridged: false,
             number: given(block.get("CallerIDNum")).into(),
-            caller_name: given(block.get("CallerIDName")).into(),
+            caller_name: unescaped(given(block.get("CallerIDName"))).into(),
             is_renamed: false,
-            connected_name: given(block.get("ConnectedLineName")).into(),
+            connected_name: unescaped(given(block.get("ConnectedLineName"))).into(),
             alias: None,
             presentation: Presentation::Unknown,
             connected: given(block.get("ConnectedLineNum")).into(),
@@ -249,6 +250,20 @@ impl Channel {
 /// The text, or nothing for a placeholder such as `<unknown>`.
 pub fn given(text: &str) -> &str {
     if text.starts_with('<') { "" } else { text }
+}
+
+/// A name as it was before `ast_escape_c`, which puts a backslash before quotes and question marks. A control character
+/// becomes a space.
+pub fn unescaped(name: &str) -> Cow<'_, str> {
+    if !name.contains('\\') {
+        return name.into();
+    }
+    let mut rest = name.chars();
+    let next = || match rest.next()? {
+        '\\' => rest.next().map(|escaped| if escaped.is_ascii_alphabetic() { ' ' } else { escaped }),
+        plain => Some(plain),
+    };
+    std::iter::from_fn(next).collect()
 }
 
 #[cfg(test)]

@@ -160,6 +160,7 @@ impl AsteriskDriver {
             "DeviceStateChange" => {
                 self.monitors.device_changed(block.get("Device"), block.get("State"), outputs);
             }
+            "AttendedTransfer" => self.whole_calls.iter_mut().for_each(|calls| calls.transferred(block, now)),
             "MessageWaiting" => self.monitors.messages(block.get("Mailbox"), block.get("New"), outputs),
             _ => self.channel_event(event, block, now, outputs),
         }
@@ -232,7 +233,9 @@ impl AsteriskDriver {
         if is_wanted && self.link.talk_events == TalkEvents::Auto {
             outputs.push(ask(read_on(&channel.id, phones::ADDRESS), PHONE_ADDRESS, &channel.id));
         }
-        if is_phone && let Some(named) = self.phones.calls_itself(device, block.get("CallerIDName")) {
+        if is_phone
+            && let Some(named) = self.phones.calls_itself(device, &channel::unescaped(block.get("CallerIDName")))
+        {
             outputs.push(Output::Phones { phones: vec![named], is_all: false });
         }
     }

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use super::{BridgeKind, Channels};
 use crate::cti::asterisk::block::Block;
+use crate::cti::asterisk::channel::unescaped;
 use crate::cti::asterisk::channel::{Channel, ChannelId, Dial, DialState, Presentation, Stage, given};
 use crate::cti::asterisk::number::{number, passed_to_line};
 use crate::cti::asterisk::originated::Purpose;
@@ -39,7 +40,8 @@ impl Channels {
             "BridgeLeave" => Self::left,
             "Hold" | "Unhold" => |channels, id, block, _| channels.set_held(id, block.get("Event") == "Hold"),
             "BlindTransfer" => Self::transferred,
-            "ParkedCall" => |channels, _, block, now| channels.set_parking_space(block, now),
+            // A swap follows a consultation with the parking lot.
+            "ParkedCall" | "ParkedCallSwap" => |channels, _, block, now| channels.set_parking_space(block, now),
             "OriginateResponse" => |channels, id, block, _| channels.set_dialled(id, block.get("Exten")),
             "SoftHangupRequest" => |channels, id, _, _| channels.is_ending(id),
             "MusicOnHoldStart" => |channels, _, block, _| channels.note_if_parked(block),
@@ -118,8 +120,9 @@ impl Channels {
             (&mut channel.linked, "Linkedid"),
         ];
         for (current, field) in fields {
-            if **current != *given(block.get(field)) {
-                *current = given(block.get(field)).into();
+            let text = unescaped(given(block.get(field)));
+            if **current != *text {
+                *current = text.into();
             }
         }
         let stage = Stage::of(block.get("ChannelState"));

@@ -20,6 +20,7 @@ pub use self::front_desk::FRONT_DESK;
 use self::questions::Lending;
 use self::story::Story;
 use super::Output;
+use super::block::Block;
 use super::channel::{Channel, ChannelId, Presentation};
 use super::channels::{Change, Channels};
 use super::number::{is_extension, is_feature_code, number};
@@ -110,6 +111,18 @@ impl WholeCalls {
         }
     }
 
+    /// A phone has joined two of its calls. If the second one still rings or waits, no bridge shows that.
+    pub fn transferred(&mut self, block: &Block, now: Moment) {
+        let call_of = |field| self.by_link.get(block.get(field)).cloned();
+        if let (Some(held), Some(second)) = (call_of("OrigTransfererLinkedid"), call_of("SecondTransfererLinkedid"))
+            && held != second
+            && block.get("Result") == "Success"
+        {
+            let call = self.join(held, second, false, now);
+            self.check_at(&call, now.after_ms(COLLECT_MS));
+        }
+    }
+
     fn channel_changed(&mut self, channel: &Channel, channels: &Channels, now: Moment, outputs: &mut Vec<Output>) {
         if !self.members.contains_key(&channel.id) {
             self.add(channel, now, outputs);
@@ -172,7 +185,7 @@ impl WholeCalls {
 
     fn check(&mut self, mut call: CallId, channels: &Channels, now: Moment) {
         while let Some(other) = self.connected_call(&call, channels) {
-            call = self.join(call, other, now);
+            call = self.join(call, other, true, now);
         }
         let Some(story) = self.stories.get_mut(&call) else { return };
         let again_at = story.update(channels, &self.members, now);
@@ -194,15 +207,15 @@ impl WholeCalls {
         calls.find(|other| *other != call).cloned()
     }
 
-    /// Returns the call that continues.
-    fn join(&mut self, one: CallId, other: CallId, now: Moment) -> CallId {
+    /// Returns the call that continues. `may_be_pickup`: a call that has reached no party may have fetched the other one.
+    fn join(&mut self, one: CallId, other: CallId, may_be_pickup: bool, now: Moment) -> CallId {
         let rank = |call: &CallId| self.stories.get(call).map(Story::rank);
         let (stays, ends) = if rank(&one) < rank(&other) { (one, other) } else { (other, one) };
         let Some(mut ended) = self.stories.remove(&ends) else { return stays };
         for id in &ended.channels {
             if let Some(member) = self.members.get_mut(id) {
                 member.call = stays.clone();
-                member.has_fetched |= ended.is_alone();
+                member.has_fetched |= may_be_pickup && ended.is_alone();
             }
         }
         for link in &ended.links {

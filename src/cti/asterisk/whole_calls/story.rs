@@ -256,7 +256,14 @@ impl Story {
                 open.end(CallResult::Answered, now);
                 continue;
             }
-            follow_party(open, channel, leg, channels);
+            // In a consultation by key presses, the phone's one channel leaves its party waiting.
+            let mut of_call = self.channels.iter().filter_map(|id| channels.get(id));
+            let is_party_waiting = open.part.answered_at.is_some()
+                && !open.talks_to(leg, channels)
+                && of_call.any(|other| Some(&other.call) == open.remote.as_ref());
+            if !is_party_waiting {
+                follow_party(open, channel, leg, channels);
+            }
             if leg.call.parties.values().any(|state| *state == LocalState::Fail) {
                 open.failure = Some(CallFailure::from_cause(cause(refusal_for(channels, channel))));
             }
