@@ -29,6 +29,17 @@ fn book() -> PhoneBook {
 }
 
 #[test]
+fn people_with_the_mail_address_of_their_team_stay_apart() {
+    let mut anna = user("Anna Beck", "anna", "tel:+498912345101", "5101");
+    anna.person.mail = "service@contoso.com".into();
+    let others = [("Carl", "tel:+498912345201"), ("Dora", "tel:+498912345202"), ("Beck, Anna", "tel:+491705550101")];
+    let book = PhoneBook::new(
+        [anna].into_iter().chain(others.map(|(name, number)| contact(name, "service@contoso.com", &[number]))),
+    );
+    assert_eq!(others.map(|(_, number)| book.name_of(number)), [Some("Carl"), Some("Dora"), Some("Anna Beck")]);
+}
+
+#[test]
 fn parts_of_names_departments_and_numbers_find_people_in_any_order() {
     let book = book();
     for (search, expected) in [

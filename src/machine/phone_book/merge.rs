@@ -1,6 +1,6 @@
 //! Merges the entries of several sources about one person.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::HashMap;
 
 use super::fold::{Spelling, fold};
 use super::{Contact, hash_of};
@@ -23,8 +23,9 @@ struct Merging {
 
 /// If two sources have different names for a person, the first one counts.
 ///
-/// Entries are of one person if they have the same SIP or mail address. The same number is enough only if one of them
-/// has no address and the names do not contradict each other, because colleagues may share a phone.
+/// Entries are of one person if they have the same SIP address, or the same mail address and either name or number in
+/// common. The same number is enough only if one of them has no address and the names do not contradict each other,
+/// because colleagues may share a phone.
 pub(super) fn merge(contacts: impl IntoIterator<Item = Contact>) -> Vec<Contact> {
     let mut merging = Merging::default();
     // An entry without a SIP address joins that of a Lync user, so the Lync users come first.
@@ -47,6 +48,7 @@ pub(super) fn merge(contacts: impl IntoIterator<Item = Contact>) -> Vec<Contact>
     for contact in others {
         let mail = address_hash(&contact.person.mail);
         let existing = mail.as_ref().and_then(|mail| merging.by_address.get(mail).copied());
+        let existing = existing.filter(|at| !are_two_people(&merging.people[*at], &contact));
         let existing = existing.or_else(|| merging.with_number_of(&contact));
         let at = merging.add(existing, contact);
         if let Some(mail) = mail {
@@ -54,6 +56,12 @@ pub(super) fn merge(contacts: impl IntoIterator<Item = Contact>) -> Vec<Contact>
         }
     }
     merging.people
+}
+
+/// Several people may have the mail address of their team.
+fn are_two_people(one: &Contact, other: &Contact) -> bool {
+    let has_number = |number: &String| other.numbers.iter().any(|its| number_key(its) == number_key(number));
+    !is_one_name(&one.person.name, &other.person.name) && !one.numbers.iter().any(has_number)
 }
 
 fn address_hash(address: &str) -> Option<u64> {
@@ -116,12 +124,14 @@ impl Contact {
     }
 }
 
-/// "Beck, Anna" and "Anna Beck (Sales)", or no name at all.
+/// "Beck, Anna", "A. Beck" and "Anna Beck (Sales)", or no name at all.
 fn is_one_name(one: &str, other: &str) -> bool {
     let (one, other) = (fold(one, Spelling::Plain), fold(other, Spelling::Plain));
-    let words = |name: &str| name.split_whitespace().map(str::to_owned).collect::<BTreeSet<_>>();
-    let (one, other) = (words(&one), words(&other));
-    one.is_subset(&other) || other.is_subset(&one)
+    let stands_for = |short: &str, word: &str| short == word || (short.len() == 1 && word.starts_with(short));
+    let is_within = |short: &str, long: &str| {
+        short.split_whitespace().all(|part| long.split_whitespace().any(|word| stands_for(part, word)))
+    };
+    is_within(&one, &other) || is_within(&other, &one)
 }
 
 /// An address as it is compared. `None`: it is none.
