@@ -63,6 +63,7 @@ alert_names! {
         CertificateExpired = "certificate_expired",
         CertificatePurpose = "certificate_purpose",
         PairAddress = "pair_address",
+        SignOn = "sign_on",
         WayIn = "way_in",
         PageCertificate = "page_certificate",
         UsersDiffer = "users_differ",

@@ -19,10 +19,10 @@
 //! | 4 | [`actor`] | carries out the decisions; contains no rules of its own |
 //! | 4 | [`admin`] | the admin server, its roles and table of routes, and the verdict on health |
 //! | 5 | `feature` | the frame that all features share |
-//! | 6 to 11 | one folder for each feature | its decisions, records, tasks, routes and metrics |
-//! | 12 | [`gateway`] | one complete node: its start, stop, drain and status, and the list of features |
-//! | 12 | [`lab`] | simulated phone systems and users, which no node needs |
-//! | 13 | [`cli`], `main.rs` | the commands |
+//! | 6 to 12 | one folder for each feature | its decisions, records, tasks, routes and metrics |
+//! | 13 | [`gateway`] | one complete node: its start, stop, drain and status, and the list of features |
+//! | 13 | [`lab`] | simulated phone systems and users, which no node needs |
+//! | 14 | [`cli`], `main.rs` | the commands |
 //!
 //! A request takes this path: flow → `sip::stream` → router → session actor → `csta` → `machine::session` →
 //! `store` (commit) → `Effect::Invoke` → link actor → `cti` → PBX. An event takes the same path back and leaves
@@ -80,16 +80,19 @@ pub mod users;
 pub(crate) mod accounts;
 pub(crate) mod phone_check;
 // layer 9
+pub(crate) mod people;
 pub(crate) mod settings;
 // layer 10
-pub(crate) mod phone_page;
+pub(crate) mod sign_on;
 // layer 11
+pub(crate) mod phone_page;
+// layer 12
 pub(crate) mod backup;
 pub mod trunk;
-// layer 12: the node
+// layer 13: the node
 pub mod gateway;
 pub mod lab;
-// layer 13: commands
+// layer 14: commands
 pub mod cli;
 
 mod old_paths;

@@ -15,6 +15,7 @@ use std::time::Duration;
 use self::domain_groups::{DomainGroups, follow_groups};
 use self::domain_probe::DomainProbe;
 use self::records::SiteAccounts;
+use crate::admin::Backend;
 use crate::admin::TroubleView;
 use crate::feature::{Context, Feature};
 use crate::supervision::spec::ChildSpec;
@@ -28,6 +29,8 @@ pub(crate) struct Accounts {
     /// `None`: there is no Active Directory.
     pub domain: Option<Arc<DomainGroups>>,
     pub review_interval: Duration,
+    /// False: people sign in only through the provider of single sign-on.
+    pub accepts_passwords: bool,
     /// `None`: domain accounts sign in to neither page.
     probe: Option<DomainProbe>,
     users: Arc<UserList>,
@@ -59,10 +62,15 @@ impl Accounts {
             poll_s,
         });
         let review_interval = Duration::from_secs(poll_s.min(REVIEW_INTERVAL_S_MAX).into());
-        Self { local, domain, review_interval, probe, users: users.clone() }
+        let accepts_passwords = config.sign_on.accepts_passwords();
+        Self { local, domain, review_interval, accepts_passwords, probe, users: users.clone() }
     }
 
     async fn review(self: Arc<Self>) -> Infallible {
         follow_groups(self.domain.as_deref(), &self.users, &self.local, self.review_interval).await
     }
+}
+
+pub(crate) fn accepts_passwords(node: &dyn Backend) -> bool {
+    node.feature::<Accounts>().ok().is_none_or(|accounts| accounts.accepts_passwords)
 }

@@ -67,6 +67,7 @@ fn has_address(backend: &dyn PhoneBackend, user: &str, phone: &PersonalPhone, ac
     match account {
         PhoneAccount::Domain(id) => backend.is_address_of(user, id),
         PhoneAccount::Local { name, .. } => is_with_its_person(backend, user, phone, name),
+        PhoneAccount::Provider => true,
     }
 }
 
@@ -86,6 +87,7 @@ pub(crate) fn begin(
     match &sign_in.account {
         PhoneAccount::Domain(id) => phone.hold_for_domain(id),
         PhoneAccount::Local { name, .. } => phone.hold_for_local(name, person),
+        PhoneAccount::Provider => {}
     }
     phone.begin(sign_in);
 }

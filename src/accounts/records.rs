@@ -1,5 +1,6 @@
 //! The accounts of the admin API in the record store.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use futures_util::future::BoxFuture;
@@ -8,11 +9,16 @@ use parking_lot::Mutex;
 use crate::admin::backend::account_book::AccountRefusal;
 use crate::admin::{Account, AccountBook, AccountStore, AccountsChange, NotDone};
 use crate::clock::now_ms;
+use crate::machine::transaction::fingerprint;
 use crate::store::kinds::RecordType;
 use crate::store::site::{Edit, EditError};
+use crate::store::{Record, Unreadable, part_of};
 use crate::store::{RecordBody, Records};
 
+/// The key of the first record, and the prefix of the further ones.
 pub(crate) const KEY: &str = RecordType::Accounts.prefix();
+/// With 200,000 accounts, each has about 120 kB.
+const FURTHER_RECORDS: u64 = 512;
 
 impl RecordBody for AccountBook {
     const KIND: u8 = RecordType::Accounts as u8;
@@ -25,11 +31,13 @@ pub struct SiteAccounts {
     /// The accounts as last decoded, and their version: every request to the admin API needs them.
     decoded: Mutex<(Arc<AccountBook>, u64)>,
     is_sign_ins_only: bool,
+    /// The changes of one node wait for each other instead of conflicting.
+    changing: tokio::sync::Mutex<()>,
 }
 
 impl SiteAccounts {
     pub fn new(records: Records) -> Self {
-        Self { records, decoded: Mutex::default(), is_sign_ins_only: false }
+        Self { records, decoded: Mutex::default(), is_sign_ins_only: false, changing: tokio::sync::Mutex::default() }
     }
 
     /// For a node that serves alone: people can sign in and out. A changed account could be lost when it rejoins.
@@ -38,13 +46,54 @@ impl SiteAccounts {
     }
 }
 
+/// The key of the further record for an account that does not fit into the first one.
+pub(crate) fn further_key(name: &str) -> Arc<str> {
+    format!("{KEY}/{:03x}", fingerprint(name.as_bytes()) % FURTHER_RECORDS).into()
+}
+
+/// The records of the accounts, by key.
+pub(crate) struct Parts(BTreeMap<Arc<str>, AccountBook>);
+
+impl Parts {
+    pub fn read(records: &[Record]) -> Result<Self, Unreadable> {
+        let decode = |record: &Record| Ok((record.key.clone(), part_of::<AccountBook, AccountBook>(record)?));
+        records.iter().map(decode).collect::<Result<_, _>>().map(Self)
+    }
+
+    pub fn joined(&self) -> AccountBook {
+        let mut books = self.0.values().cloned();
+        books.next().unwrap_or_default().join(books)
+    }
+
+    /// The records that must change to store this book. An empty one is removed.
+    fn changes(&self, mut book: AccountBook) -> BTreeMap<Arc<str>, AccountBook> {
+        let mut next = book.split(self.0.get(KEY).unwrap_or(&AccountBook::default()), further_key);
+        for key in self.0.keys().filter(|key| ***key != *KEY) {
+            next.entry(key.clone()).or_default();
+        }
+        next.retain(|key, book| self.0.get(key) != Some(book));
+        book.revision += u64::from(!next.is_empty());
+        next.insert(KEY.into(), book);
+        next
+    }
+}
+
+#[derive(Debug, thiserror::Error)]
+#[error("another node has changed them meanwhile")]
+struct Outdated;
+
+impl SiteAccounts {
+    fn parts(&self) -> Result<Parts, NotDone> {
+        Parts::read(&self.records.store().scan(KEY)).map_err(NotDone::failed)
+    }
+}
+
 impl AccountStore for SiteAccounts {
     fn load(&self) -> Result<Arc<AccountBook>, NotDone> {
         let version = self.records.store().read(KEY).map_or(0, |record| record.version);
         let mut decoded = self.decoded.lock();
         if decoded.1 != version {
-            let loaded = self.records.load::<AccountBook>(KEY).map_err(NotDone::failed)?;
-            *decoded = loaded.map_or_else(Default::default, |loaded| (Arc::new(loaded.value), loaded.version));
+            *decoded = (Arc::new(self.parts()?.joined()), version);
         }
         Ok(decoded.0.clone())
     }
@@ -52,30 +101,30 @@ impl AccountStore for SiteAccounts {
     fn change(&self, change: AccountsChange) -> BoxFuture<'_, Result<(), NotDone>> {
         Box::pin(async move {
             let failed = |error| NotDone::failed(AccountRefusal::NotStored(error));
-            // A removal is noted before it is made, so that no restore undoes it.
-            let mut noted: Vec<String> = Vec::new();
+            let _one = self.changing.lock().await;
             loop {
-                let mut removed: Vec<String> = Vec::new();
-                let edit = |book: Option<&AccountBook>| {
-                    let before = book.cloned().unwrap_or_default();
-                    let mut book = before.clone();
-                    change(&mut book)?;
-                    if self.is_sign_ins_only && book.accounts() != before.accounts() {
-                        return Err(NotDone::failed(AccountRefusal::ServesAlone));
-                    }
-                    let gone = before.accounts().iter().filter(|account| book.account(&account.name).is_none());
-                    removed = gone.map(right_of).filter(|right| !noted.contains(right)).collect();
-                    Ok(if removed.is_empty() { Edit::Put(book) } else { Edit::Keep })
-                };
-                self.records.edit(KEY, edit).await.map_err(|error| match error {
-                    EditError::Rejected(error) => error,
-                    error => failed(error.into()),
-                })?;
-                if removed.is_empty() {
-                    return Ok(());
+                self.records.store().catch_up().await.map_err(|error| failed(error.into()))?;
+                let parts = self.parts()?;
+                let before = parts.joined();
+                let mut book = before.clone();
+                change(&mut book)?;
+                if self.is_sign_ins_only && book.accounts() != before.accounts() {
+                    return Err(NotDone::failed(AccountRefusal::ServesAlone));
                 }
+                // A removal is noted before it is made, so that no restore undoes it.
+                let gone = before.accounts().iter().filter(|account| book.account(&account.name).is_none());
+                let removed: Vec<String> = gone.map(right_of).collect();
                 self.records.note_removed(&removed, now_ms()).await.map_err(|error| failed(error.into()))?;
-                noted.extend(removed);
+                let next = parts.changes(book);
+                let decide = |key: &str, stored: Option<&AccountBook>| match &next[key] {
+                    _ if stored != parts.0.get(key) => Err(Outdated),
+                    book if key != KEY && book.accounts().is_empty() => Ok(Edit::Remove),
+                    book => Ok(Edit::Put(book.clone())),
+                };
+                match self.records.edit_all(&Vec::from_iter(next.keys().cloned()), decide).await {
+                    Err(EditError::Rejected(Outdated)) => {}
+                    stored => return stored.map_err(|error| failed(error.into())),
+                }
             }
         })
     }
@@ -109,6 +158,23 @@ mod tests {
         assert_eq!(one.load().unwrap().accounts().len(), 4);
         let refused = one.change(Box::new(|book| book.remove("nobody", true))).await;
         assert!(matches!(refused, Err(NotDone::Refused(_))), "{refused:?}");
+    }
+
+    #[tokio::test]
+    async fn accounts_of_the_phone_page_continue_in_further_records() {
+        let store = Arc::new(MemoryStore::new());
+        let one = SiteAccounts::new(Records::join(store.clone(), "node1").await.unwrap());
+        let other = SiteAccounts::new(Records::join(store, "node2").await.unwrap());
+        let user = |n| Account { role: Role::User, ..account(format!("user{n:04}")) };
+        one.change(Box::new(move |book| (0..5_000).try_for_each(|n| book.add(user(n))))).await.unwrap();
+        assert_eq!(other.load().unwrap().accounts().len(), 5_000);
+        other.change(Box::new(|book| book.remove("user4998", true))).await.unwrap();
+        other.change(Box::new(|book| book.change("user4999", Some(Role::Viewer), None, true))).await.unwrap();
+        let all = one.load().unwrap();
+        assert_eq!((all.accounts().len(), all.account("user4998")), (4_999, None));
+        // An older version reads only this record.
+        let first = one.records.load::<AccountBook>(KEY).unwrap().unwrap().value;
+        assert_eq!((first.accounts().len(), first.account("user4999")), (201, all.account("user4999")));
     }
 
     #[tokio::test]

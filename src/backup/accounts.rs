@@ -5,44 +5,84 @@ use std::sync::Arc;
 use parking_lot::Mutex;
 
 use super::interrupted;
-use crate::accounts::records::{SiteAccounts, right_of};
+use super::people::SavedPeople;
+use crate::accounts::records::{SiteAccounts, further_key, right_of};
+use crate::admin::Role;
+use crate::admin::backend::account_book::Account;
 use crate::admin::{AccountBook, AccountStore, NotDone};
+use crate::machine::person_id::{Address, PersonId};
 use crate::machine::restore::{Skip, Tally};
-use crate::store::{Record, part_of};
 
-pub(super) async fn restore(
-    accounts: &SiteAccounts,
-    saved: Option<Record>,
-    is_removed: impl Fn(&str) -> bool + Send + Sync + 'static,
-) -> Result<Tally, NotDone> {
-    let mut tally = Tally::default();
-    let Some(record) = saved else { return Ok(tally) };
-    let Ok(saved) = part_of::<AccountBook, AccountBook>(&record) else {
-        tally.skip(Skip::Unreadable, &record.key);
-        return Ok(tally);
-    };
-    // The change may be repeated. Its last outcome counts.
-    let outcome = Arc::new(Mutex::new(tally));
-    let latest = outcome.clone();
-    let change = move |book: &mut AccountBook| {
-        *latest.lock() = merge(book, &saved, &is_removed);
-        Ok(())
-    };
-    accounts.change(Box::new(change)).await.map_err(interrupted)?;
-    Ok(outcome.lock().clone())
+/// Accounts in one change. They are sorted by their record, so a change has few records.
+const BATCH: usize = 2_048;
+
+/// An account of the backup, as far as it can be judged without the present ones.
+struct Saved {
+    account: Account,
+    person: Option<PersonId>,
+    objection: Option<Skip>,
 }
 
-fn merge(book: &mut AccountBook, saved: &AccountBook, is_removed: impl Fn(&str) -> bool) -> Tally {
+/// `also_removed`: an account whose person was removed comes back, unless another person has the address now.
+pub(super) async fn restore(
+    accounts: &SiteAccounts,
+    book: &AccountBook,
+    people: &SavedPeople,
+    is_removed: impl Fn(&str) -> bool,
+    also_removed: bool,
+) -> Result<Tally, NotDone> {
+    let judge = |account: &Account| {
+        let address = account.user.as_deref().map(Address::of);
+        let person = book.person_of(&account.name).cloned().or_else(|| Some(people.person_at(address.as_ref()?)));
+        let objection = is_removed(&right_of(account)).then_some(Skip::Removed);
+        let mut saved = Saved { account: account.clone(), person, objection };
+        let (Some(address), Some(person)) = (address, &saved.person) else { return saved };
+        let without_person = match people.address_of(person) {
+            None if also_removed && people.returns_to(&address) => return Saved { person: None, ..saved },
+            Some(present) if present != address || !people.is_left_out(&address) => return saved,
+            None if !people.is_left_out(&address) => Skip::Removed,
+            _ => Skip::NoPerson,
+        };
+        if account.role == Role::User {
+            saved.objection.get_or_insert(without_person);
+        } else {
+            // An account of the admin page returns without its phone.
+            saved.account.user = None;
+        }
+        Saved { person: None, ..saved }
+    };
+    let mut saved: Vec<Saved> = book.accounts().iter().map(judge).collect();
+    if saved.len() > BATCH {
+        saved.sort_by_cached_key(|saved| further_key(&saved.account.name));
+    }
     let mut tally = Tally::default();
-    for account in saved.accounts() {
+    while !saved.is_empty() {
+        let some: Vec<Saved> = saved.drain(..saved.len().min(BATCH)).collect();
+        // The change may be repeated. Its last outcome counts.
+        let outcome = Arc::new(Mutex::new(Tally::default()));
+        let latest = outcome.clone();
+        let change = move |book: &mut AccountBook| {
+            *latest.lock() = merge(book, &some, tally.clone());
+            Ok(())
+        };
+        accounts.change(Box::new(change)).await.map_err(interrupted)?;
+        tally = outcome.lock().clone();
+    }
+    Ok(tally)
+}
+
+fn merge(book: &mut AccountBook, saved: &[Saved], mut tally: Tally) -> Tally {
+    for Saved { account, person, objection } in saved {
         let added = match book.account(&account.name) {
             Some(present) if present == account => Err(Skip::Present),
             Some(_) => Err(Skip::Changed),
-            None if is_removed(&right_of(account)) => Err(Skip::Removed),
-            None => book.add(account.clone()).map_err(|_| Skip::Limit),
+            None => objection.map_or_else(|| book.add(account.clone()).map_err(|_| Skip::Limit), Err),
         };
         match added {
-            Ok(()) => tally.restored += 1,
+            Ok(()) => {
+                person.iter().for_each(|person| book.name_person(&account.name, person.clone()));
+                tally.restored += 1;
+            }
             Err(reason) => tally.skip(reason, &account.name),
         }
     }

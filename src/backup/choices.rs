@@ -4,8 +4,10 @@ use std::collections::BTreeMap;
 use std::convert::Infallible;
 use std::sync::Arc;
 
+use super::people::SavedPeople;
 use super::tokens::{self, IsRevoked};
-use crate::actor::personal_phone::PREFIX;
+use crate::actor::personal_phone::{PREFIX, key};
+use crate::machine::person_id::Address;
 use crate::machine::personal_phone::PersonalPhone;
 use crate::machine::restore::{Skip, Tally};
 use crate::store::site::{Edit, EditError};
@@ -17,6 +19,7 @@ const BATCH: usize = 64;
 pub(super) async fn restore(
     records: &Records,
     saved: Vec<Record>,
+    people: &SavedPeople,
     is_revoked: &IsRevoked,
 ) -> Result<Tally, EditError<Infallible>> {
     let mut tally = Tally::default();
@@ -24,7 +27,18 @@ pub(super) async fn restore(
         let mut phones: BTreeMap<Arc<str>, PersonalPhone> = BTreeMap::new();
         for record in some {
             match part_of::<PersonalPhone, PersonalPhone>(record) {
-                Ok(phone) => drop(phones.insert(record.key.clone(), phone)),
+                Ok(mut phone) => {
+                    let address = Address::of(record.key.trim_start_matches(PREFIX));
+                    phone.name_people(&address, |address| Some(people.person_at(address)));
+                    match phone.person.as_ref().and_then(|person| people.address_of(person)) {
+                        Some(present) if present != address || !people.is_left_out(&address) => {
+                            phones.insert(key(present.as_str()).into(), phone);
+                        }
+                        _ if !phone.has_belongings() => {}
+                        Some(_) => tally.skip(Skip::NoPerson, address.as_str()),
+                        None => tally.skip(Skip::Removed, address.as_str()),
+                    }
+                }
                 Err(_) => tally.skip(Skip::Unreadable, record.key.trim_start_matches(PREFIX)),
             }
         }

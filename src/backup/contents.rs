@@ -10,6 +10,8 @@ use crate::actor::{personal_phone, record};
 use crate::admin::BackupParts;
 use crate::machine::alone::RecordKind;
 use crate::machine::restore::{Skip, Tally};
+use crate::page_certificate;
+use crate::people::register;
 use crate::phone_page::{dialling, tokens};
 use crate::settings::versions;
 use crate::setup::issued_tokens;
@@ -21,15 +23,14 @@ use crate::users::UserList;
 const SITE_BYTES_MAX: usize = 192 * 1024 * 1024;
 /// Memory for sessions and calls. Further ones are skipped: their clients sign in again.
 const DIALOGS_BYTES_MAX: usize = 64 * 1024 * 1024;
-/// State that the nodes build again by themselves, idempotency keys, join tokens, past calls, and a certificate that
-/// lasts only weeks.
+/// State that the nodes build again by themselves, idempotency keys, join tokens, and past calls.
 const REBUILT: [&str; 9] = [
     dialling::PREFIX,
     issued_tokens::KEY,
     "site/address/",
     "site/calls/",
     "site/mail/",
-    "site/pages/",
+    super::recovery_key::KEY,
     "site/presence/",
     "site/settings/turn",
     "site/trunk/",
@@ -47,7 +48,9 @@ pub(super) enum ReadError {
 
 #[derive(Default)]
 pub(super) struct Contents {
-    pub accounts: Option<Record>,
+    pub accounts: Vec<Record>,
+    pub people: Vec<Record>,
+    pub certificate: Option<Record>,
     pub tokens: Option<Record>,
     pub users: Vec<Record>,
     pub choices: Vec<Record>,
@@ -86,12 +89,14 @@ impl Contents {
         let key = record.key.clone();
         let bytes = bytes_of(&record);
         match &*key {
-            accounts::records::KEY => self.accounts = Some(record),
+            page_certificate::KEY => self.certificate = Some(record),
             tokens::KEY => self.tokens = Some(record),
             store_mark::KEY => self.mark = Some(record),
             key if key.starts_with(versions::PREFIX) => {
                 self.settings = self.settings.take().filter(|newer| *newer.key > *key).or(Some(record));
             }
+            key if key.starts_with(accounts::records::KEY) => self.accounts.push(record),
+            key if key.starts_with(register::PREFIX) => self.people.push(record),
             key if UserList::is_entered(key) => self.users.push(record),
             key if key.starts_with(personal_phone::PREFIX) => self.choices.push(record),
             key if key.starts_with(removals::PREFIX) => self.removals.push(record),

@@ -8,7 +8,9 @@
 //! | chosen phones, missed calls, favourites | if the person has none here |
 //! | tokens of people and of the site | if they are missing, and were not revoked after the backup |
 //! | sessions of Lync clients, calls of the trunk | once, into a pair that has lost its store |
-//! | the site's settings | the newest version, if this site is not set up yet and has its key |
+//! | the site's settings | as a version; into the one in use, each section that was not changed here |
+//! | the certificate of the pages | if there is none, and the saved one has not expired |
+//! | the register of people | except where a person was removed or renamed here |
 //! | sign-ins at the pages | never |
 //! | users and contacts of files and Active Directory, presence | never: their sources are read again |
 
@@ -16,6 +18,8 @@ mod accounts;
 mod choices;
 mod contents;
 pub(crate) mod nightly;
+mod people;
+mod recovery_key;
 mod report;
 pub(crate) mod routes;
 mod sessions;
@@ -28,14 +32,24 @@ use std::sync::Arc;
 
 use self::contents::Contents;
 use self::nightly::NightlyBackups;
+use self::people::SavedPeople;
 use self::report::Report;
 use crate::accounts::Accounts;
+use crate::accounts::records::Parts;
 use crate::accounts::records::SiteAccounts;
 use crate::actor::node::Node;
+use crate::actor::personal_phone;
+use crate::admin::AccountBook;
 use crate::admin::{BackupParts, NotDone, RestoredView, ServiceView, TroubleView};
 use crate::config::Problem;
 use crate::feature::{Context, Feature};
+use crate::machine::person_id::Address;
+use crate::machine::restore::Skip;
+use crate::machine::restore::Tally;
 use crate::memory::{ListSize, MemoryLimit};
+use crate::page_certificate::PageCertificate;
+use crate::people::People;
+use crate::runtime::run_blocking;
 use crate::settings::{NodeSettings, Settings};
 use crate::store::backup::{self, Snapshot};
 use crate::store::removals::{self, Removals};
@@ -48,6 +62,8 @@ pub(crate) struct Backups {
     node: Arc<Node>,
     users: Arc<Users>,
     accounts: Arc<SiteAccounts>,
+    people: Arc<People>,
+    certificate: Arc<PageCertificate>,
     /// `None`: the node has no configuration file.
     settings: Option<Arc<NodeSettings>>,
     /// `None`: the node writes no nightly backups.
@@ -92,6 +108,8 @@ enum RestoreRefusal {
     Unreadable(Box<dyn Error + Send + Sync>),
     #[error("the restore is not complete; run it again: {0}")]
     Interrupted(Box<dyn Error + Send + Sync>),
+    #[error("the settings were not restored, because another administrator was changing them; run the restore again")]
+    SettingsChanged,
 }
 
 fn unreadable(error: impl Error + Send + Sync + 'static) -> NotDone {
@@ -123,11 +141,20 @@ async fn if_they_fit(
 }
 
 impl Backups {
-    pub fn new(context: &Context<'_>, users: &Arc<Users>, accounts: &Accounts, settings: &Settings) -> Self {
+    pub fn new(
+        context: &Context<'_>,
+        users: &Arc<Users>,
+        accounts: &Accounts,
+        people: &Arc<People>,
+        settings: &Settings,
+        certificate: Arc<PageCertificate>,
+    ) -> Self {
         Self {
             node: context.node.clone(),
             users: users.clone(),
             accounts: accounts.local.clone(),
+            people: people.clone(),
+            certificate,
             settings: settings.process.clone(),
             nightly: NightlyBackups::from_config(context.config, context.data_dir().is_some()),
             restoring: tokio::sync::Mutex::default(),
@@ -169,17 +196,36 @@ impl Backups {
             move |right: &str| !also_removed && is_revoked(right)
         };
 
+        let mut others = contents.others;
+        let book = Parts::read(&contents.accounts).map(|parts| parts.joined()).unwrap_or_else(|error| {
+            others.skip(Skip::Unreadable, &error.key);
+            AccountBook::default()
+        });
+        let of_records = contents.choices.iter().map(|record| record.key.trim_start_matches(personal_phone::PREFIX));
+        let returning = {
+            let (list, saved, is_removed) = (self.users.list.clone(), saved_users.clone(), is_removed.clone());
+            run_blocking(move || list.returning(&saved, is_removed)).await.map_err(interrupted)?
+        };
+        let register = self.people.register.clone();
+        let people = SavedPeople::new(register, &contents.people, of_records.map(Address::of), returning);
+
         records.add_removals(&saved_removals).await.map_err(interrupted)?;
-        let accounts = accounts::restore(&self.accounts, contents.accounts, is_removed.clone()).await?;
+        people.restore().await.map_err(interrupted)?;
+        let accounts = accounts::restore(&self.accounts, &book, &people, &is_removed, also_removed).await?;
         // Before the users: a client that signs in as soon as its user is back must find the chosen phone.
-        let choices = choices::restore(records, contents.choices, &is_revoked).await.map_err(interrupted)?;
+        let choices = choices::restore(records, contents.choices, &people, &is_revoked).await.map_err(interrupted)?;
         let tokens = tokens::restore(records, contents.tokens, &is_revoked).await.map_err(interrupted)?;
         let users = self.users.list.restore(saved_users, is_removed).await.map_err(interrupted)?;
         self.users.list.rebuild().await;
         self.users.use_list();
+        self.people.notice();
+        let certificate = match &contents.certificate {
+            Some(record) => self.certificate.restore(record).await?,
+            None => Tally::default(),
+        };
         let sessions = sessions::restore(&self.node, contents.dialogs, contents.mark).await?;
         // Last, because a new gateway replaces this one then.
         let settings = settings::restore(records, self.settings.as_deref(), contents.settings).await?;
-        Ok(Report { settings, accounts, users, choices, sessions, tokens, others: contents.others }.view())
+        Ok(Report { settings, accounts, users, choices, sessions, tokens, certificate, others }.view())
     }
 }

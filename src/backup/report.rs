@@ -1,15 +1,19 @@
 //! Describes the outcome of a restore.
 
+use super::settings;
 use crate::admin::{Done, RestoredView, SkippedView};
-use crate::machine::restore::{Skip, Tally};
+use crate::machine::restore::Tally;
 use crate::plural::counted;
+
+const SECTION: &str = "section";
 
 pub(super) struct Report {
     pub accounts: Tally,
     pub users: Tally,
     pub choices: Tally,
     pub sessions: Tally,
-    pub settings: Tally,
+    pub settings: settings::Restored,
+    pub certificate: Tally,
     pub tokens: Tally,
     pub others: Tally,
 }
@@ -21,7 +25,10 @@ impl Report {
             ("users", "entered user", &self.users),
             ("choices", "chosen phone", &self.choices),
             ("sessions", "session", &self.sessions),
-            ("settings", "configuration", &self.settings),
+            ("settings", "configuration", &self.settings.versions),
+            ("settings", SECTION, &self.settings.sections),
+            ("settings", "secret", &self.settings.secrets),
+            ("records", "certificate", &self.certificate),
             ("records", "CRM token", &self.tokens),
             ("records", "record", &self.others),
         ];
@@ -32,10 +39,16 @@ impl Report {
             for (error, (count, names)) in &tally.skipped {
                 let (reason, words) = error.describe();
                 let more = if *count > names.len() { ", ..." } else { "" };
-                let says = format!("{} ({}{more}): {words}", counted(*count, thing), names.join(", "));
+                let mut says = format!("{} ({}{more}): {words}", counted(*count, thing), names.join(", "));
+                if thing == SECTION {
+                    says += &format!(
+                        ". `lyncpin ctl config restore {}` uses all settings of the backup instead",
+                        self.settings.saved_as
+                    );
+                }
                 let what = what.to_owned();
                 let reason = reason.to_owned();
-                let is_problem = matches!(error, Skip::Limit | Skip::NoKey | Skip::Unreadable);
+                let is_problem = thing == SECTION || error.is_problem();
                 skipped.push(SkippedView { what, reason, count: *count, names: names.clone(), says, is_problem });
             }
         }

@@ -29,6 +29,7 @@ pub(crate) fn declare(table: &mut RouteTable<AdminState>) {
         Role::Administrator,
         Audit::Download("downloaded a backup, which has the hashes of passwords"),
     );
+    super::recovery_key::declare(table);
     table.add(routes!(restore), Role::Administrator, Audit::DetailedChange("restored a backup"));
 }
 

@@ -137,6 +137,17 @@ impl CallFeed {
         users.into_iter().collect()
     }
 
+    /// The users whom any journal names.
+    pub(crate) fn users(&self) -> Vec<String> {
+        let index = self.index.lock();
+        let of_open = index.phones.values().flat_map(|phone| &phone.open).flat_map(|open| &open.call.users);
+        of_open.chain(index.phones.values().flat_map(|phone| &phone.users)).cloned().collect()
+    }
+
+    pub(crate) fn users_count(&self) -> usize {
+        self.index.lock().users.len()
+    }
+
     /// The calls that a user's phones have now.
     pub(crate) fn open_of(&self, user: &str) -> Vec<PhoneCall> {
         let index = self.index.lock();

@@ -27,6 +27,7 @@ pub(super) fn check(config: &Config, lines: &Lines, reported: &[Problem]) -> Vec
     super::pair_address::check(config, &mut found);
     super::mail::check(&config.mail, &mut found);
     super::presence::check(config, &mut found);
+    super::sign_on::check(config, &mut found);
     super::teams::check(config, &mut found);
     super::trunk::check(config, &mut found);
     super::webhooks::check(config, &mut found);

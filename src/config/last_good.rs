@@ -75,9 +75,9 @@ pub fn write_private(path: &Path, bytes: &[u8]) -> io::Result<()> {
 pub(crate) fn write_private_with(path: &Path, write: impl FnOnce(&mut File) -> io::Result<()>) -> io::Result<()> {
     let next = path.with_extension("partial");
     let mut file = create_private(&next)?;
-    write(&mut file)?;
-    file.sync_all()?;
-    fs::rename(next, path)
+    let written = write(&mut file).and_then(|()| file.sync_all()).and_then(|()| fs::rename(&next, path));
+    // On a full disk, the part would take the last free space.
+    written.inspect_err(|_| drop(fs::remove_file(&next)))
 }
 
 #[cfg(test)]

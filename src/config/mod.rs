@@ -37,6 +37,7 @@ mod proxy;
 mod reader;
 mod secret;
 mod section;
+pub(crate) mod sign_on;
 mod sip;
 pub(crate) mod site;
 mod systems;

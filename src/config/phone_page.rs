@@ -54,6 +54,15 @@ impl PhonePage {
         self.listen.iter().find(|address| address.security.is_secure())
     }
 
+    /// The address at which people open it. `name`: that of the pair. `None`: the page is off.
+    pub(crate) fn url(&self, name: &str) -> Option<String> {
+        let listener = self.secure_listener().or(self.listen.first())?;
+        let host = listener.host.to_string();
+        let host = if is_loopback(&host) { host.as_str() } else { name };
+        let scheme = if self.secure_listener().is_some() { "https" } else { "http" };
+        Some(format!("{scheme}://{host}:{}/", listener.port).replace(":443/", "/"))
+    }
+
     /// Its listeners, in the form of the admin port's.
     pub fn listeners(&self) -> Admin {
         let Self { listen, trusted_peers, cert, key, connections_max, .. } = self.clone();

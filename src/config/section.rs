@@ -17,6 +17,7 @@ use super::phone_page::PhonePage;
 use super::presence::Presence;
 use super::profile::Profile;
 use super::reader::settings;
+use super::sign_on::SignOn;
 use super::sip::Sip;
 use super::teams::Teams;
 use super::trunk::Trunk;
@@ -38,6 +39,7 @@ settings! {
         profile: Vec<Profile> = Vec::new();
         admin: Admin = Admin::default();
         phone_page: PhonePage = PhonePage::default();
+        sign_on: SignOn = SignOn::default();
         calls: Calls = Calls::default();
         presence: Presence = Presence::default();
         teams: Teams = Teams::default();
@@ -234,7 +236,7 @@ impl Config {
         let of_admin = [&mut admin.cert, &mut admin.key, &mut admin.secret_file];
         let optional = paths.into_iter().chain(of_admin).chain([&mut voter.cert, &mut voter.key, &mut voter.ca]);
         let optional = optional.chain([&mut self.dial_plan.address_book_rules]);
-        let optional = optional.chain(self.teams.paths());
+        let optional = optional.chain(self.teams.paths()).chain(self.sign_on.paths());
         let domain = &mut self.active_directory;
         let optional = optional.chain([&mut domain.password_file, &mut domain.authorities, &mut domain.attribute_file]);
         let optional = optional.chain([&mut self.phone_page.cert, &mut self.phone_page.key, &mut self.backup.folder]);

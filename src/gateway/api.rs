@@ -5,13 +5,15 @@ use std::sync::{Arc, OnceLock};
 use crate::admin::{AdminServer, Api, Backend, StartError};
 use crate::config::{Admin, LastGood};
 use crate::{
-    accounts, backup, mail, page_certificate, phone_check, phone_page, presence, settings, setup, teams, trunk, users,
-    webhooks,
+    accounts, backup, mail, page_certificate, people, phone_check, phone_page, presence, settings, setup, sign_on,
+    teams, trunk, users, webhooks,
 };
 
 pub(crate) static API: Api = Api {
     routes: &[
         accounts::routes::declare,
+        sign_on::routes::declare,
+        people::routes::declare,
         phone_page::site_tokens::declare,
         setup::routes::declare,
         page_certificate::routes::declare,

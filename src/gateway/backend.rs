@@ -382,10 +382,14 @@ impl Backend for NodeBackend {
                     self.move_users(&command).await
                 }
                 AdminCommand::Reload => self.reload().await,
-                AdminCommand::SaveUser { user, expected } => self.features.users.save_user(*user, expected).await,
-                AdminCommand::RemoveUser { id, expected } => self.features.users.remove_user(id, expected).await,
+                AdminCommand::SaveUser { user, expected } => {
+                    self.features.people.around(self.features.users.save_user(*user, expected)).await
+                }
+                AdminCommand::RemoveUser { id, expected } => {
+                    self.features.people.around(self.features.users.remove_user(id, expected)).await
+                }
                 AdminCommand::ImportUsers { users, replaces } => {
-                    self.features.users.import_users(users, replaces).await
+                    self.features.people.around(self.features.users.import_users(users, replaces)).await
                 }
                 AdminCommand::Restore { bytes } => {
                     Ok(self.restore(Box::pin(stream::iter([Ok(bytes.into())])), false).await?.done)

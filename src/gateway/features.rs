@@ -11,11 +11,13 @@ use crate::feature::{Context, Feature};
 use crate::mail::Mail;
 use crate::page_certificate::PageCertificate;
 use crate::pair_address::PairAddress;
+use crate::people::People;
 use crate::phone_check::PhoneCheck;
 use crate::phone_page::{InnerFrontEnd, PhoneChoices};
 use crate::presence::feature::Presence;
 use crate::settings::{NodeSettings, Settings};
 use crate::setup::feature::Setup;
+use crate::sign_on::SignOn;
 use crate::store::voter::LocalVoter;
 use crate::teams::Teams;
 use crate::transport::PreferredCertificate;
@@ -44,6 +46,7 @@ pub(super) struct Features {
     all: Vec<Arc<dyn Feature>>,
     pub users: Arc<Users>,
     pub accounts: Arc<Accounts>,
+    pub people: Arc<People>,
     pub phone_check: Arc<PhoneCheck>,
     pub setup: Arc<Setup>,
     pub settings: Arc<Settings>,
@@ -68,25 +71,28 @@ impl Features {
         let mut all = List::default();
         let users = all.add(Users::new(context, user_list, users_file));
         let accounts = all.add(Accounts::new(context, &users.list));
+        let people = all.add(People::new(context, &users.list, &accounts));
         let phone_check = all.add(PhoneCheck::new(context, &users.list));
         let setup = all.add(Setup::new(context));
         let pair_address = all.add_if_on(PairAddress::new(context));
         let settings = all.add(Settings::new(context, settings, &users.list, &phone_check, pair_address.clone()));
-        let phone_page = all.add(PhoneChoices::new(context, &users, &accounts, inner_front_end));
-        let backups = all.add(Backups::new(context, &users, &accounts, &settings));
+        let phone_page = all.add(PhoneChoices::new(context, &users, &accounts, &people, inner_front_end));
+        let certificate = all.add(PageCertificate::new(context, page_certificate));
+        let backups = all.add(Backups::new(context, &users, &accounts, &people, &settings, certificate));
         let presence = all.add_if_on(Presence::new(context));
         let trunk = all.add_if_on(
             trunk_listeners.map(|listeners| Trunk::new(context, listeners, phone_page.phones.clone(), may_serve_alone)),
         );
-        all.add(PageCertificate::new(context, page_certificate));
         all.add(WatchedCalls::new(context));
         all.add(Webhooks::new(context));
+        all.add_if_on(SignOn::new(context));
         all.add_if_on(Teams::new(context));
         all.add_if_on(Mail::new(context));
         Self {
             all: all.0,
             users,
             accounts,
+            people,
             phone_check,
             setup,
             settings,

@@ -30,6 +30,7 @@ pub mod out_of_dialog;
 pub(crate) mod outage;
 pub mod outbox;
 pub(crate) mod pair_time;
+pub(crate) mod person_id;
 pub mod personal_phone;
 pub mod phone_book;
 pub mod profile;

@@ -3,6 +3,8 @@
 pub(crate) mod call_marks;
 mod holders;
 
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -11,6 +13,7 @@ use self::holders::Holders;
 use super::api_token::Tokens;
 use super::appearance::{Appearance, AppearanceRef, split_phone};
 use super::directory::Directory;
+use super::person_id::PersonId;
 
 /// Missed calls in the record. Of more, the oldest are removed.
 pub const MISSED_MAX: usize = 50;
@@ -35,6 +38,9 @@ const USE_STORED_EVERY_MS: u64 = 2 * 3_600_000;
 /// Times are in milliseconds since 1970.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PersonalPhone {
+    /// Whose record this is. `None`: an older version has written it, for the present holder of its address.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) person: Option<PersonId>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub chosen: Option<Choice>,
     /// Newest first.
@@ -56,6 +62,9 @@ pub struct PersonalPhone {
     /// SIP addresses and numbers, in the order in which they were added.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) favourites: Vec<String>,
+    /// The people whom those addresses mean.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    favourite_people: BTreeMap<String, PersonId>,
     #[serde(default, skip_serializing_if = "CallMarks::is_empty")]
     pub(crate) marks: CallMarks,
     #[serde(default, skip_serializing_if = "Tokens::is_empty")]
@@ -156,7 +165,7 @@ pub struct PhoneSignIn {
     pub(crate) next_account: Option<PhoneAccount>,
 }
 
-/// The account whose password was right.
+/// The account with which a person has signed in.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum PhoneAccount {
@@ -164,6 +173,8 @@ pub enum PhoneAccount {
     Domain(String),
     /// An account of the gateway. `password`: a hash that changes with its password, which ends the sign-in.
     Local { name: String, password: String },
+    /// The person's account at the provider of single sign-on.
+    Provider,
 }
 
 impl PhoneAccount {
@@ -171,7 +182,7 @@ impl PhoneAccount {
     pub(crate) fn domain(&self) -> Option<&str> {
         match self {
             Self::Domain(id) => Some(id),
-            Self::Local { .. } => None,
+            Self::Local { .. } | Self::Provider => None,
         }
     }
 }

@@ -13,15 +13,22 @@ pub(crate) enum Skip {
     Changed,
     Removed,
     PhoneTaken,
+    NoPerson,
     SignedIn,
     NoRight,
     Ended,
+    Expired,
     Limit,
     NoKey,
     Unreadable,
 }
 
 impl Skip {
+    /// Whether the administrator misses something that neither is here in a newer form, nor was removed on purpose.
+    pub fn is_problem(self) -> bool {
+        matches!(self, Self::PhoneTaken | Self::NoPerson | Self::Expired | Self::Limit | Self::NoKey | Self::Unreadable)
+    }
+
     /// A stable name, and the reason in words.
     pub fn describe(self) -> (&'static str, &'static str) {
         match self {
@@ -29,11 +36,16 @@ impl Skip {
             Self::Changed => ("changed", "different here, and left as it is here"),
             Self::Removed => ("removed", "removed after the backup; restore with --also-removed if that was a mistake"),
             Self::PhoneTaken => ("phone_taken", "another user has that phone now"),
+            Self::NoPerson => ("no_person", "the person was not restored; correct the user list and restore again"),
             Self::SignedIn => ("signed_in", "the user has signed in again"),
             Self::NoRight => ("no_right", "the list of users does not give the user that phone"),
             Self::Ended => ("ended", "ended; a client that still runs signs in again by itself"),
+            Self::Expired => ("ended", "expired; install a new one"),
             Self::Limit => ("limit", "the limit of their number is reached"),
-            Self::NoKey => ("no_key", "copy the saved folder settings/keys into the data folder, and restore again"),
+            Self::NoKey => (
+                "no_key",
+                "the recovery key is missing; copy it into settings/keys of the data folder and restore again, or enter each one again",
+            ),
             Self::Unreadable => ("unreadable", "this version cannot read it; use the version that wrote the backup"),
         }
     }

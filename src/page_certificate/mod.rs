@@ -19,14 +19,16 @@ use crate::clock::{seconds_until, utc};
 use crate::config::site::{SealedSecret, SettingsFolder};
 use crate::config::{Config, Host, PairFile, PairFolder};
 use crate::feature::{Alerts, Context, Feature};
+use crate::machine::restore::{Skip, Tally};
 use crate::runtime::run_blocking;
 use crate::store::kinds::RecordType;
 use crate::store::site::Edit;
+use crate::store::{Record, part_of};
 use crate::store::{RecordBody, Records, Unreadable};
 use crate::supervision::spec::ChildSpec;
 use crate::transport::{PreferredCertificate, ServerCertificate, TlsError, chain};
 
-const KEY: &str = RecordType::PageCertificate.prefix();
+pub(crate) const KEY: &str = RecordType::PageCertificate.prefix();
 /// The label of its expiry in the metrics.
 const USE: &str = "pages";
 /// A certificate of 45 days is renewed with 15 left. So with less than this, a renewal has failed.
@@ -161,6 +163,24 @@ impl PageCertificate {
         let stored = self.records.edit(KEY, |_| Ok::<_, Infallible>(edit.clone())).await;
         stored.map_err(NotDone::failed)?;
         self.show_stored().await.map_err(NotDone::failed)
+    }
+
+    /// Installs the certificate of a backup, unless this site has one or the saved one has expired.
+    pub async fn restore(&self, record: &Record) -> Result<Tally, NotDone> {
+        let saved = part_of::<Stored, Stored>(record).map_err(NotDone::failed)?;
+        let key = self.keys.as_ref().and_then(|keys| keys.open(&saved.key));
+        let certificate = key.map(|key| ServerCertificate::from_pem(saved.chain.as_bytes(), &key));
+        let mut tally = Tally::default();
+        match certificate {
+            _ if self.records.store().read(KEY).is_some() => {}
+            None => tally.skip(Skip::NoKey, "of the pages"),
+            Some(Ok(certificate)) if seconds_until(certificate.facts.not_after_unix_s) > 0 => {
+                self.store(Edit::Put(saved)).await?;
+                tally.restored += 1;
+            }
+            Some(_) => tally.skip(Skip::Expired, "of the pages"),
+        }
+        Ok(tally)
     }
 
     /// The certificate of the pair's own authority, as PEM.

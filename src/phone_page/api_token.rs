@@ -1,12 +1,9 @@
 //! Issues and revokes the tokens of programs. A person's token names its user, whose record has its hash.
 
-use base64::Engine;
-use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-
 use super::token_view::{CreatedTokenView, NewToken};
 use crate::accounts::phone_holders::has_ended;
 use crate::admin::PhoneError;
-use crate::admin::auth::identity::{hashed_token, random_text};
+use crate::admin::auth::identity::{hashed_token, random_text, token_naming};
 use crate::admin::backend::Backend;
 use crate::admin::http::json_body::RequestBody;
 use crate::admin::view::Done;
@@ -20,16 +17,6 @@ pub(crate) const SITE_PREFIX: &str = "lyncpin-site-";
 
 impl RequestBody for NewToken {
     const EXAMPLE: &str = r#"{"name": "CRM", "scope": "dial"}, with the scope dial or events"#;
-}
-
-/// A random token that names its user. `None`: the kernel provides no random numbers.
-pub(crate) fn token_naming(prefix: &str, user: &str) -> Option<String> {
-    Some(format!("{prefix}{}.{}", URL_SAFE_NO_PAD.encode(user), random_text()?))
-}
-
-pub(crate) fn user_of(prefix: &str, token: &str) -> Option<String> {
-    let (user, _) = token.strip_prefix(prefix)?.split_once('.')?;
-    String::from_utf8(URL_SAFE_NO_PAD.decode(user).ok()?).ok()
 }
 
 /// `person`: the user and the account; `None` for a token of the site.

@@ -66,7 +66,10 @@ impl PhonePage {
         let has_address = |id: &&str| {
             review.person(id).is_some_and(|person| person.addresses().any(|candidate| key(&candidate) == key(user)))
         };
-        let (present, gone): (Vec<&str>, Vec<&str>) = holders_of(phone).partition(has_address);
+        let (present, mut gone): (Vec<&str>, Vec<&str>) = holders_of(phone).partition(has_address);
+        // If the record's holder is in the user list, the register of people moves the whole record.
+        let is_listed = |id: &str| review.person(id).is_some() && self.users.has_account(id);
+        gone.retain(|id| phone.domain_holder() != Some(id) || !is_listed(id));
         if gone.is_empty() && (present.is_empty() || phone.domain_holder().is_some()) {
             return Ok(());
         }
@@ -144,7 +147,7 @@ impl PhonePage {
         let has_ended = |sign_in: &&PhoneSignIn| match &sign_in.account {
             PhoneAccount::Domain(id) => !review.keeps(id, sign_in.began_ms, sign_in.password_set_ms),
             // Each request compares it with its account.
-            PhoneAccount::Local { .. } => false,
+            PhoneAccount::Local { .. } | PhoneAccount::Provider => false,
         };
         let ended: Vec<&String> = phone.sign_ins(now_ms()).filter(has_ended).map(|sign_in| &sign_in.id).collect();
         if ended.is_empty() {

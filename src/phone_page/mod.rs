@@ -46,6 +46,7 @@ use crate::actor::node::Node;
 use crate::actor::personal_phone::{choice, follow_choices, key};
 use crate::actor::worker_threads::WorkerThreads;
 use crate::admin::{AccountStore, PhoneError, PhoneProblem, PhoneStatus};
+use crate::calls::PhoneCall;
 use crate::client::{RccUser, SignInError};
 use crate::clock::now_ms;
 use crate::config::crm_url::CrmUrl;
@@ -53,9 +54,11 @@ use crate::config::{CallRecords, Cti};
 use crate::feature::{Context, Feature};
 use crate::machine::api_token::TokenScope;
 use crate::machine::directory::Appearance;
+use crate::machine::person_id::Address;
 use crate::machine::personal_phone::call_marks::{HandledCall, last_digits};
 use crate::machine::personal_phone::{AnsweredElsewhere, DismissedCall, MissedCall, PersonalPhone};
 use crate::machine::refusal::Refusal;
+use crate::people::People;
 use crate::store::RecordBody;
 use crate::store::site::{Edit, EditError};
 use crate::supervision::spec::ChildSpec;
@@ -83,8 +86,14 @@ impl Feature for PhoneChoices {
 }
 
 impl PhoneChoices {
-    pub fn new(context: &Context<'_>, users: &Users, accounts: &Accounts, inner: InnerFrontEnd) -> Self {
-        let phones = PhonePage::new(context, users, accounts, inner);
+    pub fn new(
+        context: &Context<'_>,
+        users: &Users,
+        accounts: &Accounts,
+        people: &Arc<People>,
+        inner: InnerFrontEnd,
+    ) -> Self {
+        let phones = PhonePage::new(context, users, accounts, people, inner);
         Self { phones, node: context.node.clone(), review_interval: accounts.review_interval }
     }
 
@@ -113,6 +122,7 @@ pub(super) struct PhonePage {
     users: Arc<UserList>,
     inner: InnerFrontEnd,
     accounts: Arc<SiteAccounts>,
+    people: Arc<People>,
     /// `None`: there is no Active Directory.
     domain: Option<Arc<DomainSignIns>>,
     /// By the key of the person's record.
@@ -145,7 +155,13 @@ fn not_stored(reason: impl ToString) -> PhoneError {
 
 impl PhonePage {
     /// `None`: the phone page is off.
-    fn new(context: &Context<'_>, users: &Users, accounts: &Accounts, inner: InnerFrontEnd) -> Option<Arc<Self>> {
+    fn new(
+        context: &Context<'_>,
+        users: &Users,
+        accounts: &Accounts,
+        people: &Arc<People>,
+        inner: InnerFrontEnd,
+    ) -> Option<Arc<Self>> {
         let Context { config, node, threads, .. } = *context;
         if !config.phone_page.is_on() {
             return None;
@@ -157,6 +173,7 @@ impl PhonePage {
             users: users.list.clone(),
             inner,
             accounts: accounts.local.clone(),
+            people: people.clone(),
             domain: accounts.domain.as_ref().map(|domain| domain.sign_ins.clone()),
             clients: Mutex::default(),
             home: Arc::new(ClientOwner::new()),
@@ -219,7 +236,8 @@ impl PhonePage {
     /// The person's record, as far as this node has it.
     fn record(&self, user: &str) -> PersonalPhone {
         match self.node.records.load::<PersonalPhone>(&key(user)) {
-            Ok(loaded) => loaded.map(|loaded| loaded.value).unwrap_or_default(),
+            Ok(None) => PersonalPhone::default(),
+            Ok(Some(loaded)) => self.people.register.own_record(&Address::of(user), loaded.value),
             Err(error) => {
                 warn!(user, reason = %error, "the record of a phone page's user cannot be read");
                 PersonalPhone::default()
@@ -241,7 +259,35 @@ impl PhonePage {
             change(phone);
             Ok(())
         };
+        self.edit_record(user, &change).await
+    }
+
+    /// Changes the record of the person who has this address now.
+    async fn edit_record(
+        &self,
+        user: &str,
+        change: &(dyn Fn(&mut PersonalPhone) -> Result<(), PhoneError> + Sync),
+    ) -> Result<(), PhoneError> {
+        let address = Address::of(user);
+        let register = &self.people.register;
+        let change = |phone: &mut PersonalPhone| {
+            *phone = register.own_record(&address, std::mem::take(phone));
+            change(phone)?;
+            phone.name_people(&address, |address| Some(register.person_at(address)));
+            Ok(())
+        };
         self.edit(&key(user), &change).await
+    }
+
+    /// The person's calls at all their addresses, newest first.
+    fn recent_calls(&self, user: &str) -> Vec<PhoneCall> {
+        let address = Address::of(user);
+        let mut calls = Vec::new();
+        for stay in self.people.register.tenure(&address).holder.stays(&address) {
+            let at_address = self.node.call_feed.recent(stay.address.as_str()).into_iter();
+            calls.splice(..0, at_address.filter(|call| (stay.from_ms..stay.until_ms).contains(&call.started_ms)));
+        }
+        calls
     }
 
     /// Changes a record, unless `change` refuses. An empty record is not stored.

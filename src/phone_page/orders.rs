@@ -8,7 +8,6 @@ use super::PhonePage;
 use super::client::PhoneClient;
 use super::home::Location;
 use super::peer::{PeerError, Request};
-use crate::actor::personal_phone::key;
 use crate::admin::{Done, NodeTime, OrderError, PhoneAction, PhoneCommand, PhoneError, PhoneOrder, PhoneProblem};
 use crate::client::{Phase, RccUser, Reply, Unanswered};
 use crate::clock::now_ms;
@@ -169,7 +168,7 @@ impl PhonePage {
         let begin = |phone: &mut PersonalPhone| {
             phone.begin_dialling(id).then_some(()).ok_or_else(|| PhoneProblem::MaybeDialled.failed())
         };
-        self.edit(&key(user), &begin).await
+        self.edit_record(user, &begin).await
     }
 }
 

@@ -118,6 +118,8 @@ impl PhonePage {
             let is_added = phone.favourites.iter().any(|one| one == favourite);
             is_added.then_some(()).ok_or_else(|| PhoneProblem::TooManyFavourites.refused())
         };
-        self.edit(&key(user), &add).await
+        self.edit_record(user, &add).await?;
+        self.people.notice();
+        Ok(())
     }
 }

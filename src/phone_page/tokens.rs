@@ -1,7 +1,6 @@
 //! Stores the tokens of programs: those of the site in one record, and a person's own in the person's record.
 
 use super::{PhonePage, not_stored};
-use crate::actor::personal_phone::key;
 use crate::admin::{NotDone, PhoneError, TokensChange};
 use crate::clock::now_ms;
 use crate::machine::api_token::{ApiToken, Tokens};
@@ -40,7 +39,7 @@ impl PhonePage {
             before.all.iter().filter(|token| after.find(&token.id).is_none()).map(ApiToken::right).collect();
         self.node.records.note_removed(&removed, now_ms()).await.map_err(not_stored)?;
         match user {
-            Some(user) => self.edit(&key(user), &|phone: &mut PersonalPhone| change(&mut phone.tokens)).await,
+            Some(user) => self.edit_record(user, &|phone: &mut PersonalPhone| change(&mut phone.tokens)).await,
             None => self.edit::<Tokens>(KEY, &change).await,
         }
     }

@@ -48,7 +48,7 @@ impl PhonePage {
             at_ms: call.at_ms,
             is_seen: call.is_seen,
         };
-        let mut recent = recent::merged(self.node.call_feed.recent(user), record);
+        let mut recent = recent::merged(self.recent_calls(user), record);
         for call in &mut recent {
             call.route.iter_mut().for_each(|route| route.called_name = self.name_of(&route.called));
             let colleague = self.name_of(&call.answered_by);

@@ -12,7 +12,7 @@
 
 mod change;
 mod directory_test;
-mod error;
+pub(crate) mod error;
 mod lock_out;
 mod node_settings;
 mod peers;
@@ -33,6 +33,7 @@ use self::view::{
 use crate::actor::node::Node;
 use crate::admin::Backend;
 use crate::admin::{LinkTestView, NotDone, TroubleView};
+use crate::config::site::Merged;
 use crate::config::site::{SECTIONS, Version};
 use crate::feature::{Context, Feature};
 use crate::pair_address::PairAddress;
@@ -58,7 +59,7 @@ impl Feature for Settings {
 }
 
 impl Settings {
-    fn running(backend: &dyn Backend) -> Result<Arc<Self>, NotDone> {
+    pub fn running(backend: &dyn Backend) -> Result<Arc<Self>, NotDone> {
         backend.feature().map_err(|error| match error {
             NotDone::Refused(_) => NotDone::refused(SettingsRefusal::NoSettings),
             not_yet => not_yet,
@@ -168,7 +169,12 @@ impl Settings {
     }
 
     /// Reads Active Directory as after a change.
+    /// The configuration that this change would give. Nothing is stored.
+    pub async fn trial(&self, change: &SettingsChange) -> Result<Arc<Merged>, SettingsError> {
+        Ok(self.draft(change).await?.merged)
+    }
+
     pub async fn try_directory(&self, change: SettingsChange) -> Result<DirectoryTestView, SettingsError> {
-        Ok(directory_test::run(self.draft(&change).await?.merged).await?)
+        Ok(directory_test::run(self.trial(&change).await?).await?)
     }
 }

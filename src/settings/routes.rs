@@ -48,7 +48,7 @@ pub(crate) fn declare(table: &mut RouteTable<AdminState>) {
 }
 
 /// 422: the backend has returned [`SettingsError::Invalid`].
-struct Invalid;
+pub(crate) struct Invalid;
 
 impl IntoResponses for Invalid {
     fn responses() -> Responses {

@@ -1,5 +1,8 @@
 //! The versions in the record store. Each is a record that is created once, so two changes cannot get one number.
 
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
 use super::error::SettingsFailure;
 use crate::admin::NotDone;
 use crate::config::site::Version;
@@ -16,7 +19,7 @@ impl RecordBody for Version {
 }
 
 /// Oldest first.
-pub(super) fn all(records: &Records) -> Vec<Version> {
+pub(crate) fn all(records: &Records) -> Vec<Version> {
     records.store().scan(PREFIX).iter().filter_map(decode).collect()
 }
 
@@ -34,8 +37,16 @@ pub(crate) fn decode(record: &Record) -> Option<Version> {
 
 /// False: another version has its number.
 pub(crate) async fn append(records: &Records, version: &Version) -> Result<bool, NotDone> {
-    let create = |present: Option<&Version>| present.map_or(Ok(Edit::Put(version.clone())), |_| Err("it exists"));
-    match records.edit(&format!("{PREFIX}{:012}", version.number), create).await {
+    append_all(records, std::slice::from_ref(version)).await
+}
+
+/// In one commit, so the nodes use only the last one.
+pub(crate) async fn append_all(records: &Records, versions: &[Version]) -> Result<bool, NotDone> {
+    let by_key: BTreeMap<Arc<str>, &Version> =
+        versions.iter().map(|one| (format!("{PREFIX}{:012}", one.number).into(), one)).collect();
+    let create =
+        |key: &str, present: Option<&Version>| present.map_or(Ok(Edit::Put(by_key[key].clone())), |_| Err("it exists"));
+    match records.edit_all(&Vec::from_iter(by_key.keys().cloned()), create).await {
         Ok(()) => {}
         Err(EditError::Rejected(_)) => return Ok(false),
         Err(error) => return Err(NotDone::failed(SettingsFailure::Unsettled(error.into()))),

@@ -34,6 +34,11 @@ impl UserList {
         records.flatten().find(|listed| user_hash(&listed.appearance.sip) == Some(user)).map(|listed| listed.id)
     }
 
+    pub(crate) fn has_account(&self, account: &str) -> bool {
+        let listed = self.accounts_in(&bucket_key(Source::ActiveDirectory, account)).unwrap_or_default();
+        listed.iter().any(|listed| listed.id == account)
+    }
+
     fn accounts_in(&self, key: &str) -> Result<Vec<Outline>, Unreadable> {
         let Some(record) = self.records().store().read(key) else { return Ok(Vec::new()) };
         Ok(part_of::<Bucket, OutlineOfBucket>(&record)?.users.into_iter().map(|one| one.user).collect())

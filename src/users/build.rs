@@ -53,6 +53,15 @@ impl UserList {
         file.is_newest() || self.head(Source::File).is_none_or(|head| head.digest == file.digest)
     }
 
+    /// False: a source is being written, or this node's file is newer than the store, so the nodes may list other users.
+    pub(crate) fn is_whole(&self) -> bool {
+        let file = self.local_file();
+        let is_file_stored = |head: Head| head.is_whole && (head.digest == file.digest || !self.counts(&file));
+        // A source that was never read has no users.
+        self.head(Source::ActiveDirectory).is_none_or(|head| head.is_whole || head.read_at_ms == 0)
+            && (!self.is_shared || self.head(Source::File).is_none_or(is_file_stored))
+    }
+
     /// `None`: nothing has changed since `previous`.
     pub(super) fn build(&self, previous: &InUse) -> Option<InUse> {
         let node_file = self.local_file();

@@ -9,6 +9,7 @@ use super::entered::{BATCH, PART, check_id, fault_of, nth_id, user_of};
 use super::records::{ENTERED, EnteredUser, Outline, OutlineOfEntered, entered_key};
 use super::{UserList, UserRefused};
 use crate::machine::directory::{Appearance, USERS_MAX};
+use crate::machine::person_id::Address;
 use crate::machine::restore::{Skip, Tally};
 use crate::machine::transaction::fingerprint;
 use crate::machine::user_list::ListedUser;
@@ -57,6 +58,33 @@ impl UserList {
         let missing = saved.iter().filter(|record| self.records().store().read(&record.key).is_none());
         let all = present.chain(missing.map(|record| (record.clone(), true)));
         all.filter_map(|(record, is_saved)| Some((part_of::<EnteredUser, EnteredUser>(&record).ok()?.user, is_saved)))
+    }
+
+    /// For each address with an entry in the backup: whether its person will be here after [`Self::restore`]. That is so
+    /// if one of the entries is restored, or if an entry here has the address with the same phone or name.
+    pub(crate) fn returning(
+        &self,
+        saved: &[Record],
+        is_removed: impl Fn(&str) -> bool,
+    ) -> Result<BTreeMap<Address, bool>, UserRefused> {
+        let merge = Merge::new(self.records(), saved.to_vec(), is_removed)?;
+        let mut returning = BTreeMap::new();
+        let mut skipped_names = BTreeMap::new();
+        for EnteredUser { user, .. } in saved.iter().flat_map(part_of::<EnteredUser, EnteredUser>) {
+            let address = Address::of(&user.appearance.sip);
+            let returns = merge.objection(&user.appearance).is_none_or(|reason| reason == Skip::Present);
+            if !returns && !user.person.name.is_empty() {
+                skipped_names.insert(address.clone(), user.person.name);
+            }
+            *returning.entry(address).or_default() |= returns;
+        }
+        for entry in self.entries() {
+            let address = Address::of(&entry.user.appearance.sip);
+            if skipped_names.get(&address) == Some(&entry.user.person.name) {
+                returning.insert(address, true);
+            }
+        }
+        Ok(returning)
     }
 
     /// Changes no entry that is here. `is_removed`: whether a right was removed after the backup. It may be repeated

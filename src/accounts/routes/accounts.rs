@@ -118,7 +118,7 @@ async fn unknown_user(state: &AdminState, user: Option<String>) -> Option<String
 }
 
 /// Off the thread that answers health checks, because it is slow on purpose.
-pub(super) async fn hashed(password: String) -> Result<String, PhoneError> {
+pub(crate) async fn hashed(password: String) -> Result<String, PhoneError> {
     if password.chars().count() < PASSWORD_CHARS_MIN || password.len() > PASSWORD_BYTES_MAX {
         let limits = format!("{PASSWORD_CHARS_MIN} characters, and at most {PASSWORD_BYTES_MAX} bytes");
         return Err(PhoneProblem::WeakPassword.because(NotDone::Refused(PhoneProblem::WeakPassword.text_with(&limits))));

@@ -13,11 +13,13 @@ use tracing::info;
 use utoipa::ToSchema;
 use utoipa_axum::routes;
 
+use crate::accounts::accepts_passwords;
 use crate::admin::Failure;
 use crate::admin::auth::guesses::{Guesser, Page, locked_out};
 use crate::admin::auth::identity::{Identity, new_token, unauthorized};
 use crate::admin::auth::password::Verdict;
 use crate::admin::backend::NotDone;
+use crate::admin::backend::account_book::AccountRefusal;
 use crate::admin::backend::account_book::{Account, AccountBook, SignIn, account_name};
 use crate::admin::backend::domain_check::{DomainCheck, DomainRefusal, DomainSignIn};
 use crate::admin::http::Caller;
@@ -70,7 +72,7 @@ pub struct MeView {
     /// The account, or the value of the header lyncpin-operator.
     pub name: String,
     pub role: Role,
-    /// `password`, `domain`, `token`, or `nothing`: no token is configured, and the request comes from this machine.
+    /// `password`, `domain`, `provider`, `token`, or `nothing`: no token is configured, and the request comes from this machine.
     #[schema(schema_with = schema::proof)]
     pub proof: String,
 }
@@ -151,6 +153,9 @@ async fn sign_in(
     ConnectInfo(Caller(from)): ConnectInfo<Caller>,
     JsonBody(Credentials { name, password }): JsonBody<Credentials>,
 ) -> Response {
+    if !accepts_passwords(&*state.backend()) {
+        return answer(Err(NotDone::refused(AccountRefusal::PasswordsOff)));
+    }
     let started_at = Instant::now();
     let checked = match run_detached(check(state.clone(), from.ip(), name, password)).await {
         Ok(checked) => checked,

@@ -36,6 +36,8 @@ pub enum Proof {
     SignIn(String),
     /// The same with a domain account.
     Domain(String),
+    /// The same through the provider of single sign-on.
+    Provider(String),
     /// The token of `[admin] secret_file`.
     Token,
     /// No token is configured: a caller that reaches the listener on this machine is its administrator.
@@ -47,6 +49,7 @@ impl Proof {
         match self {
             Self::SignIn(_) => "password",
             Self::Domain(_) => "domain",
+            Self::Provider(_) => "provider",
             Self::Token => "token",
             Self::Nothing => "nothing",
         }
@@ -55,7 +58,7 @@ impl Proof {
     /// The id of the sign-in, if there is one.
     pub fn sign_in(&self) -> Option<&str> {
         match self {
-            Self::SignIn(id) | Self::Domain(id) => Some(id),
+            Self::SignIn(id) | Self::Domain(id) | Self::Provider(id) => Some(id),
             Self::Token | Self::Nothing => None,
         }
     }
@@ -66,6 +69,16 @@ pub fn new_token() -> Option<(String, String)> {
     let token = format!("{TOKEN_PREFIX}{}", random_text()?);
     let id = hashed_token(&token);
     Some((token, id))
+}
+
+/// A random token that names its user. `None`: the kernel provides no random numbers.
+pub(crate) fn token_naming(prefix: &str, user: &str) -> Option<String> {
+    Some(format!("{prefix}{}.{}", URL_SAFE_NO_PAD.encode(user), random_text()?))
+}
+
+pub(crate) fn user_of_token(prefix: &str, token: &str) -> Option<String> {
+    let (user, _) = token.strip_prefix(prefix)?.split_once('.')?;
+    String::from_utf8(URL_SAFE_NO_PAD.decode(user).ok()?).ok()
 }
 
 /// 256 random bits.
@@ -136,7 +149,13 @@ pub fn signed_in(backend: Arc<dyn Backend>, id: &str) -> Result<Option<Identity>
             async move { backend.accounts()?.change(Box::new(move |book| book.use_sign_in(&id, now_ms))).await },
         );
     }
-    let proof = if sign_in.domain.is_some() { Proof::Domain } else { Proof::SignIn };
+    let proof = if sign_in.domain.is_some() {
+        Proof::Domain
+    } else if sign_in.provided_role.is_some() {
+        Proof::Provider
+    } else {
+        Proof::SignIn
+    };
     Ok(Some(Identity { name: sign_in.name.clone(), role, proof: proof(id.to_owned()) }))
 }
 

@@ -1,5 +1,5 @@
-//! The accounts of a site and their sign-ins. They are one record: a rule about all of them also holds when two
-//! administrators change them on different nodes.
+//! The accounts of a site and their sign-ins. Each change passes through one record, so a rule about all of them also
+//! holds when two administrators change them on different nodes.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,7 +8,10 @@ use serde::{Deserialize, Serialize};
 use super::NotDone;
 use super::domain_check::DomainRole;
 use crate::admin::view::role::Role;
+use crate::machine::directory::USERS_MAX;
+use crate::machine::person_id::{Address, PersonId};
 
+/// Of those that may use the admin page. Accounts with the role `user` have the limit of the user list.
 const ACCOUNTS_MAX: usize = 200;
 /// If there are more, the one that was unused for the longest time ends.
 const SIGN_INS_MAX: usize = 400;
@@ -32,6 +35,12 @@ pub struct AccountBook {
     /// The checks of signed-in domain accounts that fail, for either page, and since when.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) unchecked_since_ms: BTreeMap<String, u64>,
+    /// The person whom each account names, by the account's name. Without an entry, it is the holder of its address.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    people: BTreeMap<String, PersonId>,
+    /// Rises with each change of the further records. See [`Self::split`].
+    #[serde(default)]
+    pub(crate) revision: u64,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -59,15 +68,23 @@ pub struct SignIn {
     /// When the password of its domain account was set. A later one ends the sign-in.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) password_set_ms: Option<u64>,
+    /// The role that the provider of single sign-on has given.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) provided_role: Option<Role>,
 }
 
 impl SignIn {
     pub fn new(id: String, name: String, now_ms: u64) -> Self {
-        Self { id, name, began_ms: now_ms, used_ms: now_ms, domain: None, password_set_ms: None }
+        Self { id, name, began_ms: now_ms, used_ms: now_ms, domain: None, password_set_ms: None, provided_role: None }
     }
 
     pub fn of_domain(id: String, name: String, domain: DomainRole, now_ms: u64) -> Self {
         Self { domain: Some(domain), ..Self::new(id, name, now_ms) }
+    }
+
+    /// No account can have the resulting name. So an older node, which does not know the role, finds none for it.
+    pub(crate) fn of_provider(id: String, name: &str, role: Role, now_ms: u64) -> Self {
+        Self { provided_role: Some(role), ..Self::new(id, format!("sso:{name}"), now_ms) }
     }
 
     fn is_of(&self, account: &str) -> bool {
@@ -107,8 +124,12 @@ pub(crate) enum AccountRefusal {
     Exists { name: String },
     #[error("there is no account {name}")]
     Unknown { name: String },
-    #[error("there are {ACCOUNTS_MAX} accounts already; remove an unused one")]
+    #[error("there are {ACCOUNTS_MAX} accounts for the admin page already; remove an unused one")]
     TooMany,
+    #[error("there are {USERS_MAX} accounts already; remove an unused one")]
+    TooManyUsers,
+    #[error("passwords are turned off; use single sign-on, or the token of this node")]
+    PasswordsOff,
     #[error(
         "{name} is the last administrator; make another account administrator first, or configure a token \
          ([admin] secret_file)"
@@ -131,7 +152,75 @@ impl AccountBook {
     }
 
     pub fn account(&self, name: &str) -> Option<&Account> {
-        self.accounts.iter().find(|account| account.name == name)
+        self.accounts.get(self.place_of(name).ok()?)
+    }
+
+    fn place_of(&self, name: &str) -> Result<usize, usize> {
+        self.accounts.binary_search_by(|account| account.name.as_str().cmp(name))
+    }
+
+    pub(crate) fn person_of(&self, name: &str) -> Option<&PersonId> {
+        self.people.get(name)
+    }
+
+    pub(crate) fn name_person(&mut self, name: &str, person: PersonId) {
+        self.people.entry(name.to_owned()).or_insert(person);
+    }
+
+    /// The person of an account has another address, or none after a removal. An account that only served for the phone
+    /// page then ends.
+    pub(crate) fn follow_person(&mut self, name: &str, person: &PersonId, address: Option<&Address>) {
+        let (Ok(at), true) = (self.place_of(name), self.person_of(name) == Some(person)) else { return };
+        self.accounts[at].user = address.map(Address::sip);
+        if address.is_none() {
+            self.people.remove(name);
+            if self.accounts[at].role == Role::User {
+                self.accounts.remove(at);
+            }
+        }
+    }
+
+    /// Moves accounts of the phone page out of this book, which must fit into one record, into further books by their
+    /// `part`. `stored`: the first record before the change. Its accounts stay there, because older versions read only it.
+    pub(crate) fn split<P: Ord>(&mut self, stored: &Self, part: impl Fn(&str) -> P) -> BTreeMap<P, Self> {
+        let must_stay = |account: &Account| account.role != Role::User || stored.account(&account.name).is_some();
+        let mut room = ACCOUNTS_MAX.saturating_sub(self.accounts.iter().filter(|account| must_stay(account)).count());
+        let mut further: BTreeMap<P, Self> = BTreeMap::new();
+        for account in std::mem::take(&mut self.accounts) {
+            if must_stay(&account) || room > 0 {
+                room -= usize::from(!must_stay(&account));
+                self.accounts.push(account);
+            } else {
+                let book = further.entry(part(&account.name)).or_default();
+                book.people.extend(self.people.remove_entry(&account.name));
+                book.accounts.push(account);
+            }
+        }
+        further
+    }
+
+    /// Undoes [`Self::split`].
+    pub(crate) fn join(mut self, further: impl IntoIterator<Item = Self>) -> Self {
+        for book in further {
+            self.accounts.extend(book.accounts);
+            self.people.extend(book.people);
+        }
+        self.accounts.sort_by(|one, other| one.name.cmp(&other.name));
+        // An older node may have added a name that a further record has.
+        self.accounts.dedup_by(|later, first| later.name == first.name);
+        self
+    }
+
+    fn check_room(&self, role: Role) -> Result<(), NotDone> {
+        let of_admin_page = || self.accounts.iter().filter(|account| account.role != Role::User).count();
+        match role {
+            Role::User if self.accounts.len() >= USERS_MAX + ACCOUNTS_MAX => {
+                Err(NotDone::refused(AccountRefusal::TooManyUsers))
+            }
+            Role::User => Ok(()),
+            _ if of_admin_page() >= ACCOUNTS_MAX => Err(NotDone::refused(AccountRefusal::TooMany)),
+            _ => Ok(()),
+        }
     }
 
     /// How many sign-ins of this account are valid now.
@@ -140,14 +229,11 @@ impl AccountBook {
     }
 
     pub fn add(&mut self, account: Account) -> Result<(), NotDone> {
-        if self.account(&account.name).is_some() {
+        let Err(at) = self.place_of(&account.name) else {
             return Err(NotDone::refused(AccountRefusal::Exists { name: account.name }));
-        }
-        if self.accounts.len() >= ACCOUNTS_MAX {
-            return Err(NotDone::refused(AccountRefusal::TooMany));
-        }
-        self.accounts.push(account);
-        self.accounts.sort_by(|one, other| one.name.cmp(&other.name));
+        };
+        self.check_room(account.role)?;
+        self.accounts.insert(at, account);
         Ok(())
     }
 
@@ -164,6 +250,9 @@ impl AccountBook {
         if keeps_administrator && role.is_some_and(|role| role != Role::Administrator) {
             self.check_not_last(name)?;
         }
+        if self.account(name).is_some_and(|account| account.role == Role::User) {
+            role.filter(|role| *role != Role::User).map_or(Ok(()), |role| self.check_room(role))?;
+        }
         let account = self.accounts.iter_mut().find(|account| account.name == name).ok_or_else(|| unknown(name))?;
         account.role = role.unwrap_or(account.role);
         if let Some(password) = password {
@@ -177,6 +266,7 @@ impl AccountBook {
     pub fn change_user(&mut self, name: &str, user: Option<String>) -> Result<(), NotDone> {
         let account = self.accounts.iter_mut().find(|account| account.name == name).ok_or_else(|| unknown(name))?;
         account.user = user;
+        self.people.remove(name);
         Ok(())
     }
 
@@ -198,6 +288,7 @@ impl AccountBook {
             self.check_not_last(name)?;
         }
         self.accounts.retain(|account| account.name != name);
+        self.people.remove(name);
         self.sign_ins.retain(|sign_in| !sign_in.is_of(name));
         Ok(())
     }
@@ -217,7 +308,7 @@ impl AccountBook {
         let sign_in = self.sign_ins.iter().find(|sign_in| sign_in.id == id && sign_in.is_valid(now_ms))?;
         let role = match &sign_in.domain {
             Some(domain) => domain.role,
-            None => self.account(&sign_in.name)?.role,
+            None => sign_in.provided_role.or_else(|| Some(self.account(&sign_in.name)?.role))?,
         };
         Some((sign_in, role))
     }
@@ -261,7 +352,7 @@ impl AccountBook {
         Ok(())
     }
 
-    /// As [`Self::begin_sign_in`], for an account that Active Directory has checked.
+    /// As [`Self::begin_sign_in`], for an account that Active Directory or the provider has checked.
     pub fn begin_domain_sign_in(&mut self, sign_in: SignIn) {
         let now_ms = sign_in.began_ms;
         self.sign_ins.retain(|other| other.is_valid(now_ms));

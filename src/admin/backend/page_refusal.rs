@@ -12,10 +12,11 @@ pub enum PageRefusal {
     PasswordExpired,
     DomainRefuses,
     DomainDown,
+    OtherSubject,
 }
 
 impl PageRefusal {
-    const ALL: [Self; 9] = [
+    const ALL: [Self; 10] = [
         Self::AccountUnknown,
         Self::WrongPassword,
         Self::NoPhone,
@@ -25,6 +26,7 @@ impl PageRefusal {
         Self::PasswordExpired,
         Self::DomainRefuses,
         Self::DomainDown,
+        Self::OtherSubject,
     ];
 
     pub fn named(name: &str) -> Option<Self> {
@@ -43,6 +45,7 @@ impl PageRefusal {
             Self::PasswordExpired => "password_expired",
             Self::DomainRefuses => "domain_refuses",
             Self::DomainDown => "domain_down",
+            Self::OtherSubject => "other_subject",
         }
     }
 
@@ -57,6 +60,9 @@ impl PageRefusal {
             Self::PasswordExpired => "the domain password must be changed first",
             Self::DomainRefuses => "this domain account may not sign in here or now",
             Self::DomainDown => "Active Directory does not answer",
+            Self::OtherSubject => {
+                "this account at the provider of single sign-on is not the one of the person with its address"
+            }
         }
     }
 
@@ -71,6 +77,7 @@ impl PageRefusal {
             Self::PasswordExpired => "let the person change it in Windows",
             Self::DomainRefuses => "look for the audit line with the reason in the log of this node",
             Self::DomainDown => "check the domain controllers",
+            Self::OtherSubject => "if it is the same person, press Forget single sign-on on the person's card",
         }
     }
 }

@@ -39,6 +39,10 @@ pub(crate) struct AuditTarget(pub String);
 #[derive(Clone, Debug)]
 pub(crate) struct AuditDetail(pub String);
 
+pub(crate) fn json_or_problem(outcome: Result<impl Serialize, impl Into<PhoneError>>) -> Response {
+    outcome.map_or_else(|error| answer(Err(error)), |view| Json(view).into_response())
+}
+
 pub(crate) fn answer(outcome: Result<Done, impl Into<PhoneError>>) -> Response {
     match outcome.map_err(Into::into) {
         Ok(done) => (Extension(AuditDetail(done.done.clone())), Json(done)).into_response(),

@@ -84,8 +84,8 @@ pub(crate) fn import_change() -> ObjectBuilder {
 }
 
 pub(crate) fn proof() -> ObjectBuilder {
-    one_of(&["password", "domain", "token", "nothing"]).description(Some(
-        "Domain: an account of Active Directory. Nothing: no token is configured, and the request \
+    one_of(&["password", "domain", "provider", "token", "nothing"]).description(Some(
+        "Domain: an account of Active Directory. Provider: single sign-on. Nothing: no token is configured, and the request \
             comes from this machine.",
     ))
 }

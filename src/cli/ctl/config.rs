@@ -41,7 +41,7 @@ pub enum ConfigCommand {
         /// Stored with the version, such as a commit.
         #[arg(long, default_value = "", hide_default_value = true)]
         comment: String,
-        /// Also if it would stop all links or lock everyone out.
+        /// Also if it would stop all links, lock everyone out, or remove all settings.
         #[arg(long)]
         force: bool,
     },
@@ -81,6 +81,11 @@ impl ConfigCommand {
             Self::Adopt { sections } => return ctl.done(&adopt::run(&ctl.node, call, present.version, sections)?, out),
             Self::Apply { file, comment, force } => {
                 let change = SettingsChange { comment: comment.clone(), force: *force, ..change_to(file, &present)? };
+                if !force && change.sections.values().all(Value::is_null) {
+                    let reason =
+                        "has no section, so all stored settings would be removed; if that is meant, add --force";
+                    return Err(Failed::Reason(format!("{} {reason}", file.display())));
+                }
                 post(call, SETTINGS, &json!(change))?
             }
             Self::Restore { number, force } => {

@@ -79,6 +79,11 @@ impl SettingsFolder {
         KeyRing(paths.filter_map(read).collect())
     }
 
+    /// The name and content of each key's file.
+    pub fn key_files(&self) -> Vec<(String, String)> {
+        self.keys().0.iter().map(|key| (file_name(key), format!("{}\n", key.0))).collect()
+    }
+
     pub fn add_keys(&self, keys: KeyRing) -> io::Result<()> {
         let present = self.keys();
         let mut missing = keys.0.difference(&present.0);

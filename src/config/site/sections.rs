@@ -18,7 +18,7 @@ pub type Sections = Map<String, Value>;
 pub type Values = BTreeMap<String, String>;
 
 /// The sections of the site. All others belong to one machine.
-pub const SECTIONS: [&str; 15] = [
+pub const SECTIONS: [&str; 16] = [
     "cti",
     "dial_plan",
     "active_directory",
@@ -34,6 +34,7 @@ pub const SECTIONS: [&str; 15] = [
     "history",
     "trace",
     "pair_address",
+    "sign_on",
 ];
 
 /// Keys of the site's sections that may differ between machines. In a file, each overrides only itself.

@@ -6,11 +6,14 @@ use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
+use serde_json::json;
 
 use super::folder::SettingsFolder;
+use super::key_ring::Key;
 use super::key_ring::Sealed;
 use super::sections::{KeyChange, Sections, changes, values, visit};
 use crate::config::Problem;
+use crate::config::field::Kind;
 
 /// A key that names a file has this value, followed by a name in [`Version::files`].
 pub const STORED: &str = "stored:";
@@ -24,6 +27,9 @@ pub struct Version {
     pub comment: String,
     /// A node has written it, because it could not start with the version before.
     pub is_rollback: bool,
+    /// A restore has written it, from the backup's version of this time.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub restored_from_ms: Option<u64>,
     pub sections: Sections,
     /// Passwords, certificates and other files.
     pub files: BTreeMap<String, Sealed>,
@@ -48,6 +54,25 @@ impl Version {
             }
         });
         faults
+    }
+
+    /// Removes the files whose key this node lacks, and returns the keys of the settings that named them. A password is
+    /// replaced by a random one, because its section would be faulty without any.
+    pub fn replace_unreadable(&mut self, folder: &SettingsFolder) -> Vec<String> {
+        let keys = folder.keys();
+        let mut replaced = Vec::new();
+        visit(&mut self.sections, &mut |key, field, value| {
+            let stored = stored_name(value).filter(|_| field.is_file()).and_then(|name| self.files.get_key_value(name));
+            if stored.is_some_and(|(name, sealed)| keys.open(name, sealed).is_none()) {
+                replaced.push(key.to_owned());
+                // The secret of a webhook must have this form.
+                let random = Key::generate().ok().filter(|_| field.kind == Kind::Password);
+                *value = random.map_or(Value::Null, |random| json!({ "text": format!("whsec_{}", random.0) }));
+            }
+        });
+        self.seal_uploads(folder);
+        self.remove_unused_files();
+        replaced
     }
 
     pub fn remove_unused_files(&mut self) {

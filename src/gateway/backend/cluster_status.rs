@@ -165,6 +165,7 @@ const NO_OBSTACLES: &[AlertName] = &[
     AlertName::SignInsFail,
     AlertName::PhonesUnwatched,
     AlertName::SettingsDiffer,
+    AlertName::SignOn,
     AlertName::Teams,
     AlertName::TeamsCertificate,
     AlertName::Webhook,

@@ -13,7 +13,9 @@ pub(crate) fn has_sign_ins(key: &str) -> bool {
 /// that either side has removed stays removed. If both have changed another value, the pair's stays.
 pub(crate) fn merge_sign_ins(base: &Value, local: &Value, stored: &Value) -> Value {
     // If the address has another holder now, only removals apply.
-    let is_same_person = [base, local].iter().any(|side| side["holders"] == stored["holders"]);
+    let is_same_person = [base, local].iter().any(|side| {
+        side["holders"] == stored["holders"] && (side["person"] == stored["person"] || stored["person"].is_null())
+    });
     let mut merged = merge_members(base, local, stored, is_same_person);
     // A new password ends the sign-ins of its account, also those that the pair has not seen.
     let is_current = |sign_in: &Value| {

@@ -8,6 +8,9 @@
 //!  no holder ───────────────▶ held ───────────────────────────▶ set aside ───────────────────────────────────▶ held
 //! ```
 //!
+//! This is needed for domain accounts that the user list does not have, which only a domain controller can identify. The
+//! register of people moves the whole record of every other person.
+//!
 //! Two people who swap their addresses each pass through "set aside", so neither record has to wait for the other.
 
 use std::collections::BTreeMap;
@@ -15,6 +18,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use super::{CallMarks, Choice, MISSED_MAX, MissedCall, PersonalPhone, PhoneAccount};
+use crate::machine::person_id::{Address, PersonId};
 
 /// Former holders of one address whose belongings wait. Of more, the oldest are removed.
 const SET_ASIDE_MAX: usize = 2;
@@ -50,6 +54,45 @@ pub(crate) struct Belongings {
 }
 
 impl PersonalPhone {
+    /// The favourites that are people, each with its address.
+    pub(crate) fn favourite_addresses(&self) -> impl Iterator<Item = (&String, Address)> {
+        self.favourites.iter().filter(|one| one.contains('@')).map(|one| (one, Address::of(one)))
+    }
+
+    /// Adds the ids that this record at `address` lacks: its own person's, and those of its favourites.
+    pub(crate) fn name_people(&mut self, address: &Address, person_at: impl Fn(&Address) -> Option<PersonId>) {
+        let known = std::mem::take(&mut self.favourite_people);
+        let named = self.favourite_addresses().filter_map(|(favourite, address)| {
+            Some((favourite.clone(), known.get(favourite).cloned().or_else(|| person_at(&address))?))
+        });
+        self.favourite_people = named.collect();
+        let person = self.person.take();
+        // An empty record is not stored.
+        if *self != Self::default() {
+            self.person = person.or_else(|| person_at(address));
+        }
+    }
+
+    /// Gives favourites their present addresses, and removes those who have none.
+    pub(crate) fn follow_favourites(&mut self, address_of: impl Fn(&PersonId) -> Option<Address>) {
+        let known = std::mem::take(&mut self.favourite_people);
+        for mut favourite in std::mem::take(&mut self.favourites) {
+            if let Some(person) = known.get(&favourite) {
+                let Some(address) = address_of(person) else { continue };
+                if address != Address::of(&favourite) {
+                    favourite = address.sip();
+                }
+                self.favourite_people.insert(favourite.clone(), person.clone());
+            }
+            self.add_favourite(&favourite);
+        }
+    }
+
+    /// What stays at an address after this record's person has left it.
+    pub(crate) fn left_behind(self) -> Self {
+        Self { holders: Holders { set_aside: self.holders.set_aside, ..Holders::default() }, ..Self::default() }
+    }
+
     pub(crate) fn domain_holder(&self) -> Option<&str> {
         self.holders.domain.as_deref()
     }

@@ -7,11 +7,14 @@ use axum::http::{HeaderMap, header};
 use super::identity::{self, Owner};
 use super::state::PhoneState;
 use crate::accounts::phone_holders::may_use;
-use crate::admin::auth::identity::hashed_token;
+use crate::admin::auth::identity::{hashed_token, user_of_token};
 use crate::admin::backend::NotDone;
 use crate::admin::view::phone_problem::PhoneProblem;
+use crate::clock::now_ms;
 use crate::machine::api_token::TokenScope;
-use crate::phone_page::api_token::{PERSONAL_PREFIX, SITE_PREFIX, user_of};
+use crate::machine::person_id::Address;
+use crate::people::People;
+use crate::phone_page::api_token::{PERSONAL_PREFIX, SITE_PREFIX};
 
 #[derive(Clone)]
 pub(super) enum Bearer {
@@ -25,11 +28,31 @@ impl Bearer {
     pub fn from_headers(headers: &HeaderMap) -> Option<Self> {
         let token = headers.get(header::AUTHORIZATION)?.to_str().ok()?.strip_prefix("Bearer ")?;
         let id = hashed_token(token);
-        Some(match user_of(PERSONAL_PREFIX, token) {
+        Some(match user_of_token(PERSONAL_PREFIX, token) {
             Some(user) => Self::Personal { user, id },
             None if token.starts_with(SITE_PREFIX) => Self::Site { id },
             None => Self::SignIn(Arc::new(Owner { user: identity::user_of(token)?, sign_in: id })),
         })
+    }
+
+    /// A token names the address that its person had when it was issued. This finds the person's present one.
+    pub fn at_present_address(self, state: &PhoneState) -> Self {
+        let node = state.backend();
+        let (Some(user), Ok(people), Ok(backend)) = (self.user(), node.feature::<People>(), node.phone()) else {
+            return self;
+        };
+        let id = self.id().to_owned();
+        let has_token = |user: &String| {
+            backend
+                .load(user)
+                .is_ok_and(|phone| phone.sign_in(&id, now_ms()).is_some() || phone.tokens.find(&id).is_some())
+        };
+        let present = people.register.places(&Address::of(user)).skip(1).map(|address| address.sip()).find(has_token);
+        match (present, self) {
+            (Some(user), Self::SignIn(_)) => Self::SignIn(Arc::new(Owner { user, sign_in: id })),
+            (Some(user), Self::Personal { .. }) => Self::Personal { user, id },
+            (_, unmoved) => unmoved,
+        }
     }
 
     /// The hash of its token.

@@ -59,7 +59,7 @@ pub(super) async fn guard(
 
 /// Err: the answer to a request that is not let in.
 fn identify(state: &PhoneState, headers: &HeaderMap, access: Option<Access>) -> Result<Bearer, Box<Response>> {
-    let Some(bearer) = Bearer::from_headers(headers) else {
+    let Some(bearer) = Bearer::from_headers(headers).map(|bearer| bearer.at_present_address(state)) else {
         return Err(Box::new(phone_problem(StatusCode::UNAUTHORIZED, PhoneProblem::SignedOut)));
     };
     let scope = if let Some(Access::Token(scope)) = access { Some(scope) } else { None };

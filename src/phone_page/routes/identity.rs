@@ -3,12 +3,11 @@
 use super::state::PhoneState;
 use crate::accounts::phone_holders::may_control;
 use crate::admin::PhoneError;
-use crate::admin::auth::identity::hashed_token;
+use crate::admin::auth::identity::{hashed_token, token_naming, user_of_token};
 use crate::admin::backend::NotDone;
 use crate::admin::view::phone_problem::PhoneProblem;
 use crate::clock::now_ms;
 use crate::machine::personal_phone::PhoneAccount;
-use crate::phone_page::api_token::{self, token_naming};
 
 const TOKEN_PREFIX: &str = "lyncpin-phone-";
 
@@ -29,7 +28,7 @@ pub(crate) fn new_token(user: &str) -> Option<(String, String)> {
 }
 
 pub(super) fn user_of(token: &str) -> Option<String> {
-    api_token::user_of(TOKEN_PREFIX, token)
+    user_of_token(TOKEN_PREFIX, token)
 }
 
 impl PhoneState {

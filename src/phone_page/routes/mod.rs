@@ -11,9 +11,11 @@ mod dial;
 mod events;
 mod guard;
 mod identity;
+mod invitation;
 pub(crate) mod order;
 mod own_password;
 mod sign_in;
+mod sign_on;
 pub(crate) mod state;
 mod tokens;
 
@@ -32,6 +34,8 @@ const BODY_BYTES_MAX: usize = 16 * 1024;
 fn table() -> RouteTable<PhoneState> {
     let mut table = RouteTable::new();
     sign_in::declare(&mut table);
+    sign_on::declare(&mut table);
+    invitation::declare(&mut table);
     own_password::declare(&mut table);
     control::declare(&mut table);
     events::declare(&mut table);

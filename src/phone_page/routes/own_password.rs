@@ -49,7 +49,9 @@ async fn change(
 ) -> Response {
     let name = match state.account_of(&owner) {
         Ok(PhoneAccount::Local { name, .. }) => name,
-        Ok(PhoneAccount::Domain(_)) => return phone_problem(StatusCode::CONFLICT, PhoneProblem::DomainPassword),
+        Ok(PhoneAccount::Domain(_) | PhoneAccount::Provider) => {
+            return phone_problem(StatusCode::CONFLICT, PhoneProblem::DomainPassword);
+        }
         Err(error) => return answer(Err(error)),
     };
     let (account, hash) =

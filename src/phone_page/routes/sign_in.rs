@@ -1,7 +1,7 @@
 //! `/api/v1/phone/sign-in`: signing in to the phone page, with a domain account or one of the gateway that names its
 //! user.
 
-use std::net::IpAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 use std::time::Instant;
 
@@ -14,6 +14,7 @@ use utoipa_axum::routes;
 
 use super::identity::{Owner, new_token};
 use super::state::{PhoneState, Shared};
+use crate::accounts::accepts_passwords;
 use crate::accounts::phone_holders::{begin, is_with_its_person, local_account};
 use crate::accounts::routes::sign_in::{Credentials, MeView, REFUSED_AFTER, run_detached};
 use crate::admin::Failure;
@@ -38,7 +39,9 @@ use crate::admin::view::role::Role;
 use crate::clock::now_ms;
 use crate::config::Secret;
 use crate::logging::AUDIT;
+use crate::machine::person_id::Address;
 use crate::machine::personal_phone::{PersonalPhone, PhoneAccount, PhoneSignIn};
+use crate::people::People;
 
 pub(super) fn declare(table: &mut RouteTable<PhoneState>) {
     table.add(routes!(sign_in), Access::SignIn, Audit::None);
@@ -46,11 +49,11 @@ pub(super) fn declare(table: &mut RouteTable<PhoneState>) {
     table.add(routes!(me), Role::User, Audit::None);
 }
 
-struct Verified {
-    user: String,
-    account: PhoneAccount,
+pub(super) struct Verified {
+    pub user: String,
+    pub account: PhoneAccount,
     /// Of a domain account.
-    password_set_ms: Option<u64>,
+    pub password_set_ms: Option<u64>,
 }
 
 enum Checked {
@@ -69,6 +72,9 @@ impl PhoneState {
         let node = self.backend();
         let by = Guesser { from, page: Page::Phone };
         let backend = node.phone()?;
+        if let Ok(people) = node.feature::<People>() {
+            people.catch_up().await?;
+        }
         let book = node.accounts()?.load()?;
         // A name that no account can have is an unknown one. The passwords of administrators who name no user cannot
         // be guessed from here.
@@ -117,8 +123,13 @@ impl PhoneState {
             backend.note_refusal(&user, PageRefusal::NoPhone);
             return Ok(None);
         }
+        let people = node.feature::<People>().ok();
+        let holder = people.as_ref().map(|people| people.register.person_at(&Address::of(&user)));
+        let names_other = |name: &str| book.person_of(name).is_some_and(|person| Some(person) != holder.as_ref());
         let person = match &account {
-            PhoneAccount::Local { name, .. } if !is_with_its_person(backend, &user, &backend.load(&user)?, name) => {
+            PhoneAccount::Local { name, .. }
+                if names_other(name) || !is_with_its_person(backend, &user, &backend.load(&user)?, name) =>
+            {
                 warn!(
                     user,
                     account = name,
@@ -128,7 +139,7 @@ impl PhoneState {
                 return Ok(None);
             }
             PhoneAccount::Local { .. } => backend.listed_account(user.clone()).await,
-            PhoneAccount::Domain(_) => None,
+            PhoneAccount::Domain(_) | PhoneAccount::Provider => None,
         };
         let (token, id) = new_token(&user).ok_or_else(|| NotDone::failed(Failure::NoRandomness))?;
         let mut sign_in = PhoneSignIn::new(id, account, now_ms());
@@ -137,6 +148,7 @@ impl PhoneState {
         let change = move |phone: &mut PersonalPhone| begin(phone, &book, &address, sign_in.clone(), person.as_deref());
         self.change(user.clone(), Box::new(change)).await?;
         backend.note_sign_in(&user);
+        people.iter().for_each(|people| people.notice());
         Ok(Some(PhoneSignedInView { token, user }))
     }
 }
@@ -167,6 +179,9 @@ async fn sign_in(
     ConnectInfo(Caller(from)): ConnectInfo<Caller>,
     JsonBody(Credentials { name, password }): JsonBody<Credentials>,
 ) -> Response {
+    if !accepts_passwords(&*state.backend()) {
+        return answer(Err(PhoneProblem::PasswordsOff.refused()));
+    }
     let started_at = Instant::now();
     let verified = match run_detached(state.clone().check(from.ip(), name, password)).await {
         Ok(Checked::Right(verified)) => verified,
@@ -181,6 +196,10 @@ async fn sign_in(
         }
         Err(error) => return answer(Err(error)),
     };
+    admit(&state, verified, from).await
+}
+
+pub(super) async fn admit(state: &PhoneState, verified: Verified, from: SocketAddr) -> Response {
     let user = verified.user.clone();
     match state.begin(verified).await {
         Ok(Some(view)) => {
@@ -204,6 +223,7 @@ async fn me(State(state): Shared, Extension(owner): Extension<Arc<Owner>>) -> Re
     let (name, proof) = match state.account_of(&owner) {
         Ok(PhoneAccount::Local { name, .. }) => (name, Proof::SignIn(owner.sign_in.clone())),
         Ok(PhoneAccount::Domain(_)) => (owner.user.clone(), Proof::Domain(owner.sign_in.clone())),
+        Ok(PhoneAccount::Provider) => (owner.user.clone(), Proof::Provider(owner.sign_in.clone())),
         Err(error) => return answer(Err(error)),
     };
     Json(MeView { name, role: Role::User, proof: proof.name().to_owned() }).into_response()

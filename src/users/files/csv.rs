@@ -10,6 +10,7 @@ use crate::config::{Problem, SAVE_AS_UTF8, Text};
 use crate::machine::directory::Appearance;
 use crate::machine::tel::Tel;
 use crate::machine::user_list::{PERSON_CHARS_MAX, Person};
+use crate::plural::counted;
 
 const fn column(name: &'static str, aliases: &'static [&'static str], is_required: bool) -> Column {
     Column { name, aliases, is_required }
@@ -90,6 +91,7 @@ pub(super) fn read_rows(
         Absent { line: lacks(LINE), licensed: lacks(LICENSED), partition: lacks(PARTITION), system: lacks(SYSTEM) };
     while rows.len() < rows_max && problems.len() < problems_max {
         let Some(record) = table.next_row() else { break };
+        problems.extend(record.as_ref().ok().and_then(|record| swallowed_rows(record, &table)).map(in_file));
         let found = record.map_err(|problem| vec![problem]).and_then(|record| {
             let found = user(&record, &table, text);
             let place = || Place::Line { file: file.clone(), line: record.line, columns: columns.clone() };
@@ -110,6 +112,20 @@ pub(super) fn read_rows(
         problems.push(in_file(no_user(left_out).at(Some(table.line))));
     }
     (rows, problems)
+}
+
+/// Warns of two stray quotes, which turn the rows between them into one cell.
+fn swallowed_rows(record: &Record, table: &Table<'_>) -> Option<Problem> {
+    let is_row = |line: &&str| table.width() > 1 && line.matches(table.separator).count() + 1 >= table.width();
+    let rows = record.fields.iter().flat_map(|field| field.lines().skip(1)).filter(is_row).count();
+    (rows > 0).then(|| {
+        let problem = Problem::warning("csv_rows_in_cell", "entry").at(Some(record.line));
+        let problem = problem.allowed(format!(
+            "a quoted cell seems to contain {} of the table, so users may be missing",
+            counted(rows, "row")
+        ));
+        problem.remedy("remove the quote that begins in this line, or close it in this line")
+    })
 }
 
 /// `left_out`: rows of an export whose users do not control a phone.

@@ -30,6 +30,7 @@ mod user_tables;
 mod watch;
 pub mod workbook;
 
+pub(crate) use self::spreadsheet::visible;
 pub use crate::csv_cell::csv_cell;
 pub use crate::machine::directory::{Appearance, AppearanceRef, Directory};
 pub use crate::machine::refusal::Refusal;

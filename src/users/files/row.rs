@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use super::spreadsheet::{Damage, has_lost_letters, has_lost_zeros};
+use super::visible;
 use crate::config::{Lines, Problem, Severity, UserEntry};
 use crate::machine::directory::{Appearance, Fault};
 use crate::machine::tel::Tel;
@@ -57,9 +58,9 @@ impl Row {
             let is_absent = |field: &str| !lines.has(&key(field));
             Self {
                 appearance: Appearance {
-                    sip: user.sip.trim().to_owned(),
-                    line: user.line.trim().to_owned(),
-                    device: user.device.trim().to_owned(),
+                    sip: visible(&user.sip).trim().to_owned(),
+                    line: visible(&user.line).trim().to_owned(),
+                    device: visible(&user.device).trim().to_owned(),
                     partition: user.partition.as_deref().map(|partition| partition.trim().to_owned()),
                     licensed: user.licensed,
                     system: user.system.clone(),

@@ -5,7 +5,8 @@ use crate::csv_cell::formula_starts;
 /// Removes the blanks, marks and formula signs around a value. `="5105"` and `'+4930…` are ways to stop a
 /// spreadsheet from converting a text to a number or a formula.
 pub(super) fn plain_value(field: &str) -> String {
-    let is_blank = |c: char| c.is_whitespace() || c.is_control() || matches!(c, '\u{200b}'..='\u{200f}' | '\u{feff}');
+    let is_blank = |c: char| c.is_whitespace() || c.is_control() || matches!(c, '\u{200c}' | '\u{200d}');
+    let field = visible(field);
     let mut value = field.trim_matches(is_blank);
     if let Some(text) = value.strip_prefix("=\"").and_then(|value| value.strip_suffix('"')) {
         value = text.trim_matches(is_blank);
@@ -18,6 +19,13 @@ pub(super) fn plain_value(field: &str) -> String {
     }
     let is_guard = |(c, guards): &(char, bool)| *c == '\'' && *guards;
     formula_starts(value).filter(|found| !is_guard(found)).map(|(c, _)| plain(c)).collect()
+}
+
+/// Removes the invisible marks that pasted text can have, such as those for the direction of writing. The joiners stay,
+/// because Persian and Indic names need them.
+pub(crate) fn visible(text: &str) -> String {
+    let is_mark = |c: char| matches!(c, '\u{ad}' | '\u{61c}' | '\u{200b}' | '\u{200e}' | '\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2060}'..='\u{2069}' | '\u{feff}');
+    text.replace(is_mark, "")
 }
 
 /// Replaces blanks of other widths (from web pages) and full-width characters such as `５１０１` (from a Japanese

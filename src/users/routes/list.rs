@@ -22,6 +22,7 @@ use crate::admin::view::users::{ListedUserView, UserColumn, UserSourceView, entr
 use crate::machine::dial_plan::DialPlan;
 use crate::machine::order::Order;
 use crate::machine::user_list::{ListedUser, PERSON_CHARS_MAX, Person, Source};
+use crate::users::files::visible;
 use crate::users::files::{Appearance, complete_line, faults_of, is_generated};
 use crate::users::view::{EnteredUser, FieldProblemView, users_csv};
 
@@ -279,7 +280,7 @@ pub(crate) fn dial_plan(backend: &dyn Backend) -> Arc<DialPlan> {
 
 /// Without blanks around the texts. An address may lack its `sip:`.
 pub(crate) fn listed(id: String, entered: EnteredUser) -> ListedUser {
-    let trimmed = |text: String| text.trim().to_owned();
+    let trimmed = |text: String| visible(&text).trim().to_owned();
     let or_none = |text: Option<String>| text.map(trimmed).filter(|text| !text.is_empty());
     let user = trimmed(entered.user);
     let is_bare = user.contains('@') && !user.contains(':');

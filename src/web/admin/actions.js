@@ -7,7 +7,7 @@ import { count, error_text, gap, sentence } from "./labels.js";
 /** @import { Cluster } from "./verdict.js" */
 
 /** @typedef {{ text: string, level?: string }} Paragraph */
-/** @typedef {{ id: string, method: string, path: string, button: string, title: string, yes?: string, says: Paragraph[], body?: Blob | string, done?: string }} Choice `done`: the text shown afterwards; without it, the node's answer */
+/** @typedef {{ id: string, method: string, path: string, button: string, title: string, yes?: string, says: Paragraph[], body?: Blob | string, done?: string, use?: (answer: any) => string }} Choice `done`: the text shown afterwards; without it, the node's answer, or what `use` makes of that */
 
 /**
  * The node that would take the users.
@@ -169,10 +169,10 @@ async function execute() {
   by("confirm-yes").disabled = true;
   by("operator").disabled = true;
   outcome("busy", "Working …");
-  const { method, path, body, done } = opened;
+  const { method, path, body, done, use } = opened;
   try {
     const answer = await send(method, path, body);
-    outcome("ok", done ?? done_words(answer));
+    outcome("ok", done ?? (use ?? done_words)(answer));
     by("confirm-yes").hidden = true;
   } catch (error) {
     outcome("bad", error_text(error, "Not done"));

@@ -7,15 +7,16 @@ import { takeExtensions } from "./extensions.js";
 import { address, count, error_text, list, sentence } from "./labels.js";
 import * as machines from "./machines.js";
 import { addPerson } from "./person.js";
+import * as recovery_key from "./recovery_key.js";
 import { SectionForm } from "./section_form.js";
 import { new_link } from "./setting_tables.js";
 import { is_administrator } from "./sign_in.js";
-import { read_settings } from "./site_settings.js";
+import { phone_page_address } from "./site_settings.js";
 import * as views from "./views.js";
 
 /** @import { Cluster } from "./verdict.js" */
 
-const STEPS = /** @type {const} */ (["system", "people", "call", "pair", "balancer"]);
+const STEPS = /** @type {const} */ (["system", "people", "call", "pair", "balancer", "key"]);
 /** Phones that are suggested for the first call. */
 const SUGGESTIONS_MAX = 50;
 const NAMES_MAX = 3;
@@ -59,16 +60,10 @@ async function read_people() {
   );
 }
 
-/** Links to the phone page, which has this page's host and a port of its own. */
 async function find_phone_page() {
-  const settings = await read_settings().catch(() => null);
-  const sections = /** @type {{ phone_page?: { listen?: string[] } } | undefined} */ (settings?.sections);
-  const [listener] = sections?.phone_page?.listen ?? [];
-  by("guide-phone-page").hidden = !listener;
-  if (!listener) return;
-  const url = `${listener.startsWith("tcp:") ? "http" : "https"}://${location.hostname}:${listener.split(":").at(-1)}/`;
-  const { href } = new URL(url);
-  Object.assign(by("guide-phone-page-link"), { href, textContent: href });
+  const href = await phone_page_address();
+  by("guide-phone-page").hidden = !href;
+  if (href) Object.assign(by("guide-phone-page-link"), { href, textContent: href });
 }
 
 async function call() {
@@ -117,6 +112,7 @@ export function show({ service }, cluster, links) {
   const is_new = service.links === 0 && !service.trunk;
   if (is_first_status && is_new && !location.hash) location.replace("#setup");
   is_first_status = false;
+  void recovery_key.read();
   by("guide-offer").hidden = !is_new;
   mark("system", service.links_up > 0);
   mark("pair", cluster.nodes.length >= 3);
@@ -138,6 +134,7 @@ export function show({ service }, cluster, links) {
 }
 
 export function begin() {
+  recovery_key.begin();
   by("guide-system").append(system.element);
   by("guide-directory").append(directory.element);
   by("guide-from-directory").addEventListener("click", () => {

@@ -209,4 +209,4 @@ history.begin();
 settings.begin(() => seen?.node ?? null);
 views.begin(() => seen && show_verdict(seen));
 setInterval(show_connection, 1000);
-begin();
+void sign_in.complete_sign_on().then(begin);

@@ -34,6 +34,11 @@ export const SECTIONS = {
     about: "The page on which people control their desk phones without Lync.",
     guide: "docs/features/phone-page.md",
   },
+  sign_on: {
+    title: "Single sign-on",
+    about: "People sign in to both pages with the company's account, by OpenID Connect.",
+    guide: "docs/operate/sign-on.md",
+  },
   calls: {
     title: "Calls",
     about: "Watches phones for recent calls, webhooks and Teams.",
@@ -155,6 +160,17 @@ const USUAL = {
   "profile.extra_clear_after_transfer": ["Clear the call after a transfer"],
   "profile.service_initiated": ["Report a lifted handset"],
   "profile.catch_up_events": ["Report existing calls at sign-in"],
+  "sign_on.provider": ["Provider", "It selects the usual scopes and claims."],
+  "sign_on.issuer": [
+    "Issuer",
+    "The provider's address. With Entra ID, it ends with `/TENANT_GUID/v2.0`. If empty, single sign-on is off.",
+  ],
+  "sign_on.client_id": ["Client ID", ""],
+  "sign_on.password_file": ["Client secret", "Its value, not its ID."],
+  "sign_on.passwords": [
+    "People may also sign in with a password",
+    "A password is a way around the provider's second factor.",
+  ],
   "teams.tenant": ["Directory (tenant) ID", "From the registration in Entra ID. If empty, Teams shows no calls."],
   "teams.client_id": ["Application (client) ID", ""],
   "teams.password_file": ["Client secret", "Its value, not its ID. Leave it empty if you use a certificate."],
@@ -267,6 +283,7 @@ const ENTRIES = { cti: "link", pools: "pool", peers: "peer", receivers: "receive
 
 /** @type {Record<string, Record<string, string>>} */
 const CHOICES = {
+  provider: { entra: "Microsoft Entra ID", adfs: "AD FS", keycloak: "Keycloak", other: "Another one" },
   direction: { dialled: "Numbers that users dial", shown: "Numbers that users see" },
   security: { starttls: "STARTTLS", tls: "TLS", plain: "None" },
   side: { lync: "Mediation Server", phones: "Phone system" },

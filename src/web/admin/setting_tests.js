@@ -1,11 +1,11 @@
 // The Test buttons of the forms. Links and Active Directory are tested with the values as typed, before they are saved.
 
 import { send } from "./api.js";
-import { button, note } from "./controls.js";
+import { button, copyable, note } from "./controls.js";
 import { el, fill } from "./dom.js";
 import { count, sentence } from "./labels.js";
 import { labelled, text_control } from "./setting_fields.js";
-import { post } from "./site_settings.js";
+import { phone_page_address, post } from "./site_settings.js";
 import { result } from "./systems.js";
 import { test_receiver } from "./webhooks.js";
 
@@ -41,6 +41,35 @@ async function test_directory(form) {
       ? null
       : "Check the container and the filter. Without Lync, clear its box above and enter the attribute with the phone.",
   );
+}
+
+/** @param {TestedForm} form */
+async function test_sign_on(form) {
+  /** @type {Api.SignOnTestView} */
+  const { trouble } = await post(
+    `/test-sign-on?page=${encodeURIComponent(location.origin + location.pathname)}`,
+    form.change(),
+  );
+  if (trouble) return note("bad", sentence(trouble.cause), sentence(trouble.remedy));
+  return note(
+    "ok",
+    "The provider answers, and has not refused the client secret.",
+    "Save, and sign in once in a private window before you turn passwords off.",
+  );
+}
+
+/**
+ * The addresses to which the provider must send browsers back.
+ * @param {string} id
+ */
+function redirect_addresses(id) {
+  const place = el("div");
+  void phone_page_address().then((phone_page) => {
+    const pages = [location.origin + location.pathname, phone_page].filter(Boolean).join("\n");
+    const says = "Register these redirect addresses at the provider, and every other one at which people open a page.";
+    fill(place, [note("info", says, copyable(`${id}-addresses`, pages))]);
+  });
+  return place;
 }
 
 /** @param {TestedForm} form */
@@ -81,6 +110,13 @@ export function test_of(form, key, table) {
     return el("div.test", {}, field ?? null, button(id, run, label), found);
   };
   if (key === "active_directory") return offer("Test the connection", () => test_directory(form));
+  if (key === "sign_on")
+    return el(
+      "div.stack",
+      {},
+      redirect_addresses(id),
+      offer("Test the provider", () => test_sign_on(form)),
+    );
   if (key === "mail") return offer("Send a test mail", () => test_mail(form));
   if (key.startsWith("webhooks.receivers[")) return offer("Send a test event", () => test_webhook(form, table));
   if (!key.startsWith("cti[")) return null;

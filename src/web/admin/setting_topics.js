@@ -14,7 +14,7 @@ import * as views from "./views.js";
 
 const GROUPS = {
   Telephony: ["cti", "dial_plan", "trunk", "webhooks"],
-  People: ["active_directory", "phone_page", "calls", "teams"],
+  People: ["active_directory", "phone_page", "sign_on", "calls", "teams"],
   Lync: ["sip", "presence", "profile"],
   Operation: ["mail", "history", "trace"],
 };

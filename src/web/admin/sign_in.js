@@ -3,9 +3,16 @@
 import { forget, has_token, send, set_operator, set_token, sign_in } from "./api.js";
 import { by, set_text } from "./dom.js";
 import { error_text, sentence } from "./labels.js";
+import * as sign_on from "./sign_on.js";
+
+const SIGN_ON = "/api/v1/sign-on";
 
 /** @type {Api.MeView | null} */
 let me = null;
+/** Why the sign-in through the provider has just failed. */
+let failure = "";
+
+const has_sign_in = () => ["password", "domain", "provider"].includes(me?.proof ?? "");
 
 export const is_administrator = () => me?.role === "administrator";
 
@@ -16,7 +23,7 @@ export const is_administrator = () => me?.role === "administrator";
 export function show(now) {
   me = now;
   document.body.dataset.role = now.role;
-  const is_account = now.proof === "password" || now.proof === "domain";
+  const is_account = has_sign_in();
   by("own-password").hidden = now.proof !== "password";
   if (is_account) set_operator(now.name);
   by("operator").closest("p")?.toggleAttribute("hidden", is_account);
@@ -26,6 +33,7 @@ export function show(now) {
     {
       password: `${now.name}, ${now.role}`,
       domain: `${now.name}, ${now.role}`,
+      provider: `${now.name}, ${now.role}`,
       token: "with the token",
       nothing: "not signed in",
     }[now.proof],
@@ -40,11 +48,31 @@ export function show(now) {
 export function show_form(reason) {
   by("sign-in").hidden = false;
   by("me").hidden = true;
-  set_text(by("sign-in-problem"), has_token() ? sentence(reason) : "");
+  set_text(by("sign-in-problem"), failure || (has_token() ? sentence(reason) : ""));
+  failure = "";
+  void show_ways();
   forget();
   document.title = "Sign in – Lyncpin";
   for (const field of [by("password"), by("token")]) field.value = "";
   by(by("by-token").open ? "token" : by("account").value ? "password" : "account").focus();
+}
+
+async function show_ways() {
+  const { has_provider, accepts_passwords } = await sign_on.ways(SIGN_ON);
+  by("sign-on").hidden = !has_provider;
+  for (const field of [by("account"), by("password")])
+    for (const part of [field, ...(field.labels ?? [])]) part.hidden = !accepts_passwords;
+  by("enter").hidden = !accepts_passwords;
+}
+
+/** Takes the token if the browser has just returned from the provider. */
+export async function complete_sign_on() {
+  try {
+    const provided = await sign_on.complete(SIGN_ON);
+    if (provided) set_token(provided.token);
+  } catch (error) {
+    failure = error_text(error);
+  }
 }
 
 /** @param {() => void} after something to sign in with is known */
@@ -64,7 +92,7 @@ async function submit(after) {
 async function sign_out(prompt) {
   if (me?.proof === "nothing") return prompt();
   // Err: the node does not answer. The sign-in ends by itself.
-  if (me?.proof === "password" || me?.proof === "domain") await send("DELETE", "/api/v1/sign-in").catch(() => {});
+  if (has_sign_in()) await send("DELETE", "/api/v1/sign-in").catch(() => {});
   forget();
   location.reload();
 }
@@ -80,6 +108,9 @@ export function begin(follow, prompt) {
     event.preventDefault();
     submit(after);
   });
+  by("sign-on").addEventListener("click", () =>
+    sign_on.leave(SIGN_ON, false).catch((error) => set_text(by("sign-in-problem"), error_text(error))),
+  );
   by("token-form").addEventListener("submit", (event) => {
     event.preventDefault();
     set_token(by("token").value.trim());

@@ -34,6 +34,17 @@ export async function with_retries(request) {
 }
 
 export const read_settings = () => with_retries(() => fetch_json("/api/v1/settings"));
+
+/** The phone page has this page's host and a port of its own. Null: it is off. */
+export async function phone_page_address() {
+  const settings = await read_settings().catch(() => null);
+  const sections = /** @type {{ phone_page?: { listen?: string[] } } | undefined} */ (settings?.sections);
+  const [listener] = sections?.phone_page?.listen ?? [];
+  if (!listener) return null;
+  const scheme = listener.startsWith("tcp:") ? "http" : "https";
+  return new URL(`${scheme}://${location.hostname}:${listener.split(":").at(-1)}/`).href;
+}
+
 export const read_versions = () => with_retries(() => fetch_json("/api/v1/settings/versions"));
 
 /** @type {Field[] | undefined} */

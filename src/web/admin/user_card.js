@@ -9,6 +9,7 @@ import * as happened from "./history_row.js";
 import { nearest_words } from "./recent.js";
 import { fault } from "./sessions.js";
 import * as trace from "./trace.js";
+import * as access from "./user_access.js";
 import * as edit from "./user_edit.js";
 import {
   address,
@@ -113,8 +114,9 @@ function buttons(user) {
  * @param {Api.SessionView[]} sessions
  * @param {RefusedSignIn | undefined} latest
  * @param {Past} past
+ * @param {Array<HTMLElement | null>} of_access
  */
-function body(user, sessions, latest, { entries, session, refusal: before }) {
+function body(user, sessions, latest, { entries, session, refusal: before }, of_access) {
   // The nodes forget refused sign-ins when they are restarted; the history does not.
   const refusal = latest ?? (before && { ...before, line: before.number });
   const trouble =
@@ -151,6 +153,7 @@ function body(user, sessions, latest, { entries, session, refusal: before }) {
     sessions.length
       ? el("ul", {}, ...sessions.map(signed_in))
       : el("p.quiet", {}, session ? `Not now. Last time, ${moment(session.at_ms)}: ${session.says}.` : "Not now."),
+    ...of_access,
     el("h3", {}, "Last refused sign-in"),
     refusal ? refused(refusal) : el("p.quiet", {}, "None."),
     el("h3", {}, "Latest events"),
@@ -201,10 +204,11 @@ export async function read() {
   try {
     const user = await fetch_json("/api/v1/users/{id}", "", { id });
     const like = encodeURIComponent(address(user.user));
-    const [{ sessions }, refusals, past] = await Promise.all([
+    const [{ sessions }, refusals, past, of_access] = await Promise.all([
       fetch_json("/api/v1/sessions", `?like=${like}&max=${SESSIONS_MAX}`),
       fetch_json("/api/v1/refusals"),
       past_of(user),
+      access.section(user),
     ]);
     if (id !== opened) return;
     shown = user;
@@ -213,7 +217,7 @@ export async function read() {
     const own = sessions.filter((session) => is_same(session.user, user.user));
     /** @param {{ user: string }} one */
     const is_own = (one) => is_same(one.user, user.user);
-    fill(by("card-body"), body(user, own, refusals.find(is_own), past));
+    fill(by("card-body"), body(user, own, refusals.find(is_own), past, of_access));
   } catch (error) {
     if (!(error instanceof Refused) || id !== opened) return;
     shown = null;
@@ -239,10 +243,12 @@ export async function open(id) {
 /** @param {() => void} changed */
 export function begin(changed) {
   trace.begin();
+  access.begin();
   by("card-body").addEventListener("click", (event) => {
     const button = event.target instanceof HTMLButtonElement ? event.target.id : "";
     if (!shown) return;
     const { id, version, user, line, device } = shown;
+    access.act(button, shown, read);
     if (button === "change-entry") edit.open(shown, shown);
     if (button === "except-entry") edit.open(null, shown);
     if (button === "set-password") accounts.open_for(shown);
@@ -251,6 +257,7 @@ export function begin(changed) {
         {
           text: `${address(user)} can no longer control ${device} (${line_words(line)}), unless another source has the user too.`,
         },
+        { text: "If this is the person's last line, their account, tokens, favourites and recent calls end too." },
         { text: "A running session continues until the client signs in the next time." },
       ];
       const path = `/api/v1/users/${encodeURIComponent(id)}?version=${version}`;

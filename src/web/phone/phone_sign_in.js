@@ -1,14 +1,29 @@
 // Signs a person in and out. A new tab takes the sign-in of an open one, so a phone link asks for no password.
 
 import { by, set_text } from "./dom.js";
-import { forget, remember, sign_in, sign_out, token } from "./phone_api.js";
+import { forget, remember, request, sign_in, sign_out, token } from "./phone_api.js";
 import { explain, t } from "./phone_language.js";
+import * as sign_on from "./sign_on.js";
+
+const SIGN_ON = "/api/v1/phone/sign-on";
+const INVITATION = "#invitation=";
 
 /** Reaches only the pages of this origin in this browser profile. */
 const tabs = new BroadcastChannel("lyncpin-phone-sign-in");
 
 let on_signed_in = () => {};
 let has_asked_tabs = false;
+/** The token of the link with which the page was opened. */
+let invitation = "";
+
+async function show_ways() {
+  const { has_provider, accepts_passwords } = await sign_on.ways(SIGN_ON);
+  by("phone-sign-on").hidden = !has_provider;
+  for (const field of [by("phone-account"), by("phone-password")])
+    for (const part of [field, ...(field.labels ?? [])]) part.hidden = !accepts_passwords;
+  by("phone-enter").hidden = !accepts_passwords;
+  if (!accepts_passwords) by("phone-sign-on").focus();
+}
 
 /**
  * Shows the form. Resolves when the person is signed in.
@@ -23,11 +38,33 @@ export function ask_for_sign_in(reason) {
   by("phone-sign-in").hidden = false;
   set_text(by("phone-sign-in-problem"), reason);
   by(by("phone-account").value ? "phone-password" : "phone-account").focus();
+  void show_ways();
   return new Promise((resolve) => (on_signed_in = resolve));
+}
+
+/** Asks the invited person for a password. Another person may be signed in at this browser. */
+function accept_invitation() {
+  invitation = location.hash.slice(INVITATION.length);
+  history.replaceState(null, "", location.pathname);
+  const signing_in = ask_for_sign_in("");
+  by("phone-sign-in-form").hidden = true;
+  by("invitation-form").hidden = false;
+  by("invitation-password").focus();
+  return signing_in;
 }
 
 /** Resolves when this tab has a token: a stored one, that of another tab, or a new one. */
 export async function signed_in() {
+  if (location.hash.startsWith(INVITATION)) return accept_invitation();
+  try {
+    const provided = await sign_on.complete(SIGN_ON);
+    if (provided) {
+      forget();
+      remember(provided.token, provided.stays);
+    }
+  } catch (error) {
+    return ask_for_sign_in(explain(error));
+  }
   if (token()) return;
   has_asked_tabs = true;
   tabs.postMessage({ kind: "wanted" });
@@ -60,6 +97,36 @@ by("phone-sign-in-form").addEventListener("submit", async (event) => {
     by("phone-password").select();
   }
   by("phone-enter").disabled = false;
+});
+
+by("phone-sign-on").addEventListener("click", () =>
+  sign_on
+    .leave(SIGN_ON, by("phone-stay").checked)
+    .catch((error) => set_text(by("phone-sign-in-problem"), explain(error))),
+);
+
+addEventListener("hashchange", () => location.hash.startsWith(INVITATION) && location.reload());
+
+by("invitation-form").addEventListener("submit", async (event) => {
+  event.preventDefault();
+  by("invitation-accept").disabled = true;
+  const password = by("invitation-password").value;
+  try {
+    const body = JSON.stringify({ token: invitation, password });
+    const headers = { "lyncpin-operator": "phone page" };
+    const { name } = await (await request("/api/v1/phone/invitation", { method: "POST", headers, body })).json();
+    // The person sees the name, and the browser offers to save it with the password.
+    by("phone-account").value = name;
+    by("phone-password").value = password;
+    by("invitation-password").value = "";
+    by("invitation-form").hidden = true;
+    by("phone-sign-in-form").hidden = false;
+    set_text(by("phone-sign-in-problem"), t("invitation_accepted", { name }));
+    by("phone-enter").focus();
+  } catch (error) {
+    set_text(by("invitation-problem"), explain(error));
+  }
+  by("invitation-accept").disabled = false;
 });
 
 by("phone-sign-out").addEventListener("click", async () => {

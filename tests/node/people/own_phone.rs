@@ -1,10 +1,44 @@
 //! A person of the domain is an account, whichever address it has.
 
+use lyncpin::lab::pbx::Request::{Hangup, Ring};
 use serde_json::{Value, json};
 
 use super::domain::Domain;
-use super::site::{PASSWORD, WAIT_FOR_API, ask, line};
+use super::site::{PASSWORD, Site, WAIT_FOR_API, ask, line};
 use crate::support::voters::run;
+
+async fn until_user(site: &Site, token: &str, name: &str) {
+    let user = format!("sip:{name}@contoso.test");
+    WAIT_FOR_API
+        .until_async("the sign-in follows its person", async || site.phone(token).await.1["user"] == user)
+        .await;
+}
+
+#[test]
+#[ignore = "needs Samba and root"]
+fn a_person_gets_no_call_from_before_the_address_was_theirs() {
+    run(async {
+        let mut domain = Domain::part("Successor").await;
+        domain.add_person("former", "10001").await;
+        let site = domain.site("[calls]\nwatch = true\nlist = \"full\"\n").await;
+        site.until_listed("former", "10001").await;
+        // She never opens the phone page, so only the journal of her phone has her address.
+        let is_watched = async || site.get("sessions?like=former").await["total"] == 1;
+        WAIT_FOR_API.until_async("her phone is watched", is_watched).await;
+        assert!(site.phones.ask(Ring { device: "10001".into(), from: Some("+15035550100".into()) }).await.is_ok());
+        let rings = async || site.get("sessions?like=former").await["sessions"][0]["calls"][0].is_object();
+        WAIT_FOR_API.until_async("it rings", rings).await;
+        assert!(site.phones.ask(Hangup { device: "10001".into(), call: None }).await.is_ok());
+
+        domain.delete("former").await;
+        let is_gone = async || site.get("users?like=former").await["total"] == 0;
+        WAIT_FOR_API.until_async("she has left the list", is_gone).await;
+        domain.add_person("former", "10002").await;
+        site.until_listed("former", "10002").await;
+        let successor = site.token("former").await;
+        assert_eq!(site.until_ready(&successor, "10002").await["recent"], json!([]));
+    });
+}
 
 #[test]
 #[ignore = "needs Samba and root"]
@@ -26,15 +60,16 @@ fn a_renamed_person_keeps_her_calls_and_gets_nothing_of_the_colleague_with_her_f
         site.until_listed("amiller", "10002").await;
         for token in [&anna, &spare] {
             let choice = json!({ "line": line("10002"), "device": "10002" });
-            assert_eq!(ask(site.page, token, "PUT", "phone/appearance", choice).await.0, 401);
+            assert_ne!(ask(site.page, token, "PUT", "phone/appearance", choice).await.0, 200);
+            until_user(&site, token, "aberg").await;
         }
 
         let andy = site.token("amiller@contoso.test").await;
         site.until_ready(&andy, "10002").await;
         assert_eq!(site.dial(&andy).await.as_deref(), Some("10002"));
         assert_eq!(site.missed(&andy).await, 0);
-        assert_eq!(site.sign_in("anna.spare", PASSWORD).await.0, 403, "it was given her phone, not his");
-        let anna = site.token("aberg").await;
+        site.until_ready(&site.token("anna.spare").await, "10001").await;
+        assert_eq!(site.phone(&andy).await.1["recent"], json!([]));
         WAIT_FOR_API.until_async("her missed call has followed her", async || site.missed(&anna).await == 1).await;
         site.until_ready(&anna, "10001").await;
         assert_eq!(site.dial(&anna).await.as_deref(), Some("10001"));
@@ -60,8 +95,9 @@ fn two_people_who_swap_their_addresses_keep_their_own_phones_and_calls() {
         domain.give_phone("right", "left", "10002").await;
         site.until_listed("left", "10002").await;
         site.until_listed("right", "10001").await;
-        assert_eq!((site.phone(&former[0]).await.0, site.phone(&former[1]).await.0), (401, 401));
-        let (left, right) = (site.token("left").await, site.token("right").await);
+        let [left, right] = former;
+        until_user(&site, &left, "right").await;
+        until_user(&site, &right, "left").await;
         WAIT_FOR_API.until_async("the missed call has followed", async || site.missed(&left).await == 1).await;
         assert_eq!(site.missed(&right).await, 0);
         for (token, device) in [(&left, "10001"), (&right, "10002")] {

@@ -27,9 +27,11 @@ async fn lose_disk(node: &mut SingleNode) {
     node.start_again().await;
 }
 
-fn restore(node: &SingleNode, arguments: &[&str], expected: &[&str]) {
-    let (is_done, output) = node.ctl(&[&["restore"], arguments].concat());
-    assert!(is_done && expected.iter().all(|text| output.contains(text)), "{expected:?}: {output}");
+/// Returns whether its exit status says that nothing is left out.
+fn restore(node: &SingleNode, arguments: &[&str], expected: &[&str]) -> bool {
+    let (is_whole, output) = node.ctl(&[&["restore"], arguments].concat());
+    assert!(expected.iter().all(|text| output.contains(text)), "{expected:?}: {output}");
+    is_whole
 }
 
 #[test]
@@ -49,21 +51,18 @@ fn a_single_node_restores_its_backup_but_no_removed_right() {
         node.order("DELETE", &format!("{second}?version={version}"), Value::Null).await;
         let removed =
             ["1 account (leaver): removed after", "1 entered user (sip:anna@contoso.com at 5202): removed after"];
-        restore(&node, &["older"], &[&["0 accounts, 0 entered users"], &removed[..]].concat());
+        assert!(restore(&node, &["older"], &[&["0 accounts, 0 entered users"], &removed[..]].concat()));
 
         // The newer backup has the removals. Bert has moved since, and Dora has Carl's phone.
         assert!(node.ctl(&["backup", "newer"]).0);
         lose_disk(&mut node).await;
         node.enter_user("bert", "5209").await;
         node.enter_user("dora", "5204").await;
-        restore(
-            &node,
-            &["newer"],
-            &["1 account, 1 entered user", "at 5203): different here", "at 5204): another user"],
-        );
-        restore(&node, &["older"], &removed);
+        let without_carl = ["1 account, 1 entered user", "at 5203): different here", "at 5204): another user"];
+        assert!(!restore(&node, &["newer"], &without_carl));
+        assert!(!restore(&node, &["older"], &removed));
         assert_eq!(entered(&node).await, ["anna@contoso.com 5201", "bert@contoso.com 5209", "dora@contoso.com 5204"]);
-        restore(&node, &["older", "--also-removed"], &["1 account, 1 entered user"]);
+        assert!(!restore(&node, &["older", "--also-removed"], &["1 account, 1 entered user"]));
         node.kill();
         node.start_again().await;
         assert_eq!(entered(&node).await[..2], ["anna@contoso.com 5201", "anna@contoso.com 5202"]);
@@ -157,7 +156,7 @@ fn a_backup_whose_users_exceed_the_memory_limit_is_refused() {
         node.limit_memory(512 * MIB);
         let (is_done, output) = node.ctl(&["restore", "large"]);
         assert!(!is_done && output.contains("nothing was restored: with 100000 entered users"), "{output}");
-        restore(&node, &["small"], &["5000 entered users"]);
+        assert!(restore(&node, &["small"], &["5000 entered users"]));
     });
 }
 
@@ -206,7 +205,7 @@ fn a_missed_nightly_backup_is_written_and_only_the_last_ones_are_kept() {
         let status = node.ctl(&["status"]).1;
         assert!(status.contains("The newest backup of node1 is ") && status.contains(" s old"), "{status}");
         lose_disk(&mut node).await;
-        restore(&node, &[newest.to_str().unwrap()], &["1 account,"]);
+        assert!(restore(&node, &[newest.to_str().unwrap()], &["1 account,"]));
 
         node.kill();
         fs::remove_dir_all(&folder).unwrap();

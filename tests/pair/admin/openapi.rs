@@ -174,7 +174,11 @@ async fn every_response_matches_the_document() {
     let mut checked = 0;
     for (path, methods) in &paths {
         for method in ["get", "post", "put", "delete", "patch"] {
-            let real = path.replace("{part}", "main.js").replace("{id}", "2").replace("{name}", "grace");
+            let real = path
+                .replace("{part}", "main.js")
+                .replace("{id}", "2")
+                .replace("{name}", "grace")
+                .replace("{user}", "zoe");
             let example = example(path, &methods[method]);
             let (real, body) = example.clone().unwrap_or((real, String::new()));
             rig.backend.change(|views| *views = well(""));
@@ -212,7 +216,8 @@ async fn every_route_refuses_the_roles_below_its_own_and_a_viewer_changes_nothin
             for (method, operation) in methods.as_object().expect("methods") {
                 let Some(least) = operation.get("x-lyncpin-role") else {
                     let is_open = !path.starts_with("/api/v1") && path != "/metrics";
-                    assert!(is_open || method == "post" && path.ends_with("/sign-in"), "{method} {path} has no role");
+                    let signs_in = method == "post" && (path.ends_with("/sign-in") || path.ends_with("/invitation"));
+                    assert!(is_open || signs_in || path.ends_with("/sign-on"), "{method} {path} has no role");
                     continue;
                 };
                 let least: Role = serde_json::from_value(least.clone()).unwrap();
@@ -255,12 +260,13 @@ async fn every_response_of_the_phone_page_matches_the_document() {
     for (path, (method, operation)) in operations {
         let (real, body) = example(path, operation).unwrap_or((path.replace("{id}", "2"), String::new()));
         let answer = send_with(&rig, token, &method.to_uppercase(), &real, &body);
-        // This node stores no tokens.
-        let changes_tokens = path.contains("/tokens") && method != "get";
-        assert!(answer.status == 200 || changes_tokens, "{method} {path}: {}", answer.body);
+        // This node stores no tokens or invitations, and has no provider.
+        let is_missing =
+            ["/tokens", "/invitation", "/sign-on"].iter().any(|part| path.contains(part)) && method != "get";
+        assert!(answer.status == 200 || is_missing, "{method} {path}: {}", answer.body);
         checked += usize::from(document.has(&format!("{method} {path}"), operation, &answer));
     }
-    assert_eq!(checked, 14, "answers were compared with their schema");
+    assert_eq!(checked, 18, "answers were compared with their schema");
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -223,10 +223,15 @@ fn a_password_is_in_no_answer_and_no_file_and_its_restore_needs_the_key() {
         let restore = || new.ctl(&["restore", lost.path("site.backup").to_str().unwrap()]);
         let (is_done, output) = restore();
         assert!(!is_done && output.contains("settings/keys"), "{output}");
-        fs::create_dir_all(new.path("data/settings")).unwrap();
-        fs::rename(lost.path("data/settings/keys"), new.path("data/settings/keys")).unwrap();
+        let newest = async || {
+            let version = get(new.admin, "settings").await["version"].as_u64().unwrap();
+            until_in_use(new.admin, version).await
+        };
+        assert_eq!(newest().await["sections"]["active_directory"]["servers"], json!([server]));
+        for key in fs::read_dir(lost.path("data/settings/keys")).unwrap().map(Result::unwrap) {
+            fs::copy(key.path(), new.path("data/settings/keys").join(key.file_name())).unwrap();
+        }
         assert!(restore().0);
-        let restored = until_in_use(new.admin, 1).await;
-        assert_eq!(restored["sections"]["active_directory"], view["sections"]["active_directory"]);
+        assert_eq!(newest().await["sections"]["active_directory"], view["sections"]["active_directory"]);
     });
 }

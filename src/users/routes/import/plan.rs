@@ -48,6 +48,7 @@ impl Plan {
         terms: Terms<'_>,
     ) -> Self {
         phones::identify(backend, &mut rows);
+        problems.extend(terms.replace.then(|| phones::ending_accounts(backend, &rows)).flatten());
         problems.extend(phones::shared(backend, &rows, terms.replace, REPORTED_MAX));
         let mut users: BTreeMap<u64, User> = BTreeMap::new();
         rows.iter().enumerate().for_each(|(at, row)| users.entry(key(&row.user)).or_default().rows.push(at));

@@ -1,0 +1,23 @@
+#!/usr/bin/env bash
+# People, restores, invitations and single sign-on, against the built program (tests/people). Needs root on Debian.
+# Usage: .ci/people.sh [CASE...], or --install. LYNCPIN names the program. SEED and STEPS shape the case random_changes.
+set -euo pipefail
+cd "$(dirname "$0")/.."
+
+if ! hash glewlwyd haproxy chromedriver chromium-headless-shell npm ip 2>/dev/null; then
+    apt-get update -qq
+    DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends glewlwyd dbconfig-no-thanks haproxy chromium-driver \
+        chromium-headless-shell npm iproute2
+fi
+[ -d target/oidc/node_modules/oidc-provider ] || npm install --silent --prefix target/oidc oidc-provider@9.16.1
+[ "${1:-}" != --install ] || exit 0
+
+TMPDIR=$(mktemp -d)
+export LYNCPIN=${LYNCPIN:-target/${LYNCPIN_PROFILE:-release}/lyncpin} PYTHONPATH=tests/setup TMPDIR
+# In these namespaces all ports are free, the browser reaches no other machine, and every process ends with the test.
+if unshare --net --pid --mount-proc --kill-child sh -c 'ip link set lo up && python3 -B tests/people/run.py "$@"' - "$@"; then
+    rm -rf "$TMPDIR"
+else
+    echo "the logs are in $TMPDIR"
+    exit 1
+fi

@@ -1,0 +1,257 @@
+//! Decides who has each address, by comparing the register with the user list.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+
+use crate::machine::person_id::{Address, PersonId};
+
+/// Former addresses of one person. Of more, the oldest after the first one are forgotten.
+const STAYS_MAX: usize = 8;
+
+/// The register's entry for one address.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Tenure {
+    pub address: Address,
+    pub holder: Holder,
+    /// That of the latest id which began here.
+    generation: u64,
+    /// Where former holders are now. Their tokens and ids still name this address.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub moved: Vec<(PersonId, Address)>,
+    /// The provider's accounts of removed people who once had this address. They may still have it there.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub barred_subjects: Vec<String>,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Holder {
+    pub id: PersonId,
+    pub state: State,
+    pub marks: Marks,
+    /// Earlier calls of this address are another person's.
+    pub since_ms: u64,
+    /// Oldest first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub former: Vec<Stay>,
+    /// The hash of the person's account at the provider of single sign-on.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub subject: Option<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub invitation: Option<Invitation>,
+}
+
+/// ```text
+///  Unchecked ──┐            ┌── leaves the file or the domain ──▶ Away ── the same person returns ──▶ Listed
+///  Restored ───┼─▶ Listed ──┤                                      └── another person comes ──▶ a new id, Listed
+///  Vacant ─────┘            └── is removed, or gets another address ──▶ a new id, Vacant
+/// ```
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum State {
+    /// The id is that of the next person.
+    Vacant,
+    /// The address has been used, but not yet compared with the list.
+    Unchecked,
+    /// It comes from a backup, and its source may not be set up yet.
+    Restored,
+    Listed,
+    /// A domain account may only be disabled, and a file may lack a row by mistake.
+    Away,
+}
+
+/// By what the sources of the list identify the person at an address.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct Marks {
+    /// The objectGUID.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub domain: Option<String>,
+    /// The ids of entered lines. An entry keeps its id when its address is changed.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub entries: Vec<String>,
+    /// The users file has no ids.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub in_file: Option<FileRow>,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub(crate) struct FileRow {
+    pub name: String,
+    pub device: String,
+}
+
+/// The time in which a person had a former address.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Stay {
+    pub address: Address,
+    pub from_ms: u64,
+    pub until_ms: u64,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub(crate) struct Invitation {
+    /// The hash of its token.
+    pub id: String,
+    pub expires_ms: u64,
+    /// Identifies the password that the person had then, if any. The invitation ends with it.
+    pub password: Option<String>,
+}
+
+impl Holder {
+    fn new(address: &Address, generation: u64, state: State) -> Self {
+        let id = PersonId { first_address: address.clone(), generation };
+        Self { id, state, marks: Marks::default(), since_ms: 0, former: Vec::new(), subject: None, invitation: None }
+    }
+
+    /// All addresses with their times, the present one last.
+    pub fn stays(&self, present: &Address) -> impl Iterator<Item = Stay> {
+        let present = Stay { address: present.clone(), from_ms: self.since_ms, until_ms: u64::MAX };
+        self.former.iter().cloned().chain([present])
+    }
+
+    fn list(&mut self, marks: &Marks) {
+        let domain = marks.domain.clone().or(self.marks.domain.take());
+        self.marks = Marks { domain, ..marks.clone() };
+        self.state = State::Listed;
+    }
+}
+
+impl Tenure {
+    /// That of an address without a record.
+    pub fn first(address: Address, state: State) -> Self {
+        Self {
+            holder: Holder::new(&address, 0, state),
+            address,
+            generation: 0,
+            moved: Vec::new(),
+            barred_subjects: Vec::new(),
+        }
+    }
+
+    /// Whether its first holder has never left.
+    pub fn is_first(&self) -> bool {
+        self.generation == 0 && self.holder.id.first_address == self.address
+    }
+
+    /// Returns the holder who leaves.
+    fn vacate(&mut self, now_ms: u64) -> Holder {
+        // With the time, ids also differ from those of a backup that is restored later.
+        self.generation = now_ms.max(self.generation + 1);
+        let next = Holder { since_ms: now_ms, ..Holder::new(&self.address, self.generation, State::Vacant) };
+        std::mem::replace(&mut self.holder, next)
+    }
+}
+
+enum Fate<'a> {
+    Stays,
+    MovesTo(&'a Address),
+    Ends,
+}
+
+/// The part of the user list that concerns the register.
+pub(super) struct Listing<'a> {
+    marks: &'a BTreeMap<Address, Marks>,
+    by_domain: BTreeMap<&'a str, &'a Address>,
+    by_entry: BTreeMap<&'a str, &'a Address>,
+}
+
+impl<'a> Listing<'a> {
+    pub fn new(marks: &'a BTreeMap<Address, Marks>) -> Self {
+        let mut listing = Self { marks, by_domain: BTreeMap::new(), by_entry: BTreeMap::new() };
+        for (address, marks) in marks {
+            listing.by_domain.extend(marks.domain.iter().map(|id| (id.as_str(), address)));
+            listing.by_entry.extend(marks.entries.iter().map(|id| (id.as_str(), address)));
+        }
+        listing
+    }
+
+    fn fate(&self, Tenure { address, holder: Holder { state, marks, .. }, .. }: &Tenure) -> Fate<'a> {
+        let here = self.marks.get(address);
+        let domain_here = here.and_then(|here| here.domain.as_ref());
+        if let Some(id) = &marks.domain {
+            match self.by_domain.get(id.as_str()) {
+                _ if domain_here == Some(id) => return Fate::Stays,
+                Some(elsewhere) => return Fate::MovesTo(elsewhere),
+                None if domain_here.is_some() => return Fate::Ends,
+                None => {}
+            }
+        }
+        let has_other_source = here.is_some_and(|here| here.domain.is_some() || here.in_file.is_some());
+        let mut of_entries = marks.entries.iter().filter_map(|id| self.by_entry.get(id.as_str()).copied());
+        if *state == State::Listed
+            && !has_other_source
+            && of_entries.clone().all(|other| other != address)
+            && let Some(elsewhere) = of_entries.next()
+        {
+            return Fate::MovesTo(elsewhere);
+        }
+        let is_same_row = |here: &Marks| {
+            here.in_file == marks.in_file && marks.in_file.as_ref().is_some_and(|row| !row.name.is_empty())
+        };
+        match (state, here) {
+            (State::Away, Some(here)) if !is_same_row(here) => Fate::Ends,
+            (State::Listed, None) if marks.domain.is_none() && marks.in_file.is_none() => Fate::Ends,
+            _ => Fate::Stays,
+        }
+    }
+
+    /// Updates the tenures. They must include each address of this listing, and the former addresses of their holders.
+    /// Returns the pairs of addresses whose changes must be stored together.
+    pub fn review(&self, tenures: &mut BTreeMap<Address, Tenure>, now_ms: u64) -> Vec<(Address, Address)> {
+        let mut movers = Vec::new();
+        let mut removed = Vec::new();
+        for tenure in tenures.values_mut().filter(|tenure| tenure.holder.state != State::Vacant) {
+            match self.fate(tenure) {
+                Fate::Stays => {}
+                Fate::MovesTo(to) => movers.push((tenure.address.clone(), tenure.vacate(now_ms), to)),
+                Fate::Ends => removed.push((tenure.address.clone(), tenure.vacate(now_ms))),
+            }
+        }
+        let mut linked = Vec::new();
+        for (from, mut holder, to) in movers {
+            // An entry that was given the address of another listed person becomes a line of that person.
+            let Some(target) = tenures.get_mut(to).filter(|target| target.holder.state == State::Vacant) else {
+                removed.push((from, holder));
+                continue;
+            };
+            holder.former.push(Stay { address: from, from_ms: holder.since_ms, until_ms: now_ms });
+            if holder.former.len() > STAYS_MAX {
+                holder.former.remove(1);
+            }
+            holder.since_ms = now_ms;
+            holder.state = State::Listed;
+            target.holder = holder.clone();
+            for Stay { address, .. } in holder.former {
+                if let Some(former) = tenures.get_mut(&address) {
+                    former.moved.retain(|(id, _)| *id != holder.id);
+                    former.moved.push((holder.id.clone(), to.clone()));
+                }
+                linked.push((address, to.clone()));
+            }
+        }
+        for (last, holder) in removed {
+            let Some(subject) = &holder.subject else { continue };
+            for Stay { address, .. } in holder.stays(&last) {
+                if let Some(tenure) = tenures.get_mut(&address).filter(|one| !one.barred_subjects.contains(subject)) {
+                    tenure.barred_subjects.push(subject.clone());
+                }
+                linked.push((address, last.clone()));
+            }
+        }
+        for Tenure { address, holder, generation, .. } in tenures.values_mut() {
+            match (self.marks.get(address), holder.state) {
+                (Some(marks), state) => {
+                    // The session of a removed person may have had further calls.
+                    if state == State::Vacant && *generation > 0 {
+                        holder.since_ms = now_ms;
+                    }
+                    holder.list(marks);
+                }
+                (None, State::Listed | State::Unchecked) => holder.state = State::Away,
+                (None, _) => {}
+            }
+        }
+        linked
+    }
+}

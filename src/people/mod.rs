@@ -1,0 +1,148 @@
+//! The register of people: which person has each SIP address, and since when.
+//!
+//! Sessions, journals and older nodes find a person by address, but an address can pass to another person. So accounts
+//! and the records of the phone page name a [`PersonId`](crate::machine::person_id::PersonId), and the register decides
+//! whether that person still has the address. It has a record only for a person with something to lose.
+//!
+//! `machine` decides, `review` carries that out, and `routes` shows and ends a person's access, and invites people.
+
+pub(crate) mod invitations;
+pub(crate) mod machine;
+pub(crate) mod register;
+mod review;
+pub(crate) mod routes;
+
+use std::convert::Infallible;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Weak};
+use std::time::{Duration, Instant};
+
+use tokio::time::sleep;
+use tracing::{debug, warn};
+
+use self::register::Register;
+use crate::accounts::Accounts;
+use crate::accounts::records::SiteAccounts;
+use crate::admin::{AccountBook, AccountStore, NotDone};
+use crate::calls::CallFeed;
+use crate::clock::Clock;
+use crate::feature::{Context, Feature};
+use crate::supervision::spec::ChildSpec;
+use crate::users::{InUse, UserList};
+
+const CHECK_INTERVAL: Duration = Duration::from_millis(250);
+/// The pause after a review is this many times as long as the review.
+const PAUSE_FACTOR: u32 = 10;
+const PAUSE_MAX: Duration = Duration::from_secs(30);
+/// Reviews in a row, while the other node reviews too or a source of the list is being written.
+const ATTEMPTS_MAX: usize = 4;
+
+pub(crate) struct People {
+    pub register: Register,
+    list: Arc<UserList>,
+    accounts: Arc<SiteAccounts>,
+    calls: Arc<CallFeed>,
+    clock: Clock,
+    /// A node that serves alone only reads the register.
+    serves_alone: bool,
+    /// The address of the phone page. `None`: it is off.
+    page_url: Option<String>,
+    notices: AtomicU64,
+    /// Those of the last complete review. Locked during a review.
+    reviewed: tokio::sync::Mutex<Inputs>,
+}
+
+/// A review is due when one of these has changed.
+#[derive(Default)]
+struct Inputs {
+    list: Weak<InUse>,
+    book: Weak<AccountBook>,
+    callers: usize,
+    notices: u64,
+}
+
+impl Inputs {
+    fn is_same(&self, other: &Self) -> bool {
+        self.list.ptr_eq(&other.list)
+            && self.book.ptr_eq(&other.book)
+            && (self.callers, self.notices) == (other.callers, other.notices)
+    }
+}
+
+impl Feature for People {
+    fn children(self: Arc<Self>) -> Vec<ChildSpec> {
+        vec![ChildSpec::task("people", self, Self::follow)]
+    }
+}
+
+impl People {
+    pub fn new(context: &Context<'_>, list: &Arc<UserList>, accounts: &Accounts) -> Self {
+        let Context { config, node, .. } = *context;
+        Self {
+            register: Register(node.records.clone()),
+            list: list.clone(),
+            accounts: accounts.local.clone(),
+            calls: node.call_feed.clone(),
+            clock: node.clock,
+            serves_alone: node.serves_alone,
+            page_url: config.phone_page.url(config.sip.fqdn.as_str()),
+            notices: AtomicU64::new(0),
+            reviewed: tokio::sync::Mutex::default(),
+        }
+    }
+
+    /// A further person may have something to lose.
+    pub fn notice(&self) {
+        self.notices.fetch_add(1, Ordering::Relaxed);
+    }
+
+    /// Carries out a change of the user list. When it returns, the people whom it has removed have lost their access.
+    pub async fn around<T>(&self, change: impl Future<Output = Result<T, NotDone>>) -> Result<T, NotDone> {
+        // Otherwise a removal that is not noted yet could be hidden by this change.
+        self.review().await?;
+        let changed = change.await;
+        self.notice();
+        if let Err(error) = self.review().await {
+            warn!(reason = %error, "the accounts and records of changed people are updated later");
+        }
+        changed
+    }
+
+    /// Call it before a sign-in, because the address may just have passed to this person.
+    pub async fn catch_up(&self) -> Result<(), NotDone> {
+        let list = Arc::downgrade(&self.list.in_use());
+        let is_current = self.reviewed.lock().await.list.ptr_eq(&list);
+        if is_current { Ok(()) } else { self.review().await }
+    }
+
+    async fn review(&self) -> Result<(), NotDone> {
+        let mut reviewed = self.reviewed.lock().await;
+        for _ in 0..ATTEMPTS_MAX {
+            let inputs = Inputs {
+                list: Arc::downgrade(&self.list.in_use()),
+                book: Arc::downgrade(&self.accounts.load()?),
+                callers: self.calls.users_count(),
+                notices: self.notices.load(Ordering::Relaxed),
+            };
+            if self.serves_alone || inputs.is_same(&reviewed) || self.compare().await? {
+                *reviewed = inputs;
+                break;
+            }
+        }
+        Ok(())
+    }
+
+    async fn follow(self: Arc<Self>) -> Infallible {
+        loop {
+            let started_at = Instant::now();
+            let pause = match self.review().await {
+                Ok(()) => (started_at.elapsed() * PAUSE_FACTOR).clamp(CHECK_INTERVAL, PAUSE_MAX),
+                Err(error) => {
+                    debug!(reason = %error, "the register of people cannot be updated yet");
+                    CHECK_INTERVAL
+                }
+            };
+            sleep(pause).await;
+        }
+    }
+}

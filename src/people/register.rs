@@ -1,0 +1,74 @@
+//! Reads and changes the register in the store. An address without a record has its first holder.
+
+use std::sync::Arc;
+
+use super::machine::{State, Tenure};
+use crate::machine::person_id::{Address, PersonId};
+use crate::machine::personal_phone::PersonalPhone;
+use crate::machine::transaction::fingerprint;
+use crate::store::kinds::RecordType;
+use crate::store::site::{Edit, EditError};
+use crate::store::{RecordBody, Records};
+
+pub(crate) const PREFIX: &str = RecordType::Tenure.prefix();
+
+impl RecordBody for Tenure {
+    const KIND: u8 = RecordType::Tenure as u8;
+}
+
+/// An address may be longer than a key.
+pub(crate) fn key(address: &Address) -> Arc<str> {
+    format!("{PREFIX}{:016x}", fingerprint(address.as_str().as_bytes())).into()
+}
+
+#[derive(Clone)]
+pub(crate) struct Register(pub Records);
+
+impl Register {
+    pub fn tenure(&self, address: &Address) -> Tenure {
+        let stored = self.0.load::<Tenure>(&key(address)).ok().flatten();
+        stored.map_or_else(|| Tenure::first(address.clone(), State::Vacant), |stored| stored.value)
+    }
+
+    /// Reads every record.
+    pub fn all(&self) -> impl Iterator<Item = Tenure> {
+        self.0.load_all::<Tenure>(PREFIX).flatten().map(|stored| stored.value)
+    }
+
+    pub fn person_at(&self, address: &Address) -> PersonId {
+        self.tenure(address).holder.id
+    }
+
+    /// `None`: the person was removed.
+    pub fn address_of(&self, person: &PersonId) -> Option<Address> {
+        let mut places = self.places(&person.first_address);
+        places.find(|address| self.person_at(address) == *person)
+    }
+
+    /// This address, and those that its former holders have now.
+    pub fn places(&self, address: &Address) -> impl Iterator<Item = Address> + use<> {
+        let moved = self.tenure(address).moved.into_iter().map(|(_, to)| to);
+        [address.clone()].into_iter().chain(moved)
+    }
+
+    /// The record that is stored at this address, or an empty one if it belongs to a former holder.
+    pub fn own_record(&self, address: &Address, stored: PersonalPhone) -> PersonalPhone {
+        let is_foreign = stored.person.as_ref().is_some_and(|person| *person != self.person_at(address));
+        if is_foreign { stored.left_behind() } else { stored }
+    }
+
+    /// Changes the tenures of listed addresses, all or none.
+    pub async fn edit<E>(
+        &self,
+        addresses: &[Address],
+        change: impl Fn(&mut Tenure) -> Result<(), E>,
+    ) -> Result<(), EditError<E>> {
+        let keys: Vec<Arc<str>> = addresses.iter().map(key).collect();
+        let decide = |key: &str, stored: Option<&Tenure>| {
+            let Some(at) = keys.iter().position(|other| **other == *key) else { return Ok(Edit::Keep) };
+            let mut tenure = stored.cloned().unwrap_or_else(|| Tenure::first(addresses[at].clone(), State::Unchecked));
+            change(&mut tenure).map(|()| Edit::Put(tenure))
+        };
+        self.0.edit_all(&keys, decide).await
+    }
+}

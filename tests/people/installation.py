@@ -1,0 +1,189 @@
+"""A site as `lyncpin init` sets it up, with a simulated phone system."""
+
+import functools
+import json
+import os
+import re
+import shutil
+import socket
+import subprocess
+import tempfile
+import urllib.error
+import urllib.parse
+import urllib.request
+from pathlib import Path
+from typing import Any
+
+from browser import Browser, NotYet, start_driver, until
+
+PROGRAM = Path(os.environ["LYNCPIN"]).resolve()
+ADMIN, PAGE = "http://127.0.0.1:8481", "http://127.0.0.1:8080"
+PASSWORD = "correct horse battery"
+SETTINGS = {
+    "cti": [{"name": "pbx", "address": "csta://127.0.0.1:8800"}],
+    "calls": {"watch": True, "list": "full"},
+    "phone_page": {"listen": ["tcp://0.0.0.0:8080"], "trusted_peers": ["127.0.0.0/8"]},
+}
+
+
+def exchange(method: str, url: str, body: object = None, token: str = "") -> tuple[int, Any]:
+    headers = {"lyncpin-operator": "test"} | ({"authorization": f"Bearer {token}"} if token else {})
+    data = body if body is None or isinstance(body, bytes) else json.dumps(body).encode()
+    opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+    try:
+        with opener.open(urllib.request.Request(url, data, headers, method=method), timeout=30) as answer:
+            return answer.status, json.load(answer)
+    except urllib.error.HTTPError as error:
+        return error.code, error.read().decode()
+
+
+def accepted(method: str, url: str, body: object = None, token: str = "") -> Any:
+    status, answer = exchange(method, url, body, token)
+    if status != 200:
+        raise NotYet(f"{method} {url}: {status} {answer}")
+    return answer
+
+
+@functools.cache
+def start_browsers() -> None:
+    start_driver(Path(tempfile.mkdtemp()))
+
+
+def new_browser() -> Browser:
+    start_browsers()
+    return Browser("localhost", "127.0.0.1")
+
+
+class Site:
+    def __init__(self) -> None:
+        self.folder = Path(tempfile.mkdtemp())
+        self.processes: dict[str, subprocess.Popen[bytes]] = {}
+        self.spawn("pbx", PROGRAM, "lab", "pbx")
+        self.init()
+        self.configure(SETTINGS)
+
+    def close(self) -> None:
+        for name in list(self.processes):
+            self.kill(name)
+
+    def spawn(self, name: str, *command: str | Path) -> None:
+        with (self.folder / f"{name}.log").open("a") as log:
+            self.processes[name] = subprocess.Popen(command, stdout=log, stderr=log)
+
+    def kill(self, name: str) -> None:
+        process = self.processes.pop(name)
+        process.kill()
+        process.wait()
+
+    def set_up(self, name: str, number: int, *command: str) -> None:
+        place = ["--dir", str(self.folder / name), "--address", f"127.0.0.{number}", "--no-start"]
+        printed = subprocess.run([PROGRAM, *command, *place], check=True, capture_output=True, text=True).stdout
+        [service] = re.findall(r"^  lyncpin (.*)", printed, re.MULTILINE)
+        self.spawn(name, PROGRAM, *service.split())
+
+    def init(self) -> None:
+        self.set_up("node1", 1, "init")
+        self.token = (self.folder / "node1/admin-token").read_text().strip()
+        until("the node has its settings", lambda: self.admin("GET", "settings/versions"))
+
+    def restart(self) -> None:
+        self.kill("node1")
+        self.spawn("node1", PROGRAM, "serve", "--config", self.folder / "node1/lyncpin.toml")
+        self.until_settled()
+
+    def grow(self) -> None:
+        """Adds the second node and the witness."""
+        for name, number, role in [("node2", 2, "node"), ("witness", 3, "witness")]:
+            [token] = re.findall(r"lyncpin join (\S+)", self.ctl("join-token", role).stdout)
+            self.set_up(name, number, "join", token)
+        until("the pair survives a loss", lambda: self.admin("GET", "cluster")["ready_for_upgrade"]["is_so"])
+
+    def lose_machine(self) -> None:
+        """Afterwards there is only a backup, and a new machine on which `lyncpin init` has run."""
+        assert self.ctl("backup", str(self.folder / "backup")).returncode == 0
+        self.kill("node1")
+        shutil.move(self.folder / "node1/data/settings/keys", self.folder / "keys")
+        shutil.rmtree(self.folder / "node1")
+        self.init()
+
+    def restore(self, *options: str) -> subprocess.CompletedProcess[str]:
+        restored = self.ctl("restore", *options, str(self.folder / "backup"))
+        self.until_settled()
+        return restored
+
+    def ctl(self, *arguments: str) -> subprocess.CompletedProcess[str]:
+        command = [str(PROGRAM), "ctl", "--config", str(self.folder / "node1/lyncpin.toml"), *arguments]
+        return subprocess.run(command, check=False, capture_output=True, text=True)
+
+    def admin(self, method: str, path: str, body: object = None) -> Any:
+        return accepted(method, f"{ADMIN}/api/v1/{path}", body, self.token)
+
+    def configure(self, sections: dict[str, Any]) -> None:
+        self.admin("POST", "settings", {"base": self.admin("GET", "settings")["version"], "sections": sections, "force": True})
+        self.until_settled()
+
+    def until_settled(self) -> None:
+        def is_in_use() -> bool:
+            settings = self.admin("GET", "settings")
+            return all(node["version"] == settings["version"] for node in settings["nodes"])
+
+        until("the nodes use the newest settings", is_in_use)
+
+    def phone_system(self, **request: object) -> Any:
+        with socket.create_connection(("127.0.0.1", 8899)) as control:
+            control.sendall(json.dumps(request).encode() + b"\n")
+            return json.loads(control.makefile().readline())
+
+    def entry(self, device: str) -> Any:
+        [entry] = [entry for entry in self.admin("GET", "users")["users"] if entry["device"] == device]
+        return entry
+
+    def add(self, name: str, device: str, user: str = "", password: str = PASSWORD) -> None:
+        self.admin("POST", "people", {"name": name, "device": device, "user": user, "password": password})
+
+    def change(self, device: str, /, **fields: str) -> None:
+        entry = self.entry(device)
+        body = {name: entry[name] for name in ("user", "line", "device", "name")} | fields
+        self.admin("PUT", f"users/{urllib.parse.quote(entry['id'])}?version={entry['version']}", body)
+
+    def remove(self, device: str) -> None:
+        entry = self.entry(device)
+        self.admin("DELETE", f"users/{urllib.parse.quote(entry['id'])}?version={entry['version']}")
+
+    def import_users(self, table: str, query: str = "") -> Any:
+        return self.admin("POST", f"users/import?{query}", table.encode())
+
+
+class Person:
+    """Signed in to the phone page, with a token that dials."""
+
+    def __init__(self, account: str, password: str = PASSWORD) -> None:
+        self.account, self.password = account, password
+        self.sign_in = accepted("POST", f"{PAGE}/api/v1/phone/sign-in", {"name": account, "password": password})["token"]
+        self.token = self.page("POST", "/tokens", {"name": self.sign_in[-8:], "scope": "dial"})["token"]
+
+    def page(self, method: str = "GET", path: str = "", body: object = None) -> Any:
+        return accepted(method, f"{PAGE}/api/v1/phone{path}", body, self.sign_in)
+
+    def is_at(self, device: str) -> None:
+        until(f"{self.account} controls {device}", lambda: (view := self.page())["status"] == "ready" and view["device"] == device)
+
+    def callers(self) -> list[str]:
+        return [call["number"].removeprefix("tel:") for call in self.page()["recent"] if not call["is_outgoing"]]
+
+    def misses_call(self, site: Site, device: str, caller: str) -> None:
+        self.is_at(device)
+        site.phone_system(op="ring", device=device, **{"from": caller})
+        until("it rings", lambda: self.page()["calls"])
+        site.phone_system(op="hangup", device=device)
+        until(f"{self.account} has the call", lambda: caller in self.callers())
+
+    def dials_from(self, site: Site, device: str) -> None:
+        self.is_at(device)
+        accepted("POST", f"{PAGE}/api/v1/phone/dial", {"number": "+15035550999"}, self.token)
+        assert [call["calling"] for call in site.phone_system(op="calls")["calls"]] == [device]
+        site.phone_system(op="hangup", device=device)
+
+    def has_no_access(self) -> None:
+        assert exchange("GET", f"{PAGE}/api/v1/phone", None, self.sign_in)[0] == 401
+        assert exchange("POST", f"{PAGE}/api/v1/phone/dial", {"number": "5199"}, self.token)[0] == 401

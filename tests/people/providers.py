@@ -1,0 +1,96 @@
+"""Two providers of OpenID Connect that we did not write. Both have the accounts of ACCOUNTS."""
+
+import http.cookiejar
+import json
+import sqlite3
+import subprocess
+import urllib.request
+from contextlib import closing
+from pathlib import Path
+
+from browser import Browser, until
+from installation import PASSWORD, Site, accepted
+
+CLIENT = "lyncpin"
+# A provider refuses it unless it is form-encoded.
+SECRET = "a+secret%with/signs"
+# Mallory has been given Anna's mail address.
+ACCOUNTS = {"anna": ("anna@contoso.com", "lyncpin-operator"), "mallory": ("anna@contoso.com", ""), "bert": ("bert@contoso.com", "")}
+
+# The claims are only at the UserInfo endpoint, as the standard has it.
+OIDC_PROVIDER = """
+import Provider from "oidc-provider";
+const { issuer, client, accounts } = JSON.parse(process.argv[1]);
+const claims = (sub) => ({ sub, email: accounts[sub][0], roles: [accounts[sub][1]] });
+new Provider(issuer, {
+  clients: [client],
+  claims: { email: ["email"], profile: ["roles"] },
+  pkce: { required: () => true },
+  ttl: { AuthorizationCode: client.code_s },
+  findAccount: (_, sub) => ({ accountId: sub, claims: () => claims(sub) }),
+}).listen(4000, "127.0.0.1");
+"""
+
+
+class OidcProvider:
+    issuer, secret = "http://127.0.0.1:4000", SECRET
+
+    def __init__(self, site: Site, pages: list[str], code_s: int = 60) -> None:
+        client = {"client_id": CLIENT, "client_secret": self.secret, "redirect_uris": pages, "code_s": code_s}
+        settings = json.dumps({"issuer": self.issuer, "client": client, "accounts": ACCOUNTS})
+        site.spawn("provider", "env", "--chdir=target/oidc", "node", "--input-type=module", "--eval", OIDC_PROVIDER, settings)
+        until("the provider starts", lambda: accepted("GET", f"{self.issuer}/.well-known/openid-configuration"))
+
+    def sign_in(self, browser: Browser, account: str) -> None:
+        browser.type("[name=login]", account)
+        browser.type("[name=password]", PASSWORD + "\n")
+        browser.click("//button[contains(., 'Continue')]")
+
+
+class Glewlwyd:
+    origin = "http://localhost:4593"
+    issuer, secret = f"{origin}/api/oidc", "a-secret-without-signs"
+
+    def __init__(self, site: Site, pages: list[str]) -> None:
+        site.spawn("provider", "glewlwyd", f"--config-file={self.configure(site.folder)}")
+        self.opener = urllib.request.build_opener(urllib.request.ProxyHandler({}), urllib.request.HTTPCookieProcessor(http.cookiejar.CookieJar()))
+        until("the provider starts", lambda: self.post("auth/", {"username": "admin", "password": "password"}))
+        key = subprocess.check_output(["openssl", "genrsa", "2048"], text=True, stderr=subprocess.DEVNULL)
+        public = subprocess.check_output(["openssl", "rsa", "-pubout"], input=key, text=True, stderr=subprocess.DEVNULL)
+        signing = {"iss": self.issuer, "jwt-type": "rsa-pss", "jwt-key-size": "256", "key": key, "cert": public, "jwks-show": True}
+        flow = {"auth-type-code-enabled": True, "pkce-allowed": True, "pkce-required": True, "secret-type": "pairwise"}
+        times = {"access-token-duration": 3600, "refresh-token-duration": 3600, "code-duration": 60}
+        roles = {"name": "roles", "user-property": "name", "type": "string", "mandatory": True, "on-demand": False, "scope": []}
+        claims = {"email-claim": "mandatory", "claims": [roles]}
+        self.post("mod/plugin/", {"module": "oidc", "name": "oidc", "display_name": "OIDC", "parameters": signing | flow | times | claims})
+        self.post("scope/", {"name": "profile", "password_required": True})
+        methods = {"authorization_type": ["code"], "token_endpoint_auth_method": ["client_secret_basic"]}
+        self.post("client/", {"client_id": CLIENT, "confidential": True, "password": self.secret, "redirect_uri": pages, "enabled": True} | methods)
+        for name, (mail, role) in ACCOUNTS.items():
+            self.post("user/", {"username": name, "name": role, "email": mail, "password": PASSWORD, "scope": ["openid", "profile"], "enabled": True})
+
+    def configure(self, folder: Path) -> Path:
+        """Debian's own configuration, with a new database."""
+        with closing(sqlite3.connect(folder / "glewlwyd.db")) as database:
+            database.executescript(Path("/usr/share/dbconfig-common/data/glewlwyd/install/sqlite3").read_text())
+        pages = folder / "webapp"
+        pages.mkdir()
+        installed = [file for file in Path("/usr/share/glewlwyd/webapp").iterdir() if file.name != "config.json"]
+        subprocess.run(["cp", "--recursive", "--dereference", *installed, "/usr/share/glewlwyd/templates/config.json", pages], check=True)
+        own = ("external_url", "log_mode", "@include", "static_files_path")
+        lines = [line for line in Path("/usr/share/glewlwyd/templates/glewlwyd-debian.conf.properties").read_text().splitlines() if not line.startswith(own)]
+        lines += [f'external_url="{self.origin}"', 'log_mode="console"', f'static_files_path="{pages}/"']
+        lines += [f'database={{ type="sqlite3" path="{folder}/glewlwyd.db" }}']
+        (folder / "glewlwyd.conf").write_text("\n".join(lines) + "\n")
+        return folder / "glewlwyd.conf"
+
+    def post(self, path: str, body: object) -> bool:
+        request = urllib.request.Request(f"{self.origin}/api/{path}", json.dumps(body).encode(), {"content-type": "application/json"})
+        with self.opener.open(request):
+            return True
+
+    def sign_in(self, browser: Browser, account: str) -> None:
+        browser.type("#username", account)
+        browser.type("#password", PASSWORD + "\n")
+        browser.click("//button[contains(., 'Grant access')]")
+        browser.click("//button[contains(., 'Continue')]")

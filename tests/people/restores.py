@@ -1,0 +1,104 @@
+"""A site is lost, and a backup brings it back."""
+
+import re
+import shutil
+from collections.abc import Callable
+
+from browser import until
+from installation import PASSWORD, SETTINGS, Person, Site
+
+RECEIVER = {"name": "crm", "url": "http://127.0.0.1:9/", "password_file": {"text": "whsec_bHluY3Bpbi10ZXN0LXZlY3Rvci0zMi1ieXRlcy1rZXk="}}
+MORE = {"dial_plan": {"country_code": "1"}, "webhooks": {"receivers": [RECEIVER]}}
+
+
+def put_key_back(site: Site) -> None:
+    shutil.copytree(site.folder / "keys", site.folder / "node1/data/settings/keys", dirs_exist_ok=True)
+
+
+def restore_after_the_set_up(site: Site) -> None:
+    site.configure(MORE)
+    saved = site.admin("GET", "settings")["sections"]
+    site.lose_machine()
+    link = [{"name": "new", "address": "csta://127.0.0.1:8800"}]
+    site.configure({"cti": link})
+    put_key_back(site)
+    restored = site.restore()
+    assert site.admin("GET", "settings")["sections"] == saved | {"cti": link}
+    assert restored.returncode == 1 and "1 section (cti)" in restored.stdout, restored
+    [version] = re.findall(r"config restore (\d+)", restored.stdout)
+    assert site.ctl("config", "restore", "--force", version).returncode == 0
+    assert site.admin("GET", "settings")["sections"] == saved
+
+
+def restore_without_the_key(site: Site) -> None:
+    site.configure(MORE)
+    saved = site.admin("GET", "settings")["sections"]
+    site.lose_machine()
+    restored = site.restore()
+    sections = site.admin("GET", "settings")["sections"]
+    assert (sections.get("cti"), sections.get("dial_plan")) == (SETTINGS["cti"], MORE["dial_plan"])
+    assert sections["webhooks"]["receivers"][0]["url"] == RECEIVER["url"]
+    assert restored.returncode == 1 and "1 secret (webhooks.receivers[0].password_file)" in restored.stdout, restored
+    put_key_back(site)
+    assert site.restore().returncode == 0
+    assert site.admin("GET", "settings")["sections"] == saved
+
+
+def recovery_key(site: Site) -> None:
+    assert site.admin("GET", "recovery-key")["is_due"]
+    [file] = site.admin("POST", "recovery-key")
+    assert (site.folder / "node1/data/settings/keys" / file["name"]).read_text() == file["content"]
+    assert not site.admin("GET", "recovery-key")["is_due"]
+
+
+def restore_of_people(site: Site) -> None:
+    """The address has had a former person, and another one is removed after the backup."""
+    site.add("Former", "5101", "a@contoso.com")
+    site.remove("5101")
+    site.add("Anna", "5101", "a@contoso.com")
+    site.add("Bert", "5102", "b@contoso.com")
+    anna, bert = Person("5101"), Person("5102")
+    site.change("5101", user="anna@contoso.com")
+    site.lose_machine()
+    assert site.restore().returncode == 0
+    anna.sign_in = Person("5101").sign_in
+    anna.dials_from(site, "5101")
+    site.remove("5102")
+    site.add("Bea", "5103", "b@contoso.com", password=PASSWORD)
+    site.restore("--also-removed")
+    until("only Anna and Bea have accounts", lambda: [account["name"] for account in site.admin("GET", "accounts")] == ["5101", "5103"])
+    bert.has_no_access()
+
+
+def restore_beside_successors(site: Site) -> None:
+    """Before the restore, the new site has given Ida's phone and Jo's address to others, and has entered Kim again."""
+    for name, device, user in [("Ida", "5101", "i@contoso.com"), ("Jo", "5102", "j@contoso.com"), ("Kim", "5103", "k@contoso.com")]:
+        site.add(name, device, user)
+    ida, jo = Person("5101"), Person("5102")
+    site.lose_machine()
+    for name, device, user in [("Nina", "5101", "n@contoso.com"), ("Jim", "5104", "j@contoso.com"), ("Kim", "5105", "k@contoso.com")]:
+        site.add(name, device, user, password="")
+    restored = site.restore()
+    assert restored.returncode == 1 and "2 accounts (5101, 5102): the person was not restored" in restored.stdout, restored
+    site.add("Ivan", "5106", "i@contoso.com", password="")
+    assert [account["name"] for account in site.admin("GET", "accounts")] == ["5103"]
+    Person("5103").is_at("5105")
+    ida.has_no_access()
+    jo.has_no_access()
+
+
+def empty_settings_file(site: Site) -> None:
+    (site.folder / "site.toml").touch()
+    refused = site.ctl("config", "apply", str(site.folder / "site.toml"))
+    assert refused.returncode == 1 and "has no section" in refused.stderr, refused
+    assert "cti" in site.admin("GET", "settings")["sections"]
+
+
+CASES: list[Callable[[Site], None]] = [
+    restore_after_the_set_up,
+    restore_without_the_key,
+    recovery_key,
+    restore_of_people,
+    restore_beside_successors,
+    empty_settings_file,
+]

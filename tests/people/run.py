@@ -1,0 +1,26 @@
+"""Runs the named cases, or all. Each has a new site."""
+
+import sys
+from collections.abc import Callable
+from contextlib import closing
+
+import identity
+import restores
+import single_sign_on
+from changes import random_changes
+from installation import Site
+
+CASES: list[Callable[[Site], None]] = [*identity.CASES, *restores.CASES, random_changes, *single_sign_on.CASES]
+
+
+def main() -> None:
+    by_name = {case.__name__: case for case in CASES}
+    for name in sys.argv[1:] or by_name:
+        print(name, flush=True)
+        with closing(Site()) as site:
+            by_name[name](site)
+    print("these cases passed")
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,125 @@
+"""Single sign-on, in Chromium."""
+
+import time
+from collections.abc import Callable
+from typing import Any
+from urllib.parse import parse_qs, urlsplit
+
+from browser import Browser, ask, until
+from installation import ADMIN, PAGE, PASSWORD, Site, accepted, exchange, new_browser
+from providers import CLIENT, Glewlwyd, OidcProvider
+
+Provider = OidcProvider | Glewlwyd
+BALANCER = "http://127.0.0.1:8000/"
+# No page is there, so the browser keeps the code in its address.
+ELSEWHERE = f"{PAGE}/livez"
+PAGES = [f"{ADMIN}/", f"{PAGE}/", BALANCER, ELSEWHERE]
+CODE_S = 4
+
+
+def settings(provider: Provider, **more: object) -> dict[str, Any]:
+    return {"sign_on": {"issuer": provider.issuer, "client_id": CLIENT, "password_file": {"text": provider.secret}} | more}
+
+
+def signed_in(provider: Provider, account: str, page: str = f"{PAGE}/") -> Browser:
+    browser = new_browser()
+    browser.open(page)
+    browser.click("#sign-on" if page.startswith(ADMIN) else "#phone-sign-on")
+    provider.sign_in(browser, account)
+    return browser
+
+
+def both_pages(site: Site, provider: Provider) -> Browser:
+    """Returns Anna's phone page."""
+
+    def test(**more: object) -> str:
+        change = {"base": site.admin("GET", "settings")["version"], "sections": settings(provider, **more)}
+        return str(site.admin("POST", f"settings/test-sign-on?page={ADMIN}/", change)["trouble"])
+
+    assert test() == "None", test()
+    assert "refuses the client" in test(password_file={"text": "wrong"})
+    assert "not the configured one" in test(issuer=f"{provider.issuer}/")
+    site.add("Anna", "5101", "anna@contoso.com")
+    site.configure(settings(provider, passwords=False))
+    assert exchange("POST", f"{PAGE}/api/v1/phone/sign-in", {"name": "5101", "password": PASSWORD})[0] == 409
+    assert site.ctl("status").stdout, "the token of ctl still works"
+    anna = signed_in(provider, "anna", f"{PAGE}/#dial=5102")
+    anna.sees("#link-number", "5102")
+    signed_in(provider, "mallory").sees("#phone-sign-in-problem", "belongs to another account")
+    assert site.admin("GET", "refusals")[0]["reason"] == "other_subject"
+    return anna
+
+
+def with_oidc_provider(site: Site) -> None:
+    provider = OidcProvider(site, PAGES)
+    anna = both_pages(site, provider)
+    signed_in(provider, "anna", f"{ADMIN}/").sees("#me-name", "anna@contoso.com, operator")
+    signed_in(provider, "bert", f"{ADMIN}/").sees("#sign-in-problem", "none of the roles")
+    site.kill("provider")
+    until("the verdict names the outage", lambda: "single sign-on fails" in str(site.admin("GET", "health")["problems"]))
+    anna.open(f"{PAGE}/phone")
+    anna.sees("#own-name", "Anna")
+
+
+def with_glewlwyd(site: Site) -> None:
+    provider = Glewlwyd(site, PAGES)
+    both_pages(site, provider)
+    signed_in(provider, "anna", f"{ADMIN}/").sees("#me-name", "anna@contoso.com, operator")
+
+
+def refused_codes(site: Site) -> None:
+    provider = OidcProvider(site, PAGES, CODE_S)
+    site.add("Anna", "5101", "anna@contoso.com", password="")
+    site.configure(settings(provider))
+    browser = signed_in(provider, "anna")
+    browser.sees("#own-name", "Anna")
+
+    def returned(change: Callable[[str], str] = str) -> dict[str, str]:
+        begun = accepted("POST", f"{PAGE}/api/v1/phone/sign-on", {"page": ELSEWHERE})
+        browser.open(change(begun["url"]))
+        query = parse_qs(urlsplit(ask(f"{browser.session}/url")).query)
+        return {"page": ELSEWHERE, "secret": begun["secret"], "code": query["code"][0], "state": query["state"][0]}
+
+    def outcome(body: dict[str, str]) -> str:
+        return str(exchange("PUT", f"{PAGE}/api/v1/phone/sign-on", body)[1])
+
+    late = returned()
+    assert "did not begin in this tab" in outcome(returned() | {"state": late["state"]})
+    assert "refuses the code" in outcome(late | {"code": returned()["code"]}), "the code of another tab"
+    assert "nonce" in outcome(returned(lambda url: url.replace("nonce=", "nonce=x")))
+    time.sleep(CODE_S + 1)
+    assert "refuses the code" in outcome(late)
+    site.ctl("backup", str(site.folder / "backup"))
+    site.remove("5101")
+    site.restore("--also-removed")
+    assert "token" in outcome(returned()), "the removal is undone"
+    site.change("5101", user="anna.berg@contoso.com")
+    site.remove("5101")
+    site.add("Another Anna", "5102", "anna@contoso.com", password="")
+    assert "another account" in outcome(returned()), "the removed person still has the former address at the provider"
+    site.admin("DELETE", "people/anna@contoso.com/binding")
+    once = returned()
+    assert "token" in outcome(once)
+    assert "refuses the code" in outcome(once)
+
+
+def through_a_takeover(site: Site) -> None:
+    provider = OidcProvider(site, PAGES)
+    site.add("Anna", "5101", "anna@contoso.com", password="")
+    site.configure(settings(provider))
+    site.grow()
+    servers = "server node1 127.0.0.1:8080 check inter 100 fall 1\n server node2 127.0.0.2:8080 backup"
+    (site.folder / "haproxy.cfg").write_text(f"listen page\n bind 127.0.0.1:8000\n option redispatch\n {servers}\n")
+    site.spawn("balancer", "haproxy", "-db", "-f", site.folder / "haproxy.cfg")
+    browser = new_browser()
+    browser.open(BALANCER)
+    browser.click("#phone-sign-on")
+    browser.sees("body", "Sign-in")
+    site.kill("node1")
+    token = (site.folder / "node2/admin-token").read_text().strip()
+    until("the other node serves", lambda: accepted("GET", "http://127.0.0.2:8481/api/v1/node", None, token)["service"]["last_takeover"])
+    provider.sign_in(browser, "anna")
+    browser.sees("#own-name", "Anna")
+
+
+CASES: list[Callable[[Site], None]] = [with_oidc_provider, with_glewlwyd, refused_codes, through_a_takeover]
