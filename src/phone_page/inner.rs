@@ -92,7 +92,9 @@ impl InnerFrontEnd {
 
     /// A client for one person's phone, not signed in.
     pub fn user(&self, user: &str, line: &str) -> RccUser {
-        let mut options = UserOptions::new(user, line, "sip:phone-page@localhost");
+        // The users file may have an address without its scheme.
+        let scheme = if user.contains(':') { "" } else { "sip:" };
+        let mut options = UserOptions::new(format!("{scheme}{user}"), line, "sip:phone-page@localhost");
         // The same on each node, so that a sign-in replaces the session of a lost node's client.
         options.epid = "phone-page".to_owned();
         options.user_agent = Some(super::USER_AGENT.to_owned());
