@@ -75,7 +75,14 @@ pub(crate) struct Marks {
     pub in_file: Option<FileRow>,
 }
 
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+impl Marks {
+    /// A row without a name identifies no person.
+    pub fn named_row(&self) -> Option<&FileRow> {
+        self.in_file.as_ref().filter(|row| !row.name.is_empty())
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(crate) struct FileRow {
     pub name: String,
     pub device: String,
@@ -154,14 +161,17 @@ pub(super) struct Listing<'a> {
     marks: &'a BTreeMap<Address, Marks>,
     by_domain: BTreeMap<&'a str, &'a Address>,
     by_entry: BTreeMap<&'a str, &'a Address>,
+    by_row: BTreeMap<&'a FileRow, &'a Address>,
 }
 
 impl<'a> Listing<'a> {
     pub fn new(marks: &'a BTreeMap<Address, Marks>) -> Self {
-        let mut listing = Self { marks, by_domain: BTreeMap::new(), by_entry: BTreeMap::new() };
+        let mut listing =
+            Self { marks, by_domain: BTreeMap::new(), by_entry: BTreeMap::new(), by_row: BTreeMap::new() };
         for (address, marks) in marks {
             listing.by_domain.extend(marks.domain.iter().map(|id| (id.as_str(), address)));
             listing.by_entry.extend(marks.entries.iter().map(|id| (id.as_str(), address)));
+            listing.by_row.extend(marks.named_row().map(|row| (row, address)));
         }
         listing
     }
@@ -186,11 +196,19 @@ impl<'a> Listing<'a> {
         {
             return Fate::MovesTo(elsewhere);
         }
-        let is_same_row = |here: &Marks| {
-            here.in_file == marks.in_file && marks.in_file.as_ref().is_some_and(|row| !row.name.is_empty())
-        };
+        let row_here = here.and_then(Marks::named_row);
+        let is_same_row = row_here.is_some() && row_here == marks.named_row();
+        let is_only_in_file = *state == State::Listed && marks.domain.is_none() && marks.entries.is_empty();
+        if let Some(row) = marks.named_row().filter(|_| is_only_in_file && !is_same_row) {
+            if let Some(elsewhere) = self.by_row.get(row) {
+                return Fate::MovesTo(elsewhere);
+            }
+            if row_here.is_some_and(|other| other.name != row.name && other.device != row.device) {
+                return Fate::Ends;
+            }
+        }
         match (state, here) {
-            (State::Away, Some(here)) if !is_same_row(here) => Fate::Ends,
+            (State::Away, Some(_)) if !is_same_row => Fate::Ends,
             (State::Listed, None) if marks.domain.is_none() && marks.in_file.is_none() => Fate::Ends,
             _ => Fate::Stays,
         }

@@ -42,6 +42,10 @@ fn phone_records(register: &Register) -> impl Iterator<Item = (Address, Personal
     all.map(|stored| (Address::of(stored.key.trim_start_matches(personal_phone::PREFIX)), stored.value))
 }
 
+fn row_of(user: &ListedUser) -> FileRow {
+    FileRow { name: user.person.name.clone(), device: user.appearance.device.clone() }
+}
+
 impl Survey {
     fn new(register: &Register, book: &AccountBook, callers: &[String]) -> Self {
         let mut tenures: Tenures = register.all().map(|tenure| (tenure.address.clone(), tenure)).collect();
@@ -72,29 +76,29 @@ impl Survey {
     /// Adds the addresses to which people have moved, and returns what the list has at all of them.
     fn read_list(&mut self, list: &UserList) -> BTreeMap<Address, Marks> {
         let marks = self.tenures.values().map(|tenure| &tenure.holder.marks);
+        let rows: BTreeSet<&FileRow> = marks.clone().filter_map(Marks::named_row).collect();
         let ids: BTreeSet<&String> = marks.flat_map(|marks| marks.entries.iter().chain(&marks.domain)).collect();
-        let identified = list.entries().filter(|entry| entry.source != Source::File && ids.contains(&entry.user.id));
+        let identified = list.entries().filter(|entry| match entry.source {
+            Source::File => rows.contains(&row_of(&entry.user)),
+            Source::Entered | Source::ActiveDirectory => ids.contains(&entry.user.id),
+        });
         let present: Vec<Address> = identified.map(|entry| Address::of(&entry.user.appearance.sip)).collect();
         for address in present {
             self.tenures.entry(address.clone()).or_insert_with(|| Tenure::first(address, State::Vacant));
         }
         let mut listed: BTreeMap<Address, Marks> = BTreeMap::new();
-        for ListedEntry { source, user: ListedUser { id, appearance, person }, .. } in list.entries() {
-            let address = Address::of(&appearance.sip);
+        for ListedEntry { source, user, .. } in list.entries() {
+            let address = Address::of(&user.appearance.sip);
             if !self.tenures.contains_key(&address) {
                 continue;
             }
             let marks = listed.entry(address).or_default();
             match source {
-                Source::Entered => marks.entries.push(id),
+                Source::Entered => marks.entries.push(user.id),
                 // Every node must choose the same one of several.
-                Source::ActiveDirectory => marks.domain = marks.domain.take().max(Some(id)),
+                Source::ActiveDirectory => marks.domain = marks.domain.take().max(Some(user.id)),
                 Source::File => {
-                    let rows = marks
-                        .in_file
-                        .take()
-                        .into_iter()
-                        .chain([FileRow { name: person.name, device: appearance.device }]);
+                    let rows = marks.in_file.take().into_iter().chain([row_of(&user)]);
                     marks.in_file = rows.min_by(|one, other| one.device.cmp(&other.device));
                 }
             }

@@ -86,7 +86,11 @@ class Site:
         self.token = (self.folder / "node1/admin-token").read_text().strip()
         until("the node has its settings", lambda: self.admin("GET", "settings/versions"))
 
-    def restart(self) -> None:
+    def use_table(self, key: str, table: str) -> None:
+        """Names the file `KEY.csv` in `[users]`, which needs a restart."""
+        (self.folder / f"{key}.csv").write_text(table)
+        with (self.folder / "node1/lyncpin.toml").open("a") as config:
+            config.write(f'[users]\n{key} = "{self.folder / key}.csv"\n')
         self.kill("node1")
         self.spawn("node1", PROGRAM, "serve", "--config", self.folder / "node1/lyncpin.toml")
         self.until_settled()
