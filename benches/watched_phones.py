@@ -43,7 +43,7 @@ STOPWATCH = """
 const show = ServiceWorkerRegistration.prototype.showNotification;
 ServiceWorkerRegistration.prototype.showNotification = async function (...given) {
   await show.apply(this, given);
-  window.on_shown?.(Date.now());
+  if (given[1].data.call) window.on_shown?.(Date.now());
 };
 """
 
@@ -225,7 +225,7 @@ def notification_ms(browser: Chromium) -> float:
     ring(FIRST)
     shown_ms = browser.evaluate("shown")
     at_phone("hangup", FIRST)
-    is_gone = "navigator.serviceWorker.getRegistrations().then(([worker]) => worker.getNotifications()).then((all) => !all.length)"
+    is_gone = "navigator.serviceWorker.getRegistrations().then(([worker]) => worker.getNotifications()).then((all) => !all.some((one) => one.data.call))"
     until("the notification goes", lambda: browser.evaluate(is_gone), every_s=0.03)
     return float(shown_ms - rang_ms)
 

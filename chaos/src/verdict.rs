@@ -184,6 +184,10 @@ fn too_little(history: &History, operations: &Operations, findings: &[Finding]) 
         reasons.extend(check::watched::too_little(history, observed("I28")));
     }
     let has = |wanted: fn(&What) -> bool| history.entries.iter().any(|entry| wanted(&entry.what));
+    let has_browser = has(|what| matches!(what, What::Page(crate::history::PageSeen::InBrowser { .. })));
+    if history.run.scenario.starts_with("address") && !has_browser {
+        reasons.push("the person in the browser has not finished".to_owned());
+    }
     if !has(|what| matches!(what, What::Asked(_))) {
         reasons.push("the PBX's account is empty".to_owned());
     }

@@ -72,14 +72,14 @@ impl Witness {
             info!(node = config.node.id, "the witness votes");
             let mut failed = pair.failed();
             let mut watchdog = pin!(notify::while_healthy(async || true));
-            let mut renewal = pin!(backend.renew());
+            let mut tasks = pin!(backend.run());
             let code = loop {
                 tokio::select! {
                     request = signals.next() => match request {
                         Request::Reload => signals::reload(backend.clone()),
                         Request::Stop => break ExitCode::SUCCESS,
                     },
-                    never = &mut renewal => match never {},
+                    never = &mut tasks => match never {},
                     () = &mut watchdog => break ExitCode::FAILURE,
                     Ok(reason) = failed.wait_for(Option::is_some) => {
                         error!(reason = reason.clone().unwrap_or_default(), "the witness exits");

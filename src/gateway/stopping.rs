@@ -67,9 +67,6 @@ impl Gateway {
             Ok(Ok(done)) => {
                 info!(moved = done.moved, stayed = done.stayed, "users handed over");
                 let started_at = Instant::now();
-                if let Some(pair_address) = &self.backend.features.pair_address {
-                    pair_address.until_released().await;
-                }
                 if let Some(trunk) = &self.backend.features.trunk {
                     trunk.until_quiet(&self.node, self.linger).await;
                 }

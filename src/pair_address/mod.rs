@@ -9,7 +9,7 @@
 //! The address is no fence. Only the lease decides who acts, so two holders cost time, but never a second call.
 
 pub(crate) mod keeper;
-mod name_test;
+pub(crate) mod name_test;
 pub(crate) mod order;
 
 use std::convert::Infallible;
@@ -71,6 +71,17 @@ pub(crate) struct PairAddress {
     held_since: Mutex<Option<Instant>>,
     /// See [`Order::is_quiet`].
     is_quiet: AtomicBool,
+    /// A drain is in progress, so the other node must have the address.
+    is_yielding: AtomicBool,
+}
+
+/// While it exists, the node leaves the address to the other one.
+pub(crate) struct Yielded<'a>(&'a AtomicBool);
+
+impl Drop for Yielded<'_> {
+    fn drop(&mut self) {
+        self.0.store(false, Ordering::Relaxed);
+    }
 }
 
 impl Feature for PairAddress {
@@ -95,6 +106,7 @@ impl Feature for PairAddress {
     fn describe(&self, service: &mut ServiceView) {
         let ms = |time: Duration| u64::try_from(time.as_millis()).unwrap_or(u64::MAX);
         let checks = health_checks::seen();
+        service.tested_urls = self.name_test.urls();
         service.way_in = (self.address.is_some() || self.name_test.works()).then(|| WayInView {
             address: self.address.map(|address| address.to_string()),
             held_for_ms: self.held_since.lock().map(|since| ms(since.elapsed())),
@@ -120,6 +132,7 @@ impl PairAddress {
             problem: Mutex::default(),
             held_since: Mutex::default(),
             is_quiet: AtomicBool::new(false),
+            is_yielding: AtomicBool::new(false),
         })
     }
 
@@ -138,12 +151,15 @@ impl PairAddress {
         KeeperError::Silent { socket: self.socket.clone(), error }
     }
 
-    /// After a drain: waits until the other node has taken the address.
-    pub async fn until_released(&self) {
+    /// The first step of a drain: waits until the other node has taken the address.
+    pub async fn yield_address(&self) -> Yielded<'_> {
+        self.is_yielding.store(true, Ordering::Relaxed);
+        let yielded = Yielded(&self.is_yielding);
         let started_at = Instant::now();
         while self.address.is_some_and(is_own_address) && started_at.elapsed() < RELEASE_TIMEOUT {
             sleep(Duration::from_millis(20)).await;
         }
+        yielded
     }
 
     async fn send_orders(self: Arc<Self>, address: IpAddr) -> Infallible {
@@ -204,12 +220,11 @@ impl PairAddress {
         }
     }
 
-    /// Follows the health check of a balancer. A node that drains keeps its rank until its users have moved, so that the
-    /// answer to the drain still reaches an admin page at this address.
+    /// Follows the health check of a balancer.
     async fn rank(&self) -> Rank {
-        let Some(backend) = self.backend.upgrade() else { return Rank::NotReady };
-        let mut reasons = backend.not_ready().await;
-        reasons.retain(|reason| *reason != NotReady::Draining || self.node.is_red.load(Ordering::Relaxed));
+        let is_yielding = self.is_yielding.load(Ordering::Relaxed);
+        let Some(backend) = self.backend.upgrade().filter(|_| !is_yielding) else { return Rank::NotReady };
+        let reasons = backend.not_ready().await;
         let is_first = || other_node(&self.pair, self.number).is_none_or(|other| self.number < other.number);
         match reasons.as_slice() {
             [] => Rank::Ready,

@@ -1,4 +1,7 @@
 //! Tests regularly that the pair's address and name lead to a page, as they must for a browser.
+//!
+//! The witness has no settings of the site, so it tests the URLs of the nodes. It may be in a network that is not meant
+//! to reach them, and therefore reports only a URL that has worked before.
 
 use std::convert::Infallible;
 use std::net::IpAddr;
@@ -11,7 +14,7 @@ use parking_lot::Mutex;
 use tokio::time::{Instant, sleep};
 
 use super::other_node;
-use crate::admin::TroubleView;
+use crate::admin::{NodeView, TroubleView};
 use crate::alert_name::AlertName;
 use crate::config::{Config, HttpUrl, PairFile, PairFolder};
 use crate::store::cluster_node::ClusterNode;
@@ -21,10 +24,13 @@ const INTERVAL: Duration = Duration::from_secs(1);
 const TIMEOUT: Duration = Duration::from_secs(2);
 /// Longer than the address or a balancer needs to leave a failed node.
 const FAILS_AFTER: Duration = Duration::from_secs(5);
+/// Between two requests of the witness for the nodes' URLs.
+const FOLLOW_INTERVAL: Duration = Duration::from_secs(3);
 
-pub(super) struct NameTest {
+pub(crate) struct NameTest {
     /// The address first, because it is the cause if both fail.
-    targets: Vec<Target>,
+    targets: Mutex<Vec<Arc<Target>>>,
+    is_witness: bool,
     http: HttpClient,
     pair: ClusterNode,
     number: u32,
@@ -45,6 +51,13 @@ struct State {
     has_worked: bool,
 }
 
+impl Target {
+    fn new(url: &str, is_address: bool, must_work: bool) -> Option<Arc<Self>> {
+        let state = State { must_work, worked_at: Instant::now(), failure: None, has_worked: false };
+        Some(Arc::new(Self { url: url.parse().ok()?, is_address, state: Mutex::new(state) }))
+    }
+}
+
 impl NameTest {
     pub fn new(config: &Config, pair: ClusterNode) -> Self {
         let address = config.pair_address.ip;
@@ -55,9 +68,7 @@ impl NameTest {
         let found = listeners.find(|(_, listener)| listener.security.is_secure());
         let target = |host: String, is_address, must_work| {
             let host = if host.contains(':') { format!("[{host}]") } else { host };
-            let url = format!("https://{host}:{}/livez", found?.1.port).parse().ok()?;
-            let state = State { must_work, worked_at: Instant::now(), failure: None, has_worked: false };
-            Some(Target { url, is_address, state: Mutex::new(state) })
+            Target::new(&format!("https://{host}:{}/livez", found?.1.port), is_address, must_work)
         };
         let mut targets = Vec::from_iter(address.and_then(|address| target(address.to_string(), true, true)));
         let name = config.sip.fqdn.as_str();
@@ -69,29 +80,52 @@ impl NameTest {
         let own_certificate = found.and_then(|(server, _)| server.cert.clone());
         let authority = folder.map(|folder| folder.path(PairFile::Authority)).or(own_certificate);
         let http = HttpClient::new(Trust::file_or_machine(authority.as_deref()), None, TIMEOUT);
-        Self { targets, http, pair, number: config.node.id }
+        Self { targets: Mutex::new(targets), is_witness: config.is_witness(), http, pair, number: config.node.id }
     }
 
     pub async fn run(self: Arc<Self>) -> Infallible {
         loop {
-            join_all(self.targets.iter().map(|target| self.test(target))).await;
+            let targets = self.targets.lock().clone();
+            join_all(targets.iter().map(|target| self.test(target))).await;
             sleep(INTERVAL).await;
         }
     }
 
+    /// At the witness: replaces the targets with those of the first node that serves.
+    pub async fn follow_nodes(&self) -> Infallible {
+        loop {
+            let statuses = self.pair.peer_statuses().await.into_values().flatten();
+            let mut services = statuses.filter_map(|status| serde_json::from_slice::<NodeView>(&status).ok()?.service);
+            if let Some(service) = services.find(|service| service.is_ready) {
+                let mut targets = self.targets.lock();
+                let known = |url: &String| targets.iter().find(|target| target.url.to_string() == *url).cloned();
+                let target = |url| known(url).or_else(|| Target::new(url, false, false));
+                *targets = service.tested_urls.iter().filter_map(target).collect();
+            }
+            sleep(FOLLOW_INTERVAL).await;
+        }
+    }
+
+    pub fn urls(&self) -> Vec<String> {
+        self.targets.lock().iter().map(|target| target.url.to_string()).collect()
+    }
+
     /// Whether the name leads to a page now.
     pub fn works(&self) -> bool {
-        self.targets.iter().filter(|target| !target.is_address).any(|target| {
+        self.targets.lock().iter().filter(|target| !target.is_address).any(|target| {
             let state = target.state.lock();
             state.has_worked && state.failure.is_none()
         })
     }
 
     pub fn alert(&self) -> Option<TroubleView> {
-        self.targets.iter().find_map(|target| {
+        self.targets.lock().iter().find_map(|target| {
             let state = target.state.lock();
             let failure = state.failure.as_ref().filter(|_| state.must_work && state.worked_at.elapsed() > FAILS_AFTER)?;
-            let remedy = if target.is_address {
+            let remedy = if self.is_witness {
+                "if the nodes report no fault, check the routers, firewalls and DNS between the witness and the pair; if \
+                 the witness is no longer meant to reach the pages, restart it"
+            } else if target.is_address {
                 "check that a node has the address, and that the network lets it move: docs/install/address.md#if-it-fails"
             } else {
                 "check the name in DNS, and the balancer if there is one; if only the nodes cannot use the name, \

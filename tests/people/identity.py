@@ -63,6 +63,40 @@ def changes_in_the_users_file(site: Site) -> None:
     bert.has_no_access()
 
 
+def return_to_the_users_file(site: Site) -> None:
+    bert = "sip,line,device,name\nb@contoso.com,tel:5102,5102,Bert\nc@contoso.com,tel:5103,5103,Carl\n"
+    both = f"{bert}{ADDRESS},tel:5101,5101,Anna\n"
+    site.use_table("file", both)
+    site.admin("POST", "accounts", {"name": "anna", "role": "user", "password": PASSWORD, "user": f"sip:{ADDRESS}"})
+    anna = Person("anna")
+    anna.misses_call(site, "5101", "+15035550101")
+    site.save_users_file(bert)
+    until("her token ends", lambda: not site.admin("GET", f"people/{ADDRESS}/access")["tokens"])
+    site.save_users_file(both)
+    again = Person("anna")
+    again.is_at("5101")
+    assert again.callers() == ["+15035550101"]
+    anna.has_no_access()
+
+
+def lync_client_of_a_removed_person(site: Site) -> None:
+    """It stays signed in, and follows the calls of its phone."""
+    site.configure({"sip": {"listen": ["tcp://0.0.0.0:5065"], "trusted_peers": ["127.0.0.0/8"]}})
+    address = "sip:user5101@contoso.com"
+    site.import_users(f"sip,line,device,name\n{address},tel:+14255555101;ext=5101,5101,Anna\n")
+    ports = "--gateway 127.0.0.1:5065 --node 127.0.0.1:5065 --pbx 127.0.0.1:8899 --control 127.0.0.1:8898"
+    site.spawn("lync", PROGRAM, "lab", "office", *ports.split(), "--users", "1", "--first-extension", "5101")
+    until("Lync signs in", lambda: any("5101" in one["user"] and one["client"] != "watch" for one in site.admin("GET", "sessions")["sessions"]))
+    site.remove("5101")
+    site.add("Adam", "5102", address)
+    adam = Person("5102")
+    site.phone_system(op="ring", device="5101", **{"from": "+15035550101"})
+    adam.misses_call(site, "5102", "+15035550102")
+    site.phone_system(op="hangup", device="5101")
+    adam.misses_call(site, "5102", "+15035550103")
+    assert adam.callers() == ["+15035550103", "+15035550102"], adam.callers()
+
+
 def corrected_import(site: Site) -> None:
     site.import_users("Name,Extension\nAna Berg,5102\nCarl Roth,5103\nDora Lang,5105\n")
     for device in ("5102", "5103", "5105"):

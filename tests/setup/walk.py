@@ -115,6 +115,18 @@ class Walk:
         self.admin.sees("#verdict-title", "All is well")
         return self.admin.sees("#verdict", f"The address {PAIR_ADDRESS} is at node").split(" is at node")[1][0]
 
+    def drain_the_holder_on_the_page(self) -> None:
+        """The page's own connection is reset meanwhile."""
+        number = self.holder()
+        self.admin.click(f"[data-node=node{number}] summary")
+        self.admin.click("#drain")
+        self.admin.click("#confirm-yes")
+        self.admin.sees("#confirm-outcome[data-level=ok]", f"node{number}")
+        self.admin.click("#confirm-no")
+        self.admin.sees("#verdict", f"is at node{3 - int(number)}")
+        self.bert.sees("#calls", "Hold")
+        self.company.operate(f"n{number}", "lyncpin ctl undrain")
+
     def restart_and_stop_the_holder(self) -> None:
         """A request to port 443 must not start a node that was stopped."""
         for command in ("restart", "kill --signal KILL", "kill --signal STOP", "stop"):
@@ -152,6 +164,7 @@ def main() -> None:
             walk.join_during_that_call,
             walk.use_the_pairs_name,
             walk.change_the_dial_plan,
+            walk.drain_the_holder_on_the_page,
             walk.restart_and_stop_the_holder,
             walk.kill_the_holder,
         ):

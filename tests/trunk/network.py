@@ -68,6 +68,12 @@ def reconnect(voter: int) -> None:
         run(f"ip -n voter{voter} route delete blackhole {VOTERS[other]}")
 
 
+def drop(voter: int, family: str, match: str) -> None:
+    """The machine's firewall drops these packets from now on."""
+    table = f"table {family} firewall {{\nchain input {{\ntype filter hook input priority 0\n{match} drop\n}}\n}}\n"
+    subprocess.run([*on_machine(voter), "nft", "--file", "-"], input=table, check=True, text=True)
+
+
 def reset_connections(voter: int) -> None:
     """Ends the machine's connections with the phone system, as a firewall that restarts does."""
     subprocess.run([*on_machine(voter), "ss", "--kill", "--tcp", "dst", PHONE_SYSTEM], check=True, capture_output=True)

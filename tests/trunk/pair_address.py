@@ -14,7 +14,7 @@ from cases import (
     start_with_asterisk,
 )
 from customer import Site
-from guide import GATEWAY, HOLDER, NODES, PAIR_ADDRESS
+from guide import GATEWAY, HOLDER, NODES, PAIR_ADDRESS, VOTERS
 from pair import Pair, Settings
 from waiting import require, until
 
@@ -75,10 +75,45 @@ async def filtered_address_is_refused(site: Site) -> None:
     writer.close()
 
 
+async def init_refuses_a_filtered_address(site: Site) -> None:
+    """There is no other node yet, so the router shows the filter. That router drops all connections."""
+    free, router = PAIR_ADDRESS.rsplit(".", 1)[0] + ".78", 3
+    network.run(f"ip -n voter1 route add default via {VOTERS[router]}")
+    network.drop(router, "ip", "tcp dport 9")
+
+    options = ["--pair-address", free, "--allow", f"{free.rsplit('.', 1)[0]}.0/24", "--no-start"]
+
+    async def init(folder: str) -> tuple[bool, str]:
+        return await site.pair.command(1, "init", "--dir", str(site.folder / folder), *options)
+
+    is_done, output = await init("accepted")
+    require(is_done, f"a free address is accepted: {output}")
+    network.drop(router, "arp", f"arp saddr ip {free}")
+    is_done, output = await init("refused")
+    require(not is_done and f"the network filters {free}" in output, f"it is refused: {output}")
+
+
+async def address_moves_before_the_calls(site: Site) -> None:
+    await until("one node has the address", lambda: len(holders()) == 1)
+    [drained] = holders()
+    call = await site.lync_calls(HOLDER)
+    await call.settled()
+    draining = asyncio.create_task(site.pair.ctl(drained, "drain"))
+    while not (await site.pair.service(drained))["is_draining"]:
+        require(not draining.done() or draining.result()[0], "the drain succeeds")
+    require(drained not in holders(), "the address has left before the drain begins")
+    await draining
+    await site.lync.until_reset(HOLDER)
+    await held_then_ended_by_lync(call)
+    await site.pair.ctl(drained, "undrain")
+
+
 async def pair_address(site: Site) -> None:
+    await site.check("init_refuses_a_filtered_address", init_refuses_a_filtered_address(site))
     site.names.names[GATEWAY] = [PAIR_ADDRESS]
     await start_with_asterisk(site, Settings(has_pair_address=True), at_pair_address)
     await site.checks(a_filtered_address_is_refused=filtered_address_is_refused(site))
+    await site.checks(the_address_moves_before_the_calls=address_moves_before_the_calls(site))
     for name, fail in {"unplugged": Pair.unplug, "killed": Pair.kill, "frozen": Pair.freeze, "stopped": stop}.items():
         if not site.has_failed:
             await site.checks(**{f"calls_continue_if_its_node_is_{name}": calls_survive(site, fail)})

@@ -3,9 +3,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{Breach, Checked, watched};
+use super::{Breach, Checked, alone, watched};
 use crate::fault::Kind;
-use crate::history::{Asked, Entry, FaultSeen, History, StoreOp, StoreResult, WatchedSeen, What};
+use crate::history::{Asked, Entry, FaultSeen, History, PAGE_CALL, StoreOp, StoreResult, WatchedSeen, What};
 
 /// One process of one node: node, and number of its start.
 type Actor = (u32, u32);
@@ -65,14 +65,22 @@ pub fn check(history: &History) -> Checked {
     let faults = history.faults();
     let has_watches = watched::observations(history).next().is_some();
     let mut only_watched: BTreeSet<&str> = watched::phones(history).collect();
+    let page_calls = history.operations().filter(|(_, operation)| operation.op == PAGE_CALL);
+    let on_page: BTreeSet<&str> = page_calls.map(|(_, operation)| operation.user.as_str()).collect();
     for &Entry { at_us, ref what } in &history.entries {
+        // A node that serves alone opens a session of its own for each person who is signed in to the page.
+        let is_second_session = |asked: &Asked| {
+            asked.user.as_deref().is_some_and(|user| on_page.contains(user))
+                && alone::is_reading(&asked.service)
+                && alone::was_alone(history, asked.node, at_us)
+        };
         let is_ambiguous = |asked: &Asked| {
             let has_one_session = asked.user.as_deref().is_some_and(|user| only_watched.contains(user));
             has_watches && !has_one_session && OF_WATCHES.contains(&asked.service.as_str())
         };
         let asked = match what {
             // The PBX's record does not show which of the two sessions has sent it.
-            What::Asked(asked) if is_ambiguous(asked) => continue,
+            What::Asked(asked) if is_ambiguous(asked) || is_second_session(asked) => continue,
             What::Watched(WatchedSeen::Visited { user }) => {
                 only_watched.remove(user.as_str());
                 continue;

@@ -10,7 +10,7 @@ use crate::history::{AloneSeen, Done, Entry, History, Message, Phase, Standing, 
 /// These judge the history as it is. The others judge [`with_lost_dialogs_excused`].
 pub const INVARIANTS: [&str; 5] = ["I22", "I23", "I24", "I25", "I26"];
 
-const SERVES_WITHIN_US: u64 = 15_000_000;
+pub(super) const SERVES_WITHIN_US: u64 = 15_000_000;
 /// A balancer has followed a change of the nodes after this time, and requests from before it are answered.
 const BALANCER_US: u64 = 2_500_000;
 /// A client finds out this late that its dialog was lost: its request may wait for a connection first.
@@ -57,6 +57,12 @@ fn periods(history: &History) -> Vec<Period> {
 pub fn was_never_alone(history: &History) -> bool {
     let periods = periods(history);
     !periods.is_empty() && periods.iter().all(|period| !period.nodes.contains(&Standing::Alone))
+}
+
+/// Whether this node served alone at about this time. Its observer notices a change a little late.
+pub(super) fn was_alone(history: &History, node: u32, at_us: u64) -> bool {
+    let is_it = |period: &Period| period.nodes[usize::from(node == 2)] == Standing::Alone;
+    periods(history).iter().any(|period| is_it(period) && period.from_us < at_us + BALANCER_US && at_us < period.to_us)
 }
 
 /// A time in which clients may lose their dialogs.

@@ -16,16 +16,21 @@ pub fn check(history: &History) -> Checked {
     let (mut observed, mut breaches) = (0, Vec::new());
     let calls = history.operations().filter(|(_, operation)| operation.op == PAGE_CALL);
     let clicked: BTreeMap<_, _> = calls.filter_map(|(_, call)| Some((call.number.as_ref()?, call.start_us))).collect();
+    let may_be_alone = history.faults().iter().any(|fault| fault.kind.leaves_a_node_alone());
+    let unserved_us_max = if may_be_alone { super::alone::SERVES_WITHIN_US } else { UNSERVED_US_MAX };
     let mut doubled: BTreeMap<&str, u64> = BTreeMap::new();
     for entry in &history.entries {
         let ran_us =
             |since_us: u64| (entry.at_us - since_us).saturating_sub(stalled_us(history, since_us, entry.at_us));
         let mut breach = |what: String| breaches.push(Breach::at(entry.at_us, what));
         match &entry.what {
-            What::Page(PageSeen::Unserved { user, since_us }) if ran_us(*since_us) > UNSERVED_US_MAX => {
+            What::Page(PageSeen::Unserved { user, since_us }) if ran_us(*since_us) > unserved_us_max => {
                 breach(format!("the page of user {user} had no node for {} ms", ran_us(*since_us) / 1000));
             }
-            What::Page(PageSeen::Unserved { .. }) => {}
+            What::Page(PageSeen::InBrowser { calls, problem: Some(problem) }) => {
+                breach(format!("after {calls} calls, the page in the browser no longer works: {problem}"));
+            }
+            What::Page(PageSeen::Unserved { .. } | PageSeen::InBrowser { .. }) => {}
             What::Page(PageSeen::Sessions { user, count: 0 | 1 }) => drop(doubled.remove(user.as_str())),
             What::Page(PageSeen::Sessions { user, count }) => {
                 if ran_us(*doubled.entry(user).or_insert(entry.at_us)) > REPLACED_WITHIN_US {

@@ -11,6 +11,8 @@ pub const PAGE_CALL: &str = "PageCall";
 pub enum PageSeen {
     /// The page had no node that serves since `since_us`. Short times are not recorded.
     Unserved { user: String, since_us: u64 },
+    /// At the end of a run with a real browser. `problem`: what the page shows, if it no longer works.
+    InBrowser { calls: usize, problem: Option<String> },
     /// The number of this person's sessions in the operator's list.
     Sessions { user: String, count: usize },
 }

@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::ops::Range;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -74,6 +74,21 @@ impl Exchange {
 
     pub fn host(&self) -> &str {
         &self.lab.hosts[0]
+    }
+
+    /// It is removed when Asterisk ends.
+    pub fn log(&self) -> PathBuf {
+        self.lab.folders[0].join("log/full")
+    }
+
+    /// Runs a command of `tests/asterisk/lab.py`.
+    pub fn ask(&self, command: &str) -> Result<Value, LiveError> {
+        Ok(self.lab.ask(command)?)
+    }
+
+    /// The state of each call at this phone.
+    pub fn states_of(&self, phone: usize) -> Result<Vec<String>, LiveError> {
+        Ok(strings(&self.lab.ask("states")?[phone.to_string()]))
     }
 
     /// The last time at which this phone began to ring, since 1970.

@@ -22,6 +22,7 @@ use crate::fault::Kind;
 use crate::history::{Bounds, DIGEST_START, OPERATOR, Phase, Run, What, digest};
 use crate::random::Rng;
 use crate::verdict::{PRODUCT, Verdict, judge};
+use super::browser::BrowserUser;
 
 const TICK: Duration = Duration::from_millis(10);
 const AGREE_WITHIN: Duration = Duration::from_secs(20);
@@ -171,12 +172,22 @@ impl Conductor {
         if let Some(lab) = &self.site.presence {
             workload.change_statuses(lab, self.rng.draw());
         }
-        if let Some(lab) = &self.site.trunk {
+        let keeps_quorum = !self.site.addresses.serves_alone;
+        if let Some(trunk) = self.site.asterisk_trunk.clone() {
+            let calls = self.during("calls of Asterisk", trunk.begin()).await??;
+            workload.use_asterisk_calls(&trunk, calls, keeps_quorum);
+            self.add_account(page::IN_BROWSER).await?;
+            let folder = self.site.folder.clone();
+            let person = self.during("sign-in in Chromium", BrowserUser::sign_in(&folder, recorder.clone())).await??;
+            workload.use_browser(person);
+        }
+        // The simulated users of trunk and page expect a takeover, which is faster than a node begins to serve alone.
+        if let Some(lab) = self.site.trunk.as_ref().filter(|_| keeps_quorum) {
             workload.use_trunk(lab, self.rng.draw());
         }
         if let Some(lab) = &self.site.watched {
             workload.use_watched_phones(lab, &self.site.pbx_control()?, self.rng.draw());
-        } else if let Some(way) = self.site.page.as_ref().map(|lab| lab.way.clone()) {
+        } else if let Some(way) = self.site.page.as_ref().filter(|_| keeps_quorum).map(|lab| lab.way.clone()) {
             self.open_pages(way, workload).await?;
         }
         recorder.phase(Phase::Calm);

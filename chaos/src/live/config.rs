@@ -148,7 +148,7 @@ fn branch_link(host: &str) -> String {
 fn all_users(users: usize, addresses: &Addresses) -> String {
     let main = FIRST..FIRST + users;
     if addresses.has_page {
-        let people = if addresses.watched.is_some() { watched::PHONES } else { page::PEOPLE };
+        let people = if addresses.watched.is_some() { watched::PHONES } else { page::PHONES };
         return people.fold(users_csv(main), |csv, extension| csv + &row(extension, &extension.to_string()));
     }
     if addresses.asterisk.is_none() && addresses.presence.is_none() {

@@ -5,8 +5,10 @@
 //! leads through the phases. `runs` is the entry point.
 
 mod alone;
+mod asterisk_trunk;
 mod balancer;
 mod branch_office;
+mod browser;
 mod clocks;
 mod conductor;
 mod config;

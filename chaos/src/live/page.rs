@@ -28,13 +28,16 @@ use crate::history::{PageSeen, What};
 
 /// The extensions of the people who use the page.
 pub const PEOPLE: Range<usize> = 20_001..20_007;
+/// The extension of the person who uses a real browser.
+pub const IN_BROWSER: usize = PEOPLE.end;
+pub const PHONES: Range<usize> = PEOPLE.start..IN_BROWSER + 1;
 pub const PASSWORD: &str = "correct horse battery staple";
 /// The section of each data node.
 pub const SECTION: &str =
     "[phone_page]\nlisten = [\"tls://0.0.0.0:8443\"]\ncert = \"phone.pem\"\nkey = \"phone.key\"\n";
 const EXAMPLE: &str = include_str!("../../../deploy/haproxy/phone.cfg");
 const NAME: &str = "phone.contoso.com";
-const PORT: u16 = 8443;
+pub const PORT: u16 = 8443;
 /// Interval between two readings of the sessions, and the time-out of each.
 const COUNT_EVERY: Duration = Duration::from_millis(600);
 

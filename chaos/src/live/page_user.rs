@@ -4,6 +4,7 @@
 use std::io;
 use std::sync::Arc;
 use std::time::Duration;
+use std::sync::atomic::{AtomicU64, Ordering};
 
 use lyncpin::lab::workload::Shift;
 use serde_json::{Value, json};
@@ -32,7 +33,33 @@ pub struct PageUser {
     /// The last time of the node. `None`: there is no connection.
     time: watch::Sender<Option<String>>,
     phone: watch::Sender<Value>,
-    served_us: watch::Sender<u64>,
+    served: ServedTimes,
+}
+
+/// Records each longer time in which a person's page had no node.
+pub struct ServedTimes {
+    extension: usize,
+    recorder: Arc<Recorder>,
+    last_us: AtomicU64,
+}
+
+impl ServedTimes {
+    pub fn new(extension: usize, recorder: Arc<Recorder>) -> Self {
+        Self { extension, recorder, last_us: AtomicU64::new(0) }
+    }
+
+    pub fn begin(&self) {
+        self.last_us.store(self.recorder.now_us(), Ordering::Relaxed);
+    }
+
+    /// The page has a node now, or is closed.
+    pub fn note(&self) {
+        let now_us = self.recorder.now_us();
+        let since_us = self.last_us.swap(now_us, Ordering::Relaxed);
+        if now_us - since_us >= UNSERVED_US_MIN {
+            self.recorder.add(What::Page(PageSeen::Unserved { user: self.extension.to_string(), since_us }));
+        }
+    }
 }
 
 impl PageUser {
@@ -44,10 +71,10 @@ impl PageUser {
                 way.json("POST /api/v1/phone/sign-in", "lyncpin-operator: chaos\r\n", &credentials).await
                 && let Some(token) = answer["token"].as_str()
             {
-                let (authorization, served_us) =
-                    (format!("Authorization: Bearer {token}\r\n"), watch::Sender::default());
+                let authorization = format!("Authorization: Bearer {token}\r\n");
+let served = ServedTimes::new(extension, recorder.clone());
                 let (time, phone) = (watch::Sender::default(), watch::Sender::default());
-                return Self { way, extension, authorization, recorder, time, phone, served_us };
+                return Self { way, extension, authorization, recorder, time, phone, served };
             }
             sleep(RETRY).await;
         }
@@ -55,7 +82,7 @@ impl PageUser {
 
     /// Uses the page until the shift ends, and leaves no call behind.
     pub async fn go_on(self, shift: Shift) {
-        self.served_us.send_replace(self.recorder.now_us());
+        self.served.begin();
         let following = async {
             loop {
                 // Err: the connection was lost, or its node does not serve.
@@ -75,7 +102,7 @@ impl PageUser {
         };
         tokio::select! {
             () = following => {}
-            () = calling => self.is_served(),
+            () = calling => self.served.note(),
         }
     }
 
@@ -111,20 +138,12 @@ impl PageUser {
             if let Some(time) = line.strip_prefix(": time ") {
                 silent_at = Instant::now() + SILENCE;
                 self.time.send_replace(Some(time.to_owned()));
-                self.is_served();
+                self.served.note();
             } else if let Some(phone) = line.strip_prefix("data: ") {
                 self.phone.send_replace(serde_json::from_str(phone)?);
             }
         }
         Ok(())
-    }
-
-    fn is_served(&self) {
-        let now_us = self.recorder.now_us();
-        let since_us = self.served_us.send_replace(now_us);
-        if now_us - since_us >= UNSERVED_US_MIN {
-            self.recorder.add(What::Page(PageSeen::Unserved { user: self.extension.to_string(), since_us }));
-        }
     }
 
     async fn dial(&self, nth: usize) {

@@ -131,7 +131,7 @@ scenarios! {
     "large-packets", "packets over 1,400 bytes between the owner and the other voters are lost", [(LargeLost, Owner)];
     "large-one-way", "as large-packets, but only those that one node sends", [(LargeLostOneWay, Any)];
     "two-hung-disk", "the disk of one node of a pair without a witness hangs; the other node serves alone", [(NeededDiskHangs, Any)];
-    "address", "Lync users, the page and the trunk at the pair's own address; its node loses its cable, is killed and is frozen", [
+    "address", "Lync users, Chromium and a trunk with a real Asterisk at the pair's own address; its node loses its cable, is killed and is frozen", [
         (Isolate, Owner), (Kill, Owner), (Pause, Owner)];
     "address-upgrade", "as address, with the trunk at both nodes; all are drained and upgraded from --previous, and the owner is restarted", [
         (Upgrade, Next), (Upgrade, Next), (Upgrade, Next), (PlannedRestart, Owner)];
@@ -233,7 +233,7 @@ impl Scenario {
         self.faults.iter().any(|(kind, _)| kind.leaves_a_node_alone())
     }
 
-    /// Whether the pair has an address of its own, and no balancer.
+    /// Whether the pair has an address of its own, and no balancer. A real Asterisk and a real browser then use it.
     pub fn has_address(&self) -> bool {
         self.name.starts_with("address")
     }
@@ -254,7 +254,7 @@ impl Scenario {
 
     /// Whether people also use the phone page.
     pub fn has_page(&self) -> bool {
-        matches!(self.name, "phone-page" | "address" | "address-vrrp" | "address-upgrade") || self.has_watches()
+        self.name == "phone-page" || self.has_address() || self.has_watches()
     }
 
     /// Whether the pair watches all phones, and reports their calls to a webhook receiver and to Teams.
@@ -264,13 +264,13 @@ impl Scenario {
 
     /// Whether the pair also has a trunk between a Mediation Server and a phone system.
     pub fn has_trunk(&self) -> bool {
-        matches!(self.name, "trunk" | "trunk-upgrade" | "address" | "address-vrrp" | "address-upgrade")
+        matches!(self.name, "trunk" | "trunk-upgrade") || self.has_address()
     }
 
     /// Whether the trunk's peers have only the pair's address. A planned move can then lose an INVITE that is on its way,
     /// so the guide gives them the addresses of both nodes.
     pub fn has_one_trunk_address(&self) -> bool {
-        matches!(self.name, "address" | "address-vrrp")
+        self.has_address() && !self.needs_previous()
     }
 }
 

@@ -26,9 +26,10 @@ use super::presence::PresenceLab;
 use super::process::{Process, Products, Version, Voter, ended_how};
 use super::recorder::Recorder;
 use super::watched::{self, WatchedLab};
-use super::{LiveError, name_servers, preload, shell};
+use super::{LiveError, browser, name_servers, preload, shell};
 use crate::history::{ProcessTurn, What};
 use crate::trunk::TrunkLab;
+use super::asterisk_trunk::{self, AsteriskTrunk};
 
 const SERVES_WITHIN_S: u64 = 40;
 
@@ -78,6 +79,7 @@ pub struct Site {
     pub asterisk: Option<Arc<Exchange>>,
     pub presence: Option<Arc<PresenceLab>>,
     pub trunk: Option<Arc<TrunkLab>>,
+    pub asterisk_trunk: Option<Arc<AsteriskTrunk>>,
     pub page: Option<PageLab>,
     pub watched: Option<Arc<WatchedLab>>,
     pub balancer: BalancerProcess,
@@ -105,8 +107,8 @@ impl Site {
             return Err(LiveError::Unavailable("the example for HAProxy: it needs root, /dev/net/tun and ip"));
         }
         let has_address = balancer == Make::Address;
-        if has_address && !(has_network && shell::has("keepalived")) {
-            return Err(LiveError::Unavailable("the pair's address: it needs keepalived, root, /dev/net/tun and ip"));
+        if has_address && !(has_network && shell::has("keepalived") && shell::has(browser::PROGRAM)) {
+            return Err(LiveError::Unavailable("the pair's address: it needs keepalived, chromium-headless-shell, root, /dev/net/tun and ip"));
         }
         std::fs::create_dir_all(&folder)?;
         let network = if has_network { Some(Network::start(VOTERS, seed)?) } else { None };
@@ -133,12 +135,14 @@ impl Site {
             Some((page, stretch)) => {
                 (Some(Arc::new(WatchedLab::start(page.way.clone(), stretch, recorder.clone()).await?)), watched::PHONES)
             }
-            None => (None, page::PEOPLE),
+            None => (None, page::PHONES),
         };
         pbx.devices.extend(page.as_ref().map(|_| DeviceRange { first: people.start.to_string(), count: people.len() }));
         pbx.model.ring_timeout_ms = None;
         pbx.model.outside_answer_after_ms = Some(40);
         let pbx = PbxLab::start(pbx).await?;
+        // The times in its history count from here, and an Asterisk takes seconds to start.
+        let pbx_history = PbxHistory::new(recorder.clone(), Instant::now());
         let address = has_network.then_some(network::ASTERISK.into());
         let asterisk = if options.has_branch { Some(Arc::new(Exchange::start(&folder, address)?)) } else { None };
         let presence = if options.has_presence { Some(Arc::new(PresenceLab::start(has_network).await?)) } else { None };
@@ -150,7 +154,10 @@ impl Site {
         } else {
             None
         };
-        let pbx_history = PbxHistory::new(recorder.clone(), Instant::now());
+        let gateway = super::trunk::gateway(1, options.has_one_trunk_address);
+        let start_asterisk = |lab| AsteriskTrunk::start(&folder, gateway, lab, recorder.clone()).map(Arc::new);
+        let asterisk_trunk = trunk.clone().filter(|_| has_address).map(start_asterisk).transpose()?;
+        let more_peers = if has_address { asterisk_trunk::peer_section() } else { String::new() };
         let links: Vec<Vec<SocketAddr>> = pbx.addresses().chunks(2).map(<[SocketAddr]>::to_vec).collect();
         let mut pair = pair::Addresses { admin: None, ..pair::Addresses::free()? };
         if has_network {
@@ -170,7 +177,7 @@ impl Site {
             has_names,
             asterisk: asterisk.as_ref().map(|asterisk| asterisk.host().to_owned()),
             presence: presence.as_ref().map(|lab| lab.sections(&folder)).transpose()?,
-            trunk: trunk.iter().flat_map(|lab| [0, 1].map(|node| lab.sides.section(node))).collect(),
+            trunk: trunk.iter().flat_map(|lab| [0, 1].map(|node| lab.sides.section(node) + &more_peers)).collect(),
             has_page: page.is_some(),
             watched: watched.as_ref().map(|lab| lab.sections(&folder)).transpose()?,
             has_address,
@@ -217,6 +224,7 @@ impl Site {
             asterisk,
             presence,
             trunk,
+            asterisk_trunk,
             page,
             watched,
             balancer,

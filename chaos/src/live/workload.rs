@@ -23,6 +23,8 @@ use super::statuses::StatusUser;
 use super::watched::WatchedLab;
 use crate::random::Rng;
 use crate::trunk::{CALLERS, TrunkCaller, TrunkLab};
+use super::asterisk_trunk::{AsteriskCall, AsteriskTrunk};
+use super::browser::BrowserUser;
 
 /// Longer than any single request of a user.
 const STOPS_WITHIN: Duration = Duration::from_secs(40);
@@ -110,6 +112,16 @@ impl Workload {
             let rng = Rng::new(seed ^ (0x7256 + nth as u64));
             self.tasks.spawn(TrunkCaller { lab, nth, recorder, rng, shift }.go_on());
         }
+    }
+
+    pub fn use_asterisk_calls(&mut self, trunk: &Arc<AsteriskTrunk>, calls: Vec<AsteriskCall>, keeps_quorum: bool) {
+        for call in calls {
+            self.tasks.spawn(trunk.clone().go_on(call, self.callers.shift.clone(), keeps_quorum));
+        }
+    }
+
+    pub fn use_browser(&mut self, person: BrowserUser) {
+        self.tasks.spawn(person.go_on(self.callers.shift.clone()));
     }
 
     /// People dial on the phone page, and their sessions are counted with `lists`, until the workload stops.

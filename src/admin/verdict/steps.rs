@@ -25,7 +25,8 @@ pub(super) fn is_step(trouble: &TroubleView) -> bool {
     STEPS.iter().any(|(what, _)| trouble.what == *what)
 }
 
-/// Only for nodes that serve, or would after a drain. Any other node has its own finding, which names the cause.
+/// Only for nodes that serve, or would after a drain, and for the witness while there is such a node. Any other node has
+/// its own finding, which names the cause.
 pub(super) fn findings(site: Site<'_>) -> Vec<Finding> {
     if mutant(Mutant::UserStepsIgnored) {
         return Vec::new();
@@ -36,6 +37,8 @@ pub(super) fn findings(site: Site<'_>) -> Vec<Finding> {
         service.is_some_and(|service| service.is_ready || service.serves_alone || (service.is_draining && may_act))
     };
     let nodes: Vec<&NodeView> = site.0.nodes.iter().filter_map(|node| node.says.as_ref()).filter(serves).collect();
+    let witnesses = site.0.nodes.iter().filter(|node| node.role != "data" && !nodes.is_empty());
+    let witnesses: Vec<&NodeView> = witnesses.filter_map(|node| node.says.as_ref()).collect();
     let mut found = Vec::new();
     for (what, level_at_all) in STEPS {
         let fails = |node: &NodeView| node.troubles.iter().any(|trouble| trouble.what == what);
@@ -43,7 +46,7 @@ pub(super) fn findings(site: Site<'_>) -> Vec<Finding> {
         let is_untried =
             |node: &NodeView| what == AlertName::CallsFail && node.service.iter().all(|own| own.sessions == 0);
         let level = if nodes.iter().all(|node| fails(node) || is_untried(node)) { level_at_all } else { Warn };
-        for node in &nodes {
+        for node in nodes.iter().chain(&witnesses) {
             for TroubleView { says, remedy, .. } in node.troubles.iter().filter(|trouble| trouble.what == what) {
                 let finding = Finding::new(level, format!("{}/{}", what.as_str(), node.name), says, remedy);
                 found.push(Finding { node: Some(node.name.clone()), ..finding });

@@ -226,6 +226,10 @@ impl NodeBackend {
         };
         // Meanwhile new sign-ins are still accepted here.
         let successor = self.successor_or_move_calls(pair).await?;
+        let _yielded = match &self.features.pair_address {
+            Some(address) if is_wanted() => Some(address.yield_address().await),
+            _ => None,
+        };
         if !is_wanted() {
             return taken_back(0);
         }

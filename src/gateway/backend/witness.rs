@@ -26,6 +26,7 @@ use crate::machine::order::Order;
 use crate::setup::renewal::Renewal;
 use crate::store::cluster_node::ClusterNode;
 use crate::store::peers::Peers;
+use crate::pair_address::name_test::NameTest;
 
 /// After its start, a witness without a quorum still counts as ready for this long.
 const STARTING: Duration = Duration::from_secs(2);
@@ -37,6 +38,7 @@ pub struct WitnessBackend {
     alerts: MachineAlerts,
     /// `None`: the administrator provides the certificates.
     renewal: Option<Renewal>,
+    name_test: Arc<NameTest>,
     data_dir: PathBuf,
     started_at: Instant,
 }
@@ -48,13 +50,23 @@ impl WitnessBackend {
         let alerts = MachineAlerts::new(None, false, Some(&pair));
         let renewal = Renewal::new(config, Some(&pair), &certificates);
         let data_dir = config.node.data_dir.clone();
-        let backend = Arc::new(Self { pair, certificates, alerts, renewal, data_dir, started_at: Instant::now() });
+        let name_test = Arc::new(NameTest::new(config, pair.clone()));
+        let backend = Arc::new(Self { pair, certificates, alerts, renewal, name_test, data_dir, started_at: Instant::now() });
         backend.pair.set_status_source(Arc::new(NodeStatusSource(Arc::downgrade(&backend))));
         backend
     }
 
+    /// The tasks of a witness beside its vote.
+    pub(crate) async fn run(&self) -> Infallible {
+        tokio::select! {
+            never = self.renew() => never,
+            never = self.name_test.follow_nodes() => never,
+            never = self.name_test.clone().run() => never,
+        }
+    }
+
     /// Renews the certificate of `lyncpin join` whenever it is due.
-    pub(crate) async fn renew(&self) -> Infallible {
+    async fn renew(&self) -> Infallible {
         match self.renewal.clone() {
             Some(renewal) => renewal.run().await,
             None => std::future::pending().await,
@@ -76,6 +88,7 @@ impl Backend for WitnessBackend {
     fn node(&self) -> NodeView {
         let mut alerts = self.alerts.all();
         alerts.extend(self.renewal.iter().filter_map(Renewal::alert));
+        alerts.extend(self.name_test.alert());
         alerts.extend(revert_troubles(&self.pair));
         alerts.extend(full_disk(&self.data_dir));
         alerts.extend(self.certificates.expiries().into_iter().filter_map(TroubleView::for_expiry));

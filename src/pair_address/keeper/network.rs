@@ -39,10 +39,10 @@ pub(crate) enum AddressError {
     )]
     InUse { address: IpAddr, mac: String },
     #[error(
-        "the network filters {0}: this node reaches the other one from its own address, but not from that one. Permit \
-         the address for both nodes, or use a balancer"
+        "the network filters {address}: this machine reaches {partner} from its own address, but not from that one. \
+         Permit the address for both nodes, or use a balancer"
     )]
-    Filtered(IpAddr),
+    Filtered { address: IpAddr, partner: IpAddr },
     #[error("{0} is missing: run `apt-get install keepalived iproute2`")]
     NotInstalled(&'static str),
     #[error("`{line}` has failed: {output}")]
@@ -73,6 +73,12 @@ struct Neighbour {
     lladdr: Option<String>,
 }
 
+/// An entry of `ip -json route`.
+#[derive(Deserialize)]
+struct Route {
+    gateway: Option<IpAddr>,
+}
+
 /// Whether a pair can begin to use the address.
 pub(crate) fn examine(placement: Placement) -> Result<(), AddressError> {
     let Placement { address, own, peer } = placement;
@@ -83,14 +89,22 @@ pub(crate) fn examine(placement: Placement) -> Result<(), AddressError> {
     if let Some(mac) = mac_of(address, own, &interface)? {
         return Err(AddressError::InUse { address, mac });
     }
-    match peer {
-        // If the other node's firewall drops the probe anyway, it proves nothing.
-        Some(peer) if answers(peer, own)? => {
-            let is_passed = with_address(address, &interface, || Ok(answers(peer, address)?))?;
-            is_passed.then_some(()).ok_or(AddressError::Filtered(address))
-        }
-        _ => Ok(()),
-    }
+    // A probe that fails from the machine's own address proves nothing.
+    let passes = |probe: &dyn Fn(IpAddr) -> Result<bool, AddressError>| {
+        Ok::<_, AddressError>(!probe(own)? || with_address(address, &interface, || probe(address))?)
+    };
+    let Some(partner) = peer.or(router(own, &interface)?) else { return Ok(()) };
+    // Many routers drop every connection, but all of them answer for their MAC address. The other node is not asked for
+    // that, because the vote must not wait for the answer.
+    let is_passed = passes(&|source| Ok(answers(partner, source)?))?
+        && (peer.is_some() || passes(&|source| Ok(mac_of(partner, source, &interface)?.is_some()))?);
+    is_passed.then_some(()).ok_or(AddressError::Filtered { address, partner })
+}
+
+/// The default router of this interface. An IPv6 router is usually known only by a link-local address, which is no use.
+fn router(own: IpAddr, interface: &str) -> Result<Option<IpAddr>, AddressError> {
+    let routes: Vec<Route> = read(&format!("-4 route show default dev {interface}"))?;
+    Ok(routes.into_iter().find_map(|route| route.gateway).filter(|router| router.is_ipv4() == own.is_ipv4()))
 }
 
 /// Whether the machine `peer` accepts or refuses a connection from the local address `source`.

@@ -2,12 +2,16 @@
 
 import { operator, send, set_operator } from "./api.js";
 import { by, el, fill, set_text } from "./dom.js";
+import { NoConnection, sleep } from "./http.js";
 import { count, error_text, gap, sentence } from "./labels.js";
 
 /** @import { Cluster } from "./verdict.js" */
 
 /** @typedef {{ text: string, level?: string }} Paragraph */
-/** @typedef {{ id: string, method: string, path: string, button: string, title: string, yes?: string, says: Paragraph[], body?: Blob | string, done?: string, use?: (answer: any) => string }} Choice `done`: the text shown afterwards; without it, the node's answer, or what `use` makes of that */
+/** @typedef {{ id: string, method: string, path: string, button: string, title: string, yes?: string, says: Paragraph[], body?: Blob | string, done?: string, use?: (answer: any) => string, again?: string }} Choice `done`: the text shown afterwards; without it, the node's answer, or what `use` makes of that. `again`: the path at which it is repeated if the connection breaks */
+
+/** The pair's address moves within this time. */
+const MOVE_MS = 1000;
 
 /**
  * The node that would take the users.
@@ -69,6 +73,8 @@ function choices_of(cluster, own) {
     id: "drain",
     method: "POST",
     path: "/api/v1/drain",
+    // A drain first moves the pair's address, which resets the connection of this request.
+    again: service.way_in?.address ? `/api/v1/nodes/${encodeURIComponent(own)}/drain` : undefined,
     button: `Drain ${own}${anyway} …`,
     title: `Drain ${own}?`,
     yes: `Drain ${own}`,
@@ -169,9 +175,13 @@ async function execute() {
   by("confirm-yes").disabled = true;
   by("operator").disabled = true;
   outcome("busy", "Working …");
-  const { method, path, body, done, use } = opened;
+  const { method, path, body, done, use, again } = opened;
   try {
-    const answer = await send(method, path, body);
+    const answer = await send(method, path, body).catch(async (error) => {
+      if (!again || !(error instanceof NoConnection)) throw error;
+      await sleep(MOVE_MS);
+      return send(method, again, body);
+    });
     outcome("ok", done ?? (use ?? done_words)(answer));
     by("confirm-yes").hidden = true;
   } catch (error) {

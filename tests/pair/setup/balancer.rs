@@ -58,6 +58,7 @@ fn one_address_serves_both_pages_and_sip_down_to_the_last_node() {
         drop(outdated);
         let (verdict, _) = first.until_problem("way_in/node1").await;
         assert!(verdict["says"].as_str().unwrap().contains("some users could not telephone"), "{verdict}");
+        first.until_problem("way_in/node3").await;
 
         let _haproxy = start_haproxy(printed);
         first.until("/api/v1/health", |verdict| verdict["headline"] == "All is well").await;
