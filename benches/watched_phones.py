@@ -38,7 +38,7 @@ NO_SESSIONS, LYNC, WATCHED = "no sessions", "Lync users", "watched"
 SETTLE_S, IDLE_S, CALLS_S = 4, 8, 12
 GIVES_UP_AFTER_S = 120
 
-# Notes when the browser has accepted a notification.
+# Notes when the browser has accepted the notification of a ringing call.
 STOPWATCH = """
 const show = ServiceWorkerRegistration.prototype.showNotification;
 ServiceWorkerRegistration.prototype.showNotification = async function (...given) {
@@ -225,7 +225,9 @@ def notification_ms(browser: Chromium) -> float:
     ring(FIRST)
     shown_ms = browser.evaluate("shown")
     at_phone("hangup", FIRST)
-    is_gone = "navigator.serviceWorker.getRegistrations().then(([worker]) => worker.getNotifications()).then((all) => !all.some((one) => one.data.call))"
+    # The notification of the missed call stays.
+    shown = "navigator.serviceWorker.getRegistrations().then(([worker]) => worker.getNotifications())"
+    is_gone = f"{shown}.then((all) => !all.some((one) => one.data.call))"
     until("the notification goes", lambda: browser.evaluate(is_gone), every_s=0.03)
     return float(shown_ms - rang_ms)
 

@@ -14,7 +14,7 @@ const rows_of = (list) => [...list.children].filter((row) => controls_of(row).le
  * @param {Element} wanted
  */
 function patch_element(old, wanted) {
-  if (old.isEqualNode(wanted)) return;
+  if (old === wanted || old.isEqualNode(wanted)) return;
   for (const name of old.getAttributeNames())
     if (name !== "tabindex" && !wanted.hasAttribute(name)) old.removeAttribute(name);
   for (const { name, value } of wanted.attributes) if (old.getAttribute(name) !== value) old.setAttribute(name, value);

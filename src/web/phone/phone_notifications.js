@@ -12,6 +12,10 @@ const WORKER = "/page/phone_worker.js";
 
 /** Null: the browser has no workers or notifications, or does not trust the certificate. */
 const worker = start_worker().catch(() => null);
+/** The same, once it is active. @type {ServiceWorkerRegistration | null} */
+let active = null;
+/** Resolves when the browser has accepted all notifications so far. */
+let showing = Promise.resolve();
 /** @type {Api.PhoneCallView[]} */
 let ringing = [];
 /** What was shown for each ringing call. So a notification that the person has closed stays closed. @type {Map<string, string>} */
@@ -31,6 +35,7 @@ async function start_worker() {
   const starting = registration.installing ?? registration.waiting;
   while (!registration.active)
     await new Promise((resolve) => starting?.addEventListener("statechange", resolve, { once: true }));
+  active = registration;
   return registration;
 }
 
@@ -53,27 +58,56 @@ function options_of({ id, name, number, crm_url, route }) {
   };
 }
 
-async function update() {
-  const registration = await worker;
-  if (!registration || Notification.permission !== "granted") return;
+/**
+ * @param {string} title
+ * @param {NotificationOptions} options
+ */
+function display(title, options) {
+  const accepted = active?.showNotification(title, options).catch(reportError);
+  showing = showing.then(() => accepted);
+}
+
+/**
+ * Chromium forgets a notification that it is still about to show when it lists them, and it can then not be closed.
+ * @param {ServiceWorkerRegistration} registration
+ * @param {GetNotificationOptions} [filter]
+ */
+async function listed(registration, filter) {
+  let awaited;
+  while (awaited !== showing) await (awaited = showing);
+  return registration.getNotifications(filter);
+}
+
+/** Does not wait, so a ringing call is announced before the page is drawn, and while older notifications close. */
+function announce() {
+  if (!active || Notification.permission !== "granted") return;
   for (const call of ringing) {
     const [title, options] = [t("is_calling", { who: who(call) }), options_of(call)];
     const content = JSON.stringify([title, options]);
-    if (announced.get(call.id) !== content) await registration.showNotification(title, options);
+    if (announced.get(call.id) === content) continue;
     announced.set(call.id, content);
+    display(title, options);
   }
-  open = (await registration.getNotifications()).filter(({ data }) => data.call && data.user === shown.phone?.user);
+}
+
+async function update() {
+  const registration = await worker;
+  if (!registration || Notification.permission !== "granted") return;
+  announce();
+  open = (await listed(registration)).filter(({ data }) => data.call && data.user === shown.phone?.user);
   for (const id of announced.keys()) if (!ringing.some((call) => call.id === id)) announced.delete(id);
   for (const one of open) if (!announced.has(one.data.call)) one.close();
 }
 
 /**
- * Shows these calls and no others. One update runs at a time, so that closing cannot overtake showing.
+ * Shows these calls and no others. An update waits for the browser, so that closing cannot overtake showing.
  * @param {Api.PhoneCallView[]} calls
  */
 export async function show(calls) {
   [ringing, is_outdated] = [calls, true];
-  if (is_updating || !is_leading()) return;
+  if (!is_leading()) return;
+  announce();
+  if (is_updating) return;
   is_updating = true;
   while (is_outdated) {
     is_outdated = false;
@@ -94,9 +128,9 @@ export async function show_missed(missed) {
   const tag = `${shown.phone?.user} missed`;
   if (missed.length > before) {
     const options = { tag, body: route_text(missed[0].route), data: { page: location.pathname } };
-    await registration.showNotification(t("missed_call", { who: who(missed[0]) }), options);
+    display(t("missed_call", { who: who(missed[0]) }), options);
   }
-  if (missed_count === 0) for (const one of await registration.getNotifications({ tag })) one.close();
+  if (missed_count === 0) for (const one of await listed(registration, { tag })) one.close();
 }
 
 async function show_permission() {
@@ -117,7 +151,7 @@ navigator.serviceWorker?.addEventListener("message", async ({ data: { action, ca
   if (!ringing.some(({ id }) => id === call)) return;
   const failure = await execute({ do: action, call });
   // The person is looking at another window.
-  if (failure) await (await worker)?.showNotification(failure, { tag: "failure", data: { page: location.pathname } });
+  if (failure) display(failure, { tag: "failure", data: { page: location.pathname } });
 });
 
 addEventListener("pagehide", () => open.forEach((one) => one.close()));
