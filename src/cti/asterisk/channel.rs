@@ -112,12 +112,14 @@ pub struct Dial {
     pub presentation: Presentation,
     /// Another channel has taken the first caller's place.
     pub is_handed_on: bool,
+    /// The number of the phone that has redirected the call here.
+    pub forwarded_by: Option<Arc<str>>,
 }
 
 impl Dial {
     pub fn new(line_number: Option<&str>, state: DialState) -> Self {
         let (line_number, presentation) = (line_number.map(Arc::from), Presentation::Unknown);
-        Self { by: None, state, line_number, dialled_as: None, presentation, is_handed_on: false }
+        Self { by: None, state, line_number, dialled_as: None, presentation, is_handed_on: false, forwarded_by: None }
     }
 }
 
@@ -149,6 +151,8 @@ pub struct Channel {
     pub dialled: Option<Arc<str>>,
     pub route: Option<Route>,
     pub dial: Option<Dial>,
+    /// The number of a phone that has just redirected this channel's call. Its next dial leads to the new target.
+    pub follows_forwarding_of: Option<Arc<str>>,
     /// Its call has rung at one of the device's contacts.
     pub has_rung: bool,
     /// Its phone has put the call on hold.
@@ -196,6 +200,7 @@ impl Channel {
             dialled: dialled.map(Arc::from),
             route: dialled.map(Route::to),
             dial: None,
+            follows_forwarding_of: None,
             has_rung: stage == Stage::Ringing,
             is_held: false,
             parking_space: None,

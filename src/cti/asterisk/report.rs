@@ -79,6 +79,7 @@ pub fn events(device: &str, channels: &Channels, before: &Legs, after: &mut Legs
     for event in &mut events {
         name_refusal(event, channels, after);
         name_late_ringing(event, after);
+        name_forwarding(event, channels, after);
     }
     events
 }
@@ -324,6 +325,16 @@ fn name_late_ringing(event: &mut EventBody, after: &Legs) {
         && after.get(&connection.call).is_some_and(|leg| leg.was_answered)
     {
         *cause = "transfer".into();
+    }
+}
+
+/// Names the phone that has forwarded a call to this device.
+fn name_forwarding(event: &mut EventBody, channels: &Channels, after: &Legs) {
+    if let EventBody::Delivered { connection, last_redirection, .. } = event
+        && let Some(device_channel) = after.get(&connection.call).and_then(|leg| channels.get(&leg.local))
+        && let Some(number) = channels.forwarded_by(device_channel)
+    {
+        *last_redirection = RedirectionRef::NumberDialed(number.to_owned());
     }
 }
 

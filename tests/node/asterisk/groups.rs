@@ -44,3 +44,20 @@ fn in_a_ring_group_over_local_channels_one_answers_for_all() {
 fn in_a_queue_one_answers_for_all() {
     one_answers_for_all("*3");
 }
+
+#[test]
+#[ignore = "needs Asterisk and root"]
+fn a_forwarded_call_names_the_phone_that_was_called() {
+    with("", async |site, [ann, bob]| {
+        ann.at_phone(&format!("forward {}", bob.phone));
+        for (dialled, redirection) in [(ann, format!("NumberDialed({:?})", ann.phone)), (bob, "NotRequired".into())] {
+            site.outside(&format!("dial {} 0301234", dialled.phone));
+            let call = bob.shows_one(Alerting).await;
+            // A call keeps its last event.
+            let shown = format!("{:?}", bob.view().call(&call));
+            assert!(shown.contains(&format!("last_redirection: {redirection}")), "{shown}");
+            site.outside("hangup");
+            bob.shows(&[]).await;
+        }
+    });
+}

@@ -158,11 +158,12 @@ impl Channels {
     fn on_dial_begin(&mut self, id: &str, block: &Block, now: Moment) {
         self.describe(id, block, now);
         let (called_id, presented) = (block.get("DestUniqueid"), given(block.get("DestConnectedLineNum")));
+        let forwarded_by = self.all.get_mut(id).and_then(|caller| caller.follows_forwarding_of.take());
         let Some(called) = self.all.get_mut(called_id) else { return };
         let line_number = passed_to_line(block.get("DialString")).filter(|_| called.is_party());
         match &mut called.dial {
             Some(dial) => (dial.state, dial.is_handed_on) = (DialState::Pending, true),
-            None => called.dial = Some(Dial::new(line_number, DialState::Pending)),
+            None => called.dial = Some(Dial { forwarded_by, ..Dial::new(line_number, DialState::Pending) }),
         }
         if !presented.is_empty() {
             called.connected = presented.into();
@@ -194,6 +195,9 @@ impl Channels {
     fn dial_ended(&mut self, id: &str, block: &Block, now: Moment) {
         let (called_id, status) = (block.get("DestUniqueid"), block.get("DialStatus"));
         let is_known = self.all.contains_key(id);
+        if let Some(caller) = self.all.get_mut(id).filter(|_| !block.get("Forward").is_empty()) {
+            caller.follows_forwarding_of = number(block.get("DestCallerIDNum")).map(Arc::from);
+        }
         let Some(called) = self.all.get_mut(called_id) else { return };
         // A channel that picks up a call has no DialBegin.
         let dial = called.dial.get_or_insert_with(|| Dial::new(None, DialState::Pending));

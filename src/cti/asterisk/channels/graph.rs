@@ -133,6 +133,13 @@ impl Channels {
         None
     }
 
+    /// The number of the last phone that has redirected the call on its way to this channel.
+    pub fn forwarded_by<'a>(&'a self, called: &'a Channel) -> Option<&'a str> {
+        let earlier = |called: &&'a Channel| self.other_half(self.caller_of(called)?);
+        let mut way = std::iter::successors(Some(called), earlier).take(HOPS_MAX);
+        way.find_map(|called| called.dial.as_ref()?.forwarded_by.as_deref())
+    }
+
     /// The number for which this channel is in the dial plan. Behind a Local pair, that is the number which the
     /// person has dialled, and not the one to which the dial plan has passed the call.
     pub fn number_dialled(&self, channel: &Channel) -> Option<Arc<str>> {
