@@ -17,6 +17,9 @@ use crate::telemetry::Counters;
 const FAILURES_MIN: u32 = 3;
 /// Without calls, no request shows that a fault is fixed. So its alert ends after this time.
 const ALERT_LIFETIME: Duration = Duration::from_secs(3_600);
+const WITHOUT_ACCOUNT_MAX: usize = 100;
+/// A person is looked up only for a call. So one who has left the company must leave the list by itself.
+const WITHOUT_ACCOUNT_FOR: Duration = Duration::from_secs(7 * 24 * 3_600);
 const LAG_MS_MAX: u64 = 60_000;
 
 #[derive(Default)]
@@ -28,6 +31,8 @@ pub(super) struct Health {
     /// Those of them who were refused since a presence was last set.
     forbidden_in_a_row: RefCell<BTreeSet<String>>,
     has_set_presence: Cell<bool>,
+    /// Each person whom the last lookup has not found, with its time.
+    without_account: RefCell<BTreeMap<String, Instant>>,
     pub lag_ms: Cell<u64>,
 }
 
@@ -92,6 +97,20 @@ impl Health {
         self.has_set_presence.set(true);
     }
 
+    pub fn note_account(&self, user: &str, exists: bool) {
+        let mut people = self.without_account.borrow_mut();
+        people.remove(user);
+        if !exists && people.len() < WITHOUT_ACCOUNT_MAX {
+            people.insert(user.to_owned(), Instant::now());
+        }
+    }
+
+    pub fn without_account(&self) -> Vec<String> {
+        let mut people = self.without_account.borrow_mut();
+        people.retain(|_, at| at.elapsed() < WITHOUT_ACCOUNT_FOR);
+        people.keys().cloned().collect()
+    }
+
     pub fn is_failing(&self, step: Step) -> bool {
         self.streaks.borrow()[step as usize].as_ref().is_some_and(Streak::is_alarming)
     }
@@ -100,6 +119,7 @@ impl Health {
     pub fn stopped_sending(&self) {
         self.streaks.borrow_mut()[Step::Lookup as usize..].fill_with(|| None);
         self.forbidden.borrow_mut().clear();
+        self.without_account.borrow_mut().clear();
         self.lag_ms.set(0);
     }
 

@@ -15,13 +15,14 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::time::sleep;
+use parking_lot::Mutex;
 
 use self::access::Access;
 use self::graph::{GraphClient, Step};
 use self::health::Health;
 use self::records::ROSTER;
 use crate::actor::node::Node;
-use crate::admin::{Figures, TroubleView};
+use crate::admin::{Figures, ServiceView, TroubleView};
 use crate::alert_name::AlertName;
 use crate::clock::seconds_until;
 use crate::config;
@@ -35,6 +36,8 @@ pub(crate) struct Teams {
     settings: config::Teams,
     node: Arc<Node>,
     alerts: Arc<Alerts>,
+    /// A copy of [`Health::without_account`].
+    without_account: Mutex<Vec<String>>,
 }
 
 impl Feature for Teams {
@@ -52,6 +55,10 @@ impl Feature for Teams {
         self.expiry().and_then(TroubleView::for_expiry).map(reworded).into_iter().collect()
     }
 
+    fn describe(&self, service: &mut ServiceView) {
+        service.without_teams_account.clone_from(&self.without_account.lock());
+    }
+
     fn measure(&self, figures: &mut Figures) {
         figures.certificates.extend(self.expiry());
     }
@@ -65,6 +72,7 @@ impl Teams {
             settings: config.teams.clone(),
             node: node.clone(),
             alerts: alerts.clone(),
+            without_account: Mutex::default(),
         })
     }
 
@@ -103,6 +111,7 @@ impl Teams {
                 health.stopped_sending();
             }
             self.alerts.set(AlertName::Teams, health.alert());
+            *self.without_account.lock() = health.without_account();
         }
     }
 }

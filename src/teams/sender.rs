@@ -102,7 +102,9 @@ impl Sender<'_> {
             Ok(Outcome::NoAccount) => {
                 info!(user, "Entra ID has no account with this address, so its calls are not shown in Teams");
                 self.node.counters.count("teams", "no_account");
+                self.health.note_account(user, false);
             }
+            Ok(Outcome::Found(_)) => self.health.note_account(user, true),
             // A new token has the permissions that were granted since. And if this node has lost its route to
             // Microsoft, the sign-in fails, too, and the other node continues.
             Err(error) if error.status() == Some(401) || self.health.is_failing(step) => self.access.renew(),

@@ -138,6 +138,9 @@ pub struct ServiceView {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub way_in: Option<WayInView>,
+    /// People whose calls are not shown in Teams, because Entra ID has no account with their address. At most 100.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub without_teams_account: Vec<String>,
     /// Where this node opens a page to test the pair's address and name. The witness tests them, too.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub tested_urls: Vec<String>,

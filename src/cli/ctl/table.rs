@@ -44,6 +44,7 @@ pub fn status(out: &mut impl Write, node: &NodeView, cluster: Option<&ClusterVie
         writeln!(out, "{} {is}{host} (version {}, up {})\n", node.name, version(node), duration(node.uptime_s))?;
         table(out, HEAD_ALONE, &[alone(node)])?;
         presence(out, node)?;
+        teams(out, node)?;
         trunk(out, node)?;
         backup(out, node)?;
         return problems(out, &node.name, &verdict.problems);
@@ -98,6 +99,7 @@ pub fn status(out: &mut impl Write, node: &NodeView, cluster: Option<&ClusterVie
     }
     let answering = || cluster.nodes.iter().filter_map(|node| node.says.as_ref());
     answering().try_for_each(|node| presence(out, node))?;
+    answering().try_for_each(|node| teams(out, node))?;
     answering().try_for_each(|node| trunk(out, node))?;
     answering().try_for_each(|node| backup(out, node))?;
     for node in answering() {
@@ -135,6 +137,14 @@ fn presence(out: &mut impl Write, node: &NodeView) -> io::Result<()> {
     let pools: Vec<String> = presence.pools.iter().map(pool).collect();
     let (count, people) = (presence.people, if presence.people == 1 { "person" } else { "people" });
     writeln!(out, "{} synchronises the presence of {count} {people} with {}.", node.name, pools.join(", "))
+}
+
+fn teams(out: &mut impl Write, node: &NodeView) -> io::Result<()> {
+    let people = node.service.as_ref().map(|service| service.without_teams_account.join(", ")).unwrap_or_default();
+    if people.is_empty() {
+        return Ok(());
+    }
+    writeln!(out, "Entra ID has no account for these people, so Teams does not show their calls: {}", printable(&people))
 }
 
 /// "node1 handles 12 calls between Lync and the phone systems: med01 (up), pbx1 (DOWN)."

@@ -52,6 +52,7 @@ function facts(says, lag, latest) {
     made.push(fact("Address", service.way_in.address));
   if (service?.presence?.works_here)
     made.push(fact("Presence", `of ${count(service.presence.people, "person", "people")}`));
+  if (service?.without_teams_account) made.push(fact("No account for Teams", list(service.without_teams_account)));
   if (service?.trunk) {
     const { calls, peers } = service.trunk;
     made.push(

@@ -112,7 +112,7 @@ fn a_refusal_for_one_person_names_that_person_and_renews_no_token() {
         (0..3).for_each(|n| graph.add_user(&account(n).user));
         graph.forbid(&account(0).user);
         let beside = Beside { links: [1, 2].map(|id| (id, tenant.settings.clone())).into(), ..Beside::default() };
-        let pair = Pair::start_beside("wan", 3, false, None, beside).await;
+        let pair = Pair::start_beside("wan", 4, false, None, beside).await;
         talk(&pair, 1).await;
         until_shown(graph, &[1]).await;
         SLOWLY.until("both nodes have signed in", || graph.tokens_issued() >= 2).await;
@@ -125,5 +125,10 @@ fn a_refusal_for_one_person_names_that_person_and_renews_no_token() {
         talk(&pair, 2).await;
         until_shown(graph, &[1, 2]).await;
         assert_eq!(graph.tokens_issued(), issued);
+
+        talk(&pair, 3).await;
+        let listed = format!(r#""without_teams_account":["{}"]"#, account(3).user);
+        let is_listed = |status: &Value| status.to_string().contains(&listed);
+        SLOWLY.until_async("a person without an account is listed", async || accept_if(status().await, is_listed)).await;
     });
 }
