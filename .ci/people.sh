@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # People, restores, invitations and single sign-on, against the built program (tests/people). Needs root on Debian.
-# Usage: .ci/people.sh [CASE...], or --install. LYNCPIN names the program. SEED and STEPS shape the case random_changes.
+# Usage: .ci/people.sh [CASE...], or --install. LYNCPIN names the program. SEED and STEPS shape the random cases.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 

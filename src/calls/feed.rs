@@ -2,7 +2,7 @@
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use parking_lot::Mutex;
 use serde::Deserialize;
@@ -17,12 +17,16 @@ use crate::config::{CallRecords, Config};
 use crate::id::Moment;
 use crate::machine::call_journal::{Journal, OpenCall, RECENT_MAX};
 use crate::machine::directory::user_hash;
+use crate::machine::person_id::{Address, PersonId};
 use crate::runtime;
 use crate::store::changes::Changed;
 use crate::store::{Records, part_of};
 
 /// Events that a subscriber may be behind.
 const UNREAD_MAX: usize = 4_096;
+
+/// Returns the person who has an address now.
+pub(crate) type PersonAt = Box<dyn Fn(&Address) -> Option<PersonId> + Send + Sync>;
 
 /// A node's access to the calls of all phones.
 pub struct CallFeed {
@@ -34,6 +38,8 @@ pub struct CallFeed {
     pub(super) links: Links,
     /// `[calls] watch`.
     pub(crate) watches_all: bool,
+    /// Set by the register of people, before the first call is written.
+    pub(crate) person_at: OnceLock<PersonAt>,
     index: Mutex<Index>,
     events: broadcast::Sender<Arc<CallEvent>>,
 }
@@ -113,6 +119,7 @@ impl CallFeed {
             queue: Arc::default(),
             links,
             watches_all: config.calls.watch,
+            person_at: OnceLock::new(),
             index: Mutex::default(),
             events,
         })

@@ -137,6 +137,7 @@ impl CallFeed {
                 Update::Tidy => may_remove = true,
             }
         }
+        journal.name_people(stored, |address| self.person_at.get()?(address));
         journal.forget_finished(now);
         journal.tidy(&|call| self.privacy.keep(call, now));
         if self.has_outbox {

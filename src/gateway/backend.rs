@@ -49,6 +49,7 @@ use crate::config::site::Merged;
 use crate::feature::certificates::Certificates;
 use crate::history::{Entry, Query, Span};
 use crate::machine::order::Order;
+use crate::machine::person_id::Address;
 use crate::machine::user_list::Source;
 use crate::mail::Mail;
 use crate::memory::MemoryLimit;
@@ -212,6 +213,10 @@ impl Backend for NodeBackend {
 
     fn visit_users(&self, visit: &mut dyn FnMut(Source, crate::machine::user_list::ListedUser)) {
         self.features.users.list.entries().for_each(|entry| visit(entry.source, entry.user));
+    }
+
+    fn person_id(&self, user: &str) -> Option<String> {
+        Some(self.features.people.register.tenure(&Address::of(user)).present_person()?.to_string())
     }
 
     fn unlinked_system(&self, system: &str) -> Option<crate::config::Problem> {

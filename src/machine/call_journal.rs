@@ -23,6 +23,7 @@ use serde::{Deserialize, Serialize};
 use self::result::{CallFailure, CallResult, is_answered_elsewhere};
 use self::sighting::Sighting;
 use super::call::CALLS_MAX;
+use super::person_id::{Address, PersonId};
 use super::transaction::fingerprint;
 use crate::id::{Moment, SessionId};
 
@@ -42,6 +43,9 @@ pub(crate) struct PhoneCall {
     pub id: String,
     /// SIP addresses. Several if the phone is shared.
     pub users: Vec<String>,
+    /// Who had those addresses when the call began. Empty: an older version has written it, or none had.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub people: Vec<PersonId>,
     pub line: String,
     pub is_outgoing: bool,
     /// The other party: a `tel:` URI or what the phone system shows. Empty: not known.
@@ -317,6 +321,16 @@ impl Journal {
         let mut open = self.open.remove(self.open.iter().position(|open| open == abandoned)?);
         open.call.estimate_end();
         Some(if open.source.is_some() { self.finish(open, at, at) } else { self.end(open.call, at) })
+    }
+
+    /// Names the people of each call that is not in `before`.
+    pub fn name_people(&mut self, before: Option<&Self>, person_at: impl Fn(&Address) -> Option<PersonId>) {
+        let known = before.iter().flat_map(|before| before.open.iter().map(|open| &open.call).chain(&before.recent));
+        let known: BTreeSet<&str> = known.map(|call| call.id.as_str()).collect();
+        let calls = self.open.iter_mut().map(|open| &mut open.call).chain(&mut self.recent);
+        for call in calls.filter(|call| !known.contains(call.id.as_str())) {
+            call.people = call.users.iter().filter_map(|user| person_at(&Address::of(user))).collect();
+        }
     }
 
     /// Applies the limit, and the site's rule for privacy: `keep` may shorten a call, and returns false to delete it.

@@ -4,10 +4,13 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
+use crate::machine::call_journal::PhoneCall;
 use crate::machine::person_id::{Address, PersonId};
 
 /// Former addresses of one person. Of more, the oldest after the first one are forgotten.
 const STAYS_MAX: usize = 8;
+/// The account, calls and favourites of a person who has left the file or the domain are kept for this long.
+const AWAY_MS_MAX: u64 = 7 * 24 * 3_600_000;
 
 /// The register's entry for one address.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -29,8 +32,11 @@ pub(crate) struct Holder {
     pub id: PersonId,
     pub state: State,
     pub marks: Marks,
-    /// Earlier calls of this address are another person's.
+    /// Earlier calls of this address are another person's, unless they name this one.
     pub since_ms: u64,
+    /// When the person has left the list. `None`: the person is listed, or never was.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub left_ms: Option<u64>,
     /// Oldest first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub former: Vec<Stay>,
@@ -43,7 +49,7 @@ pub(crate) struct Holder {
 
 /// ```text
 ///  Unchecked ──┐            ┌── leaves the file or the domain ──▶ Away ── the same person returns ──▶ Listed
-///  Restored ───┼─▶ Listed ──┤                                      └── another person comes ──▶ a new id, Listed
+///  Restored ───┼─▶ Listed ──┤                                      └── another person comes, or a week passes ──▶ a new id
 ///  Vacant ─────┘            └── is removed, or gets another address ──▶ a new id, Vacant
 /// ```
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -88,6 +94,17 @@ pub(crate) struct FileRow {
     pub device: String,
 }
 
+impl FileRow {
+    /// Whether the row at the same address is another person's. A correction or a marriage changes only a part of a name.
+    fn is_succeeded_by(&self, next: &Self) -> bool {
+        let [name, next_name] = [&self.name, &next.name].map(|name| name.to_lowercase());
+        let words = |name: &str| name.split([' ', ',']).map(str::to_owned).filter(|word| !word.is_empty()).collect();
+        let (words, next_words): (Vec<String>, Vec<String>) = (words(&name), words(&next_name));
+        let is_related = words.iter().any(|word| next_words.contains(word));
+        !is_related || (name != next_name && self.device != next.device)
+    }
+}
+
 /// The time in which a person had a former address.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Stay {
@@ -108,7 +125,16 @@ pub(crate) struct Invitation {
 impl Holder {
     fn new(address: &Address, generation: u64, state: State) -> Self {
         let id = PersonId { first_address: address.clone(), generation };
-        Self { id, state, marks: Marks::default(), since_ms: 0, former: Vec::new(), subject: None, invitation: None }
+        Self {
+            id,
+            state,
+            marks: Marks::default(),
+            since_ms: 0,
+            left_ms: None,
+            former: Vec::new(),
+            subject: None,
+            invitation: None,
+        }
     }
 
     /// All addresses with their times, the present one last.
@@ -117,10 +143,19 @@ impl Holder {
         self.former.iter().cloned().chain([present])
     }
 
+    /// Whether a call at the address of this stay is this person's. Only its time shows that if it names no person.
+    pub fn has_made(&self, call: &PhoneCall, stay: &Stay) -> bool {
+        match call.people.as_slice() {
+            [] => (stay.from_ms..stay.until_ms).contains(&call.started_ms),
+            people => people.contains(&self.id),
+        }
+    }
+
     fn list(&mut self, marks: &Marks) {
         let domain = marks.domain.clone().or(self.marks.domain.take());
         self.marks = Marks { domain, ..marks.clone() };
         self.state = State::Listed;
+        self.left_ms = None;
     }
 }
 
@@ -139,6 +174,11 @@ impl Tenure {
     /// Whether its first holder has never left.
     pub fn is_first(&self) -> bool {
         self.generation == 0 && self.holder.id.first_address == self.address
+    }
+
+    /// `None`: the last person has left, and the id is that of the next one.
+    pub fn present_person(self) -> Option<PersonId> {
+        (self.holder.state != State::Vacant || self.generation == 0).then_some(self.holder.id)
     }
 
     /// Returns the holder who leaves.
@@ -176,7 +216,11 @@ impl<'a> Listing<'a> {
         listing
     }
 
-    fn fate(&self, Tenure { address, holder: Holder { state, marks, .. }, .. }: &Tenure) -> Fate<'a> {
+    fn fate(&self, Tenure { address, holder, .. }: &Tenure, now_ms: u64) -> Fate<'a> {
+        let Holder { state, marks, left_ms, .. } = holder;
+        if left_ms.is_some_and(|left_ms| now_ms.saturating_sub(left_ms) > AWAY_MS_MAX) {
+            return Fate::Ends;
+        }
         let here = self.marks.get(address);
         let domain_here = here.and_then(|here| here.domain.as_ref());
         if let Some(id) = &marks.domain {
@@ -203,7 +247,7 @@ impl<'a> Listing<'a> {
             if let Some(elsewhere) = self.by_row.get(row) {
                 return Fate::MovesTo(elsewhere);
             }
-            if row_here.is_some_and(|other| other.name != row.name && other.device != row.device) {
+            if row_here.is_some_and(|other| row.is_succeeded_by(other)) {
                 return Fate::Ends;
             }
         }
@@ -220,7 +264,7 @@ impl<'a> Listing<'a> {
         let mut movers = Vec::new();
         let mut removed = Vec::new();
         for tenure in tenures.values_mut().filter(|tenure| tenure.holder.state != State::Vacant) {
-            match self.fate(tenure) {
+            match self.fate(tenure, now_ms) {
                 Fate::Stays => {}
                 Fate::MovesTo(to) => movers.push((tenure.address.clone(), tenure.vacate(now_ms), to)),
                 Fate::Ends => removed.push((tenure.address.clone(), tenure.vacate(now_ms))),
@@ -266,10 +310,57 @@ impl<'a> Listing<'a> {
                     }
                     holder.list(marks);
                 }
-                (None, State::Listed | State::Unchecked) => holder.state = State::Away,
+                (None, State::Listed) => {
+                    holder.state = State::Away;
+                    holder.left_ms = Some(now_ms);
+                    holder.invitation = None;
+                }
+                (None, State::Unchecked) => holder.state = State::Away,
                 (None, _) => {}
             }
         }
         linked
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The id at one address after these rows of the file, each with its time. An empty name stands for no row.
+    fn is_first_person(rows: &[(&str, u64)]) -> bool {
+        let address = Address::of("sip:desk@contoso.com");
+        let mut tenures = BTreeMap::from([(address.clone(), Tenure::first(address.clone(), State::Unchecked))]);
+        for (name, now_ms) in rows {
+            let in_file = Some(FileRow { name: (*name).to_owned(), device: "5101".to_owned() });
+            let row = (!name.is_empty()).then(|| (address.clone(), Marks { in_file, ..Marks::default() }));
+            Listing::new(&row.into_iter().collect()).review(&mut tenures, *now_ms);
+        }
+        tenures[&address].is_first()
+    }
+
+    #[test]
+    fn a_person_who_has_left_the_file_can_return_for_a_week() {
+        assert!(is_first_person(&[("Anna", 1), ("", 2), ("Anna", AWAY_MS_MAX), ("Anna", 3 * AWAY_MS_MAX)]));
+        assert!(!is_first_person(&[("Anna", 1), ("", 2), ("", 3 + AWAY_MS_MAX)]));
+    }
+
+    #[test]
+    fn a_wholly_new_name_at_the_same_address_and_phone_is_a_successor() {
+        assert!(is_first_person(&[("Ana Berg", 1), ("Berg, Anna", 2), ("Anna Roth", 3)]));
+        assert!(!is_first_person(&[("Anna Berg", 1), ("Carl Roth", 2)]));
+    }
+
+    #[test]
+    fn a_call_that_names_its_person_does_not_depend_on_a_clock() {
+        let mut tenure = Tenure::first(Address::of("sip:desk@contoso.com"), State::Listed);
+        let former = tenure.vacate(1_000);
+        let stay = tenure.holder.stays(&tenure.address).last().unwrap();
+        let has_made = |people: &[&Holder], started_ms| {
+            let people = people.iter().map(|holder| holder.id.clone()).collect();
+            tenure.holder.has_made(&PhoneCall { people, started_ms, ..PhoneCall::default() }, &stay)
+        };
+        assert!(!has_made(&[&former], 2_000) && has_made(&[&tenure.holder], 0));
+        assert!(has_made(&[], 2_000) && !has_made(&[], 0));
     }
 }

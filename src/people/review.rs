@@ -157,6 +157,10 @@ impl People {
         });
         let Some((survey, next, linked)) = decided.await else { return Ok(false) };
         self.name_people(&survey.tenures, &next).await?;
+        let has_left = |address: &&Address| {
+            next[*address].holder.left_ms.is_some() && survey.tenures[*address].holder.left_ms.is_none()
+        };
+        self.end_sign_ins_and_tokens(&Vec::from_iter(next.keys().filter(has_left).cloned())).await?;
         for addresses in commits(next.keys().cloned(), linked) {
             let by_key: BTreeMap<Arc<str>, Address> = addresses.into_iter().map(|one| (key(&one), one)).collect();
             let decide = |key: &str, stored: Option<&Tenure>| {

@@ -97,16 +97,25 @@ impl People {
     pub(super) async fn end_access(&self, address: Address) -> Result<Done, NotDone> {
         self.change_tenure(&address, |tenure| tenure.holder.invitation = None).await?;
         let phone = self.record_at(&address)?;
-        // A removal is noted before it is made, so that no restore undoes it.
-        let rights: Vec<String> = phone.tokens.all.iter().map(ApiToken::right).collect();
-        self.register.0.note_removed(&rights, now_ms()).await.map_err(NotDone::failed)?;
-        self.change_records(&[address], |_, phone| {
+        self.end_sign_ins_and_tokens(&[address]).await?;
+        let sign_ins = counted(phone.sign_ins(now_ms()).count(), "sign-in");
+        Ok(Done::new(format!("{sign_ins} and {} have ended", counted(phone.tokens.all.len(), "token"))))
+    }
+
+    pub(super) async fn end_sign_ins_and_tokens(&self, addresses: &[Address]) -> Result<(), NotDone> {
+        let mut rights = Vec::new();
+        for address in addresses {
+            rights.extend(self.record_at(address)?.tokens.all.iter().map(ApiToken::right));
+        }
+        if !rights.is_empty() {
+            // A removal is noted before it is made, so that no restore undoes it.
+            self.register.0.note_removed(&rights, now_ms()).await.map_err(NotDone::failed)?;
+        }
+        self.change_records(addresses, |_, phone| {
             phone.end(|_| true);
             phone.tokens.all.clear();
         })
-        .await?;
-        let sign_ins = counted(phone.sign_ins(now_ms()).count(), "sign-in");
-        Ok(Done::new(format!("{sign_ins} and {} have ended", counted(rights.len(), "token"))))
+        .await
     }
 
     /// Creates no record for an address that has none.

@@ -282,11 +282,15 @@ impl PhonePage {
     /// The person's calls at all their addresses, newest first.
     fn recent_calls(&self, user: &str) -> Vec<PhoneCall> {
         let address = Address::of(user);
-        let mut calls = Vec::new();
-        for stay in self.people.register.tenure(&address).holder.stays(&address) {
+        let mut calls: Vec<PhoneCall> = Vec::new();
+        let holder = self.people.register.tenure(&address).holder;
+        for stay in holder.stays(&address) {
             let at_address = self.node.call_feed.recent(stay.address.as_str()).into_iter();
-            calls.splice(..0, at_address.filter(|call| (stay.from_ms..stay.until_ms).contains(&call.started_ms)));
+            calls.extend(at_address.filter(|call| holder.has_made(call, &stay)));
         }
+        // A person can return to a former address.
+        calls.sort_by(|one, other| (other.started_ms, &other.id).cmp(&(one.started_ms, &one.id)));
+        calls.dedup_by(|one, other| one.id == other.id);
         calls
     }
 

@@ -14,8 +14,8 @@ use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
 
-use tokio::time::sleep;
 use parking_lot::Mutex;
+use tokio::time::sleep;
 
 use self::access::Access;
 use self::graph::{GraphClient, Step};

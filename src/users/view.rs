@@ -100,6 +100,10 @@ pub struct ImportChangeView {
     /// Empty: the user has none.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub name: String,
+    /// The id of the person whom this changes. `None`: the entry is new.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub person: Option<String>,
     /// "tel:5101 at 5101", and for a change the differences: "device: 5101 → 5102".
     pub details: Vec<String>,
 }

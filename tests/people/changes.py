@@ -88,10 +88,54 @@ class Company:
         until(f"{colleague} has all own calls", lambda: person.callers() == colleague.callers)
 
 
+class CompanyWithFile(Company):
+    """Its people are in the users file, which has no ids."""
+
+    def __init__(self, site: Site, seed: int) -> None:
+        super().__init__(site, seed)
+        site.use_table("file", self.table([]))
+
+    def table(self, new: list[tuple[str, str, str]]) -> str:
+        rows = [("lobby@contoso.com", "5110", "Lobby"), *((one.address, one.phone, one.name) for one in self.present), *new]
+        return "sip,line,device,name\n" + "".join(f"sip:{user},tel:{device},{device},{name}\n" for user, device, name in rows)
+
+    def add(self) -> None:
+        name, (address, phone) = f"p{self.count}", self.free()
+        self.site.save_users_file(self.table([(address, phone, name)]))
+        self.site.admin("POST", "accounts", {"name": name, "role": "user", "password": PASSWORD, "user": f"sip:{address}"})
+        self.present.append(Colleague(name, address, phone, Person(name)))
+        self.ring(self.present[-1])
+
+    def rename(self) -> None:
+        self.random.choice(self.present).address, _ = self.free()
+        self.site.save_users_file(self.table([]))
+
+    def move(self) -> None:
+        _, self.random.choice(self.present).phone = self.free()
+        self.site.save_users_file(self.table([]))
+
+    def remove(self) -> None:
+        self.removed.append(self.present.pop(self.random.randrange(len(self.present))))
+        self.site.save_users_file(self.table([]))
+
+    def replace_by_import(self) -> None:
+        """In one save. The successor may get both the address and the phone."""
+        self.removed.append(self.present.pop(self.random.randrange(len(self.present))))
+        self.add()
+
+
 def random_changes(site: Site) -> None:
-    seed = int(os.environ.get("SEED", "1"))
-    print(f"  SEED={seed} .ci/people.sh random_changes", flush=True)
-    company = Company(site, seed)
+    run(Company, "random_changes", site)
+
+
+def random_changes_of_the_file(site: Site) -> None:
+    run(CompanyWithFile, "random_changes_of_the_file", site)
+
+
+def run(kind: type[Company], case: str, site: Site) -> None:
+    seed = int(os.environ.get("SEED", "5"))
+    print(f"  SEED={seed} .ci/people.sh {case}", flush=True)
+    company = kind(site, seed)
     for _ in range(int(os.environ.get("STEPS", "30"))):
         company.step()
     for colleague in company.present:

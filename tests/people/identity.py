@@ -79,24 +79,6 @@ def return_to_the_users_file(site: Site) -> None:
     anna.has_no_access()
 
 
-def lync_client_of_a_removed_person(site: Site) -> None:
-    """It stays signed in, and follows the calls of its phone."""
-    site.configure({"sip": {"listen": ["tcp://0.0.0.0:5065"], "trusted_peers": ["127.0.0.0/8"]}})
-    address = "sip:user5101@contoso.com"
-    site.import_users(f"sip,line,device,name\n{address},tel:+14255555101;ext=5101,5101,Anna\n")
-    ports = "--gateway 127.0.0.1:5065 --node 127.0.0.1:5065 --pbx 127.0.0.1:8899 --control 127.0.0.1:8898"
-    site.spawn("lync", PROGRAM, "lab", "office", *ports.split(), "--users", "1", "--first-extension", "5101")
-    until("Lync signs in", lambda: any("5101" in one["user"] and one["client"] != "watch" for one in site.admin("GET", "sessions")["sessions"]))
-    site.remove("5101")
-    site.add("Adam", "5102", address)
-    adam = Person("5102")
-    site.phone_system(op="ring", device="5101", **{"from": "+15035550101"})
-    adam.misses_call(site, "5102", "+15035550102")
-    site.phone_system(op="hangup", device="5101")
-    adam.misses_call(site, "5102", "+15035550103")
-    assert adam.callers() == ["+15035550103", "+15035550102"], adam.callers()
-
-
 def corrected_import(site: Site) -> None:
     site.import_users("Name,Extension\nAna Berg,5102\nCarl Roth,5103\nDora Lang,5105\n")
     for device in ("5102", "5103", "5105"):
@@ -106,6 +88,8 @@ def corrected_import(site: Site) -> None:
     assert (preview["new"], preview["changed"], preview["removed"]) == (1, 2, 1), preview
     assert any("lose their person" in problem["says"] and problem["says"].endswith(": 5105") for problem in preview["problems"])
     site.import_users(corrected, "replace=true")
+    [anna] = [change for change in preview["changes"] if change["name"] == "Anna Berg"]
+    assert anna["person"] == site.admin("GET", f"people/{site.entry('5102')['user']}/access")["id"]
     Person("5102").is_at("5102")
     Person("5103").is_at("5104")
     assert [account["name"] for account in site.admin("GET", "accounts")] == ["5102", "5103"]
@@ -182,6 +166,7 @@ CASES: list[Callable[[Site], None]] = [
     successor_at_a_desk,
     rename,
     changes_in_the_users_file,
+    return_to_the_users_file,
     corrected_import,
     stray_quotes,
     invisible_marks,

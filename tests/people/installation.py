@@ -95,6 +95,11 @@ class Site:
         self.spawn("node1", PROGRAM, "serve", "--config", self.folder / "node1/lyncpin.toml")
         self.until_settled()
 
+    def save_users_file(self, table: str) -> None:
+        (self.folder / "file.new").write_text(table)
+        (self.folder / "file.new").replace(self.folder / "file.csv")
+        self.admin("POST", "reload?accept_loss=true")
+
     def grow(self) -> None:
         """Adds the second node and the witness."""
         for name, number, role in [("node2", 2, "node"), ("witness", 3, "witness")]:

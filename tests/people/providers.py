@@ -17,18 +17,35 @@ SECRET = "a+secret%with/signs"
 # Mallory has been given Anna's mail address.
 ACCOUNTS = {"anna": ("anna@contoso.com", "lyncpin-operator"), "mallory": ("anna@contoso.com", ""), "bert": ("bert@contoso.com", "")}
 
-# The claims are only at the UserInfo endpoint, as the standard has it.
+# The claims are only at the UserInfo endpoint, as the standard has it. If the file `forgery` exists, its members replace those of the
+# ID token's header and claims, and the token is signed again with the provider's own key.
 OIDC_PROVIDER = """
 import Provider from "oidc-provider";
-const { issuer, client, accounts } = JSON.parse(process.argv[1]);
+import { createHmac, generateKeyPairSync, sign } from "node:crypto";
+import { existsSync, readFileSync } from "node:fs";
+const { issuer, client, accounts, forgery } = JSON.parse(process.argv[1]);
+const { privateKey } = generateKeyPairSync("rsa", { modulusLength: 2048 });
+function forged(token) {
+  const { header, claims } = JSON.parse(readFileSync(forgery));
+  const changed = (part, members) => Buffer.from(JSON.stringify({ ...JSON.parse(Buffer.from(part, "base64url")), ...members }));
+  const text = [header, claims].map((members, at) => changed(token.split(".")[at], members).toString("base64url")).join(".");
+  const signatures = { none: Buffer.alloc(0), HS256: createHmac("sha256", client.client_secret).update(text).digest() };
+  return `${text}.${(signatures[header?.alg] ?? sign("sha256", Buffer.from(text), privateKey)).toString("base64url")}`;
+}
 const claims = (sub) => ({ sub, email: accounts[sub][0], roles: [accounts[sub][1]] });
-new Provider(issuer, {
+const provider = new Provider(issuer, {
+  jwks: { keys: [privateKey.export({ format: "jwk" })] },
   clients: [client],
   claims: { email: ["email"], profile: ["roles"] },
   pkce: { required: () => true },
   ttl: { AuthorizationCode: client.code_s },
   findAccount: (_, sub) => ({ accountId: sub, claims: () => claims(sub) }),
-}).listen(4000, "127.0.0.1");
+});
+provider.use(async (context, next) => {
+  await next();
+  if (context.body?.id_token && existsSync(forgery)) context.body.id_token = forged(context.body.id_token);
+});
+provider.listen(4000, "127.0.0.1");
 """
 
 
@@ -37,7 +54,8 @@ class OidcProvider:
 
     def __init__(self, site: Site, pages: list[str], code_s: int = 60) -> None:
         client = {"client_id": CLIENT, "client_secret": self.secret, "redirect_uris": pages, "code_s": code_s}
-        settings = json.dumps({"issuer": self.issuer, "client": client, "accounts": ACCOUNTS})
+        self.forgery = site.folder / "forgery"
+        settings = json.dumps({"issuer": self.issuer, "client": client, "accounts": ACCOUNTS, "forgery": str(self.forgery)})
         site.spawn("provider", "env", "--chdir=target/oidc", "node", "--input-type=module", "--eval", OIDC_PROVIDER, settings)
         until("the provider starts", lambda: accepted("GET", f"{self.issuer}/.well-known/openid-configuration"))
 

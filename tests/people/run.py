@@ -7,10 +7,10 @@ from contextlib import closing
 import identity
 import restores
 import single_sign_on
-from changes import random_changes
+from changes import random_changes, random_changes_of_the_file
 from installation import Site
 
-CASES: list[Callable[[Site], None]] = [*identity.CASES, *restores.CASES, random_changes, *single_sign_on.CASES]
+CASES: list[Callable[[Site], None]] = [*identity.CASES, *restores.CASES, random_changes, random_changes_of_the_file, *single_sign_on.CASES]
 
 
 def main() -> None:

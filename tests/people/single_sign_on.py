@@ -1,5 +1,6 @@
 """Single sign-on, in Chromium."""
 
+import json
 import time
 from collections.abc import Callable
 from typing import Any
@@ -87,6 +88,17 @@ def refused_codes(site: Site) -> None:
     assert "did not begin in this tab" in outcome(returned() | {"state": late["state"]})
     assert "refuses the code" in outcome(late | {"code": returned()["code"]}), "the code of another tab"
     assert "nonce" in outcome(returned(lambda url: url.replace("nonce=", "nonce=x")))
+    forgeries: list[tuple[dict[str, dict[str, object]], str]] = [
+        ({"claims": {"iss": "http://127.0.0.1:4001"}}, "wrong or no iss"),
+        ({"claims": {"aud": "another-client"}}, "wrong or no aud"),
+        ({"claims": {"exp": int(time.time()) - 3600}}, "has expired"),
+        ({"header": {"alg": "HS256"}}, "not signed with"),
+        ({"header": {"alg": "none"}}, "not signed with"),
+        ({}, "'token'"),
+    ]
+    for forgery, expected in forgeries:
+        provider.forgery.write_text(json.dumps(forgery))
+        assert expected in (found := outcome(returned())), (forgery, found)
     time.sleep(CODE_S + 1)
     assert "refuses the code" in outcome(late)
     site.ctl("backup", str(site.folder / "backup"))

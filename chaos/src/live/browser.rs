@@ -102,7 +102,8 @@ impl BrowserUser {
         let number = format!("19009{}{:05}", IN_BROWSER % 10, self.dialled);
         let start_us = self.recorder.now_us();
         self.evaluate(&format!("one('#dial-text').value = '+{number}', one('#dial-call').click()")).await?;
-        let is_shown = self.comes(&format!(r"one('#calls').textContent.replace(/\D/g, '').includes('{number}')")).await?;
+        let is_shown =
+            self.comes(&format!(r"one('#calls').textContent.replace(/\D/g, '').includes('{number}')")).await?;
         let result = if is_shown { Done::Ok } else { Done::Unknown("the page shows no such call".to_owned()) };
         let (user, op, number) = (IN_BROWSER.to_string(), PAGE_CALL.to_owned(), Some(number));
         self.recorder.add(What::Operation(Operation { user, op, number, call: None, cseq: 0, start_us, result }));

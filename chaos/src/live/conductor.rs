@@ -6,6 +6,7 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 use super::balancer::Make;
+use super::browser::BrowserUser;
 use super::inject::Injection;
 use super::options::Live;
 use super::page::{self, PageWay};
@@ -22,7 +23,6 @@ use crate::fault::Kind;
 use crate::history::{Bounds, DIGEST_START, OPERATOR, Phase, Run, What, digest};
 use crate::random::Rng;
 use crate::verdict::{PRODUCT, Verdict, judge};
-use super::browser::BrowserUser;
 
 const TICK: Duration = Duration::from_millis(10);
 const AGREE_WITHIN: Duration = Duration::from_secs(20);

@@ -3,8 +3,8 @@
 
 use std::io;
 use std::sync::Arc;
-use std::time::Duration;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
 
 use lyncpin::lab::workload::Shift;
 use serde_json::{Value, json};
@@ -72,7 +72,7 @@ impl PageUser {
                 && let Some(token) = answer["token"].as_str()
             {
                 let authorization = format!("Authorization: Bearer {token}\r\n");
-let served = ServedTimes::new(extension, recorder.clone());
+                let served = ServedTimes::new(extension, recorder.clone());
                 let (time, phone) = (watch::Sender::default(), watch::Sender::default());
                 return Self { way, extension, authorization, recorder, time, phone, served };
             }

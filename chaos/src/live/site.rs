@@ -13,6 +13,7 @@ use lyncpin::lab::pbx_control::PbxControl;
 use lyncpin::lab::ports::free_address;
 use lyncpin::lab::views::{PhoneCalls, by_phone};
 
+use super::asterisk_trunk::{self, AsteriskTrunk};
 use super::balancer::{BalancerProcess, Make};
 use super::branch_office::Exchange;
 use super::config::{self, Addresses, FIRST, VOTERS, WITNESS, mix_of};
@@ -29,7 +30,6 @@ use super::watched::{self, WatchedLab};
 use super::{LiveError, browser, name_servers, preload, shell};
 use crate::history::{ProcessTurn, What};
 use crate::trunk::TrunkLab;
-use super::asterisk_trunk::{self, AsteriskTrunk};
 
 const SERVES_WITHIN_S: u64 = 40;
 
@@ -108,7 +108,9 @@ impl Site {
         }
         let has_address = balancer == Make::Address;
         if has_address && !(has_network && shell::has("keepalived") && shell::has(browser::PROGRAM)) {
-            return Err(LiveError::Unavailable("the pair's address: it needs keepalived, chromium-headless-shell, root, /dev/net/tun and ip"));
+            return Err(LiveError::Unavailable(
+                "the pair's address: it needs keepalived, chromium-headless-shell, root, /dev/net/tun and ip",
+            ));
         }
         std::fs::create_dir_all(&folder)?;
         let network = if has_network { Some(Network::start(VOTERS, seed)?) } else { None };

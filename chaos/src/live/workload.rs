@@ -12,7 +12,9 @@ use lyncpin::lab::workload::{self, Mix};
 use tokio::task::JoinSet;
 
 use super::alone;
+use super::asterisk_trunk::{AsteriskCall, AsteriskTrunk};
 use super::branch_office::BranchOffice;
+use super::browser::BrowserUser;
 use super::config::mix_of;
 use super::page::count_sessions;
 use super::page_user::PageUser;
@@ -23,8 +25,6 @@ use super::statuses::StatusUser;
 use super::watched::WatchedLab;
 use crate::random::Rng;
 use crate::trunk::{CALLERS, TrunkCaller, TrunkLab};
-use super::asterisk_trunk::{AsteriskCall, AsteriskTrunk};
-use super::browser::BrowserUser;
 
 /// Longer than any single request of a user.
 const STOPS_WITHIN: Duration = Duration::from_secs(40);

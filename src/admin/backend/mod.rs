@@ -214,6 +214,11 @@ pub trait Backend: Send + Sync + 'static {
         users.into_iter().for_each(|user| visit(user.source, entry_of(user)));
     }
 
+    /// The id of the person who has this SIP address now.
+    fn person_id(&self, _user: &str) -> Option<String> {
+        None
+    }
+
     /// A warning if no link leads to this phone system.
     fn unlinked_system(&self, _system: &str) -> Option<crate::config::Problem> {
         None

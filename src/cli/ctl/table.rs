@@ -144,7 +144,11 @@ fn teams(out: &mut impl Write, node: &NodeView) -> io::Result<()> {
     if people.is_empty() {
         return Ok(());
     }
-    writeln!(out, "Entra ID has no account for these people, so Teams does not show their calls: {}", printable(&people))
+    writeln!(
+        out,
+        "Entra ID has no account for these people, so Teams does not show their calls: {}",
+        printable(&people)
+    )
 }
 
 /// "node1 handles 12 calls between Lync and the phone systems: med01 (up), pbx1 (DOWN)."

@@ -14,6 +14,7 @@ impl NodeBackend {
         let certificates = self.reload_certificates().await;
         let users = &self.features.users;
         let files = users.reload().await?;
+        self.features.people.settle().await;
         certificates?;
         let files = if files.is_empty() { String::new() } else { files.join(", ") + " and " };
         let newer = users.list.newer_file();

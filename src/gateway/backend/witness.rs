@@ -23,10 +23,10 @@ use crate::feature::certificates::Certificates;
 use crate::gateway::alerts::MachineAlerts;
 use crate::history::{Query, Span};
 use crate::machine::order::Order;
+use crate::pair_address::name_test::NameTest;
 use crate::setup::renewal::Renewal;
 use crate::store::cluster_node::ClusterNode;
 use crate::store::peers::Peers;
-use crate::pair_address::name_test::NameTest;
 
 /// After its start, a witness without a quorum still counts as ready for this long.
 const STARTING: Duration = Duration::from_secs(2);
@@ -51,7 +51,8 @@ impl WitnessBackend {
         let renewal = Renewal::new(config, Some(&pair), &certificates);
         let data_dir = config.node.data_dir.clone();
         let name_test = Arc::new(NameTest::new(config, pair.clone()));
-        let backend = Arc::new(Self { pair, certificates, alerts, renewal, name_test, data_dir, started_at: Instant::now() });
+        let backend =
+            Arc::new(Self { pair, certificates, alerts, renewal, name_test, data_dir, started_at: Instant::now() });
         backend.pair.set_status_source(Arc::new(NodeStatusSource(Arc::downgrade(&backend))));
         backend
     }

@@ -18,6 +18,7 @@ use crate::admin::routes::table::{Access, Policies};
 use crate::admin::view::phone_problem::PhoneProblem;
 use crate::admin::view::role::Role;
 use crate::machine::transaction::fingerprint;
+use crate::people::People;
 
 /// The checks before each request. A page of another site can neither send the token nor the header that signing in
 /// requires.
@@ -32,6 +33,9 @@ pub(super) async fn guard(
         && least > Role::User
     {
         return problem(StatusCode::FORBIDDEN, format!("this requires the role {least}"));
+    }
+    if let Ok(people) = state.backend().feature::<People>() {
+        people.settle().await;
     }
     if access == Some(Access::SignIn) {
         if let Some(refused) = too_fast(&state.rate_limit, from.ip()) {

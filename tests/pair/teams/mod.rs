@@ -129,6 +129,8 @@ fn a_refusal_for_one_person_names_that_person_and_renews_no_token() {
         talk(&pair, 3).await;
         let listed = format!(r#""without_teams_account":["{}"]"#, account(3).user);
         let is_listed = |status: &Value| status.to_string().contains(&listed);
-        SLOWLY.until_async("a person without an account is listed", async || accept_if(status().await, is_listed)).await;
+        SLOWLY
+            .until_async("a person without an account is listed", async || accept_if(status().await, is_listed))
+            .await;
     });
 }

@@ -88,7 +88,11 @@ impl Plan {
                 comparison.compare(&user, &[]);
             }
         }
-        comparison.finish(before, others, terms)
+        let mut plan = comparison.finish(before, others, terms);
+        for change in plan.view.changes.iter_mut().filter(|change| change.change != "new") {
+            change.person = backend.person_id(&change.user);
+        }
+        plan
     }
 }
 
@@ -331,6 +335,7 @@ fn change(change: &str, user: &ListedUser, details: Vec<String>) -> ImportChange
         change: change.to_owned(),
         user: user.appearance.sip.clone(),
         name: user.person.name.clone(),
+        person: None,
         details,
     }
 }
