@@ -1,7 +1,8 @@
-"""Cases in which the node keeps running, but its connections or its quorum are lost. The phone system is Asterisk."""
+"""Cases in which connections, single messages or the quorum are lost. The phone system is Asterisk."""
 
 import asyncio
 from collections.abc import Callable, Coroutine
+from functools import partial
 from typing import Any
 
 import network
@@ -13,6 +14,10 @@ from waiting import Failed, require, until
 
 # Less than the 32 s after which a peer gives its request up, and ends the call (RFC 3261 §12.2.1.2).
 BEFORE_TIMEOUT = 25.0
+AFTER_ACK_TIMEOUT = 36.0
+ACK_STORED_AFTER = 1.0
+# An INVITE with its offer is longer.
+OPTIONS_BYTES_MAX = 600
 
 
 def dial(site: Site, is_emergency: bool) -> Ends:
@@ -58,6 +63,35 @@ async def forgotten_connections(site: Site) -> None:
         bye_survives_silence=ended.lync_hangs_up(),
         cancel_survives_silence=is_cancelled(cancelled),
     )
+
+
+async def lost_during_a_hold(is_ack_lost: bool, site: Site) -> None:
+    """Asterisk repeats its 200 only to the lost node, and ends a call after 32 s without the ACK."""
+    await start_with_asterisk(site, Settings())
+    call = await site.lync_calls(1)
+    await call.settled()
+    network.run("pkill -STOP --exact asterisk")
+    hold = asyncio.create_task(call.lync.request("INVITE", call.lync.sdp("sendonly")))
+    await until("the re-INVITE waits at Asterisk", lambda: network.unread_bytes(1) > OPTIONS_BYTES_MAX)
+    if is_ack_lost:
+        network.drop(1, "ip", "tcp dport 5060", hook="output")
+        network.run("pkill -CONT --exact asterisk")
+        require(await hold == 200, "the hold is answered")
+        await asyncio.sleep(ACK_STORED_AFTER)
+    site.pair.unplug(1)
+    network.run("pkill -CONT --exact asterisk")
+    call.lync.node = 2
+
+    async def survives() -> None:
+        ack_timeout = asyncio.create_task(asyncio.sleep(AFTER_ACK_TIMEOUT))
+        require(await hold == 200, "the hold is answered")
+        await site.pair.until_calls(2, range(1, 2))
+        await call.hold_and_resume()
+        await ack_timeout
+        require(call.is_up(), f"the call continues: {call}")
+        await call.lync_hangs_up()
+
+    await site.checks(call_survives=survives())
 
 
 async def changes_of_mode(site: Site) -> None:
@@ -150,6 +184,8 @@ async def reset_while_a_call_waits(site: Site) -> None:
 
 
 CASES: dict[str, Callable[[Site], Coroutine[Any, Any, None]]] = {
+    "lost_200": partial(lost_during_a_hold, False),
+    "lost_ack": partial(lost_during_a_hold, True),
     "fenced_while_a_call_waits": fenced_while_a_call_waits,
     "reset_while_a_call_waits": reset_while_a_call_waits,
     "changes_of_mode": changes_of_mode,

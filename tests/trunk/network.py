@@ -68,10 +68,17 @@ def reconnect(voter: int) -> None:
         run(f"ip -n voter{voter} route delete blackhole {VOTERS[other]}")
 
 
-def drop(voter: int, family: str, match: str) -> None:
+def drop(voter: int, family: str, match: str, hook: str = "input") -> None:
     """The machine's firewall drops these packets from now on."""
-    table = f"table {family} firewall {{\nchain input {{\ntype filter hook input priority 0\n{match} drop\n}}\n}}\n"
+    table = f"table {family} firewall {{\nchain {hook} {{\ntype filter hook {hook} priority 0\n{match} drop\n}}\n}}\n"
     subprocess.run([*on_machine(voter), "nft", "--file", "-"], input=table, check=True, text=True)
+
+
+def unread_bytes(voter: int) -> int:
+    """The most that the phone system has not yet read of one connection with this machine."""
+    command = ["ss", "--no-header", "--tcp", "--numeric", "src", PHONE_SYSTEM, "dst", VOTERS[voter]]
+    lines = subprocess.run(command, check=True, capture_output=True, text=True).stdout.splitlines()
+    return max((int(line.split()[1]) for line in lines), default=0)
 
 
 def reset_connections(voter: int) -> None:

@@ -13,12 +13,14 @@ use crate::sip::transaction::invite_key;
 
 /// Pause before a request in a dialog is sent again if there was no connection.
 const RETRY_MS: u64 = 2_000;
+/// A peer responds to a repeated re-INVITE within 200 ms (RFC 3261 §17.2.1), unless it responds to the former node.
+const RESPONSE_TIMEOUT_MS: u64 = 2_000;
 
 impl Call {
     /// [`super::Input::Tick`] is due at this time.
     pub fn deadline(&self) -> Option<Moment> {
         let pending = self.pending.iter().flat_map(|pending| pending.again_at.into_iter().chain([pending.until]));
-        let sent = self.sent.iter().flat_map(|sent| sent.retry_at.into_iter().chain([sent.until]));
+        let sent = self.sent.iter().flat_map(|sent| [sent.retry_at, sent.response_due, Some(sent.until)]).flatten();
         let attempts = self.attempts.iter().map(|attempt| attempt.until);
         let legs = self.legs.iter().filter(|leg| leg.state == State::Up).map(|leg| leg.timer.at);
         let checks = self.checks.as_ref().map(Checks::deadline);
@@ -145,6 +147,11 @@ impl Step<'_> {
             }
         }
         self.review_corrections();
+        for at in 0..self.call.sent.len() {
+            if self.call.sent[at].response_due.take_if(|due| *due <= now).is_some() {
+                self.replace_unanswered_invite(at);
+            }
+        }
         let due: Vec<usize> = (0..self.call.sent.len())
             .filter(|at| self.call.sent[*at].retry_at.is_some_and(|retry_at| retry_at <= now))
             .collect();
@@ -172,8 +179,22 @@ impl Step<'_> {
     /// Repeats what may be lost, and asks both sides whether they still have the call. Each peer recognises a repeated
     /// request by its branch.
     pub fn resume(&mut self) {
+        self.repeat_acks();
         self.repeat_open();
+        let due = self.now().after_ms(RESPONSE_TIMEOUT_MS);
+        for sent in self.call.sent.iter_mut().filter(|sent| sent.is_invite() && !sent.is_refused) {
+            sent.response_due = Some(due);
+        }
         self.begin_checks();
+    }
+
+    /// A peer whose ACK was lost repeats its 2xx only to the former node, and then ends the call.
+    fn repeat_acks(&mut self) {
+        let legs = self.call.legs.iter().filter(|leg| leg.state == State::Up);
+        let acks = legs.filter_map(|leg| Some((leg.peer.clone(), Message::clone(leg.ack.as_ref()?))));
+        for (peer, ack) in acks.collect::<Vec<_>>() {
+            self.send(&peer, ack);
+        }
     }
 
     fn repeat_open(&mut self) {

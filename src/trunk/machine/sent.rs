@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use super::address::LocalAddress;
 use super::attempt::companion;
 use super::digest::Account;
-use super::leg::Timer;
+use super::leg::{State, Timer};
 use super::served::Served;
 use super::step::Step;
 use super::stored_message::StoredMessage;
@@ -35,6 +35,9 @@ pub(super) struct Sent {
     #[serde(rename = "why")]
     pub kind: RequestKind,
     pub has_response: bool,
+    /// This re-INVITE was repeated after a takeover, and a response is due by then.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub response_due: Option<Moment>,
     pub is_cancelled: bool,
     /// The re-INVITE that gives the target of a transfer the media of the party that stays. Its kind is `Unwanted`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -79,6 +82,7 @@ impl Sent {
             is_refused: false,
             kind,
             has_response: false,
+            response_due: None,
             is_cancelled: false,
             is_correction: false,
             tries: 0,
@@ -161,6 +165,7 @@ impl Step<'_> {
             _ => sent.tries += 1,
         }
         (sent.is_refused, sent.has_response) = (true, false);
+        sent.response_due = None;
         (sent.retry_at, sent.until) = (Some(retry_at), timeout_at(retry_at));
         self.call.sent.push(sent);
     }
@@ -199,6 +204,7 @@ impl Step<'_> {
         let ack = sent.is_invite().then(|| companion(&sent.message, "ACK", to, leg.side, context.settings));
         (sent.message, sent.until) = (StoredMessage::new(request.clone()), timeout_at(context.now));
         (sent.has_response, sent.retry_at) = (false, None);
+        sent.response_due = None;
         let peer = leg.peer.clone();
         for message in ack.into_iter().chain([request]) {
             self.send(&peer, message);
@@ -223,6 +229,28 @@ impl Step<'_> {
         self.send(&peer, message);
     }
 
+    /// The peer sends its responses to this re-INVITE to the former node, as Asterisk does. Without an ACK it would end
+    /// the call. So its 2xx is acknowledged unseen, and the re-INVITE is made again. Other peers ignore such an ACK.
+    pub fn replace_unanswered_invite(&mut self, at: usize) {
+        let (now, settings) = (self.now(), self.at.settings);
+        let call = &mut *self.call;
+        let sent = &mut call.sent[at];
+        let Some(leg) = call.legs.iter_mut().find(|leg| leg.no == sent.leg && leg.state == State::Up) else { return };
+        let cseq = sent.message.headers.cseq().map_or(0, |cseq| cseq.number);
+        let mut ack = leg.request_as("ACK", cseq, &mut call.names, settings);
+        // The 2xx to a re-INVITE without an offer has one.
+        if let Some(answer) = leg.described.in_force().filter(|_| sent.message.body.is_empty()) {
+            answer.put_into(&mut ack);
+        }
+        leg.ack = Some(StoredMessage::new(ack.clone()));
+        sent.is_refused = true;
+        sent.has_response = false;
+        sent.until = timeout_at(now);
+        let peer = leg.peer.clone();
+        self.send(&peer, ack);
+        self.send_again(at);
+    }
+
     /// Contact, abilities, session timer and offer, as a final response changes them.
     fn update_from(&mut self, sent: &Sent, message: &Message) {
         let (now, settings) = (self.now(), self.at.settings);
@@ -245,6 +273,7 @@ impl Step<'_> {
         let settings = self.at.settings;
         let until = self.now().after_ms(u64::from(settings.trunk.ring_timeout_s) * 1000);
         let sent = &mut self.call.sent[at];
+        sent.response_due = None;
         if !sent.is_invite() || sent.kind == RequestKind::Unwanted {
             return;
         }
