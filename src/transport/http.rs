@@ -224,7 +224,8 @@ impl Connection {
         let mut request = request(Method::CONNECT, &server, &server, &[], Vec::new())?;
         log_in(&mut request, proxy).await?;
         let response = self.sender.send_request(request).await.map_err(HttpError::Broken)?;
-        if response.status() == StatusCode::PROXY_AUTHENTICATION_REQUIRED {
+        // Tinyproxy answers a wrong password with 401.
+        if matches!(response.status(), StatusCode::PROXY_AUTHENTICATION_REQUIRED | StatusCode::UNAUTHORIZED) {
             return Err(HttpError::ProxyLogin);
         }
         if !response.status().is_success() {
