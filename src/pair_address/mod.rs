@@ -76,11 +76,17 @@ pub(crate) struct PairAddress {
 }
 
 /// While it exists, the node leaves the address to the other one.
-pub(crate) struct Yielded<'a>(&'a AtomicBool);
+pub(crate) struct Yielded<'a>(&'a PairAddress);
+
+impl Yielded<'_> {
+    pub fn has_moved(&self) -> bool {
+        !self.0.address.is_some_and(is_own_address)
+    }
+}
 
 impl Drop for Yielded<'_> {
     fn drop(&mut self) {
-        self.0.store(false, Ordering::Relaxed);
+        self.0.is_yielding.store(false, Ordering::Relaxed);
     }
 }
 
@@ -151,12 +157,12 @@ impl PairAddress {
         KeeperError::Silent { socket: self.socket.clone(), error }
     }
 
-    /// The first step of a drain: waits until the other node has taken the address.
+    /// The first step of a drain: waits until the other node has taken the address, or should have.
     pub async fn yield_address(&self) -> Yielded<'_> {
         self.is_yielding.store(true, Ordering::Relaxed);
-        let yielded = Yielded(&self.is_yielding);
+        let yielded = Yielded(self);
         let started_at = Instant::now();
-        while self.address.is_some_and(is_own_address) && started_at.elapsed() < RELEASE_TIMEOUT {
+        while !yielded.has_moved() && started_at.elapsed() < RELEASE_TIMEOUT {
             sleep(Duration::from_millis(20)).await;
         }
         yielded

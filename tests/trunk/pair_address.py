@@ -16,7 +16,7 @@ from cases import (
 from customer import Site
 from guide import GATEWAY, HOLDER, NODES, PAIR_ADDRESS, VOTERS
 from pair import Pair, Settings
-from waiting import require, until
+from waiting import require, until, until_reported
 
 
 def at_pair_address(trunk: str) -> str:
@@ -108,6 +108,37 @@ async def address_moves_before_the_calls(site: Site) -> None:
     await site.pair.ctl(drained, "undrain")
 
 
+async def standby_without_its_own_address(site: Site) -> None:
+    await until("one node has the address", lambda: len(holders()) == 1)
+    [holder] = holders()
+    standby = 3 - holder
+    own = f"{NODES[standby]}/24 dev eth0"
+    network.run(f"ip -n voter{standby} address delete {own}")
+
+    async def is_reported() -> bool:
+        return "cannot take the pair's address" in str(await site.pair.status(standby))
+
+    async def is_well() -> bool:
+        return not await is_reported()
+
+    await until_reported("the node reports it", is_reported)
+    network.run(f"ip -n voter{standby} address add {own}")
+    await until_reported("keepalived runs again", is_well)
+    if site.pair.processes[standby].returncode is not None:
+        await site.pair.start_voter(standby)
+    await site.pair.until_service(standby, "is_ready", True)
+
+
+async def drain_without_a_move_is_refused(site: Site) -> None:
+    await until("one node has the address", lambda: len(holders()) == 1)
+    [holder] = holders()
+    network.run(f"pkill -TERM --full keep-address.*keeper{3 - holder}")
+    await until("the other keepalived ends", lambda: not (site.pair.folder / f"keeper{3 - holder}/keepalived.pid").exists())
+    is_done, output = await site.pair.ctl(holder, "drain")
+    require(not is_done and "does not take the pair's address" in output, f"it is refused: {output}")
+    await new_calls_arrive(site, HOLDER)
+
+
 async def pair_address(site: Site) -> None:
     await site.check("init_refuses_a_filtered_address", init_refuses_a_filtered_address(site))
     site.names.names[GATEWAY] = [PAIR_ADDRESS]
@@ -117,6 +148,8 @@ async def pair_address(site: Site) -> None:
     for name, fail in {"unplugged": Pair.unplug, "killed": Pair.kill, "frozen": Pair.freeze, "stopped": stop}.items():
         if not site.has_failed:
             await site.checks(**{f"calls_continue_if_its_node_is_{name}": calls_survive(site, fail)})
+    await site.checks(a_standby_without_its_own_address_recovers=standby_without_its_own_address(site))
+    await site.checks(a_drain_without_a_move_is_refused=drain_without_a_move_is_refused(site))
 
 
 CASES: dict[str, Callable[[Site], Coroutine[Any, Any, None]]] = {"pair_address": pair_address}

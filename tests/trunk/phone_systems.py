@@ -18,7 +18,7 @@ from waiting import Failed, until_reported
 
 from lab import folder_of_ours
 
-EXTENSIONS = range(5101, 5131)
+EXTENSIONS = range(5101, 5136)
 # Asterisk's default.
 QUALIFY_TIMEOUT = 3.0
 # What an Asterisk has before it gets a trunk.

@@ -38,7 +38,9 @@ pub(super) fn findings(site: Site<'_>) -> Vec<Finding> {
         && address == same
     {
         let says = format!("{} both have the address {address}, so connections break", listed(&[one, other]));
-        found.push(Finding::new(Warn, "address_twice", says, "let VRRP (IP protocol 112) pass between the nodes"));
+        let remedy =
+            "unless a node reports why it cannot take the address, let VRRP (IP protocol 112) pass between them";
+        found.push(Finding::new(Warn, "address_twice", says, remedy));
     }
     let with_balancer = || ways(site).filter(|(_, way)| way.address.is_none());
     let checked = with_balancer().filter_map(|(_, way)| {

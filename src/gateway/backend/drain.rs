@@ -46,6 +46,10 @@ enum Unfinished {
     OnlyCallsMoved { reason: NoSuccessorError, successor: String },
     #[error("{reason}; the trunk still has {} here, too", counted(*stayed, "call"))]
     CallsStayed { reason: NoSuccessorError, stayed: usize },
+    #[error(
+        "{successor} does not take the pair's address, so nothing was moved; see docs/install/address.md#if-it-fails"
+    )]
+    AddressStays { successor: String },
     #[error("the drain was cancelled after {} had moved; the others stay", counted(*moved, "session"))]
     Cancelled { moved: usize },
 }
@@ -226,12 +230,15 @@ impl NodeBackend {
         };
         // Meanwhile new sign-ins are still accepted here.
         let successor = self.successor_or_move_calls(pair).await?;
-        let _yielded = match &self.features.pair_address {
+        let yielded = match &self.features.pair_address {
             Some(address) if is_wanted() => Some(address.yield_address().await),
             _ => None,
         };
         if !is_wanted() {
             return taken_back(0);
+        }
+        if yielded.as_ref().is_some_and(|yielded| !yielded.has_moved()) && !self.drain_state.is_stopping() {
+            return Err(NotDone::refused(Unfinished::AddressStays { successor }));
         }
         node.is_draining.store(true, Ordering::Relaxed);
         let all = self.hand_over(pair, &successor, &is_wanted).await;

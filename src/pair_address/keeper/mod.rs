@@ -140,6 +140,8 @@ impl Keeper {
             self.ready_at = Some(Instant::now());
         }
         let is_announcing = !is_quiet && self.ready_at.is_some_and(|at| at.elapsed() < READY_FOR);
+        // A reload without the node's own address crashes keepalived 2.2.7, or leaves it in its fault state permanently.
+        network::check_own_address(placement.own)?;
         if let Some(running) = &mut self.running {
             let instance = Instance { placement, is_announcing, ..running.instance().clone() };
             return running.update(instance, rank);

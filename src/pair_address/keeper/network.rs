@@ -130,6 +130,14 @@ fn with_address<T>(
     result
 }
 
+/// `Err`: the address is missing, or is an IPv6 address whose test for duplicates still runs.
+pub(super) fn check_own_address(own: IpAddr) -> Result<(), AddressError> {
+    match UdpSocket::bind((own, 0)) {
+        Err(error) if error.kind() == io::ErrorKind::AddrNotAvailable => Err(AddressError::NoInterface(own)),
+        _ => Ok(()),
+    }
+}
+
 /// As [`examine`], for an address that either node may have already. Returns the name of the interface.
 pub(super) fn prepare(placement: Placement) -> Result<String, AddressError> {
     let Placement { address, own, peer } = placement;
