@@ -48,15 +48,16 @@ fn in_a_queue_one_answers_for_all() {
 #[test]
 #[ignore = "needs Asterisk and root"]
 fn a_forwarded_call_names_the_phone_that_was_called() {
-    with("", async |site, [ann, bob]| {
+    with("", async |_, [ann, bob]| {
         ann.at_phone(&format!("forward {}", bob.phone));
-        for (dialled, redirection) in [(ann, format!("NumberDialed({:?})", ann.phone)), (bob, "NotRequired".into())] {
-            site.outside(&format!("dial {} 0301234", dialled.phone));
+        for (dialled, redirection) in [(ann, format!("NumberDialed({:?})", ann.line())), (bob, "NotRequired".into())] {
+            let customer = dialled.customer();
+            customer.dial(&dialled.phone);
             let call = bob.shows_one(Alerting).await;
             // A call keeps its last event.
             let shown = format!("{:?}", bob.view().call(&call));
             assert!(shown.contains(&format!("last_redirection: {redirection}")), "{shown}");
-            site.outside("hangup");
+            customer.act("hangup");
             bob.shows(&[]).await;
         }
     });
