@@ -165,4 +165,6 @@ class Node:
         phone = self.wire.named(word)
         if not phone or not arguments:
             raise ValueError(f"{word!r} is no command, and no phone that is plugged in")
+        if arguments == ["answer"]:
+            await phone.until_it_rings()
         return phone.do(arguments[0], arguments[1:])

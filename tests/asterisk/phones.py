@@ -22,6 +22,8 @@ T1, T2 = 0.5, 4.0
 PICKS_UP_AFTER = 0.05
 # How long a `slow` phone or provider needs.
 SLOW = 1.3
+# A person who is told to answer waits this long for the phone to ring.
+RINGS_WITHIN_S = 5
 # Linux, since 2.6.14; Python does not name it.
 SO_RCVBUFFORCE = 33
 RECEIVE_BYTES = 8 * 1024 * 1024
@@ -249,6 +251,12 @@ class Phone:
         replaces = f"{last.call_id}%3Bto-tag%3D{tags[0]}%3Bfrom-tag%3D{tags[1]}"
         more = [("Refer-To", f"<{last.target}?Replaces={replaces}>"), ("Referred-By", f"<sip:{self.account}@{self.wire.host}>")]
         first.request("REFER", more=more)
+
+    async def until_it_rings(self) -> None:
+        """Asterisk reports a call to its manager before it sends the INVITE, so a test can know of it before the phone."""
+        gives_up_at = time.monotonic() + RINGS_WITHIN_S
+        while not any(call.state == "ringing" for call in self.calls) and time.monotonic() < gives_up_at:
+            await asyncio.sleep(0.01)
 
     def do(self, command: str, arguments: list[str]) -> Any:
         """Carries out one command of a person at this phone; a text is an error."""

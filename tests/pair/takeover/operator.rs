@@ -89,8 +89,8 @@ fn the_survivor_of_two_lost_voters_continues_on_command() {
         let facts: Value = serde_json::from_str(&reply).unwrap();
         assert!(!is_done && facts["error"].as_str().unwrap().contains("nothing was changed"), "{reply}");
         let index = |name: &str| facts[name].as_u64().unwrap();
-        // That an entry is committed is stored with the next one.
-        assert!(index("committed") <= applied && applied <= index("last"), "{applied}: {reply}");
+        // The node has continued to commit until it was killed.
+        assert!(applied.max(index("committed")) <= index("last"), "{applied}: {reply}");
         assert_eq!((facts["users"].as_array().unwrap().len(), index("sessions"), index("epoch")), (8, 8, 0));
         assert!(facts["given_up"]["node2"].is_string() && facts["given_up"]["node3"].is_string(), "{reply}");
         let (is_done, reply) = recover(&pair, &[]);

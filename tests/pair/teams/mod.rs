@@ -111,11 +111,11 @@ fn a_refusal_for_one_person_names_that_person_and_renews_no_token() {
         let graph = &tenant.graph;
         (0..3).for_each(|n| graph.add_user(&account(n).user));
         graph.forbid(&account(0).user);
-        let beside = Beside { links: [1, 2].map(|id| (id, tenant.settings.clone())).into(), ..Beside::default() };
-        let pair = Pair::start_beside("wan", 4, false, None, beside).await;
+        // Only one node sends. One that takes this job over has never set a presence, and so doubts its token.
+        let links = [(1, tenant.settings.clone()), (2, "[calls]\nwatch = true\n".to_owned())].into();
+        let pair = Pair::start_beside("wan", 4, false, None, Beside { links, ..Beside::default() }).await;
         talk(&pair, 1).await;
         until_shown(graph, &[1]).await;
-        SLOWLY.until("both nodes have signed in", || graph.tokens_issued() >= 2).await;
         let issued = graph.tokens_issued();
 
         talk(&pair, 0).await;
