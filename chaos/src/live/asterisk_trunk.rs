@@ -4,11 +4,10 @@ use std::net::SocketAddr;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::time::Duration;
 
 use lyncpin::lab::trunk::Phase;
 use lyncpin::lab::workload::Shift;
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::Instant;
 
 use super::LiveError;
 use super::branch_office::Exchange;
@@ -16,12 +15,9 @@ use super::network::ASTERISK;
 use super::recorder::Recorder;
 use crate::history::{TrunkSeen, What};
 use crate::trunk::TrunkLab;
+use crate::trunk::patience::{GIVES_UP, comes, does};
 
 const PHONES: Range<usize> = 5_000..5_002;
-const LOOK: Duration = Duration::from_millis(50);
-/// People try again after this time, because their first request may be lost with its node.
-const TRIES_AGAIN: Duration = Duration::from_secs(3);
-const GIVES_UP: Duration = Duration::from_secs(15);
 const PAUSE_MS: u64 = 500;
 
 /// The peer in each node's `[trunk]`. Calls from Lync go to the simulated phone system first.
@@ -83,7 +79,7 @@ impl AsteriskTrunk {
             }
             shift.pause(PAUSE_MS).await;
         }
-        comes(GIVES_UP, || self.lab.node(0).is_some()).await;
+        comes(Instant::now() + GIVES_UP, || self.lab.node(0).is_some()).await;
         self.hold_and_resume(&call).await;
         let is_ended_by_lync = call.phone == PHONES.start;
         self.end(&call, is_ended_by_lync).await;
@@ -97,18 +93,18 @@ impl AsteriskTrunk {
         let direction = || lync.seen(call.id).and_then(|seen| seen.remote_media).map(|(_, direction)| direction);
         for (how, offered, answered) in [("hold", "sendonly", "recvonly"), ("resumption", "sendrecv", "sendrecv")] {
             let has_effect = || direction() == Some(answered) && self.states(call.phone).len() == 1;
-            self.does(call, how, || lync.offer(call.id, offered), has_effect).await;
+            self.uses(call, how, || lync.offer(call.id, offered), has_effect).await;
         }
     }
 
     async fn call(&self, phone: usize) -> Option<AsteriskCall> {
         let (lync, number, start_us) = (&self.lab.sides.lync, self.lab.number(), self.recorder.now_us());
         self.exchange.ask(&format!("{phone} dial **{number}")).ok()?;
-        comes(GIVES_UP, || !lync.called(&number).is_empty()).await;
+        comes(Instant::now() + GIVES_UP, || !lync.called(&number).is_empty()).await;
         let id = lync.called(&number).pop().map(|call| call.id);
         id.into_iter().for_each(|id| lync.answer(id, 200));
         let talks = || self.states(phone) == ["up"] && id.and_then(|id| self.phase(id)) == Some(Phase::Talking);
-        let is_up = comes(GIVES_UP, talks).await;
+        let is_up = comes(Instant::now() + GIVES_UP, talks).await;
         let failed = (!is_up).then(|| format!("Asterisk's phone showed {:?}", self.states(phone)));
         self.recorder.add(What::Trunk(TrunkSeen::SetUp { number: number.clone(), start_us, failed }));
         Some(AsteriskCall { phone, number, id: id.filter(|_| is_up)? })
@@ -124,25 +120,19 @@ impl AsteriskTrunk {
             }
         };
         let has_ended = || self.states(call.phone).is_empty() && matches!(self.phase(call.id), Some(Phase::Ended(_)));
-        self.does(call, "end", hang_up, has_ended).await;
+        self.uses(call, "end", hang_up, has_ended).await;
     }
 
-    /// A person acts until it has its effect, or gives up. The result is recorded.
-    async fn does<F: Future<Output = ()>>(
+    /// Records whether a person's action has had its effect.
+    async fn uses<F: Future<Output = ()>>(
         &self,
         call: &AsteriskCall,
         how: &str,
         act: impl Fn() -> F,
         has_effect: impl Fn() -> bool,
     ) {
-        let (start_us, started_at) = (self.recorder.now_us(), Instant::now());
-        let mut is_done = false;
-        while !is_done && started_at.elapsed() < GIVES_UP {
-            let again_at = Instant::now() + TRIES_AGAIN;
-            // Err: no node accepts a connection now.
-            let _ = timeout(TRIES_AGAIN, act()).await;
-            is_done = comes(again_at.saturating_duration_since(Instant::now()), &has_effect).await;
-        }
+        let start_us = self.recorder.now_us();
+        let is_done = does(act, has_effect).await;
         let shows = || format!("Lync: {:?}, Asterisk's phone: {:?}", self.phase(call.id), self.states(call.phone));
         let (number, how, failed) = (call.number.clone(), how.to_owned(), (!is_done).then(shows));
         self.recorder.add(What::Trunk(TrunkSeen::Used { number, how, start_us, failed }));
@@ -155,15 +145,4 @@ impl AsteriskTrunk {
     fn states(&self, phone: usize) -> Vec<String> {
         self.exchange.states_of(phone).unwrap_or_else(|error| vec![error.to_string()])
     }
-}
-
-async fn comes(within: Duration, is_so: impl Fn() -> bool) -> bool {
-    let started_at = Instant::now();
-    while !is_so() {
-        if started_at.elapsed() >= within {
-            return false;
-        }
-        sleep(LOOK).await;
-    }
-    true
 }

@@ -7,6 +7,7 @@ use lyncpin::lab::trunk::{Phase, TrunkPeer};
 use lyncpin::lab::workload::Shift;
 use tokio::time::{Instant, sleep, timeout};
 
+use super::patience::{GIVES_UP, LOOK, TRIES_AGAIN, comes, does};
 use super::{Observer, TrunkLab};
 use crate::history::{TrunkSeen, What};
 use crate::random::Rng;
@@ -16,11 +17,6 @@ pub const CALLERS: usize = 12;
 /// Those of them that last, and how often they are held.
 const LASTING: usize = 4;
 const LASTING_HOLDS: u64 = 100;
-const LOOK: Duration = Duration::from_millis(20);
-/// People try again if nothing happens for this long: their first request may be lost with its node.
-const TRIES_AGAIN: Duration = Duration::from_secs(3);
-/// After this time they give up.
-const GIVES_UP_US: u64 = 15_000_000;
 
 pub struct TrunkCaller {
     pub lab: Arc<TrunkLab>,
@@ -90,37 +86,6 @@ impl TrunkCaller {
         }
     }
 
-    fn since_us(&self, start_us: u64) -> u64 {
-        self.recorder.now_us().saturating_sub(start_us)
-    }
-
-    /// Waits until it is so. False: people give up.
-    async fn comes(&self, start_us: u64, is_so: impl Fn() -> bool) -> bool {
-        while !is_so() {
-            if self.since_us(start_us) > GIVES_UP_US {
-                return false;
-            }
-            sleep(LOOK).await;
-        }
-        true
-    }
-
-    /// A party does something until it has its effect. False: the party gives up.
-    async fn does(&self, start_us: u64, (party, act): (Party<'_>, Act), has_effect: impl Fn() -> bool) -> bool {
-        while self.since_us(start_us) < GIVES_UP_US {
-            let started_at = Instant::now();
-            // Err: no node accepts a connection now.
-            let _ = timeout(TRIES_AGAIN, party.acts(act)).await;
-            while !has_effect() && started_at.elapsed() < TRIES_AGAIN {
-                sleep(LOOK).await;
-            }
-            if has_effect() {
-                return true;
-            }
-        }
-        false
-    }
-
     /// Calls a new number. `None`: the two cannot talk.
     async fn call<'l>(&mut self, lab: &'l TrunkLab) -> Option<Talk<'l>> {
         let (number, start_us) = (lab.number(), self.recorder.now_us());
@@ -129,20 +94,21 @@ impl TrunkCaller {
         let rings = Duration::from_millis(self.rng.between(100, 1_500));
         let own = format!("+4940{:07}", self.nth);
         let node = lab.node(self.rng.between(0, 1) as usize);
+        let gives_up_at = Instant::now() + GIVES_UP;
         let calling = from.call_through(node, &own, &number);
-        let failed = match timeout(Duration::from_micros(GIVES_UP_US), calling).await {
+        let failed = match timeout(GIVES_UP, calling).await {
             Err(_) => "no node accepts a connection".to_owned(),
             Ok(id) => {
                 let caller = Party { side: from, id };
                 let arrived = || to.called(&number).pop().map(|call| Party { side: to, id: call.id });
-                if self.comes(start_us, || arrived().is_some() || caller.has_ended()).await
+                if comes(gives_up_at, || arrived().is_some() || caller.has_ended()).await
                     && let Some(called) = arrived()
                 {
                     sleep(rings).await;
                     to.answer(called.id, 200);
                     let parties = [caller, called];
                     let talk = || parties.iter().all(|party| party.phase() == Some(Phase::Talking));
-                    if self.comes(start_us, || talk() || caller.has_ended()).await && talk() {
+                    if comes(gives_up_at, || talk() || caller.has_ended()).await && talk() {
                         self.recorder.add(What::Trunk(TrunkSeen::SetUp {
                             number: number.clone(),
                             start_us,
@@ -152,7 +118,7 @@ impl TrunkCaller {
                     }
                 }
                 let phases = (caller.phase(), arrived().map(Party::phase));
-                self.does(self.recorder.now_us(), (caller, Act::HangUp), || caller.has_ended()).await;
+                does(|| caller.acts(Act::HangUp), || caller.has_ended()).await;
                 format!("the caller and the called side showed {phases:?}")
             }
         };
@@ -174,7 +140,7 @@ impl TrunkCaller {
         // One of them hangs up.
         let [one, other] = self.in_any_order(&talk);
         let start_us = self.recorder.now_us();
-        let is_done = self.does(start_us, (one, Act::HangUp), || one.has_ended() && other.has_ended()).await;
+        let is_done = does(|| one.acts(Act::HangUp), || one.has_ended() && other.has_ended()).await;
         self.used(&talk, "end", start_us, is_done);
     }
 
@@ -198,7 +164,7 @@ impl TrunkCaller {
             self.shift.pause(self.rng.between(50, 1_000)).await;
             let start_us = self.recorder.now_us();
             let is_so = || other.remote_direction() == Some(offered) && by.remote_direction() == Some(answered);
-            let is_done = self.does(start_us, (by, Act::Offer(offered)), is_so).await;
+            let is_done = does(|| by.acts(Act::Offer(offered)), is_so).await;
             self.used(talk, how, start_us, is_done);
             if !is_done {
                 return false;
@@ -212,11 +178,11 @@ impl TrunkCaller {
         let (lync, phones) = (&lab.sides.lync, &lab.sides.phones);
         let [one, other] = talk.parties;
         let (by, stays) = if std::ptr::eq(one.side, lync) { (one, other) } else { (other, one) };
-        let start_us = self.recorder.now_us();
+        let (start_us, gives_up_at) = (self.recorder.now_us(), Instant::now() + GIVES_UP);
         // If a transfer is tried again, the phone that it has called first may still answer.
         let mut targets = Vec::new();
         let mut joined = None;
-        while joined.is_none() && self.since_us(start_us) < GIVES_UP_US {
+        while joined.is_none() && Instant::now() < gives_up_at {
             let (target, started_at) = (lab.number(), Instant::now());
             // Err: no node accepts a connection now.
             let _ = timeout(TRIES_AGAIN, lync.transfer(by.id, &target)).await;

@@ -1,6 +1,7 @@
 //! A Mediation Server and a phone system that call each other through the pair, live and in the simulation.
 
 mod callers;
+pub(crate) mod patience;
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
