@@ -70,6 +70,7 @@ struct Assigned {
 /// An entry of `ip -json neighbour`.
 #[derive(Deserialize)]
 struct Neighbour {
+    dst: IpAddr,
     lladdr: Option<String>,
 }
 
@@ -93,18 +94,34 @@ pub(crate) fn examine(placement: Placement) -> Result<(), AddressError> {
     let passes = |probe: &dyn Fn(IpAddr) -> Result<bool, AddressError>| {
         Ok::<_, AddressError>(!probe(own)? || with_address(address, &interface, || probe(address))?)
     };
-    let Some(partner) = peer.or(router(own, &interface)?) else { return Ok(()) };
-    // Many routers drop every connection, but all of them answer for their MAC address. The other node is not asked for
-    // that, because the vote must not wait for the answer.
-    let is_passed = passes(&|source| Ok(answers(partner, source)?))?
-        && (peer.is_some() || passes(&|source| Ok(mac_of(partner, source, &interface)?.is_some()))?);
-    is_passed.then_some(()).ok_or(AddressError::Filtered { address, partner })
+    let filtered = |partner| Err(AddressError::Filtered { address, partner });
+    if let Some(partner) = peer {
+        return if passes(&|source| Ok(answers(partner, source)?))? { Ok(()) } else { filtered(partner) };
+    }
+    let (routers, neighbours) = (routers(own, &interface)?, neighbours(own, &interface)?);
+    let Some(&partner) = routers.first().or(neighbours.first()) else { return Ok(()) };
+    // Many routers drop every connection, but all machines answer for their MAC address. The other node is not asked for
+    // that, because the vote must not wait for the answer. A neighbour's firewall may permit only the nodes' addresses.
+    let takes_connections = !routers.is_empty() && partner.is_ipv4();
+    let is_passed = (!takes_connections || passes(&|source| Ok(answers(partner, source)?))?)
+        && passes(&|source| Ok(mac_of(partner, source, &interface)?.is_some()))?;
+    if is_passed { Ok(()) } else { filtered(partner) }
 }
 
-/// The default router of this interface. An IPv6 router is usually known only by a link-local address, which is no use.
-fn router(own: IpAddr, interface: &str) -> Result<Option<IpAddr>, AddressError> {
-    let routes: Vec<Route> = read(&format!("-4 route show default dev {interface}"))?;
-    Ok(routes.into_iter().find_map(|route| route.gateway).filter(|router| router.is_ipv4() == own.is_ipv4()))
+/// The default routers of this interface, in the family of `own`.
+fn routers(own: IpAddr, interface: &str) -> Result<Vec<IpAddr>, AddressError> {
+    let routes: Vec<Route> = read(&format!("{} route show default dev {interface}", family(own)))?;
+    Ok(routes.into_iter().filter_map(|route| route.gateway).collect())
+}
+
+/// The machines in this network that have lately exchanged packets with this one, such as the administrator's.
+fn neighbours(own: IpAddr, interface: &str) -> Result<Vec<IpAddr>, AddressError> {
+    let neighbours: Vec<Neighbour> = read(&format!("{} neighbour show dev {interface}", family(own)))?;
+    Ok(neighbours.into_iter().filter(|neighbour| neighbour.lladdr.is_some()).map(|neighbour| neighbour.dst).collect())
+}
+
+fn family(address: IpAddr) -> &'static str {
+    if address.is_ipv4() { "-4" } else { "-6" }
 }
 
 /// Whether the machine `peer` accepts or refuses a connection from the local address `source`.
@@ -200,7 +217,12 @@ fn bits(address: IpAddr) -> (u128, u32) {
 /// counterpart, which no firewall of that machine drops.
 fn mac_of(address: IpAddr, own: IpAddr, interface: &str) -> Result<Option<String>, AddressError> {
     run("ip", &format!("neighbour flush to {address} dev {interface}"))?;
-    UdpSocket::bind((own, 0))?.send_to(&[], (address, DISCARD_PORT))?;
+    let host = match address {
+        // The usual address of an IPv6 router.
+        IpAddr::V6(address) if address.is_unicast_link_local() => format!("{address}%{interface}"),
+        _ => address.to_string(),
+    };
+    UdpSocket::bind((own, 0))?.send_to(&[], (host, DISCARD_PORT))?;
     let started_at = Instant::now();
     loop {
         std::thread::sleep(PROBE_POLL);
