@@ -45,7 +45,7 @@ pub(super) fn phone_guard_refusals() -> Responses {
     responses
 }
 
-/// A query is rejected with plain text, a JSON body with a `Problem`.
+/// A query is rejected with plain text. A JSON body, and `dry_run` in a query, are rejected with a `Problem`.
 pub(super) fn extractor_rejections(has_query: bool, has_json: bool) -> Responses {
     let mut responses = Responses::new();
     let mut invalid = Response::new("The request is invalid; the response names what was expected.");
@@ -53,10 +53,10 @@ pub(super) fn extractor_rejections(has_query: bool, has_json: bool) -> Responses
         invalid.content.extend(text_response("").content);
     }
     if has_json {
-        invalid.content.extend(problem_response("").content);
         responses.insert("413".into(), text_response("The body is too long.").into());
     }
     if has_query || has_json {
+        invalid.content.extend(problem_response("").content);
         responses.insert("400".into(), invalid.into());
     }
     responses
