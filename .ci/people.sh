@@ -10,6 +10,7 @@ if ! hash glewlwyd haproxy chromedriver chromium-headless-shell npm ip 2>/dev/nu
         chromium-headless-shell npm iproute2
 fi
 [ -d target/oidc/node_modules/oidc-provider ] || npm install --silent --prefix target/oidc oidc-provider@9.16.1
+tests/active_directory/lab --install plain
 [ "${1:-}" != --install ] || exit 0
 
 TMPDIR=$(mktemp -d)

@@ -72,6 +72,8 @@ def return_to_the_users_file(site: Site) -> None:
     anna.misses_call(site, "5101", "+15035550101")
     site.save_users_file(bert)
     until("her token ends", lambda: not site.admin("GET", f"people/{ADDRESS}/access")["tokens"])
+    anna.has_no_access()
+    assert exchange("POST", f"{PAGE}/api/v1/phone/sign-in", {"name": "anna", "password": PASSWORD})[0] != 200
     site.save_users_file(both)
     again = Person("anna")
     again.is_at("5101")

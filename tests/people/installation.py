@@ -87,10 +87,13 @@ class Site:
         until("the node has its settings", lambda: self.admin("GET", "settings/versions"))
 
     def use_table(self, key: str, table: str) -> None:
-        """Names the file `KEY.csv` in `[users]`, which needs a restart."""
+        """Names the file `KEY.csv` in `[users]`."""
         (self.folder / f"{key}.csv").write_text(table)
+        self.restart_with(f'[users]\n{key} = "{self.folder / key}.csv"\n')
+
+    def restart_with(self, section: str) -> None:
         with (self.folder / "node1/lyncpin.toml").open("a") as config:
-            config.write(f'[users]\n{key} = "{self.folder / key}.csv"\n')
+            config.write(section)
         self.kill("node1")
         self.spawn("node1", PROGRAM, "serve", "--config", self.folder / "node1/lyncpin.toml")
         self.until_settled()

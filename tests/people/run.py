@@ -4,13 +4,14 @@ import sys
 from collections.abc import Callable
 from contextlib import closing
 
+import domain
 import identity
 import restores
 import single_sign_on
 from changes import random_changes, random_changes_of_the_file
 from installation import Site
 
-CASES: list[Callable[[Site], None]] = [*identity.CASES, *restores.CASES, random_changes, random_changes_of_the_file, *single_sign_on.CASES]
+CASES: list[Callable[[Site], None]] = [*identity.CASES, *domain.CASES, *restores.CASES, random_changes, random_changes_of_the_file, *single_sign_on.CASES]
 
 
 def main() -> None:

@@ -1,0 +1,91 @@
+"""Accounts of a real Active Directory are renamed, disabled, deleted and created again."""
+
+import subprocess
+from collections.abc import Callable
+from contextlib import closing
+from pathlib import Path
+
+from browser import until
+from company import TESTS, Lab
+from installation import PAGE, Person, Site, exchange
+
+PASSWORD = "Reader-Passw0rd"
+CALLER = "+15035550101"
+
+
+class Domain:
+    """The site's source of users. Bert has the phone 5102."""
+
+    def __init__(self, site: Site) -> None:
+        self.site, self.lab = site, Lab(TESTS / "active_directory/lab", "plain")
+        address, folder = self.lab.read().split()
+        self.folder = Path(folder)
+        (site.folder / "reader").write_text(PASSWORD)
+        site.restart_with(
+            f'[active_directory]\nservers = ["ldaps://{address}"]\nuser = "reader@contoso.test"\npassword_file = "{site.folder}/reader"\n'
+            f'authorities = "{folder}/ca.pem"\nlync = false\nline = "telephoneNumber"\npoll_s = 1\n'
+        )
+        self.until_listed("bert")
+
+    def close(self) -> None:
+        self.lab.process.communicate()
+
+    def user(self, *arguments: str) -> None:
+        command = ["chroot", str(self.folder.parent), "samba-tool", "user", *arguments, f"--configfile=/{self.folder.name}/smb.conf"]
+        subprocess.run(command, check=True, stdout=subprocess.DEVNULL)
+
+    def is_listed(self, name: str) -> bool:
+        return any(entry["user"] == f"sip:{name}@contoso.test" for entry in self.site.admin("GET", "users")["users"])
+
+    def until_listed(self, name: str) -> None:
+        until(f"{name} is listed", lambda: self.is_listed(name))
+
+    def until_gone(self, name: str) -> None:
+        until(f"{name} is no longer listed", lambda: not self.is_listed(name))
+
+
+def signs_in(name: str) -> bool:
+    return exchange("POST", f"{PAGE}/api/v1/phone/sign-in", {"name": name, "password": PASSWORD})[0] == 200
+
+
+def favourites(person: Person) -> list[str]:
+    return [one["number"] for one in person.page("GET", "/people")["favourites"]]
+
+
+def changes_in_the_domain(site: Site) -> None:
+    with closing(Domain(site)) as domain:
+        bert = Person("bert", PASSWORD)
+        bert.misses_call(site, "5102", CALLER)
+        bert.page("POST", "/command", {"do": "add_favourite", "number": CALLER})
+        own = ([CALLER], favourites(bert))
+        assert len(own[1]) == 1
+
+        domain.user("rename", "bert", "--samaccountname=bulm", "--upn=bulm@contoso.test")
+        domain.until_listed("bulm")
+        assert signs_in("bulm"), "the new name works as soon as the list shows it"
+        bert.dials_from(site, "5102")
+        assert (bert.callers(), favourites(bert)) == own
+
+        domain.user("disable", "bulm")
+        domain.until_gone("bulm")
+        bert.has_no_access()
+        assert not signs_in("bulm")
+        domain.user("enable", "bulm")
+        domain.until_listed("bulm")
+        again = Person("bulm", PASSWORD)
+        again.is_at("5102")
+        assert (again.callers(), favourites(again)) == own
+        bert.has_no_access()
+
+        domain.user("delete", "bulm")
+        domain.until_gone("bulm")
+        again.has_no_access()
+        domain.user("add", "bulm", PASSWORD, "--userou=OU=People", "--telephone-number=5102", "--given-name=Bert", "--surname=Ulm")
+        domain.until_listed("bulm")
+        namesake = Person("bulm", PASSWORD)
+        namesake.is_at("5102")
+        assert (namesake.page()["recent"], favourites(namesake)) == ([], [])
+        again.has_no_access()
+
+
+CASES: list[Callable[[Site], None]] = [changes_in_the_domain]
