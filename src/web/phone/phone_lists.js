@@ -65,6 +65,29 @@ export function update(list, rows) {
   if (list.matches(".rows")) set_tab_stop(list);
 }
 
+/** From what the rows of each list were drawn, by their keys. @type {Map<Element, Map<string, string>>} */
+const drawn = new Map();
+
+/**
+ * The rows for these items. Only those that have changed are drawn: a ringing call would otherwise wait for the whole list.
+ * @template {{ id: string }} Item
+ * @param {Element} list
+ * @param {Item[]} items
+ * @param {(item: Item) => Element} draw
+ * @param {(item: Item) => unknown} context_of all else that `draw` reads
+ */
+export function changed_rows(list, items, draw, context_of) {
+  const present = new Map([...list.children].map((row) => [row.getAttribute("data-key"), row]));
+  const [before, now] = [drawn.get(list), new Map()];
+  drawn.set(list, now);
+  return items.map((item) => {
+    const source = JSON.stringify([item, context_of(item)]);
+    const is_unchanged = before?.get(item.id) === source && !now.has(item.id);
+    now.set(item.id, source);
+    return (is_unchanged && present.get(item.id)) || draw(item);
+  });
+}
+
 /**
  * Handles the clicks on all present and future buttons in an element.
  * @param {HTMLElement} parent

@@ -4,7 +4,7 @@ import { by, el } from "./dom.js";
 import { icon } from "./icons.js";
 import { can, execute, shown } from "./phone_actions.js";
 import { t } from "./phone_language.js";
-import { update } from "./phone_lists.js";
+import { changed_rows, update } from "./phone_lists.js";
 import { FORMATS } from "./phone_number_formats.js";
 
 /** @typedef {{ name: string, number: string }} Party */
@@ -77,14 +77,22 @@ export function callable(number, content) {
 }
 
 /**
+ * The command of a party's star.
+ * @param {Party & { id?: string }} party
+ */
+export function star_of(party) {
+  const is_same = (/** @type {Person} */ one) => one.id === party.id || one.number === party.number;
+  const favourite = shown.people.favourites.find(is_same);
+  const id = (favourite ?? shown.people.colleagues.find(is_same) ?? party).id ?? party.number;
+  return /** @type {const} */ ({ id, what: favourite ? "remove_favourite" : "add_favourite" });
+}
+
+/**
  * The button that adds or removes a favourite.
  * @param {Party & { id?: string }} party
  */
 export function star(party) {
-  const is_same = (/** @type {Person} */ one) => one.id === party.id || one.number === party.number;
-  const favourite = shown.people.favourites.find(is_same);
-  const id = (favourite ?? shown.people.colleagues.find(is_same) ?? party).id ?? party.number;
-  const what = favourite ? "remove_favourite" : "add_favourite";
+  const { id, what } = star_of(party);
   const names = { title: t(`do_${what}`), "aria-label": `${t(`do_${what}`)}, ${who(party)}` };
   return el("button.icon-button", { type: "button", "data-do": what, "data-id": id, ...names }, icon("star"));
 }
@@ -133,8 +141,9 @@ export function act_on_row({ number, id, do: what }) {
 export function show() {
   const { favourites, colleagues } = shown.people;
   const starred = document.activeElement?.closest("#people-part .icon-button")?.getAttribute("data-id");
-  update(by("favourites"), favourites.map(person_row));
-  update(by("colleagues"), colleagues.map(person_row));
+  const context_of = (/** @type {Person} */ person) => [can("call"), can("pick_up"), star_of(person)];
+  update(by("favourites"), changed_rows(by("favourites"), favourites, person_row, context_of));
+  update(by("colleagues"), changed_rows(by("colleagues"), colleagues, person_row, context_of));
   by("favourites-none").hidden = favourites.length > 0;
   by("colleagues-title").hidden = colleagues.length === 0;
   // The focus follows a person from one list to the other.

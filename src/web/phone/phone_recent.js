@@ -4,8 +4,18 @@ import { by, el, set_text } from "./dom.js";
 import { icon } from "./icons.js";
 import { can, execute, shown } from "./phone_actions.js";
 import { day_text, duration_text, t, time_text } from "./phone_language.js";
-import { on_button, update } from "./phone_lists.js";
-import { act_on_row, callable, crm_link, dotted, plain_number, route_text, star, who } from "./phone_people.js";
+import { changed_rows, on_button, update } from "./phone_lists.js";
+import {
+  act_on_row,
+  callable,
+  crm_link,
+  dotted,
+  plain_number,
+  route_text,
+  star,
+  star_of,
+  who,
+} from "./phone_people.js";
 
 /** A node of an older version sends only missed calls. @type {(call: Api.MissedCallView) => Api.RecentCallView} */
 const from_missed = (call) => ({
@@ -64,33 +74,17 @@ function row(call) {
   );
 }
 
-/** From what each row was drawn, by the id of its call. @type {Map<string, string>} */
-let drawn = new Map();
-
-/**
- * Draws only the rows that have changed. A ringing call would otherwise wait for the whole list.
- * @param {Api.RecentCallView[]} calls
- */
-function rows_of(calls) {
-  const { favourites, colleagues } = shown.people;
-  const present = new Map([...by("recent-calls").children].map((one) => [one.getAttribute("data-key"), one]));
-  const before = drawn;
-  drawn = new Map();
-  return calls.map((call) => {
-    const ids = [favourites, colleagues].map((people) => people.find(({ number }) => number === call.number)?.id);
-    const source = JSON.stringify([call, can("call"), ids]);
-    drawn.set(call.id, source);
-    return (before.get(call.id) === source && present.get(call.id)) || row(call);
-  });
-}
-
 export function show() {
   const calls = recent().filter(is_wanted);
   const days = calls.map(({ at_ms }) => day_text(at_ms));
   const heading = (/** @type {string} */ day) => el("li.day", { "data-key": day }, el("h3", {}, day));
+  const rows = changed_rows(by("recent-calls"), calls, row, ({ name, number }) => [
+    can("call"),
+    star_of({ name, number }),
+  ]);
   update(
     by("recent-calls"),
-    rows_of(calls).flatMap((one, at) => (days[at] === days[at - 1] ? [one] : [heading(days[at]), one])),
+    rows.flatMap((one, at) => (days[at] === days[at - 1] ? [one] : [heading(days[at]), one])),
   );
   by("recent-none").hidden = calls.length > 0;
   set_text(by("recent-none"), t(recent().length ? "recent_no_match" : "recent_none"));
