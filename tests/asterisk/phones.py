@@ -406,10 +406,14 @@ class Wire(asyncio.DatagramProtocol):
             # The answer lists the contacts that are left.
             name = message.get("call-id").removeprefix("register-").removesuffix(f"-{self.host}")
             self.phones[name].is_registered = any(own == "contact" and number_of(uri) == name for own, uri in message.headers)
-        if method != "INVITE" or not call or status < 200:
+        if method != "INVITE" or not call:
+            return
+        # A call that still rings can be transferred by the tag of its early dialog (RFC 3891).
+        if status >= 200 or (call.state == "dialling" and ";tag=" in message.get("to")):
+            call.remote = message.get("to")
+        if status < 200:
             return
         call.received_sdp(message.body)
-        call.remote = message.get("to")
         if status < 300 and message.get("contact"):
             call.target = target_of(message.get("contact"))
         cseq = int(message.get("cseq").split()[0])

@@ -93,17 +93,43 @@ def transfer_by_key_presses(office: Office) -> None:
     office.crm.gets("ended", A, number=ITS_NUMBER, key=changed["key"])
 
 
-def consultation_with_a_queue(office: Office) -> None:
-    office.ask(f"{CUSTOMER} dial {A}")
+def hands_on(office: Office, customer: str, number: str) -> None:
+    """A answers, dials this number, and completes the transfer at the phone while B still rings."""
+    office.ask(f"{customer} dial {A}")
     office.picks_up(A)
-    key = office.crm.gets("answered", A)["key"]
     office.ask(f"{A} hold")
-    office.ask(f"{A} dial 63{B}")
-    office.crm.gets("ringing", B)
+    office.ask(f"{A} dial {number}")
+    office.page_shows(B, "calls", state="incoming", number=f"tel:{whole(A)}")
     office.ask(f"{A} join")
+    office.phone_is(A)
+
+
+def transfer_while_it_rings(office: Office) -> None:
+    hands_on(office, CUSTOMER, B)
+    office.page_shows(B, "calls", state="incoming", number=f"tel:{ITS_NUMBER}")
+    key = office.crm.gets("changed", B, number=ITS_NUMBER)["key"]
+    office.picks_up(B)
+    office.page_shows(B, "calls", state="talking", number=f"tel:{ITS_NUMBER}")
+    office.hang_up(CUSTOMER)
+    office.crm.gets("ended", B, number=ITS_NUMBER, key=key, result="answered")
+
+
+def withheld_caller_is_handed_on(office: Office) -> None:
+    office.ask("outside:0307777 mode withheld")
+    hands_on(office, "outside:0307777", f"*1{B}")
+    office.page_shows(B, "calls", state="incoming", number="")
+    office.hang_up("outside:0307777")
+    for phone in (B, C):
+        office.crm.gets("ended", phone, result="missed", number="")
+    assert "307777" not in str(office.crm.by_id)
+
+
+def consultation_with_a_queue(office: Office) -> None:
+    hands_on(office, CUSTOMER, f"63{B}")
+    key = office.crm.gets("answered", A, number=ITS_NUMBER)["key"]
     office.crm.gets("completed", joined=key)
     office.hang_up(CUSTOMER)
-    office.crm.gets("ended", B, key=key)
+    office.crm.gets("ended", B, key=key, number=ITS_NUMBER)
 
 
 def calls_that_ring_no_phone(office: Office) -> None:
@@ -329,6 +355,8 @@ CASES: list[Callable[[Office], None]] = [
     queue_in_rounds,
     transfer_with_consultation,
     transfer_by_key_presses,
+    transfer_while_it_rings,
+    withheld_caller_is_handed_on,
     consultation_with_a_queue,
     calls_that_ring_no_phone,
     name_of_the_caller,

@@ -60,7 +60,7 @@ class Team:
                     self.answers(one)
                 for _ in range(self.random.randrange(3)):
                     self.office.phone_is(other)
-                    self.random.choice([self.transfers, self.asks_first, self.parks])(one, other)
+                    self.random.choice([self.transfers, self.asks_first, self.hands_on, self.parks])(one, other)
                     one, other = other, one
             self.act(self.customer, "hangup")
             for phone in (self.customer, *self.phones):
@@ -77,6 +77,14 @@ class Team:
         self.office.phone_is(one, "held", "up")
         self.act(one, "join")
         self.office.phone_is(one)
+
+    def hands_on(self, one: str, other: str) -> None:
+        self.act(one, "hold")
+        self.act(one, f"dial {other}")
+        self.office.phone_is(other, "ringing")
+        self.act(one, "join")
+        self.office.phone_is(one)
+        self.answers(other)
 
     def parks(self, one: str, other: str) -> None:
         with PARKING:

@@ -160,7 +160,10 @@ impl AsteriskDriver {
             "DeviceStateChange" => {
                 self.monitors.device_changed(block.get("Device"), block.get("State"), outputs);
             }
-            "AttendedTransfer" => self.whole_calls.iter_mut().for_each(|calls| calls.transferred(block, now)),
+            "AttendedTransfer" => {
+                self.whole_calls.iter_mut().for_each(|calls| calls.transferred(block, now));
+                self.channel_event(event, block, now, outputs);
+            }
             "MessageWaiting" => self.monitors.messages(block.get("Mailbox"), block.get("New"), outputs),
             _ => self.channel_event(event, block, now, outputs),
         }

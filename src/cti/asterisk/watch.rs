@@ -75,7 +75,7 @@ impl AsteriskDriver {
         out: &mut Vec<Output>,
     ) {
         for id in &change.channels {
-            if matches!(event, "DialBegin" | "DialEnd" | "BridgeEnter")
+            if matches!(event, "DialBegin" | "DialEnd" | "BridgeEnter" | "AttendedTransfer")
                 || self.channels.get(id).is_some_and(|channel| channel.is_renamed)
             {
                 self.request_presentation(id, now, out);

@@ -40,6 +40,7 @@ impl Channels {
             "BridgeLeave" => Self::left,
             "Hold" | "Unhold" => |channels, id, block, _| channels.set_held(id, block.get("Event") == "Hold"),
             "BlindTransfer" => Self::transferred,
+            "AttendedTransfer" if block.get("DestType") == "App" => Self::handed_on,
             // A swap follows a consultation with the parking lot.
             "ParkedCall" | "ParkedCallSwap" => |channels, _, block, now| channels.set_parking_space(block, now),
             "OriginateResponse" => |channels, id, block, _| channels.set_dialled(id, block.get("Exten")),
@@ -307,6 +308,31 @@ impl Channels {
             route.reaches(Progress::Answered);
         }
         transferee.route = Some(route);
+    }
+
+    /// A phone has joined a call to one that still rings. The transferred party replaces the phone in the dial plan, and
+    /// no `DialBegin` shows that. The phone's channel may have ended before this event.
+    fn handed_on(&mut self, _: &str, block: &Block, _: Moment) {
+        let transferee = block.get("TransfereeUniqueid");
+        if block.get("Result") != "Success" || self.get(transferee).is_none() {
+            return;
+        }
+        for side in ["OrigTransferer", "SecondTransferer"] {
+            let [id, linked] = ["Uniqueid", "Linkedid"].map(|field| block.get(&format!("{side}{field}")));
+            let was_called = |channel: &&Channel| {
+                let caller = channel.dial.as_ref().and_then(|dial| dial.by.as_deref());
+                channel.dial_is(DialState::Pending) && caller.map_or(*channel.linked == *linked, |caller| caller == id)
+            };
+            let called: Vec<ChannelId> = self.all().filter(was_called).map(|channel| channel.id.clone()).collect();
+            let number = self.get(id).and_then(|former| self.number_dialled(former)).unwrap_or_default();
+            for called in called {
+                self.set_caller(&called, Some(transferee.into()));
+                if let Some(dial) = self.all.get_mut(&called).and_then(|called| called.dial.as_mut()) {
+                    dial.is_handed_on = true;
+                }
+                self.all.entry(transferee.into()).and_modify(|one| one.route = Some(Route::transferred_to(&number)));
+            }
+        }
     }
 
     pub fn set_parking_space(&mut self, block: &Block, now: Moment) {

@@ -405,8 +405,10 @@ fn follow_party(open: &mut OpenPart, channel: &Channel, leg: &Leg, channels: &Ch
     let other = match (only_party(leg), remote) {
         (Some((number, LocalState::Connected | LocalState::Hold)), Some(remote)) => {
             open.remote = Some(remote.call.clone());
-            let is_ringing = channel.stage < Stage::Up && !channel.connected_name.is_empty();
-            let name = if is_ringing { &channel.connected_name } else { &remote.caller_name };
+            // After a transfer, a phone that still rings shows the former caller.
+            let is_shown =
+                channel.stage < Stage::Up && !channel.connected_name.is_empty() && *channel.connected == *number;
+            let name = if is_shown { &channel.connected_name } else { &remote.caller_name };
             party(number, if remote.is_called_line() { "" } else { name })
         }
         _ if !open.part.other.number.is_empty() => return,
