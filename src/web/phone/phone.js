@@ -33,6 +33,8 @@ let is_current = false;
 let losing;
 /** @type {number | undefined} */
 let connecting;
+/** @type {Api.PhoneView | null} */
+let drawn = null;
 
 /** @param {Api.PhoneView} phone */
 function status_of({ status, problem, problem_code, device, line }) {
@@ -86,13 +88,21 @@ function show_lists() {
 }
 
 /** @param {Api.PhoneView} phone */
-function show(phone) {
+async function show(phone) {
   const before = shown.phone;
   // Another person has signed in, in another tab.
   if (before?.user && phone.user && before.user !== phone.user) return location.reload();
   [shown.phone, is_current] = [phone, true];
   show_outside();
   if (phone.user) tabs.seek_lead(phone.user, ended.signal);
+  await notifications.accepted();
+  if (shown.phone === phone) draw(phone);
+}
+
+/** @param {Api.PhoneView} phone */
+function draw(phone) {
+  const before = drawn;
+  drawn = phone;
   fill(by("own-face"), [people.face(phone.name)]);
   set_text(by("own-name"), phone.name || t("my_phone"));
   by("own-status").dataset.status = phone.status;
@@ -121,11 +131,12 @@ const follower = {
     clearTimeout(connecting);
     // After a takeover the calls stay on the screen while the other node connects to the phone.
     if (phone.status === "connecting" && shown.phone?.status === "ready") connecting = setTimeout(show, LOST_MS, phone);
-    else show(phone);
+    else void show(phone);
   },
-  on_people(now) {
+  async on_people(now) {
     // A node of an older version has no front desk.
     shown.people = { ...now, front_desk: now.front_desk ?? NO_DESK };
+    await notifications.accepted();
     show_lists();
     if (shown.phone) calls.show(shown.phone);
   },

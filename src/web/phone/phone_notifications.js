@@ -1,6 +1,7 @@
 // A notification for each ringing call, and one for the missed calls. Only those of a service worker can have buttons.
 
 import { by, set_text } from "./dom.js";
+import { sleep } from "./http.js";
 import { can, execute, shown } from "./phone_actions.js";
 import { t } from "./phone_language.js";
 import { dotted, plain_number, route_text, who } from "./phone_people.js";
@@ -9,6 +10,8 @@ import { is_leading } from "./phone_tabs.js";
 /** @typedef {{ user?: string, page: string, call?: string, crm_url?: string | null }} NotificationData */
 
 const WORKER = "/page/phone_worker.js";
+/** The page is drawn after this time, also if the browser has not accepted a notification yet. */
+const ACCEPT_TIMEOUT_MS = 100;
 
 /** Null: the browser has no workers or notifications, or does not trust the certificate. */
 const worker = start_worker().catch(() => null);
@@ -63,9 +66,12 @@ function options_of({ id, name, number, crm_url, route }) {
  * @param {NotificationOptions} options
  */
 function display(title, options) {
-  const accepted = active?.showNotification(title, options).catch(reportError);
-  showing = showing.then(() => accepted);
+  const shown_now = active?.showNotification(title, options).catch(reportError);
+  showing = showing.then(() => shown_now);
 }
+
+/** Await this before drawing. Otherwise the browser draws the page first, and the notification is late. */
+export const accepted = () => Promise.race([showing, sleep(ACCEPT_TIMEOUT_MS)]);
 
 /**
  * Chromium forgets a notification that it is still about to show when it lists them, and it can then not be closed.
@@ -78,7 +84,7 @@ async function listed(registration, filter) {
   return registration.getNotifications(filter);
 }
 
-/** Does not wait, so a ringing call is announced before the page is drawn, and while older notifications close. */
+/** Does not wait, so a ringing call is also announced while older notifications close. */
 function announce() {
   if (!active || Notification.permission !== "granted") return;
   for (const call of ringing) {
