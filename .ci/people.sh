@@ -5,9 +5,11 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 
 if ! hash glewlwyd haproxy chromedriver chromium-headless-shell npm ip 2>/dev/null; then
+    packages=(glewlwyd dbconfig-no-thanks haproxy chromium-driver chromium-headless-shell iproute2)
+    # Debian's npm conflicts with a Node.js from elsewhere, which brings its own.
+    hash npm 2>/dev/null || packages+=(npm)
     apt-get update -qq
-    DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends glewlwyd dbconfig-no-thanks haproxy chromium-driver \
-        chromium-headless-shell npm iproute2
+    DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "${packages[@]}"
 fi
 [ -d target/oidc/node_modules/oidc-provider ] || npm install --silent --prefix target/oidc oidc-provider@9.16.1
 tests/active_directory/lab --install plain

@@ -8,8 +8,11 @@ cd "$(dirname "$0")/.."
 
 # The headless shell of the other tests has no notifications and no apps.
 if ! hash chromium chromedriver npm ip 2>/dev/null; then
+    packages=(chromium chromium-driver iproute2)
+    # Debian's npm conflicts with a Node.js from elsewhere, which brings its own.
+    hash npm 2>/dev/null || packages+=(npm)
     apt-get update -qq
-    DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends chromium chromium-driver npm iproute2
+    DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "${packages[@]}"
 fi
 [ -d target/axe/node_modules/axe-core ] || npm install --silent --prefix target/axe axe-core@4.14.1
 tests/asterisk/lab.py --installed || tests/asterisk/lab.py --install
