@@ -8,6 +8,10 @@ if ! hash glewlwyd haproxy chromedriver chromium-headless-shell npm ip 2>/dev/nu
     packages=(glewlwyd dbconfig-no-thanks haproxy chromium-driver chromium-headless-shell iproute2)
     # Debian's npm conflicts with a Node.js from elsewhere, which brings its own.
     hash npm 2>/dev/null || packages+=(npm)
+    # The tests have their own configuration and database. Without a database, the package cannot write its usual one.
+    echo 'glewlwyd glewlwyd/config_type select No configuration' | debconf-set-selections
+    mkdir -p /etc/glewlwyd
+    touch /etc/glewlwyd/glewlwyd.conf
     apt-get update -qq
     DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "${packages[@]}"
 fi
