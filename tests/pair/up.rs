@@ -282,7 +282,7 @@ fn explore(phone: &Page, crm: &Page) {
 
 #[test]
 fn a_drill_keeps_every_promise_and_reports_it_as_json() {
-    let mut up = Up::start("--users 12 --calls 2 --drill --json");
+    let mut up = Up::start("--users 30 --calls 2 --drill --json");
     let mut json = String::new();
     up.until("Drill:");
     up.child.stdout.take().unwrap().read_to_string(&mut json).unwrap();
@@ -290,7 +290,7 @@ fn a_drill_keeps_every_promise_and_reports_it_as_json() {
     let report: Value = serde_json::from_str(&json).unwrap();
     assert!(status.success(), "{json}");
     let expected = json!({
-        "users": 12, "users_kept": 12, "sign_ins": 0, "re_invites": 0, "denials": 0, "calls": 2, "calls_kept": 2, "ghosts": 0,
+        "users": 30, "users_kept": 30, "sign_ins": 0, "re_invites": 0, "denials": 0, "calls": 2, "calls_kept": 2, "ghosts": 0,
         "unanswered": 0, "breaches": [],
     });
     for (key, value) in expected.as_object().unwrap() {
@@ -304,6 +304,7 @@ fn a_drill_keeps_every_promise_and_reports_it_as_json() {
         (&0.into(), &0.into(), &0.into())
     );
     assert!(report["node_back_ms"].is_u64() && report["longest_pause"]["max_ms"].is_u64(), "{json}");
+    assert!(report["blind_time"]["p99_ms"].is_u64(), "{json}");
     assert_eq!(up.left_behind(), 0, "{}", up.text);
 }
 

@@ -43,6 +43,7 @@ pub async fn run(site: &mut Site, fault: Fault, out: &mut Screen<'_>) -> io::Res
         mix.working
     )?;
     out.flush()?;
+    let ringing = site.users.ring_idle(KILLED_AFTER);
     tokio::time::sleep(KILLED_AFTER).await;
     let mut log = site.pair.voter(3 - node, |survivor| survivor.follow())?;
     let mut output = Vec::new();
@@ -81,6 +82,7 @@ pub async fn run(site: &mut Site, fault: Fault, out: &mut Screen<'_>) -> io::Res
     }
     let LoadResults { asked, results } = site.users.rest().await?;
     let roll_call = site.users.roll_call().await?;
+    let blind_times = ringing.await??;
     let wrong_views = site.users.wrong_views(VIEWS_TIMEOUT).await?;
     let calls_after = calls(site).await?;
     let mut commands = Commands::default();
@@ -108,6 +110,7 @@ pub async fn run(site: &mut Site, fault: Fault, out: &mut Screen<'_>) -> io::Res
         questions: asked.iter().map(|asked| asked.answered + asked.unanswered).sum(),
         unanswered: asked.iter().map(|asked| asked.unanswered).sum(),
         longest_pause: Pause::of(asked.iter().map(|asked| asked.longest_pause_ms).collect()),
+        blind_time: (!blind_times.is_empty()).then(|| Pause::of(blind_times)),
         exited_ms,
         records_moved_ms: records_moved.map(|took| took.as_millis()),
         monitors_back_ms: (fault == Fault::Links).then(|| monitors_back_ms(&history)).flatten(),

@@ -14,6 +14,7 @@ const LEGEND: &str = "  re-INVITE    a client had to repair its session
   481 answer   a node did not find a client's session
   ghost call   a client shows a call wrongly
   question     a request that checks whether the session still answers
+  blind time   an idle phone rang in the first second, and its client did not show it yet
   p50, p99     50 % or 99 % of the users waited at most this long
 ";
 
@@ -36,7 +37,10 @@ pub struct Report {
     pub commands: Commands,
     pub questions: usize,
     pub unanswered: usize,
+    /// The longest time without an answer, for each user who sent requests.
     pub longest_pause: Pause,
+    /// How long idle phones rang unseen, for calls in the first second after the fault. `None`: no user was idle.
+    pub blind_time: Option<Pause>,
     /// From `kill -9` until the kernel had ended the process. Only then do the other voters learn of it.
     pub exited_ms: Option<u128>,
     /// From the fault until the other node owned the records.
@@ -51,7 +55,7 @@ pub struct Report {
     pub breaches: Vec<String>,
 }
 
-/// The longest time without an answer, for each user who sent requests.
+/// How long users have waited.
 #[derive(Clone, Copy, Debug, Default, Serialize)]
 pub struct Pause {
     pub p50_ms: u64,
@@ -112,8 +116,12 @@ impl fmt::Display for Report {
         for (what, figure, holds) in self.promises() {
             writeln!(f, "  {:<8}{what:<19}{figure}", if holds { "ok" } else { "BROKEN" })?;
         }
-        let Pause { p50_ms, p99_ms, max_ms } = self.longest_pause;
-        writeln!(f, "\n  {:<27}p50 {p50_ms} ms, p99 {p99_ms} ms, max {max_ms} ms", "longest pause of a user")?;
+        writeln!(f)?;
+        for (what, pause) in [("longest pause of a user", Some(self.longest_pause)), ("blind time", self.blind_time)] {
+            if let Some(Pause { p50_ms, p99_ms, max_ms }) = pause {
+                writeln!(f, "  {what:<27}p50 {p50_ms} ms, p99 {p99_ms} ms, max {max_ms} ms")?;
+            }
+        }
         if let Some(ms) = self.records_moved_ms {
             writeln!(f, "  {:<27}after {ms} ms", "taken over")?;
         }
@@ -152,6 +160,7 @@ mod tests {
             questions: 5_000,
             unanswered: 0,
             longest_pause: Pause::of((1..=100).collect()),
+            blind_time: None,
             exited_ms: Some(10),
             records_moved_ms: Some(30),
             monitors_back_ms: None,

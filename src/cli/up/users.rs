@@ -5,6 +5,7 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use serde::de::DeserializeOwned;
+use tokio::task::JoinHandle;
 
 use crate::lab::lines::ControlClient;
 use crate::lab::load_generator::{Answer, LoadGeneratorStatus, LoadMix, LoadResults, Request, RollCall};
@@ -27,6 +28,12 @@ impl Users {
     /// Starts the work. Returns how many users ask and how many work.
     pub async fn work(&self, mix: LoadMix) -> io::Result<LoadMix> {
         self.request(Request::Work(mix)).await
+    }
+
+    /// Returns the blind time of each call. It has a connection of its own, so other requests need not wait.
+    pub fn ring_idle(&self, delay: Duration) -> JoinHandle<io::Result<Vec<u64>>> {
+        let users = Self::at(self.address());
+        tokio::spawn(async move { users.request(Request::RingIdle { after_ms: delay.as_millis() as u64 }).await })
     }
 
     pub async fn rest(&self) -> io::Result<LoadResults> {

@@ -13,6 +13,9 @@ pub enum Request {
     /// Starts the load. Some users send one request after the other; others, who have no call, give commands.
     /// Answered by [`LoadMix`].
     Work(LoadMix),
+    /// During the load, and after this delay, calls idle users who take no part in it. Answered by the time until each
+    /// has seen the call, in ms.
+    RingIdle { after_ms: u64 },
     /// Stops the load. Each user first waits for its open answer, or for the time-out. Answered by [`LoadResults`].
     Rest,
     /// A request in each dialog, then a refresh of it. Answered by [`RollCall`].

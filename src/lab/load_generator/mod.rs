@@ -25,17 +25,21 @@ pub use self::load::name_of;
 use self::member::Member;
 pub use self::traffic::Counted;
 use self::traffic::TrafficCounter;
-use super::accounts::account;
+use super::accounts::{account, phone_of};
 use super::pbx_control::PbxControl;
 use super::views::{PhoneCalls, by_phone, difference};
-use super::workload::CallFailure;
+use super::workload::{CallFailure, blind_times_ms};
 use super::{balancer, lines};
-use crate::client::{FrontEnd, FrontEndOptions, SignInError};
+use crate::client::{FrontEnd, FrontEndOptions, Phase, RccUser, SignInError};
 
 /// Limit of concurrent sign-ins, refreshes and calls.
 const OPEN_MAX: usize = 512;
 /// Limit of concurrent requests when all users send one. With more, some would wait longer than a client does.
 const IN_FLIGHT_MAX: usize = 10_000;
+/// Idle phones that ring in a drill.
+const RINGING_MAX: usize = 100;
+/// Such a call is ended after this time, also if its user has not seen it.
+const RINGING_TIMEOUT: Duration = Duration::from_secs(25);
 /// Interval of the check whether the nodes serve.
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 /// Interval of the check for due refreshes.
@@ -91,6 +95,8 @@ struct LoadGenerator {
     arrived: Arc<AtomicUsize>,
     opened: Arc<OnceLock<Result<(), StartError>>>,
     load: Arc<Mutex<Option<Load>>>,
+    /// Users without a call who take no part in the last load.
+    idle: Arc<Mutex<Vec<RccUser>>>,
 }
 
 /// Runs until the process ends.
@@ -120,6 +126,7 @@ async fn answer(generator: LoadGenerator, line: Option<Vec<u8>>) -> Vec<u8> {
     match serde_json::from_slice(&line.unwrap_or_default()) {
         Ok(Request::Status) => written(&Ok(generator.status())),
         Ok(Request::Work(mix)) => written(&generator.work(mix).await),
+        Ok(Request::RingIdle { after_ms }) => written(&generator.ring_idle(Duration::from_millis(after_ms)).await),
         Ok(Request::Rest) => written(&generator.rest().await),
         Ok(Request::RollCall) => written(&Ok(generator.roll_call().await)),
         Ok(Request::WrongViews { within_ms }) => {
@@ -127,6 +134,16 @@ async fn answer(generator: LoadGenerator, line: Option<Vec<u8>>) -> Vec<u8> {
         }
         Err(error) => written(&Answer::<()>::Err(error.to_string())),
     }
+}
+
+/// Lets the user's phone ring until the client shows the call.
+async fn ring(pbx: PbxControl, user: RccUser) -> io::Result<()> {
+    let phone = phone_of(&user);
+    let call = pbx.ring(&phone, "+12065550111").await?;
+    user.until(RINGING_TIMEOUT, |view| view.in_phase(Phase::Alerting)).await;
+    // Not a part of the measured time.
+    tokio::spawn(async move { pbx.hang_up(&phone, Some(&call)).await });
+    Ok(())
 }
 
 impl LoadGenerator {
@@ -159,6 +176,7 @@ impl LoadGenerator {
             arrived: Arc::default(),
             opened: Arc::default(),
             load: Arc::default(),
+            idle: Arc::default(),
         })
     }
 
@@ -229,14 +247,25 @@ impl LoadGenerator {
         if load.is_some() {
             return Err("they work already".to_owned());
         }
+        let mut idle_users = self.idle.lock().await;
         let half = self.members.len() / 2;
         let asking: Vec<_> = self.members.iter().take(mix.asking.min(half)).map(|member| member.user.clone()).collect();
-        let idle = self.members.iter().rev().filter(|member| member.user.with_view(|view| view.calls().is_empty()));
+        let has_no_call = |member: &&Member| member.user.with_view(|view| view.calls().is_empty());
+        let idle = self.members.iter().rev().filter(has_no_call);
         let working: Vec<_> =
             idle.take(mix.working.min(half)).map(|member| (member.user.clone(), member.device.clone())).collect();
+        let others = self.members[asking.len()..].iter().rev().filter(has_no_call).skip(working.len());
+        *idle_users = others.map(|member| member.user.clone()).collect();
         let begun = LoadMix { asking: asking.len(), working: working.len(), ..mix };
         *load = Some(Load::begin(asking, working, &self.pbx, mix));
         Ok(begun)
+    }
+
+    async fn ring_idle(&self, delay: Duration) -> Answer<Vec<u64>> {
+        tokio::time::sleep(delay).await;
+        let idle = std::mem::take(&mut *self.idle.lock().await);
+        let pbx = self.pbx.clone();
+        blind_times_ms(&idle, RINGING_MAX, move |user| ring(pbx.clone(), user)).await.map_err(|error| error.to_string())
     }
 
     async fn rest(&self) -> Answer<LoadResults> {

@@ -2,6 +2,7 @@
 //! `lab office`, the tests and `chaos` use them; they differ in the mix, and in what they do with the [`Results`].
 
 mod ask;
+mod blind_time;
 mod call;
 mod caller;
 mod results;
@@ -10,6 +11,7 @@ mod shift;
 mod tasks;
 
 pub use ask::{Asked, ask};
+pub use blind_time::blind_times_ms;
 pub use call::{Plan, Players};
 pub use caller::{CallFailure, Caller, talk};
 pub use results::{Results, Step};
