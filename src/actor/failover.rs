@@ -1,6 +1,7 @@
 //! Moves sessions to another node, after a failure or as planned.
 
 pub mod handover;
+mod lookouts;
 pub(crate) mod reports;
 pub mod successor;
 pub mod switchover;

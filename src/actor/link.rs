@@ -11,10 +11,10 @@ pub mod features;
 mod handlers;
 mod in_pair;
 mod inbox;
+mod lookouts;
 mod outputs;
 mod password;
 pub mod phone_probe;
-mod prepared;
 mod registration;
 mod services;
 mod sessions;
@@ -34,8 +34,8 @@ use tokio::sync::watch;
 
 use self::connection::Connection;
 use self::inbox::Delivery;
+use self::lookouts::Lookouts;
 use self::outputs::OnPhones;
-use self::prepared::Prepared;
 use self::services::{OnSent, Owner, Pending};
 use self::sessions::Sessions;
 use crate::actor::messages::FromLink;
@@ -72,7 +72,7 @@ pub struct LinkActor {
     chance: u64,
     connection: Option<Connection>,
     sessions: Sessions,
-    prepared: Prepared,
+    lookouts: Lookouts,
     recovery: Recovery,
     asks: BTreeMap<Ticket, Pending>,
     last_request_id: u64,
@@ -99,6 +99,8 @@ pub struct LinkActor {
     on_calls: Box<dyn Fn(CallNews) + Send>,
     on_sent: OnSent,
     on_status_ids: Box<dyn Fn(Vec<String>) + Send>,
+    /// Called if a lookout's phone has a call.
+    wake_session: Box<dyn Fn(&SessionId) + Send>,
     /// Advice for the phone system's administrator. The link works without it.
     advice: Option<&'static str>,
     /// The link's entry in the registry, if its node has peers.
@@ -118,7 +120,7 @@ impl LinkActor {
             chance: seed(),
             connection: None,
             sessions: Sessions::default(),
-            prepared: Prepared::default(),
+            lookouts: Lookouts::default(),
             asks: BTreeMap::new(),
             last_request_id: 0,
             to_stop: VecDeque::new(),
@@ -142,6 +144,7 @@ impl LinkActor {
             on_phones: Arc::new(|_, _| {}),
             on_sent: Box::new(|_, _| {}),
             on_status_ids: Box::new(drop),
+            wake_session: Box::new(|_| {}),
             advice: None,
             in_pair: None,
         }
@@ -247,17 +250,12 @@ impl LinkActor {
     }
 
     fn report(&mut self, event: Event) {
-        let is_prepared = self.prepared.has(&event.xref);
-        if is_prepared && event.body.call().is_none() {
-            // No snapshot shows the state of the phone itself. A new monitor reports it again.
-            self.prepared.forget(&event.xref);
-            self.to_stop.push_back(event.xref.as_str().into());
-        }
         if event.body == EventBody::MonitorStopped {
             self.to_stop.retain(|stopped| **stopped != *event.xref);
         }
         let Some(session) = self.sessions.routed(&event.xref).cloned() else {
-            self.stray_events += u64::from(!is_prepared);
+            let is_stray = !self.on_lookout_event(event);
+            self.stray_events += u64::from(is_stray);
             return;
         };
         trace::reported(&self.tap, &self.config.name, &session, &event);
@@ -274,7 +272,6 @@ impl LinkActor {
         tracing::info!(link = %self.config.name, generation, resumed, sessions = self.sessions.len(), "link up");
         self.times_up.fetch_add(1, Ordering::Relaxed);
         self.sessions.begin_generation(resumed);
-        self.to_stop.extend(self.prepared.expire(now.after_ms(prepared::RETENTION_MS)));
         if !resumed {
             self.to_stop.clear();
         }
@@ -308,6 +305,7 @@ impl LinkActor {
             _ => tracing::warn!(link = %self.config.name, trouble = %failure, "link down"),
         }
         self.recovery.clear();
+        self.to_stop.extend(self.lookouts.clear());
         let notified: Vec<_> = self
             .sessions
             .all_mut()
@@ -341,6 +339,7 @@ impl LinkActor {
         let outputs = self.driver.received(bytes, self.clock.now());
         self.driven(outputs, ctx);
         self.stop_monitors(ctx);
+        self.start_lookouts(ctx);
         self.after_step(ctx);
     }
 }

@@ -42,6 +42,28 @@ pub struct Prepare {
     pub pending: mpsc::Sender<Infallible>,
 }
 
+/// Node → link: monitor these phones for sessions that do not run here. Must be repeated every few seconds.
+#[derive(Message)]
+#[rtype(result = "()")]
+pub(crate) struct LookOut {
+    pub purpose: Purpose,
+    /// Each session with its device.
+    pub phones: Vec<(SessionId, Arc<str>)>,
+    /// Dropped when the phone system has answered for all of them.
+    pub pending: mpsc::Sender<Infallible>,
+}
+
+/// Why a phone is monitored before its session runs here.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Purpose {
+    /// The other node is about to hand the session over.
+    Switchover,
+    /// The session runs at no node, and waits for its turn.
+    Takeover,
+    /// The other node may fail.
+    Standby,
+}
+
 /// Session → link: the session's first call has begun, or its last one has ended.
 #[derive(Message)]
 #[rtype(result = "()")]

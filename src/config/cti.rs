@@ -109,6 +109,9 @@ settings! {
         /// Sessions that recover at the same time after the link has come up: each starts its monitor and takes
         /// a snapshot.
         recovery_window: usize = 64, 1 to 1000;
+        /// Each node also monitors the phones of the other node's users, so that a call is shown at once after a
+        /// takeover. The phone system must allow two monitors for each phone. No effect with icws.
+        standby_monitors: bool = false;
         /// auto: log in. If the phone system does not answer but reports its status on its own, it is used
         /// without an application session. none: do not log in (csta only).
         application_session: ApplicationSession = ApplicationSession::Auto;

@@ -11,11 +11,20 @@ pub struct Recovery {
     window: usize,
     guard_ms: u64,
     arrivals: u64,
-    /// (0 with calls, 1 without; order of arrival; session).
-    queue: BTreeSet<(u8, u64, SessionId)>,
-    places: BTreeMap<SessionId, (u8, u64)>,
+    /// With the order of arrival.
+    queue: BTreeSet<(Rank, u64, SessionId)>,
+    places: BTreeMap<SessionId, (Rank, u64)>,
     admitted: BTreeMap<SessionId, Moment>,
     guards: BTreeSet<(Moment, SessionId)>,
+}
+
+/// In the order of recovery.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Rank {
+    /// Its client does not show a call yet.
+    Hurried,
+    WithCalls,
+    Idle,
 }
 
 impl Recovery {
@@ -35,7 +44,17 @@ impl Recovery {
     /// it waits again.
     pub fn wait(&mut self, session: SessionId, has_calls: bool) {
         self.recovered(&session);
-        let rank = u8::from(!has_calls);
+        self.place(session, if has_calls { Rank::WithCalls } else { Rank::Idle });
+    }
+
+    /// The session's phone has a new call. This only matters while it waits.
+    pub(crate) fn hurry(&mut self, session: &SessionId) {
+        if self.places.contains_key(session) {
+            self.place(session.clone(), Rank::Hurried);
+        }
+    }
+
+    fn place(&mut self, session: SessionId, rank: Rank) {
         let arrival = match self.places.get(&session) {
             Some((old_rank, arrival)) => {
                 let (old_rank, arrival) = (*old_rank, *arrival);

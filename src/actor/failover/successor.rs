@@ -4,31 +4,21 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use serde::Deserialize;
-use serde::de::IgnoredAny;
 use tokio::sync::mpsc;
 use tracing::info;
 
+use super::lookouts::Outline;
 use crate::actor::messages::Prepare;
 use crate::actor::node::Node;
 use crate::actor::node::call_service::Family;
 use crate::actor::router::relay::{Offer, Taking};
 use crate::actor::{record, router};
 use crate::id::SessionId;
-use crate::machine::directory::Appearance;
 use crate::machine::session::Session;
 use crate::store::part_of;
 
 /// The switchover waits this long for a slow phone system. Monitors that it grants later are still used.
 const PREPARE_TIMEOUT: Duration = Duration::from_millis(500);
-
-/// The part of a session's record that names the monitor it needs.
-#[derive(Deserialize)]
-struct Outline {
-    link: String,
-    appearance: Appearance,
-    monitors: Vec<IgnoredAny>,
-}
 
 pub(super) fn has_room(node: &Node) -> bool {
     !node.is_draining() && node.may_act() && !node.is_full()
@@ -43,7 +33,7 @@ pub async fn prepare(node: &Node, sessions: Vec<SessionId>) -> Taking {
     for session in sessions {
         let record = node.records.store().read(&record::key(&session));
         let outline = record.and_then(|record| part_of::<Session, Outline>(&record).ok());
-        let Some(Outline { link, appearance, .. }) = outline.filter(|one| !one.monitors.is_empty()) else { continue };
+        let Some(Outline { link, appearance, .. }) = outline.filter(Outline::needs_monitor) else { continue };
         let link = node.links.instead_of(&link, appearance.system.as_deref()).or_else(|| node.links.by_name(&link));
         if let Some(link) = link.and_then(|entry| entry.mail()) {
             let device = node.rules.load().device_id(&appearance);

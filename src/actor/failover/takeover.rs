@@ -1,5 +1,6 @@
 //! Starts the sessions and trunk calls that this node owns and does not run: inherited from a failed node, or stopped
-//! while there was no quorum. Those in which people talk start first.
+//! while there was no quorum. Those in which people talk start first. [Lookouts](super::lookouts) monitor the phones of
+//! idle sessions meanwhile, and a call makes such a session start at once.
 
 use std::collections::BTreeMap;
 use std::convert::Infallible;
@@ -11,7 +12,8 @@ use futures_util::stream::FuturesUnordered;
 use tokio::time::Instant;
 use tracing::{info, warn};
 
-use crate::actor::messages::{Lease, SessionNotice};
+use super::lookouts::{self, Outline, Phone};
+use crate::actor::messages::{Lease, Purpose, SessionNotice};
 use crate::actor::node::Node;
 use crate::actor::node::call_service::CallReader;
 use crate::actor::node::last_takeover::Takeover;
@@ -30,6 +32,8 @@ const AT_ONCE: usize = 16;
 /// Time-out for one group of [`AT_ONCE`] sessions. A session that cannot be served, or a busy machine, must not
 /// delay the next group.
 const GROUP_TIMEOUT: Duration = Duration::from_millis(50);
+/// Idle sessions leave the processor and the links to the lookouts for this long at most.
+const LOOKOUTS_TIMEOUT: Duration = Duration::from_secs(5);
 /// After this time a session counts as unable to start. The log already contains the reason.
 const START_TIMEOUT: Duration = Duration::from_secs(30);
 /// Interval between two checks of the lease.
@@ -51,6 +55,7 @@ pub async fn run(node: &Arc<Node>, peers: &dyn Peers, notices: Watch) -> Stopped
         biased;
         never = take_over_always(node, peers) => match never {},
         stopped = follow_cluster(node, peers, notices) => stopped,
+        never = lookouts::keep_as_standby(node) => match never {},
     }
 }
 
@@ -80,17 +85,11 @@ async fn take_over_always(node: &Arc<Node>, peers: &dyn Peers) -> Infallible {
 /// Returns the sessions that it has started.
 pub(crate) async fn take_over(node: &Arc<Node>) -> Vec<SessionId> {
     let started_at = Instant::now();
-    // On another thread, because this one also serves requests of users.
-    let looking = node.clone();
-    let is_served = move |id: &SessionId| looking.routes_of(id).is_served(id);
-    let calls = node.trunk().map(|trunk| trunk.record_reader());
-    let records = node.records.clone();
-    let scanned = runtime::run_blocking(move || unserved(&records, calls, is_served)).await;
-    let unserved: Vec<SessionId> = scanned.into_iter().map(|(_, id)| id).collect();
-    for some in unserved.chunks(AT_ONCE) {
-        some.iter().for_each(|id| router::start(node, id));
-        until_served(node, some, GROUP_TIMEOUT).await;
-    }
+    let unserved = tokio::select! {
+        biased;
+        never = start_woken(node) => match never {},
+        started = start_in_turn(node) => started,
+    };
     let took = started_at.elapsed();
     let sessions = unserved.iter().filter(|id| id.call().is_none()).count();
     if sessions > 0 {
@@ -101,6 +100,63 @@ pub(crate) async fn take_over(node: &Arc<Node>) -> Vec<SessionId> {
         info!(calls = unserved.len() - sessions, "calls of the trunk taken over");
     }
     unserved
+}
+
+/// Starts the sessions whose phones have a call, ahead of their turn.
+async fn start_woken(node: &Arc<Node>) -> Infallible {
+    loop {
+        let mut woken = node.takeovers.woken(AT_ONCE).await;
+        woken.retain(|id| is_unserved(node, id));
+        start_all(node, &woken).await;
+    }
+}
+
+/// Returns the sessions that it has started.
+async fn start_in_turn(node: &Arc<Node>) -> Vec<SessionId> {
+    // On another thread, because this one also serves requests of users.
+    let looking = node.clone();
+    let Unserved { urgent, idle, phones } = runtime::run_blocking(move || {
+        let calls = looking.trunk().map(|trunk| trunk.record_reader());
+        let is_served = |id: &SessionId| looking.routes_of(id).is_served(id);
+        unserved(&looking.records, calls, is_served, |id, outline| outline.phone(&looking, id))
+    })
+    .await;
+    let mut answered = lookouts::request(node, Purpose::Takeover, phones.iter());
+    let starting = async {
+        start_all(node, &urgent).await;
+        let _ = tokio::time::timeout(LOOKOUTS_TIMEOUT, answered.recv()).await;
+        start_all(node, &idle).await;
+    };
+    tokio::select! {
+        biased;
+        () = starting => [urgent.as_slice(), &idle].concat(),
+        never = renew_lookouts(node, phones) => match never {},
+    }
+}
+
+async fn renew_lookouts(node: &Arc<Node>, mut phones: Vec<Phone>) -> Infallible {
+    loop {
+        tokio::time::sleep(lookouts::RENEWAL).await;
+        let node = node.clone();
+        phones = runtime::run_blocking(move || {
+            phones.retain(|phone| is_unserved(&node, &phone.session));
+            lookouts::request(&node, Purpose::Takeover, phones.iter());
+            phones
+        })
+        .await;
+    }
+}
+
+async fn start_all(node: &Arc<Node>, ids: &[SessionId]) {
+    for some in ids.chunks(AT_ONCE) {
+        // Meanwhile a request or a call may have started a session, and a drain may have moved it.
+        some.iter().filter(|id| is_unserved(node, id)).for_each(|id| router::start(node, id));
+        until_served(node, some, GROUP_TIMEOUT).await;
+    }
+}
+
+fn is_unserved(node: &Node, id: &SessionId) -> bool {
+    node.records.owner_of(&record::key(id)) == Some(node.records.incarnation()) && !node.routes_of(id).is_served(id)
 }
 
 /// Records how long the users of a failed node were without service.
@@ -117,33 +173,47 @@ async fn record_when_served(node: &Node, peers: &dyn Peers, lost: Lost, unserved
     });
 }
 
-/// Sessions and calls that this node owns and no actor serves, with whether they are idle. Idle ones come last.
+/// Sessions and calls that this node owns and no actor serves, in the order of their keys.
+#[derive(Default)]
+struct Unserved {
+    urgent: Vec<SessionId>,
+    idle: Vec<SessionId>,
+    /// Of the idle sessions.
+    phones: Vec<Phone>,
+}
+
 /// `calls`: `None` at a node without a trunk, which leaves the calls to the other one.
 fn unserved(
     records: &Records,
     calls: Option<CallReader>,
     is_served: impl Fn(&SessionId) -> bool,
-) -> Vec<(bool, SessionId)> {
-    let mut unserved = Vec::new();
-    for stored in [record::PREFIX, CALL_PREFIX].into_iter().flat_map(|prefix| records.store().scan(prefix)) {
+    phone_of: impl Fn(&SessionId, &Outline) -> Option<Phone>,
+) -> Unserved {
+    let mut unserved = Unserved::default();
+    for stored in [CALL_PREFIX, record::PREFIX].into_iter().flat_map(|prefix| records.store().scan(prefix)) {
         // Decoding takes most of the time. After a start or a short loss of the lease, few records need it.
         if stored.owner != records.incarnation() {
             continue;
         }
         let Some(id) = record::id_of(&stored.key).filter(|id| !is_served(id)) else { continue };
         let is_idle = match (id.call(), calls) {
-            (None, _) => part_of::<Session, record::CallIds>(&stored).map(|session| session.calls.is_empty()),
+            (None, _) => part_of::<Session, Outline>(&stored).map(|outline| {
+                if outline.is_idle() {
+                    unserved.phones.extend(phone_of(&id, &outline));
+                }
+                outline.is_idle()
+            }),
             (Some(_), Some(calls)) => (calls.has_ended)(&stored),
             (Some(_), None) => continue,
         };
         match is_idle {
-            Ok(is_idle) => unserved.push((is_idle, id)),
+            Ok(true) => unserved.idle.push(id),
+            Ok(false) => unserved.urgent.push(id),
             Err(error) => {
                 warn!(key = %error.key, reason = %error, "a session or call cannot be read and is not served")
             }
         }
     }
-    unserved.sort_unstable();
     unserved
 }
 
@@ -281,30 +351,42 @@ pub(crate) mod planted {
 #[cfg(test)]
 mod tests {
     use serde::{Deserialize, Serialize};
+    use serde_json::json;
 
     use super::*;
     use crate::store::{Claims, MemoryStore, RecordBody};
 
     /// The part of a session's record that is read here.
     #[derive(Serialize, Deserialize)]
-    struct PartialRecord {
-        calls: BTreeMap<String, ()>,
-    }
+    #[serde(transparent)]
+    struct PartialRecord(serde_json::Value);
 
     impl RecordBody for PartialRecord {
         const KIND: u8 = Session::KIND;
     }
 
     #[tokio::test]
-    async fn sessions_with_calls_are_taken_over_first() {
+    async fn sessions_with_calls_or_open_requests_are_taken_over_first() {
         let records = Records::join(Arc::new(MemoryStore::new()), "a").await.unwrap();
-        for (id, calls) in [("1", 0), ("2", 1), ("3", 0), ("4", 2), ("served", 1)] {
-            let calls = (0..calls).map(|call| (format!("{call}"), ())).collect();
-            let key = record::key(&SessionId::new(id));
-            records.commit(&key, 0, Claims::default(), &PartialRecord { calls }).await.unwrap();
+        let appearance = json!({ "sip": "", "line": "", "device": "5101", "partition": null, "licensed": true });
+        for (id, calls, asked, waiting) in [
+            ("1", json!({}), json!([]), json!([])),
+            ("2", json!({ "c1": {} }), json!([]), json!([])),
+            ("3", json!({}), json!([]), json!([])),
+            ("4", json!({}), json!([{}]), json!([])),
+            ("5", json!({}), json!([]), json!([{}])),
+            ("served", json!({ "c2": {} }), json!([]), json!([])),
+        ] {
+            let body = json!({
+                "link": "cm1", "appearance": appearance, "monitors": [], "calls": calls, "asked": asked, "waiting": waiting,
+            });
+            records
+                .commit(&record::key(&SessionId::new(id)), 0, Claims::default(), &PartialRecord(body))
+                .await
+                .unwrap();
         }
-        let unserved = unserved(&records, None, |id| id.as_str() == "served");
-        let order: Vec<&str> = unserved.iter().map(|(_, id)| id.as_str()).collect();
-        assert_eq!(order, ["2", "4", "1", "3"]);
+        let Unserved { urgent, idle, .. } = unserved(&records, None, |id| id.as_str() == "served", |_, _| None);
+        assert_eq!(urgent, ["2", "4", "5"].map(SessionId::new));
+        assert_eq!(idle, ["1", "3"].map(SessionId::new));
     }
 }

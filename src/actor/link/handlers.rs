@@ -40,12 +40,13 @@ impl Handler<Bind> for LinkActor {
     fn handle(&mut self, bind: Bind, ctx: &mut Self::Context) {
         let Bind { session, inbox, has_calls } = bind;
         self.sessions.bind(session.clone(), inbox, has_calls);
-        if let Some((xref, device)) = self.prepared.take(&session) {
-            self.sessions.inherit(&session, &xref, &device);
-        }
         if self.machine.state() == LinkState::Up {
-            self.recovery.wait(session, has_calls);
-            self.admit(self.clock.now());
+            let now = self.clock.now();
+            self.recovery.wait(session.clone(), has_calls);
+            if self.lookouts.has_recent_call(&session, now) {
+                self.recovery.hurry(&session);
+            }
+            self.admit(now);
         } else {
             self.deliver(&session, FromLink::Down);
         }
@@ -65,6 +66,7 @@ impl Handler<Unbind> for LinkActor {
         self.recovery.leave(&session);
         self.stuck.remove(&session);
         self.to_stop.extend(self.sessions.unbind(&session));
+        self.to_stop.extend(self.lookouts.end(&session));
         self.stop_monitors(ctx);
         self.admit(self.clock.now());
         self.after_step(ctx);
@@ -88,6 +90,7 @@ impl Handler<Recovered> for LinkActor {
     fn handle(&mut self, Recovered { session }: Recovered, ctx: &mut Self::Context) {
         self.recovery.recovered(&session);
         self.to_stop.extend(self.sessions.drop_inherited(&session));
+        self.to_stop.extend(self.lookouts.end(&session));
         self.stop_monitors(ctx);
         self.admit(self.clock.now());
         self.after_step(ctx);
@@ -104,11 +107,15 @@ impl Handler<Invoke> for LinkActor {
         }
         if self.machine.state() == LinkState::Up
             && let Service::MonitorStart { object: MonitorObject::Device(device), .. } = &service
-            && let Some(xref) = self.sessions.take_up(&session, device)
         {
-            let result = Ok(Outcome::MonitorStart { xref, existing_calls: None });
-            self.deliver(&session, FromLink::Settled { ask, result });
-            return self.after_step(ctx);
+            if let Some(xref) = self.sessions.take_up(&session, device) {
+                let result = Ok(Outcome::MonitorStart { xref, existing_calls: None });
+                self.deliver(&session, FromLink::Settled { ask, result });
+                return self.after_step(ctx);
+            }
+            if self.hand_over_lookout(&session, ask, device) {
+                return self.after_step(ctx);
+            }
         }
         self.ask(Owner::Session { session, ask }, service, deadline_ms, ctx);
     }
@@ -175,7 +182,7 @@ impl Handler<AskStatus> for LinkActor {
             advice: self.advice,
             next_try_in_ms: self.machine.next_try().map(|next_try| next_try.ms_from(now)),
             sessions: self.sessions.len(),
-            monitors: self.sessions.monitors(),
+            monitors: self.sessions.monitors() + self.lookouts.monitors(),
             recovering: self.recovery.recovering(),
             waiting: self.recovery.waiting(),
             outstanding: self.machine.outstanding(),

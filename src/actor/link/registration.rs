@@ -12,7 +12,7 @@ use super::features::FeatureProbe;
 use crate::actor::messages::AskCentre;
 use crate::actor::node::Node;
 use crate::actor::node::link_status::AskStatus;
-use crate::actor::node::links::LinkEntry;
+use crate::actor::node::links::{LinkEntry, LookoutMail};
 use crate::actor::node::recent_attempts::Attempt;
 use crate::actor::tasks::has_panicked;
 use crate::cti::centre::CentreAsk;
@@ -47,6 +47,11 @@ impl LinkActor {
             let entry = entry.clone();
             move |news| super::whole_calls::deliver(&node, &entry, news)
         });
+        self.wake_session = Box::new({
+            let node = node.clone();
+            move |session| node.takeovers.wake(session)
+        });
+        let has_standby_monitors = self.config.standby_monitors;
         entry.set_features_by_phone(self.config.has_features_by_phone());
         let leave_after = Some(Duration::from_secs(self.config.leave_after_s.into())).filter(|after| !after.is_zero());
         let link = Self { clock: node.clock, in_pair: node.peers.is_some().then(|| entry.clone()), on_faults, ..self };
@@ -58,6 +63,7 @@ impl LinkActor {
         let addr = start(link);
         let link_handle = Arc::new(Self::mail(&addr));
         entry.register(link_handle.clone());
+        entry.register_lookouts(LookoutMail { recipient: addr.clone().recipient(), has_standby_monitors });
         entry.register_checks(addr.recipient());
         if node.centre.is_read {
             // Ignores the mailbox's bound: sent once per run of the link.

@@ -1,10 +1,8 @@
 //! Services at the phone system: who has asked for each, and what its answer changes.
 
-use std::convert::Infallible;
-
 use actix::prelude::*;
-use tokio::sync::mpsc;
 
+use super::lookouts::Errand;
 use super::{Connection, LinkActor, trace};
 use crate::actor::messages::FromLink;
 use crate::csta::{MonitorObject, Outcome, Service};
@@ -31,11 +29,8 @@ pub(super) enum Owner {
         session: SessionId,
         ask: ServiceId,
     },
-    /// The session is still at another node. `_pending`: see [`Prepare`](crate::actor::messages::Prepare).
-    Prepared {
-        session: SessionId,
-        _pending: mpsc::Sender<Infallible>,
-    },
+    /// The session does not run here yet.
+    Lookout(Errand),
     /// The session has unbound.
     Abandoned,
     /// The link itself, to stop a monitor.
@@ -83,6 +78,17 @@ impl LinkActor {
         self.step(Input::Ask { ticket, kind, timeout_ms }, ctx);
     }
 
+    /// The session gets the answer to its lookout's MonitorStart. False: none is pending.
+    pub(super) fn redirect_monitor_start(&mut self, session: &SessionId, ask: ServiceId, device: &str) -> bool {
+        let found = self.asks.values_mut().find(|pending| {
+            matches!(&pending.owner, Owner::Lookout(errand) if errand.session == *session)
+                && matches!(&pending.effect, OnSuccess::Monitor { device: started } if started == device)
+        });
+        let Some(pending) = found else { return false };
+        pending.owner = Owner::Session { session: session.clone(), ask };
+        true
+    }
+
     pub(super) fn stop_monitors(&mut self, ctx: &mut Context<Self>) {
         while self.machine.state() == LinkState::Up && self.stops_open < STOPS_OPEN_MAX {
             let Some(xref) = self.to_stop.pop_front() else { return };
@@ -122,13 +128,11 @@ impl LinkActor {
             (OnSuccess::Monitor { device }, Ok(Outcome::MonitorStart { xref, .. })) => {
                 // The PBX has reused the id of a former monitor, which is therefore gone.
                 self.to_stop.retain(|gone| **gone != **xref);
-                self.prepared.forget(xref);
+                self.lookouts.forget(xref);
                 match &pending.owner {
                     Owner::Session { session, .. } => self.sessions.route(session, xref, device),
-                    Owner::Prepared { session, .. } if self.prepared.granted(session, xref) => {}
-                    Owner::Prepared { .. } | Owner::Abandoned | Owner::Link => {
-                        self.to_stop.push_back(xref.as_str().into())
-                    }
+                    Owner::Lookout(_) => {}
+                    Owner::Abandoned | Owner::Link => self.to_stop.push_back(xref.as_str().into()),
                 }
             }
             // Even if the PBX refuses because it has no such monitor.
@@ -146,7 +150,14 @@ impl LinkActor {
         }
         match pending.owner {
             Owner::Session { session, ask } => self.deliver(&session, FromLink::Settled { ask, result }),
-            Owner::Prepared { .. } | Owner::Abandoned => {}
+            Owner::Lookout(errand) => match (pending.effect, result) {
+                (OnSuccess::Monitor { device }, result) => self.on_lookout_started(errand, &device, result),
+                (_, Ok(Outcome::SnapshotDevice { calls, .. })) if !calls.is_empty() => {
+                    self.on_lookout_call(&errand.session);
+                }
+                _ => {}
+            },
+            Owner::Abandoned => {}
             Owner::Link => self.stops_open -= 1,
         }
     }

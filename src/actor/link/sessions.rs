@@ -141,20 +141,11 @@ impl Sessions {
 
     /// Routes all later messages with this cross-reference id to the session.
     pub(super) fn route(&mut self, session: &SessionId, xref: &str, device: &str) {
-        self.add(session, xref, device, false);
-    }
-
-    /// As `route`, for a monitor that the session has not requested yet: see `take_up`.
-    pub(super) fn inherit(&mut self, session: &SessionId, xref: &str, device: &str) {
-        self.add(session, xref, device, true);
-    }
-
-    fn add(&mut self, session: &SessionId, xref: &str, device: &str, inherited: bool) {
         self.unroute(xref);
         let Some(bound) = self.bound.get_mut(session) else { return };
         let xref: Arc<str> = xref.into();
         self.routes.insert(xref.clone(), session.clone());
-        bound.monitors.put(Monitor { xref, device: fingerprint(device), inherited, is_stopping: false });
+        bound.monitors.put(Monitor { xref, device: fingerprint(device), inherited: false, is_stopping: false });
     }
 
     pub(super) fn routed(&self, xref: &str) -> Option<&SessionId> {

@@ -1,7 +1,7 @@
 //! The link against a scripted PBX at the other end of an in-memory stream, with paused time.
 
 mod drivers;
-mod prepared;
+mod lookouts;
 mod registered;
 mod rig;
 

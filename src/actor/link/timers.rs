@@ -26,13 +26,14 @@ impl LinkActor {
             tracing::debug!(link = %self.config.name, %session, "a session has not recovered in time");
         }
         self.admit(now);
-        self.to_stop.extend(self.prepared.expire(now));
+        self.to_stop.extend(self.lookouts.expire(now, |session| self.sessions.is_bound(session)));
         self.step(Input::Tick, ctx);
         if self.driver_deadline().is_some_and(|deadline| deadline <= now) {
             let outputs = self.driver.tick(now);
             self.driven(outputs, ctx);
         }
         self.stop_monitors(ctx);
+        self.start_lookouts(ctx);
         self.after_step(ctx);
     }
 
@@ -43,7 +44,7 @@ impl LinkActor {
 
     /// A timer that fires too early costs one turn. Moving it with every message would cost more.
     fn arm_wake(&mut self, ctx: &mut Context<Self>) {
-        let all = [self.machine.deadline(), self.recovery.deadline(), self.prepared.deadline(), self.driver_deadline()];
+        let all = [self.machine.deadline(), self.recovery.deadline(), self.lookouts.deadline(), self.driver_deadline()];
         let Some(deadline) = all.into_iter().flatten().min() else { return };
         match self.wake {
             Some((armed, _)) if armed <= deadline => return,

@@ -9,7 +9,7 @@ use arc_swap::{ArcSwap, ArcSwapOption};
 use parking_lot::Mutex;
 
 use super::link_status::{AskStatus, LinkCheck};
-use crate::actor::messages::{AskCentre, Bind, HasCalls, Invoke, Lease, Prepare, Recovered, Unbind};
+use crate::actor::messages::{AskCentre, Bind, HasCalls, Invoke, Lease, LookOut, Prepare, Recovered, Unbind};
 use crate::csta::Features;
 use crate::id::Moment;
 use crate::machine::handover::Handover;
@@ -30,6 +30,12 @@ pub struct LinkMail {
     pub centre: Recipient<AskCentre>,
 }
 
+/// Where a link actor receives requests for lookouts.
+pub(crate) struct LookoutMail {
+    pub recipient: Recipient<LookOut>,
+    pub has_standby_monitors: bool,
+}
+
 /// One link's entry in the registry.
 pub struct LinkEntry {
     pub name: String,
@@ -37,6 +43,7 @@ pub struct LinkEntry {
     pub system: Option<String>,
     handle: ArcSwapOption<LinkMail>,
     checks: ArcSwapOption<Recipient<LinkCheck>>,
+    lookouts: ArcSwapOption<LookoutMail>,
     is_up: AtomicBool,
     contact: Mutex<Option<Contact>>,
     /// It has been down for so long that its sessions move to another link.
@@ -61,6 +68,14 @@ impl LinkEntry {
 
     pub(crate) fn register_checks(&self, checks: Recipient<LinkCheck>) {
         self.checks.store(Some(Arc::new(checks)));
+    }
+
+    pub(crate) fn register_lookouts(&self, mail: LookoutMail) {
+        self.lookouts.store(Some(Arc::new(mail)));
+    }
+
+    pub(crate) fn lookouts(&self) -> Option<Arc<LookoutMail>> {
+        self.lookouts.load_full()
     }
 
     /// Returns when the link has handled the check, or has no actor.
@@ -160,6 +175,7 @@ impl Links {
                 system: system.clone(),
                 handle: ArcSwapOption::empty(),
                 checks: ArcSwapOption::empty(),
+                lookouts: ArcSwapOption::empty(),
                 is_up: AtomicBool::new(false),
                 contact: Mutex::default(),
                 is_given_up: AtomicBool::new(false),

@@ -1,15 +1,24 @@
 //! Requests to start the sessions that this node owns and no actor serves.
 
+use std::collections::VecDeque;
+
 use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::Notify;
 use tokio::time::Instant;
 
+use crate::id::SessionId;
 use crate::machine::outage::Outages;
+
+/// Beyond this number, the oldest woken sessions start in their turn.
+const WOKEN_MAX: usize = 1_024;
 
 #[derive(Default)]
 pub struct Takeovers {
     wanted: Notify,
     lost: Mutex<Vec<Lost>>,
+    /// Sessions whose phones have had a call, the latest first. At a standby they wait here for the takeover.
+    woken: Mutex<VecDeque<SessionId>>,
+    is_woken: Notify,
     /// A session that starts again after one of them must not serve its old requests.
     pub(crate) outages: Mutex<Outages>,
 }
@@ -29,6 +38,26 @@ impl Takeovers {
 
     pub async fn requested(&self) {
         self.wanted.notified().await;
+    }
+
+    /// The phone of a session that does not run here has a call.
+    pub(crate) fn wake(&self, session: &SessionId) {
+        let mut woken = self.woken.lock();
+        if woken.front() != Some(session) {
+            woken.truncate(WOKEN_MAX - 1);
+            woken.push_front(session.clone());
+        }
+        self.is_woken.notify_one();
+    }
+
+    /// Waits for woken sessions, and returns the latest ones.
+    pub(crate) async fn woken(&self, count_max: usize) -> Vec<SessionId> {
+        while self.woken.lock().is_empty() {
+            self.is_woken.notified().await;
+        }
+        let mut woken = self.woken.lock();
+        let count = woken.len().min(count_max);
+        woken.drain(..count).collect()
     }
 
     /// This node inherits the sessions of a fenced one.

@@ -266,6 +266,7 @@ const ADVANCED = {
   side_effects: "Allowed side effects",
   sign_in_grace_s: "Sign-ins without a domain controller last",
   sign_in_url: "Address of the sign-in service",
+  standby_monitors: "Monitor each phone from both nodes",
   system: "Name of the phone system",
   talk_events: "Remote control of phones",
   test_name: "Test the pair's name",

@@ -7,6 +7,7 @@ mod cisco;
 mod dialogs;
 mod handover;
 mod icws;
+mod lookouts;
 mod operator;
 mod presence;
 mod questions;

@@ -1,0 +1,174 @@
+//! Monitors that are started before their session runs here.
+
+use std::time::Duration;
+
+use tokio::sync::mpsc;
+use tokio::time::Instant;
+
+use super::rig::{self, PbxEnd, Rig, fast, in_stopped_time, monitor, snapshot};
+use super::{back_in_service, monitoring, settled};
+use crate::actor::link::lookouts::{REFUSED_MS, RETENTION_MS};
+use crate::actor::messages::{FromLink, LookOut, Prepare, Purpose};
+use crate::config::Cti;
+use crate::csta::{ConnectionId, DeviceRef, Event, EventBody, Failure, Outcome, Service};
+use crate::id::SessionId;
+
+/// Alice's monitor is prepared, and has the cross-reference id 7.
+async fn prepared() -> (Rig, PbxEnd) {
+    let (rig, mut pbx) = Rig::up(Cti { heartbeat_s: 600, ..fast() }).await;
+    let (pending, mut answered) = mpsc::channel(1);
+    rig.link.send(Prepare { session: SessionId::new("alice"), device: "5101".into(), pending }).await.unwrap();
+    assert!(!answered.is_closed(), "the phone system has not answered yet");
+    pbx.answer_monitor("7").await;
+    assert_eq!(answered.recv().await, None);
+    (rig, pbx)
+}
+
+/// Each session's device has the name of the session.
+async fn look_out(rig: &Rig, purpose: Purpose, sessions: &[&str]) {
+    let phones = sessions.iter().map(|name| (SessionId::new(*name), (*name).into())).collect();
+    rig.link.send(LookOut { purpose, phones, pending: mpsc::channel(1).0 }).await.unwrap();
+}
+
+fn call_event(xref: &str) -> Event {
+    Event {
+        xref: xref.into(),
+        body: EventBody::CallCleared { call: ConnectionId::new("1", "5101"), cause: "normal".into() },
+    }
+}
+
+async fn is_stopped(pbx: &mut PbxEnd) {
+    let (invoke, service) = pbx.service().await;
+    assert_eq!(service, Service::MonitorStop { xref: "7".into() });
+    pbx.outcome(invoke, Outcome::MonitorStop).await;
+}
+
+async fn starts_her_own(rig: &mut Rig, pbx: &mut PbxEnd) {
+    let mut alice = rig.bind_up("alice").await;
+    rig.invoke("alice", 1, monitor("5101"));
+    pbx.answer_monitor("8").await;
+    assert_eq!(alice.next().await, settled(1, monitoring("8")));
+}
+
+#[test]
+fn a_session_continues_with_the_monitor_that_was_prepared_for_it() {
+    in_stopped_time(async {
+        let (mut rig, mut pbx) = prepared().await;
+        let mut alice = rig.bind("alice").await;
+        assert_eq!(alice.next().await, FromLink::Up { generation: 1 });
+        rig.invoke("alice", 1, monitor("5101"));
+        assert_eq!(alice.next().await, settled(1, monitoring("7")), "without asking the PBX again");
+        rig.recovered("alice");
+        tokio::time::sleep(Duration::from_millis(2 * RETENTION_MS)).await;
+        pbx.event(rig::back_in_service("7")).await;
+        assert_eq!(alice.next().await, back_in_service("7"));
+    });
+}
+
+#[test]
+fn a_monitor_whose_session_does_not_come_is_stopped() {
+    in_stopped_time(async {
+        let started_at = Instant::now();
+        let (mut rig, mut pbx) = prepared().await;
+        is_stopped(&mut pbx).await;
+        assert!(Instant::now() >= started_at + Duration::from_millis(RETENTION_MS), "in stopped time");
+        starts_her_own(&mut rig, &mut pbx).await;
+    });
+}
+
+#[test]
+fn a_session_receives_the_last_state_of_its_phone() {
+    in_stopped_time(async {
+        let (mut rig, mut pbx) = prepared().await;
+        let quiet =
+            |on| Event { xref: "7".into(), body: EventBody::DoNotDisturb { device: DeviceRef::device("5101"), on } };
+        for event in [quiet(true), rig::back_in_service("7"), call_event("7"), quiet(false)] {
+            pbx.event(event).await;
+        }
+        rig.quiet().await;
+        let mut alice = rig.bind("alice").await;
+        assert_eq!(alice.next().await, FromLink::Up { generation: 1 });
+        rig.invoke("alice", 1, monitor("5101"));
+        assert_eq!(alice.next().await, settled(1, monitoring("7")));
+        assert_eq!([alice.next().await, alice.next().await], [back_in_service("7"), FromLink::Event(quiet(false))]);
+        alice.is_silent().await;
+    });
+}
+
+#[test]
+fn a_monitor_of_a_lost_connection_is_forgotten() {
+    in_stopped_time(async {
+        let (mut rig, pbx) = prepared().await;
+        drop(pbx);
+        let mut pbx = rig.accept().await;
+        pbx.log_in().await;
+        starts_her_own(&mut rig, &mut pbx).await;
+    });
+}
+
+#[test]
+fn a_session_that_comes_before_the_answer_starts_no_second_monitor() {
+    in_stopped_time(async {
+        let (mut rig, mut pbx) = Rig::up(Cti { heartbeat_s: 600, ..fast() }).await;
+        look_out(&rig, Purpose::Standby, &["alice"]).await;
+        let (invoke, _) = pbx.service().await;
+        let mut alice = rig.bind("alice").await;
+        assert_eq!(alice.next().await, FromLink::Up { generation: 1 });
+        rig.invoke("alice", 1, monitor("alice"));
+        rig.quiet().await;
+        pbx.outcome(invoke, monitoring("7").unwrap()).await;
+        assert_eq!(alice.next().await, settled(1, monitoring("7")));
+        assert!(pbx.has_nothing_to_read().await);
+    });
+}
+
+#[test]
+fn after_a_takeover_a_call_moves_its_session_ahead_of_those_with_calls() {
+    in_stopped_time(async {
+        let (mut rig, mut pbx) = Rig::up(Cti { recovery_window: 1, heartbeat_s: 600, ..fast() }).await;
+        look_out(&rig, Purpose::Takeover, &["idle", "ringing"]).await;
+        for name in ["idle", "ringing"] {
+            pbx.answer_monitor(name).await;
+            let (invoke, service) = pbx.service().await;
+            assert_eq!(service, snapshot(name), "one service at a time");
+            pbx.outcome(invoke, Outcome::SnapshotDevice { calls: Vec::new(), service_xref: None }).await;
+        }
+        let _first = rig.bind("first").await;
+        let mut others = [rig.bind("idle").await, rig.bind_with("talking", true).await];
+        let mut ringing = rig.bind("ringing").await;
+        pbx.event(call_event("ringing")).await;
+        rig.quiet().await;
+        rig.recovered("first");
+        assert_eq!(ringing.next().await, FromLink::Up { generation: 1 });
+        assert!(!others.iter_mut().any(|other| other.has_mail()));
+    });
+}
+
+#[test]
+fn a_standby_keeps_its_monitors_and_repeats_a_refused_one_rarely() {
+    in_stopped_time(async {
+        let (rig, mut pbx) = Rig::up(Cti { heartbeat_s: 600, ..fast() }).await;
+        look_out(&rig, Purpose::Standby, &["alice", "bob"]).await;
+        pbx.answer_monitor("7").await;
+        let (invoke, _) = pbx.service().await;
+        pbx.outcome(invoke, Outcome::Failed(Failure::object_monitor_limit_exceeded())).await;
+        let started_at = Instant::now();
+        let renewing = async {
+            loop {
+                tokio::time::sleep(Duration::from_millis(RETENTION_MS / 2)).await;
+                look_out(&rig, Purpose::Standby, &["alice", "bob"]).await;
+            }
+        };
+        let listening = async {
+            tokio::time::sleep(Duration::from_millis(REFUSED_MS - RETENTION_MS)).await;
+            assert!(pbx.has_nothing_to_read().await);
+            pbx.service().await.1
+        };
+        let service = tokio::select! {
+            service = listening => service,
+            () = renewing => unreachable!(),
+        };
+        assert_eq!(service, monitor("bob"));
+        assert!(started_at.elapsed() >= Duration::from_millis(REFUSED_MS), "in stopped time");
+    });
+}
