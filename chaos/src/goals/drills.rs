@@ -85,9 +85,12 @@ impl Drills<'_> {
         ] {
             table.add(&format!("{users} users: {what}"), Goal::None, values);
         }
-        // Released builds do not report this.
-        let exited = drills.figures("/exited_ms").into_iter().take(1);
-        table.add(&format!("{users} users: the kernel has ended the killed process, ms"), Goal::None, exited);
+        // Released builds do not report these.
+        for (what, pointer) in
+            [("the kernel has ended the killed process", "/exited_ms"), ("blind time p99", "/blind_time/p99_ms")]
+        {
+            table.add(&format!("{users} users: {what}, ms"), Goal::None, drills.figures(pointer).into_iter().take(1));
+        }
         for (build, drills) in self.builds.iter().zip(&drills.0) {
             table.note(drills[0].usage(&format!("{users} users ({})", build.name)));
         }

@@ -1,11 +1,14 @@
 //! `chaos goals`: the goals for speed in one table, beside a released version. The builds take turns in each round.
 //! Clients, phone system and all voters share the machine's cores and its disk.
 
+mod blind;
+mod burst;
 mod busy;
 mod cost;
 mod drill;
 mod drills;
 mod far_witness;
+mod front_end;
 mod memory;
 mod place;
 mod relay;
@@ -19,11 +22,12 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result, ensure};
 use clap::{Args, ValueEnum};
 
+use self::blind::Case;
 use self::place::Build;
 use self::table::Table;
 
 /// The version that the goals refer to.
-const RELEASED: &str = "2ded945";
+const RELEASED: &str = "6265e01";
 
 /// Measure the goals for speed beside a released version, and print them as a table.
 #[derive(Args, Clone, Debug)]
@@ -36,10 +40,10 @@ pub struct Goals {
     /// The build to measure [default: `lyncpin` beside this program]
     #[arg(long, env = "LYNCPIN", value_name = "FILE")]
     program: Option<PathBuf>,
-    /// The build to compare it with, or `none` [default: 2ded945, which `.ci/released` builds]
+    /// The build to compare it with, or `none` [default: 6265e01, which `.ci/released` builds]
     #[arg(long, env = "BESIDE", value_name = "FILE")]
     beside: Option<PathBuf>,
-    /// Users of `freeze`, `memory` and the small drill of `scale`. The large drill has ten times as many.
+    /// Users of `freeze`, `memory`, `blind` and the small drill of `scale`. The large ones have ten times as many.
     #[arg(long, default_value_t = 10_000, value_parser = clap::value_parser!(u32).range(20..=10_000))]
     users: u32,
     /// Rounds of the small drills; the table has their median. The large drill runs once.
@@ -54,6 +58,9 @@ pub struct Goals {
     /// Timing of elections, except in `witness`, which uses wan.
     #[arg(long, default_value = "default")]
     pace: String,
+    /// TLS between the voters and for SIP, as after `lyncpin init`. The drills have none.
+    #[arg(long)]
+    tls: bool,
     /// Folder for the pairs. Those of a part that has failed are kept.
     #[arg(long, value_name = "FOLDER", default_value = "chaos-runs")]
     dir: PathBuf,
@@ -77,6 +84,14 @@ enum Part {
     Switchover,
     /// Memory for a signed-in user.
     Memory,
+    /// How long idle phones ring unseen after `kill -9`, without and with `standby_monitors`.
+    Blind,
+    /// The same with ten times as many users.
+    BlindLarge,
+    /// The same on a real Asterisk with 2,000 phones. Needs root.
+    BlindAsterisk,
+    /// The delay of ringing in a burst of events on a real Asterisk. Needs root.
+    Burst,
 }
 
 impl Goals {
@@ -93,6 +108,7 @@ impl Goals {
                 is_reference: name == "beside",
                 program: program.clone(),
                 pace: self.pace.clone(),
+                has_tls: self.tls,
                 folder: folder.join(name),
             };
             let builds: Vec<Build> = ["this", "beside"].into_iter().zip(&programs).map(build).collect();
@@ -115,6 +131,7 @@ impl Goals {
     async fn measure(&self, part: Part, builds: &[Build], table: &mut Table) -> Result<()> {
         let timeout = Duration::from_secs(self.drill_timeout_s);
         let drills = drills::Drills { builds, timeout, failures: Vec::new() };
+        let case = Case { users: self.users as usize, has_asterisk: false, rounds: self.rounds, goal_ms: 300.0 };
         match part {
             Part::Witness => far_witness::measure(builds, table).await,
             Part::Cost => cost::measure(builds, table).await,
@@ -124,6 +141,15 @@ impl Goals {
             Part::Busy => busy::measure(&builds[0], Duration::from_secs(self.busy_s), table).await,
             Part::Switchover => switchover::measure(builds, table).await,
             Part::Memory => memory::measure(builds, self.users as usize, table).await,
+            Part::Blind => blind::measure(builds, case, table).await,
+            Part::BlindLarge => {
+                blind::measure(builds, Case { users: 10 * case.users, rounds: 1, goal_ms: 1_000.0, ..case }, table)
+                    .await
+            }
+            Part::BlindAsterisk => {
+                blind::measure(builds, Case { users: 2_000, has_asterisk: true, rounds: 1, ..case }, table).await
+            }
+            Part::Burst => burst::measure(builds, table).await,
         }
     }
 

@@ -1,23 +1,32 @@
 //! A pair of one build, with the phone system and the users in this process.
 
 use std::cell::Cell;
-use std::net::SocketAddr;
-use std::path::PathBuf;
+use std::net::{Ipv4Addr, SocketAddr};
+use std::ops::Range;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
 use futures_util::future::try_join_all;
-use lyncpin::client::{FrontEnd, FrontEndOptions, RccUser};
+use lyncpin::client::{FrontEnd, RccUser};
 use lyncpin::lab::accounts::{account, users_csv};
 use lyncpin::lab::pair::{Addresses, Pair, Settings, WITNESS, configure, csta_links};
 use lyncpin::lab::pbx::{DeviceRange, PbxLab, PbxOptions};
 use tokio::time::sleep;
+
+use super::front_end;
+use crate::live::branch_office::Exchange;
+use crate::live::config::{certificates, cluster_tls};
+use crate::live::page::{self, PageWay};
 
 /// The longest wait for anything.
 pub const PATIENCE: Duration = Duration::from_secs(60);
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// Extension of the first user.
 const FIRST: usize = 100_001;
+/// The same in the dial plan of the Asterisk.
+const FIRST_AT_ASTERISK: usize = 5_000;
 /// Limit of concurrent sign-ins.
 const SIGN_INS_MAX: usize = 32;
 /// Pause between two commands of a user. A session is handed over when it has no open command.
@@ -30,14 +39,62 @@ pub struct Build {
     pub is_reference: bool,
     pub program: PathBuf,
     pub pace: String,
+    /// Between the voters and for SIP, as after `lyncpin init`.
+    pub has_tls: bool,
     pub folder: PathBuf,
+}
+
+/// How a place differs from the usual one.
+#[derive(Clone, Copy, Default)]
+pub struct Variant {
+    /// Further keys of each link.
+    pub link_keys: &'static str,
+    pub has_asterisk: bool,
+    /// Further people, who have the phone page instead of Lync.
+    pub page_users: usize,
+}
+
+pub enum PhoneSystem {
+    Simulated(PbxLab),
+    Asterisk(Arc<Exchange>),
 }
 
 pub struct Place {
     pub pair: Pair,
     pub users: Vec<RccUser>,
     front_end: FrontEnd,
-    _pbx: PbxLab,
+    pub phone_system: PhoneSystem,
+    /// The extensions of the people with the phone page.
+    pub page_users: Range<usize>,
+    /// To the phone page of each node.
+    pub pages: [PageWay; 2],
+}
+
+/// The page has a fixed port, so each node has an address of its own.
+fn page_host(node: u32) -> Ipv4Addr {
+    Ipv4Addr::new(127, 2, 0, node as u8)
+}
+
+impl PhoneSystem {
+    /// Returns it with the `[[cti]]` tables that lead to it.
+    async fn start(folder: &Path, phones: Range<usize>, variant: Variant) -> Result<(Self, String)> {
+        if variant.has_asterisk {
+            let exchange = Exchange::with_phones(folder, None, phones)?;
+            std::fs::write(folder.join("secret"), "lab\n")?;
+            let (host, keys) = (exchange.host(), variant.link_keys);
+            let link = format!(
+                "[[cti]]\nname = \"cm1\"\naddress = \"ami://lyncpin@{host}\"\npassword_file = \"secret\"\n{keys}"
+            );
+            return Ok((Self::Asterisk(Arc::new(exchange)), link));
+        }
+        let devices = vec![DeviceRange { first: phones.start.to_string(), count: phones.len() }];
+        let mut options = PbxOptions { devices, ..PbxOptions::with_links(2) };
+        options.model.ring_timeout_ms = None;
+        options.monitors_max = options.monitors_max.max(3 * phones.len());
+        let pbx = PbxLab::start(options).await?;
+        let links = csta_links(pbx.addresses(), variant.link_keys);
+        Ok((Self::Simulated(pbx), links))
+    }
 }
 
 impl Place {
@@ -50,24 +107,45 @@ impl Place {
 
     /// Starts a pair whose node 1 leads. The users are not signed in.
     pub async fn start(build: &Build, count: usize, addresses: Addresses) -> Result<Self> {
-        let devices = vec![DeviceRange { first: FIRST.to_string(), count }];
-        let pbx = PbxLab::start(PbxOptions { devices, ..PbxOptions::with_links(2) }).await?;
-        let links = csta_links(pbx.addresses(), "");
+        Self::start_variant(build, count, addresses, Variant::default()).await
+    }
+
+    pub async fn start_variant(build: &Build, count: usize, addresses: Addresses, variant: Variant) -> Result<Self> {
+        let Build { folder, has_tls, .. } = build;
+        let first = if variant.has_asterisk { FIRST_AT_ASTERISK } else { FIRST };
+        let page_users = first + count..first + count + variant.page_users;
+        std::fs::create_dir_all(folder)?;
+        std::fs::write(folder.join("users.csv"), users_csv(first..page_users.end))?;
+        let (phone_system, links) = PhoneSystem::start(folder, first..page_users.end, variant).await?;
+        let way = PageWay::with_certificate(folder, page_host(1))?;
+        certificates(folder, "voters", WITNESS)?;
+        let sections = |id: u32| {
+            let mut text = if *has_tls { cluster_tls(id) } else { String::new() };
+            if id != WITNESS {
+                text += &links;
+                if *has_tls {
+                    text += front_end::SIP_TLS;
+                }
+                if variant.page_users > 0 {
+                    text += &page::SECTION.replace("0.0.0.0", &page_host(id).to_string());
+                }
+            }
+            text
+        };
         let settings = Settings {
             cluster: format!("pace = \"{}\"", build.pace),
-            sip: "keepalive_s = 0".to_owned(),
-            sections: Box::new(move |id| if id == WITNESS { String::new() } else { links.clone() }),
+            scheme: if *has_tls { "tls" } else { "tcp" },
+            sip: "keepalive_s = 0\nsessions_max = 200000".to_owned(),
+            sections: Box::new(sections),
             ..Settings::default()
         };
-        std::fs::create_dir_all(&build.folder)?;
-        std::fs::write(build.folder.join("users.csv"), users_csv(FIRST..FIRST + count))?;
-        configure(&build.folder, &addresses, &settings)?;
-        let pair = Pair::start(&build.program, &build.folder, addresses)?;
-        pair.until_both_serve(PATIENCE).await?;
-        let options = FrontEndOptions { repeats_on_flow_loss: true, ..FrontEndOptions::front_end("fe01.contoso.com") };
-        let front_end = FrontEnd::new(options);
-        let users = (FIRST..FIRST + count).map(|extension| front_end.user(account(extension))).collect();
-        let place = Self { pair, users, front_end, _pbx: pbx };
+        configure(folder, &addresses, &settings)?;
+        drop(settings);
+        let pair = Pair::start(&build.program, folder, addresses)?;
+        let front_end = front_end::start(folder, has_tls.then(|| way.clone())).await?;
+        let users = (first..first + count).map(|extension| front_end.user(account(extension))).collect();
+        let pages = [1, 2].map(|node| way.to(page_host(node)));
+        let place = Self { pair, users, front_end, phone_system, page_users, pages };
         place.until_ready().await?;
         place.switch_over(2).await?;
         Ok(place)

@@ -88,9 +88,7 @@ pub fn write(folder: &Path, users: usize, addresses: &Addresses) -> Result<(), L
     let sections = |node: u32| {
         let mut text = String::new();
         if addresses.needs_tls {
-            text += &format!(
-                "[cluster.tls]\ncert = \"voters-{node}.pem\"\nkey = \"voters-{node}.key\"\nca = \"voters-ca.pem\"\n"
-            );
+            text += &cluster_tls(node);
         }
         if let Some(links) = addresses.links.get(node as usize - 1) {
             text += &match addresses.has_default_heartbeat {
@@ -161,8 +159,13 @@ fn all_users(users: usize, addresses: &Addresses) -> String {
     all.fold("sip,line,device,system\n".to_owned(), |csv, row| csv + &row)
 }
 
+/// The section for the certificates named `voters`.
+pub fn cluster_tls(node: u32) -> String {
+    format!("[cluster.tls]\ncert = \"voters-{node}.pem\"\nkey = \"voters-{node}.key\"\nca = \"voters-ca.pem\"\n")
+}
+
 /// Creates `NAME-ca.pem`, and `NAME-1.pem` with its key for each node.
-fn certificates(folder: &Path, name: &str, count: u32) -> Result<(), LiveError> {
+pub fn certificates(folder: &Path, name: &str, count: u32) -> Result<(), LiveError> {
     let ca_key = KeyPair::generate()?;
     fs::write(folder.join(format!("{name}-ca.pem")), authority().self_signed(&ca_key)?.pem())?;
     fs::write(folder.join(format!("{name}-ca.key")), ca_key.serialize_pem())?;

@@ -13,7 +13,7 @@ use lyncpin::lab::accounts::account;
 use lyncpin::lab::process::{Launch, Process};
 use lyncpin::lab::workload::Shift;
 use rcgen::{BasicConstraints, CertificateParams, DnType, IsCa, Issuer, KeyPair};
-use serde_json::Value;
+use serde_json::{Value, json};
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
 use tokio::net::TcpStream;
 use tokio::time::{sleep, timeout};
@@ -59,11 +59,7 @@ impl PageLab {
         if !has_network || !super::shell::has("haproxy") {
             return Err(LiveError::Unavailable("the phone page: it needs HAProxy, root, /dev/net/tun and ip"));
         }
-        let (mut authority, ca_key, key) = (CertificateParams::default(), KeyPair::generate()?, KeyPair::generate()?);
-        authority.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
-        authority.distinguished_name.push(DnType::CommonName, "Contoso");
-        let ca = authority.self_signed(&ca_key)?;
-        let leaf = CertificateParams::new([NAME.to_owned()])?.signed_by(&key, &Issuer::new(authority, ca_key))?;
+        let way = PageWay::with_certificate(folder, if has_address { network::PAIR } else { network::BALANCER })?;
         let file = |name: &str| folder.join(name).display().to_string();
         let text = [
             ("192.0.2.20", network::BALANCER.to_string()),
@@ -74,34 +70,57 @@ impl PageLab {
             ("maxconn 10000", "maxconn 400".to_owned()),
         ];
         let text = text.iter().fold(EXAMPLE.to_owned(), |text, (example, own)| text.replace(example, own));
-        for (name, text) in [
-            ("phone-ca.pem", ca.pem()),
-            ("phone.pem", leaf.pem()),
-            ("phone.key", key.serialize_pem()),
-            ("phone.cfg", text),
-        ] {
-            std::fs::write(file(name), text)?;
-        }
+        std::fs::write(file("phone.cfg"), text)?;
         let (arguments, log) = (vec!["-db".into(), "-f".into(), file("phone.cfg")], folder.join("phone-balancer.log"));
         let launch = Launch { program: "haproxy".into(), arguments, log, ..Launch::default() };
         let mut balancer = (!has_address).then(|| Process::new(launch));
         balancer.iter_mut().try_for_each(Process::start)?;
-        let host = if has_address { network::PAIR } else { network::BALANCER };
+        Ok(Self { way, _balancer: balancer })
+    }
+}
+
+impl PageWay {
+    /// Writes a new certificate as `phone.pem`, `phone.key` and `phone-ca.pem`. Returns a way that trusts it.
+    pub fn with_certificate(folder: &Path, host: Ipv4Addr) -> Result<Self, LiveError> {
+        let (mut authority, ca_key, key) = (CertificateParams::default(), KeyPair::generate()?, KeyPair::generate()?);
+        authority.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
+        authority.distinguished_name.push(DnType::CommonName, "Contoso");
+        let ca = authority.self_signed(&ca_key)?;
+        let leaf = CertificateParams::new([NAME, "localhost"].map(str::to_owned))?
+            .signed_by(&key, &Issuer::new(authority, ca_key))?;
+        for (name, text) in [("phone-ca.pem", ca.pem()), ("phone.pem", leaf.pem()), ("phone.key", key.serialize_pem())]
+        {
+            std::fs::write(folder.join(name), text)?;
+        }
         let mut roots = RootCertStore::empty();
         roots.add(ca.der().clone()).map_err(io::Error::other)?;
         let config = ClientConfig::builder_with_provider(Arc::new(crypto::ring::default_provider()));
         let config = config.with_safe_default_protocol_versions().map_err(io::Error::other)?;
         let config = config.with_root_certificates(roots).with_no_client_auth();
-        Ok(Self { way: PageWay(Arc::new(config).into(), host), _balancer: balancer })
+        Ok(Self(Arc::new(config).into(), host))
     }
-}
 
-impl PageWay {
+    pub fn to(&self, host: Ipv4Addr) -> Self {
+        Self(self.0.clone(), host)
+    }
+
+    /// Adds TLS to a connection to a listener with this certificate.
+    pub async fn secure(&self, socket: TcpStream) -> io::Result<TlsStream<TcpStream>> {
+        self.0.connect(ServerName::try_from(NAME).map_err(io::Error::other)?, socket).await
+    }
+
+    /// Signs in with an account of [`add_account`]. Returns the header with the token.
+    pub async fn sign_in(&self, extension: usize) -> Option<String> {
+        let credentials = json!({ "name": format!("u{extension}"), "password": PASSWORD }).to_string();
+        let answer = self.json("POST /api/v1/phone/sign-in", "lyncpin-operator: chaos\r\n", &credentials).await?;
+        Some(format!("Authorization: Bearer {}\r\n", answer["token"].as_str()?))
+    }
+
     /// Sends one request. `line`: method and path. `headers`: complete lines.
     pub async fn send(&self, line: &str, headers: &str, body: &str) -> io::Result<Answer> {
         let socket = TcpStream::connect(SocketAddr::from((self.1, PORT))).await?;
         socket.set_nodelay(true)?;
-        let mut stream = self.0.connect(ServerName::try_from(NAME).map_err(io::Error::other)?, socket).await?;
+        let mut stream = self.secure(socket).await?;
         let request = format!("{line} HTTP/1.0\r\n{headers}Content-Length: {}\r\n\r\n{body}", body.len());
         stream.write_all(request.as_bytes()).await?;
         stream.flush().await?;

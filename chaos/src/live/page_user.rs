@@ -12,7 +12,7 @@ use tokio::io::AsyncBufReadExt;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep, timeout};
 
-use super::page::{PASSWORD, PageWay};
+use super::page::PageWay;
 use super::recorder::Recorder;
 use crate::history::{Done, Operation, PAGE_CALL, PageSeen, What};
 
@@ -65,13 +65,8 @@ impl ServedTimes {
 impl PageUser {
     /// Tries until the balancer and the nodes accept it.
     pub async fn sign_in(way: PageWay, extension: usize, recorder: Arc<Recorder>) -> Self {
-        let credentials = json!({ "name": format!("u{extension}"), "password": PASSWORD }).to_string();
         loop {
-            if let Some(answer) =
-                way.json("POST /api/v1/phone/sign-in", "lyncpin-operator: chaos\r\n", &credentials).await
-                && let Some(token) = answer["token"].as_str()
-            {
-                let authorization = format!("Authorization: Bearer {token}\r\n");
+            if let Some(authorization) = way.sign_in(extension).await {
                 let served = ServedTimes::new(extension, recorder.clone());
                 let (time, phone) = (watch::Sender::default(), watch::Sender::default());
                 return Self { way, extension, authorization, recorder, time, phone, served };

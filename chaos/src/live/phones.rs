@@ -140,7 +140,7 @@ impl Phones {
         Ok([asterisk?, csta?])
     }
 
-    async fn on_asterisk(&self, folder: &Path) -> Result<Figures, LiveError> {
+    pub(crate) async fn on_asterisk(&self, folder: &Path) -> Result<Figures, LiveError> {
         let exchange = Exchange::with_phones(folder, None, self.numbers())?;
         std::fs::write(folder.join("secret"), "lab\n")?;
         let host = exchange.host().parse::<IpAddr>().map_err(std::io::Error::other)?;
