@@ -111,6 +111,10 @@ pub trait Driver: Send {
         None
     }
 
+    /// While a monitor is a lookout, another node may serve its phone. The driver must change nothing because of it.
+    #[doc(hidden)]
+    fn set_lookout(&mut self, _xref: &str, _is_lookout: bool) {}
+
     /// From now on the driver follows all calls of the phone system, if it can do that without monitors.
     #[doc(hidden)]
     fn follow_all_calls(&mut self) {}

@@ -26,7 +26,7 @@ use crate::machine::link::LinkState;
 const PREPARED_MAX: usize = 512;
 /// A lookout is stopped if its session has not come within this time, unless it is requested again.
 pub(super) const RETENTION_MS: u64 = 10_000;
-/// A standby asks for a refused monitor again after this time.
+/// A standby asks for a refused or unanswered monitor again after this time.
 pub(super) const REFUSED_MS: u64 = 300_000;
 /// Shortest interval between two searches for expired lookouts.
 const SWEEP_MS: u64 = 1_000;
@@ -222,6 +222,7 @@ impl LinkActor {
         let lookout = all.get_mut(&errand.session);
         match (lookout.filter(|lookout| lookout.stage == Stage::Starting && *lookout.device == *device), result) {
             (Some(lookout), Ok(Outcome::MonitorStart { xref, .. })) => {
+                self.driver.set_lookout(&xref, true);
                 let xref: Arc<str> = xref.into();
                 running.insert(xref.clone(), errand.session.clone());
                 lookout.stage = Stage::Running { xref };
@@ -232,11 +233,11 @@ impl LinkActor {
             (None, Ok(Outcome::MonitorStart { xref, .. })) => self.to_stop.push_back(xref.into()),
             (Some(lookout), result) => {
                 (lookout.stage, lookout.until) = (Stage::Refused, self.clock.now().after_ms(REFUSED_MS));
-                if let Ok(Outcome::Failed(failure)) = result
-                    && self.config.standby_monitors
-                    && !std::mem::replace(has_logged_refusal, true)
-                {
-                    tracing::warn!(link = %self.config.name, reason = ?failure, "a standby monitor was refused; logged once");
+                // A lost link has a warning of its own.
+                let is_link_lost = result == Err(LinkFailed::Lost);
+                if self.config.standby_monitors && !is_link_lost && !std::mem::replace(has_logged_refusal, true) {
+                    let link = &self.config.name;
+                    tracing::warn!(%link, reason = ?result, "a standby monitor was refused or not answered; logged once");
                 }
             }
             (None, _) => {}
@@ -279,6 +280,7 @@ impl LinkActor {
         let Some(lookout) = self.lookouts.remove(session) else { return false };
         match lookout.stage {
             Stage::Running { xref } => {
+                self.driver.set_lookout(&xref, false);
                 self.sessions.route(session, &xref, device);
                 let result = Ok(Outcome::MonitorStart { xref: xref.to_string(), existing_calls: None });
                 self.deliver(session, FromLink::Settled { ask, result });

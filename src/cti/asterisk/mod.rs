@@ -232,7 +232,7 @@ impl AsteriskDriver {
         let Some(device) = channel.device().filter(|_| is_phones_call) else { return };
         // On an outside line, number and name are those of the caller. Anyone could be in the phone book with them.
         let is_phone = *channel.number == **device;
-        let is_wanted = self.monitors.has(device) || (is_phone && !self.phones.has_called(device));
+        let is_wanted = self.monitors.is_served(device) || (is_phone && !self.phones.has_called(device));
         if is_wanted && self.link.talk_events == TalkEvents::Auto {
             outputs.push(ask(read_on(&channel.id, phones::ADDRESS), PHONE_ADDRESS, &channel.id));
         }
@@ -246,7 +246,7 @@ impl AsteriskDriver {
     /// A phone's `200 OK` may show that it has remote control.
     fn on_answer(&self, block: &Block) -> Option<Output> {
         let channel = self.channels.get(block.get("DestUniqueid")).filter(|channel| !channel.is_keeper())?;
-        let is_wanted = self.link.talk_events == TalkEvents::Auto && self.monitors.has(channel.device()?);
+        let is_wanted = self.link.talk_events == TalkEvents::Auto && self.monitors.is_served(channel.device()?);
         is_wanted.then(|| ask(read_on(&channel.id, phones::ADDRESS), ANSWER_ADDRESS, &channel.id))
     }
 
@@ -374,6 +374,10 @@ impl Driver for AsteriskDriver {
 
     fn follow_all_calls(&mut self) {
         self.whole_calls = Some(WholeCalls::default());
+    }
+
+    fn set_lookout(&mut self, xref: &str, is_lookout: bool) {
+        self.monitors.set_lookout(xref, is_lookout);
     }
 
     fn take_call_news(&mut self) -> Vec<CallNews> {

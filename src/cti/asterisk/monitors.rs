@@ -36,6 +36,8 @@ pub struct Monitors {
     all: BTreeMap<Arc<str>, Monitor>,
     /// Devices by cross-reference id.
     devices: HashMap<Box<str>, Arc<str>>,
+    /// The cross-reference ids of the monitors that belong to no session.
+    lookouts: BTreeSet<String>,
     /// When to check which device, even without an event.
     due: BTreeSet<(Moment, Arc<str>)>,
     last_xref: u64,
@@ -47,8 +49,17 @@ impl Monitors {
         *self = Self { last_xref: self.last_xref, ..Self::default() };
     }
 
-    pub fn has(&self, device: &str) -> bool {
-        self.all.contains_key(device)
+    /// Whether a session of this node monitors the device. Only then does this node act on its channels unasked.
+    pub fn is_served(&self, device: &str) -> bool {
+        self.all.get(device).is_some_and(|monitor| monitor.xrefs.iter().any(|xref| !self.lookouts.contains(xref)))
+    }
+
+    pub fn set_lookout(&mut self, xref: &str, is_lookout: bool) {
+        if is_lookout {
+            self.lookouts.insert(xref.to_owned());
+        } else {
+            self.lookouts.remove(xref);
+        }
     }
 
     pub fn start(&mut self, device: &str, endpoint: Endpoint, channels: &Channels, now: Moment) -> String {
@@ -69,6 +80,7 @@ impl Monitors {
 
     /// Returns whether the monitor existed.
     pub fn stop(&mut self, xref: &str) -> bool {
+        self.lookouts.remove(xref);
         let Some(device) = self.devices.remove(xref) else { return false };
         let Some(monitor) = self.all.get_mut(&device) else { return false };
         monitor.xrefs.retain(|existing| existing != xref);

@@ -196,6 +196,19 @@ fn a_hold_whose_channel_does_not_begin_leaves_the_phone_unmuted() {
 }
 
 #[test]
+fn only_the_node_that_serves_a_phone_unmutes_it_after_a_hold() {
+    let mut site = answered_call();
+    site.ask(1, &monitor("5101"));
+    let id = super::originated::hold_id("5101.1");
+    let hold = format!("Channel: Local/hold@lyncpin-00000001;1\nChannelState: 0\nUniqueid: {id}\nLinkedid: {id}\n");
+    for is_lookout in [true, false] {
+        site.driver.set_lookout("1", is_lookout);
+        site.receive(&format!("Event: Newchannel\n{hold}\nEvent: Hangup\n{hold}Cause: 16\n\n"));
+        assert_eq!(site.take_commands().contains(&"MuteAudio".to_owned()), !is_lookout);
+    }
+}
+
+#[test]
 fn a_call_that_the_previous_release_holds_is_resumed() {
     let mut site = answered_call();
     ["5101", "5102"].iter().for_each(|device| enter_bridge(&mut site, device));

@@ -91,7 +91,7 @@ impl AsteriskDriver {
             }
             // The phone's own key ends both holds. Ours outlasts its `Hold`, for which a bridge of three plays no music.
             ("Unhold", _) => {
-                let channel = self.channels.get(block.get("Uniqueid")).filter(|channel| self.is_monitored(channel));
+                let channel = self.channels.get(block.get("Uniqueid")).filter(|channel| self.is_served(channel));
                 out.extend(
                     channel
                         .and_then(|channel| self.channels.hold_of(channel))
@@ -119,14 +119,14 @@ impl AsteriskDriver {
         out.extend(self.channels.hold_of(ended).map(|hold| act(hang_up(&hold.id, NORMAL_CLEARING))));
         // Only the node that serves the phone does this. A late action of another one could undo the next hold.
         if let Some(Purpose::Holds(held)) = ended.purpose()
-            && self.channels.get(held).is_some_and(|channel| self.is_monitored(channel))
+            && self.channels.get(held).is_some_and(|channel| self.is_served(channel))
         {
             out.push(act(mute(held, false)));
         }
     }
 
-    fn is_monitored(&self, channel: &Channel) -> bool {
-        channel.device().is_some_and(|device| self.monitors.has(device))
+    fn is_served(&self, channel: &Channel) -> bool {
+        channel.device().is_some_and(|device| self.monitors.is_served(device))
     }
 
     pub(super) fn check_later(&mut self, id: &ChannelId, now: Moment) {
