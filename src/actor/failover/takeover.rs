@@ -84,6 +84,7 @@ async fn take_over_always(node: &Arc<Node>, peers: &dyn Peers) -> Infallible {
 
 /// Returns the sessions that it has started.
 pub(crate) async fn take_over(node: &Arc<Node>) -> Vec<SessionId> {
+    let _in_progress = node.takeovers.in_progress.lock().await;
     let started_at = Instant::now();
     let unserved = tokio::select! {
         biased;

@@ -15,6 +15,8 @@ const WOKEN_MAX: usize = 1_024;
 #[derive(Default)]
 pub struct Takeovers {
     wanted: Notify,
+    /// Held while sessions are started.
+    pub(crate) in_progress: tokio::sync::Mutex<()>,
     lost: Mutex<Vec<Lost>>,
     /// Sessions whose phones have had a call, the latest first. At a standby they wait here for the takeover.
     woken: Mutex<VecDeque<SessionId>>,

@@ -186,6 +186,8 @@ impl NodeBackend {
     /// Moves the leadership to this other node, then every session. The other node takes each session by a commit, which
     /// is shorter at the leader.
     async fn hand_over(&self, pair: &ClusterNode, successor: &str, is_wanted: impl Fn() -> bool) -> HandedOver {
+        // Only sessions that run can be handed over.
+        drop(self.node.takeovers.in_progress.lock().await);
         let mut all = HandedOver::default();
         pair.transfer_leadership_to(successor).await;
         // After a failed transfer there is no leader until the next election. No session is stopped before, because the

@@ -8,6 +8,7 @@ use tokio::net::TcpListener;
 
 use super::{all_go_on, all_sign_in, identities};
 use crate::support::pair::{Beside, PATIENCE, Pair, account, device, run, until};
+use crate::support::wait::WAIT;
 
 const USERS: usize = 12;
 
@@ -81,6 +82,19 @@ fn a_standby_with_monitors_starts_none_at_its_takeover() {
             USERS - at_link as usize,
             "only those of the first link"
         );
+        pair.stop();
+    });
+}
+
+#[test]
+fn a_drain_during_a_takeover_also_moves_the_sessions_that_wait_for_their_turn() {
+    run(async {
+        let (pair, _front_end, _users) = pair_with("recovery_window = 1\n").await;
+        pair.delay(400).await;
+        pair.kill(1);
+        pair.restart(1).await;
+        WAIT.until_async("node 2 is drained", async || pair.ctl(2, &["drain"]).await.0).await;
+        pair.until_ctl(1, &["status"], |status| status["node"]["service"]["sessions"] == USERS).await;
         pair.stop();
     });
 }
