@@ -4,7 +4,7 @@ use std::io;
 use std::process::Stdio;
 use std::time::Duration;
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, ensure};
 use lyncpin::client::{Phase, RccUser};
 use lyncpin::lab::accounts::phone_of;
 use lyncpin::lab::pair::Addresses;
@@ -32,6 +32,7 @@ const SHOWN_TIMEOUT: Duration = Duration::from_secs(120);
 /// One size of a site.
 #[derive(Clone, Copy)]
 pub struct Case {
+    /// With those at the phone page.
     pub users: usize,
     pub has_asterisk: bool,
     pub rounds: u32,
@@ -45,6 +46,7 @@ struct Round {
 }
 
 pub async fn measure(builds: &[Build], case: Case, table: &mut Table) -> Result<()> {
+    ensure!(case.users > PAGE_USERS, "this part needs more than {PAGE_USERS} users");
     // This build runs a second time, because a released one has no standby monitors.
     let plain = builds.iter().map(|build| (build, ""));
     let runs: Vec<_> = plain.chain([(&builds[0], "standby_monitors = true\n")]).collect();
@@ -53,7 +55,7 @@ pub async fn measure(builds: &[Build], case: Case, table: &mut Table) -> Result<
         for (at, (&(build, link_keys), rounds)) in runs.iter().zip(&mut rounds).enumerate() {
             let build = Build { folder: build.folder.join(format!("{nth}-{at}")), ..build.clone() };
             let variant = Variant { link_keys, has_asterisk: case.has_asterisk, page_users: PAGE_USERS };
-            let round = round(&build, case.users, variant).await.with_context(|| build.name)?;
+            let round = round(&build, case.users - PAGE_USERS, variant).await.with_context(|| build.name)?;
             eprintln!("  {} {}: {} ms; page {} ms", build.name, link_keys.trim(), round.lync_p99, round.page_longest);
             rounds.push(round);
         }
