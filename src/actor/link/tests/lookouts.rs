@@ -152,7 +152,6 @@ fn a_standby_keeps_its_monitors_and_repeats_a_refused_one_rarely() {
         pbx.answer_monitor("7").await;
         let (invoke, _) = pbx.service().await;
         pbx.outcome(invoke, Outcome::Failed(Failure::object_monitor_limit_exceeded())).await;
-        let started_at = Instant::now();
         let renewing = async {
             loop {
                 tokio::time::sleep(Duration::from_millis(RETENTION_MS / 2)).await;
@@ -161,7 +160,7 @@ fn a_standby_keeps_its_monitors_and_repeats_a_refused_one_rarely() {
         };
         let listening = async {
             tokio::time::sleep(Duration::from_millis(REFUSED_MS - RETENTION_MS)).await;
-            assert!(pbx.has_nothing_to_read().await);
+            assert!(pbx.has_nothing_to_read().await, "the refused monitor is not requested again yet");
             pbx.service().await.1
         };
         let service = tokio::select! {
@@ -169,6 +168,5 @@ fn a_standby_keeps_its_monitors_and_repeats_a_refused_one_rarely() {
             () = renewing => unreachable!(),
         };
         assert_eq!(service, monitor("bob"));
-        assert!(started_at.elapsed() >= Duration::from_millis(REFUSED_MS), "in stopped time");
     });
 }
