@@ -1,6 +1,6 @@
 //! Decides who has each address, by comparing the register with the user list.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
@@ -196,6 +196,27 @@ enum Fate<'a> {
     Ends,
 }
 
+/// Adds the domain accounts to `listed`. `accounts`: the address of each, by objectGUID.
+///
+/// While two people swap their addresses, both accounts have the same one. Then its holder keeps it, and the other person
+/// stays at the former address, so that neither counts as having left.
+pub(super) fn place_accounts(
+    accounts: &BTreeMap<String, Address>,
+    tenures: &BTreeMap<Address, Tenure>,
+    listed: &mut BTreeMap<Address, Marks>,
+) {
+    let holders = tenures.iter().filter_map(|(address, tenure)| Some((tenure.holder.marks.domain.as_ref()?, address)));
+    let (staying, moving): (Vec<_>, Vec<_>) =
+        holders.filter(|(id, _)| accounts.contains_key(*id)).partition(|(id, address)| accounts[*id] == **address);
+    let mut placed = BTreeSet::new();
+    // Every node must choose the same one of several.
+    for (id, address) in staying.into_iter().chain(accounts).chain(moving) {
+        if listed.get(address).is_none_or(|marks| marks.domain.is_none()) && placed.insert(id) {
+            listed.entry(address.clone()).or_default().domain = Some(id.clone());
+        }
+    }
+}
+
 /// The part of the user list that concerns the register.
 pub(super) struct Listing<'a> {
     marks: &'a BTreeMap<Address, Marks>,
@@ -349,6 +370,24 @@ mod tests {
     fn a_wholly_new_name_at_the_same_address_and_phone_is_a_successor() {
         assert!(is_first_person(&[("Ana Berg", 1), ("Berg, Anna", 2), ("Anna Roth", 3)]));
         assert!(!is_first_person(&[("Anna Berg", 1), ("Carl Roth", 2)]));
+    }
+
+    #[test]
+    fn two_accounts_that_share_an_address_during_a_swap_both_stay_listed() {
+        let [left, right] = ["sip:left@contoso.com", "sip:right@contoso.com"].map(Address::of);
+        for ids in [["1", "2"], ["2", "1"]] {
+            let first = |address: &Address| (address.clone(), Tenure::first(address.clone(), State::Unchecked));
+            let mut tenures = BTreeMap::from([first(&left), first(&right)]);
+            for addresses in [[&left, &right], [&right, &right], [&right, &left]] {
+                let accounts = ids.map(str::to_owned).into_iter().zip(addresses.map(Address::clone)).collect();
+                let mut listed = BTreeMap::new();
+                place_accounts(&accounts, &tenures, &mut listed);
+                Listing::new(&listed).review(&mut tenures, 1);
+                assert!(tenures.values().all(|tenure| tenure.holder.state == State::Listed), "{tenures:?}");
+            }
+            let first_addresses = [&left, &right].map(|address| &tenures[address].holder.id.first_address);
+            assert_eq!(first_addresses, [&right, &left]);
+        }
     }
 
     #[test]

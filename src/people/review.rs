@@ -10,7 +10,7 @@ use std::sync::Arc;
 use tracing::info;
 
 use super::People;
-use super::machine::{FileRow, Listing, Marks, State, Tenure};
+use super::machine::{FileRow, Listing, Marks, State, Tenure, place_accounts};
 use super::register::{Register, key};
 use crate::actor::personal_phone;
 use crate::admin::{AccountBook, AccountStore, NotDone};
@@ -87,22 +87,23 @@ impl Survey {
             self.tenures.entry(address.clone()).or_insert_with(|| Tenure::first(address, State::Vacant));
         }
         let mut listed: BTreeMap<Address, Marks> = BTreeMap::new();
+        let mut accounts = BTreeMap::new();
         for ListedEntry { source, user, .. } in list.entries() {
             let address = Address::of(&user.appearance.sip);
             if !self.tenures.contains_key(&address) {
                 continue;
             }
-            let marks = listed.entry(address).or_default();
+            let marks = listed.entry(address.clone()).or_default();
             match source {
                 Source::Entered => marks.entries.push(user.id),
-                // Every node must choose the same one of several.
-                Source::ActiveDirectory => marks.domain = marks.domain.take().max(Some(user.id)),
+                Source::ActiveDirectory => _ = accounts.insert(user.id, address),
                 Source::File => {
                     let rows = marks.in_file.take().into_iter().chain([row_of(&user)]);
                     marks.in_file = rows.min_by(|one, other| one.device.cmp(&other.device));
                 }
             }
         }
+        place_accounts(&accounts, &self.tenures, &mut listed);
         listed
     }
 }

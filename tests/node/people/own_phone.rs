@@ -92,6 +92,9 @@ fn two_people_who_swap_their_addresses_keep_their_own_phones_and_calls() {
         site.miss_a_call(&former[0], "10001").await;
 
         domain.give_phone("left", "right", "10001").await;
+        let is_shared = async || site.get("users?like=sip:left@").await["total"] == 0;
+        WAIT_FOR_API.until_async("both accounts have one address", is_shared).await;
+        assert_eq!(site.phone(&former[1]).await.0, 200);
         domain.give_phone("right", "left", "10002").await;
         site.until_listed("left", "10002").await;
         site.until_listed("right", "10001").await;
