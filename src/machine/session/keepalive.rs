@@ -85,7 +85,7 @@ impl Session {
         if self.outbox.lane == Lane::Idle && !self.outbox.is_numbered {
             self.dialog.local_cseq = self.dialog.local_cseq.saturating_add(UNRECORDED_MAX);
         }
-        // The next step must be recorded, so that these numbers are not used twice.
+        // The next keep-alive must be recorded, so that these numbers are not used twice.
         self.unrecorded = UNRECORDED_MAX;
         self.keepalive_at = interval_ms(cx.rules).map(|interval| {
             let late_ms = cx.now.ms_from(at);

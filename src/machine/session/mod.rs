@@ -111,7 +111,7 @@ pub struct Session {
     /// Keep-alives since the record was written.
     #[serde(skip)]
     unrecorded: u32,
-    /// The record has been written since this session was read from it, or moved to another link.
+    /// The record has everything that a later owner needs. False after a move to another link, for example.
     #[serde(skip)]
     is_written: bool,
     #[serde(skip)]
@@ -322,6 +322,7 @@ impl Session {
         if self.is_watch() {
             return effects;
         }
+        self.judge_resume();
         for pending in &mut self.asked {
             pending.is_unsettled = true;
         }

@@ -1,5 +1,5 @@
-//! If a link fails and returns, the records of most sessions stay as they are. That is found here by a look at the calls.
-//! To write the record and compare it took half of the time in which thousands of monitors were started again.
+//! If a link fails and returns, or another node takes over, the records of most sessions stay as they are. That is found
+//! here by a look at the calls, because writing thousands of records would delay the start of their monitors.
 
 use std::collections::BTreeMap;
 
@@ -25,9 +25,15 @@ pub(super) struct Phone {
 }
 
 impl Session {
-    /// This session was read from the record that its sign-in has just written, so nothing is to be resumed.
+    /// This session was just read from its record.
     pub fn begin_as_recorded(&mut self) {
         self.is_written = true;
+    }
+
+    /// Before [`Session::resume`]. In a quiet session that only moves the keep-alive, as a later owner would do again.
+    /// The first request that uses one of the new CSeq numbers is recorded in any case.
+    pub(super) fn judge_resume(&mut self) {
+        self.is_written &= self.is_quiet();
     }
 
     /// The session moves to another link of its phone system. The next step that is about this link is recorded.

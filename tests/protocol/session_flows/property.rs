@@ -377,6 +377,7 @@ impl World {
         self.open.clear();
         self.starts += 1;
         self.doubt();
+        self.session.begin_as_recorded();
         let effects = self.session.resume(Context { rules: &self.rules, now: self.now });
         self.state = serde_json::to_string(&self.session).expect("JSON");
         self.check(effects, true, true, None);

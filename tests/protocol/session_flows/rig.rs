@@ -495,6 +495,7 @@ impl Rig {
         self.open.clear();
         self.batching = None;
         self.open_questions = OpenQuestions::default();
+        session.begin_as_recorded();
         let effects = session.resume(Context { rules: &self.rules, now: self.now });
         self.session = Some(session);
         self.add_effects(effects);
