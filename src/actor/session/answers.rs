@@ -40,8 +40,15 @@ pub(super) struct Answers {
 }
 
 impl Answers {
+    /// When to call [`Self::forget_old`].
+    pub(super) fn deadline(&self) -> Option<Moment> {
+        self.recent.as_ref().map(|(since, ..)| since.after_ms(RECENT_MS))
+    }
+
     pub(super) fn forget_old(&mut self, now: Moment) {
-        self.recent.take_if(|(since, ..)| since.after_ms(RECENT_MS) <= now);
+        if self.deadline().is_some_and(|deadline| deadline <= now) {
+            self.recent = None;
+        }
     }
 }
 

@@ -118,7 +118,8 @@ impl SessionActor {
         if self.is_over || self.mail.iter().any(|mail| matches!(mail, Mail::Timer(_))) {
             return;
         }
-        let deadline = self.deadline().min(self.batch.due().unwrap_or(Moment(u64::MAX)));
+        let deadline =
+            [self.batch.due(), self.answers.deadline()].into_iter().flatten().fold(self.deadline(), Ord::min);
         match self.timer {
             Some((armed, _)) if armed <= deadline => return,
             Some((_, handle)) => {
