@@ -79,6 +79,8 @@ pub struct LinkActor {
     /// Monitors that no session needs any more. At most as many as the PBX runs for this link.
     to_stop: VecDeque<Arc<str>>,
     stops_open: usize,
+    /// MonitorStarts that have timed out, oldest first. The phone system may still grant them.
+    late_monitors: VecDeque<Ticket>,
     stuck: BTreeSet<SessionId>,
     flush_armed: bool,
     wake: Option<(Moment, SpawnHandle)>,
@@ -125,6 +127,7 @@ impl LinkActor {
             last_request_id: 0,
             to_stop: VecDeque::new(),
             stops_open: 0,
+            late_monitors: VecDeque::new(),
             stuck: BTreeSet::new(),
             flush_armed: false,
             wake: None,
@@ -305,6 +308,9 @@ impl LinkActor {
             _ => tracing::warn!(link = %self.config.name, trouble = %failure, "link down"),
         }
         self.recovery.clear();
+        for ticket in std::mem::take(&mut self.late_monitors) {
+            self.driver.abandon(ticket, self.clock.now());
+        }
         self.to_stop.extend(self.lookouts.clear());
         let notified: Vec<_> = self
             .sessions

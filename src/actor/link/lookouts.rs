@@ -180,6 +180,10 @@ impl Lookouts {
         self.all.get(session).and_then(|lookout| lookout.call_at).is_some_and(|at| now < at.after_ms(RETENTION_MS))
     }
 
+    pub(super) fn has(&self, xref: &str) -> bool {
+        self.running.contains_key(xref)
+    }
+
     pub(super) fn monitors(&self) -> usize {
         self.running.len()
     }

@@ -62,8 +62,10 @@ impl LinkActor {
         let generation = self.machine.generation();
         let is_written = match output {
             Output::Received(received) => {
-                if let Received::Unreadable { what, .. } = &received {
-                    self.not_understood(&what.why);
+                match &received {
+                    Received::Unreadable { what, .. } => self.not_understood(&what.why),
+                    Received::Answer { ticket, outcome } => self.stop_if_late(*ticket, outcome),
+                    _ => {}
                 }
                 return Some(Input::Received { generation, received });
             }

@@ -13,6 +13,8 @@ use crate::machine::link::{Input, LinkState, ServiceKind, Ticket};
 /// Monitors of ended sessions that are stopped at the same time. The limit leaves room for services when a
 /// thousand users sign out.
 const STOPS_OPEN_MAX: usize = 16;
+/// Timed-out MonitorStarts whose answers are still read. Each keeps one of a CSTA connection's 9,998 invoke ids.
+const LATE_MONITORS_MAX: usize = 1_024;
 
 pub(super) type OnSent = Box<dyn Fn(Ticket, &SessionId) + Send>;
 
@@ -119,10 +121,38 @@ impl LinkActor {
         }
     }
 
+    /// The driver continues with a MonitorStart, because only its answer shows which monitor must be stopped. At a
+    /// contact centre it would also log the user on.
+    fn give_up(&mut self, ticket: Ticket, effect: &OnSuccess, now: Moment) {
+        if !matches!(effect, OnSuccess::Monitor { .. }) || self.config.address.system.facts().is_contact_centre {
+            return self.driver.abandon(ticket, now);
+        }
+        if self.late_monitors.len() >= LATE_MONITORS_MAX
+            && let Some(oldest) = self.late_monitors.pop_front()
+        {
+            self.driver.abandon(oldest, now);
+        }
+        self.late_monitors.push_back(ticket);
+    }
+
+    /// Stops a monitor that was granted after its time-out. It would use a licence, and could block the next request.
+    pub(super) fn stop_if_late(&mut self, ticket: Ticket, outcome: &Outcome) {
+        let Some(at) = self.late_monitors.iter().position(|late| *late == ticket) else { return };
+        self.late_monitors.remove(at);
+        // A phone system may answer two requests for one device with the same monitor.
+        if let Outcome::MonitorStart { xref, .. } = outcome
+            && self.sessions.routed(xref).is_none()
+            && !self.lookouts.has(xref)
+            && !self.to_stop.iter().any(|queued| **queued == **xref)
+        {
+            self.to_stop.push_back(xref.as_str().into());
+        }
+    }
+
     pub(super) fn settle(&mut self, ticket: Ticket, result: Result<Outcome, LinkFailed>, now: Moment) {
         let Some(pending) = self.asks.remove(&ticket) else { return };
         if result == Err(LinkFailed::TimedOut) {
-            self.driver.abandon(ticket, now);
+            self.give_up(ticket, &pending.effect, now);
         }
         match (&pending.effect, &result) {
             (OnSuccess::Monitor { device }, Ok(Outcome::MonitorStart { xref, .. })) => {

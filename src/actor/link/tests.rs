@@ -375,6 +375,27 @@ fn a_service_without_an_answer_times_out_and_its_late_answer_is_not_another_serv
 }
 
 #[test]
+fn a_monitor_that_is_granted_after_its_time_out_is_stopped_unless_it_is_in_use() {
+    in_stopped_time(async {
+        let (mut rig, mut pbx) = Rig::up(fast()).await;
+        let mut alice = rig.bind_up("alice").await;
+        let mut late = Vec::new();
+        for ask in [1, 2] {
+            rig.invoke_within("alice", ask, monitor("5101"), 300);
+            late.push(pbx.service().await.0);
+            assert_eq!(alice.next().await, settled(ask, Err(LinkFailed::TimedOut)));
+        }
+        rig.invoke("alice", 3, monitor("5101"));
+        pbx.answer_monitor("7").await;
+        assert_eq!(alice.next().await, settled(3, monitoring("7")));
+        pbx.outcome(late[0], monitoring("7").unwrap()).await;
+        pbx.outcome(late[1], monitoring("8").unwrap()).await;
+        assert_eq!(pbx.service().await.1, Service::MonitorStop { xref: "8".into() });
+        assert_eq!(rig.status().await.monitors, 1);
+    });
+}
+
+#[test]
 fn a_departed_session_leaves_no_monitor_behind() {
     in_stopped_time(async {
         let (mut rig, mut pbx) = Rig::up(fast()).await;
