@@ -30,6 +30,7 @@ alert_names! {
         DomainControllers = "domain_controllers",
         PhonePage = "phone_page",
         DialContext = "dial_context",
+        StandbyMonitors = "standby_monitors",
         CallsFail = "calls_fail",
         SignInsFail = "sign_ins_fail",
         NameServers = "name_servers",

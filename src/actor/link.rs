@@ -7,6 +7,7 @@
 
 mod connection;
 pub(crate) mod connector;
+mod faults;
 pub mod features;
 mod handlers;
 mod in_pair;
@@ -33,6 +34,7 @@ use actix::prelude::*;
 use tokio::sync::watch;
 
 use self::connection::Connection;
+use self::faults::Faults;
 use self::inbox::Delivery;
 use self::lookouts::Lookouts;
 use self::outputs::OnPhones;
@@ -96,6 +98,7 @@ pub struct LinkActor {
     last_unreadable: Option<Box<str>>,
     on_unreadable: Arc<dyn Fn() + Send + Sync>,
     on_centre: Arc<dyn Fn(CentreReport) + Send + Sync>,
+    faults: Faults,
     on_faults: Box<dyn Fn(Vec<CentreFault>) + Send>,
     on_phones: OnPhones,
     on_calls: Box<dyn Fn(CallNews) + Send>,
@@ -142,6 +145,7 @@ impl LinkActor {
             last_unreadable: None,
             on_unreadable: Arc::new(|| {}),
             on_centre: Arc::new(|_| {}),
+            faults: Faults::default(),
             on_faults: Box::new(drop),
             on_calls: Box::new(drop),
             on_phones: Arc::new(|_, _| {}),
@@ -365,6 +369,8 @@ impl Actor for LinkActor {
 
     fn started(&mut self, ctx: &mut Self::Context) {
         ctx.set_mailbox_capacity(MAILBOX_MAX);
+        // Removes those of the link's former actor, whose settings may have differed.
+        self.publish_faults();
         self.step(Input::Start, ctx);
     }
 

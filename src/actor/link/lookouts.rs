@@ -42,7 +42,6 @@ pub(super) struct Lookouts {
     /// The lookouts that need a service, in order.
     queue: VecDeque<Errand>,
     sweep_at: Option<Moment>,
-    has_logged_refusal: bool,
 }
 
 #[derive(Debug)]
@@ -222,7 +221,7 @@ impl LinkActor {
 
     /// The result of a lookout's MonitorStart at this device.
     pub(super) fn on_lookout_started(&mut self, errand: Errand, device: &str, result: Result<Outcome, LinkFailed>) {
-        let Lookouts { all, running, queue, has_logged_refusal, .. } = &mut self.lookouts;
+        let Lookouts { all, running, queue, .. } = &mut self.lookouts;
         let lookout = all.get_mut(&errand.session);
         match (lookout.filter(|lookout| lookout.stage == Stage::Starting && *lookout.device == *device), result) {
             (Some(lookout), Ok(Outcome::MonitorStart { xref, .. })) => {
@@ -238,10 +237,11 @@ impl LinkActor {
             (Some(lookout), result) => {
                 (lookout.stage, lookout.until) = (Stage::Refused, self.clock.now().after_ms(REFUSED_MS));
                 // A lost link has a warning of its own.
-                let is_link_lost = result == Err(LinkFailed::Lost);
-                if self.config.standby_monitors && !is_link_lost && !std::mem::replace(has_logged_refusal, true) {
-                    let link = &self.config.name;
-                    tracing::warn!(%link, reason = ?result, "a standby monitor was refused or not answered; logged once");
+                let is_link_lost = matches!(result, Err(LinkFailed::Lost | LinkFailed::NotSent));
+                if self.config.standby_monitors && !lookout.needs_snapshot && !is_link_lost {
+                    // By then it has been requested again.
+                    let until = lookout.until.after_ms(RETENTION_MS + self.config.request_timeout_ms);
+                    self.report_standby_refusal(&result, until);
                 }
             }
             (None, _) => {}

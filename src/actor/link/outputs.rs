@@ -35,7 +35,7 @@ impl LinkActor {
             tracing::warn!(link = %self.config.name, "{}", masked.join(" "));
         }
         if let Some(faults) = self.driver.take_changed_faults() {
-            (self.on_faults)(faults);
+            self.set_driver_faults(faults);
         }
         if let Some(ids) = self.driver.take_status_ids() {
             (self.on_status_ids)(ids);

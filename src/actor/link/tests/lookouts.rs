@@ -170,3 +170,32 @@ fn a_standby_keeps_its_monitors_and_repeats_a_refused_one_rarely() {
         assert_eq!(service, monitor("bob"));
     });
 }
+
+#[test]
+fn a_missing_standby_monitor_is_a_fault_until_it_is_granted() {
+    in_stopped_time(async {
+        let (mut rig, mut pbx) = Rig::up(Cti { standby_monitors: true, heartbeat_s: 600, ..fast() }).await;
+        look_out(&rig, Purpose::Standby, &["alice"]).await;
+        let _unanswered = pbx.service().await;
+        let faults = rig.faults.wait_for(|faults| !faults.is_empty()).await.unwrap().clone();
+        assert!(faults[0].name == "standby_monitors" && faults[0].text.contains("not answered"), "{faults:?}");
+
+        let mut faults = rig.faults.clone();
+        let renewing = async {
+            loop {
+                tokio::time::sleep(Duration::from_millis(RETENTION_MS / 2)).await;
+                look_out(&rig, Purpose::Standby, &["alice"]).await;
+            }
+        };
+        let granting = async {
+            tokio::time::sleep(Duration::from_millis(REFUSED_MS)).await;
+            pbx.answer_monitor("7").await;
+            assert!(!faults.has_changed().unwrap(), "the fault has no gap before the next attempt");
+            faults.wait_for(Vec::is_empty).await.unwrap();
+        };
+        tokio::select! {
+            () = granting => {}
+            () = renewing => unreachable!(),
+        }
+    });
+}

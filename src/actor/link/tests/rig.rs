@@ -14,6 +14,7 @@ use crate::actor::messages::{Bind, HasCalls, Invoke, Recovered, Unbind};
 use crate::actor::node::link_status::{AskStatus, LinkStatus};
 use crate::config::Secret;
 use crate::csta::{self, DeviceRef, Document, ED3, MonitorObject, Outcome, Payload, Service};
+use crate::cti::centre::CentreFault;
 use crate::cti::csta::app_session::{self, AppSession};
 use crate::cti::csta::frame::{self, Frame, FrameReader};
 use crate::cti::{BoxedStream, Connecting, CtiAddress, ServiceId};
@@ -59,6 +60,7 @@ pub(super) fn back_in_service(xref: &str) -> Event {
 pub(super) struct Rig {
     pub(super) link: Addr<LinkActor>,
     pub(super) state: watch::Receiver<LinkState>,
+    pub(super) faults: watch::Receiver<Vec<CentreFault>>,
     connections: mpsc::Receiver<DuplexStream>,
 }
 
@@ -86,9 +88,11 @@ impl Rig {
                 Ok(Box::new(ours) as BoxedStream)
             })
         };
-        let link = LinkActor::new(config, driver, Arc::new(connector)).while_it_may(may_act);
+        let mut link = LinkActor::new(config, driver, Arc::new(connector)).while_it_may(may_act);
+        let (published, faults) = watch::channel(Vec::new());
+        link.on_faults = Box::new(move |all| drop(published.send_replace(all)));
         let state = link.watch_state();
-        Self { link: link.start(), state, connections }
+        Self { link: link.start(), state, faults, connections }
     }
 
     pub(super) async fn up(config: Cti) -> (Self, PbxEnd) {
