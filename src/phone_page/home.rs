@@ -13,7 +13,6 @@ use std::time::Duration;
 
 use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::watch;
-use tokio::time::sleep;
 use tracing::info;
 
 use super::PhonePage;
@@ -143,7 +142,8 @@ impl PhonePage {
             let changed = async {
                 while self.older_node() == older {
                     self.home.times().check(self.node.clock.now());
-                    sleep(CHECK_EVERY).await;
+                    // A takeover ends this wait, so the clients sign in before the links are busy with idle phones.
+                    self.node.routes.until(CHECK_EVERY, || self.older_node() != older).await;
                 }
             };
             tokio::select! {
