@@ -12,7 +12,7 @@ use tokio::process::Command;
 use super::place::Build;
 use crate::usage::{disk_bytes, memory_bytes, processor_s};
 
-/// The processes, as `lyncpin up` lists them. Node 1 is sampled until the fault.
+/// The processes, as `lyncpin up` lists them.
 const PARTS: [&str; 6] = ["node1", "node2", "witness", "users", "pbx", "balancer"];
 const SAMPLE_INTERVAL: Duration = Duration::from_millis(200);
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(30);
@@ -31,6 +31,8 @@ pub struct Drill {
     report: Value,
     /// The lines about takeovers in the logs of the standby and the witness.
     takeovers: String,
+    /// The position in [`PARTS`] of the node that serves, and has the fault. On a busy machine the balancer chooses node 2.
+    serving: usize,
     signed_in_s: Option<f64>,
     took_s: Option<f64>,
     until_fault: [Used; 6],
@@ -61,7 +63,7 @@ impl Drill {
                 progress_at += PROGRESS_INTERVAL;
             }
         };
-        let standby = fs::read_to_string(folder.join("node2.log"))?;
+        let standby = fs::read_to_string(folder.join(format!("{}.log", PARTS[1 - self.serving])))?;
         // The leader logs the fence, and the witness may lead.
         self.takeovers = takeovers(&(standby + &fs::read_to_string(folder.join("witness.log"))?));
         let has_moved_all = self.logged("moved=") >= f64::from(users);
@@ -80,7 +82,7 @@ impl Drill {
         for (at, (name, used)) in PARTS.iter().zip(&mut self.used).enumerate() {
             let Some(pid) = pid_in(output, name) else { continue };
             // The id of a process that has exited may be used again.
-            if at == 0 && self.signed_in_s.is_some() {
+            if at == self.serving && self.signed_in_s.is_some() {
                 continue;
             }
             used.processor_s = used.processor_s.max(processor_s(pid).unwrap_or_default());
@@ -89,7 +91,9 @@ impl Drill {
         }
         if self.signed_in_s.is_none() {
             self.until_fault = self.used;
-            self.signed_in_s = output.contains("\nDrill:").then(|| began.elapsed().as_secs_f64());
+            if let Some(serving) = serving_in(output) {
+                (self.serving, self.signed_in_s) = (serving, Some(began.elapsed().as_secs_f64()));
+            }
         }
     }
 
@@ -115,11 +119,12 @@ impl Drill {
     /// A table of what each process has used.
     pub fn usage(&self, title: &str) -> String {
         let mut text = format!("| {title} | processor time, s | peak memory, MB | peak disk, MB |\n|---|---|---|---|");
-        let [node, standby, witness, users, pbx, balancer] = self.used;
+        let [_, _, witness, users, pbx, balancer] = self.used;
+        let standby = 1 - self.serving;
         for (name, used) in [
-            ("serving node, until the fault", node),
-            ("standby, until the fault", self.until_fault[1]),
-            ("standby, with its takeover", standby),
+            ("serving node, until the fault", self.used[self.serving]),
+            ("standby, until the fault", self.until_fault[standby]),
+            ("standby, with its takeover", self.used[standby]),
             ("witness", witness),
             ("simulated users", users),
             ("simulated phone system", pbx),
@@ -134,6 +139,12 @@ impl Drill {
 
 fn takeovers(log: &str) -> String {
     log.split_inclusive('\n').filter(|line| line.contains("taken over") || line.contains("was fenced")).collect()
+}
+
+/// `None`: the drill has not begun.
+fn serving_in(output: &str) -> Option<usize> {
+    let line = output.split_inclusive('\n').find(|line| line.starts_with("Drill:") && line.ends_with('\n'))?;
+    Some(usize::from(line.contains(" node 2 ")))
 }
 
 fn pid_in(output: &str, name: &str) -> Option<u32> {
@@ -156,5 +167,12 @@ mod tests {
                       ok      calls kept   25 of 25\n  BROKEN  users kept   199 of 200\nA promise did NOT hold.\n";
         assert_eq!(PARTS.map(|name| pid_in(output, name)), [None, Some(71), None, Some(74), None, None]);
         assert_eq!(reason(output), "BROKEN users kept 199 of 200; A promise did NOT hold.");
+    }
+
+    #[test]
+    fn either_node_can_be_the_one_that_serves() {
+        let outputs =
+            ["Drill: kill -9 of", "Drill: kill -9 of node 1 (pid 2),\n", "Drill: SIGSTOP of node 2 (pid 1),\n"];
+        assert_eq!(outputs.map(serving_in), [None, Some(0), Some(1)]);
     }
 }
