@@ -30,6 +30,7 @@ alert_names! {
         DomainControllers = "domain_controllers",
         PhonePage = "phone_page",
         DialContext = "dial_context",
+        MonitorsUnanswered = "monitors_unanswered",
         StandbyMonitors = "standby_monitors",
         CallsFail = "calls_fail",
         SignInsFail = "sign_ins_fail",

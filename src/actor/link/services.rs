@@ -177,6 +177,9 @@ impl LinkActor {
         }
         if let Owner::Session { session, .. } = &pending.owner {
             trace::received(&self.tap, &self.config.name, session, &result);
+            if matches!(pending.effect, OnSuccess::Monitor { .. }) {
+                self.judge_monitor_start(&result, now);
+            }
         }
         match pending.owner {
             Owner::Session { session, ask } => self.deliver(&session, FromLink::Settled { ask, result }),

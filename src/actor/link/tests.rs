@@ -396,6 +396,22 @@ fn a_monitor_that_is_granted_after_its_time_out_is_stopped_unless_it_is_in_use()
 }
 
 #[test]
+fn monitors_that_time_out_are_a_fault_until_one_is_granted() {
+    in_stopped_time(async {
+        let (mut rig, mut pbx) = Rig::up(fast()).await;
+        let mut alice = rig.bind_up("alice").await;
+        rig.invoke_within("alice", 1, monitor("5101"), 300);
+        let _unanswered = pbx.service().await;
+        assert_eq!(alice.next().await, settled(1, Err(LinkFailed::TimedOut)));
+        assert_eq!(Vec::from_iter(rig.faults.borrow().iter().map(|fault| fault.name)), ["monitors_unanswered"]);
+        rig.invoke("alice", 2, monitor("5101"));
+        pbx.answer_monitor("7").await;
+        assert_eq!(alice.next().await, settled(2, monitoring("7")));
+        assert!(rig.faults.borrow().is_empty());
+    });
+}
+
+#[test]
 fn a_departed_session_leaves_no_monitor_behind() {
     in_stopped_time(async {
         let (mut rig, mut pbx) = Rig::up(fast()).await;

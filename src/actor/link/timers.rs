@@ -26,7 +26,7 @@ impl LinkActor {
             tracing::debug!(link = %self.config.name, %session, "a session has not recovered in time");
         }
         self.admit(now);
-        self.expire_faults(now);
+        self.end_faults(|_, ends_at| ends_at <= now);
         self.to_stop.extend(self.lookouts.expire(now, |session| self.sessions.is_bound(session)));
         self.step(Input::Tick, ctx);
         if self.driver_deadline().is_some_and(|deadline| deadline <= now) {
