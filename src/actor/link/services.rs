@@ -121,8 +121,8 @@ impl LinkActor {
         }
     }
 
-    /// The driver continues with a MonitorStart, because only its answer shows which monitor must be stopped. At a
-    /// contact centre it would also log the user on.
+    /// Abandons a service that has timed out. A MonitorStart stays open, because only its answer shows which monitor
+    /// must be stopped. At a contact centre it is abandoned too, because it would log the user on.
     fn give_up(&mut self, ticket: Ticket, effect: &OnSuccess, now: Moment) {
         if !matches!(effect, OnSuccess::Monitor { .. }) || self.config.address.system.facts().is_contact_centre {
             return self.driver.abandon(ticket, now);

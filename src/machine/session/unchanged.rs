@@ -30,8 +30,8 @@ impl Session {
         self.is_written = true;
     }
 
-    /// Before [`Session::resume`]. In a quiet session that only moves the keep-alive, as a later owner would do again.
-    /// The first request that uses one of the new CSeq numbers is recorded in any case.
+    /// A quiet session needs no write when it resumes. Only its keep-alive time and its CSeq number change, and a later
+    /// owner computes both again. The first request that uses one of the new numbers is recorded in any case.
     pub(super) fn judge_resume(&mut self) {
         self.is_written &= self.is_quiet();
     }
