@@ -4,6 +4,7 @@ import subprocess
 from collections.abc import Callable
 from contextlib import closing
 from pathlib import Path
+from typing import Any
 
 from browser import until
 from company import TESTS, Lab
@@ -25,23 +26,24 @@ class Domain:
             f'[active_directory]\nservers = ["ldaps://{address}"]\nuser = "reader@contoso.test"\npassword_file = "{site.folder}/reader"\n'
             f'authorities = "{folder}/ca.pem"\nlync = false\nline = "telephoneNumber"\npoll_s = 1\n'
         )
-        self.until_listed("bert")
+        until("the domain's users are in use", lambda: self.list_in_use()["count"])
 
     def close(self) -> None:
         self.lab.process.communicate()
 
-    def user(self, *arguments: str) -> None:
+    def list_in_use(self) -> Any:
+        """`/users` shows a change as soon as it is stored. Sign-ins follow this list, which is merged a moment later."""
+        return self.site.admin("GET", "node")["service"]["users"]
+
+    def change_user(self, *arguments: str) -> None:
+        """Returns when the node uses the change."""
+        before = self.list_in_use()["digest"]
         command = ["chroot", str(self.folder.parent), "samba-tool", "user", *arguments, f"--configfile=/{self.folder.name}/smb.conf"]
         subprocess.run(command, check=True, stdout=subprocess.DEVNULL)
+        until(f"the node uses the result of {arguments[0]}", lambda: self.list_in_use()["digest"] != before)
 
     def is_listed(self, name: str) -> bool:
         return any(entry["user"] == f"sip:{name}@contoso.test" for entry in self.site.admin("GET", "users")["users"])
-
-    def until_listed(self, name: str) -> None:
-        until(f"{name} is listed", lambda: self.is_listed(name))
-
-    def until_gone(self, name: str) -> None:
-        until(f"{name} is no longer listed", lambda: not self.is_listed(name))
 
 
 def signs_in(name: str) -> bool:
@@ -60,28 +62,25 @@ def changes_in_the_domain(site: Site) -> None:
         own = ([CALLER], favourites(bert))
         assert len(own[1]) == 1
 
-        domain.user("rename", "bert", "--samaccountname=bulm", "--upn=bulm@contoso.test")
-        domain.until_listed("bulm")
-        assert signs_in("bulm"), "the new name works as soon as the list shows it"
+        domain.change_user("rename", "bert", "--samaccountname=bulm", "--upn=bulm@contoso.test")
+        assert signs_in("bulm"), "the new name works as soon as the list is in use"
         bert.dials_from(site, "5102")
         assert (bert.callers(), favourites(bert)) == own
 
-        domain.user("disable", "bulm")
-        domain.until_gone("bulm")
+        domain.change_user("disable", "bulm")
+        assert not domain.is_listed("bulm")
         bert.has_no_access()
         assert not signs_in("bulm")
-        domain.user("enable", "bulm")
-        domain.until_listed("bulm")
+        domain.change_user("enable", "bulm")
         again = Person("bulm", PASSWORD)
         again.is_at("5102")
         assert (again.callers(), favourites(again)) == own
         bert.has_no_access()
 
-        domain.user("delete", "bulm")
-        domain.until_gone("bulm")
+        domain.change_user("delete", "bulm")
+        assert not domain.is_listed("bulm")
         again.has_no_access()
-        domain.user("add", "bulm", PASSWORD, "--userou=OU=People", "--telephone-number=5102", "--given-name=Bert", "--surname=Ulm")
-        domain.until_listed("bulm")
+        domain.change_user("add", "bulm", PASSWORD, "--userou=OU=People", "--telephone-number=5102", "--given-name=Bert", "--surname=Ulm")
         namesake = Person("bulm", PASSWORD)
         namesake.is_at("5102")
         assert (namesake.page()["recent"], favourites(namesake)) == ([], [])
