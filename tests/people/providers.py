@@ -18,12 +18,13 @@ SECRET = "a+secret%with/signs"
 ACCOUNTS = {"anna": ("anna@contoso.com", "lyncpin-operator"), "mallory": ("anna@contoso.com", ""), "bert": ("bert@contoso.com", "")}
 
 # The claims are only at the UserInfo endpoint, as the standard has it. If the file `forgery` exists, its members replace those of the
-# ID token's header and claims, and the token is signed again with the provider's own key.
+# ID token's header and claims, and the token is signed again with the provider's own key. While the file `haste` exists, new codes expire
+# after one second.
 OIDC_PROVIDER = """
 import Provider from "oidc-provider";
 import { createHmac, generateKeyPairSync, sign } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";
-const { issuer, client, accounts, forgery } = JSON.parse(process.argv[1]);
+const { issuer, client, accounts, forgery, haste } = JSON.parse(process.argv[1]);
 const { privateKey } = generateKeyPairSync("rsa", { modulusLength: 2048 });
 function forged(token) {
   const { header, claims } = JSON.parse(readFileSync(forgery));
@@ -38,7 +39,7 @@ const provider = new Provider(issuer, {
   clients: [client],
   claims: { email: ["email"], profile: ["roles"] },
   pkce: { required: () => true },
-  ttl: { AuthorizationCode: client.code_s },
+  ttl: { AuthorizationCode: () => (existsSync(haste) ? 1 : 600) },
   findAccount: (_, sub) => ({ accountId: sub, claims: () => claims(sub) }),
 });
 provider.use(async (context, next) => {
@@ -52,10 +53,10 @@ provider.listen(4000, "127.0.0.1");
 class OidcProvider:
     issuer, secret = "http://127.0.0.1:4000", SECRET
 
-    def __init__(self, site: Site, pages: list[str], code_s: int = 60) -> None:
-        client = {"client_id": CLIENT, "client_secret": self.secret, "redirect_uris": pages, "code_s": code_s}
-        self.forgery = site.folder / "forgery"
-        settings = json.dumps({"issuer": self.issuer, "client": client, "accounts": ACCOUNTS, "forgery": str(self.forgery)})
+    def __init__(self, site: Site, pages: list[str]) -> None:
+        client = {"client_id": CLIENT, "client_secret": self.secret, "redirect_uris": pages}
+        self.forgery, self.haste = site.folder / "forgery", site.folder / "haste"
+        settings = json.dumps({"issuer": self.issuer, "client": client, "accounts": ACCOUNTS, "forgery": str(self.forgery), "haste": str(self.haste)})
         site.spawn("provider", "env", "--chdir=target/oidc", "node", "--input-type=module", "--eval", OIDC_PROVIDER, settings)
         until("the provider starts", lambda: accepted("GET", f"{self.issuer}/.well-known/openid-configuration"))
 
@@ -77,7 +78,7 @@ class Glewlwyd:
         public = subprocess.check_output(["openssl", "rsa", "-pubout"], input=key, text=True, stderr=subprocess.DEVNULL)
         signing = {"iss": self.issuer, "jwt-type": "rsa-pss", "jwt-key-size": "256", "key": key, "cert": public, "jwks-show": True}
         flow = {"auth-type-code-enabled": True, "pkce-allowed": True, "pkce-required": True, "secret-type": "pairwise"}
-        times = {"access-token-duration": 3600, "refresh-token-duration": 3600, "code-duration": 60}
+        times = {"access-token-duration": 3600, "refresh-token-duration": 3600, "code-duration": 600}
         roles = {"name": "roles", "user-property": "name", "type": "string", "mandatory": True, "on-demand": False, "scope": []}
         claims = {"email-claim": "mandatory", "claims": [roles]}
         self.post("mod/plugin/", {"module": "oidc", "name": "oidc", "display_name": "OIDC", "parameters": signing | flow | times | claims})

@@ -15,7 +15,6 @@ BALANCER = "http://127.0.0.1:8000/"
 # No page is there, so the browser keeps the code in its address.
 ELSEWHERE = f"{PAGE}/livez"
 PAGES = [f"{ADMIN}/", f"{PAGE}/", BALANCER, ELSEWHERE]
-CODE_S = 4
 
 
 def settings(provider: Provider, **more: object) -> dict[str, Any]:
@@ -69,7 +68,7 @@ def with_glewlwyd(site: Site) -> None:
 
 
 def refused_codes(site: Site) -> None:
-    provider = OidcProvider(site, PAGES, CODE_S)
+    provider = OidcProvider(site, PAGES)
     site.add("Anna", "5101", "anna@contoso.com", password="")
     site.configure(settings(provider))
     browser = signed_in(provider, "anna")
@@ -84,9 +83,9 @@ def refused_codes(site: Site) -> None:
     def outcome(body: dict[str, str]) -> str:
         return str(exchange("PUT", f"{PAGE}/api/v1/phone/sign-on", body)[1])
 
-    late = returned()
-    assert "did not begin in this tab" in outcome(returned() | {"state": late["state"]})
-    assert "refuses the code" in outcome(late | {"code": returned()["code"]}), "the code of another tab"
+    other_tab = returned()
+    assert "did not begin in this tab" in outcome(returned() | {"state": other_tab["state"]})
+    assert "refuses the code" in outcome(other_tab | {"code": returned()["code"]}), "the code of another tab"
     assert "nonce" in outcome(returned(lambda url: url.replace("nonce=", "nonce=x")))
     forgeries: list[tuple[dict[str, dict[str, object]], str]] = [
         ({"claims": {"iss": "http://127.0.0.1:4001"}}, "wrong or no iss"),
@@ -99,7 +98,10 @@ def refused_codes(site: Site) -> None:
     for forgery, expected in forgeries:
         provider.forgery.write_text(json.dumps(forgery))
         assert expected in (found := outcome(returned())), (forgery, found)
-    time.sleep(CODE_S + 1)
+    provider.haste.touch()
+    late = returned()
+    provider.haste.unlink()
+    time.sleep(2)
     assert "refuses the code" in outcome(late)
     site.ctl("backup", str(site.folder / "backup"))
     site.remove("5101")
