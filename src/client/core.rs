@@ -257,6 +257,9 @@ impl Core {
         if was_confirmed && matches!(status, 404 | 408 | 410 | 481) && open.method != "BYE" {
             violations.push(Violation::DialogDenied { method: open.method.to_owned(), status });
         }
+        // The sign-in has failed, and the dialog has ended (RFC 3261 §12.2.1.2). Another node may still have a copy of
+        // this request and grant it. That session's first event is refused, which ends it.
+        self.is_over |= status == 481 && matches!(open.service, Some(Service::MonitorStart { .. }));
         let outcome = self.outcome(state, &open, &message, status, violations);
         self.remember(&open, status, dialog::digest(&message), open.was_repeated);
         if let Some(settled) = self.settled.back_mut() {

@@ -248,6 +248,20 @@ async fn a_denied_dialog_is_noticed() {
 }
 
 #[tokio::test]
+async fn events_are_refused_after_a_sign_in_that_was_denied() {
+    let rig = Rig::lync();
+    rig.gateway.tamper(|m| {
+        if String::from_utf8_lossy(&m.body).contains("MonitorStartResponse") {
+            m.start = Message::response(481, "Call Leg/Transaction Does Not Exist").start;
+        }
+    });
+    rig.user.sign_in().await.expect_err("denied");
+    rig.events(&["C01"]).await;
+    assert_eq!(rig.gateway.event_answers(), (0, 1));
+    assert_eq!(rig.user.violations(), [Violation::DialogDenied { method: "INFO".into(), status: 481 }]);
+}
+
+#[tokio::test]
 async fn a_bye_from_the_gateway_ends_the_dialog() {
     let rig = Rig::signed_in().await;
     rig.gateway.bye().await;
