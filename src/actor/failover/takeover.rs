@@ -34,6 +34,10 @@ const AT_ONCE: usize = 16;
 const GROUP_TIMEOUT: Duration = Duration::from_millis(50);
 /// Idle sessions leave the processor and the links to the lookouts for this long at most.
 const LOOKOUTS_TIMEOUT: Duration = Duration::from_secs(5);
+/// With standby monitors there is no lookout to wait for. Then more idle sessions than this would take the processor
+/// from the phone pages, which sign in again in the first moment. So they wait for [`PAGES_FIRST`].
+const MANY_IDLE: usize = 1_000;
+const PAGES_FIRST: Duration = Duration::from_millis(300);
 /// After this time a session counts as unable to start. The log already contains the reason.
 const START_TIMEOUT: Duration = Duration::from_secs(30);
 /// Interval between two checks of the lease.
@@ -123,9 +127,13 @@ async fn start_in_turn(node: &Arc<Node>) -> Vec<SessionId> {
     })
     .await;
     let mut answered = lookouts::request(node, Purpose::Takeover, phones.iter());
+    let pages_until = Instant::now() + PAGES_FIRST;
     let starting = async {
         start_all(node, &urgent).await;
         let _ = tokio::time::timeout(LOOKOUTS_TIMEOUT, answered.recv()).await;
+        if idle.len() > MANY_IDLE {
+            tokio::time::sleep_until(pages_until).await;
+        }
         start_all(node, &idle).await;
     };
     tokio::select! {
