@@ -1,6 +1,7 @@
 """The cases. Each has a site of its own, and its checks run side by side."""
 
 import asyncio
+import signal
 import time
 from collections.abc import Awaitable, Callable, Coroutine
 from functools import partial
@@ -12,6 +13,7 @@ from guide import NODES, blocks, whole
 from mediation import Call
 from network import own_name, reset_connections
 from pair import DEAD_LINK, SIMULATED_LINK, WITNESS, Pair, Settings
+from softphone import Softphone
 from waiting import PATIENCE, Failed, require, until, within
 
 # People act this long after a takeover, so that the gateway's first questions to the peers find nothing changed.
@@ -22,6 +24,8 @@ SET_UP_CHECKED = 40.0
 AFTER_TIMEOUT = 120.0
 # With `session_expires_s = 90` the gateway asks a peer after 45 s, and waits 32 s for the answer.
 ASKED_AND_TIMED_OUT = 82.0
+# Usually the gateway has passed a response on by then. If not, the other node does that.
+PASSED_ON = 1.0
 
 
 async def start_with_asterisk(site: Site, settings: Settings, change: Callable[[str], str] = str) -> None:
@@ -225,6 +229,24 @@ async def password(site: Site) -> None:
     )
 
 
+async def lose_ack_with_node(site: Site, phone: Softphone) -> None:
+    """The phone holds its call through node 1, and reads the response when that node is dead."""
+    assert (process := phone.process)
+    is_frozen = asyncio.Event()
+
+    def freeze() -> None:
+        site.lync.on_offer = lambda: None
+        process.send_signal(signal.SIGSTOP)
+        is_frozen.set()
+
+    site.lync.on_offer = freeze
+    await phone.do("hold", [])
+    await until("Lync gets the hold", is_frozen.is_set)
+    await asyncio.sleep(PASSED_ON)
+    site.pair.kill(1)
+    process.send_signal(signal.SIGCONT)
+
+
 async def without_update(site: Site) -> None:
     """baresip, which the gateway must ask with OPTIONS whether a call still exists."""
     phone = await phone_systems.baresip(site.folder)
@@ -238,8 +260,12 @@ async def without_update(site: Site) -> None:
         await call.request("OPTIONS")
         return call
 
-    calls = {node: await call_through(node) for node in NODES}
-    site.pair.kill(1)
+    # baresip holds its first call when it answers the second one.
+    is_held = asyncio.Event()
+    site.lync.on_offer = is_held.set
+    calls = {node: await call_through(node) for node in (2, 1)}
+    await until("the first call is held", is_held.is_set)
+    await lose_ack_with_node(site, phone)
 
     async def lasts(node: int) -> None:
         call, began = calls[node], time.monotonic()

@@ -190,6 +190,8 @@ class MediationServer:
         self.calls: list[Call] = []
         # The numbers of users who answer 486.
         self.busy: set[str] = set()
+        # Is called before a re-INVITE is answered.
+        self.on_offer: Callable[[], None] = lambda: None
         self.flows: dict[int, Flow] = {}
         self.connecting = {node: asyncio.Lock() for node in ADDRESSES}
         self.transactions: dict[str, asyncio.Queue[Message]] = {}
@@ -315,6 +317,8 @@ class MediationServer:
         return call.reply("486 Busy Here" if user in self.busy else "180 Ringing")
 
     def on_request_in_call(self, method: str, request: Message, flow: Flow, call: Call) -> None:
+        if method == "INVITE":
+            self.on_offer()
         has_answer = method == "INVITE" or (method == "UPDATE" and bool(request.body))
         flow.send(response_to(request, "200 OK", call.local, call.answer_to(request.body) if has_answer else ""))
         if method in ("INVITE", "UPDATE") and request.get("contact"):

@@ -6,6 +6,7 @@
 //! | dialog | sign | action |
 //! |---|---|---|
 //! | up | the peer no longer has it | BYE to the other side |
+//! | up | the peer has it, but its ACK does not arrive | continue without that ACK |
 //! | early, caller | the caller no longer has any | CANCEL |
 //! | early, called | the repeated INVITE gets no response, and the peer no longer has any | 480 to the caller |
 //! | early, called | the repeated INVITE gets no response | CANCEL and BYE, then a new INVITE |
@@ -21,6 +22,7 @@ use super::setup::Origin;
 use super::step::Step;
 use super::{Effect, Reason};
 use crate::id::Moment;
+use crate::machine::rules::TIMER_F_MS;
 use crate::sip::{Message, StartLine};
 
 /// Linux gives up a connection whose data is not acknowledged after about this time.
@@ -37,6 +39,8 @@ const CONFIRMED_AFTER_MS: u64 = 1_000;
 const DENIALS_MAX: usize = 2;
 /// A peer repeats its last response to a repeated INVITE at once (RFC 3261 §17.2.1).
 const RESPONSE_TIMEOUT_MS: u64 = 4_000;
+/// By then a 2xx has been sent five times, and the other side still waits for its own ACK.
+const ACK_OVERDUE_MS: u64 = 8_000;
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(super) struct Checks {
@@ -150,7 +154,17 @@ impl Step<'_> {
         } else if let Some(checks) = self.call.checks.as_mut().filter(|_| !is_denied) {
             checks.denials.retain(|(leg, _)| *leg != no);
         }
+        // Some peers, such as baresip, send each copy of an ACK to the node that got the first one.
+        if is_consumed && (200..300).contains(&status) && self.is_ack_overdue(no) {
+            self.assume_lost_acks(no);
+        }
         is_consumed
+    }
+
+    fn is_ack_overdue(&self, no: u32) -> bool {
+        let latest_timeout = self.now().after_ms(TIMER_F_MS - ACK_OVERDUE_MS);
+        let mut pending = self.call.pending.iter().filter(|pending| pending.leg == Some(no));
+        pending.any(|pending| pending.is_success() && pending.until <= latest_timeout)
     }
 
     fn denied(&mut self, no: u32) {

@@ -17,6 +17,7 @@ use crate::sip::Message;
 impl Step<'_> {
     /// A new request of a dialog.
     pub fn in_dialog(&mut self, no: u32, flow: FlowId, message: &Message) {
+        // A peer sends a re-INVITE only after our last final response (RFC 3261 §14.1).
         if message.method() == Some("INVITE") {
             self.assume_lost_acks(no);
         }
@@ -332,10 +333,9 @@ impl Step<'_> {
         self.take_as_received(at, Some(ack));
     }
 
-    /// A peer sends a re-INVITE only after it has received our last final response (RFC 3261 §14.1). So the ACK is late,
-    /// or lost with its connection, and the call continues without it (RFC 5407 §3.1.4). An ACK that must carry an
-    /// answer is still needed.
-    fn assume_lost_acks(&mut self, no: u32) {
+    /// The peer has received our last final response. So its ACK is late, or lost with its connection, and the call
+    /// continues without it (RFC 5407 §3.1.4). An ACK that must carry an answer is still needed.
+    pub fn assume_lost_acks(&mut self, no: u32) {
         let needs_answer = self.leg(no).is_some_and(|leg| leg.offer != Offer::None);
         let is_received = |pending: &Pending| {
             pending.leg == Some(no) && pending.is_final() && !(needs_answer && pending.is_success())

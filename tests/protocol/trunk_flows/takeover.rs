@@ -66,6 +66,23 @@ fn a_healthy_call_survives_a_change_of_node_at_each_stage() {
     }
 }
 
+#[test]
+fn an_ack_that_is_lost_with_the_node_ends_only_the_call_of_a_silent_peer() {
+    let held = [&ANSWERED[..], &["lync invite || hold", "pbx1 200 || held"]].concat();
+    for inputs in [&ANSWERED[..3], &held] {
+        for is_silent in [false, true] {
+            let mut rig = after(inputs);
+            rig.phone("lync").is_silent = is_silent;
+            run(&mut rig, "resume");
+            rig.wait(16_000);
+            // The other side is asked only after it has got its own ACK.
+            assert_eq!(rig.transcript.contains("< pbx1: UPDATE"), !is_silent, "{}", rig.transcript);
+            rig.wait(60_000);
+            assert_eq!(rig.transcript.contains("BYE"), is_silent, "{}", rig.transcript);
+        }
+    }
+}
+
 /// Answers the next checks of a peer with 500 and this reason phrase.
 fn refuses_checks(rig: &mut Rig, peer: &str, reason: &str) {
     rig.phone(peer).is_silent = true;
