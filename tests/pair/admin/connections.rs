@@ -1,6 +1,5 @@
 //! One client cannot shut others out, at the admin port or at the phone page.
 
-use std::cell::RefCell;
 use std::io::{ErrorKind, Read};
 use std::net::{SocketAddr, TcpStream};
 
@@ -55,24 +54,22 @@ fn a_person_has_a_limit_of_streams_and_a_full_port_answers_health_checks() {
             for name in names {
                 tokens.push(token_of(at, &format!("{api}/sign-in"), name).await);
             }
+            // A connection that this test has closed keeps its place until the node notices that.
+            let open = async |token: &str| {
+                let opens = || Some(get_from(2, at, token, &events)).filter(|(status, _)| *status == 200);
+                WAIT.until(format!("{events} opens"), opens).await
+            };
             for token in &tokens {
-                let opened = [(); 2].map(|()| get_from(2, at, token, &events));
-                assert_eq!(opened.each_ref().map(|(status, _)| *status), [200, 200], "{events}");
-                streams.extend(opened);
+                streams.extend([open(token).await, open(token).await]);
                 if streams.len() == 2 {
                     let (status, mut refused) = get_from(3, at, token, &events);
                     let mut why = [0; 60];
                     refused.read_exact(&mut why).unwrap();
                     assert_eq!(status, 429, "{events}");
                     assert!(String::from_utf8_lossy(&why).contains("you have 2 pages or event streams open"));
+                    // A closed stream makes room.
                     streams.pop();
-                    let room = RefCell::new(None);
-                    until("a closed stream makes room", || {
-                        let opened = get_from(2, at, token, &events);
-                        room.borrow_mut().insert(opened).0 == 200
-                    })
-                    .await;
-                    streams.extend(room.into_inner());
+                    streams.push(open(token).await);
                 }
             }
             // One address has all connections now, and each of them is in use.
