@@ -231,7 +231,8 @@ async def password(site: Site) -> None:
 
 async def lose_ack_with_node(site: Site, phone: Softphone) -> None:
     """The phone holds its call through node 1, and reads the response when that node is dead."""
-    assert (process := phone.process)
+    process = phone.process
+    assert process
     is_frozen = asyncio.Event()
 
     def freeze() -> None:
