@@ -230,7 +230,10 @@ impl LinkActor {
             Effect::Settle { ticket, result } => self.settle(ticket, result, now),
             Effect::Report(event) => self.report(event),
             Effect::Up { generation, resumed } => self.come_up(generation, resumed, now),
-            Effect::EventsLost => self.recover_all(now),
+            Effect::EventsLost => {
+                self.lookouts.lose_events();
+                self.recover_all(now);
+            }
             Effect::Waiting { trouble: error } => {
                 tracing::warn!(link = %self.config.name, trouble = %error, "logged in, but the link cannot serve yet");
             }
@@ -329,6 +332,7 @@ impl LinkActor {
     fn deliver(&mut self, session: &SessionId, message: FromLink) {
         let Some(bound) = self.sessions.of_mut(session) else { return };
         let is_event = matches!(message, FromLink::Event(_));
+        bound.is_known_idle &= matches!(message, FromLink::Settled { .. });
         match bound.inbox.deliver(message) {
             Delivery::Done => {}
             Delivery::Stuck => {

@@ -20,7 +20,7 @@ use crate::machine::input::{FlowId, Retire};
 pub struct Bind {
     pub session: SessionId,
     pub inbox: Recipient<FromLink>,
-    /// Sessions with live calls are recovered first.
+    /// It has a call, or an open command that may have begun one. Such sessions are recovered first.
     pub has_calls: bool,
 }
 

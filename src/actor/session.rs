@@ -315,7 +315,7 @@ impl SessionActor {
             Some(link) => link.bind.do_send(Bind {
                 session: self.session.id.clone(),
                 inbox: ctx.address().recipient(),
-                has_calls: !self.session.calls.is_empty(),
+                has_calls: !self.session.calls.is_empty() || !self.session.asked.is_empty(),
             }),
             // This link is no longer configured.
             None => self.inputs.push_back(Input::LinkDown),

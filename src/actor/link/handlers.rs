@@ -105,6 +105,9 @@ impl Handler<Invoke> for LinkActor {
         if !self.sessions.is_bound(&session) {
             return tracing::debug!(link = %self.config.name, %session, "service of an unbound session dropped");
         }
+        if self.hand_over_snapshot(&session, ask, &service) {
+            return self.after_step(ctx);
+        }
         if self.machine.state() == LinkState::Up
             && let Service::MonitorStart { object: MonitorObject::Device(device), .. } = &service
         {

@@ -1,5 +1,6 @@
 //! Lookouts: monitors for sessions that do not run here yet. A lookout costs far less than a session. If its phone has a
-//! call, it wakes the session. The session then continues with this monitor instead of starting one.
+//! call, it wakes the session. The session then continues with this monitor instead of starting one. If the phone has been
+//! idle since the lookout's snapshot, that snapshot also replaces the session's.
 //!
 //! ```text
 //!   Queued ──▶ Starting ──▶ Running ──the session requests its monitor──▶ (the session's)
@@ -42,6 +43,8 @@ pub(super) struct Lookouts {
     /// The lookouts that need a service, in order.
     queue: VecDeque<Errand>,
     sweep_at: Option<Moment>,
+    /// An event for one of these lookouts may be missing, so none of their snapshots is handed over.
+    has_lost_events: bool,
 }
 
 #[derive(Debug)]
@@ -50,6 +53,8 @@ struct Lookout {
     stage: Stage,
     /// A call may have begun while no node had a monitor.
     needs_snapshot: bool,
+    /// Its snapshot has shown no call.
+    was_idle: bool,
     /// When the phone system last reported a call.
     call_at: Option<Moment>,
     /// The last event of each kind about the phone itself. No snapshot shows these.
@@ -84,6 +89,7 @@ impl Lookouts {
                 device: device.clone(),
                 stage: Stage::Queued,
                 needs_snapshot: purpose == Purpose::Takeover,
+                was_idle: false,
                 call_at: None,
                 phone_state: Vec::new(),
                 until,
@@ -144,6 +150,10 @@ impl Lookouts {
         if let Some(session) = self.running.remove(xref) {
             self.all.remove(&session);
         }
+    }
+
+    pub(super) fn lose_events(&mut self) {
+        self.has_lost_events = !self.all.is_empty();
     }
 
     /// Removes all lookouts. Returns their monitors, which the caller must stop.
@@ -265,8 +275,19 @@ impl LinkActor {
         true
     }
 
+    /// The result of a lookout's SnapshotDevice. If that has failed, the session's own snapshot shows the calls.
+    pub(super) fn on_lookout_snapshot(&mut self, session: &SessionId, result: Result<Outcome, LinkFailed>) {
+        let Ok(Outcome::SnapshotDevice { calls, service_xref }) = result else { return };
+        if !calls.is_empty() {
+            self.on_lookout_call(session);
+        } else if let Some(lookout) = self.lookouts.all.get_mut(session) {
+            // With this id, the phone system would list the calls later.
+            lookout.was_idle = service_xref.is_none();
+        }
+    }
+
     /// The phone has a call. The event is not kept, because the session takes a snapshot.
-    pub(super) fn on_lookout_call(&mut self, session: &SessionId) {
+    fn on_lookout_call(&mut self, session: &SessionId) {
         let Some(lookout) = self.lookouts.all.get_mut(session) else { return };
         lookout.call_at = Some(self.clock.now());
         if self.sessions.is_bound(session) {
@@ -286,6 +307,10 @@ impl LinkActor {
             Stage::Running { xref } => {
                 self.driver.set_lookout(&xref, false);
                 self.sessions.route(session, &xref, device);
+                let is_idle = lookout.was_idle && lookout.call_at.is_none() && !self.lookouts.has_lost_events;
+                if let Some(bound) = self.sessions.of_mut(session) {
+                    bound.is_known_idle = is_idle && !bound.has_calls;
+                }
                 let result = Ok(Outcome::MonitorStart { xref: xref.to_string(), existing_calls: None });
                 self.deliver(session, FromLink::Settled { ask, result });
                 for body in lookout.phone_state {
@@ -297,6 +322,18 @@ impl LinkActor {
             Stage::Starting => self.redirect_monitor_start(session, ask, device),
             Stage::Queued | Stage::Refused => false,
         }
+    }
+
+    /// Answers a session's first SnapshotDevice with the empty one of its lookout. False: the caller must send the service.
+    pub(super) fn hand_over_snapshot(&mut self, session: &SessionId, ask: ServiceId, service: &Service) -> bool {
+        let Some(bound) = self.sessions.of_mut(session) else { return false };
+        let is_answered = bound.is_known_idle && matches!(service, Service::SnapshotDevice { .. });
+        bound.is_known_idle &= service.is_question() && !is_answered;
+        if is_answered {
+            let result = Ok(Outcome::SnapshotDevice { calls: Vec::new(), service_xref: None });
+            self.deliver(session, FromLink::Settled { ask, result });
+        }
+        is_answered
     }
 }
 

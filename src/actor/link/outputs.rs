@@ -120,6 +120,7 @@ impl LinkActor {
     /// Counts everything that cannot be decoded, and logs each kind once.
     fn not_understood(&mut self, reason: &str) {
         (self.on_unreadable)();
+        self.lookouts.lose_events();
         if self.unreadable.len() < UNREADABLE_KINDS_MAX && self.unreadable.insert(reason.into()) {
             tracing::warn!(link = %self.config.name, why = reason, "the PBX sent something that cannot be read; logged once");
         }

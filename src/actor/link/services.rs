@@ -183,12 +183,9 @@ impl LinkActor {
         }
         match pending.owner {
             Owner::Session { session, ask } => self.deliver(&session, FromLink::Settled { ask, result }),
-            Owner::Lookout(errand) => match (pending.effect, result) {
-                (OnSuccess::Monitor { device }, result) => self.on_lookout_started(errand, &device, result),
-                (_, Ok(Outcome::SnapshotDevice { calls, .. })) if !calls.is_empty() => {
-                    self.on_lookout_call(&errand.session);
-                }
-                _ => {}
+            Owner::Lookout(errand) => match pending.effect {
+                OnSuccess::Monitor { device } => self.on_lookout_started(errand, &device, result),
+                _ => self.on_lookout_snapshot(&errand.session, result),
             },
             Owner::Abandoned => {}
             Owner::Link => self.stops_open -= 1,

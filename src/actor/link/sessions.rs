@@ -26,6 +26,8 @@ pub(super) struct Bound {
     pub(super) has_calls: bool,
     /// The session was notified that the link is up in this generation.
     pub(super) is_notified_up: bool,
+    /// The snapshot of the session's lookout was empty, and neither an event nor a command has followed.
+    pub(super) is_known_idle: bool,
     monitors: Monitors,
 }
 
@@ -100,11 +102,13 @@ impl Sessions {
                 bound.inbox.replace(inbox);
                 bound.has_calls = has_calls;
                 bound.is_notified_up = false;
+                bound.is_known_idle = false;
                 bound.monitors.as_mut_slice().iter_mut().for_each(|monitor| monitor.inherited = true);
             }
             None => {
                 let inbox = Inbox::new(inbox);
-                let bound = Bound { inbox, has_calls, is_notified_up: false, monitors: Monitors::None };
+                let bound =
+                    Bound { inbox, has_calls, is_notified_up: false, is_known_idle: false, monitors: Monitors::None };
                 self.bound.insert(session, Box::new(bound));
             }
         }

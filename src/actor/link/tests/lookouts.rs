@@ -5,7 +5,7 @@ use std::time::Duration;
 use tokio::sync::mpsc;
 use tokio::time::Instant;
 
-use super::rig::{self, PbxEnd, Rig, fast, in_stopped_time, monitor, snapshot};
+use super::rig::{self, PbxEnd, Probe, Rig, fast, in_stopped_time, monitor, snapshot};
 use super::{back_in_service, monitoring, settled};
 use crate::actor::link::lookouts::{REFUSED_MS, RETENTION_MS};
 use crate::actor::messages::{FromLink, LookOut, Prepare, Purpose};
@@ -48,6 +48,105 @@ async fn starts_her_own(rig: &mut Rig, pbx: &mut PbxEnd) {
     rig.invoke("alice", 1, monitor("5101"));
     pbx.answer_monitor("8").await;
     assert_eq!(alice.next().await, settled(1, monitoring("8")));
+}
+
+fn no_calls() -> Outcome {
+    Outcome::SnapshotDevice { calls: Vec::new(), service_xref: None }
+}
+
+/// A takeover has begun. The lookouts of Alice and Bob have their monitors, and this answer to their snapshots.
+async fn looked_out(answer: Outcome) -> (Rig, PbxEnd) {
+    let (rig, mut pbx) = Rig::up(Cti { recovery_window: 1, heartbeat_s: 600, ..fast() }).await;
+    look_out(&rig, Purpose::Takeover, &["alice", "bob"]).await;
+    for name in ["alice", "bob"] {
+        pbx.answer_monitor(name).await;
+        let (invoke, service) = pbx.service().await;
+        assert_eq!(service, snapshot(name), "one service at a time");
+        pbx.outcome(invoke, answer.clone()).await;
+    }
+    rig.quiet().await;
+    (rig, pbx)
+}
+
+/// Alice's session starts, and takes over the monitor of her lookout.
+async fn start_alice(rig: &mut Rig, has_calls: bool) -> Probe {
+    let mut alice = rig.bind_with("alice", has_calls).await;
+    assert_eq!(alice.next().await, FromLink::Up { generation: 1 });
+    rig.invoke("alice", 1, monitor("alice"));
+    assert_eq!(alice.next().await, settled(1, monitoring("alice")));
+    alice
+}
+
+/// Whether Alice's next snapshot is sent to the phone system.
+async fn is_snapshot_sent(rig: &Rig, pbx: &mut PbxEnd) -> bool {
+    rig.quiet().await;
+    rig.invoke("alice", 9, snapshot("alice"));
+    rig.quiet().await;
+    !pbx.has_nothing_to_read().await
+}
+
+#[test]
+fn an_idle_phone_needs_one_snapshot_for_its_lookout_and_its_session() {
+    in_stopped_time(async {
+        let (mut rig, mut pbx) = looked_out(no_calls()).await;
+        let mut alice = start_alice(&mut rig, false).await;
+        rig.invoke("alice", 2, Service::GetDoNotDisturb { device: "alice".into() });
+        let _question = pbx.service().await;
+        assert!(!is_snapshot_sent(&rig, &mut pbx).await);
+        assert_eq!(alice.next().await, settled(9, Ok(no_calls())));
+        assert!(is_snapshot_sent(&rig, &mut pbx).await, "it is handed over only once");
+    });
+}
+
+#[test]
+fn a_session_takes_its_own_snapshot_if_a_call_may_have_begun_since_that_of_its_lookout() {
+    #[derive(Clone, Copy, Debug)]
+    enum Doubt {
+        Call,
+        BackInService,
+        UnreadableEvent,
+        LostEvents,
+        RecordedCommand,
+        CallAfterStart,
+        CommandAfterStart,
+    }
+    use Doubt::*;
+    for doubt in [Call, BackInService, UnreadableEvent, LostEvents, RecordedCommand, CallAfterStart, CommandAfterStart]
+    {
+        in_stopped_time(async {
+            let (mut rig, mut pbx) = looked_out(no_calls()).await;
+            match doubt {
+                Call => pbx.event(call_event("alice")).await,
+                BackInService => pbx.event(rig::back_in_service("alice")).await,
+                UnreadableEvent => pbx.document(9999, b"<DeliveredEvent><connection>").await,
+                LostEvents => pbx.report_status("messageLost").await,
+                RecordedCommand | CallAfterStart | CommandAfterStart => {}
+            }
+            rig.quiet().await;
+            let _alice = start_alice(&mut rig, matches!(doubt, RecordedCommand)).await;
+            match doubt {
+                CallAfterStart => pbx.event(call_event("alice")).await,
+                CommandAfterStart => {
+                    rig.invoke("alice", 2, Service::SetDoNotDisturb { device: "alice".into(), on: true });
+                    let _command = pbx.service().await;
+                }
+                _ => {}
+            }
+            assert!(is_snapshot_sent(&rig, &mut pbx).await, "{doubt:?}");
+        });
+    }
+}
+
+#[test]
+fn a_refused_or_partial_snapshot_is_not_handed_over() {
+    let in_parts = Outcome::SnapshotDevice { calls: Vec::new(), service_xref: Some("1".into()) };
+    for answer in [Outcome::Failed(Failure::service_not_supported()), in_parts] {
+        in_stopped_time(async {
+            let (mut rig, mut pbx) = looked_out(answer.clone()).await;
+            let _alice = start_alice(&mut rig, false).await;
+            assert!(is_snapshot_sent(&rig, &mut pbx).await, "{answer:?}");
+        });
+    }
 }
 
 #[test]
@@ -125,18 +224,11 @@ fn a_session_that_comes_before_the_answer_starts_no_second_monitor() {
 #[test]
 fn after_a_takeover_a_call_moves_its_session_ahead_of_those_with_calls() {
     in_stopped_time(async {
-        let (mut rig, mut pbx) = Rig::up(Cti { recovery_window: 1, heartbeat_s: 600, ..fast() }).await;
-        look_out(&rig, Purpose::Takeover, &["idle", "ringing"]).await;
-        for name in ["idle", "ringing"] {
-            pbx.answer_monitor(name).await;
-            let (invoke, service) = pbx.service().await;
-            assert_eq!(service, snapshot(name), "one service at a time");
-            pbx.outcome(invoke, Outcome::SnapshotDevice { calls: Vec::new(), service_xref: None }).await;
-        }
+        let (mut rig, mut pbx) = looked_out(no_calls()).await;
         let _first = rig.bind("first").await;
-        let mut others = [rig.bind("idle").await, rig.bind_with("talking", true).await];
-        let mut ringing = rig.bind("ringing").await;
-        pbx.event(call_event("ringing")).await;
+        let mut others = [rig.bind("alice").await, rig.bind_with("talking", true).await];
+        let mut ringing = rig.bind("bob").await;
+        pbx.event(call_event("bob")).await;
         rig.quiet().await;
         rig.recovered("first");
         assert_eq!(ringing.next().await, FromLink::Up { generation: 1 });
