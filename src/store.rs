@@ -23,6 +23,7 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll};
 
+pub(crate) use lyncpin_cluster::Body;
 use lyncpin_cluster::compression::{COMPRESSED_SINCE, compress, expand};
 use lyncpin_cluster::envelope;
 pub(crate) use lyncpin_cluster::replica::PROPOSAL_MS;

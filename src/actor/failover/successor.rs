@@ -7,7 +7,7 @@ use futures_util::future::join_all;
 use tokio::sync::mpsc;
 use tracing::info;
 
-use super::lookouts::Outline;
+use super::summaries::Outline;
 use crate::actor::messages::Prepare;
 use crate::actor::node::Node;
 use crate::actor::node::call_service::Family;

@@ -12,7 +12,8 @@ use futures_util::stream::FuturesUnordered;
 use tokio::time::Instant;
 use tracing::{info, warn};
 
-use super::lookouts::{self, Outline, Phone};
+use super::lookouts;
+use super::summaries::{Outline, Phone, Summaries};
 use crate::actor::messages::{Lease, Purpose, SessionNotice};
 use crate::actor::node::Node;
 use crate::actor::node::call_service::CallReader;
@@ -21,10 +22,9 @@ use crate::actor::node::takeovers::Lost;
 use crate::actor::{record, router};
 use crate::id::{CALL_PREFIX, SessionId};
 use crate::machine::input::Retire;
-use crate::machine::session::Session;
 use crate::runtime;
 use crate::store::peers::Peers;
-use crate::store::{Incarnation, Notice, Records, Watch, Watched, part_of};
+use crate::store::{Incarnation, Notice, Records, Watch, Watched};
 
 /// Sessions that start together. The next ones follow when these are served. So a session that starts at once,
 /// because its user has sent a request, never waits behind more than these.
@@ -123,7 +123,8 @@ async fn start_in_turn(node: &Arc<Node>) -> Vec<SessionId> {
     let Unserved { urgent, idle, phones } = runtime::run_blocking(move || {
         let calls = looking.trunk().map(|trunk| trunk.record_reader());
         let is_served = |id: &SessionId| looking.routes_of(id).is_served(id);
-        unserved(&looking.records, calls, is_served, |id, outline| outline.phone(&looking, id))
+        let summaries = &mut looking.takeovers.summaries.lock();
+        unserved(&looking.records, summaries, calls, is_served, |id, outline| outline.phone(&looking, id))
     })
     .await;
     let mut answered = lookouts::request(node, Purpose::Takeover, phones.iter());
@@ -194,6 +195,7 @@ struct Unserved {
 /// `calls`: `None` at a node without a trunk, which leaves the calls to the other one.
 fn unserved(
     records: &Records,
+    summaries: &mut Summaries,
     calls: Option<CallReader>,
     is_served: impl Fn(&SessionId) -> bool,
     phone_of: impl Fn(&SessionId, &Outline) -> Option<Phone>,
@@ -206,11 +208,9 @@ fn unserved(
         }
         let Some(id) = record::id_of(&stored.key).filter(|id| !is_served(id)) else { continue };
         let is_idle = match (id.call(), calls) {
-            (None, _) => part_of::<Session, Outline>(&stored).map(|outline| {
-                if outline.is_idle() {
-                    unserved.phones.extend(phone_of(&id, &outline));
-                }
-                outline.is_idle()
+            (None, _) => summaries.take(&stored, |outline| phone_of(&id, outline)).map(|summary| {
+                unserved.phones.extend(summary.phone.filter(|_| summary.is_idle));
+                summary.is_idle
             }),
             (Some(_), Some(calls)) => (calls.has_ended)(&stored),
             (Some(_), None) => continue,
@@ -359,25 +359,15 @@ pub(crate) mod planted {
 
 #[cfg(test)]
 mod tests {
-    use serde::{Deserialize, Serialize};
     use serde_json::json;
 
     use super::*;
-    use crate::store::{Claims, MemoryStore, RecordBody};
-
-    /// The part of a session's record that is read here.
-    #[derive(Serialize, Deserialize)]
-    #[serde(transparent)]
-    struct PartialRecord(serde_json::Value);
-
-    impl RecordBody for PartialRecord {
-        const KIND: u8 = Session::KIND;
-    }
+    use crate::actor::failover::summaries::tests::PartialRecord;
+    use crate::store::{Claims, MemoryStore};
 
     #[tokio::test]
     async fn sessions_with_calls_or_open_requests_are_taken_over_first() {
         let records = Records::join(Arc::new(MemoryStore::new()), "a").await.unwrap();
-        let appearance = json!({ "sip": "", "line": "", "device": "5101", "partition": null, "licensed": true });
         for (id, calls, asked, waiting) in [
             ("1", json!({}), json!([]), json!([])),
             ("2", json!({ "c1": {} }), json!([]), json!([])),
@@ -386,15 +376,11 @@ mod tests {
             ("5", json!({}), json!([]), json!([{}])),
             ("served", json!({ "c2": {} }), json!([]), json!([])),
         ] {
-            let body = json!({
-                "link": "cm1", "appearance": appearance, "monitors": [], "calls": calls, "asked": asked, "waiting": waiting,
-            });
-            records
-                .commit(&record::key(&SessionId::new(id)), 0, Claims::default(), &PartialRecord(body))
-                .await
-                .unwrap();
+            let body = PartialRecord::new(calls, asked, waiting);
+            records.commit(&record::key(&SessionId::new(id)), 0, Claims::default(), &body).await.unwrap();
         }
-        let Unserved { urgent, idle, .. } = unserved(&records, None, |id| id.as_str() == "served", |_, _| None);
+        let is_served = |id: &SessionId| id.as_str() == "served";
+        let Unserved { urgent, idle, .. } = unserved(&records, &mut Summaries::default(), None, is_served, |_, _| None);
         assert_eq!(urgent, ["2", "4", "5"].map(SessionId::new));
         assert_eq!(idle, ["1", "3"].map(SessionId::new));
     }
