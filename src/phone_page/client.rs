@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
+use futures_util::future::OptionFuture;
 use parking_lot::Mutex;
 use tokio::sync::{Notify, OnceCell, watch};
 use tokio::time::{Instant, sleep, sleep_until, timeout};
@@ -250,15 +251,17 @@ impl PhoneClient {
             });
         }
         let signed_in = signed_in?;
-        until_present_calls_in_view(&session).await;
         self.state(|state| {
-            state.session = Some(session.clone());
             state.features = signed_in.features;
             state.phone_features = None;
             state.controlled = Some(appearance.clone());
             state.chosen = chosen;
         });
-        self.read_settings(&session).await;
+        let learning_calls = async {
+            until_present_calls_in_view(&session).await;
+            self.state(|state| state.session = Some(session.clone()));
+        };
+        tokio::join!(learning_calls, self.read_settings(&session));
         self.set_status(PhoneStatus::Ready, None);
         Ok(session)
     }
@@ -449,16 +452,13 @@ impl PhoneClient {
 
     /// Reads what can change at a phone without an event: forwarding, do-not-disturb, voicemail and its features.
     async fn read_settings(&self, session: &RccUser) {
-        // Their outcomes are part of the session's view. Err: it keeps what it had.
-        if self.can("getDoNotDisturb") {
-            let _ = session.do_not_disturb().await;
-        }
-        if self.can("getForwarding") {
-            let _ = session.forwarding().await;
-        }
-        if self.can("getMessageWaitingIndicator") {
-            let _ = session.message_waiting().await;
-        }
+        // All at once, because after a takeover a ringing call waits for them. Their outcomes are part of the session's
+        // view. Err: it keeps what it had.
+        let _ = tokio::join!(
+            OptionFuture::from(self.can("getDoNotDisturb").then(|| session.do_not_disturb())),
+            OptionFuture::from(self.can("getForwarding").then(|| session.forwarding())),
+            OptionFuture::from(self.can("getMessageWaitingIndicator").then(|| session.message_waiting())),
+        );
         if let Some((phones, phone)) = self.phones.upgrade().zip(self.state(|state| state.controlled.clone()))
             && let Some(features) = phones.features_of(&phone).await
         {
