@@ -46,6 +46,18 @@ impl Failure {
         [Self::invalid_device_id(), Self::invalid_monitor_object(), Self::object_not_known()].contains(self)
     }
 
+    /// Whether the switch has too much work at present, so that the same request may soon succeed.
+    pub(crate) fn means_busy(&self) -> bool {
+        let busy = [
+            Self::resource_busy(),
+            Self::internal_resource_busy(),
+            Self::network_busy(),
+            Self::outstanding_req_limit_exceeded(),
+            Self::performance_limit_exceeded(),
+        ];
+        busy.contains(self)
+    }
+
     /// Whether the switch may have refused a parameter of the service, and not the service (ECMA-269 clause 11).
     pub fn may_mean_a_parameter(&self) -> bool {
         let about_parameters = [

@@ -22,6 +22,7 @@ use std::sync::Arc;
 pub(super) use self::coverage::Coverage;
 use self::events::{Early, Since};
 use super::{Context, MONITORS_MAX, Session};
+use crate::backoff::Backoff;
 use crate::csta::{CallInSnapshot, Failure, Features, MonitorObject, Outcome, Service};
 use crate::id::Moment;
 use crate::machine::call::Calls;
@@ -35,6 +36,8 @@ use crate::mutant::{Mutant, mutant};
 pub const EARLY_MAX: usize = 64;
 /// A refused monitor or snapshot is tried again after this time.
 pub const SNAPSHOT_RETRY_MS: u64 = 30_000;
+/// Retry times if the PBX is only busy, as it may be after a takeover. A phone rings unseen until the next attempt.
+const BUSY_RETRY: Backoff = Backoff { first_ms: 1_000, ceiling_ms: SNAPSHOT_RETRY_MS };
 /// Retry time if the PBX did not answer. Until it does, the client's view may be wrong, and open commands are
 /// unsettled.
 pub const SILENCE_RETRY_MS: u64 = 2_000;
@@ -66,6 +69,8 @@ pub struct Pbx {
     /// Request another snapshot after the pending one.
     pub(super) again: bool,
     retry_at: Option<Moment>,
+    /// Refusals of a busy PBX since the last snapshot that showed all calls.
+    busy_refusals: u8,
     /// The present synchronisation has granted the client's first monitor.
     is_first_sync: bool,
     /// Open commands that were sent over the present link and have timed out.
@@ -159,6 +164,18 @@ impl Pbx {
 
     pub(super) fn deadline(&self) -> Option<Moment> {
         self.retry_at
+    }
+
+    /// When to repeat a monitor or a snapshot that has failed. `None`: the PBX did not answer.
+    fn retry_after(&mut self, answer: Option<&Outcome>, now: Moment) -> Moment {
+        match answer {
+            Some(Outcome::Failed(failure)) if failure.means_busy() => {
+                self.busy_refusals = self.busy_refusals.saturating_add(1);
+                now.after_ms(BUSY_RETRY.delay_ms(self.busy_refusals.into()))
+            }
+            Some(_) => now.after_ms(SNAPSHOT_RETRY_MS),
+            None => now.after_ms(SILENCE_RETRY_MS),
+        }
     }
 
     /// Requests the next snapshot at this time at the latest.
@@ -310,18 +327,17 @@ impl Session {
             }
             (View::Syncing(Sync::Monitor(_)), refused) => {
                 let is_silent = refused.is_err();
-                let failure = match refused {
+                let failure = match &refused {
                     Ok(Outcome::Failed(failure)) => {
                         self.monitor_refusal = Some(Box::new(failure.clone()));
-                        failure
+                        failure.clone()
                     }
                     _ => Failure::resource_out_of_service(),
                 };
                 self.refuse_waiting_monitors(cx, &failure, effects);
                 effects.push(Effect::Note(Note::MonitorFailed));
                 if !self.monitors.is_empty() {
-                    self.pbx.retry_at =
-                        Some(cx.now.after_ms(if is_silent { SILENCE_RETRY_MS } else { SNAPSHOT_RETRY_MS }));
+                    self.pbx.retry_at = Some(self.pbx.retry_after(refused.as_ref().ok(), cx.now));
                 }
                 if !is_silent || self.monitors.is_empty() {
                     self.settle_without_snapshot(cx, effects);
@@ -345,8 +361,8 @@ impl Session {
                     Ok(Outcome::Failed(failure)) if failure == Failure::service_not_supported() => {
                         return self.request_known_calls(cx, effects);
                     }
-                    Ok(_) => {
-                        self.pbx.retry_at = Some(cx.now.after_ms(SNAPSHOT_RETRY_MS));
+                    Ok(refusal) => {
+                        self.pbx.retry_at = Some(self.pbx.retry_after(Some(&refusal), cx.now));
                         self.settle_without_snapshot(cx, effects);
                     }
                 }

@@ -2,7 +2,7 @@
 
 use super::super::{Context, Session};
 use super::events::Early;
-use super::{Pbx, SNAPSHOT_RETRY_MS, Snapshot, Sync, View};
+use super::{Pbx, Snapshot, Sync, View};
 use crate::csta::{CallInSnapshot, ConnectionId, DeviceRef, EventBody, Failure, LocalState, Outcome, Service};
 use crate::machine::call::{CALLS_MAX, Call, Calls};
 use crate::machine::call_journal::Ending;
@@ -82,8 +82,8 @@ impl Session {
                     let is_refused_now = |failure: &Failure| *failure != Failure::service_not_supported();
                     match &answer {
                         None => snapshot.is_silent = true,
-                        Some(Outcome::Failed(failure)) if is_refused_now(failure) => {
-                            self.pbx.retry_at = self.pbx.retry_at.or(Some(cx.now.after_ms(SNAPSHOT_RETRY_MS)));
+                        Some(Outcome::Failed(failure)) if is_refused_now(failure) && self.pbx.retry_at.is_none() => {
+                            self.pbx.retry_at = Some(self.pbx.retry_after(answer.as_ref(), cx.now));
                         }
                         Some(_) => {}
                     }
@@ -135,6 +135,9 @@ impl Session {
     /// with everything that waited.
     pub(super) fn on_snapshot_complete(&mut self, cx: Context<'_>, mut snapshot: Snapshot, effects: &mut Vec<Effect>) {
         self.pbx.has_snapshot = true;
+        if snapshot.unverified.is_empty() {
+            self.pbx.busy_refusals = 0;
+        }
         self.settle(cx, &mut snapshot, effects);
         let mut snapshot = snapshot.calls;
         // Calls that an answer began after the snapshot was taken; their events follow.
