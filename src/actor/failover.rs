@@ -4,6 +4,6 @@ pub mod handover;
 mod lookouts;
 pub(crate) mod reports;
 pub mod successor;
-pub(crate) mod summaries;
+mod summaries;
 pub mod switchover;
 pub mod takeover;

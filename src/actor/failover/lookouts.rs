@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use tokio::sync::mpsc;
 
-use super::summaries::Phone;
+use super::summaries::{Phone, SharedSummaries};
 use crate::actor::messages::{LookOut, Purpose};
 use crate::actor::node::Node;
 use crate::runtime;
@@ -37,16 +37,16 @@ pub(super) fn request<'a>(
 }
 
 /// Keeps a lookout for each session of the other node, at the links that allow it.
-pub(super) async fn keep_as_standby(node: &Arc<Node>) -> Infallible {
+pub(super) async fn keep_as_standby(node: &Arc<Node>, summaries: &SharedSummaries) -> Infallible {
     loop {
         tokio::time::sleep(RENEWAL).await;
         let is_allowed = node.links.iter().any(|link| link.lookouts().is_some_and(|mail| mail.has_standby_monitors));
         if !is_allowed || node.is_draining() {
             continue;
         }
-        let node = node.clone();
+        let (node, summaries) = (node.clone(), summaries.clone());
         runtime::run_blocking(move || {
-            let mut summaries = node.takeovers.summaries.lock();
+            let mut summaries = summaries.lock();
             summaries.read_other_node(&node);
             request(&node, Purpose::Standby, summaries.phones());
         })

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 
+use parking_lot::Mutex;
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 
@@ -58,7 +59,10 @@ pub(super) struct Summary {
 /// The sessions of the other node by their keys, if this node has standby monitors. A takeover then need not decode
 /// their records, which would take the processor from the first calls.
 #[derive(Default)]
-pub(crate) struct Summaries(HashMap<Arc<str>, (Body, Summary)>);
+pub(super) struct Summaries(HashMap<Arc<str>, (Body, Summary)>);
+
+/// It stays locked for long, so lock it only on threads that may block.
+pub(super) type SharedSummaries = Arc<Mutex<Summaries>>;
 
 impl Summaries {
     /// Removes the summary of this record, or decodes the record if it has changed since. The bodies are compared,

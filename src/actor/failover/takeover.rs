@@ -13,7 +13,7 @@ use tokio::time::Instant;
 use tracing::{info, warn};
 
 use super::lookouts;
-use super::summaries::{Outline, Phone, Summaries};
+use super::summaries::{Outline, Phone, SharedSummaries, Summaries};
 use crate::actor::messages::{Lease, Purpose, SessionNotice};
 use crate::actor::node::Node;
 use crate::actor::node::call_service::CallReader;
@@ -54,12 +54,13 @@ pub enum Stopped {
 /// Handles the cluster's decisions about this node's sessions, and starts those that it inherits. Can be restarted at
 /// any time, together with [`take_over_soon`]. `notices` may begin before this node has joined.
 pub async fn run(node: &Arc<Node>, peers: &dyn Peers, notices: Watch) -> Stopped {
+    let summaries = SharedSummaries::default();
     // Every choice in this file is biased, so that the simulator can repeat a run.
     tokio::select! {
         biased;
-        never = take_over_always(node, peers) => match never {},
+        never = take_over_always(node, peers, &summaries) => match never {},
         stopped = follow_cluster(node, peers, notices) => stopped,
-        never = lookouts::keep_as_standby(node) => match never {},
+        never = lookouts::keep_as_standby(node, &summaries) => match never {},
     }
 }
 
@@ -71,7 +72,7 @@ pub fn take_over_soon(node: &Node) {
 
 /// Starts sessions whenever [`take_over_soon`] requests it, one run at a time. Parallel runs would start too many
 /// sessions together and count each session twice.
-async fn take_over_always(node: &Arc<Node>, peers: &dyn Peers) -> Infallible {
+async fn take_over_always(node: &Arc<Node>, peers: &dyn Peers, summaries: &SharedSummaries) -> Infallible {
     let mut served = FuturesUnordered::new();
     loop {
         tokio::select! {
@@ -79,7 +80,7 @@ async fn take_over_always(node: &Arc<Node>, peers: &dyn Peers) -> Infallible {
             Some(()) = served.next() => {}
             () = node.takeovers.requested() => {
                 let lost = node.takeovers.take_lost();
-                let unserved: Arc<[SessionId]> = take_over(node).await.into();
+                let unserved: Arc<[SessionId]> = take_over_with(node, summaries.clone()).await.into();
                 served.extend(lost.into_iter().map(|lost| record_when_served(node, peers, lost, unserved.clone())));
             }
         }
@@ -88,12 +89,16 @@ async fn take_over_always(node: &Arc<Node>, peers: &dyn Peers) -> Infallible {
 
 /// Returns the sessions that it has started.
 pub(crate) async fn take_over(node: &Arc<Node>) -> Vec<SessionId> {
+    take_over_with(node, SharedSummaries::default()).await
+}
+
+async fn take_over_with(node: &Arc<Node>, summaries: SharedSummaries) -> Vec<SessionId> {
     let _in_progress = node.takeovers.in_progress.lock().await;
     let started_at = Instant::now();
     let unserved = tokio::select! {
         biased;
         never = start_woken(node) => match never {},
-        started = start_in_turn(node) => started,
+        started = start_in_turn(node, summaries) => started,
     };
     let took = started_at.elapsed();
     let sessions = unserved.iter().filter(|id| id.call().is_none()).count();
@@ -117,13 +122,13 @@ async fn start_woken(node: &Arc<Node>) -> Infallible {
 }
 
 /// Returns the sessions that it has started.
-async fn start_in_turn(node: &Arc<Node>) -> Vec<SessionId> {
+async fn start_in_turn(node: &Arc<Node>, summaries: SharedSummaries) -> Vec<SessionId> {
     // On another thread, because this one also serves requests of users.
     let looking = node.clone();
     let Unserved { urgent, idle, phones } = runtime::run_blocking(move || {
         let calls = looking.trunk().map(|trunk| trunk.record_reader());
         let is_served = |id: &SessionId| looking.routes_of(id).is_served(id);
-        let summaries = &mut looking.takeovers.summaries.lock();
+        let summaries = &mut summaries.lock();
         unserved(&looking.records, summaries, calls, is_served, |id, outline| outline.phone(&looking, id))
     })
     .await;

@@ -6,7 +6,6 @@ use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::Notify;
 use tokio::time::Instant;
 
-use crate::actor::failover::summaries::Summaries;
 use crate::id::SessionId;
 use crate::machine::outage::Outages;
 
@@ -22,8 +21,6 @@ pub struct Takeovers {
     /// Sessions whose phones have had a call, the latest first. At a standby they wait here for the takeover.
     woken: Mutex<VecDeque<SessionId>>,
     is_woken: Notify,
-    /// Locked for long, so only on threads that may block.
-    pub(crate) summaries: Mutex<Summaries>,
     /// A session that starts again after one of them must not serve its old requests.
     pub(crate) outages: Mutex<Outages>,
 }
