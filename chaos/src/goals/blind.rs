@@ -47,9 +47,11 @@ struct Round {
 
 pub async fn measure(builds: &[Build], case: Case, table: &mut Table) -> Result<()> {
     ensure!(case.users > PAGE_USERS, "this part needs more than {PAGE_USERS} users");
-    // This build runs a second time, because a released one has no standby monitors.
-    let plain = builds.iter().map(|build| (build, ""));
-    let runs: Vec<_> = plain.chain([(&builds[0], "standby_monitors = true\n")]).collect();
+    let mut runs: Vec<_> = builds.iter().map(|build| (build, "")).collect();
+    // Only this build has the key, and Asterisk does not need it.
+    if !case.has_asterisk {
+        runs.push((&builds[0], "standby_monitors = true\n"));
+    }
     let mut rounds: Vec<Vec<Round>> = runs.iter().map(|_| Vec::new()).collect();
     for nth in 0..case.rounds {
         for (at, (&(build, link_keys), rounds)) in runs.iter().zip(&mut rounds).enumerate() {
@@ -62,11 +64,13 @@ pub async fn measure(builds: &[Build], case: Case, table: &mut Table) -> Result<
     }
     let site = format!("{} {}", case.users, if case.has_asterisk { "phones at Asterisk" } else { "users" });
     let mut add = |what: &str, goal: Goal, of: fn(&Round) -> f64| {
-        let mut medians: Vec<f64> = rounds.iter().map(|rounds| median(rounds.iter().map(of))).collect();
-        let with_monitors = medians.pop();
-        table.add(&format!("blind time, {site}: {what}, ms"), goal, medians.clone());
-        let values = with_monitors.into_iter().chain(medians.get(1).copied());
-        table.add(&format!("blind time, {site}, `standby_monitors`: {what}, ms"), goal, values);
+        let medians: Vec<f64> = rounds.iter().map(|rounds| median(rounds.iter().map(of))).collect();
+        let (plain, with_key) = medians.split_at(builds.len());
+        table.add(&format!("blind time, {site}: {what}, ms"), goal, plain.iter().copied());
+        if !with_key.is_empty() {
+            let values = with_key.iter().chain(plain.get(1)).copied();
+            table.add(&format!("blind time, {site}, `standby_monitors`: {what}, ms"), goal, values);
+        }
     };
     add("p99", Goal::AtMost(case.goal_ms), |round| round.lync_p99);
     add("longest at the phone page", Goal::None, |round| round.page_longest);

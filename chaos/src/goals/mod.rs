@@ -46,7 +46,7 @@ pub struct Goals {
     /// Users of `freeze`, `memory`, `blind` and the small drill of `scale`. The large ones have ten times as many.
     #[arg(long, default_value_t = 10_000, value_parser = clap::value_parser!(u32).range(20..=10_000))]
     users: u32,
-    /// Rounds of the small drills; the table has their median. The large drill runs once.
+    /// Rounds of the small drills, `blind` and the parts with Asterisk; the table has their median. The large ones run once.
     #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u32).range(1..))]
     rounds: u32,
     /// A drill that takes longer is stopped, and shown as failed.
@@ -88,7 +88,7 @@ enum Part {
     Blind,
     /// The same with ten times as many users.
     BlindLarge,
-    /// The same on a real Asterisk with 2,000 phones. Needs root.
+    /// The same on a real Asterisk with 2,000 phones, whose standby always has monitors. Needs root.
     BlindAsterisk,
     /// The delay of ringing in a burst of events on a real Asterisk. Needs root.
     Burst,
@@ -147,9 +147,9 @@ impl Goals {
                     .await
             }
             Part::BlindAsterisk => {
-                blind::measure(builds, Case { users: 2_000, has_asterisk: true, rounds: 1, ..case }, table).await
+                blind::measure(builds, Case { users: 2_000, has_asterisk: true, ..case }, table).await
             }
-            Part::Burst => burst::measure(builds, table).await,
+            Part::Burst => burst::measure(builds, self.rounds, table).await,
         }
     }
 
