@@ -110,7 +110,8 @@ settings! {
         /// a snapshot.
         recovery_window: usize = 64, 1 to 1000;
         /// Each node also monitors the phones of the other node's users, so that a call is shown at once after a
-        /// takeover. The phone system must allow two monitors for each phone. No effect with icws.
+        /// takeover. The phone system must allow two monitors for each phone (csta and dmcc only). With ami this is
+        /// always done, because Asterisk sends all events to both nodes anyway.
         standby_monitors: bool = false;
         /// auto: log in. If the phone system does not answer but reports its status on its own, it is used
         /// without an application session. none: do not log in (csta only).
@@ -177,6 +178,12 @@ impl Cti {
     /// Whether its driver follows all calls without monitors. It then also has the parked calls and the queues.
     pub(crate) fn has_whole_calls(&self) -> bool {
         self.address.system.facts().uses.contains(&"queues")
+    }
+
+    /// Whether a node also monitors the phones of the other node's users. A driver that follows all calls needs no
+    /// monitor at the phone system for that, so the site need not allow it.
+    pub(crate) fn has_standby_monitors(&self) -> bool {
+        self.standby_monitors || self.has_whole_calls()
     }
 
     /// The address with the user, for status and logs.

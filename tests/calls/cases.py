@@ -267,6 +267,15 @@ def two_machines_lost(office: Office) -> None:
     office.until_whole()
 
 
+def both_nodes_monitor_each_phone(_: Office) -> None:
+    def has_all_monitors() -> bool:
+        links = [request(f"http://127.0.0.1:848{node}/api/v1/links")[0] for node in NODES]
+        sessions = sum(link["sessions"] for link in links)
+        return sessions > 0 and all(link["monitors"] == sessions for link in links)
+
+    until("each node has a monitor for each session of the pair, without `standby_monitors`", has_all_monitors)
+
+
 def states_of_colleagues(office: Office) -> None:
     office.ask(f"{B} unregister")
     office.page_shows(A, "colleagues", name=f"Person {B}", state="not_connected")
@@ -366,6 +375,7 @@ CASES: list[Callable[[Office], None]] = [
     conference,
     both_links_cut,
     one_link_cut,
+    both_nodes_monitor_each_phone,
     states_of_colleagues,
     slash_in_a_number,
     dial_by_token,

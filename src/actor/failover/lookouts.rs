@@ -1,5 +1,5 @@
 //! Asks the links to monitor phones whose sessions do not run here: during a takeover, and all the time if a link has
-//! `standby_monitors`. What a link does then is in `src/actor/link/lookouts.rs`.
+//! standby monitors. What a link does then is in `src/actor/link/lookouts.rs`.
 
 use std::convert::Infallible;
 use std::sync::Arc;

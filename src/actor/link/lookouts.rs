@@ -57,9 +57,31 @@ struct Lookout {
     was_idle: bool,
     /// When the phone system last reported a call.
     call_at: Option<Moment>,
+    /// It was last requested for a standby, so the other node still sends the phone's events to the client.
+    is_for_standby: bool,
     /// The last event of each kind about the phone itself. No snapshot shows these.
     phone_state: Vec<EventBody>,
     until: Moment,
+}
+
+impl Lookout {
+    fn keep_state(&mut self, event: EventBody) {
+        self.phone_state.retain(|earlier| !is_of_same_state(earlier, &event));
+        if self.phone_state.len() < PHONE_STATE_MAX {
+            self.phone_state.reserve_exact(1);
+            self.phone_state.push(event);
+        }
+        self.drop_shown_state();
+    }
+
+    /// The client must not get an event from both nodes. Only OutOfService stays, because a new monitor would begin
+    /// with that, too.
+    fn drop_shown_state(&mut self) {
+        if self.is_for_standby {
+            self.phone_state.retain(|event| matches!(event, EventBody::OutOfService { .. }));
+            self.phone_state.shrink_to_fit();
+        }
+    }
 }
 
 /// See the diagram above.
@@ -91,6 +113,7 @@ impl Lookouts {
                 needs_snapshot: purpose == Purpose::Takeover,
                 was_idle: false,
                 call_at: None,
+                is_for_standby: purpose == Purpose::Standby,
                 phone_state: Vec::new(),
                 until,
             };
@@ -101,6 +124,8 @@ impl Lookouts {
         if lookout.device != *device {
             return false;
         }
+        lookout.is_for_standby = purpose == Purpose::Standby;
+        lookout.drop_shown_state();
         let is_retried = lookout.stage == Stage::Refused && purpose != Purpose::Standby;
         if is_retried {
             lookout.stage = Stage::Queued;
@@ -248,7 +273,9 @@ impl LinkActor {
                 (lookout.stage, lookout.until) = (Stage::Refused, self.clock.now().after_ms(REFUSED_MS));
                 // A lost link has a warning of its own.
                 let is_link_lost = matches!(result, Err(LinkFailed::Lost | LinkFailed::NotSent));
-                if self.config.standby_monitors && !lookout.needs_snapshot && !is_link_lost {
+                // Where monitors cost nothing, a refusal is no limit of the phone system. The serving node reports the phone.
+                let is_limited = self.config.standby_monitors && !self.config.has_whole_calls();
+                if is_limited && !lookout.needs_snapshot && !is_link_lost {
                     // By then it has been requested again.
                     let until = lookout.until.after_ms(RETENTION_MS + self.config.request_timeout_ms);
                     self.report_standby_refusal(&result, until);
@@ -266,11 +293,7 @@ impl LinkActor {
         } else if event.body.call().is_some() {
             self.on_lookout_call(&session);
         } else if let Some(lookout) = self.lookouts.all.get_mut(&session) {
-            lookout.phone_state.retain(|earlier| !is_of_same_state(earlier, &event.body));
-            if lookout.phone_state.len() < PHONE_STATE_MAX {
-                lookout.phone_state.reserve_exact(1);
-                lookout.phone_state.push(event.body);
-            }
+            lookout.keep_state(event.body);
         }
         true
     }

@@ -51,7 +51,7 @@ impl LinkActor {
             let node = node.clone();
             move |session| node.takeovers.wake(session)
         });
-        let has_standby_monitors = self.config.standby_monitors;
+        let has_standby_monitors = self.config.has_standby_monitors();
         entry.set_features_by_phone(self.config.has_features_by_phone());
         let leave_after = Some(Duration::from_secs(self.config.leave_after_s.into())).filter(|after| !after.is_zero());
         let link = Self { clock: node.clock, in_pair: node.peers.is_some().then(|| entry.clone()), on_faults, ..self };

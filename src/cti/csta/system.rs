@@ -9,7 +9,7 @@ register_phone_system! {
         port: 8800,
         tls_port: 8800,
         needs: &[],
-        uses: &["application_session", "session_duration_s"],
+        uses: &["application_session", "session_duration_s", "standby_monitors"],
         is_contact_centre: false,
     },
     driver: |link, _| Box::new(CstaDriver::new(link)),

@@ -7,7 +7,7 @@ import { checkbox, labelled, text_control } from "./setting_fields.js";
 /** @import { Table } from "./setting_values.js" */
 
 const LOGIN = ["user", "password_file", "password_env"];
-const CSTA = ["application_session", "session_duration_s"];
+const CSTA = ["application_session", "session_duration_s", "standby_monitors"];
 
 /**
  * By scheme: the default ports without and with TLS, and the keys that not every kind has. A test compares them with
@@ -38,7 +38,7 @@ export const KINDS = {
     title: "Avaya Aura with AES",
     guide: "docs/phone-systems/avaya.md",
     ports: [4721, 4722],
-    uses: [...LOGIN, "switch_name", "session_duration_s", "cleanup_delay_s"],
+    uses: [...LOGIN, "switch_name", "session_duration_s", "cleanup_delay_s", "standby_monitors"],
   },
   icws: {
     title: "Genesys PureConnect",

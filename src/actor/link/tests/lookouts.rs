@@ -195,6 +195,30 @@ fn a_session_receives_the_last_state_of_its_phone() {
 }
 
 #[test]
+fn a_standby_repeats_no_state_that_the_other_node_has_reported() {
+    in_stopped_time(async {
+        let (mut rig, mut pbx) = Rig::up(Cti { recovery_window: 1, heartbeat_s: 600, ..fast() }).await;
+        look_out(&rig, Purpose::Standby, &["alice"]).await;
+        pbx.answer_monitor("alice").await;
+        let of_alice = |body| Event { xref: "alice".into(), body };
+        let device = DeviceRef::device("alice");
+        let unplugged = of_alice(EventBody::OutOfService { device: device.clone(), cause: None });
+        pbx.event(of_alice(EventBody::MessageWaiting { device: device.clone(), on: true })).await;
+        pbx.event(unplugged.clone()).await;
+        rig.quiet().await;
+
+        look_out(&rig, Purpose::Takeover, &["alice", "bob"]).await;
+        let _monitor_of_bob = pbx.service().await;
+        let quiet = of_alice(EventBody::DoNotDisturb { device, on: true });
+        pbx.event(quiet.clone()).await;
+        rig.quiet().await;
+        let mut alice = start_alice(&mut rig, false).await;
+        assert_eq!([alice.next().await, alice.next().await], [unplugged, quiet].map(FromLink::Event));
+        alice.is_silent().await;
+    });
+}
+
+#[test]
 fn a_monitor_of_a_lost_connection_is_forgotten() {
     in_stopped_time(async {
         let (mut rig, pbx) = prepared().await;
