@@ -195,6 +195,12 @@ impl CallEvent {
         if self.stage == Stage::Changed { format!("{id}_{}", self.call.changes()) } else { id }
     }
 
+    /// Orders the events of one call, whose times may be equal or come from two clocks. Each event has the number of
+    /// changes so far, and `Changed` is the first one with its number.
+    pub fn place(&self) -> impl Ord + use<> {
+        (self.call.changes(), self.stage != Stage::Changed, self.stage)
+    }
+
     pub fn at_ms(&self) -> u64 {
         match (self.stage, self.call.change) {
             (Stage::Changed, Some(change)) => change.at_ms,

@@ -19,7 +19,7 @@ use tracing::{debug, info, warn};
 use super::machine::{Attempt, Event, Queue, ReceiverState};
 use super::outbox::{self, BATCH_MAX, Settled};
 use super::status::{Status, Stored};
-use crate::calls::OUTBOX;
+use crate::calls::{OUTBOX, QueuedEvent};
 use crate::clock::Clock;
 use crate::config::{WebhookReceiver, Webhooks};
 use crate::machine::transaction::fingerprint;
@@ -81,8 +81,9 @@ impl<'a> Sender<'a> {
         match changed {
             Changed::Put(key) => {
                 if known.insert(key.clone())
-                    && let Some((event, receivers)) = self.read(&key)
+                    && let Some(queued) = outbox::load(self.records, &key)
                 {
+                    let (event, receivers) = self.entry(&key, &queued);
                     self.push(&event, &receivers);
                 }
             }
@@ -95,23 +96,24 @@ impl<'a> Sender<'a> {
         let keys = outbox::keys(self.records);
         let mut found = Vec::new();
         for some in keys.chunks(BATCH_MAX) {
-            found.extend(some.iter().filter(|key| !known.contains(*key)).filter_map(|key| self.read(key)));
+            found.extend(some.iter().filter(|key| !known.contains(*key)).filter_map(|key| {
+                let queued = outbox::load(self.records, key)?;
+                Some((queued.event.place(), self.entry(key, &queued)))
+            }));
             yield_now().await;
         }
         *known = keys.into_iter().collect();
-        // The times of a call's events may be equal, or come from two clocks.
-        found.sort_by_key(|(event, _)| event.kind);
+        found.sort_by(|(one, _), (other, _)| one.cmp(other));
         for some in found.chunks(BATCH_MAX) {
-            some.iter().for_each(|(event, receivers)| self.push(event, receivers));
+            some.iter().for_each(|(_, (event, receivers))| self.push(event, receivers));
             yield_now().await;
         }
     }
 
     /// An event, and the receivers for which it waits.
-    fn read(&self, key: &Arc<str>) -> Option<(Arc<Event>, Vec<usize>)> {
-        let queued = outbox::load(self.records, key)?;
-        let receivers = (0..self.receivers.len()).filter(|at| outbox::waits_for(&queued, &self.receivers[*at]));
-        Some((Arc::new(outbox::summary(key.clone(), &queued)), receivers.collect()))
+    fn entry(&self, key: &Arc<str>, queued: &QueuedEvent) -> (Arc<Event>, Vec<usize>) {
+        let receivers = (0..self.receivers.len()).filter(|at| outbox::waits_for(queued, &self.receivers[*at]));
+        (Arc::new(outbox::summary(key.clone(), queued)), receivers.collect())
     }
 
     fn push(&self, event: &Arc<Event>, receivers: &[usize]) {

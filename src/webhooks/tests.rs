@@ -8,8 +8,9 @@ use tokio::time::{sleep, timeout};
 use super::*;
 use crate::calls::{CallEvent, OUTBOX, PhoneCall, QueuedEvent, Stage};
 use crate::clock::Clock;
-use crate::config::WebhookReceiver;
+use crate::config::{WebhookEvent, WebhookReceiver};
 use crate::id::Moment;
+use crate::machine::call_journal::PartyChange;
 use crate::store::{Claims, FencedStore, MemoryStore, Records};
 
 /// Two receivers. Until `is_up`, requests to the first one time out.
@@ -36,7 +37,8 @@ impl Network for Site {
 }
 
 fn receiver(name: &str) -> WebhookReceiver {
-    WebhookReceiver { name: name.into(), ..WebhookReceiver::default() }
+    let events = vec![WebhookEvent::Ringing, WebhookEvent::Answered, WebhookEvent::Changed, WebhookEvent::Ended];
+    WebhookReceiver { name: name.into(), events, ..WebhookReceiver::default() }
 }
 
 impl Site {
@@ -98,6 +100,25 @@ async fn every_end_arrives_after_an_hour_and_a_takeover_and_the_other_receiver_n
     let report = Status::load(&two, &receiver("crm")).report;
     assert_eq!([report.queued, report.delivered, report.late, report.dropped], [0, 60, 60, 0]);
     assert_eq!(site.store.scan(OUTBOX), []);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_node_that_begins_to_send_keeps_the_order_of_a_call_whose_party_has_changed() {
+    let site = Site::new();
+    let node = site.join("node1").await;
+    let now = site.clock.now().0;
+    let mut ids = Vec::new();
+    let stages = [Stage::Ringing, Stage::Changed, Stage::Answered, Stage::Changed, Stage::Ended];
+    for (stage, count) in stages.into_iter().zip([0, 1, 1, 2, 2]) {
+        let change = Some(PartyChange { count, at_ms: now });
+        let call = PhoneCall { id: "call".into(), started_ms: now, change, ..PhoneCall::default() };
+        let queued = QueuedEvent { event: CallEvent { stage, call }, done: Vec::new() };
+        node.commit(&queued.key(), 0, Claims::default(), &queued).await.unwrap();
+        ids.push(queued.event.id());
+    }
+    site.is_up.set(true);
+    site.serve(&node, &["crm"], 20).await;
+    assert_eq!(site.accepted.borrow()[0], ids);
 }
 
 #[tokio::test(start_paused = true)]
