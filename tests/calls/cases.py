@@ -279,6 +279,8 @@ def both_nodes_monitor_each_phone(_: Office) -> None:
 def states_of_colleagues(office: Office) -> None:
     office.ask(f"{B} unregister")
     office.page_shows(A, "colleagues", name=f"Person {B}", state="not_connected")
+    sessions = request("http://127.0.0.1:8481/api/v1/sessions")["sessions"]
+    assert {session["device"] for session in sessions if session["is_out_of_service"]} == {B}, sessions
     office.ask(f"{B} register")
     office.page_shows(B, status="ready")
     office.do(B, "forward", number=C)

@@ -86,7 +86,7 @@ impl NodeBackend {
             node: owner.map_or_else(|| "no node".to_owned(), |node| node.to_string()),
             client: session.client_name().to_owned(),
             since_ms: Some(session.began.0).filter(|at| *at > 0),
-            is_out_of_service: session.is_out_of_service,
+            is_out_of_service: session.is_out_of_service || session.is_unregistered,
             problem: RefusedPhone::of(session).as_ref().map(RefusedPhone::problem),
             monitors: session.monitors.len(),
             calls: session.calls.0.iter().map(|(id, call)| call_view(session, id, call, book)).collect(),

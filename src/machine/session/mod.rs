@@ -103,7 +103,7 @@ pub struct Session {
     is_forwarded: bool,
     /// The phone system has reported that the phone itself is out of service.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    is_unregistered: bool,
+    pub(crate) is_unregistered: bool,
     /// Why the phone system has refused the last MonitorStart, for the admin API.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) monitor_refusal: Option<Box<Failure>>,
