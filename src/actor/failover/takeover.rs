@@ -115,7 +115,7 @@ async fn take_over_with(node: &Arc<Node>, summaries: SharedSummaries) -> Vec<Ses
 /// Starts the sessions whose phones have a call, ahead of their turn.
 async fn start_woken(node: &Arc<Node>) -> Infallible {
     loop {
-        let mut woken = node.takeovers.woken(AT_ONCE).await;
+        let mut woken = node.takeovers.woken(AT_ONCE, |id| is_own(node, id)).await;
         woken.retain(|id| is_unserved(node, id));
         start_all(node, &woken).await;
     }
@@ -170,8 +170,12 @@ async fn start_all(node: &Arc<Node>, ids: &[SessionId]) {
     }
 }
 
+fn is_own(node: &Node, id: &SessionId) -> bool {
+    node.records.owner_of(&record::key(id)) == Some(node.records.incarnation())
+}
+
 fn is_unserved(node: &Node, id: &SessionId) -> bool {
-    node.records.owner_of(&record::key(id)) == Some(node.records.incarnation()) && !node.routes_of(id).is_served(id)
+    is_own(node, id) && !node.routes_of(id).is_served(id)
 }
 
 /// Records how long the users of a failed node were without service.

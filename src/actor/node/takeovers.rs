@@ -36,6 +36,8 @@ pub struct Lost {
 impl Takeovers {
     pub fn request(&self) {
         self.wanted.notify_one();
+        // Woken sessions may belong to this node now.
+        self.is_woken.notify_one();
     }
 
     pub async fn requested(&self) {
@@ -52,14 +54,21 @@ impl Takeovers {
         self.is_woken.notify_one();
     }
 
-    /// Waits for woken sessions, and returns the latest ones.
-    pub(crate) async fn woken(&self, count_max: usize) -> Vec<SessionId> {
-        while self.woken.lock().is_empty() {
+    /// Waits for woken sessions that this node owns, and returns the latest ones. The others stay, because a node
+    /// regains its lease, and so begins to start sessions, before it has inherited those of a failed node.
+    pub(crate) async fn woken(&self, count_max: usize, is_own: impl Fn(&SessionId) -> bool) -> Vec<SessionId> {
+        loop {
+            let mut own = Vec::new();
+            self.woken.lock().retain(|session| {
+                let is_taken = own.len() < count_max && is_own(session);
+                own.extend(is_taken.then(|| session.clone()));
+                !is_taken
+            });
+            if !own.is_empty() {
+                return own;
+            }
             self.is_woken.notified().await;
         }
-        let mut woken = self.woken.lock();
-        let count = woken.len().min(count_max);
-        woken.drain(..count).collect()
     }
 
     /// This node inherits the sessions of a fenced one.
@@ -73,5 +82,28 @@ impl Takeovers {
 
     fn lock(&self) -> MutexGuard<'_, Vec<Lost>> {
         self.lost.lock()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::cell::Cell;
+    use std::pin::pin;
+
+    use futures_util::FutureExt;
+
+    use super::*;
+
+    #[test]
+    fn a_session_that_is_woken_before_it_is_inherited_starts_afterwards() {
+        let takeovers = Takeovers::default();
+        let is_inherited = Cell::new(false);
+        takeovers.wake(&SessionId::new("alice"));
+        let mut woken = pin!(takeovers.woken(16, |_| is_inherited.get()));
+        assert_eq!(woken.as_mut().now_or_never(), None);
+
+        is_inherited.set(true);
+        takeovers.request();
+        assert_eq!(woken.now_or_never(), Some(vec![SessionId::new("alice")]));
     }
 }
