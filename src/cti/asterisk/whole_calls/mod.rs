@@ -38,6 +38,7 @@ type CallId = Arc<str>;
 #[derive(Debug)]
 struct Member {
     call: CallId,
+    since: Moment,
     lending: Lending,
     /// Of its number when it began to call. The dial plan may still withhold it.
     presentation: Presentation,
@@ -158,7 +159,7 @@ impl WholeCalls {
         let (lending, presentation) = questions::ask_about(channel, now, outputs);
         self.members.insert(
             channel.id.clone(),
-            Member { call, lending, presentation, is_fetching: None, has_fetched, is_hanging_up: false },
+            Member { call, since: now, lending, presentation, is_fetching: None, has_fetched, is_hanging_up: false },
         );
     }
 

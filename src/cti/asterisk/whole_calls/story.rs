@@ -203,6 +203,7 @@ impl Story {
         own.sort_by_key(|channel| precedence(channel));
         let mut legs = Legs::new();
         let mut again_at = None;
+        let is_answered = own.iter().any(|channel| channel.dialled.is_none() && channel.stage == Stage::Up);
         for channel in own {
             let (leg, settles_at) = view_of(channels, channel, now);
             again_at = again_at.into_iter().chain(settles_at).min();
@@ -210,12 +211,23 @@ impl Story {
             let is_settled = settles_at.is_none() && !member.is_some_and(|member| member.lending.is_open());
             let has_part = || self.parts.iter().any(|open| open.part.leg == *channel.call);
             let is_last_chance = member.is_some_and(|member| member.is_hanging_up) && !has_part();
-            let leg = leg.filter(|leg| (is_settled || is_last_chance) && leg.call.local != LocalState::Initiated);
+            let is_too_late = || is_answered && !has_part() && member.is_some_and(|member| self.has_lost(member));
+            let leg = leg.filter(|leg| match leg.call.local {
+                LocalState::Initiated => false,
+                LocalState::Alerting if is_too_late() => false,
+                _ => is_settled || is_last_chance,
+            });
             if leg.is_some() || !legs.contains_key(&*channel.call) {
                 legs.insert(&channel.call, (channel, leg));
             }
         }
         (legs, again_at)
+    }
+
+    /// Whether a phone that begins to ring in an answered call is one of a group. Asterisk cancels the others only some
+    /// time after the answer. Their ringing would be one more call, and a missed one.
+    fn has_lost(&self, member: &Member) -> bool {
+        member.is_hanging_up || self.last_answer.as_ref().is_some_and(|answer| member.since <= answer.at)
     }
 
     fn follow_ended_legs(&mut self, legs: &Legs<'_>, channels: &Channels, now: Moment) {
