@@ -14,7 +14,6 @@ use crate::cti::asterisk::phones::{self, ADDRESS, ALLOW_EVENTS, USER_AGENT, allo
 
 /// Contacts of one endpoint that are considered. FreePBX allows 100, and sites use a handful.
 const CONTACTS_MAX: usize = 16;
-const FIELDS: [&str; 5] = ["uri", "user_agent", "status", "expiration_time", "via_addr"];
 /// Headers that make phones of several makers answer by themselves.
 const PICK_UP: [&str; 2] = [
     "PJSIP_HEADER(add,Alert-Info)=<http://lyncpin>;info=alert-autoanswer;delay=0",
@@ -56,15 +55,25 @@ fn without_port(uri: &str) -> &str {
 }
 
 impl<'a> Planner<'a> {
-    /// The reachable contacts, the preferred one first.
-    pub fn contacts(&self, device: &str) -> Planned<Vec<Contact<'a>>> {
+    fn contact_ids(&self, device: &str) -> Planned<Vec<&'a str>> {
         let list = |text: &'a str| text.split(',').map(str::trim).filter(|name| !name.is_empty());
         let [aors] = self.ask([setting(device, "aors")])?;
         let ids = self.request_all(list(aors).map(|aor| read(&format!("PJSIP_AOR({aor},contact)"))).collect())?;
-        let fields = |id: &str| FIELDS.map(|field| read(&format!("PJSIP_CONTACT({id},{field})")));
-        let answers = self.request_all(ids.into_iter().flat_map(list).take(CONTACTS_MAX).flat_map(fields).collect())?;
+        Ok(ids.into_iter().flat_map(list).take(CONTACTS_MAX).collect())
+    }
+
+    /// The reachable contacts, the preferred one first.
+    pub fn contacts(&self, device: &str) -> Planned<Vec<Contact<'a>>> {
+        let ids = self.contact_ids(device)?;
+        // The last two only tell contacts apart. Each question delays the answers that ringing calls wait for.
+        let fields = ["uri", "user_agent", "status", "expiration_time", "via_addr"];
+        let fields = if ids.len() > 1 { &fields[..] } else { &fields[..3] };
+        let questions = |id| fields.iter().map(move |field| read(&format!("PJSIP_CONTACT({id},{field})")));
+        let answers = self.request_all(ids.into_iter().flat_map(questions).collect())?;
         let mut contacts = Vec::new();
-        for &[uri, user_agent, status, expires, via] in answers.as_chunks().0 {
+        for answers in answers.chunks(fields.len()) {
+            let [uri, user_agent, status, expires, via] =
+                std::array::from_fn(|at| answers.get(at).copied().unwrap_or_default());
             if !uri.is_empty() && status != "Unreachable" {
                 let expires = Reverse(expires.parse().unwrap_or(0));
                 contacts.push(Contact { rank: self.rank(user_agent, uri), expires, user_agent, uri, via });
@@ -150,7 +159,8 @@ impl<'a> Planner<'a> {
         if !is_plain(device) {
             return Err(Failure::invalid_calling_device_id().into());
         }
-        let contacts = self.contacts(device)?;
+        let has_choice = self.contact_ids(device)?.len() > 1;
+        let contacts = if has_choice { self.contacts(device)? } else { Vec::new() };
         let (mut address, mut is_certain) = (format!("PJSIP/{device}"), true);
         if let [first, _, ..] = contacts[..] {
             let in_use = in_use.map_or(Ok(None), |channel| self.contact_of(channel))?;
