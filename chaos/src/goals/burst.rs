@@ -7,9 +7,9 @@ use super::table::{Goal, Table, median};
 use crate::live::Phones;
 
 pub async fn measure(builds: &[Build], rounds: u32, table: &mut Table) -> Result<()> {
-    let mut delays = vec![Vec::new(); builds.len()];
+    let mut runs: Vec<Vec<_>> = builds.iter().map(|_| Vec::new()).collect();
     for nth in 0..rounds {
-        for (build, delays) in builds.iter().zip(&mut delays) {
+        for (build, runs) in builds.iter().zip(&mut runs) {
             let folder = build.folder.join(nth.to_string());
             std::fs::create_dir_all(&folder)?;
             let program = Some(build.program.clone());
@@ -17,10 +17,13 @@ pub async fn measure(builds: &[Build], rounds: u32, table: &mut Table) -> Result
             let figures = phones.on_asterisk(&folder.canonicalize()?).await?;
             ensure!(figures.lost == 0 || build.is_reference, "{figures}");
             eprintln!("  {}: {figures}", build.name);
-            delays.push(figures.late_ms_max as f64);
+            runs.push(figures);
         }
     }
     let name = "1000 calls at Asterisk with a burst of events: until ringing is shown, ms";
-    table.add(name, Goal::AtMost(200.0), delays.into_iter().map(median));
+    let longest = runs.iter().map(|runs| median(runs.iter().map(|figures| figures.late_ms_max as f64)));
+    table.add(name, Goal::AtMost(200.0), longest);
+    let middle = runs.iter().map(|runs| median(runs.iter().map(|figures| figures.late_ms_p50 as f64)));
+    table.add("1000 calls at Asterisk with a burst of events: p50, ms", Goal::None, middle);
     Ok(())
 }
