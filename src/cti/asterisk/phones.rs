@@ -165,6 +165,11 @@ impl Phones {
         self.all.get(device).is_some_and(|phone| !phone.models.is_empty())
     }
 
+    /// Whether the phone that this node has seen last at the endpoint has done so.
+    pub fn has_offered_remote_control(&self, device: &str) -> bool {
+        self.all.get(device).and_then(|phone| phone.models.first()).is_some_and(|(_, obeys)| *obeys)
+    }
+
     /// Returns the action that stores it, if it is new.
     pub fn learn(&mut self, device: &str, user_agent: &str, obeys: bool) -> Option<Action> {
         let is_new = self.learned(device, user_agent) != Some(obeys);
