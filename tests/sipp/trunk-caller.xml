@@ -106,4 +106,6 @@
     ]]>
   </send>
   <recv response="200" response_txn="bye"/>
+  <!-- If the connection closed now, the gateway would repeat its open BYEs to the other side. Over TCP, SIPp takes no copy. -->
+  <timewait milliseconds="4000"/>
 </scenario>
