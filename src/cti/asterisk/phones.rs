@@ -165,7 +165,7 @@ impl Phones {
         self.all.get(device).is_some_and(|phone| !phone.models.is_empty())
     }
 
-    /// Whether the phone that this node has seen last at the endpoint has done so.
+    /// Whether the phone that this node has seen last at the endpoint has offered remote control.
     pub fn has_offered_remote_control(&self, device: &str) -> bool {
         self.all.get(device).and_then(|phone| phone.models.first()).is_some_and(|(_, obeys)| *obeys)
     }
