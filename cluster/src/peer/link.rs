@@ -3,7 +3,6 @@
 use std::io;
 use std::net::SocketAddr;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use futures_util::future::BoxFuture;
@@ -60,7 +59,7 @@ struct Shared {
     channel: Mutex<Option<Channel>>,
     peer_hello: Mutex<Option<Hello>>,
     tls_failure: Mutex<Option<TlsFailure>>,
-    is_closed: AtomicBool,
+    is_closed: watch::Sender<bool>,
 }
 
 /// The failed attempts to connect since the last success.
@@ -101,7 +100,7 @@ impl Link {
             channel: Mutex::default(),
             peer_hello: Mutex::default(),
             tls_failure: Mutex::default(),
-            is_closed: AtomicBool::new(false),
+            is_closed: watch::Sender::new(false),
         }))
     }
 
@@ -137,7 +136,7 @@ impl Link {
             let weak = weak.clone();
             async move {
                 while let Some(shared) = weak.upgrade() {
-                    if shared.is_closed.load(Ordering::Relaxed) {
+                    if *shared.is_closed.borrow() {
                         return;
                     }
                     // Err: retried after a pause.
@@ -155,9 +154,9 @@ impl Link {
         self.0.channel().take();
     }
 
-    /// Closes the connection permanently.
+    /// Closes the connection permanently. Requests in progress are lost, in both directions.
     pub fn close(&self) {
-        self.0.is_closed.store(true, Ordering::Relaxed);
+        self.0.is_closed.send_replace(true);
         self.0.channel().take();
     }
 
@@ -198,7 +197,7 @@ impl Shared {
         if let Some(outbound) = self.outbound() {
             return Ok(outbound);
         }
-        let inbound = self.options.inbound.from(self.options.to).filter(|_| !self.is_closed.load(Ordering::Relaxed));
+        let inbound = self.options.inbound.from(self.options.to).filter(|_| !*self.is_closed.borrow());
         let Some(inbound) = inbound else { return self.connected().await };
         if self.connecting.try_lock().is_ok_and(|attempts| attempts.may_retry()) {
             let shared = self.clone();
@@ -219,7 +218,7 @@ impl Shared {
         if let Some(outbound) = self.outbound() {
             return Ok(outbound);
         }
-        if self.is_closed.load(Ordering::Relaxed) {
+        if *self.is_closed.borrow() {
             return Err(io::Error::new(io::ErrorKind::NotConnected, "the link is closed"));
         }
         if !attempts.may_retry() {
@@ -297,7 +296,8 @@ impl Shared {
         let (to, inbound) = (self.options.to, self.options.inbound.clone());
         let weak = outbox.downgrade();
         let channel = Channel::new(outbox);
-        tokio::spawn(run_connection(to, stream, waiting, weak, channel.pending().clone(), inbound));
+        let is_closed = self.is_closed.subscribe();
+        tokio::spawn(run_connection(to, stream, waiting, weak, channel.pending().clone(), inbound, is_closed));
         Ok(channel)
     }
 }
@@ -311,6 +311,7 @@ fn run_connection(
     outbox: mpsc::WeakSender<Vec<u8>>,
     pending: Arc<PendingRequests>,
     inbound: Inbound,
+    mut is_closed: watch::Receiver<bool>,
 ) -> BoxFuture<'static, ()> {
     Box::pin(async move {
         let (reader, writer) = tokio::io::split(stream);
@@ -333,9 +334,17 @@ fn run_connection(
             }
             Ok::<_, io::Error>(())
         };
+        let carrying = async {
+            tokio::select! {
+                ended = reading => ended,
+                ended = write_all(writer, waiting) => ended,
+            }
+        };
+        // Each request in progress holds the outbox, so a peer whose requests overlap would keep the connection open.
         let ended = tokio::select! {
-            ended = reading => ended,
-            ended = write_all(writer, waiting) => ended,
+            biased;
+            Ok(_) = is_closed.wait_for(|is_closed| *is_closed) => Ok(()),
+            ended = carrying => ended,
         };
         pending.end();
         tracing::debug!(node = to, ?ended, "a connection to another voter has ended");

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use futures_util::future::BoxFuture;
@@ -55,6 +56,7 @@ struct Shared {
     configured: BTreeMap<u64, String>,
     /// Whether these links belong to a running voter, which answers requests over them.
     is_voter: bool,
+    is_closed: AtomicBool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -101,6 +103,7 @@ impl Links {
             alternatives: Mutex::default(),
             configured,
             is_voter,
+            is_closed: AtomicBool::new(false),
         }))
     }
 
@@ -166,8 +169,9 @@ impl Links {
         is_known.then(|| self.link(id, RequestKind::Requests))
     }
 
-    /// Closes all links.
+    /// Closes all links permanently, also those that a task requests later.
     pub fn close(&self) {
+        self.0.is_closed.store(true, Ordering::Relaxed);
         std::mem::take(&mut *self.open()).into_values().for_each(|link| link.close());
     }
 
@@ -188,6 +192,9 @@ impl Links {
                 epochs: Some(self.0.epochs.clone()),
             });
             link.set_addresses(&addresses);
+            if self.0.is_closed.load(Ordering::Relaxed) {
+                link.close();
+            }
             link
         };
         open.entry((to, purpose)).or_insert_with(new).clone()

@@ -34,7 +34,13 @@ struct Counting(Arc<AtomicUsize>);
 impl Relay for Counting {
     fn handle(&self, from: u64, body: Vec<u8>) -> BoxFuture<'static, Result<Vec<u8>, String>> {
         self.0.fetch_add(1, Ordering::Relaxed);
-        Box::pin(async move { if body == b"fail" { Err("no".into()) } else { Ok([vec![from as u8], body].concat()) } })
+        Box::pin(async move {
+            match &body[..] {
+                b"fail" => Err("no".into()),
+                b"hang" => std::future::pending().await,
+                _ => Ok([vec![from as u8], body].concat()),
+            }
+        })
     }
     fn status(&self) -> BoxFuture<'static, Vec<u8>> {
         Box::pin(async { Vec::new() })
@@ -94,7 +100,7 @@ struct Shared {
     received: Arc<AtomicUsize>,
     acceptor: Acceptor,
     stop_notices: mpsc::Receiver<(u64, StopNotice)>,
-    _service: watch::Sender<Option<Arc<Service>>>,
+    service: watch::Sender<Option<Arc<Service>>>,
 }
 
 impl Shared {
@@ -120,12 +126,25 @@ impl Shared {
         let (sender, service) = watch::channel(Some(Arc::new(service)));
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let acceptor = Acceptor::start(listener, security, hello(1, 0), service).unwrap();
-        Self { address: acceptor.address(), received, acceptor, stop_notices, _service: sender }
+        Self { address: acceptor.address(), received, acceptor, stop_notices, service: sender }
     }
 
     fn link(&self, security: Security, hello: Hello) -> Link {
         let (address, inbound) = (self.address.to_string(), Inbound::default());
         Link::new(LinkOptions { to: 1, address, security, hello, inbound, epochs: None })
+    }
+
+    fn service(&self) -> Arc<Service> {
+        self.service.borrow().clone().unwrap()
+    }
+
+    /// The links of voter 2, which has connected to this one.
+    async fn links_of_peer(&self) -> Links {
+        let links = Links::with(Security::Loopback, hello(2, 0), mpsc::channel(1).0, BTreeMap::new());
+        links.inbound().answer_with(&self.service());
+        links.add_peer(1, &self.address.to_string());
+        request(&links.to(1).unwrap(), b"x").await.unwrap();
+        links
     }
 
     fn peer_hello(&self) -> usize {
@@ -266,6 +285,31 @@ async fn a_stop_notice_names_its_incarnation_and_is_attributed_to_its_connection
         .await
         .unwrap();
     assert_eq!(listening.stop_notices.recv().await, Some((2, stop_notice)));
+}
+
+/// A stopped voter that still answers counts as running, so the leader would not admit its successor.
+#[tokio::test]
+async fn closed_links_answer_nothing_even_if_a_request_was_in_progress() {
+    let listening = Shared::open(Security::Loopback).await;
+    let links = listening.links_of_peer().await;
+    let way_back = listening.service().links.inbound().from(2).unwrap();
+    let deadline = tokio::time::Instant::now() + PATIENCE;
+    let closing = async {
+        way_back.ask(2, Kind::Status, &[], deadline).await.unwrap();
+        links.close();
+        assert!(way_back.ask(2, Kind::Status, &[], deadline).await.is_err());
+    };
+    let (in_progress, ()) = tokio::join!(biased; way_back.ask(2, Kind::Relay, b"hang", deadline), closing);
+    assert!(matches!(in_progress, Err(AskError::Lost(2))));
+}
+
+#[tokio::test]
+async fn closed_links_do_not_connect_again() {
+    let listening = Shared::open(Security::Loopback).await;
+    let links = listening.links_of_peer().await;
+    links.close();
+    let answer = request(&links.to(1).unwrap(), b"x").await;
+    assert!(matches!(answer, Err(AskError::NotSent { .. })), "{answer:?}");
 }
 
 #[test]
