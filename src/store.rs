@@ -3,6 +3,7 @@
 pub(crate) mod backup;
 pub(crate) mod changes;
 pub mod cluster_node;
+pub(crate) mod contents;
 pub(crate) mod detached_store;
 pub(crate) mod job;
 pub(crate) mod kinds;

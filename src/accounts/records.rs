@@ -10,6 +10,7 @@ use crate::admin::backend::account_book::AccountRefusal;
 use crate::admin::{Account, AccountBook, AccountStore, AccountsChange, NotDone};
 use crate::clock::now_ms;
 use crate::machine::transaction::fingerprint;
+use crate::store::contents::Contents;
 use crate::store::kinds::RecordType;
 use crate::store::site::{Edit, EditError};
 use crate::store::{Record, Unreadable, part_of};
@@ -28,11 +29,19 @@ impl RecordBody for AccountBook {
 /// The accounts, the same on every node of the site. A node that changes them owns the record from then on.
 pub struct SiteAccounts {
     records: Records,
-    /// The accounts as last decoded, and their version: every request to the admin API needs them.
-    decoded: Mutex<(Arc<AccountBook>, u64)>,
+    /// Every request to the admin API needs the accounts.
+    decoded: Mutex<Decoded>,
     is_sign_ins_only: bool,
     /// The changes of one node wait for each other instead of conflicting.
     changing: tokio::sync::Mutex<()>,
+}
+
+#[derive(Default)]
+struct Decoded {
+    book: Arc<AccountBook>,
+    contents: Contents,
+    /// Of the first record, which every change writes.
+    version: u64,
 }
 
 impl SiteAccounts {
@@ -92,10 +101,17 @@ impl AccountStore for SiteAccounts {
     fn load(&self) -> Result<Arc<AccountBook>, NotDone> {
         let version = self.records.store().read(KEY).map_or(0, |record| record.version);
         let mut decoded = self.decoded.lock();
-        if decoded.1 != version {
-            *decoded = (Arc::new(self.parts()?.joined()), version);
+        if decoded.version != version {
+            let records = self.records.store().scan(KEY);
+            let contents = Contents::of(&records);
+            // A new book makes the register of people read the whole user list.
+            if contents != decoded.contents {
+                decoded.book = Arc::new(Parts::read(&records).map_err(NotDone::failed)?.joined());
+            }
+            decoded.contents = contents;
+            decoded.version = version;
         }
-        Ok(decoded.0.clone())
+        Ok(decoded.book.clone())
     }
 
     fn change(&self, change: AccountsChange) -> BoxFuture<'_, Result<(), NotDone>> {
@@ -158,6 +174,17 @@ mod tests {
         assert_eq!(one.load().unwrap().accounts().len(), 4);
         let refused = one.change(Box::new(|book| book.remove("nobody", true))).await;
         assert!(matches!(refused, Err(NotDone::Refused(_))), "{refused:?}");
+    }
+
+    #[tokio::test]
+    async fn a_takeover_keeps_the_decoded_accounts() {
+        let store = Arc::new(MemoryStore::new());
+        let one = SiteAccounts::new(Records::join(store.clone(), "node1").await.unwrap());
+        let other = SiteAccounts::new(Records::join(store, "node2").await.unwrap());
+        one.change(Box::new(|book| book.add(account("alice".to_owned())))).await.unwrap();
+        let before = other.load().unwrap();
+        other.records.fence(one.records.incarnation()).await.unwrap();
+        assert!(Arc::ptr_eq(&before, &other.load().unwrap()));
     }
 
     #[tokio::test]

@@ -13,6 +13,7 @@ use super::records::{
 use crate::machine::directory::Appearance;
 use crate::machine::user_list::merge::{CONFLICTS_MAX, Conflict, SourceEntry, merge};
 use crate::machine::user_list::{ListedUser, Source};
+use crate::store::contents::Contents;
 use crate::store::{Loaded, Record, Unreadable, part_of};
 
 /// Records, and users, that are merged by themselves after a change. If there are more, all users are merged.
@@ -21,8 +22,7 @@ const CHANGES_MAX: usize = 256;
 /// The sources of a list. If they are the same, so is the list.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Basis {
-    /// Number and latest version of the users' records.
-    records: (usize, u64),
+    records: Contents,
     /// Digest of this node's file, and whether its users count.
     file: Option<(u64, bool)>,
 }
@@ -72,8 +72,7 @@ impl UserList {
         if !local_file_counts {
             records.extend(store.scan(&prefix(Source::File)));
         }
-        let latest = records.iter().map(|record| record.version).max().unwrap_or(0);
-        let basis = Basis { records: (records.len(), latest), file: Some((node_file.digest, local_file_counts)) };
+        let basis = Basis { records: Contents::of(&records), file: Some((node_file.digest, local_file_counts)) };
         if basis == previous.basis {
             return None;
         }

@@ -10,6 +10,7 @@ use super::sources::changed;
 use super::{UserList, UserRefused};
 use crate::machine::directory::USERS_MAX;
 use crate::machine::phone_book::Contact;
+use crate::store::contents::Contents;
 use crate::store::kinds::RecordType;
 use crate::store::site::Edit;
 use crate::store::{CommitError, CommitRefused, RecordBody};
@@ -71,10 +72,10 @@ impl UserList {
         Ok(keys.len())
     }
 
-    /// Number and latest version of the contacts' records. If they are the same, so are the contacts.
-    pub(super) fn contacts_version(&self) -> (usize, u64) {
+    /// The records of the contacts from both sources.
+    pub(super) fn stored_contacts(&self) -> Contents {
         let records = [CONTACTS, CONTACTS_FILE].map(|prefix| self.records().store().scan(prefix)).concat();
-        (records.len(), records.iter().map(|record| record.version).max().unwrap_or(0))
+        Contents::of(&records)
     }
 
     /// Whether there are contacts of Active Directory.

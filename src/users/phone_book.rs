@@ -11,6 +11,7 @@ use super::build::Basis;
 use super::records::{CONTACTS, CONTACTS_FILE};
 use super::{ListedEntry, UserList};
 use crate::machine::phone_book::{Contact, PhoneBook};
+use crate::store::contents::Contents;
 
 /// After it was made, the pause before the next time is this many times as long.
 const DELAY_FACTOR: u32 = 10;
@@ -26,7 +27,7 @@ pub(super) struct BookSlot {
 }
 
 /// Of the users, of the contacts, and of the phones' names.
-type BookBasis = (Basis, (usize, u64), u64);
+type BookBasis = (Basis, Contents, u64);
 
 #[derive(Default)]
 struct Made {
@@ -46,7 +47,7 @@ impl UserList {
     fn make_phone_book(&self) -> Arc<PhoneBook> {
         let _one = self.book.making.lock();
         let in_use = self.in_use();
-        let basis = (in_use.basis.clone(), self.contacts_version(), self.phone_names.changes());
+        let basis = (in_use.basis.clone(), self.stored_contacts(), self.phone_names.changes());
         let made = self.book.made.load();
         if made.basis == basis {
             return made.book.clone();

@@ -73,6 +73,20 @@ async fn a_user_entered_at_one_node_is_served_by_both_and_survives_either() {
 }
 
 #[tokio::test]
+async fn a_takeover_keeps_the_merged_list_and_the_phone_book() {
+    let store = MemoryStore::new();
+    let a = node(&store, "node1", &[], 1).await;
+    let b = node(&store, "node2", &[], 1).await;
+    a.save(user("alice", "5101"), 0).await.unwrap();
+    assert_eq!(served(&b).await, ["alice 5101"]);
+    let (list, book) = (b.in_use(), b.phone_book());
+    b.records().fence(a.records().incarnation()).await.unwrap();
+    b.rebuild().await;
+    assert!(Arc::ptr_eq(&list, &b.in_use()));
+    assert!(Arc::ptr_eq(&book, &b.phone_book()));
+}
+
+#[tokio::test]
 async fn a_concurrent_change_is_shown_to_the_administrator() {
     let store = MemoryStore::new();
     let a = node(&store, "node1", &[], 1).await;
