@@ -79,6 +79,9 @@ pub struct Up {
     /// Port of node 1's admin page on this machine; node 2's is the next one [default: free ones].
     #[arg(long, value_name = "PORT", value_parser = clap::value_parser!(u16).range(1..65_535))]
     pub page_port: Option<u16>,
+    /// The build that the voters run. `chaos goals` uses it to give two versions the same drill.
+    #[arg(long, value_name = "FILE", requires = "drill", hide = true)]
+    voter_program: Option<PathBuf>,
     #[command(flatten)]
     pub own: OwnPhones,
 }

@@ -149,8 +149,18 @@ impl Pair {
 
     /// Starts `program` once more with these arguments. Its output goes to `NAME.log`.
     pub fn start_part<'a>(&self, name: &str, arguments: impl IntoIterator<Item = &'a str>) -> io::Result<()> {
+        self.start_part_with(&self.program, name, arguments)
+    }
+
+    /// As [`Self::start_part`], with another build than that of the voters.
+    pub(crate) fn start_part_with<'a>(
+        &self,
+        program: &Path,
+        name: &str,
+        arguments: impl IntoIterator<Item = &'a str>,
+    ) -> io::Result<()> {
         let arguments = arguments.into_iter().chain(["--until-input-ends"]).map(str::to_owned).collect();
-        let (program, log) = (self.program.clone(), self.folder.join(name.to_owned() + ".log"));
+        let (program, log) = (program.to_owned(), self.folder.join(name.to_owned() + ".log"));
         let environment = vec![(ALLOCATOR.0.to_owned(), ALLOCATOR.1.to_owned())];
         let mut process = Process::new(Launch { program, arguments, environment, log, ..Launch::default() });
         process.start()?;

@@ -40,13 +40,16 @@ pub struct Drill {
 }
 
 impl Drill {
-    /// After an `Err`, the figures so far remain.
-    pub async fn run(&mut self, build: &Build, fault: &str, users: u32, timeout: Duration) -> Result<()> {
+    /// `lab` is the program that runs the drill and the simulated parts. After an `Err`, the figures so far remain.
+    pub async fn run(&mut self, lab: &Path, build: &Build, fault: &str, users: u32, timeout: Duration) -> Result<()> {
         let Build { program, pace, folder, .. } = build;
         fs::create_dir_all(folder)?;
         let (report, log) = (folder.join("report.json"), folder.join("up.log"));
-        let mut command = Command::new(program);
+        let mut command = Command::new(lab);
         command.args(["up", "--drill", "--json", "--fault", fault, "--pace", pace, "--users", &users.to_string()]);
+        if program != lab {
+            command.arg("--voter-program").arg(program);
+        }
         command.arg("--dir").arg(folder).stdout(File::create(&report)?).stderr(File::create(&log)?);
         // Its processes end with it.
         let mut child = command.stdin(Stdio::null()).kill_on_drop(true).spawn()?;

@@ -1,4 +1,5 @@
-//! The rows that come from `lyncpin up --drill`. Each build brings its own simulated parts.
+//! The rows that come from `lyncpin up --drill`. This build runs the drill and its simulated parts for the voters of
+//! both builds, because the drills of two versions differ in their load.
 
 use std::time::Duration;
 
@@ -75,21 +76,17 @@ impl Drills<'_> {
         let drills = self.run("kill", users, rounds).await;
         for (what, values) in [
             ("all are signed in, with their calls, s", drills.medians(Drill::signed_in_s)),
+            ("the kernel has ended the killed process, ms", drills.figures("/exited_ms")),
             ("taken over, ms", drills.figures(TAKEN_OVER)),
             ("records that have moved", drills.medians(|drill| drill.logged("moved="))),
             ("all their sessions run again, ms", drills.medians(|drill| drill.logged("took_ms="))),
             ("longest pause p99, ms", drills.figures(PAUSE)),
+            ("blind time p99, ms", drills.figures("/blind_time/p99_ms")),
             ("all asked at once are answered, ms", drills.figures(ALL_ANSWERED)),
             ("the killed node is back, ms", drills.figures(NODE_BACK)),
             ("the whole drill, s", drills.medians(Drill::took_s)),
         ] {
             table.add(&format!("{users} users: {what}"), Goal::None, values);
-        }
-        // Released builds do not report these.
-        for (what, pointer) in
-            [("the kernel has ended the killed process", "/exited_ms"), ("blind time p99", "/blind_time/p99_ms")]
-        {
-            table.add(&format!("{users} users: {what}, ms"), Goal::None, drills.figures(pointer).into_iter().take(1));
         }
         for (build, drills) in self.builds.iter().zip(&drills.0) {
             table.note(drills[0].usage(&format!("{users} users ({})", build.name)));
@@ -104,7 +101,7 @@ impl Drills<'_> {
                 let (name, mut drill) = (format!("{fault}-{users}-{round}"), Drill::default());
                 eprintln!("  {}/{name} ...", build.name);
                 let build = Build { folder: build.folder.join(&name), ..build.clone() };
-                match drill.run(&build, fault, users, self.timeout).await {
+                match drill.run(&self.builds[0].program, &build, fault, users, self.timeout).await {
                     Ok(()) => {
                         let [pause, answered, back] = [PAUSE, ALL_ANSWERED, NODE_BACK].map(|at| drill.figure(at));
                         eprintln!(

@@ -21,7 +21,7 @@ const KILLED_AFTER: Duration = Duration::from_secs(1);
 const LOAD: LoadMix = LoadMix { asking: 100, working: 10, pause_ms: 50, round: 0 };
 
 pub async fn run(site: &mut Site, fault: Fault, out: &mut Screen<'_>) -> io::Result<Report> {
-    let (node, users_hit) = busiest_node(site).await?;
+    let (node, users_hit) = gather_users(site).await?;
     let calls_before = calls(site).await?;
     let traffic_before = site.users.status().await?.wire;
     let history_before = site.pbx_control.history_end().await?;
@@ -120,11 +120,17 @@ pub async fn run(site: &mut Site, fault: Fault, out: &mut Screen<'_>) -> io::Res
     })
 }
 
-/// The node with the most sessions, and their number. On a busy machine the balancer may have chosen the second node.
-async fn busiest_node(site: &Site) -> io::Result<(u32, u64)> {
+/// Moves all sessions to the node that has most of them. Returns that node and the number of its sessions.
+/// On a busy machine the balancer may have sent some or all users to the second node.
+async fn gather_users(site: &Site) -> io::Result<(u32, u64)> {
     site.until_both_serve().await?;
     let (first, second) = tokio::try_join!(site.pair.sessions(1), site.pair.sessions(2))?;
-    Ok(if first >= second { (1, first) } else { (2, second) })
+    let node = if first >= second { 1 } else { 2 };
+    if first > 0 && second > 0 {
+        // Err: the fault hits fewer users, and the report has their number.
+        let _ = site.pair.ctl(3 - node, "switchover").await;
+    }
+    Ok((node, site.pair.sessions(node).await?))
 }
 
 async fn calls(site: &Site) -> io::Result<BTreeSet<String>> {

@@ -79,7 +79,7 @@ impl Site {
         let mut cti = if options.icws {
             contact_centre(&folder, phones, links[0])?
         } else {
-            csta_links(&links, &Demo::front_desk_codes())
+            csta_links(&links, &demo.as_ref().map(|_| Demo::front_desk_codes()).unwrap_or_default())
         };
         let pool = if options.presence { Some(lync_pool(users).await?) } else { None };
         for address in pool.iter().flat_map(PoolLab::addresses) {
@@ -97,8 +97,9 @@ impl Site {
         // A watch is a session, too.
         let sessions = if demo.is_some() { users + phones } else { users };
         configure_with(&folder, &csv, sessions, &addresses, sections, &options.pace)?;
+        let voter_program = options.voter_program.clone().map_or_else(std::env::current_exe, Ok)?;
         let mut site = Self {
-            pair: Pair::start(&std::env::current_exe()?, &folder, addresses)?,
+            pair: Pair::start(&voter_program, &folder, addresses)?,
             folder,
             pbx_control,
             users: Users::at(free_address()?),
@@ -146,7 +147,7 @@ impl Site {
             options.calls.map_or(users / 8, |calls| calls as usize)
         );
         for (name, arguments) in [("balancer", balancer), ("users", office), ("pbx", pbx)] {
-            self.pair.start_part(name, arguments.split(' '))?;
+            self.pair.start_part_with(&std::env::current_exe()?, name, arguments.split(' '))?;
         }
         if let Some(demo) = &self.demo {
             if out.is_terminal {
