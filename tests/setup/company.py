@@ -1,6 +1,6 @@
 """The company before Lyncpin: three empty machines, an Asterisk with two phones, and a domain with their owners.
 
-.ci/setup.sh creates the machines. It also ends every process that is started here.
+tests/setup/pair.sh creates the machines. It also ends every process that is started here.
 """
 
 import json

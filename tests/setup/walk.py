@@ -1,4 +1,4 @@
-"""Follows docs/install/pair.md, then changes the dial plan, and stops, freezes and kills nodes during a call. .ci/setup.sh runs it."""
+"""Follows docs/install/pair.md, then changes the dial plan, and stops, freezes and kills nodes during a call. tests/setup/pair.sh runs it."""
 
 import errno
 import re

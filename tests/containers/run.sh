@@ -2,7 +2,7 @@
 # The container manifests are what docker compose and Kubernetes take them for: every key and type against their own schemas,
 # unknown keys refused; then the manifests are run (containers.py). keepalived reads its example. As root.
 set -euo pipefail
-cd "$(dirname "$0")/.."
+cd "$(dirname "$0")/../.."
 
 tools=target/manifests
 if [ ! -x "$tools/bin/check-jsonschema" ] || [ ! -x "$tools/bin/kubernetes-validate" ]; then
@@ -11,7 +11,7 @@ if [ ! -x "$tools/bin/check-jsonschema" ] || [ ! -x "$tools/bin/kubernetes-valid
 fi
 "$tools/bin/check-jsonschema" --builtin-schema vendor.compose-spec deploy/docker/compose.yml deploy/docker/demo.yml
 "$tools/bin/kubernetes-validate" --strict deploy/kubernetes/lyncpin.yaml
-if [ "$(id -u)" = 0 ]; then "$tools/bin/python" .ci/containers.py "target/${LYNCPIN_PROFILE:-release}/lyncpin"; fi
+if [ "$(id -u)" = 0 ]; then "$tools/bin/python" tests/containers/containers.py "target/${LYNCPIN_PROFILE:-release}/lyncpin"; fi
 if command -v keepalived >/dev/null; then
     # In a network of its own, which has the interface of the example. Any output is a fault; its status means nothing (2.2.7 ends itself
     # by a signal, and it is 0 for a file that is skipped).

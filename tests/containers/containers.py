@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """The pods of deploy/kubernetes and the services of deploy/docker run, as far as they can without a container engine: commands, mounts,
 user, read-only root, names, probes and turns are the manifests' own; the image is this system's files with the program where the
-Dockerfile puts it. Users stay signed in while both nodes are rolled. As root; usage: .ci/containers.py PROGRAM [kubernetes|compose|demonstration]..."""
+Dockerfile puts it. Users stay signed in while both nodes are rolled. As root; usage: tests/containers/containers.py PROGRAM [kubernetes|compose|demonstration]..."""
 
 import contextlib
 import json
@@ -20,7 +20,7 @@ from typing import IO, Any
 
 import yaml
 
-DEPLOY = Path(__file__).parent.parent / "deploy"
+DEPLOY = Path(__file__).parents[2] / "deploy"
 PROGRAM = Path(sys.argv[1]).resolve()
 LAB = f"lc{os.getpid()}"
 USERS = 20

@@ -2,15 +2,15 @@
 # A pair as an administrator gets it by docs/install/by-files.md and changes it by docs/operate: the Debian package, its units under a real
 # systemd, the example files as they are, two balancers with HAProxy and keepalived, Prometheus, signed-in users. Each machine of
 # that guide is a container on this system's own files, with the addresses of the examples. It succeeds if no user was signed out.
-# As root; what it installs and writes is forgotten. Usage: .ci/admin.sh [PACKAGE], with LYNCPIN_STAY=1 to look around at the end.
+# As root; what it installs and writes is forgotten. Usage: tests/setup/by_files.sh [PACKAGE], with LYNCPIN_STAY=1 to look around at the end.
 set -euo pipefail
-cd "$(dirname "$0")/.."
+cd "$(dirname "$0")/../.."
 package=${1:-target/lyncpin.deb}
 users=40
 booted='n1 n2 w lb1 lb2'
 unbooted='fe pbx mon'
-# shellcheck source=.ci/machines.sh
-source .ci/machines.sh
+# shellcheck source=tests/setup/machines.sh
+source tests/setup/machines.sh
 
 unit_of() { if [ "$1" = w ]; then echo lyncpin-witness; else echo lyncpin; fi; }
 ctl() {

@@ -1,13 +1,13 @@
 #!/usr/bin/env bash
 # docs/install/pair.md on three empty containers with systemd: tests/setup/walk.py types its commands and uses its pages. A fourth machine
-# has Asterisk, Samba and the browser. Prints the number of commands and the time. As root. Usage: .ci/setup.sh [PACKAGE]
+# has Asterisk, Samba and the browser. Prints the number of commands and the time. As root. Usage: tests/setup/pair.sh [PACKAGE]
 set -euo pipefail
-cd "$(dirname "$0")/.."
+cd "$(dirname "$0")/../.."
 package=${1:-target/lyncpin.deb}
 booted='n1 n2 w'
 unbooted=site
-# shellcheck source=.ci/machines.sh
-source .ci/machines.sh
+# shellcheck source=tests/setup/machines.sh
+source tests/setup/machines.sh
 
 command -v certutil >/dev/null || apt-get install --yes -qq libnss3-tools
 tests/asterisk/lab.py --installed || tests/asterisk/lab.py --install

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # The bridge to Cisco CUCM: built without any file of Cisco's, and tested against a test double. The tests of takeovers use it below a pair.
 set -euo pipefail
-cd "$(dirname "$0")/.."
+cd "$(dirname "$0")/../.."
 deploy/cisco/build.sh all
 java -cp target/cisco/tests lyncpin.cisco.tests.Tests
 systemd-analyze security --offline=true --threshold=15 --no-pager deploy/systemd/lyncpin-cisco@.service >/dev/null

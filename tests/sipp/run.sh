@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
 # SIPp (Debian sip-tester) as RCC client against the program as it was built and the simulated PBX, over loopback TCP.
 # It is also the Mediation Server and the phone system of the trunk.
-# SIPp speaks no TLS here; TLS is the tests' own matter. Usage: .ci/sipp.sh [SIGN_INS_PER_S] [SECONDS]
+# SIPp speaks no TLS here; TLS is the tests' own matter. Usage: tests/sipp/run.sh [SIGN_INS_PER_S] [SECONDS]
 set -euo pipefail
-cd "$(dirname "$0")/.."
+cd "$(dirname "$0")/../.."
 rate=${1:-200} seconds=${2:-30}
 lyncpin=${LYNCPIN:-target/${LYNCPIN_PROFILE:-release}/lyncpin}
 users=$((rate * seconds))
