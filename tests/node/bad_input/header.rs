@@ -1,8 +1,9 @@
-//! Header fields: Via, Max-Forwards, sizes, and the RFCs' torture messages.
+//! Header fields: Via, Max-Forwards, sizes, and torture messages.
 
-use std::fs;
-use std::path::Path;
+#[path = "../../protocol/sip/torture_messages.rs"]
+mod torture_messages;
 
+use self::torture_messages::{Case, Verdict};
 use super::raw::{CSTA, Raw, invite, one_shot, options, status_request, statuses, whole};
 use super::rig::{account, run};
 
@@ -173,26 +174,17 @@ fn malformed_headers_are_refused_and_never_reinterpreted() {
 
 #[test]
 fn every_torture_message_sent_whole_is_answered_or_dropped() {
-    // RFC 4475 and RFC 5118
     run("", "", async |rig| {
         rig.under(async {
-            for folder in ["tests/rfc4475", "tests/rfc5118"] {
-                let files = fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join(folder)).unwrap();
-                let mut files: Vec<_> = files.map(|file| file.unwrap().path()).collect();
-                files.sort();
-                assert!(files.len() >= 10);
-                for file in files {
-                    let name = file.file_name().unwrap().to_string_lossy().into_owned();
-                    let bytes = fs::read(&file).unwrap();
-                    let answers = one_shot(rig.address(), &bytes, true).await;
-                    for status in statuses(&answers) {
-                        let is_options = bytes.starts_with(b"OPTIONS");
-                        assert!(status >= 400 || is_options && status == 200, "{name}: {status}");
-                    }
-                    // Twice on one connection, followed by a valid request.
-                    let twice = [&bytes[..], &bytes, options("behind", "").as_bytes()].concat();
-                    one_shot(rig.address(), twice, true).await;
+            for Case { name, source, bytes, verdict } in torture_messages::all() {
+                let answers = one_shot(rig.address(), &bytes, true).await;
+                let may_succeed = verdict == Verdict::Framed && bytes.starts_with(b"OPTIONS");
+                for status in statuses(&answers) {
+                    assert!(status >= 400 || may_succeed && status == 200, "{source}, {name}: {status}");
                 }
+                // Twice on one connection, followed by a valid request.
+                let twice = [&bytes[..], &bytes, options("behind", "").as_bytes()].concat();
+                one_shot(rig.address(), twice, true).await;
             }
             let bad_type = whole(options("type", "").trim_end().replace("OPTIONS", "INVITE") + "\r\n" + CSTA, "<x/>");
             assert_eq!(statuses(&one_shot(rig.address(), bad_type, true).await), [400]);
