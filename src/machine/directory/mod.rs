@@ -369,5 +369,4 @@ fn is_same_user(one: &str, other: &str) -> bool {
 }
 
 #[cfg(test)]
-#[path = "directory_tests.rs"]
 mod tests;

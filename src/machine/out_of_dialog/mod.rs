@@ -141,5 +141,4 @@ impl OpenRequest {
 }
 
 #[cfg(test)]
-#[path = "out_of_dialog_tests.rs"]
 mod tests;

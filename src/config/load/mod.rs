@@ -175,5 +175,4 @@ pub fn reference() -> String {
 }
 
 #[cfg(test)]
-#[path = "load_tests.rs"]
 mod tests;

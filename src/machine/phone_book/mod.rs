@@ -237,5 +237,4 @@ fn hash_of(key: &str) -> u64 {
 }
 
 #[cfg(test)]
-#[path = "phone_book_tests.rs"]
 mod tests;

@@ -28,7 +28,7 @@ impl RecordBody for Session {
     /// fingerprint of their request.
     const KEYS: &'static [&'static str] =
         &["/xref", "/ask", "/cseq", "/fingerprint", "/open/cseq", "/open/fingerprint"];
-    const DICTIONARY: &'static [u8] = include_bytes!("record/level-4.dictionary");
+    const DICTIONARY: &'static [u8] = include_bytes!("level-4.dictionary");
 }
 
 pub fn key(id: &SessionId) -> String {
