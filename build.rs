@@ -3,7 +3,7 @@
 //! A development build has no files and no commit in it, so that a commit, a guide or a style sheet needs no compiler.
 //! `LYNCPIN_COMMIT` overrides the commit. Set it where the sources have no `.git`.
 
-#[path = "src/admin/page/files.rs"]
+#[path = "src/gateway/pages/files.rs"]
 mod files;
 
 use std::path::{Path, PathBuf};
@@ -30,7 +30,7 @@ fn main() -> io::Result<()> {
     embed_files()
 }
 
-/// Writes the table `FILES` of `src/admin/page.rs`.
+/// Writes the table `FILES` of `src/gateway/pages/mod.rs`.
 fn embed_files() -> io::Result<()> {
     for source in files::SOURCES {
         println!("cargo::rerun-if-changed={source}");

@@ -32,28 +32,33 @@
 
 // layer 0: messages and settings
 pub(crate) mod alert_name;
-pub(crate) mod backoff;
 pub mod config;
 pub mod csta;
-pub(crate) mod csv_cell;
 pub mod id;
-pub mod mutant;
-pub(crate) mod plural;
+pub mod mutant {
+    #[cfg(feature = "mutants")]
+    pub use lyncpin_cluster::mutant::VARIABLE;
+    pub use lyncpin_cluster::mutant::{Mutant, mutant};
+}
+pub(crate) mod lync_presence;
 pub mod sip;
+pub(crate) mod text;
 // layer 1: decisions, the time that is given to them, and questions to the operating system
 pub mod clock;
 pub(crate) mod disk_space;
-pub(crate) mod dns;
 pub mod machine;
 pub mod runtime;
 // layer 2: I/O
+pub(crate) mod counters;
 pub mod cti;
 pub mod history;
 pub mod logging;
-pub(crate) mod memory;
+pub(crate) mod memory_limit;
 pub mod store;
 pub mod supervision;
-pub mod telemetry;
+pub mod telemetry {
+    pub use crate::counters::*;
+}
 pub mod trace;
 pub mod transport;
 // layer 3: the calls of all phones, a Lync client, and the sign-in at Microsoft

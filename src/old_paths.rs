@@ -256,6 +256,10 @@ pub(crate) mod lab {
 }
 
 pub(crate) mod machine {
+    pub mod order {
+        pub use crate::machine::sort_order::*;
+    }
+
     pub mod presence {
         pub use crate::presence::machine::*;
     }

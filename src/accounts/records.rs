@@ -10,21 +10,16 @@ use crate::admin::backend::account_book::AccountRefusal;
 use crate::admin::{Account, AccountBook, AccountStore, AccountsChange, NotDone};
 use crate::clock::now_ms;
 use crate::machine::transaction::fingerprint;
+use crate::store::Records;
 use crate::store::contents::Contents;
 use crate::store::kinds::RecordType;
 use crate::store::site::{Edit, EditError};
 use crate::store::{Record, Unreadable, part_of};
-use crate::store::{RecordBody, Records};
 
 /// The key of the first record, and the prefix of the further ones.
 pub(crate) const KEY: &str = RecordType::Accounts.prefix();
 /// With 200,000 accounts, each has about 120 kB.
 const FURTHER_RECORDS: u64 = 512;
-
-impl RecordBody for AccountBook {
-    const KIND: u8 = RecordType::Accounts as u8;
-    const KEYS: &'static [&'static str] = &["/id", "/name"];
-}
 
 /// The accounts, the same on every node of the site. A node that changes them owns the record from then on.
 pub struct SiteAccounts {

@@ -8,8 +8,8 @@ use crate::id::Moment;
 use crate::machine::effect::EndReason;
 use crate::machine::profile::is_phone_page;
 use crate::machine::session::Session;
-use crate::plural::counted;
 use crate::sip::Message;
+use crate::text::plural::counted;
 
 /// Limit for a text that a client has sent.
 const TEXT_CHARS_MAX: usize = 64;

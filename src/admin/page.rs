@@ -1,18 +1,32 @@
 //! Serves the admin page, the phone page and the manual. A page sends requests only to the node that served it.
 
-#[cfg(any(reads_pages_from_disk, test))]
-mod files;
-
 use std::borrow::Cow;
+use std::sync::Arc;
 
 use axum::Router;
-use axum::extract::Path;
+use axum::extract::{FromRef, Path, State};
 use axum::http::{HeaderName, HeaderValue, StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
 
+use super::routes::Api;
+use super::routes::state::AdminState;
+
+/// The content type and the content of a file.
+pub(crate) type PageFile = (&'static str, Cow<'static, [u8]>);
+
+/// Finds a file by its name. The program has the files, so that a changed guide does not rebuild this crate.
+#[derive(Clone, Copy)]
+pub(crate) struct PageFiles(pub fn(&str) -> Option<PageFile>);
+
+impl FromRef<Arc<AdminState>> for PageFiles {
+    fn from_ref(state: &Arc<AdminState>) -> Self {
+        state.api.files
+    }
+}
+
 /// Released names of files, each with its present name.
-const ALIASES: [(&str, &str); 6] = [
+pub(crate) const ALIASES: [(&str, &str); 6] = [
     ("recent_dialogs_mobile.css", "parts.css"),
     ("told.js", "recent.js"),
     ("words.js", "labels.js"),
@@ -33,8 +47,12 @@ const PHONE_POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'se
                             require-trusted-types-for 'script'; trusted-types phone-worker";
 
 /// For the listeners of the phone page. The installed app opens `/phone`, which the admin port has too.
-pub fn phone_routes() -> Router {
-    Router::new().route("/", get(phone)).route("/phone", get(phone)).route("/page/{part}", get(part))
+pub fn phone_routes(api: &Api) -> Router {
+    Router::new()
+        .route("/", get(phone))
+        .route("/phone", get(phone))
+        .route("/page/{part}", get(part))
+        .with_state(api.files)
 }
 
 /// The phone page, also on the listeners of [phone_page].
@@ -49,8 +67,8 @@ pub fn phone_routes() -> Router {
         ),
     ),
 )]
-pub(super) async fn phone() -> Response {
-    let mut response = served("phone.html");
+pub(super) async fn phone(State(files): State<PageFiles>) -> Response {
+    let mut response = served(files, "phone.html");
     response.headers_mut().insert(header::CONTENT_SECURITY_POLICY, HeaderValue::from_static(PHONE_POLICY));
     response
 }
@@ -67,8 +85,8 @@ pub(super) async fn phone() -> Response {
         ),
     ),
 )]
-pub(super) async fn index() -> Response {
-    served("index.html")
+pub(super) async fn index(State(files): State<PageFiles>) -> Response {
+    served(files, "index.html")
 }
 
 /// A part of the operator's page.
@@ -88,40 +106,20 @@ pub(super) async fn index() -> Response {
         (status = 404, body = String, description = "The page has no such part."),
     ),
 )]
-pub(super) async fn part(Path(name): Path<String>) -> Response {
+pub(crate) async fn part(State(files): State<PageFiles>, Path(name): Path<String>) -> Response {
     let name = ALIASES.iter().find(|(previous, _)| *previous == name).map_or(name.as_str(), |(_, present)| present);
     if name.ends_with(".html") {
         return no_such_part();
     }
-    served(&moved_guide(name).unwrap_or_else(|| name.to_owned()))
+    served(files, &moved_guide(files, name).unwrap_or_else(|| name.to_owned()))
 }
 
 fn no_such_part() -> Response {
-    (
-        StatusCode::NOT_FOUND,
-        "the page has no such part
-",
-    )
-        .into_response()
-}
-
-/// The content type and the content of a file. `build.rs` writes the table.
-#[cfg(not(reads_pages_from_disk))]
-fn file(name: &str) -> Option<(&'static str, Cow<'static, [u8]>)> {
-    const FILES: &[(&str, &str, &[u8])] = include!(concat!(env!("OUT_DIR"), "/files.rs"));
-    let (_, kind, content) = FILES.iter().find(|(candidate, ..)| *candidate == name)?;
-    Some((kind, Cow::Borrowed(content)))
-}
-
-/// A development build reads the source tree, so that an edited file needs no compiler.
-#[cfg(reads_pages_from_disk)]
-fn file(name: &str) -> Option<(&'static str, Cow<'static, [u8]>)> {
-    let file = files::list().ok()?.into_iter().find(|file| file.name == name)?;
-    Some((file.kind, Cow::Owned(std::fs::read(file.path).ok()?)))
+    (StatusCode::NOT_FOUND, "the page has no such part\n").into_response()
 }
 
 /// The present name of a released guide such as `PHONES.md`.
-fn moved_guide(name: &str) -> Option<String> {
+fn moved_guide(PageFiles(file): PageFiles, name: &str) -> Option<String> {
     let guide = name.strip_suffix(".md")?;
     let (_, moved) = file("help_moved.txt")?;
     let (_, page) = str::from_utf8(&moved)
@@ -132,7 +130,7 @@ fn moved_guide(name: &str) -> Option<String> {
     Some(page.trim_start_matches("docs/").replace('/', "."))
 }
 
-fn served(name: &str) -> Response {
+fn served(PageFiles(file): PageFiles, name: &str) -> Response {
     let Some((kind, content)) = file(name) else { return no_such_part() };
     let mut response = content.into_response();
     let headers = response.headers_mut();
@@ -154,76 +152,8 @@ fn served(name: &str) -> Response {
 mod tests {
     use super::*;
 
-    /// The name and the text of each file in `src/web` whose name has this ending.
-    fn texts(ending: &str) -> Vec<(String, String)> {
-        let of_pages = |file: &files::File| file.path.starts_with(concat!(env!("CARGO_MANIFEST_DIR"), "/src/web"));
-        let found = files::list().unwrap().into_iter().filter(|file| of_pages(file) && file.name.ends_with(ending));
-        let texts: Vec<_> = found.map(|file| (file.name, std::fs::read_to_string(file.path).unwrap())).collect();
-        assert!(!texts.is_empty());
-        texts
-    }
-
     #[test]
-    fn no_two_files_have_one_name() {
-        let mut names: Vec<String> = files::list().unwrap().into_iter().map(|file| file.name).collect();
-        names.sort();
-        assert_eq!(names.windows(2).find(|pair| pair[0] == pair[1]), None);
-    }
-
-    #[test]
-    fn each_file_is_served_with_its_type_and_content() {
-        for listed in files::list().unwrap() {
-            let (kind, content) = file(&listed.name).unwrap();
-            assert_eq!(kind, listed.kind, "{}", listed.name);
-            assert!(content == std::fs::read(listed.path).unwrap(), "{} is outdated", listed.name);
-        }
-    }
-
-    #[test]
-    fn every_part_the_page_names_is_there_and_every_part_is_named() {
-        let all: String = [texts(".js"), texts(".html")].concat().into_iter().map(|(_, text)| text).collect();
-        for (name, _) in texts("").iter().filter(|(name, _)| !name.ends_with(".html")) {
-            let is_named = all.contains(&format!("/page/{name}\"")) || all.contains(&format!("\"./{name}\""));
-            assert!(is_named, "no file refers to {name}");
-        }
-        for (name, _) in all.split("from \"./").skip(1).filter_map(|rest| rest.split_once('"')) {
-            assert!(file(name).is_some(), "{name} is imported and not there");
-        }
-    }
-
-    #[tokio::test]
-    async fn released_names_of_files_are_still_served() {
-        for (name, _) in ALIASES {
-            assert_eq!(part(Path(name.to_owned())).await.status(), 200, "{name}");
-        }
-        for name in ["other.js", "../../Cargo.toml", "jsconfig.json", "index.html"] {
-            assert_eq!(part(Path(name.to_owned())).await.status(), 404, "{name}");
-        }
-    }
-
-    #[test]
-    fn nothing_inline_nothing_from_elsewhere_and_no_text_becomes_markup() {
-        for inline in ["<style", "style=\"", "onclick", "onload", "javascript:"] {
-            assert!(texts(".html").iter().all(|(_, html)| !html.contains(inline)), "{inline}");
-        }
-        for (name, text) in texts(".js") {
-            for way in [
-                "innerHTML",
-                "outerHTML",
-                "insertAdjacentHTML",
-                "document.write",
-                "eval(",
-                "new Function",
-                ".style.",
-                "DOMParser",
-            ] {
-                assert!(!text.contains(way), "{name}: {way}");
-            }
-        }
-        for (name, text) in texts("") {
-            let away = text.replace("http://www.w3.org/2000/svg", "");
-            assert!(!away.contains("http://") && !away.contains("https://") && !away.contains("url("), "{name}");
-        }
+    fn the_phone_page_is_allowed_only_a_manifest_and_a_worker_more() {
         assert!(!POLICY.contains("unsafe"));
         assert_eq!(PHONE_POLICY.replace("manifest-src 'self'; ", "").replace("phone-worker", "'none'"), POLICY);
     }

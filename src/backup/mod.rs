@@ -46,7 +46,7 @@ use crate::feature::{Context, Feature};
 use crate::machine::person_id::Address;
 use crate::machine::restore::Skip;
 use crate::machine::restore::Tally;
-use crate::memory::{ListSize, MemoryLimit};
+use crate::memory_limit::{ListSize, MemoryLimit};
 use crate::page_certificate::PageCertificate;
 use crate::people::People;
 use crate::runtime::run_blocking;
@@ -218,7 +218,7 @@ impl Backups {
         let users = self.users.list.restore(saved_users, is_removed).await.map_err(interrupted)?;
         self.users.list.rebuild().await;
         self.users.use_list();
-        self.people.notice();
+        self.people.request_review();
         let certificate = match &contents.certificate {
             Some(record) => self.certificate.restore(record).await?,
             None => Tally::default(),

@@ -5,7 +5,7 @@ use std::convert::Infallible;
 use std::sync::Arc;
 
 use crate::machine::person_id::{Address, PersonId};
-use crate::people::machine::{State, Tenure};
+use crate::people::machine::{AddressRecord, State};
 use crate::people::register::{Register, key};
 use crate::store::site::{Edit, EditError};
 use crate::store::{Record, part_of};
@@ -16,7 +16,7 @@ const BATCH: usize = 256;
 /// The register as the backup has it.
 pub(super) struct SavedPeople {
     register: Register,
-    tenures: BTreeMap<Arc<str>, Tenure>,
+    address_records: BTreeMap<Arc<str>, AddressRecord>,
     /// For each address with an entry in the backup: whether that person is in the list after the restore.
     returning: BTreeMap<Address, bool>,
 }
@@ -29,20 +29,20 @@ impl SavedPeople {
         named: impl Iterator<Item = Address>,
         returning: BTreeMap<Address, bool>,
     ) -> Self {
-        let mut tenures: BTreeMap<Arc<str>, Tenure> = saved
+        let mut address_records: BTreeMap<Arc<str>, AddressRecord> = saved
             .iter()
-            .filter_map(|record| Some((record.key.clone(), part_of::<Tenure, Tenure>(record).ok()?)))
+            .filter_map(|record| Some((record.key.clone(), part_of::<AddressRecord, AddressRecord>(record).ok()?)))
             .collect();
         for address in named {
-            tenures.entry(key(&address)).or_insert_with(|| Tenure::first(address, State::Restored));
+            address_records.entry(key(&address)).or_insert_with(|| AddressRecord::first(address, State::Restored));
         }
-        Self { register, tenures, returning }
+        Self { register, address_records, returning }
     }
 
     /// The person who had this address at the time of the backup.
     pub fn person_at(&self, address: &Address) -> PersonId {
-        let saved = self.tenures.get(&key(address)).cloned();
-        saved.unwrap_or_else(|| Tenure::first(address.clone(), State::Restored)).holder.id
+        let saved = self.address_records.get(&key(address)).cloned();
+        saved.unwrap_or_else(|| AddressRecord::first(address.clone(), State::Restored)).holder.id
     }
 
     /// `None`: the person has been removed since.
@@ -58,29 +58,32 @@ impl SavedPeople {
 
     /// Whether the restore enters the backup's person at an address that is free.
     pub fn returns_to(&self, address: &Address) -> bool {
-        self.returning.get(address) == Some(&true) && self.register.tenure(address).holder.state == State::Vacant
+        self.returning.get(address) == Some(&true)
+            && self.register.address_record(address).holder.state == State::Vacant
     }
 
     /// Removals and renames at this site stay. An invitation is not restored, because it may have been used since.
     pub async fn restore(&self) -> Result<(), EditError<Infallible>> {
-        let decide = |key: &str, present: Option<&Tenure>| {
-            let mut tenure = self.tenures[key].clone();
+        let decide = |key: &str, present: Option<&AddressRecord>| {
+            let mut address_record = self.address_records[key].clone();
             match present {
-                _ if self.is_left_out(&tenure.address) => return Ok(Edit::Keep),
+                _ if self.is_left_out(&address_record.address) => return Ok(Edit::Keep),
                 Some(present) if !present.is_first() && self.returns_to(&present.address) => {
-                    return Ok(rebound(present, &tenure));
+                    return Ok(rebound(present, &address_record));
                 }
                 Some(present) if !present.is_first() => return Ok(Edit::Keep),
-                Some(present) if tenure.is_first() && !lacks_binding(present, &tenure) => return Ok(Edit::Keep),
+                Some(present) if address_record.is_first() && !lacks_binding(present, &address_record) => {
+                    return Ok(Edit::Keep);
+                }
                 _ => {}
             }
-            tenure.holder.invitation = None;
-            if matches!(tenure.holder.state, State::Listed | State::Unchecked) {
-                tenure.holder.state = State::Restored;
+            address_record.holder.invitation = None;
+            if matches!(address_record.holder.state, State::Listed | State::Unchecked) {
+                address_record.holder.state = State::Restored;
             }
-            Ok(Edit::Put(tenure))
+            Ok(Edit::Put(address_record))
         };
-        for some in Vec::from_iter(self.tenures.keys().cloned()).chunks(BATCH) {
+        for some in Vec::from_iter(self.address_records.keys().cloned()).chunks(BATCH) {
             self.register.0.edit_all(some, decide).await?;
         }
         Ok(())
@@ -88,15 +91,15 @@ impl SavedPeople {
 }
 
 /// A removal has barred the person's account at the provider. It is theirs again when the removal is undone.
-fn rebound(present: &Tenure, saved: &Tenure) -> Edit<Tenure> {
+fn rebound(present: &AddressRecord, saved: &AddressRecord) -> Edit<AddressRecord> {
     let is_barred = |subject: &&String| present.barred_subjects.contains(subject);
     let Some(subject) = saved.holder.subject.as_ref().filter(is_barred) else { return Edit::Keep };
-    let mut tenure = present.clone();
-    tenure.barred_subjects.retain(|barred| barred != subject);
-    tenure.holder.subject = Some(subject.clone());
-    Edit::Put(tenure)
+    let mut address_record = present.clone();
+    address_record.barred_subjects.retain(|barred| barred != subject);
+    address_record.holder.subject = Some(subject.clone());
+    Edit::Put(address_record)
 }
 
-fn lacks_binding(present: &Tenure, saved: &Tenure) -> bool {
+fn lacks_binding(present: &AddressRecord, saved: &AddressRecord) -> bool {
     present.holder.subject.is_none() && saved.holder.subject.is_some()
 }

@@ -3,7 +3,7 @@
 use super::settings;
 use crate::admin::{Done, RestoredView, SkippedView};
 use crate::machine::restore::Tally;
-use crate::plural::counted;
+use crate::text::plural::counted;
 
 const SECTION: &str = "section";
 

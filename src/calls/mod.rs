@@ -17,6 +17,7 @@ mod writer;
 use serde::{Deserialize, Serialize};
 
 pub(crate) use self::feed::CallFeed;
+pub(crate) use self::payload::payload;
 pub(crate) use self::privacy::anonymous;
 pub(crate) use self::writer::Queue as UnwrittenCalls;
 use crate::machine::call_journal::Journal;

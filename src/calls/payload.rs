@@ -6,40 +6,38 @@ use super::CallEvent;
 use crate::clock::utc;
 use crate::machine::tel::Tel;
 
-impl CallEvent {
-    pub fn payload(&self) -> Value {
-        let call = &self.call;
-        let talked_s = |ended: u64| ended.saturating_sub(call.answered_ms.unwrap_or(ended)) / 1_000;
-        let mut payload = json!({
-            "type": format!("call.{}", self.stage.name()),
-            "timestamp": timestamp(self.at_ms()),
-            "data": {
-                "id": call.id,
-                "users": call.users,
-                "line": call.line,
-                "direction": if call.is_outgoing { "outgoing" } else { "incoming" },
-                "number": plain(&call.number),
-                "name": call.name,
-                "started_at": timestamp(call.started_ms),
-                "answered_at": call.answered_ms.map(timestamp),
-                "ended_at": call.ended_ms.map(timestamp),
-                "duration_s": call.ended_ms.map(talked_s),
-                "result": call.ended_ms.map(|_| call.result()),
-                "key": given(&call.key),
-                "pbx_id": given(&call.pbx_id),
-                "called": given(plain(&call.called)),
-                "group": given(&call.group),
-                "answered_by": given(plain(&call.answered_by)),
-                "failure": call.ended_ms.and(call.failure),
-                "is_estimated": call.is_estimated,
-            },
-        });
-        if let Some(whole) = &call.whole {
-            payload["data"]["users"] = json!(whole.users);
-            payload["data"]["joined"] = json!(given(&whole.joined));
-        }
-        payload
+pub(crate) fn payload(event: &CallEvent) -> Value {
+    let call = &event.call;
+    let talked_s = |ended: u64| ended.saturating_sub(call.answered_ms.unwrap_or(ended)) / 1_000;
+    let mut payload = json!({
+        "type": format!("call.{}", event.stage.name()),
+        "timestamp": timestamp(event.at_ms()),
+        "data": {
+            "id": call.id,
+            "users": call.users,
+            "line": call.line,
+            "direction": if call.is_outgoing { "outgoing" } else { "incoming" },
+            "number": plain(&call.number),
+            "name": call.name,
+            "started_at": timestamp(call.started_ms),
+            "answered_at": call.answered_ms.map(timestamp),
+            "ended_at": call.ended_ms.map(timestamp),
+            "duration_s": call.ended_ms.map(talked_s),
+            "result": call.ended_ms.map(|_| call.result()),
+            "key": given(&call.key),
+            "pbx_id": given(&call.pbx_id),
+            "called": given(plain(&call.called)),
+            "group": given(&call.group),
+            "answered_by": given(plain(&call.answered_by)),
+            "failure": call.ended_ms.and(call.failure),
+            "is_estimated": call.is_estimated,
+        },
+    });
+    if let Some(whole) = &call.whole {
+        payload["data"]["users"] = json!(whole.users);
+        payload["data"]["joined"] = json!(given(&whole.joined));
     }
+    payload
 }
 
 fn given(text: &str) -> Option<&str> {
@@ -85,6 +83,6 @@ mod tests {
             std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/features/recent-calls.md")).unwrap();
         let example = guide.split("```").find_map(|part| part.strip_prefix("json"));
         let example: Value = serde_json::from_str(example.unwrap()).unwrap();
-        assert_eq!(CallEvent::of(Stage::Ended, &call).payload(), example);
+        assert_eq!(payload(&CallEvent::of(Stage::Ended, &call)), example);
     }
 }

@@ -10,13 +10,13 @@ use tokio::time::sleep;
 use tracing::warn;
 
 use super::{CallFeed, JOURNALS, QueuedEvent};
-use crate::backoff::Backoff;
 use crate::id::Moment;
 use crate::machine::call_journal::{Journal, OpenCall, Report};
 use crate::machine::directory::Appearance;
 use crate::machine::transaction::fingerprint;
 use crate::store::site::{Edit, EditError};
 use crate::store::{Change, CommitRefused};
+use lyncpin_cluster::backoff::Backoff;
 
 /// Updates that wait. A session's report follows its commit, so only those of links arrive while the store is down.
 const QUEUED_MAX: usize = 65_536;

@@ -1,4 +1,4 @@
-//! `lyncpin keep-address`: runs the keeper of the pair's address until a signal stops it.
+//! `lyncpin keep-address`: runs the agent of the pair's address until a signal stops it.
 
 use std::fs;
 use std::io::{self, Write};
@@ -11,7 +11,7 @@ use listenfd::ListenFd;
 
 use super::signals::Signals;
 use crate::config::Log;
-use crate::pair_address::keeper;
+use crate::pair_address::address_agent;
 
 #[derive(Debug, Args)]
 pub struct KeepAddress {
@@ -47,7 +47,7 @@ impl KeepAddress {
         crate::logging::start(&Log::default());
         tokio::runtime::Builder::new_current_thread().enable_all().build()?.block_on(async {
             let mut signals = Signals::listen()?;
-            keeper::run(tokio::net::UnixListener::from_std(listener)?, &folder, signals.stop()).await
+            address_agent::run(tokio::net::UnixListener::from_std(listener)?, &folder, signals.stop()).await
         })
     }
 }

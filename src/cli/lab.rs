@@ -13,7 +13,7 @@ use crate::lab::load_generator::{self, LoadGeneratorOptions};
 use crate::lab::pbx::{DeviceRange, LinkOptions, PbxLab, PbxOptions, Sessions};
 use crate::lab::pool::{PoolLab, PoolOptions};
 use crate::lab::users::{self, UsersOptions};
-use crate::plural::counted;
+use crate::text::plural::counted;
 
 #[derive(Debug, Subcommand)]
 pub enum Lab {

@@ -8,6 +8,9 @@ use super::notify;
 use crate::admin::{AdminServer, StartError};
 use crate::config::{Config, LastGood};
 use crate::gateway::StartingBackend;
+use crate::gateway::api::API;
+use crate::phone_page::server::serve_phone_page;
+use crate::setup::join_listener::serve_joins;
 
 /// Opens the admin API, then runs `begin`. Until it is done, the API and systemd report what the node waits for.
 pub async fn with_admin_api<T>(
@@ -25,9 +28,9 @@ pub async fn open_admin_api(
     copies: Option<LastGood>,
     starting: Arc<StartingBackend>,
 ) -> Result<AdminServer, StartError> {
-    let mut admin = AdminServer::start_with(&config.admin, starting, copies.clone()).await?;
-    admin.serve_phone_page(&config.phone_page, copies).await?;
-    if let Err(reason) = admin.serve_joins(config).await {
+    let mut admin = AdminServer::start(&API, &config.admin, starting, copies.clone()).await?;
+    serve_phone_page(&mut admin, &config.phone_page, copies).await?;
+    if let Err(reason) = serve_joins(&admin, config).await {
         tracing::error!(%reason, "no machine can join through this node; fix the cause and restart it");
     }
     for address in admin.addresses() {

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use crate::backoff::Backoff;
+use lyncpin_cluster::backoff::Backoff;
 
 /// A connection that lasts this long counts as successful. A load balancer without a server accepts a
 /// connection and closes it; without a back-off the client would retry thousands of times a second.

@@ -9,6 +9,7 @@ mod address;
 mod admin;
 mod astdb;
 mod backup;
+pub(crate) mod built_in;
 mod calls;
 mod cluster;
 pub(crate) mod crm_url;

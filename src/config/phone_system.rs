@@ -1,7 +1,9 @@
-//! The kinds of phone systems, as far as the configuration depends on them. Each folder under `src/cti/` adds its own.
+//! The kinds of phone systems, as far as the configuration depends on them. A program may register further ones.
 
 use std::fmt;
 use std::hash::{Hash, Hasher};
+
+use super::built_in;
 
 /// A kind of phone system. Two with the same scheme are equal.
 #[derive(Clone, Copy)]
@@ -29,8 +31,9 @@ pub struct Facts {
 impl PhoneSystem {
     /// In the order of their schemes.
     pub fn all() -> Vec<Self> {
-        let mut all: Vec<Self> = inventory::iter::<Self>().copied().collect();
+        let mut all: Vec<Self> = built_in::ALL.iter().map(Self).chain(inventory::iter::<Self>().copied()).collect();
         all.sort_by_key(|system| system.0.scheme);
+        all.dedup();
         all
     }
 
@@ -49,7 +52,7 @@ impl PhoneSystem {
 
     /// The phone system of a scheme, and whether the link uses TLS.
     pub(super) fn of_scheme(scheme: &str) -> Option<(Self, bool)> {
-        let by = |plain: &str| inventory::iter::<Self>().copied().find(|system| system.0.scheme == plain);
+        let by = |plain: &str| Self::all().into_iter().find(|system| system.0.scheme == plain);
         let secure = || by(scheme.strip_suffix('s')?).map(|system| (system, true));
         by(scheme).map(|system| (system, false)).or_else(secure)
     }
@@ -58,7 +61,7 @@ impl PhoneSystem {
 /// Standard CSTA.
 impl Default for PhoneSystem {
     fn default() -> Self {
-        Self::of_scheme("csta").expect("src/cti/csta is a part of every build").0
+        Self(&built_in::CSTA)
     }
 }
 

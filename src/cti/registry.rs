@@ -23,7 +23,7 @@ inventory::collect!(Registration);
 #[macro_export]
 macro_rules! register_phone_system {
     (facts: $facts:expr, driver: $driver:expr, connector: $connector:expr $(,)?) => {
-        pub const SYSTEM: $crate::config::PhoneSystem = $crate::config::PhoneSystem(&$facts);
+        pub const SYSTEM: $crate::cti::PhoneSystem = $crate::cti::PhoneSystem(&$facts);
         inventory::submit!(SYSTEM);
         inventory::submit!($crate::cti::Registration { system: SYSTEM, driver: $driver, connector: $connector });
     };

@@ -17,7 +17,7 @@ pub(crate) async fn listen(
 ) -> Result<Listener, StartError> {
     let failed = |source| StartError::Listen { address: address.to_string(), source };
     let target = format!("{}:{}", address.host, address.port);
-    let socket = crate::dns::lookup_with_port(&target).await.map_err(failed)?.into_iter().next();
+    let socket = lyncpin_cluster::dns::lookup_with_port(&target).await.map_err(failed)?.into_iter().next();
     let socket = socket.ok_or_else(|| failed(std::io::Error::from(std::io::ErrorKind::AddrNotAvailable)))?;
     let limits = &config.sip.limits;
     let options = ListenOptions {

@@ -13,6 +13,7 @@ pub(crate) mod alerts;
 pub(crate) mod certificates;
 pub(crate) mod listen;
 pub(crate) mod peers;
+pub(crate) mod rules;
 pub(crate) mod start_error;
 pub(crate) mod tls;
 

@@ -10,8 +10,8 @@ use crate::alert_name::AlertName;
 use crate::config::Problem;
 use crate::feature::Alerts;
 use crate::feature::alerts::file_alert;
-use crate::plural::counted;
 use crate::store::cluster_node::ClusterNode;
+use crate::text::plural::counted;
 use crate::transport::{CertificateFacts, ClientPurpose, KeptEngine};
 
 #[derive(Default)]
@@ -99,7 +99,7 @@ pub(crate) fn client_purpose_alert(facts: &CertificateFacts) -> Option<TroubleVi
 }
 
 fn name_servers_alert() -> Option<TroubleView> {
-    let names = crate::dns::stale_names();
+    let names = lyncpin_cluster::dns::stale_names();
     let named = match names.as_slice() {
         [] => return None,
         [one] => one.clone(),

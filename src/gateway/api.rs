@@ -1,9 +1,9 @@
-//! The routes and metrics of all features, and the admin server that offers them.
+//! The routes and metrics of all features.
 
-use std::sync::{Arc, OnceLock};
+use std::sync::OnceLock;
 
-use crate::admin::{AdminServer, Api, Backend, StartError};
-use crate::config::{Admin, LastGood};
+use crate::admin::Api;
+use crate::admin::page::PageFiles;
 use crate::{
     accounts, backup, mail, page_certificate, people, phone_check, phone_page, presence, settings, setup, sign_on,
     teams, trunk, users, webhooks,
@@ -33,28 +33,11 @@ pub(crate) static API: Api = Api {
         teams::metrics::LIST,
         webhooks::metrics::LIST,
     ],
+    files: PageFiles(super::pages::file),
     document: OnceLock::new(),
 };
 
 /// The names of all metrics.
 pub fn metric_names() -> impl Iterator<Item = &'static str> {
     API.metrics().map(|metric| metric.name)
-}
-
-impl AdminServer {
-    /// Returns when every listener is bound. `backend` answers until [another one is set](Self::switch_to).
-    /// Without a configured address, there is no admin API.
-    pub async fn start(config: &Admin, backend: Arc<dyn Backend>) -> Result<Self, StartError> {
-        Self::start_with(config, backend, None).await
-    }
-
-    /// As [`Self::start`], for a node that keeps copies of its last good files. After its first start, a broken
-    /// file stops neither the node nor this API. Without its token, the API answers health checks only.
-    pub async fn start_with(
-        config: &Admin,
-        backend: Arc<dyn Backend>,
-        copies: Option<LastGood>,
-    ) -> Result<Self, StartError> {
-        Self::serve(&API, config, backend, copies).await
-    }
 }

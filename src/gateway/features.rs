@@ -4,9 +4,7 @@ use std::any::{Any, TypeId};
 use std::sync::Arc;
 
 use crate::accounts::Accounts;
-use crate::actor::alone::Modes;
 use crate::backup::Backups;
-use crate::clock::Clock;
 use crate::feature::{Context, Feature};
 use crate::mail::Mail;
 use crate::page_certificate::PageCertificate;
@@ -14,15 +12,15 @@ use crate::pair_address::PairAddress;
 use crate::people::People;
 use crate::phone_check::PhoneCheck;
 use crate::phone_page::{InnerFrontEnd, PhoneChoices};
+use crate::presence::LyncPresences;
 use crate::presence::feature::Presence;
 use crate::settings::{NodeSettings, Settings};
 use crate::setup::feature::Setup;
 use crate::sign_on::SignOn;
-use crate::store::voter::LocalVoter;
 use crate::teams::Teams;
 use crate::transport::PreferredCertificate;
 use crate::trunk::feature::{Listeners, Trunk};
-use crate::trunk::records::CALL_READER;
+use crate::trunk::machine::AnsweredInLync;
 use crate::users::UserList;
 use crate::users::feature::Users;
 use crate::users::files::DirectoryWatch;
@@ -69,7 +67,9 @@ impl Features {
             may_serve_alone,
         } = prepared;
         let mut all = List::default();
-        let users = all.add(Users::new(context, user_list, users_file));
+        let presences = LyncPresences::default();
+        let users =
+            all.add(Users::new(context, user_list, users_file, Box::new(move |records| presences.all(records))));
         let accounts = all.add(Accounts::new(context, &users.list));
         let people = all.add(People::new(context, &users.list, &accounts));
         let phone_check = all.add(PhoneCheck::new(context, &users.list));
@@ -80,9 +80,14 @@ impl Features {
         let certificate = all.add(PageCertificate::new(context, page_certificate));
         let backups = all.add(Backups::new(context, &users, &accounts, &people, &settings, certificate));
         let presence = all.add_if_on(Presence::new(context));
-        let trunk = all.add_if_on(
-            trunk_listeners.map(|listeners| Trunk::new(context, listeners, phone_page.phones.clone(), may_serve_alone)),
-        );
+        let phones = phone_page.phones.clone();
+        let on_answer = move |link: &str, call: &AnsweredInLync, within_ms| {
+            if let Some(phones) = &phones {
+                phones.answered_in_lync(link, &call.called, &call.caller, within_ms);
+            }
+        };
+        let trunk =
+            all.add_if_on(trunk_listeners.map(|listeners| Trunk::new(context, listeners, on_answer, may_serve_alone)));
         all.add(WatchedCalls::new(context));
         all.add(Webhooks::new(context));
         all.add_if_on(SignOn::new(context));
@@ -127,12 +132,5 @@ impl List {
 
     fn add_if_on<F: Feature>(&mut self, feature: Option<F>) -> Option<Arc<F>> {
         feature.map(|feature| self.add(feature))
-    }
-}
-
-impl<V: LocalVoter> Modes<V> {
-    /// `clock` measures only durations, and must not step.
-    pub fn new(voter: V, clock: Clock) -> Self {
-        Self::with_calls(voter, clock, CALL_READER)
     }
 }

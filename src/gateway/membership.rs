@@ -20,6 +20,7 @@ use crate::store::lone_store::LoneStore;
 use crate::store::voter::LocalVoter;
 use crate::store::{FencedStore, MemoryStore, Records};
 use crate::transport::PreferredCertificate;
+use crate::trunk::records::CALL_READER;
 
 pub(crate) struct Membership {
     without_quorum: WithoutQuorum,
@@ -86,7 +87,9 @@ impl Membership {
         }
         let modes = match &mut self.modes {
             Some(modes) => modes,
-            none => none.insert(Modes::new(ClusterNode::start(config).await?, Clock::starting_at(Moment(0)))),
+            none => {
+                none.insert(Modes::new(ClusterNode::start(config).await?, Clock::starting_at(Moment(0)), CALL_READER))
+            }
         };
         self.starting.insert(StartingBackend::of(config)).report_to(modes.voter());
         if modes.voter().is_replaced() {

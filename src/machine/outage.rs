@@ -6,8 +6,8 @@
 use super::alone::ALONE_AFTER_MS;
 use super::deadline;
 use crate::id::Moment;
-use crate::mutant::{Mutant, mutant};
 use crate::sip::Message;
+use lyncpin_cluster::mutant::{Mutant, mutant};
 
 /// A request keeps its arrival in this header, because it passes several queues. Each node overwrites it.
 const ARRIVED: &str = "Lyncpin-Arrived";

@@ -19,7 +19,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::csta::EventBody;
 use crate::id::Moment;
-use crate::mutant::{Mutant, mutant};
+use lyncpin_cluster::mutant::{Mutant, mutant};
 
 /// Most events waiting in one session. If one more follows, all events of calls are dropped. When the client can be
 /// reached again, it gets the events that lead from its view to the present calls, which are never more than a few.

@@ -5,7 +5,7 @@
 
 use super::call::{Call, Calls};
 use crate::csta::{ConnectionId, DeviceRef, EventBody, LocalState, RedirectionRef};
-use crate::mutant::{Mutant, mutant};
+use lyncpin_cluster::mutant::{Mutant, mutant};
 
 /// Events that lead from `view` to `actual`, ended calls first. `local_device` is the monitored device.
 pub fn reconcile(local_device: &str, view: &Calls, actual: &Calls) -> Vec<EventBody> {

@@ -3,7 +3,7 @@
 use super::debounce::News;
 use crate::admin::Finding;
 use crate::clock::utc;
-use crate::plural::counted;
+use crate::text::plural::counted;
 
 const SUBJECT_CHARS_MAX: usize = 160;
 

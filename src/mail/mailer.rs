@@ -12,12 +12,12 @@ use super::letter::{Letter, Sender};
 use super::smtp::{Delivery, MailError, Refused};
 use crate::admin::{Done, NotDone, TroubleView};
 use crate::alert_name::AlertName;
-use crate::backoff::Backoff;
 use crate::clock::now_ms;
 use crate::config::{Cluster, Config, Host, Mail, Secret};
 use crate::entra;
-use crate::plural::listed;
+use crate::text::plural::listed;
 use crate::transport::{HttpClient, Trust};
+use lyncpin_cluster::backoff::Backoff;
 
 const RETRY: Backoff = Backoff { first_ms: 2_000, ceiling_ms: 120_000 };
 /// The pause after a 5xx reply. Faster attempts with a wrong password could lock the account.

@@ -18,9 +18,9 @@ use lettre::transport::smtp::response::{Response, Severity};
 use super::letter::Letter;
 use crate::clock::since_epoch;
 use crate::config::{Host, Mail, MailSecurity, Secret, SecretError};
-use crate::dns;
 use crate::entra::EntraError;
 use crate::transport::{Trust, source_address};
+use lyncpin_cluster::dns;
 
 /// For connecting, and for each reply.
 const REPLY_TIMEOUT: Duration = Duration::from_secs(20);

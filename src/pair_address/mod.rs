@@ -1,16 +1,16 @@
 //! The way in: one address that follows the node that can serve, and the test of the pair's name.
 //!
 //! ```text
-//!   node, no privilege          keeper, may change the network         the other machine
+//!   node, no privilege          agent, may change the network          the other machine
 //!     Order, every 200 ms  ──▶  rank file ──▶ keepalived  ◀── VRRP ──▶  keepalived
 //!     its problem, if any  ◀──  checks the address; resets connections after a move
 //! ```
 //!
 //! The address is no fence. Only the lease decides who acts, so two holders cost time, but never a second call.
 
-pub(crate) mod keeper;
+pub(crate) mod address_agent;
 pub(crate) mod name_test;
-pub(crate) mod order;
+pub(crate) mod protocol;
 
 use std::convert::Infallible;
 use std::io;
@@ -25,31 +25,31 @@ use tokio::time::{Instant, sleep};
 use tracing::info;
 
 use self::name_test::NameTest;
-use self::order::{KeeperLink, ORDER_INTERVAL, Order, Placement, Rank, Request};
+use self::protocol::{AgentLink, ORDER_INTERVAL, Order, Placement, Rank, Request};
 use crate::actor::node::Node;
 use crate::admin::NotReady;
 use crate::admin::view::WayInView;
 use crate::admin::{Backend, ServiceView, TroubleView, health_checks};
 use crate::alert_name::AlertName;
 use crate::config::{Config, Machine};
-use crate::dns;
 use crate::feature::{Context, Feature};
 use crate::store::cluster_node::ClusterNode;
 use crate::store::job::Roster;
 use crate::store::kinds::RecordType;
 use crate::supervision::spec::ChildSpec;
 use crate::transport::is_own_address;
+use lyncpin_cluster::dns;
 
 /// A seat for each node that has the address.
 const HOLDERS: Roster<{ RecordType::AddressSeat as u8 }> = Roster { prefix: RecordType::AddressSeat.prefix() };
 /// The other node needs less than a second to take the address.
 const RELEASE_TIMEOUT: Duration = Duration::from_secs(3);
-/// A keeper that restarts is no problem.
-const KEEPER_MISSING_AFTER: Duration = Duration::from_secs(2);
+/// An agent that restarts is no problem.
+const AGENT_MISSING_AFTER: Duration = Duration::from_secs(2);
 
 /// Why this machine cannot take the address.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum KeeperError {
+pub(crate) enum AgentError {
     #[error("lyncpin-address.service does not answer at {}: {error}", socket.display())]
     Silent { socket: PathBuf, error: io::Error },
     #[error("{problem}")]
@@ -66,7 +66,7 @@ pub(crate) struct PairAddress {
     backend: Weak<dyn Backend>,
     name_test: Arc<NameTest>,
     /// Why this node could not take the address.
-    problem: Mutex<Option<KeeperError>>,
+    problem: Mutex<Option<AgentError>>,
     /// `None`: this node does not have the address.
     held_since: Mutex<Option<Instant>>,
     /// See [`Order::is_quiet`].
@@ -143,18 +143,18 @@ impl PairAddress {
     }
 
     /// Whether the pair could begin to use this address.
-    pub async fn examine(&self, address: IpAddr) -> Result<(), KeeperError> {
+    pub async fn examine(&self, address: IpAddr) -> Result<(), AgentError> {
         let request = Request::Examine(self.placement(address).await);
-        let answer = async { KeeperLink::open(&self.socket).await?.ask(&request).await };
+        let answer = async { AgentLink::open(&self.socket).await?.ask(&request).await };
         match answer.await {
             Ok(None) => Ok(()),
-            Ok(Some(problem)) => Err(KeeperError::Reported { problem }),
+            Ok(Some(problem)) => Err(AgentError::Reported { problem }),
             Err(error) => Err(self.silent(error)),
         }
     }
 
-    fn silent(&self, error: io::Error) -> KeeperError {
-        KeeperError::Silent { socket: self.socket.clone(), error }
+    fn silent(&self, error: io::Error) -> AgentError {
+        AgentError::Silent { socket: self.socket.clone(), error }
     }
 
     /// The first step of a drain: waits until the other node has taken the address, or should have.
@@ -180,18 +180,18 @@ impl PairAddress {
             let answer = async {
                 let link = match &mut link {
                     Some(link) => link,
-                    None => link.insert(KeeperLink::open(&self.socket).await?),
+                    None => link.insert(AgentLink::open(&self.socket).await?),
                 };
                 link.ask(&order).await
             };
             match answer.await {
                 Ok(problem) => {
                     answered_at = Instant::now();
-                    *self.problem.lock() = problem.map(|problem| KeeperError::Reported { problem });
+                    *self.problem.lock() = problem.map(|problem| AgentError::Reported { problem });
                 }
                 Err(error) => {
                     link = None;
-                    if answered_at.elapsed() > KEEPER_MISSING_AFTER {
+                    if answered_at.elapsed() > AGENT_MISSING_AFTER {
                         *self.problem.lock() = Some(self.silent(error));
                     }
                 }

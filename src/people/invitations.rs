@@ -7,7 +7,7 @@ use serde::Serialize;
 use utoipa::ToSchema;
 
 use super::People;
-use super::machine::{Invitation, Tenure};
+use super::machine::{AddressRecord, Invitation};
 use crate::admin::auth::identity::{hashed_token, token_naming, user_of_token};
 use crate::admin::backend::account_book::{Account, account_name};
 use crate::admin::{AccountBook, AccountStore, Failure, NotDone, PhoneError, PhoneProblem, Refusal, Role};
@@ -66,15 +66,15 @@ impl People {
                 expires_ms,
             });
         }
-        let store = |tenure: &mut Tenure| {
-            let id = ids[&tenure.address].clone();
-            tenure.holder.invitation = Some(Invitation { id, expires_ms, password: password.clone() });
+        let store = |address_record: &mut AddressRecord| {
+            let id = ids[&address_record.address].clone();
+            address_record.holder.invitation = Some(Invitation { id, expires_ms, password: password.clone() });
             Ok::<_, Infallible>(())
         };
         for some in Vec::from_iter(ids.keys().cloned()).chunks(BATCH) {
             self.register.edit(some, store).await.map_err(NotDone::failed)?;
         }
-        self.notice();
+        self.request_review();
         Ok(views)
     }
 
@@ -102,7 +102,7 @@ impl People {
 
     /// The invitation of the person at this address, if it can still be used.
     pub(super) fn invitation_at(&self, address: &Address) -> Option<Invitation> {
-        let invitation = self.register.tenure(address).holder.invitation?;
+        let invitation = self.register.address_record(address).holder.invitation?;
         let book = self.accounts.load().ok()?;
         (now_ms() < invitation.expires_ms && invitation.password == password_mark(&book, address)).then_some(invitation)
     }
@@ -127,8 +127,8 @@ impl People {
             self.list.in_use().directory.appearances_of(address.as_str()).next().map(|entry| entry.device.to_owned());
         let device = device.ok_or_else(|| PhoneProblem::NoPhone.refused())?;
         let id = hashed_token(token);
-        let use_up = |tenure: &mut Tenure| {
-            let used = tenure.holder.invitation.take_if(|invitation| invitation.id == id);
+        let use_up = |address_record: &mut AddressRecord| {
+            let used = address_record.holder.invitation.take_if(|invitation| invitation.id == id);
             used.map(drop).ok_or_else(|| PhoneProblem::InvitationInvalid.refused())
         };
         self.register.edit(std::slice::from_ref(&address), use_up).await.map_err(|error| match error {

@@ -14,7 +14,7 @@ const AWAY_MS_MAX: u64 = 7 * 24 * 3_600_000;
 
 /// The register's entry for one address.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub(crate) struct Tenure {
+pub(crate) struct AddressRecord {
     pub address: Address,
     pub holder: Holder,
     /// That of the latest id which began here.
@@ -159,7 +159,7 @@ impl Holder {
     }
 }
 
-impl Tenure {
+impl AddressRecord {
     /// That of an address without a record.
     pub fn first(address: Address, state: State) -> Self {
         Self {
@@ -202,10 +202,12 @@ enum Fate<'a> {
 /// stays at the former address, so that neither counts as having left.
 pub(super) fn place_accounts(
     accounts: &BTreeMap<String, Address>,
-    tenures: &BTreeMap<Address, Tenure>,
+    address_records: &BTreeMap<Address, AddressRecord>,
     listed: &mut BTreeMap<Address, Marks>,
 ) {
-    let holders = tenures.iter().filter_map(|(address, tenure)| Some((tenure.holder.marks.domain.as_ref()?, address)));
+    let holders = address_records
+        .iter()
+        .filter_map(|(address, address_record)| Some((address_record.holder.marks.domain.as_ref()?, address)));
     let (staying, moving): (Vec<_>, Vec<_>) =
         holders.filter(|(id, _)| accounts.contains_key(*id)).partition(|(id, address)| accounts[*id] == **address);
     let mut placed = BTreeSet::new();
@@ -237,7 +239,7 @@ impl<'a> Listing<'a> {
         listing
     }
 
-    fn fate(&self, Tenure { address, holder, .. }: &Tenure, now_ms: u64) -> Fate<'a> {
+    fn fate(&self, AddressRecord { address, holder, .. }: &AddressRecord, now_ms: u64) -> Fate<'a> {
         let Holder { state, marks, left_ms, .. } = holder;
         if left_ms.is_some_and(|left_ms| now_ms.saturating_sub(left_ms) > AWAY_MS_MAX) {
             return Fate::Ends;
@@ -279,22 +281,28 @@ impl<'a> Listing<'a> {
         }
     }
 
-    /// Updates the tenures. They must include each address of this listing, and the former addresses of their holders.
+    /// Updates the address records. They must include each address of this listing, and the former addresses of their holders.
     /// Returns the pairs of addresses whose changes must be stored together.
-    pub fn review(&self, tenures: &mut BTreeMap<Address, Tenure>, now_ms: u64) -> Vec<(Address, Address)> {
+    pub fn review(
+        &self,
+        address_records: &mut BTreeMap<Address, AddressRecord>,
+        now_ms: u64,
+    ) -> Vec<(Address, Address)> {
         let mut movers = Vec::new();
         let mut removed = Vec::new();
-        for tenure in tenures.values_mut().filter(|tenure| tenure.holder.state != State::Vacant) {
-            match self.fate(tenure, now_ms) {
+        for address_record in
+            address_records.values_mut().filter(|address_record| address_record.holder.state != State::Vacant)
+        {
+            match self.fate(address_record, now_ms) {
                 Fate::Stays => {}
-                Fate::MovesTo(to) => movers.push((tenure.address.clone(), tenure.vacate(now_ms), to)),
-                Fate::Ends => removed.push((tenure.address.clone(), tenure.vacate(now_ms))),
+                Fate::MovesTo(to) => movers.push((address_record.address.clone(), address_record.vacate(now_ms), to)),
+                Fate::Ends => removed.push((address_record.address.clone(), address_record.vacate(now_ms))),
             }
         }
         let mut linked = Vec::new();
         for (from, mut holder, to) in movers {
             // An entry that was given the address of another listed person becomes a line of that person.
-            let Some(target) = tenures.get_mut(to).filter(|target| target.holder.state == State::Vacant) else {
+            let Some(target) = address_records.get_mut(to).filter(|target| target.holder.state == State::Vacant) else {
                 removed.push((from, holder));
                 continue;
             };
@@ -306,7 +314,7 @@ impl<'a> Listing<'a> {
             holder.state = State::Listed;
             target.holder = holder.clone();
             for Stay { address, .. } in holder.former {
-                if let Some(former) = tenures.get_mut(&address) {
+                if let Some(former) = address_records.get_mut(&address) {
                     former.moved.retain(|(id, _)| *id != holder.id);
                     former.moved.push((holder.id.clone(), to.clone()));
                 }
@@ -316,13 +324,15 @@ impl<'a> Listing<'a> {
         for (last, holder) in removed {
             let Some(subject) = &holder.subject else { continue };
             for Stay { address, .. } in holder.stays(&last) {
-                if let Some(tenure) = tenures.get_mut(&address).filter(|one| !one.barred_subjects.contains(subject)) {
-                    tenure.barred_subjects.push(subject.clone());
+                if let Some(address_record) =
+                    address_records.get_mut(&address).filter(|one| !one.barred_subjects.contains(subject))
+                {
+                    address_record.barred_subjects.push(subject.clone());
                 }
                 linked.push((address, last.clone()));
             }
         }
-        for Tenure { address, holder, generation, .. } in tenures.values_mut() {
+        for AddressRecord { address, holder, generation, .. } in address_records.values_mut() {
             match (self.marks.get(address), holder.state) {
                 (Some(marks), state) => {
                     // The session of a removed person may have had further calls.
@@ -351,13 +361,14 @@ mod tests {
     /// The id at one address after these rows of the file, each with its time. An empty name stands for no row.
     fn is_first_person(rows: &[(&str, u64)]) -> bool {
         let address = Address::of("sip:desk@contoso.com");
-        let mut tenures = BTreeMap::from([(address.clone(), Tenure::first(address.clone(), State::Unchecked))]);
+        let mut address_records =
+            BTreeMap::from([(address.clone(), AddressRecord::first(address.clone(), State::Unchecked))]);
         for (name, now_ms) in rows {
             let in_file = Some(FileRow { name: (*name).to_owned(), device: "5101".to_owned() });
             let row = (!name.is_empty()).then(|| (address.clone(), Marks { in_file, ..Marks::default() }));
-            Listing::new(&row.into_iter().collect()).review(&mut tenures, *now_ms);
+            Listing::new(&row.into_iter().collect()).review(&mut address_records, *now_ms);
         }
-        tenures[&address].is_first()
+        address_records[&address].is_first()
     }
 
     #[test]
@@ -376,30 +387,33 @@ mod tests {
     fn two_accounts_that_share_an_address_during_a_swap_both_stay_listed() {
         let [left, right] = ["sip:left@contoso.com", "sip:right@contoso.com"].map(Address::of);
         for ids in [["1", "2"], ["2", "1"]] {
-            let first = |address: &Address| (address.clone(), Tenure::first(address.clone(), State::Unchecked));
-            let mut tenures = BTreeMap::from([first(&left), first(&right)]);
+            let first = |address: &Address| (address.clone(), AddressRecord::first(address.clone(), State::Unchecked));
+            let mut address_records = BTreeMap::from([first(&left), first(&right)]);
             for addresses in [[&left, &right], [&right, &right], [&right, &left]] {
                 let accounts = ids.map(str::to_owned).into_iter().zip(addresses.map(Address::clone)).collect();
                 let mut listed = BTreeMap::new();
-                place_accounts(&accounts, &tenures, &mut listed);
-                Listing::new(&listed).review(&mut tenures, 1);
-                assert!(tenures.values().all(|tenure| tenure.holder.state == State::Listed), "{tenures:?}");
+                place_accounts(&accounts, &address_records, &mut listed);
+                Listing::new(&listed).review(&mut address_records, 1);
+                assert!(
+                    address_records.values().all(|address_record| address_record.holder.state == State::Listed),
+                    "{address_records:?}"
+                );
             }
-            let first_addresses = [&left, &right].map(|address| &tenures[address].holder.id.first_address);
+            let first_addresses = [&left, &right].map(|address| &address_records[address].holder.id.first_address);
             assert_eq!(first_addresses, [&right, &left]);
         }
     }
 
     #[test]
     fn a_call_that_names_its_person_does_not_depend_on_a_clock() {
-        let mut tenure = Tenure::first(Address::of("sip:desk@contoso.com"), State::Listed);
-        let former = tenure.vacate(1_000);
-        let stay = tenure.holder.stays(&tenure.address).last().unwrap();
+        let mut address_record = AddressRecord::first(Address::of("sip:desk@contoso.com"), State::Listed);
+        let former = address_record.vacate(1_000);
+        let stay = address_record.holder.stays(&address_record.address).last().unwrap();
         let has_made = |people: &[&Holder], started_ms| {
             let people = people.iter().map(|holder| holder.id.clone()).collect();
-            tenure.holder.has_made(&PhoneCall { people, started_ms, ..PhoneCall::default() }, &stay)
+            address_record.holder.has_made(&PhoneCall { people, started_ms, ..PhoneCall::default() }, &stay)
         };
-        assert!(!has_made(&[&former], 2_000) && has_made(&[&tenure.holder], 0));
+        assert!(!has_made(&[&former], 2_000) && has_made(&[&address_record.holder], 0));
         assert!(has_made(&[], 2_000) && !has_made(&[], 0));
     }
 }

@@ -97,7 +97,9 @@ impl People {
         let Context { config, node, .. } = *context;
         let register = Register(node.records.clone());
         let for_calls = register.clone();
-        node.call_feed.person_at.get_or_init(|| Box::new(move |address| for_calls.tenure(address).present_person()));
+        node.call_feed
+            .person_at
+            .get_or_init(|| Box::new(move |address| for_calls.address_record(address).present_person()));
         Self {
             register,
             list: list.clone(),
@@ -113,7 +115,7 @@ impl People {
     }
 
     /// A further person may have something to lose.
-    pub fn notice(&self) {
+    pub fn request_review(&self) {
         self.notices.fetch_add(1, Ordering::Relaxed);
     }
 
@@ -122,7 +124,7 @@ impl People {
         // Otherwise a removal that is not noted yet could be hidden by this change.
         self.review().await?;
         let changed = change.await;
-        self.notice();
+        self.request_review();
         if let Err(error) = self.review().await {
             warn!(reason = %error, "the accounts and records of changed people are updated later");
         }

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::machine::{State, Tenure};
+use super::machine::{AddressRecord, State};
 use crate::machine::person_id::{Address, PersonId};
 use crate::machine::personal_phone::PersonalPhone;
 use crate::machine::transaction::fingerprint;
@@ -10,10 +10,10 @@ use crate::store::kinds::RecordType;
 use crate::store::site::{Edit, EditError};
 use crate::store::{RecordBody, Records};
 
-pub(crate) const PREFIX: &str = RecordType::Tenure.prefix();
+pub(crate) const PREFIX: &str = RecordType::AddressRecord.prefix();
 
-impl RecordBody for Tenure {
-    const KIND: u8 = RecordType::Tenure as u8;
+impl RecordBody for AddressRecord {
+    const KIND: u8 = RecordType::AddressRecord as u8;
 }
 
 /// An address may be longer than a key.
@@ -25,18 +25,18 @@ pub(crate) fn key(address: &Address) -> Arc<str> {
 pub(crate) struct Register(pub Records);
 
 impl Register {
-    pub fn tenure(&self, address: &Address) -> Tenure {
-        let stored = self.0.load::<Tenure>(&key(address)).ok().flatten();
-        stored.map_or_else(|| Tenure::first(address.clone(), State::Vacant), |stored| stored.value)
+    pub fn address_record(&self, address: &Address) -> AddressRecord {
+        let stored = self.0.load::<AddressRecord>(&key(address)).ok().flatten();
+        stored.map_or_else(|| AddressRecord::first(address.clone(), State::Vacant), |stored| stored.value)
     }
 
     /// Reads every record.
-    pub fn all(&self) -> impl Iterator<Item = Tenure> {
-        self.0.load_all::<Tenure>(PREFIX).flatten().map(|stored| stored.value)
+    pub fn all(&self) -> impl Iterator<Item = AddressRecord> {
+        self.0.load_all::<AddressRecord>(PREFIX).flatten().map(|stored| stored.value)
     }
 
     pub fn person_at(&self, address: &Address) -> PersonId {
-        self.tenure(address).holder.id
+        self.address_record(address).holder.id
     }
 
     /// `None`: the person was removed.
@@ -47,7 +47,7 @@ impl Register {
 
     /// This address, and those that its former holders have now.
     pub fn places(&self, address: &Address) -> impl Iterator<Item = Address> + use<> {
-        let moved = self.tenure(address).moved.into_iter().map(|(_, to)| to);
+        let moved = self.address_record(address).moved.into_iter().map(|(_, to)| to);
         [address.clone()].into_iter().chain(moved)
     }
 
@@ -57,17 +57,18 @@ impl Register {
         if is_foreign { stored.left_behind() } else { stored }
     }
 
-    /// Changes the tenures of listed addresses, all or none.
+    /// Changes the address records of listed addresses, all or none.
     pub async fn edit<E>(
         &self,
         addresses: &[Address],
-        change: impl Fn(&mut Tenure) -> Result<(), E>,
+        change: impl Fn(&mut AddressRecord) -> Result<(), E>,
     ) -> Result<(), EditError<E>> {
         let keys: Vec<Arc<str>> = addresses.iter().map(key).collect();
-        let decide = |key: &str, stored: Option<&Tenure>| {
+        let decide = |key: &str, stored: Option<&AddressRecord>| {
             let Some(at) = keys.iter().position(|other| **other == *key) else { return Ok(Edit::Keep) };
-            let mut tenure = stored.cloned().unwrap_or_else(|| Tenure::first(addresses[at].clone(), State::Unchecked));
-            change(&mut tenure).map(|()| Edit::Put(tenure))
+            let mut address_record =
+                stored.cloned().unwrap_or_else(|| AddressRecord::first(addresses[at].clone(), State::Unchecked));
+            change(&mut address_record).map(|()| Edit::Put(address_record))
         };
         self.0.edit_all(&keys, decide).await
     }

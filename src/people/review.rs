@@ -10,7 +10,7 @@ use std::sync::Arc;
 use tracing::info;
 
 use super::People;
-use super::machine::{FileRow, Listing, Marks, State, Tenure, place_accounts};
+use super::machine::{AddressRecord, FileRow, Listing, Marks, State, place_accounts};
 use super::register::{Register, key};
 use crate::actor::personal_phone;
 use crate::admin::{AccountBook, AccountStore, NotDone};
@@ -24,7 +24,7 @@ use crate::users::{ListedEntry, UserList};
 /// Records, or accounts, in one commit.
 const BATCH: usize = 64;
 
-type Tenures = BTreeMap<Address, Tenure>;
+type AddressRecords = BTreeMap<Address, AddressRecord>;
 
 #[derive(Debug, thiserror::Error)]
 #[error("the other node has changed the register of people meanwhile")]
@@ -32,8 +32,8 @@ struct Outdated;
 
 /// The addresses at which a person has something to lose.
 struct Survey {
-    /// With the tenures that have no record yet.
-    tenures: Tenures,
+    /// With the address records that have no record yet.
+    address_records: AddressRecords,
     stored: BTreeSet<Address>,
 }
 
@@ -48,13 +48,14 @@ fn row_of(user: &ListedUser) -> FileRow {
 
 impl Survey {
     fn new(register: &Register, book: &AccountBook, callers: &[String]) -> Self {
-        let mut tenures: Tenures = register.all().map(|tenure| (tenure.address.clone(), tenure)).collect();
-        let stored = tenures.keys().cloned().collect();
+        let mut address_records: AddressRecords =
+            register.all().map(|address_record| (address_record.address.clone(), address_record)).collect();
+        let stored = address_records.keys().cloned().collect();
         let mut add = |address: Address, state, domain: Option<&str>| {
-            tenures.entry(address.clone()).or_insert_with(|| {
-                let mut tenure = Tenure::first(address, state);
-                tenure.holder.marks.domain = domain.map(str::to_owned);
-                tenure
+            address_records.entry(address.clone()).or_insert_with(|| {
+                let mut address_record = AddressRecord::first(address, state);
+                address_record.holder.marks.domain = domain.map(str::to_owned);
+                address_record
             });
         };
         let mut named: Vec<Address> =
@@ -70,12 +71,12 @@ impl Survey {
         for address in named {
             add(address, State::Vacant, None);
         }
-        Self { tenures, stored }
+        Self { address_records, stored }
     }
 
     /// Adds the addresses to which people have moved, and returns what the list has at all of them.
     fn read_list(&mut self, list: &UserList) -> BTreeMap<Address, Marks> {
-        let marks = self.tenures.values().map(|tenure| &tenure.holder.marks);
+        let marks = self.address_records.values().map(|address_record| &address_record.holder.marks);
         let rows: BTreeSet<&FileRow> = marks.clone().filter_map(Marks::named_row).collect();
         let ids: BTreeSet<&String> = marks.flat_map(|marks| marks.entries.iter().chain(&marks.domain)).collect();
         let identified = list.entries().filter(|entry| match entry.source {
@@ -84,13 +85,13 @@ impl Survey {
         });
         let present: Vec<Address> = identified.map(|entry| Address::of(&entry.user.appearance.sip)).collect();
         for address in present {
-            self.tenures.entry(address.clone()).or_insert_with(|| Tenure::first(address, State::Vacant));
+            self.address_records.entry(address.clone()).or_insert_with(|| AddressRecord::first(address, State::Vacant));
         }
         let mut listed: BTreeMap<Address, Marks> = BTreeMap::new();
         let mut accounts = BTreeMap::new();
         for ListedEntry { source, user, .. } in list.entries() {
             let address = Address::of(&user.appearance.sip);
-            if !self.tenures.contains_key(&address) {
+            if !self.address_records.contains_key(&address) {
                 continue;
             }
             let marks = listed.entry(address.clone()).or_default();
@@ -103,7 +104,7 @@ impl Survey {
                 }
             }
         }
-        place_accounts(&accounts, &self.tenures, &mut listed);
+        place_accounts(&accounts, &self.address_records, &mut listed);
         listed
     }
 }
@@ -143,7 +144,7 @@ impl People {
         let callers = self.calls.users();
         // The register is read before the list. So the list is never older than a change that the other node has noted.
         let mut survey = run_blocking(move || Survey::new(&register, &book, &callers)).await;
-        if survey.tenures.is_empty() {
+        if survey.address_records.is_empty() {
             return Ok(true);
         }
         let list = self.list.clone();
@@ -151,22 +152,22 @@ impl People {
         let decided = run_blocking(move || {
             let was_whole = list.is_whole();
             let listed = survey.read_list(&list);
-            let mut next = survey.tenures.clone();
+            let mut next = survey.address_records.clone();
             let linked = Listing::new(&listed).review(&mut next, now_ms);
-            next.retain(|address, tenure| survey.tenures[address] != *tenure);
+            next.retain(|address, address_record| survey.address_records[address] != *address_record);
             (was_whole && list.is_whole()).then_some((survey, next, linked))
         });
         let Some((survey, next, linked)) = decided.await else { return Ok(false) };
-        self.name_people(&survey.tenures, &next).await?;
+        self.name_people(&survey.address_records, &next).await?;
         let has_left = |address: &&Address| {
-            next[*address].holder.left_ms.is_some() && survey.tenures[*address].holder.left_ms.is_none()
+            next[*address].holder.left_ms.is_some() && survey.address_records[*address].holder.left_ms.is_none()
         };
         self.end_sign_ins_and_tokens(&Vec::from_iter(next.keys().filter(has_left).cloned())).await?;
         for addresses in commits(next.keys().cloned(), linked) {
             let by_key: BTreeMap<Arc<str>, Address> = addresses.into_iter().map(|one| (key(&one), one)).collect();
-            let decide = |key: &str, stored: Option<&Tenure>| {
+            let decide = |key: &str, stored: Option<&AddressRecord>| {
                 let address = &by_key[key];
-                let read = survey.tenures.get(address).filter(|_| survey.stored.contains(address));
+                let read = survey.address_records.get(address).filter(|_| survey.stored.contains(address));
                 if stored == read { Ok(Edit::Put(next[address].clone())) } else { Err(Outdated) }
             };
             match self.register.0.edit_all(&Vec::from_iter(by_key.keys().cloned()), decide).await {
@@ -181,7 +182,7 @@ impl People {
     }
 
     /// Gives accounts the ids of their people. Records get them if a holder is about to leave.
-    async fn name_people(&self, before: &Tenures, next: &Tenures) -> Result<(), NotDone> {
+    async fn name_people(&self, before: &AddressRecords, next: &AddressRecords) -> Result<(), NotDone> {
         let book = self.accounts.load()?;
         let unnamed = book.accounts().iter().filter(|account| book.person_of(&account.name).is_none());
         let named = unnamed.filter_map(|account| {
@@ -195,8 +196,8 @@ impl People {
         })
         .await?;
 
-        let is_leaving = |(address, tenure): &(&Address, &Tenure)| {
-            before[*address].holder.state != State::Vacant && before[*address].holder.id != tenure.holder.id
+        let is_leaving = |(address, address_record): &(&Address, &AddressRecord)| {
+            before[*address].holder.state != State::Vacant && before[*address].holder.id != address_record.holder.id
         };
         let leaving: BTreeSet<Address> = next.iter().filter(is_leaving).map(|(address, _)| address.clone()).collect();
         if leaving.is_empty() {
@@ -209,7 +210,7 @@ impl People {
             };
             phone_records(&register).filter(is_concerned).map(|(address, _)| address).collect::<Vec<_>>()
         });
-        let person_at = |address: &Address| before.get(address).map(|tenure| tenure.holder.id.clone());
+        let person_at = |address: &Address| before.get(address).map(|address_record| address_record.holder.id.clone());
         self.change_records(&concerned.await, |address, phone| phone.name_people(address, person_at)).await
     }
 

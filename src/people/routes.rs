@@ -11,7 +11,7 @@ use utoipa_axum::routes;
 
 use super::People;
 use super::invitations::InvitationView;
-use super::machine::Tenure;
+use super::machine::AddressRecord;
 use crate::accounts::phone_holders::has_ended;
 use crate::actor::personal_phone::key;
 use crate::admin::http::json_body::{JsonBody, RequestBody};
@@ -22,11 +22,11 @@ use crate::admin::routes::state::{AdminState, Shared};
 use crate::admin::routes::table::RouteTable;
 use crate::admin::{AccountStore, Done, NotDone, Refusal, Role};
 use crate::clock::now_ms;
-use crate::csv_cell::csv_cell;
 use crate::machine::api_token::{ApiToken, TokenScope};
 use crate::machine::person_id::Address;
 use crate::machine::personal_phone::{PersonalPhone, PhoneAccount, PhoneSignIn};
-use crate::plural::counted;
+use crate::text::csv_cell::csv_cell;
+use crate::text::plural::counted;
 
 pub(crate) fn declare(table: &mut RouteTable<AdminState>) {
     table.add(routes!(access), Role::Administrator, Audit::None);
@@ -69,7 +69,7 @@ impl People {
     }
 
     fn access(&self, address: &Address) -> Result<AccessView, NotDone> {
-        let Tenure { holder, barred_subjects, .. } = self.register.tenure(address);
+        let AddressRecord { holder, barred_subjects, .. } = self.register.address_record(address);
         let phone = self.record_at(address)?;
         let book = self.accounts.load()?;
         let sign_in = |sign_in: &PhoneSignIn| {
@@ -95,7 +95,7 @@ impl People {
     }
 
     pub(super) async fn end_access(&self, address: Address) -> Result<Done, NotDone> {
-        self.change_tenure(&address, |tenure| tenure.holder.invitation = None).await?;
+        self.change_address_record(&address, |address_record| address_record.holder.invitation = None).await?;
         let phone = self.record_at(&address)?;
         self.end_sign_ins_and_tokens(&[address]).await?;
         let sign_ins = counted(phone.sign_ins(now_ms()).count(), "sign-in");
@@ -119,7 +119,7 @@ impl People {
     }
 
     /// Creates no record for an address that has none.
-    async fn change_tenure(&self, address: &Address, change: fn(&mut Tenure)) -> Result<(), NotDone> {
+    async fn change_address_record(&self, address: &Address, change: fn(&mut AddressRecord)) -> Result<(), NotDone> {
         if self.serves_alone {
             return Err(Refusal::ServesAlone.into());
         }
@@ -127,8 +127,8 @@ impl People {
         if self.register.0.store().read(&super::register::key(address)).is_none() {
             return Ok(());
         }
-        let change = |tenure: &mut Tenure| {
-            change(tenure);
+        let change = |address_record: &mut AddressRecord| {
+            change(address_record);
             Ok::<_, Infallible>(())
         };
         self.register.edit(std::slice::from_ref(address), change).await.map_err(NotDone::failed)
@@ -165,11 +165,12 @@ async fn end_access(State(state): Shared, Path(user): Path<String>) -> Response 
     responses(Executed, Refused, Failed),
 )]
 async fn unbind(State(state): Shared, Path(user): Path<String>) -> Response {
-    let forget = |tenure: &mut Tenure| {
-        tenure.holder.subject = None;
-        tenure.barred_subjects.clear();
+    let forget = |address_record: &mut AddressRecord| {
+        address_record.holder.subject = None;
+        address_record.barred_subjects.clear();
     };
-    let unbound = async { state.backend().feature::<People>()?.change_tenure(&Address::of(&user), forget).await };
+    let unbound =
+        async { state.backend().feature::<People>()?.change_address_record(&Address::of(&user), forget).await };
     answer(unbound.await.map(|()| Done::new("the next account that signs in with this address is bound to it")))
 }
 

@@ -16,13 +16,13 @@ use super::recent::SAME_END_MS;
 use super::view::{commands, other_party};
 use crate::actor::personal_phone::key;
 use crate::admin::{Done, OrderError, PhoneError, PhoneProblem, PhoneStatus, PhoneView};
-use crate::backoff::Backoff;
 use crate::client::{Call, CallView, Missed, Phase, RccUser, Reply, SignInError, Unanswered};
 use crate::clock::now_ms;
 use crate::csta::{Features, MonitorObject, Outcome, Service};
 use crate::machine::directory::Appearance;
 use crate::machine::personal_phone::call_marks::{HandledCall, last_digits};
 use crate::machine::personal_phone::{Choice, MissedCall};
+use lyncpin_cluster::backoff::Backoff;
 
 /// The session is refreshed this often at least, which also shows that it still exists.
 const REFRESH_MAX: Duration = Duration::from_secs(270);

@@ -6,6 +6,7 @@ use tokio::sync::broadcast::error::RecvError;
 
 use super::PhonePage;
 use crate::actor::personal_phone::key;
+use crate::calls::payload;
 use crate::calls::{PhoneCall, Stage};
 use crate::machine::call_journal::result::CallResult;
 use crate::machine::directory::user_hash;
@@ -45,7 +46,7 @@ impl PhonePage {
             loop {
                 let event = events.recv().await.ok()?;
                 if wanted.is_none_or(|wanted| event.call.users.iter().any(|user| user_hash(user) == wanted)) {
-                    return Some(((event.id(), event.payload()), events));
+                    return Some(((event.id(), payload(&event)), events));
                 }
             }
         });

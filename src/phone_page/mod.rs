@@ -17,7 +17,7 @@ pub(super) mod peer;
 mod people;
 mod recent;
 pub(crate) mod routes;
-mod server;
+pub(crate) mod server;
 pub(crate) mod site_tokens;
 pub(crate) mod token_view;
 pub(super) mod tokens;
@@ -283,7 +283,7 @@ impl PhonePage {
     fn recent_calls(&self, user: &str) -> Vec<PhoneCall> {
         let address = Address::of(user);
         let mut calls: Vec<PhoneCall> = Vec::new();
-        let holder = self.people.register.tenure(&address).holder;
+        let holder = self.people.register.address_record(&address).holder;
         for stay in holder.stays(&address) {
             let at_address = self.node.call_feed.recent(stay.address.as_str()).into_iter();
             calls.extend(at_address.filter(|call| holder.has_made(call, &stay)));

@@ -119,7 +119,7 @@ impl PhonePage {
             is_added.then_some(()).ok_or_else(|| PhoneProblem::TooManyFavourites.refused())
         };
         self.edit_record(user, &add).await?;
-        self.people.notice();
+        self.people.request_review();
         Ok(())
     }
 }

@@ -5,15 +5,9 @@ use crate::admin::{NotDone, PhoneError, TokensChange};
 use crate::clock::now_ms;
 use crate::machine::api_token::{ApiToken, Tokens};
 use crate::machine::personal_phone::PersonalPhone;
-use crate::store::RecordBody;
 use crate::store::kinds::RecordType;
 
 pub(crate) const KEY: &str = RecordType::SiteTokens.prefix();
-
-impl RecordBody for Tokens {
-    const KIND: u8 = RecordType::SiteTokens as u8;
-    const KEYS: &'static [&'static str] = &["/id"];
-}
 
 impl PhonePage {
     /// `None`: those of the site.

@@ -8,15 +8,11 @@ use crate::admin::NotDone;
 use crate::config::site::Version;
 use crate::store::kinds::RecordType;
 use crate::store::site::{Edit, EditError};
-use crate::store::{Record, RecordBody, Records, part_of};
+use crate::store::{Record, Records, part_of};
 
 pub(crate) const PREFIX: &str = RecordType::SettingsVersion.prefix();
 /// Older ones are removed.
 const VERSIONS_MAX: usize = 50;
-
-impl RecordBody for Version {
-    const KIND: u8 = RecordType::SettingsVersion as u8;
-}
 
 /// Oldest first.
 pub(crate) fn all(records: &Records) -> Vec<Version> {

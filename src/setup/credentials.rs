@@ -9,8 +9,8 @@ use x509_parser::pem::parse_x509_pem;
 use super::authority::{Authority, CertificateError, DAY_S};
 use crate::clock::seconds_until;
 use crate::config::{Config, PairFile, PairFolder};
-use crate::mutant::{Mutant, mutant};
 use crate::store::cluster_node::certificates::node_name;
+use lyncpin_cluster::mutant::{Mutant, mutant};
 
 const VALID_DAYS: u32 = 365;
 /// A certificate with less time left is renewed. So a witness may be switched off for this long.

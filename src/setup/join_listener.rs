@@ -37,29 +37,27 @@ impl RequestBody for JoinRequest {
     const EXAMPLE: &str = "the request of `lyncpin join`";
 }
 
-impl AdminServer {
-    /// Listens on the calling runtime, if this is a node of `lyncpin init` or `lyncpin join`.
-    pub(crate) async fn serve_joins(&self, config: &Config) -> Result<(), StartError> {
-        let node = config.own_machine().filter(|machine| !machine.is_witness);
-        let (Some(folder), Some(node)) = (PairFolder::of(config), node) else { return Ok(()) };
-        let listeners = Admin {
-            listen: vec![ListenAddress { security: Security::Tls, host: node.host().to_owned(), port: JOIN_PORT }],
-            cert: Some(folder.path(PairFile::PageCertificate)),
-            key: Some(folder.path(PairFile::MachineKey)),
-            connections_max: CONNECTIONS_MAX,
-            ..config.admin.clone()
-        };
-        let state = Arc::new(JoinState { slot: self.slot.clone(), folder, rate_limit: RateLimit::default() });
-        let app = Router::new().route(AUTHORITY_PATH, get(authority)).route(JOIN_PATH, post(join));
-        let app = app.layer(DefaultBodyLimit::max(BODY_BYTES_MAX)).with_state(state);
-        let certificate = engine(&listeners, None, "join", PreferredCertificate::default())?;
-        for listener in bind(&listeners, certificate.as_ref()).await? {
-            tokio::spawn(serve(listener, app.clone(), CONNECTIONS_MAX, self.closing.subscribe()));
-        }
-        // Ends with the runtime.
-        certificate.map(|engine| tokio::spawn(crate::transport::watch(engine, RELOAD_EVERY, reloaded)));
-        Ok(())
+/// Listens on the calling runtime, if this is a node of `lyncpin init` or `lyncpin join`.
+pub(crate) async fn serve_joins(server: &AdminServer, config: &Config) -> Result<(), StartError> {
+    let node = config.own_machine().filter(|machine| !machine.is_witness);
+    let (Some(folder), Some(node)) = (PairFolder::of(config), node) else { return Ok(()) };
+    let listeners = Admin {
+        listen: vec![ListenAddress { security: Security::Tls, host: node.host().to_owned(), port: JOIN_PORT }],
+        cert: Some(folder.path(PairFile::PageCertificate)),
+        key: Some(folder.path(PairFile::MachineKey)),
+        connections_max: CONNECTIONS_MAX,
+        ..config.admin.clone()
+    };
+    let state = Arc::new(JoinState { slot: server.slot.clone(), folder, rate_limit: RateLimit::default() });
+    let app = Router::new().route(AUTHORITY_PATH, get(authority)).route(JOIN_PATH, post(join));
+    let app = app.layer(DefaultBodyLimit::max(BODY_BYTES_MAX)).with_state(state);
+    let certificate = engine(&listeners, None, "join", PreferredCertificate::default())?;
+    for listener in bind(&listeners, certificate.as_ref()).await? {
+        tokio::spawn(serve(listener, app.clone(), CONNECTIONS_MAX, server.closing.subscribe()));
     }
+    // Ends with the runtime.
+    certificate.map(|engine| tokio::spawn(crate::transport::watch(engine, RELOAD_EVERY, reloaded)));
+    Ok(())
 }
 
 fn reloaded(outcome: Result<(), TlsError>) {

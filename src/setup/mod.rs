@@ -16,7 +16,7 @@ pub mod balancer;
 pub mod credentials;
 pub(crate) mod feature;
 pub mod issued_tokens;
-mod join_listener;
+pub(crate) mod join_listener;
 pub(crate) mod renewal;
 pub(crate) mod routes;
 pub mod token;

@@ -15,11 +15,11 @@ use crate::alert_name::AlertName;
 use crate::config::{Config, PairFile};
 use crate::feature::certificates::Certificates;
 use crate::feature::peers::{PeerRequest, request_all};
-use crate::mutant::{Mutant, mutant};
 use crate::setup::authority::CertificateError;
 use crate::setup::credentials::{Credentials, page_names};
 use crate::store::cluster_node::ClusterNode;
 use crate::store::pair_clock::Date;
+use lyncpin_cluster::mutant::{Mutant, mutant};
 
 /// Interval of the check of the membership, and of retries.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);

@@ -37,7 +37,7 @@ use crate::feature::{Context, Feature};
 use crate::logging::AUDIT;
 use crate::machine::person_id::Address;
 use crate::people::People;
-use crate::people::machine::Tenure;
+use crate::people::machine::AddressRecord;
 use crate::runtime::run_blocking;
 use crate::store::site::EditError;
 use crate::supervision::spec::ChildSpec;
@@ -177,11 +177,14 @@ impl SignOn {
         let (bound, usual) = (Some(subject.clone()), claimed.clone());
         // All records are read only for an account that is new, or has another address at the provider.
         let known = run_blocking(move || {
-            let is_bound = |tenure: &Tenure| tenure.holder.subject == bound;
-            usual.map(|address| register.tenure(&address)).filter(is_bound).or_else(|| register.all().find(is_bound))
+            let is_bound = |address_record: &AddressRecord| address_record.holder.subject == bound;
+            usual
+                .map(|address| register.address_record(&address))
+                .filter(is_bound)
+                .or_else(|| register.all().find(is_bound))
         });
         match (known.await, claimed) {
-            (Some(tenure), _) => Ok(tenure.address.sip()),
+            (Some(address_record), _) => Ok(address_record.address.sip()),
             (None, Some(address)) => bind(node, &people, address, &subject).await,
             (None, None) => Err(SignOnError::NoAddress { claim: settings.address_claim().to_owned() }.into()),
         }
@@ -199,9 +202,9 @@ async fn bind(node: &dyn Backend, people: &People, address: Address, subject: &s
     if page.serves_alone() {
         return Err(PhoneProblem::TryAgain.failed());
     }
-    let bind = |tenure: &mut Tenure| {
-        let is_barred = tenure.barred_subjects.iter().any(|barred| barred == subject);
-        let is_own = !is_barred && tenure.holder.subject.get_or_insert_with(|| subject.to_owned()) == subject;
+    let bind = |address_record: &mut AddressRecord| {
+        let is_barred = address_record.barred_subjects.iter().any(|barred| barred == subject);
+        let is_own = !is_barred && address_record.holder.subject.get_or_insert_with(|| subject.to_owned()) == subject;
         is_own.then_some(()).ok_or_else(|| PhoneProblem::OtherAccount.refused())
     };
     match people.register.edit(&[address], bind).await {

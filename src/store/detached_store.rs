@@ -9,7 +9,7 @@ use parking_lot::RwLock;
 use super::{Change, Command, CommitError, FencedStore, Member, MemoryStore, Pending, Record, Reply, Watch};
 use crate::id::CALL_PREFIX;
 use crate::machine::alone::RecordKind;
-use crate::mutant::{Mutant, mutant};
+use lyncpin_cluster::mutant::{Mutant, mutant};
 
 /// No change reaches the replicated store. [`RecordKind`] decides which ones the copy accepts. The others fail as they
 /// do without a quorum.

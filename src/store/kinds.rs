@@ -3,6 +3,10 @@
 //! Both are stored, so neither ever changes, and the byte of a removed kind is not used again. The compiler refuses a
 //! byte that occurs twice.
 
+use super::RecordBody;
+use crate::config::site::Version;
+use crate::machine::api_token::Tokens;
+
 macro_rules! kinds {
     ($($kind:ident = $byte:literal at $prefix:expr,)*) => {
         #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -33,7 +37,7 @@ kinds! {
     UserSource = 22 at "site/users/",
     ContactBucket = 23 at "site/users/",
     PersonalPhone = 30 at "site/phones/",
-    Tenure = 31 at "site/people/",
+    AddressRecord = 31 at "site/people/",
     PresencePerson = 40 at "site/presence/people/",
     PresenceSeat = 41 at "site/presence/node",
     TrunkCall = 42 at crate::id::CALL_PREFIX,
@@ -58,6 +62,15 @@ kinds! {
     TeamsSeat = 90 at "site/calls/teams/nodes/",
     TeamsMark = 91 at "site/calls/teams/marks/",
     TeamsPause = 92 at "site/calls/teams/pause",
+}
+
+impl RecordBody for Tokens {
+    const KIND: u8 = RecordType::SiteTokens as u8;
+    const KEYS: &'static [&'static str] = &["/id"];
+}
+
+impl RecordBody for Version {
+    const KIND: u8 = RecordType::SettingsVersion as u8;
 }
 
 #[cfg(test)]

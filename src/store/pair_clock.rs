@@ -12,7 +12,7 @@ use crate::clock::Clock;
 use crate::id::Moment;
 use crate::machine::pair_time::{self, AGREE_MS, Clocks, Standing};
 use crate::machine::session::Session;
-use crate::mutant::{Mutant, mutant};
+use lyncpin_cluster::mutant::{Mutant, mutant};
 
 /// Interval between two readings of the other machines.
 const ROUND: Duration = Duration::from_secs(1);

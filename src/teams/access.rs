@@ -11,8 +11,8 @@ use tokio::time::{Instant, sleep, timeout_at};
 use super::graph::{GraphClient, Step};
 use super::health::Health;
 use crate::actor::node::Node;
-use crate::backoff::Backoff;
 use crate::entra::Token;
+use lyncpin_cluster::backoff::Backoff;
 
 const BACKOFF: Backoff = Backoff { first_ms: 500, ceiling_ms: 60_000 };
 const RETRY_AFTER_MS_MAX: u64 = 900_000;

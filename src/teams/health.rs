@@ -10,8 +10,8 @@ use tracing::{debug, error, info};
 use super::graph::Step;
 use crate::admin::TroubleView;
 use crate::alert_name::AlertName;
+use crate::counters::Counters;
 use crate::entra::EntraError;
-use crate::telemetry::Counters;
 
 /// Fewer failures in a row are only retried.
 const FAILURES_MIN: u32 = 3;

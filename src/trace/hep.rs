@@ -108,7 +108,7 @@ fn send(target: &(String, u16), copies: &Receiver<Vec<u8>>, lost: &AtomicU64) {
 }
 
 fn connect((host, port): &(String, u16)) -> io::Result<UdpSocket> {
-    let address = crate::dns::lookup_blocking(host, *port)?.into_iter().next();
+    let address = lyncpin_cluster::dns::lookup_blocking(host, *port)?.into_iter().next();
     let address = address.ok_or_else(|| io::Error::from(io::ErrorKind::AddrNotAvailable))?;
     let any: SocketAddr = match address {
         SocketAddr::V4(_) => ([0; 4], 0).into(),

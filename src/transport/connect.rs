@@ -12,7 +12,7 @@ use tokio::time::{Instant, timeout};
 
 use super::stream::tune;
 use super::{Gate, Stream, TlsClient, TlsEngine};
-use crate::dns;
+use lyncpin_cluster::dns;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ConnectOptions {

@@ -6,7 +6,7 @@ use std::os::fd::{AsFd, AsRawFd, OwnedFd};
 use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
-use rlimit::Resource;
+use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
 /// Descriptors reserved for everything but SIP connections. If the limit is small, an eighth of it.
 pub const RESERVE_MAX: u64 = 128;
@@ -35,17 +35,14 @@ impl OpenFiles {
 
 /// The current limit. An administrator may change it while the process runs.
 fn limit() -> u64 {
-    rlimit::getrlimit(Resource::NOFILE).map_or(u64::MAX, |(soft, _)| soft)
+    getrlimit(Resource::Nofile).current.unwrap_or(u64::MAX)
 }
 
 /// Raises the limit to the system's hard limit. Returns the limit now in force.
 pub fn raise_limit() -> u64 {
-    if let Ok((soft, hard)) = rlimit::getrlimit(Resource::NOFILE)
-        && soft < hard
-    {
-        // Err: the limit stays as it was.
-        let _ = rlimit::setrlimit(Resource::NOFILE, hard, hard);
-    }
+    let maximum = getrlimit(Resource::Nofile).maximum;
+    // Err: the limit stays as it was.
+    let _ = setrlimit(Resource::Nofile, Rlimit { current: maximum, maximum });
     limit()
 }
 

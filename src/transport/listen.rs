@@ -19,7 +19,7 @@ use super::slot::{Slot, Slots};
 use super::stream::tune;
 use super::{Counters, Network, Peer, Refused, Secured, Stream, TlsEngine, TlsRefused};
 use super::{descriptors, inherited};
-use crate::backoff::Backoff;
+use lyncpin_cluster::backoff::Backoff;
 
 /// The settings of one listener. Everything that a peer can use up has a limit here.
 #[derive(Clone, Debug)]

@@ -2,7 +2,7 @@
 
 use std::net::SocketAddr;
 
-use crate::dns::{self, DnsError, SrvRecord};
+use lyncpin_cluster::dns::{self, DnsError, SrvRecord};
 
 /// The records of a name, in the order in which to try them. Without `servers`, those of the system are asked.
 pub(crate) async fn lookup_srv(name: &str, servers: &[SocketAddr]) -> Result<Vec<SrvRecord>, DnsError> {

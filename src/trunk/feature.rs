@@ -16,7 +16,6 @@ use crate::feature::listen::listen;
 use crate::feature::start_error::StartError;
 use crate::feature::tls::Engines;
 use crate::feature::{Context, Feature};
-use crate::phone_page::PhonePage;
 use crate::supervision::spec::ChildSpec;
 use crate::transport::{ConnectOptions, Connector, KeptEngine, Listener};
 use crate::trunk::{self, Inheritance, Moved, Options, PeerState, connect, is_in_set_up};
@@ -141,11 +140,12 @@ impl Feature for Trunk {
 }
 
 impl Trunk {
-    /// `phones`: the phone page, if it is on.
+    /// `on_answer` is told of each call that was answered in Lync, with the link of its phone system, and the time in
+    /// which a call at the desk phone counts as the same one.
     pub fn new(
         context: &Context<'_>,
         listeners: &Listeners,
-        phones: Option<Arc<PhonePage>>,
+        on_answer: impl Fn(&str, &AnsweredInLync, u64) + Send + Sync + 'static,
         may_serve_alone: bool,
     ) -> Self {
         let Context { config, node, .. } = *context;
@@ -155,11 +155,9 @@ impl Trunk {
         let peers = config.clone();
         let for_pools = Some(connector.clone());
         let answered_in_lync = move |call: AnsweredInLync| {
-            if let Some(phones) = &phones
-                && peers.same_call_ms > 0
-            {
+            if peers.same_call_ms > 0 {
                 let link = peers.peer(&call.peer).and_then(|peer| peer.link.as_deref()).unwrap_or(&call.peer);
-                phones.answered_in_lync(link, &call.called, &call.caller, peers.same_call_ms);
+                on_answer(link, &call, peers.same_call_ms);
             }
         };
         let options = Options {

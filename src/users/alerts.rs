@@ -5,7 +5,7 @@ use crate::admin::{RefusalView, SeenNode, ServiceView, TroubleView, UsersFileVie
 use crate::alert_name::AlertName;
 use crate::feature::alerts::file_alert;
 use crate::machine::refusal::Refusal;
-use crate::plural::counted;
+use crate::text::plural::counted;
 use crate::users::UserList;
 
 pub(crate) fn users_file_alert(users_file: &DirectoryWatch) -> Option<TroubleView> {

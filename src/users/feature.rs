@@ -19,16 +19,23 @@ use crate::actor::node::Node;
 use crate::admin::{Figures, NotDone, ServiceView, TroubleView};
 use crate::config::{Config, Problem};
 use crate::feature::{Alerts, Context, Feature};
+use crate::lync_presence::LyncPresence;
 use crate::machine::dial_plan::DialPlan;
 use crate::machine::rules::Rules;
-use crate::plural::counted;
+use crate::store::Records;
 use crate::supervision::spec::ChildSpec;
+use crate::text::plural::counted;
 use crate::users::{FileRead, UserList};
+use std::collections::BTreeMap;
+
+/// Returns the known presences in Lync, by address: `alice@contoso.com` in lower case.
+pub(crate) type Presences = Box<dyn Fn(&Records) -> BTreeMap<Arc<str>, LyncPresence> + Send + Sync>;
 
 pub(crate) struct Users {
     pub list: Arc<UserList>,
     pub file: Arc<DirectoryWatch>,
     pub states: Arc<PhoneStates>,
+    pub(super) presences: Presences,
     pub node: Arc<Node>,
     pub config: Arc<Config>,
     contacts: Arc<Contacts>,
@@ -67,13 +74,14 @@ impl Feature for Users {
 }
 
 impl Users {
-    pub fn new(context: &Context<'_>, list: Arc<UserList>, file: Arc<DirectoryWatch>) -> Self {
+    pub fn new(context: &Context<'_>, list: Arc<UserList>, file: Arc<DirectoryWatch>, presences: Presences) -> Self {
         let Context { config, node, alerts, .. } = *context;
         Self {
             contacts: Contacts::new(config, node.rules.load().dial_plan.clone(), list.clone(), alerts.clone()),
             list,
             file,
             states: Arc::default(),
+            presences,
             node: node.clone(),
             config: Arc::new(config.clone()),
             alerts: alerts.clone(),

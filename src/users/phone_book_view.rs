@@ -2,11 +2,11 @@
 
 use super::feature::Users;
 use crate::admin::{Availability, DirectoryColumn, DirectoryEntryView, PhoneState, ShownPresenceView};
+use crate::lync_presence::LyncPresence;
+use crate::lync_presence::document::class_of;
 use crate::machine::directory::{address_of_record, user_hash};
-use crate::machine::order::Order;
 use crate::machine::phone_book::{Contact, sort_key};
-use crate::presence::machine::LyncPresence;
-use crate::presence::machine::document::class_of;
+use crate::machine::sort_order::Order;
 
 fn user_key(sip: &str) -> Option<String> {
     address_of_record(sip).map(|(user, host)| format!("{user}@{host}").to_lowercase())
@@ -73,7 +73,7 @@ impl Users {
             }
             None => book.find(search, limit),
         };
-        let presences = self.states.presences.all(&self.node.records);
+        let presences = (self.presences)(&self.node.records);
         let displayed = |contact: Contact| {
             let presence = user_key(&contact.sip).and_then(|user| presence_view(presences.get(user.as_str())?));
             let state = state(&contact);

@@ -13,17 +13,15 @@ use crate::admin::PhoneState;
 use crate::csta::LocalState;
 use crate::machine::directory::user_hash;
 use crate::machine::session::Session;
-use crate::presence::LyncPresences;
 use crate::store::changes::{Changed, Changes};
 use crate::store::{Records, part_of};
 
-/// The states of phones that have a session, and people's presence in Lync.
+/// The states of phones that have a session.
 #[derive(Default)]
 pub(crate) struct PhoneStates {
     progress: Mutex<Progress>,
     /// By [`user_hash`], and by a serial number, because a user can have several sessions.
     states: RwLock<BTreeMap<(u64, u64), PhoneState>>,
-    pub presences: LyncPresences,
 }
 
 #[derive(Default)]

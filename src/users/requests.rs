@@ -4,8 +4,8 @@ use super::alerts::users_file_alert;
 use super::feature::Users;
 use crate::admin::{Done, ListedUserView, NotDone, TroubleView, UserColumn, UserSourceView, is_masked_id};
 use crate::alert_name::AlertName;
-use crate::machine::order::Order;
 use crate::machine::phone_book::{Search, sort_key};
+use crate::machine::sort_order::Order;
 use crate::machine::user_list::{ListedUser, Source};
 use crate::users::{Head, InUse, ListedEntry, SourceTrouble, UserList, UserRefused};
 

@@ -19,6 +19,7 @@ use tracing::{debug, info, warn};
 use super::machine::{Attempt, Event, Queue, ReceiverState};
 use super::outbox::{self, BATCH_MAX, Settled};
 use super::status::{Status, Stored};
+use crate::calls::payload;
 use crate::calls::{OUTBOX, QueuedEvent};
 use crate::clock::Clock;
 use crate::config::{WebhookReceiver, Webhooks};
@@ -149,7 +150,7 @@ impl<'a> Sender<'a> {
             // The previous sender has delivered it.
             return queue.borrow_mut().settle(&event);
         };
-        let attempt = self.network.post(receiver, queued.event.id(), queued.event.payload()).await;
+        let attempt = self.network.post(receiver, queued.event.id(), payload(&queued.event)).await;
         queue.borrow_mut().finish(&event, &attempt, self.clock.now());
     }
 

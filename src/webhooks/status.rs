@@ -10,10 +10,10 @@ use crate::admin::TroubleView;
 use crate::alert_name::AlertName;
 use crate::config::WebhookReceiver;
 use crate::id::Moment;
-use crate::plural::counted;
 use crate::store::kinds::RecordType;
 use crate::store::site::{Edit, EditError};
 use crate::store::{RecordBody, Records};
+use crate::text::plural::counted;
 
 const PREFIX: &str = RecordType::WebhookReceiver.prefix();
 /// A dropped call is an alert for this long.

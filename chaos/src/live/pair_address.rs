@@ -1,4 +1,4 @@
-//! The pair's own address in place of a balancer: a keeper with the real keepalived on each node.
+//! The pair's own address in place of a balancer: an agent with the real keepalived on each node.
 
 use std::io;
 use std::net::{SocketAddr, TcpStream};
@@ -18,33 +18,33 @@ pub fn section() -> String {
 
 /// A key of `[node]`.
 pub fn socket_key(node: u32) -> String {
-    format!("address_socket = \"keeper{node}/socket\"\n")
+    format!("address_socket = \"agent{node}/socket\"\n")
 }
 
 /// They run as long as the site, like units of their own.
-pub struct Keepers(Vec<Process>);
+pub struct Agents(Vec<Process>);
 
-impl Keepers {
+impl Agents {
     pub fn start(folder: &Path, product: &Product) -> io::Result<Self> {
-        let mut keepers = Self(Vec::new());
+        let mut agents = Self(Vec::new());
         for node in [1, 2] {
             let mut launch = Voter::command(product, Some(&network::namespace(node)));
-            let own_folder = folder.join(format!("keeper{node}"));
+            let own_folder = folder.join(format!("agent{node}"));
             launch.arguments.extend(["keep-address".to_owned(), "--dir".to_owned(), own_folder.display().to_string()]);
             launch.log = own_folder.with_extension("log");
-            let mut keeper = Process::new(launch);
-            keeper.start()?;
-            keepers.0.push(keeper);
+            let mut agent = Process::new(launch);
+            agent.start()?;
+            agents.0.push(agent);
         }
-        Ok(keepers)
+        Ok(agents)
     }
 }
 
-/// A killed keeper would leave its keepalived behind.
-impl Drop for Keepers {
+/// A killed agent would leave its keepalived behind.
+impl Drop for Agents {
     fn drop(&mut self) {
-        self.0.retain_mut(|keeper| keeper.signal("TERM").is_ok());
-        while self.0.iter_mut().any(|keeper| keeper.pid().is_some() && keeper.exit_status().is_none()) {
+        self.0.retain_mut(|agent| agent.signal("TERM").is_ok());
+        while self.0.iter_mut().any(|agent| agent.pid().is_some() && agent.exit_status().is_none()) {
             std::thread::sleep(POLL_INTERVAL);
         }
     }
@@ -54,7 +54,7 @@ pub async fn until_it_answers(address: SocketAddr) -> io::Result<()> {
     let started_at = Instant::now();
     while let Err(error) = TcpStream::connect_timeout(&address, POLL_INTERVAL) {
         if started_at.elapsed() > START_TIMEOUT {
-            return Err(io::Error::other(format!("no node has the address ({error}); see keeper1.log")));
+            return Err(io::Error::other(format!("no node has the address ({error}); see agent1.log")));
         }
         tokio::time::sleep(POLL_INTERVAL).await;
     }

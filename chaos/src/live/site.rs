@@ -21,7 +21,7 @@ use super::disk::{Disk, ImageStore};
 use super::network::{self, Network};
 use super::observer::Observers;
 use super::page::{self, PageLab};
-use super::pair_address::{self, Keepers};
+use super::pair_address::{self, Agents};
 use super::pbx_history::PbxHistory;
 use super::presence::PresenceLab;
 use super::process::{Process, Products, Version, Voter, ended_how};
@@ -96,7 +96,7 @@ pub struct Site {
     pub products: Products,
     pub slack: u64,
     users: usize,
-    _keepers: Option<Keepers>,
+    _agents: Option<Agents>,
     _cellar: Option<ImageStore>,
 }
 
@@ -207,7 +207,7 @@ impl Site {
         let shim = if options.needs_shim { Some(preload::build_shim(&folder)?) } else { None };
         let clock = if options.needs_clock { Some(preload::faketime()?) } else { None };
         let (version, product) = products.first();
-        let keepers = has_address.then(|| Keepers::start(&folder, product)).transpose()?;
+        let agents = has_address.then(|| Agents::start(&folder, product)).transpose()?;
         let voter = |node: u32| Voter {
             product: product.clone(),
             version,
@@ -241,7 +241,7 @@ impl Site {
             products,
             slack,
             users,
-            _keepers: keepers,
+            _agents: agents,
             _cellar: cellar,
         };
         for node in (1..=VOTERS).filter(|node| *node != WITNESS || options.has_witness) {

@@ -16,11 +16,11 @@ use crate::machine::alone::{
 };
 use crate::machine::profile::is_phone_page;
 use crate::machine::session::Session;
-use crate::mutant::{Mutant, mutant};
 use crate::runtime;
 use crate::store::detached_store::LocalRecord;
 use crate::store::rewrite::{self, edit_json, json_of};
 use crate::store::{Change, CommitError, CommitRefused, Record, Records, part_of};
+use lyncpin_cluster::mutant::{Mutant, mutant};
 
 /// Changes in progress at once. They share entries of the log.
 const AT_ONCE: usize = 256;

@@ -24,10 +24,10 @@ use crate::actor::node::call_service::CallReader;
 use crate::actor::record;
 use crate::clock::Clock;
 use crate::machine::alone::{Mode, QuorumTimer, has_sign_ins};
-use crate::mutant::{Mutant, mutant};
 use crate::store::detached_store::DetachedStore;
 use crate::store::voter::LocalVoter;
 use crate::store::{CommitRefused, FencedStore, PROPOSAL_MS, Record, Records};
+use lyncpin_cluster::mutant::{Mutant, mutant};
 
 /// Interval between two checks of the quorum.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
@@ -53,7 +53,8 @@ pub struct Modes<V> {
 }
 
 impl<V: LocalVoter> Modes<V> {
-    pub(crate) fn with_calls(voter: V, clock: Clock, calls: CallReader) -> Self {
+    /// `clock` measures only durations, and must not step.
+    pub(crate) fn new(voter: V, clock: Clock, calls: CallReader) -> Self {
         let (timer, join_after) = (QuorumTimer::new(clock.now()), Instant::now());
         Self { voter, clock, calls, timer, copy: None, former: Vec::new(), joined: None, join_after, merge: None }
     }

@@ -266,7 +266,7 @@ async fn follow_cluster(node: &Arc<Node>, peers: &dyn Peers, mut notices: Watch)
     let mut lease_check = tokio::time::interval(Duration::from_millis(LEASE_CHECK_MS));
     let mut had_lease = None;
     loop {
-        #[cfg(test)]
+        #[cfg(feature = "mutants")]
         planted::panic_if_planted();
         let watched = tokio::select! {
             biased;
@@ -350,7 +350,7 @@ fn check_lease(node: &Node, had_lease: &mut Option<bool>) {
 }
 
 /// Panics on purpose, to test that the task is restarted.
-#[cfg(test)]
+#[cfg(feature = "mutants")]
 pub(crate) mod planted {
     use std::cell::Cell;
 

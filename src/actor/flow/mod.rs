@@ -8,11 +8,11 @@ use tokio::io::{AsyncRead, AsyncWrite};
 use crate::actor::node::flows::FlowHandle;
 #[doc(hidden)]
 pub use crate::actor::node::flows::FlowOptions;
-use crate::mutant::{Mutant, mutant};
 use crate::sip::Message;
 use crate::trace::Tap;
 pub(crate) use crate::transport::flow::WRITE_TIMEOUT_MS;
 use crate::transport::flow::{Closed, Event, Flow};
+use lyncpin_cluster::mutant::{Mutant, mutant};
 
 #[doc(hidden)]
 pub use crate::old_paths::actor::flow::*;

@@ -38,6 +38,7 @@ use self::takeovers::Takeovers;
 use crate::calls::CallFeed;
 use crate::clock::Clock;
 use crate::config;
+use crate::counters::Counters;
 use crate::cti::centre::CentreBoard;
 use crate::history::History;
 use crate::id::SessionId;
@@ -47,7 +48,6 @@ use crate::store::Records;
 use crate::store::cluster_node::ClusterNode;
 use crate::store::peers::Peers;
 use crate::supervision::dynamic::DynamicSupervisor;
-use crate::telemetry::Counters;
 use crate::trace::Tap;
 use crate::transport::Stream;
 

@@ -36,10 +36,10 @@ use crate::machine::directory::Appearance;
 use crate::machine::effect::{Effect, EndReason};
 use crate::machine::input::{FlowId, Input};
 use crate::machine::session::{Batch, OpenQuestions, Session};
-use crate::mutant::{Mutant, mutant};
 use crate::sip;
 use crate::store::CommitRefused;
 use crate::supervision::child::ChildHandle;
+use lyncpin_cluster::mutant::{Mutant, mutant};
 
 #[doc(hidden)]
 pub use crate::old_paths::actor::session::*;

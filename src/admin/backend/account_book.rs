@@ -10,6 +10,8 @@ use super::domain_check::DomainRole;
 use crate::admin::view::role::Role;
 use crate::machine::directory::USERS_MAX;
 use crate::machine::person_id::{Address, PersonId};
+use crate::store::RecordBody;
+use crate::store::kinds::RecordType;
 
 /// Of those that may use the admin page. Accounts with the role `user` have the limit of the user list.
 const ACCOUNTS_MAX: usize = 200;
@@ -395,6 +397,11 @@ fn changed_meanwhile() -> NotDone {
 
 fn unknown(name: &str) -> NotDone {
     NotDone::refused(AccountRefusal::Unknown { name: name.to_owned() })
+}
+
+impl RecordBody for AccountBook {
+    const KIND: u8 = RecordType::Accounts as u8;
+    const KEYS: &'static [&'static str] = &["/id", "/name"];
 }
 
 #[cfg(test)]

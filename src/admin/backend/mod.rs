@@ -33,9 +33,9 @@ use super::view::users::{ListedUserView, UserColumn, UserSourceView, entry_of};
 use super::view::{ClusterView, Done, LinkView, NodeView, RefusalView, SessionColumn, SessionView, TroubleView};
 use crate::config::Users;
 use crate::history::{Entry, Query, Span};
-use crate::machine::order::Order;
+use crate::machine::sort_order::Order;
 use crate::machine::user_list::{ListedUser, Source};
-use crate::memory::MemoryLimit;
+use crate::memory_limit::MemoryLimit;
 use crate::store::Watch;
 use crate::trace::Tracing;
 

@@ -59,7 +59,7 @@ impl fmt::Display for MissingVoters {
         let ids: Vec<String> = self.ids.iter().map(u32::to_string).collect();
         let missing = match ids.as_slice() {
             [one] => format!("voter {one} does not answer"),
-            several => format!("voters {} do not answer", crate::plural::listed(several)),
+            several => format!("voters {} do not answer", crate::text::plural::listed(several)),
         };
         if self.voters - self.ids.len() > self.voters / 2 {
             write!(f, "{missing}, and the first start of a pair needs all of them")

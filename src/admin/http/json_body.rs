@@ -7,11 +7,21 @@ use axum::response::{IntoResponse, Response};
 use serde::de::DeserializeOwned;
 
 use super::response::problem;
+use crate::admin::view::phone::PhoneCommand;
+use crate::machine::personal_phone::Choice;
 
 /// A type that can be a body.
 pub(crate) trait RequestBody: DeserializeOwned {
     /// Shown in the error if the body is invalid.
     const EXAMPLE: &str;
+}
+
+impl RequestBody for Choice {
+    const EXAMPLE: &str = r#"{"line": "tel:+14255550101;ext=5101", "device": "5101"}"#;
+}
+
+impl RequestBody for PhoneCommand {
+    const EXAMPLE: &str = r#"{"do": "call", "number": "5102"}"#;
 }
 
 /// A parsed body. An invalid one is answered 400, with the example and the position of the error.

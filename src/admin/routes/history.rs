@@ -16,8 +16,8 @@ use crate::admin::view::history::{HistoryEntryView, HistoryFiguresView, HistoryV
 use crate::admin::view::role::Role;
 use crate::admin::view::schema;
 use crate::clock::utc;
-use crate::csv_cell::csv_cell;
 use crate::history::{self, Kind, Span};
+use crate::text::csv_cell::csv_cell;
 
 const ENTRIES_USUAL: usize = 200;
 const ENTRIES_MAX: usize = 10_000;

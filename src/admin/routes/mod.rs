@@ -37,7 +37,7 @@ use self::table::{Access, RouteTable};
 use super::backend_slot::BackendSlot;
 use super::http::response::problem;
 use super::metrics::{self, Metric};
-use super::page;
+use super::page::{self, PageFiles};
 
 /// Limit for the body of a request. A backup and an import have limits of their own.
 const BODY_BYTES_MAX: usize = 64 * 1024;
@@ -50,6 +50,7 @@ pub(crate) struct Api {
     pub phone_router: fn(Arc<BackendSlot>) -> Router,
     pub phone_paths: fn() -> OpenApi,
     pub metrics: &'static [&'static [Metric]],
+    pub files: PageFiles,
     pub document: OnceLock<String>,
 }
 

@@ -17,7 +17,7 @@ use crate::clock::seconds_until;
 use crate::transport::KeptEngine;
 
 pub(crate) struct AdminState {
-    pub(super) api: &'static Api,
+    pub(crate) api: &'static Api,
     slot: Arc<BackendSlot>,
     pub(crate) authenticator: Authenticator,
     pub(super) rate_limit: RateLimit<Sender>,

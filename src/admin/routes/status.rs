@@ -15,7 +15,7 @@ use crate::admin::backend::Backend;
 use crate::admin::http::response::{Problem, problem};
 use crate::admin::view::role::Role;
 use crate::admin::view::{ClusterView, LinkView, NodeView, RefusalView, SessionColumn, SessionView};
-use crate::machine::order::Order;
+use crate::machine::sort_order::Order;
 
 /// Sessions in one answer.
 const SESSIONS_MAX: usize = 10_000;

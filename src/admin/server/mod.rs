@@ -73,6 +73,7 @@ fn page_port_remedy(error: &io::Error) -> &'static str {
 
 /// Serves until it is dropped.
 pub struct AdminServer {
+    pub(crate) api: &'static Api,
     pub(crate) slot: Arc<BackendSlot>,
     troubles: TroubleSource,
     addresses: Vec<SocketAddr>,
@@ -86,8 +87,12 @@ pub struct AdminServer {
 }
 
 impl AdminServer {
-    /// Returns when every listener is bound.
-    pub(crate) async fn serve(
+    /// Returns when every listener is bound. `backend` answers until [another one is set](Self::switch_to). Without a
+    /// configured address, there is no admin API.
+    ///
+    /// With `copies` of the last good files, a broken file stops neither the node nor this API after its first start.
+    /// Without its token, the API answers health checks only.
+    pub(crate) async fn start(
         api: &'static Api,
         config: &Admin,
         backend: Arc<dyn Backend>,
@@ -148,6 +153,7 @@ impl AdminServer {
         let thread = std::thread::Builder::new().name("admin".into()).spawn(serve).map_err(StartError::Thread)?;
         let addresses = receiver.await.map_err(|_| StartError::Thread(io::ErrorKind::BrokenPipe.into()))??;
         Ok(Self {
+            api,
             slot,
             troubles,
             addresses,
@@ -198,7 +204,7 @@ pub(crate) async fn bind(config: &Admin, certificate: Option<&Arc<KeptEngine>>) 
     for address in &config.listen {
         let failed = |source| StartError::Listen { address: address.to_string(), source };
         let target = format!("{}:{}", address.host, address.port);
-        let socket = crate::dns::lookup_with_port(&target).await.map_err(failed)?.into_iter().next();
+        let socket = lyncpin_cluster::dns::lookup_with_port(&target).await.map_err(failed)?.into_iter().next();
         let socket = socket.ok_or_else(|| failed(io::ErrorKind::AddrNotAvailable.into()))?;
         let engine = if address.security.is_secure() { certificate.cloned() } else { None };
         let engine = engine.map(|engine| -> Arc<dyn TlsEngine> { engine });

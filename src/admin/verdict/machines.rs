@@ -5,7 +5,7 @@ use crate::admin::view::health::Finding;
 use crate::admin::view::health::Level::{Bad, Warn};
 use crate::admin::view::{DrainedView, SeenNode, ServiceView};
 use crate::alert_name::AlertName;
-use crate::plural::listed;
+use crate::text::plural::listed;
 
 pub(super) const RESTORE_QUORUM: &str = "start the missing machines, or check the network between them";
 

@@ -17,8 +17,8 @@ use super::backend::Backend;
 use super::view::health::{Finding, Level, Verdict};
 use super::view::{ClusterView, NodeView, Revert, SeenNode, ServiceView, TroubleView};
 use crate::alert_name::AlertName;
-use crate::mutant::{Mutant, mutant};
-use crate::plural::{counted, listed};
+use crate::text::plural::{counted, listed};
+use lyncpin_cluster::mutant::{Mutant, mutant};
 
 impl Verdict {
     /// Asks all nodes for their reports.

@@ -6,7 +6,7 @@ use super::{Site, services};
 use crate::admin::view::health::Level::{Bad, Warn};
 use crate::admin::view::health::{Finding, RefusedPhoneView};
 use crate::admin::view::{LinkView, SeenNode, ServiceView};
-use crate::plural::{counted, listed};
+use crate::text::plural::{counted, listed};
 
 const CHECK_SYSTEM: &str = "Check the phone system and the network to it";
 

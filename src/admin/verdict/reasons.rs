@@ -5,7 +5,7 @@ use super::Site;
 use super::machines::RESTORE_QUORUM;
 use crate::admin::view::health::{Finding, Level};
 use crate::alert_name::AlertName;
-use crate::mutant::{Mutant, mutant};
+use lyncpin_cluster::mutant::{Mutant, mutant};
 
 /// The kinds of findings that keep a machine out. Their texts name it. An earlier one may be the cause of a later one.
 const REASONS: [&str; 7] = [

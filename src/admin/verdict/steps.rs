@@ -7,7 +7,7 @@ use crate::admin::view::health::Finding;
 use crate::admin::view::health::Level::{self, Bad, Warn};
 use crate::admin::view::{NodeView, TroubleView};
 use crate::alert_name::AlertName;
-use crate::mutant::{Mutant, mutant};
+use lyncpin_cluster::mutant::{Mutant, mutant};
 
 /// The name of each trouble, and its level if all nodes that serve have it. People who are signed in can still
 /// telephone while sign-ins fail.

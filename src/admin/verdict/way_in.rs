@@ -4,7 +4,7 @@ use super::Site;
 use crate::admin::view::WayInView;
 use crate::admin::view::health::Finding;
 use crate::admin::view::health::Level::Warn;
-use crate::plural::listed;
+use crate::text::plural::listed;
 
 /// During a move, both nodes may report the address.
 const MOVE_MS_MAX: u64 = 3_000;

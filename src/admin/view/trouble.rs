@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use crate::alert_name::AlertName;
-use crate::plural::counted;
+use crate::text::plural::counted;
 
 /// A problem that a node or a pair works around until an administrator has fixed it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]

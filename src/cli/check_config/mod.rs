@@ -11,8 +11,8 @@ use serde::Serialize;
 
 use super::installed::usual_config;
 use crate::config::{Checked, Config, LastGood, NO_NAME, Problem, Severity, load, reference, sort};
-use crate::plural::counted;
 use crate::presence;
+use crate::text::plural::counted;
 use crate::users::active_directory::{attribute_faults, filter_fault};
 use crate::users::files::{DirectoryWatch, contacts, dial_plan, unknown_groups};
 

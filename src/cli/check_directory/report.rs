@@ -7,7 +7,7 @@ use serde::Serialize;
 
 use crate::machine::user_list::ListedUser;
 use crate::phone_check::conversation::Trouble;
-use crate::plural::counted;
+use crate::text::plural::counted;
 use crate::trace::masked;
 use crate::users::active_directory::{self, Survey};
 

@@ -8,7 +8,7 @@ use crate::admin::{
     SeenNode, ServiceView, SessionView, TakeoverView, TrunkPeerView, Verdict,
 };
 use crate::clock::now_ms;
-use crate::plural::counted;
+use crate::text::plural::counted;
 
 /// Writes rows below a header. Each column is as wide as its longest cell.
 pub fn table(out: &mut impl Write, head: &[&str], rows: &[Vec<String>]) -> io::Result<()> {

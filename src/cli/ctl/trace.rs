@@ -11,7 +11,7 @@ use super::call::Call;
 use crate::admin::{TRACE_S_MAX, TraceRequest};
 use crate::cli::duration;
 use crate::config::create_private;
-use crate::plural::counted;
+use crate::text::plural::counted;
 use crate::trace::{Capture, Line, Way, What};
 
 /// Longest line: a message with the longest body, escaped.

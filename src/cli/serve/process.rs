@@ -17,6 +17,7 @@ use crate::cli::{end_at_once, notify};
 use crate::config::PhonePage;
 use crate::config::site::Merged;
 use crate::gateway::{Gateway, Membership, NodeBackend, Options, StartingBackend};
+use crate::phone_page::server::serve_phone_page;
 use crate::settings::NodeSettings;
 
 pub(super) struct Process {
@@ -99,7 +100,7 @@ impl Process {
         let Prepared { config, directory, .. } = &self.in_use;
         if self.phone_page != config.phone_page {
             self.phone_page = config.phone_page.clone();
-            self.admin.serve_phone_page(&config.phone_page, directory.copies().cloned()).await?;
+            serve_phone_page(&mut self.admin, &config.phone_page, directory.copies().cloned()).await?;
         }
         let address = config.pair_address.ip;
         self.admin.pair_address.send_if_modified(|present| std::mem::replace(present, address) != address);

@@ -5,7 +5,7 @@ use std::net::{IpAddr, SocketAddr};
 use std::path::PathBuf;
 
 use crate::cli::ctl::Failed;
-use crate::pair_address::keeper::AddressError;
+use crate::pair_address::address_agent::AddressError;
 use crate::setup::authority::CertificateError;
 use crate::setup::token::MalformedToken;
 

@@ -17,8 +17,8 @@ use crate::cli::ctl::{Call, Failed, Method, create_join_token, exit_status, read
 use crate::clock::now_ms;
 use crate::config::site::{Merged, SettingsFolder};
 use crate::config::{Host, Network, Pace, PairFile, PhonePage, WithoutQuorum};
-use crate::pair_address::keeper;
-use crate::pair_address::order::Placement;
+use crate::pair_address::address_agent;
+use crate::pair_address::protocol::Placement;
 use crate::setup::admission::SharedKeys;
 use crate::setup::authority::Authority;
 use crate::setup::token::MachineRole;
@@ -76,7 +76,7 @@ impl Init {
             return Err(SetupError::NotAllowed(address));
         }
         if let Some(pair_address) = self.pair_address {
-            keeper::examine(Placement { address: pair_address, own: address, peer: None })?;
+            address_agent::examine(Placement { address: pair_address, own: address, peer: None })?;
         }
         let shared = SharedKeys {
             cluster: format!("pair-{}", readable_random::<5>()?),

@@ -19,9 +19,9 @@ use crate::lab::pbx::CallSeen;
 use crate::lab::pbx_control::PbxControl;
 use crate::lab::pool::{PoolLab, PoolOptions};
 use crate::lab::ports::free_address;
-use crate::plural::counted;
 use crate::presence::machine::LyncPresence;
 use crate::presence::machine::rules::CALL_TOKEN;
+use crate::text::plural::counted;
 
 /// Extension of the first demo user. All extensions of 100,000 users have the same number of digits.
 const FIRST: usize = 100_001;

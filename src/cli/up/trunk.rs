@@ -13,7 +13,7 @@ use tokio::time::{Instant, sleep, timeout};
 use crate::lab::ports::free_address;
 use crate::lab::random::Rng;
 use crate::lab::trunk::{Answering, Phase, Sides};
-use crate::plural::counted;
+use crate::text::plural::counted;
 
 /// Calls at a time.
 const CALLS: usize = 6;

@@ -7,7 +7,7 @@ use std::path::Path;
 
 use crate::cli::ctl::{Call, Failed, Method, escaped, print_json, read, table};
 use crate::config::NotText;
-use crate::plural::counted;
+use crate::text::plural::counted;
 use crate::users::files::workbook;
 use crate::users::view::{ImportChangeView, ImportView};
 

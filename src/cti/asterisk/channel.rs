@@ -44,7 +44,7 @@ impl Stage {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Kind {
-    /// A phone or an outside line at this PJSIP endpoint, or a [`keeper`](super::keeper) of one of its calls.
+    /// A phone or an outside line at this PJSIP endpoint, or a [`hold_channel`](super::hold_channel) of one of its calls.
     Pjsip(Arc<str>),
     /// A phone or an outside line of another channel driver.
     Foreign,
@@ -218,8 +218,8 @@ impl Channel {
         matches!(self.kind, Kind::Pjsip(_) | Kind::Foreign)
     }
 
-    /// Whether it is a [`keeper`](super::keeper).
-    pub fn is_keeper(&self) -> bool {
+    /// Whether it is a [`hold_channel`](super::hold_channel).
+    pub fn is_hold_channel(&self) -> bool {
         self.device().is_some() && self.name.starts_with("Local/")
     }
 

@@ -20,9 +20,9 @@ mod channels;
 mod dial_context;
 mod dial_plan;
 mod examination;
+mod hold_channel;
 mod job;
 mod jobs;
-mod keeper;
 mod login;
 mod modules;
 mod monitors;
@@ -246,7 +246,7 @@ impl AsteriskDriver {
     /// A phone's `200 OK` may show that it has remote control. Asterisk answers nothing else until its SIP threads have
     /// found the address, which delays ringing calls. So an endpoint that has shown remote control is not asked again.
     fn on_answer(&self, block: &Block) -> Option<Output> {
-        let channel = self.channels.get(block.get("DestUniqueid")).filter(|channel| !channel.is_keeper())?;
+        let channel = self.channels.get(block.get("DestUniqueid")).filter(|channel| !channel.is_hold_channel())?;
         let device = channel.device().filter(|device| !self.phones.has_offered_remote_control(device))?;
         let is_wanted = self.link.talk_events == TalkEvents::Auto && self.monitors.is_served(device);
         is_wanted.then(|| ask(read_on(&channel.id, phones::ADDRESS), ANSWER_ADDRESS, &channel.id))

@@ -6,7 +6,7 @@ use super::actions::{NORMAL_CLEARING, hang_up, mute, read_on};
 use super::block::{Action, Block};
 use super::channel::{Channel, ChannelId, DialState, Presentation, Stage};
 use super::channels::Change;
-use super::keeper::{self, RECALL_AFTER_MS};
+use super::hold_channel::{self, RECALL_AFTER_MS};
 use super::originated::Purpose;
 use super::{AsteriskDriver, Output};
 use crate::id::Moment;
@@ -101,7 +101,7 @@ impl AsteriskDriver {
             ("DialEnd", _) if block.get("Uniqueid").is_empty() => out.extend(self.stop_forward(block)),
             ("BridgeEnter", _) => {
                 if let Some(Purpose::Replaces(replaced)) = Purpose::of(block.get("Uniqueid"))
-                    && self.channels.get(replaced).is_some_and(Channel::is_keeper)
+                    && self.channels.get(replaced).is_some_and(Channel::is_hold_channel)
                 {
                     out.push(act(hang_up(replaced, NORMAL_CLEARING)));
                 }
@@ -112,10 +112,12 @@ impl AsteriskDriver {
         let Some((ended, _)) = &change.ended else { return };
         self.stand_ins.on_hangup(ended, now);
         let at_device = ended.device().into_iter().flat_map(|device| self.channels.of_device(device));
-        for kept in at_device.filter(|channel| channel.is_keeper()) {
+        for kept in at_device.filter(|channel| channel.is_hold_channel()) {
             self.checks.postpone(&kept.id, now.after_ms(RECALL_AFTER_MS));
         }
-        out.extend(keeper::ringing_recall(ended, &self.channels).map(|call| act(hang_up(&call.id, NORMAL_CLEARING))));
+        out.extend(
+            hold_channel::ringing_recall(ended, &self.channels).map(|call| act(hang_up(&call.id, NORMAL_CLEARING))),
+        );
         out.extend(self.channels.hold_of(ended).map(|hold| act(hang_up(&hold.id, NORMAL_CLEARING))));
         // Only the node that serves the phone does this. A late action of another one could undo the next hold.
         if let Some(Purpose::Holds(held)) = ended.purpose()
@@ -133,7 +135,7 @@ impl AsteriskDriver {
         let is_due =
             |channel: &Channel| is_progress_hidden(channel) || matches!(channel.purpose(), Some(Purpose::Holds(_)));
         match self.channels.get(id) {
-            Some(channel) if channel.is_keeper() => self.checks.add(id, now.after_ms(RECALL_AFTER_MS)),
+            Some(channel) if channel.is_hold_channel() => self.checks.add(id, now.after_ms(RECALL_AFTER_MS)),
             Some(channel) if is_due(channel) => self.checks.add(id, now.after_ms(FIRST_CHECK_MS)),
             _ => {}
         }
@@ -175,8 +177,8 @@ impl AsteriskDriver {
             let Some((_, id)) = self.checks.due.pop_first() else { return };
             match self.channels.get(&id) {
                 // A phone that is not registered causes no event, so the check is repeated.
-                Some(kept) if kept.is_keeper() => {
-                    outputs.extend(keeper::recall(kept, &self.channels).into_iter().map(act));
+                Some(kept) if kept.is_hold_channel() => {
+                    outputs.extend(hold_channel::recall(kept, &self.channels).into_iter().map(act));
                     self.checks.postpone(&id, now.after_ms(RECALL_AFTER_MS));
                     continue;
                 }

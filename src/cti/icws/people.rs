@@ -13,7 +13,7 @@ use crate::alert_name::AlertName;
 use crate::cti::centre::{CentreAccount, CentreAsk, CentreFault, CentreReport};
 use crate::id::Moment;
 use crate::machine::centre::CentreStatus;
-use crate::mutant::{Mutant, mutant};
+use lyncpin_cluster::mutant::{Mutant, mutant};
 
 /// The accounts file is read again after this time.
 const ACCOUNTS_EVERY_MS: u64 = 10_000;

@@ -5,9 +5,9 @@ use serde_json::Value;
 use super::wire::{Arrival, Method};
 use super::{IcwsDriver, Output, RequestKind};
 use crate::alert_name::AlertName;
-use crate::backoff::Backoff;
 use crate::cti::centre::CentreFault;
 use crate::id::Moment;
+use lyncpin_cluster::backoff::Backoff;
 
 const RETRY: Backoff = Backoff { first_ms: 250, ceiling_ms: 4_000 };
 /// After this many failures the link serves without the list, because calls do not need it.

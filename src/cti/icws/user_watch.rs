@@ -11,9 +11,9 @@ use super::refusal::message_of;
 use super::wire::{Arrival, Method};
 use super::{IcwsDriver, Output, RequestKind};
 use crate::alert_name::AlertName;
-use crate::backoff::Backoff;
 use crate::cti::centre::CentreFault;
 use crate::id::Moment;
+use lyncpin_cluster::backoff::Backoff;
 
 /// Delay before the list is sent, so that many sign-ins cause one request.
 const GATHER_MS: u64 = 200;

@@ -5,10 +5,10 @@ use std::ops::RangeInclusive;
 use crate::admin::TroubleView;
 use crate::alert_name::AlertName;
 use crate::clock::{now_ms, utc};
-use crate::plural::counted;
 use crate::store::cluster_node::ClusterNode;
 use crate::store::cluster_node::certificates::{Dates, TlsFailure};
 use crate::store::pair_clock::Differences;
+use crate::text::plural::counted;
 
 pub(super) fn troubles(pair: &ClusterNode) -> Vec<TroubleView> {
     let mut troubles = clock_troubles(pair.clock_differences());

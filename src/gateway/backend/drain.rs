@@ -19,8 +19,8 @@ use crate::actor::tasks::has_panicked;
 use crate::admin::{
     AdminCommand, Backend, ClusterView, Done, DrainEndedView, DrainedView, NotDone, Refusal, SeenNode, ServiceView,
 };
-use crate::plural::counted;
 use crate::store::cluster_node::ClusterNode;
+use crate::text::plural::counted;
 
 /// Rounds of a switchover. Sign-ins that were in progress when a drain began are handed over in the next round.
 const ROUNDS_MAX: usize = 5;

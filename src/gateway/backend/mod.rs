@@ -48,11 +48,11 @@ use crate::config::Users;
 use crate::config::site::Merged;
 use crate::feature::certificates::Certificates;
 use crate::history::{Entry, Query, Span};
-use crate::machine::order::Order;
 use crate::machine::person_id::Address;
+use crate::machine::sort_order::Order;
 use crate::machine::user_list::Source;
 use crate::mail::Mail;
-use crate::memory::MemoryLimit;
+use crate::memory_limit::MemoryLimit;
 use crate::store::Watch;
 use crate::store::cluster_node::ClusterNode;
 use crate::trace::Tracing;
@@ -216,7 +216,7 @@ impl Backend for NodeBackend {
     }
 
     fn person_id(&self, user: &str) -> Option<String> {
-        Some(self.features.people.register.tenure(&Address::of(user)).present_person()?.to_string())
+        Some(self.features.people.register.address_record(&Address::of(user)).present_person()?.to_string())
     }
 
     fn unlinked_system(&self, system: &str) -> Option<crate::config::Problem> {

@@ -17,7 +17,7 @@ use crate::admin::{
 };
 use crate::admin::{Failure, MissingVoters, NotReady};
 use crate::config::{Cluster, Config};
-use crate::machine::order::Order;
+use crate::machine::sort_order::Order;
 use crate::store::cluster_node::ClusterNode;
 
 /// Interval between two polls of the other voters. A normal start is complete before the first one.
@@ -61,7 +61,7 @@ impl StartingBackend {
         loop {
             sleep(POLL_INTERVAL).await;
             let pending = self.others.iter().map(|(id, address)| async move {
-                let addresses = crate::dns::lookup_with_port(address).await.unwrap_or_default();
+                let addresses = lyncpin_cluster::dns::lookup_with_port(address).await.unwrap_or_default();
                 let connected = timeout(PROBE_TIMEOUT, TcpStream::connect(addresses.as_slice())).await;
                 (!matches!(connected, Ok(Ok(_)))).then_some(*id)
             });

@@ -6,8 +6,8 @@ use std::path::Path;
 use crate::admin::TroubleView;
 use crate::alert_name::AlertName;
 use crate::disk_space::require_space;
-use crate::plural::listed;
 use crate::store::cluster_node::health::StoreProblem;
+use crate::text::plural::listed;
 
 /// One trouble for each machine's own problem, and one for each kind of lost packets.
 pub(super) fn store_troubles(problems: &[StoreProblem], witness: Option<&str>) -> Vec<TroubleView> {

@@ -22,7 +22,7 @@ use crate::config::Config;
 use crate::feature::certificates::Certificates;
 use crate::gateway::alerts::MachineAlerts;
 use crate::history::{Query, Span};
-use crate::machine::order::Order;
+use crate::machine::sort_order::Order;
 use crate::pair_address::name_test::NameTest;
 use crate::setup::renewal::Renewal;
 use crate::store::cluster_node::ClusterNode;

@@ -21,7 +21,7 @@ use crate::actor::router::relay::{PeerMessage, PeerReply};
 use crate::actor::router::{self, relay};
 use crate::clock::Clock;
 use crate::config::Config;
-use crate::gateway::rules::rules;
+use crate::feature::rules::rules;
 use crate::machine::effect::NextHop;
 use crate::machine::input::FlowId;
 use crate::store::peers::{PeerHandler, Peers};

@@ -8,8 +8,8 @@
 //! The XML is read here, and not with the gateway's reader, so that the pool also checks what that reader leaves out.
 
 use crate::csta::tree::{Element, Tree};
-use crate::presence::machine::LyncPresence;
-use crate::presence::machine::document::DOCUMENT_BYTES_MAX;
+use crate::lync_presence::LyncPresence;
+use crate::lync_presence::document::DOCUMENT_BYTES_MAX;
 
 const OFFLINE: u32 = 18_500;
 

@@ -5,7 +5,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use super::PoolLab;
-use crate::presence::machine::document::{Fault, Publication, WRONG_VERSION, WrongVersion};
+use crate::lync_presence::document::{Fault, Publication, WRONG_VERSION, WrongVersion};
 
 #[derive(Default)]
 pub(super) struct Mishaps {

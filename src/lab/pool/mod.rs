@@ -29,7 +29,7 @@ use tokio::task::JoinHandle;
 use self::front_ends::FrontEnd;
 pub use self::own_clients::ClientAction;
 use self::requests::Inside;
-use crate::presence::machine::LyncPresence;
+use crate::lync_presence::LyncPresence;
 use crate::transport::{ListenOptions, Listener, Network, TlsEngine};
 
 pub struct PoolOptions {

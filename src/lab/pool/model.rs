@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::aggregation::{Input, aggregate};
 use crate::clock::{Clock, utc};
-use crate::presence::machine::LyncPresence;
-use crate::presence::machine::document::{
+use crate::lync_presence::LyncPresence;
+use crate::lync_presence::document::{
     Categories, Category, ExpireType, Fault, Publication, State, StateKind, WRONG_VERSION, WrongVersion,
 };
 
@@ -175,7 +175,7 @@ impl Published {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::presence::machine::document::{Publish, USER_STATE};
+    use crate::lync_presence::document::{Publish, USER_STATE};
 
     fn publish(published: &mut Published, all: &[Publication]) -> Result<Changed, Unpublished> {
         published.publish("e", all, &Publish { uri: String::new(), all: all.to_vec() }.write())

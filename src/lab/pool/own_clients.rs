@@ -5,8 +5,8 @@ use super::PoolLab;
 use super::model::{Changed, Published};
 use super::requests::{Inside, Outgoing};
 use crate::csta::writer::Writer;
-use crate::presence::machine::LyncPresence;
-use crate::presence::machine::document::Publish;
+use crate::lync_presence::LyncPresence;
+use crate::lync_presence::document::Publish;
 
 /// The endpoint of each person's own client.
 const OWN_CLIENT: &str = "own-client";

@@ -6,7 +6,7 @@ use tokio::time::Instant;
 
 use super::instance;
 use super::requests::{Caller, Endpoint, Inside, Outgoing, ROAMING_CONTACTS};
-use crate::presence::machine::document::{PRESENCE, ROAMING_SELF};
+use crate::lync_presence::document::{PRESENCE, ROAMING_SELF};
 use crate::sip::Message;
 
 impl Inside {

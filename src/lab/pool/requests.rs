@@ -9,8 +9,8 @@ use super::mishaps::Mishaps;
 use super::model::{Changed, Published, Unpublished};
 use super::subscriptions::{Subscription, Topic};
 use crate::csta::writer::Writer;
-use crate::presence::machine::LyncPresence;
-use crate::presence::machine::document::{
+use crate::lync_presence::LyncPresence;
+use crate::lync_presence::document::{
     BATCH_TYPE, Batch, CATEGORIES_TYPE, CONTAINERS, FAULT_TYPE, PRESENCE, PUBLISH_TYPE, Publish, RLMI_TYPE,
     ROAMING_SELF, ROAMING_SELF_TYPE, ResourceList, RoamingData, SubscriptionResult, related, roaming_list_types,
 };

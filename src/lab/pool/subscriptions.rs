@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use crate::presence::machine::document::{PRESENCE, ROAMING_SELF};
+use crate::lync_presence::document::{PRESENCE, ROAMING_SELF};
 use crate::sip::{Message, NameAddr};
 
 /// The subject of a client's subscription.

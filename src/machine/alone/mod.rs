@@ -18,8 +18,8 @@ mod tests;
 pub(crate) use self::rivals::{Contender, in_order_of_log, superseded};
 pub(crate) use self::sign_ins::{has_sign_ins, merge_sign_ins, move_new_sign_ins};
 use crate::id::Moment;
-use crate::mutant::{Mutant, mutant};
 use crate::sip::{Message, StartLine};
+use lyncpin_cluster::mutant::{Mutant, mutant};
 
 /// Time without a quorum before a node serves alone. An election or a takeover takes much less. The rest of 15 s is
 /// left for the log-in to the phone system.

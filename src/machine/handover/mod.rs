@@ -8,9 +8,9 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use super::link::Contact;
-use crate::backoff::Backoff;
 use crate::id::Moment;
-use crate::mutant::{Mutant, mutant};
+use lyncpin_cluster::backoff::Backoff;
+use lyncpin_cluster::mutant::{Mutant, mutant};
 
 /// Sessions stay this long after a loss. A link that reconnects at once moves nothing.
 const GRACE_MS: u64 = 1_000;

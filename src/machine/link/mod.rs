@@ -25,9 +25,9 @@ pub use silence::ServiceKind;
 use self::keep_alive::KeepAlive;
 use self::silence::Silence;
 use super::service_request::LinkFailed;
-use crate::backoff::Backoff;
 use crate::csta::{Failure, Outcome};
 use crate::id::Moment;
+use lyncpin_cluster::backoff::Backoff;
 
 #[doc(hidden)]
 pub use crate::old_paths::machine::link::*;

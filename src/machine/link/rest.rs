@@ -3,8 +3,8 @@
 //! Usual policies lock an account after five failures in 30 minutes, and both nodes use the same account.
 
 use super::{Link, LoginRefusal, State, Trouble};
-use crate::backoff::Backoff;
 use crate::id::Moment;
+use lyncpin_cluster::backoff::Backoff;
 
 /// A phone system that has just started may refuse a right password.
 const SHORT_MS: u64 = 60_000;

@@ -7,8 +7,8 @@ use super::refusal::TryLater;
 use super::rules::Rules;
 use super::session::unknown_extension;
 use super::transaction::OpenRequest;
-use crate::mutant::{Mutant, mutant};
 use crate::sip::{Message, Uri, reason_of};
+use lyncpin_cluster::mutant::{Mutant, mutant};
 
 /// The decision about a request without a session on this node.
 #[derive(Debug)]

@@ -1,10 +1,10 @@
-//! Planted bugs in the takeover, one at a time: see [`crate::mutant`]. Only compiled for the simulator's own test.
+//! Planted bugs in the takeover, one at a time: see [`lyncpin_cluster::mutant`]. Only compiled for the simulator's own test.
 
 use super::{Context, Session};
 use crate::machine::effect::Effect;
 use crate::machine::outbox::Lane;
 use crate::machine::transaction::AnsweredRing;
-use crate::mutant::{Mutant, mutant};
+use lyncpin_cluster::mutant::{Mutant, mutant};
 
 impl Session {
     pub(super) fn plant_bugs(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {

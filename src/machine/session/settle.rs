@@ -9,8 +9,8 @@ use crate::machine::call::Call;
 use crate::machine::effect::{Effect, Note};
 use crate::machine::reconcile::cleared;
 use crate::machine::service_request::ServiceId;
-use crate::mutant::{Mutant, mutant};
 use crate::sip::reason_of;
+use lyncpin_cluster::mutant::{Mutant, mutant};
 
 /// How long a command may still be on its way to the PBX, or unread in its socket, after the link was lost.
 const IN_FLIGHT_MS: u64 = 1_000;

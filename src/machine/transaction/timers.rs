@@ -1,8 +1,8 @@
 //! The timers of a transaction over a reliable transport (RFC 3261 §17), for sessions, calls and subscriptions.
 
-use crate::backoff::Backoff;
 use crate::id::Moment;
 use crate::machine::rules::{T1_MS, T2_MS, TIMER_F_MS};
+use lyncpin_cluster::backoff::Backoff;
 
 /// When a transaction that begins at this time is given up: Timer B, F or H.
 pub(crate) fn timeout_at(start: Moment) -> Moment {

@@ -10,11 +10,11 @@ use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 use utoipa_axum::routes;
 
+use super::command::{OrderErrors, OrderHeaders, error_response, read_order};
 use super::identity::Owner;
-use super::order::{OrderErrors, OrderHeaders};
 use super::state::{PhoneState, Shared};
-use crate::admin::backend::phone_order::{PhoneAction, PhoneOrder};
-use crate::admin::http::json_body::{JsonBody, RequestBody};
+use crate::admin::backend::phone_order::PhoneAction;
+use crate::admin::http::json_body::JsonBody;
 use crate::admin::http::response::{answer, problem};
 use crate::admin::routes::audit::Audit;
 use crate::admin::routes::responses::Executed;
@@ -65,10 +65,6 @@ async fn appearances(State(state): Shared, Extension(owner): Extension<Arc<Owner
     }
 }
 
-impl RequestBody for Choice {
-    const EXAMPLE: &str = r#"{"line": "tel:+14255550101;ext=5101", "device": "5101"}"#;
-}
-
 /// Control another phone. The person's sessions, also that of Lync, move to it.
 #[utoipa::path(
     put, path = "/api/v1/phone/appearance", operation_id = "chooseAppearance", tag = "Phone",
@@ -83,10 +79,6 @@ async fn choose(
     JsonBody(choice): JsonBody<Choice>,
 ) -> Response {
     order(state, owner.user.clone(), &headers, PhoneAction::Choose(choice)).await
-}
-
-impl RequestBody for PhoneCommand {
-    const EXAMPLE: &str = r#"{"do": "call", "number": "5102"}"#;
 }
 
 /// Send a command to the person's own phone.
@@ -117,7 +109,7 @@ pub(super) async fn order_with(
     action: PhoneAction,
     success: fn(Done) -> Response,
 ) -> Response {
-    let order = match PhoneOrder::read(action, headers) {
+    let order = match read_order(action, headers) {
         Ok(order) => order,
         Err(error) => return problem(StatusCode::BAD_REQUEST, error.to_string()),
     };
@@ -126,7 +118,7 @@ pub(super) async fn order_with(
     let done = tokio::spawn(async move { state.backend().phone()?.order(user, order).await });
     match done.await {
         Ok(Ok(done)) => success(done),
-        Ok(Err(error)) => error.response(has_deadline),
+        Ok(Err(error)) => error_response(error, has_deadline),
         Err(_) => answer(Err(PhoneProblem::Internal.failed())),
     }
 }

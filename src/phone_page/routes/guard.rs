@@ -8,7 +8,7 @@ use axum::middleware::Next;
 use axum::response::Response;
 
 use super::bearer::Bearer;
-use super::order::DEADLINE_HEADER;
+use super::command::{DEADLINE_HEADER, error_response};
 use super::state::PhoneState;
 use crate::admin::backend::phone_order::OrderError;
 use crate::admin::http::rate_limit::too_fast;
@@ -72,7 +72,7 @@ fn identify(state: &PhoneState, headers: &HeaderMap, access: Option<Access>) -> 
         Ok(Some(refusal @ PhoneProblem::TokenScope)) => phone_problem(StatusCode::FORBIDDEN, refusal),
         Ok(Some(refusal)) => phone_problem(StatusCode::UNAUTHORIZED, refusal),
         // For example, this node is starting. The page sends its command again.
-        Err(_) if headers.contains_key(DEADLINE_HEADER) => OrderError::Late.response(true),
+        Err(_) if headers.contains_key(DEADLINE_HEADER) => error_response(OrderError::Late, true),
         Err(error) => answer(Err(error)),
     }))
 }

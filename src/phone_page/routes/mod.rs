@@ -6,13 +6,13 @@
 
 mod bearer;
 mod call_events;
+pub(crate) mod command;
 mod control;
 mod dial;
 mod events;
 mod guard;
 mod identity;
 mod invitation;
-pub(crate) mod order;
 mod own_password;
 mod sign_in;
 mod sign_on;

@@ -148,7 +148,7 @@ impl PhoneState {
         let change = move |phone: &mut PersonalPhone| begin(phone, &book, &address, sign_in.clone(), person.as_deref());
         self.change(user.clone(), Box::new(change)).await?;
         backend.note_sign_in(&user);
-        people.iter().for_each(|people| people.notice());
+        people.iter().for_each(|people| people.request_review());
         Ok(Some(PhoneSignedInView { token, user }))
     }
 }

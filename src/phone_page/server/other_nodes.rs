@@ -10,7 +10,7 @@ use axum::http::{HeaderName, HeaderValue, Method, StatusCode, header};
 use axum::middleware::{self, Next};
 use axum::response::{IntoResponse, Response};
 
-use crate::phone_page::routes::order::{DEADLINE_HEADER, ID_HEADER};
+use crate::phone_page::routes::command::{DEADLINE_HEADER, ID_HEADER};
 
 /// Lists the addresses for the page, separated by spaces.
 const NODES_HEADER: HeaderName = HeaderName::from_static("lyncpin-nodes");

@@ -7,26 +7,12 @@
 
 #[cfg(test)]
 pub(crate) mod crash;
-pub mod document;
 pub mod pool;
 pub mod rules;
 pub mod sync;
 
-use serde::{Deserialize, Serialize};
-
+pub use crate::lync_presence::{LyncPresence, document};
 pub use crate::machine::centre::CentreStatus;
-
-/// A person's presence in Lync. The availability is a number and not an enum, because each version of Lync
-/// has its own values. A smaller one is more available.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct LyncPresence {
-    /// 0: the person has chosen nothing, and Lync shows what it finds out by itself.
-    pub availability: u32,
-    /// Custom text, such as "Available (In Queue)". Empty: Lync shows its own text.
-    pub text: String,
-    /// Activity token, such as `on-the-phone`. Lync ignores the custom text if there is one.
-    pub token: String,
-}
 
 /// The cause of a presence that Lync shows.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

@@ -7,9 +7,9 @@ use parking_lot::{Mutex, MutexGuard};
 
 use super::trust::Trust;
 use crate::config::PresencePool;
-use crate::dns::DnsError;
 use crate::presence::machine::pool::Server;
 use crate::transport::{Connector, Stream, lookup_srv};
+use lyncpin_cluster::dns::DnsError;
 
 /// More records are not used.
 const SERVERS_MAX: usize = 16;

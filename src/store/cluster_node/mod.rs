@@ -382,7 +382,7 @@ fn role(role: VoterRole) -> Role {
 }
 
 async fn address(text: &str) -> Result<SocketAddr, ClusterNodeError> {
-    let found = crate::dns::lookup_with_port(text).await.map_err(StartError::from)?.into_iter().next();
+    let found = lyncpin_cluster::dns::lookup_with_port(text).await.map_err(StartError::from)?.into_iter().next();
     found.ok_or_else(|| StartError::from(std::io::Error::other(format!("{text} has no address"))).into())
 }
 

@@ -5,8 +5,8 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::request::Outcome;
-use crate::backoff::Backoff;
 use crate::id::Moment;
+use lyncpin_cluster::backoff::Backoff;
 
 /// The shortest expiry that Graph accepts.
 pub(crate) const EXPIRY_MINUTES: u64 = 5;

@@ -1,7 +1,7 @@
 //! The rate limit for one quota of Graph.
 
-use crate::backoff::Backoff;
 use crate::id::Moment;
+use lyncpin_cluster::backoff::Backoff;
 
 /// A caller that is late may catch up on this much time.
 const BURST_MS: u64 = 200;

@@ -28,9 +28,9 @@ use self::throttle::Throttle;
 use super::poll_read_with;
 use super::refused::is_log_due;
 use crate::clock::now_ms;
-use crate::mutant::{Mutant, mutant};
 use crate::sip::Message;
 use crate::sip::stream::{Frame, FrameError, Framer, Limits, StreamFault};
+use lyncpin_cluster::mutant::{Mutant, mutant};
 
 /// Time-out for a message, from its first byte to its last, unless configured otherwise.
 pub const HEAD_TIMEOUT_MS: u64 = 10_000;

@@ -142,7 +142,7 @@ impl Site {
                 let _ = accepting.send(next).await;
             }
         });
-        let rules = Arc::new(crate::gateway::rules(
+        let rules = Arc::new(crate::feature::rules::rules(
             &self.config,
             Arc::new(Directory::default()),
             dial_plan(&self.config).unwrap(),

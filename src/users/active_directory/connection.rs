@@ -21,7 +21,7 @@ use super::entry::{Entry, Guid};
 use super::forest::{DOMAINS, Domain, SchemaAttribute};
 use super::reader::{Controller, State};
 use crate::config::{ActiveDirectory, LdapAddress, Secret};
-use crate::dns;
+use lyncpin_cluster::dns;
 
 /// Time-out for the name look-up, TCP and TLS together.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);

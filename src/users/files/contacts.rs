@@ -17,7 +17,7 @@ use crate::machine::dial_plan::DialPlan;
 use crate::machine::directory::USERS_MAX;
 use crate::machine::phone_book::{Contact, uri_of_number};
 use crate::machine::user_list::{PERSON_CHARS_MAX, Person};
-use crate::memory::{FILE_CONTACT, ListSize, Room};
+use crate::memory_limit::{FILE_CONTACT, ListSize, Room};
 
 /// The setting that names the file.
 const KEY: &str = "users.contacts_file";

@@ -10,7 +10,7 @@ use crate::config::{Problem, SAVE_AS_UTF8, Text};
 use crate::machine::directory::Appearance;
 use crate::machine::tel::Tel;
 use crate::machine::user_list::{PERSON_CHARS_MAX, Person};
-use crate::plural::counted;
+use crate::text::plural::counted;
 
 const fn column(name: &'static str, aliases: &'static [&'static str], is_required: bool) -> Column {
     Column { name, aliases, is_required }

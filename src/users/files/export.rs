@@ -2,9 +2,9 @@
 
 use std::fmt::Write;
 
-use crate::csv_cell::csv_cell;
 use crate::machine::directory::Appearance;
 use crate::machine::user_list::Person;
+use crate::text::csv_cell::csv_cell;
 
 /// A CSV file. It begins with a byte order mark, by which Excel recognizes UTF-8.
 pub fn csv_of<'u>(users: impl IntoIterator<Item = (&'u Appearance, &'u Person)>) -> String {
@@ -23,7 +23,7 @@ pub fn csv_of<'u>(users: impl IntoIterator<Item = (&'u Appearance, &'u Person)>)
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::csv_cell::FORMULA_SIGNS;
+    use crate::text::csv_cell::FORMULA_SIGNS;
     use crate::users::files::import;
 
     fn person(name: &str) -> Person {

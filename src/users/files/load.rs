@@ -12,7 +12,7 @@ use super::{csv, user_tables};
 use crate::config::{Config, Lines, Problem, SAVE_AS_UTF8, Text, sort};
 use crate::machine::directory::{Directory, EntryFault, Fault};
 use crate::machine::user_list::People;
-use crate::memory::{FILE_USER, ListSize, NoRoom, Room};
+use crate::memory_limit::{FILE_USER, ListSize, NoRoom, Room};
 
 /// The setting that names the users file.
 pub(super) const KEY: &str = "users.file";

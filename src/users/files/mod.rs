@@ -6,7 +6,7 @@
 //! * `records` and `table` parse separated text, and `workbook` converts Excel and LibreOffice files to it.
 //! * `loss` decides when a much shorter list is held back.
 //!
-//! [`crate::machine::directory`] has the lookups, and `crate::memory` decides whether a list fits into memory.
+//! [`crate::machine::directory`] has the lookups, and `crate::memory_limit` decides whether a list fits into memory.
 
 pub(super) mod boolean;
 mod completion;
@@ -31,10 +31,10 @@ mod watch;
 pub mod workbook;
 
 pub(crate) use self::spreadsheet::visible;
-pub use crate::csv_cell::csv_cell;
 pub use crate::machine::directory::{Appearance, AppearanceRef, Directory};
 pub use crate::machine::refusal::Refusal;
-pub use crate::memory::MemoryLimit;
+pub use crate::memory_limit::MemoryLimit;
+pub use crate::text::csv_cell::csv_cell;
 pub(crate) use completion::{complete_line, generated_address, is_generated};
 pub use contacts::{ContactsFile, LoadedContacts, NewContacts, contacts};
 pub use copy::digest;

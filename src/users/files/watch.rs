@@ -15,7 +15,7 @@ use super::loss::Loss;
 use super::seen_file::{PollOutcome, SeenFile};
 use crate::config::{Config, LastGood, Lines, Problem};
 use crate::machine::directory::Directory;
-use crate::memory::Room;
+use crate::memory_limit::Room;
 
 /// Result of one check of the file.
 #[derive(Clone, Debug, PartialEq, Eq)]

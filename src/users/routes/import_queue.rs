@@ -13,7 +13,7 @@ use tokio::time::timeout;
 
 use crate::admin::http::response::problem;
 use crate::config::Users;
-use crate::memory::{NoRoom, Room};
+use crate::memory_limit::{NoRoom, Room};
 
 /// Imports that run or wait. A waiting one has not read its file yet.
 const IMPORTS_MAX: usize = 16;

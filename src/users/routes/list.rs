@@ -20,7 +20,7 @@ use crate::admin::routes::table::RouteTable;
 use crate::admin::view::role::Role;
 use crate::admin::view::users::{ListedUserView, UserColumn, UserSourceView, entry_of};
 use crate::machine::dial_plan::DialPlan;
-use crate::machine::order::Order;
+use crate::machine::sort_order::Order;
 use crate::machine::user_list::{ListedUser, PERSON_CHARS_MAX, Person, Source};
 use crate::users::files::visible;
 use crate::users::files::{Appearance, complete_line, faults_of, is_generated};

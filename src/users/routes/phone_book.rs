@@ -13,7 +13,7 @@ use crate::admin::routes::state::{AdminState, Shared};
 use crate::admin::routes::table::RouteTable;
 use crate::admin::view::phone_book::{DirectoryColumn, DirectoryEntryView};
 use crate::admin::view::role::Role;
-use crate::machine::order::Order;
+use crate::machine::sort_order::Order;
 
 /// Entries in one answer.
 const LIMIT_MAX: usize = 1_000;

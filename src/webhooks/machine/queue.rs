@@ -14,9 +14,9 @@ use std::sync::Arc;
 
 use super::attempt::Attempt;
 use super::report::Report;
-use crate::backoff::Backoff;
 use crate::config::{WebhookEvent, Webhooks};
 use crate::id::Moment;
+use lyncpin_cluster::backoff::Backoff;
 
 /// In each [`Lane`]: 80 events a second, if the receiver answers in 200 ms.
 const IN_FLIGHT_MAX: usize = 16;

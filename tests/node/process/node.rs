@@ -8,6 +8,7 @@ use std::process::{Child, Command, ExitStatus, Stdio};
 use tempfile::TempDir;
 
 use crate::support::http::Request;
+use crate::support::memory::limit_memory;
 use crate::support::voters::print_tail;
 use crate::support::wait::WAIT;
 use crate::support::{signal, voters::PROGRAM};
@@ -145,8 +146,7 @@ impl Node {
 
     /// Limits the memory that the process can allocate from now on.
     pub fn limit_memory(&self, mb: u64) {
-        let limit = Some((mb << 20, mb << 20));
-        rlimit::prlimit(self.child.id().try_into().unwrap(), rlimit::Resource::DATA, limit, None).unwrap();
+        limit_memory(self.child.id(), mb << 20);
     }
 
     /// Runs `lyncpin` in the node's folder.

@@ -13,6 +13,7 @@ use tempfile::TempDir;
 
 use super::fake_node::PASSWORD;
 use crate::support::http::ask;
+use crate::support::memory::limit_memory;
 use crate::support::pair::{PATIENCE, until};
 use crate::support::voters::{PROGRAM, print_tail};
 
@@ -110,8 +111,7 @@ impl SingleNode {
     }
 
     pub fn limit_memory(&self, bytes: usize) {
-        let limit = Some((bytes as u64, bytes as u64));
-        rlimit::prlimit(self.child.id().try_into().unwrap(), rlimit::Resource::DATA, limit, None).unwrap();
+        limit_memory(self.child.id(), bytes as u64);
     }
 
     /// The most memory that the process has used.

@@ -10,6 +10,7 @@ use std::time::Duration;
 use serde_json::{Value, json};
 
 use crate::support::http::{Request, Response};
+use crate::support::memory::limit_memory;
 use crate::support::pair::{PATIENCE, Pair, run, until};
 use crate::support::retry::sign_in;
 use crate::support::voters::PROGRAM;
@@ -229,8 +230,7 @@ fn an_import_is_refused_if_another_voter_has_too_little_memory() {
         fs::write(&file, "sip,line,device,name,department,title,mail\n".to_owned() + &rows.collect::<String>())
             .unwrap();
         for (id, name, mb) in [(3, "node3", 140), (2, "node2", 220)] {
-            let limit = Some((mb << 20, mb << 20));
-            rlimit::prlimit(pair.pid(id).try_into().unwrap(), rlimit::Resource::DATA, limit, None).unwrap();
+            limit_memory(pair.pid(id), mb << 20);
             // A busy voter may miss one request for its status.
             until("the preview names the voter", || {
                 let mut preview = std::process::Command::new(PROGRAM);

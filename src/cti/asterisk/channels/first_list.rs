@@ -96,7 +96,7 @@ impl Channels {
         let held = list.on_hold.iter().filter_map(|id| self.all.get(id));
         let holders = held
             .flat_map(|held| self.bridged_with(held))
-            .filter(|other| other.device().is_some() && !other.is_keeper());
+            .filter(|other| other.device().is_some() && !other.is_hold_channel());
         Listed { possible_holders: holders.map(|holder| holder.id.clone()).collect(), channels: list.rows }
     }
 }

@@ -100,7 +100,10 @@ impl Channels {
 
     /// Whether its party has put the call on hold, at the phone or in the client.
     pub fn is_holding(&self, channel: &Channel) -> bool {
-        channel.is_held || channel.is_keeper() || self.hold_of(channel).is_some() || self.parked_by(channel).is_some()
+        channel.is_held
+            || channel.is_hold_channel()
+            || self.hold_of(channel).is_some()
+            || self.parked_by(channel).is_some()
     }
 
     /// Whether the device has a call on hold.

@@ -150,7 +150,10 @@ impl<'a> Planner<'a> {
 
     /// The latest call that the phone has picked up.
     pub(super) fn in_use(&self, device: &str) -> Option<&'a Channel> {
-        self.channels.of_device(device).filter(|channel| channel.stage == Stage::Up && !channel.is_keeper()).last()
+        self.channels
+            .of_device(device)
+            .filter(|channel| channel.stage == Stage::Up && !channel.is_hold_channel())
+            .last()
     }
 
     /// Calls one phone of the device: the one that has the channel `in_use`, else the preferred one. It picks up by

@@ -14,7 +14,7 @@ use crate::cti::asterisk::block::Action;
 use crate::cti::asterisk::channel::{Channel, ChannelId, Stage};
 use crate::cti::asterisk::channels::{BridgeKind, End};
 use crate::cti::asterisk::dial_plan::{entering, local_pair, taking};
-use crate::cti::asterisk::keeper;
+use crate::cti::asterisk::hold_channel;
 use crate::cti::asterisk::modules::Module;
 use crate::cti::asterisk::originated::{hold_id, second_half};
 use crate::cti::asterisk::party::named;
@@ -103,7 +103,7 @@ impl Planner<'_> {
         if leg.call.local != LocalState::Hold {
             return Err(Failure::no_held_call().into());
         }
-        if channel.is_keeper() {
+        if channel.is_hold_channel() {
             return self.return_to_phone(&leg, channel, &call.device, follows_clear);
         }
         let mut steps = self.release(channel);
@@ -136,7 +136,7 @@ impl Planner<'_> {
         let presented = leg.call.parties.keys().next().map_or(DeviceRef::NotKnown, |party| named(party));
         let originate = self.with_codecs_of(channel, originate)?;
         let (writes, originate) = match self.channels.bridged_with(channel).next() {
-            _ if channel.is_keeper() => keeper::taking_from(channel, self.channels, originate),
+            _ if channel.is_hold_channel() => hold_channel::taking_from(channel, self.channels, originate),
             Some(peer) if !self.can_mix(channel)? => taking(originate, &peer.name),
             _ => entering(originate, &channel.name),
         };

@@ -1,4 +1,4 @@
-//! Two calls at a phone that has call waiting off. A [`keeper`] has the held one.
+//! Two calls at a phone that has call waiting off. A [`hold_channel`] has the held one.
 
 use super::calls::end;
 use super::{Planner, Step, Steps};
@@ -6,20 +6,20 @@ use crate::config::SideEffect;
 use crate::csta::{ConnectionId, LocalState};
 use crate::cti::asterisk::actions::NORMAL_CLEARING;
 use crate::cti::asterisk::channel::{Channel, Stage};
-use crate::cti::asterisk::keeper;
+use crate::cti::asterisk::hold_channel;
 use crate::cti::asterisk::refusal::Refusal;
 use crate::cti::asterisk::view::Leg;
 
 impl Planner<'_> {
-    /// Gives the phone's calls to keepers, so that it accepts another one.
+    /// Gives the phone's calls to hold channels, so that it accepts another one.
     pub(super) fn free_line(&self, device: &str) -> Steps {
         if self.allowed(SideEffect::Resume).is_err() || !self.can_name_extension(device) {
             return Err(Refusal::no_second_call().into());
         }
         let mut steps = Vec::new();
         for channel in self.channels.of_device(device) {
-            if channel.is_keeper() {
-                let recall = keeper::ringing_recall(channel, self.channels);
+            if channel.is_hold_channel() {
+                let recall = hold_channel::ringing_recall(channel, self.channels);
                 steps.extend(recall.map(|recall| end([recall], NORMAL_CLEARING)).unwrap_or_default());
             } else if channel.stage == Stage::Up {
                 steps.extend(self.keep(channel, device)?);
@@ -36,7 +36,7 @@ impl Planner<'_> {
             return Ok(end([channel], NORMAL_CLEARING));
         }
         self.may_leave(channel)?;
-        let (writes, originate) = keeper::open(device, self.music_for(channel, device)?);
+        let (writes, originate) = hold_channel::open(device, self.music_for(channel, device)?);
         let originate = originate.with("Variable", &format!("CALLERID(num)={}", channel.number));
         Ok([vec![Step::Send(writes)], self.replace(&leg, channel, originate)?].concat())
     }

@@ -1,24 +1,24 @@
 //! Follows every call of an Asterisk, from its first channel to its last. It needs no monitor, so both nodes do it.
 //!
 //! ```text
-//! events ─▶ channels ─▶ members: the phones and lines of each call ─▶ story: its parts and its result ─▶ news
+//! events ─▶ channels ─▶ members: the phones and lines of each call ─▶ tracker: its parts and its result ─▶ news
 //!                          └─▶ questions: is the phone lent, is the number withheld, which queue?
 //! ```
 //!
 //! A channel begins in the call that its `Linkedid` names. Two calls become one when their channels are connected, as
 //! after a pickup, a consultation or a conference. A conference room joins no calls.
 
+mod call_tracker;
 mod front_desk;
 mod questions;
-mod story;
 
 use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 
+use self::call_tracker::CallTracker;
 use self::front_desk::DeskReader;
 pub use self::front_desk::FRONT_DESK;
 use self::questions::Lending;
-use self::story::Story;
 use super::Output;
 use super::block::Block;
 use super::channel::{Channel, ChannelId, Presentation};
@@ -54,7 +54,7 @@ struct Member {
 pub struct WholeCalls {
     /// The channels have been listed on this connection.
     is_listed: bool,
-    stories: HashMap<CallId, Story>,
+    trackers: HashMap<CallId, CallTracker>,
     /// The call that each `Linkedid` leads to.
     by_link: HashMap<Arc<str>, CallId>,
     members: HashMap<ChannelId, Member>,
@@ -88,9 +88,9 @@ impl WholeCalls {
         }
         if let Some((channel, cause)) = &change.ended
             && let Some(member) = self.members.remove(&channel.id)
-            && let Some(story) = self.stories.get_mut(&member.call)
+            && let Some(tracker) = self.trackers.get_mut(&member.call)
         {
-            story.hung_up(channel, *cause, now);
+            tracker.hung_up(channel, *cause, now);
             self.check_at(&member.call, now.after_ms(COLLECT_MS));
         }
         for channel in change.channels.iter().filter_map(|id| channels.get(id)) {
@@ -107,7 +107,7 @@ impl WholeCalls {
         let Some(member) = self.members.get_mut(id) else { return };
         member.is_hanging_up = is_hanging_up;
         let call = member.call.clone();
-        if self.stories.get(&call).is_some_and(|story| story.due.is_some() || is_hanging_up) {
+        if self.trackers.get(&call).is_some_and(|tracker| tracker.due.is_some() || is_hanging_up) {
             self.check(call, channels, now);
         }
     }
@@ -148,13 +148,13 @@ impl WholeCalls {
         let has_fetched = replaced.is_some_and(|replaced| replaced.has_fetched);
         let known = replaced.map(|replaced| &replaced.call).or_else(|| self.by_link.get(&channel.linked));
         let call = known.unwrap_or(&channel.linked).clone();
-        let story = self.stories.entry(call.clone()).or_insert_with(|| {
+        let tracker = self.trackers.entry(call.clone()).or_insert_with(|| {
             self.calls_begun += 1;
-            Story::new(&call, channel, self.calls_begun, !self.is_listed, now)
+            CallTracker::new(&call, channel, self.calls_begun, !self.is_listed, now)
         });
-        story.channels.insert(channel.id.clone());
+        tracker.channels.insert(channel.id.clone());
         if self.by_link.insert(channel.linked.clone(), call.clone()).is_none() {
-            story.links.push(channel.linked.clone());
+            tracker.links.push(channel.linked.clone());
         }
         let (lending, presentation) = questions::ask_about(channel, now, outputs);
         self.members.insert(
@@ -164,8 +164,8 @@ impl WholeCalls {
     }
 
     fn check_at(&mut self, call: &CallId, at: Moment) {
-        if let Some(story) = self.stories.get_mut(call).filter(|story| story.due.is_none_or(|due| at < due)) {
-            story.due = Some(at);
+        if let Some(tracker) = self.trackers.get_mut(call).filter(|tracker| tracker.due.is_none_or(|due| at < due)) {
+            tracker.due = Some(at);
             self.due.insert((at, call.clone()));
         }
     }
@@ -177,7 +177,7 @@ impl WholeCalls {
     pub fn tick(&mut self, link: &Cti, channels: &Channels, now: Moment, outputs: &mut Vec<Output>) {
         while self.due.first().is_some_and(|(at, _)| *at <= now) {
             let Some((at, call)) = self.due.pop_first() else { break };
-            if self.stories.get_mut(&call).is_some_and(|story| story.due.take_if(|due| *due == at).is_some()) {
+            if self.trackers.get_mut(&call).is_some_and(|tracker| tracker.due.take_if(|due| *due == at).is_some()) {
                 self.check(call, channels, now);
             }
         }
@@ -188,10 +188,10 @@ impl WholeCalls {
         while let Some(other) = self.connected_call(&call, channels) {
             call = self.join(call, other, true, now);
         }
-        let Some(story) = self.stories.get_mut(&call) else { return };
-        let again_at = story.update(channels, &self.members, now);
-        self.news.extend(story.report());
-        if story.has_ended() {
+        let Some(tracker) = self.trackers.get_mut(&call) else { return };
+        let again_at = tracker.update(channels, &self.members, now);
+        self.news.extend(tracker.report());
+        if tracker.has_ended() {
             self.remove(&call);
         } else if let Some(at) = again_at {
             self.check_at(&call, at);
@@ -199,7 +199,7 @@ impl WholeCalls {
     }
 
     fn connected_call(&self, call: &CallId, channels: &Channels) -> Option<CallId> {
-        let own = self.stories.get(call)?.channels.iter().filter_map(|id| channels.get(id));
+        let own = self.trackers.get(call)?.channels.iter().filter_map(|id| channels.get(id));
         let parties = own
             .map(|channel| channels.reach(channel))
             .filter(|reach| !reach.has_room)
@@ -210,9 +210,9 @@ impl WholeCalls {
 
     /// Returns the call that continues. `may_be_pickup`: a call that has reached no party may have fetched the other one.
     fn join(&mut self, one: CallId, other: CallId, may_be_pickup: bool, now: Moment) -> CallId {
-        let rank = |call: &CallId| self.stories.get(call).map(Story::rank);
+        let rank = |call: &CallId| self.trackers.get(call).map(CallTracker::rank);
         let (stays, ends) = if rank(&one) < rank(&other) { (one, other) } else { (other, one) };
-        let Some(mut ended) = self.stories.remove(&ends) else { return stays };
+        let Some(mut ended) = self.trackers.remove(&ends) else { return stays };
         for id in &ended.channels {
             if let Some(member) = self.members.get_mut(id) {
                 member.call = stays.clone();
@@ -222,14 +222,14 @@ impl WholeCalls {
         for link in &ended.links {
             self.by_link.insert(link.clone(), stays.clone());
         }
-        if let Some(story) = self.stories.get_mut(&stays) {
-            self.news.extend(story.absorb(&mut ended, now));
+        if let Some(tracker) = self.trackers.get_mut(&stays) {
+            self.news.extend(tracker.absorb(&mut ended, now));
         }
         stays
     }
 
     fn remove(&mut self, call: &CallId) {
-        for link in self.stories.remove(call).map(|story| story.links).unwrap_or_default() {
+        for link in self.trackers.remove(call).map(|tracker| tracker.links).unwrap_or_default() {
             self.by_link.remove(&link);
         }
     }

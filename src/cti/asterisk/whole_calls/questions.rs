@@ -49,11 +49,11 @@ pub(super) fn ask_about(channel: &Channel, now: Moment, outputs: &mut Vec<Output
 impl WholeCalls {
     /// A channel dials, or plays music. Only its application shows whether a queue does that.
     pub fn ask_for_queue(&mut self, channel: &Channel) -> Option<Output> {
-        let story = self.stories.get_mut(&self.members.get(&channel.id)?.call)?;
-        if story.has_queue || story.is_asked || channel.bridge.is_some() {
+        let tracker = self.trackers.get_mut(&self.members.get(&channel.id)?.call)?;
+        if tracker.has_queue || tracker.is_asked || channel.bridge.is_some() {
             return None;
         }
-        story.is_asked = true;
+        tracker.is_asked = true;
         Some(ask(Action::new("Status").with("Channel", &channel.id), QUEUE, &channel.id))
     }
 
@@ -65,10 +65,10 @@ impl WholeCalls {
         match (kind, &mut member.lending) {
             (CALLER, _) if block.get("Response") != "Error" => member.presentation = Presentation::of(value),
             (QUEUE, _) => {
-                let Some(story) = self.stories.get_mut(&member.call) else { return outputs };
-                story.is_asked = false;
+                let Some(tracker) = self.trackers.get_mut(&member.call) else { return outputs };
+                tracker.is_asked = false;
                 if block.get("Application").eq_ignore_ascii_case("Queue") {
-                    story.set_queue(block.get("Data").split(',').next().unwrap_or_default());
+                    tracker.set_queue(block.get("Data").split(',').next().unwrap_or_default());
                 }
             }
             (LENT, Lending::Asked { open, answers }) => {

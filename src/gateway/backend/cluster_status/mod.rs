@@ -16,7 +16,7 @@ use crate::admin::{
 };
 use crate::alert_name::AlertName;
 use crate::id::Moment;
-use crate::memory::MemoryLimit;
+use crate::memory_limit::MemoryLimit;
 use crate::store::cluster_node::{ClusterNode, FEATURE_LEVEL, StatusSource};
 use crate::users::alerts::{correct_refusal_advice, users_differ};
 

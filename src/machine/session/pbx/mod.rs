@@ -22,7 +22,6 @@ use std::sync::Arc;
 pub(super) use self::coverage::Coverage;
 use self::events::{Early, Since};
 use super::{Context, MONITORS_MAX, Session};
-use crate::backoff::Backoff;
 use crate::csta::{CallInSnapshot, Failure, Features, MonitorObject, Outcome, Service};
 use crate::id::Moment;
 use crate::machine::call::Calls;
@@ -30,7 +29,8 @@ use crate::machine::call_journal::Ending;
 use crate::machine::effect::{Effect, Note};
 use crate::machine::reconcile::reconcile;
 use crate::machine::service_request::{LinkFailed, ServiceId};
-use crate::mutant::{Mutant, mutant};
+use lyncpin_cluster::backoff::Backoff;
+use lyncpin_cluster::mutant::{Mutant, mutant};
 
 /// Most events kept while a snapshot is pending, or while a MakeCall has no answer yet.
 pub const EARLY_MAX: usize = 64;

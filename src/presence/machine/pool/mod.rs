@@ -31,9 +31,9 @@ use self::people::People;
 use self::person::Person;
 use self::silence::Silence;
 use self::watch::Watch;
-use crate::backoff::Backoff;
 use crate::id::Moment;
 use crate::sip::{Message, reason_of};
+use lyncpin_cluster::backoff::Backoff;
 
 pub(crate) use self::front_ends::{Delayed, Effects, FrontEnd, FrontEnds, Server, Topology};
 pub use self::io::{Choice, Effect, Input, PoolEvent, PoolMemory, PoolRequest, Settings};

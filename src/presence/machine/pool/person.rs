@@ -10,13 +10,13 @@ use super::endpoint::Endpoint;
 use super::io::{PoolEvent, PoolMemory};
 use super::own::{Next, OwnPresence, Repair};
 use super::series::{Series, add_notification_extensions, expires_s};
-use crate::backoff::Backoff;
 use crate::id::Moment;
 use crate::presence::machine::document::{
     Fault, PUBLISH_TYPE, Publish, ROAMING_SELF, ROAMING_SELF_TYPE, RoamingData, roaming_list,
 };
 use crate::presence::machine::{EndpointStates, LyncPresence};
 use crate::sip::{Message, NameAddr};
+use lyncpin_cluster::backoff::Backoff;
 
 const REGISTRATION_S: u64 = 600;
 /// The first notification must arrive in this time.

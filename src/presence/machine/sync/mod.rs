@@ -27,7 +27,7 @@ use super::rules::{CALL_TOKEN, Person, Rules, UserState, is_same};
 use super::{EndpointStates, LyncPresence, Origin};
 use crate::id::Moment;
 use crate::machine::centre::CentreStatus;
-use crate::mutant::{Mutant, mutant};
+use lyncpin_cluster::mutant::{Mutant, mutant};
 
 /// After this time without the new status, it is set again.
 const CONFIRM_TIMEOUT_MS: u64 = 2_000;

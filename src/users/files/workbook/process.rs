@@ -6,11 +6,11 @@ use std::os::unix::process::ExitStatusExt;
 use std::path::PathBuf;
 use std::process::{Command, Stdio};
 
-use rlimit::Resource;
+use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use serde::{Deserialize, Serialize};
 
 use super::{UsersSheet, users_of};
-use crate::memory::Room;
+use crate::memory_limit::Room;
 
 const MEMORY_MB_MAX: u64 = 384;
 const PROCESSOR_S_MAX: u64 = 120;
@@ -82,10 +82,10 @@ fn program() -> io::Result<PathBuf> {
 
 /// The work of that process: reads a workbook from standard input. If a limit cannot be set, it reads nothing.
 pub(crate) fn print(sheet: Option<&str>, memory_mb: u64, out: &mut impl Write) -> io::Result<()> {
-    for (resource, limit) in [(Resource::DATA, memory_mb << 20), (Resource::CPU, PROCESSOR_S_MAX), (Resource::CORE, 0)]
+    for (resource, limit) in [(Resource::Data, memory_mb << 20), (Resource::Cpu, PROCESSOR_S_MAX), (Resource::Core, 0)]
     {
-        let limit = limit.min(resource.get_soft()?);
-        resource.set(limit, limit)?;
+        let limit = Some(limit.min(getrlimit(resource).current.unwrap_or(u64::MAX)));
+        setrlimit(resource, Rlimit { current: limit, maximum: limit })?;
     }
     // If the machine runs out of memory, the kernel ends this process before the node. Err: there is no /proc.
     let _ = std::fs::write("/proc/self/oom_score_adj", "1000");

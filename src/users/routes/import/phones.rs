@@ -6,7 +6,7 @@ use crate::admin::backend::Backend;
 use crate::config::Problem;
 use crate::machine::directory::user_hash;
 use crate::machine::user_list::{ListedUser, Source};
-use crate::plural::listed;
+use crate::text::plural::listed;
 use crate::users::files::{ImportedRow, is_generated};
 
 /// Accounts that one warning names.

@@ -9,7 +9,7 @@ use crate::config::Problem;
 use crate::machine::directory::user_hash;
 use crate::machine::tel::Tel;
 use crate::machine::user_list::{ListedUser, Source};
-use crate::memory::{ListSize, MemoryLimit};
+use crate::memory_limit::{ListSize, MemoryLimit};
 use crate::users::files::{Appearance, ImportedRow, Loss, USERS_LOST, is_generated};
 use crate::users::machine::UserImport;
 use crate::users::view::{ImportChangeView, ImportView, RowProblemView};

@@ -7,7 +7,7 @@ use axum::response::{IntoResponse, Response};
 
 use crate::admin::http::response::problem;
 use crate::config::{NotText, Users};
-use crate::memory::{NoRoom, Room};
+use crate::memory_limit::{NoRoom, Room};
 use crate::users::files::workbook::UsersSheet;
 use crate::users::files::workbook::process::{self, ReadError};
 

@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 use rustix::process::{Pid, Signal, kill_process};
 
 use super::network::{AddressError, program};
-use crate::pair_address::order::{Placement, Rank};
+use crate::pair_address::protocol::{Placement, Rank};
 
 pub(super) const PROGRAM: &str = "keepalived";
 const CONFIG_FILE: &str = "keepalived.conf";
@@ -89,7 +89,7 @@ impl Drop for Keepalived {
     }
 }
 
-/// If an earlier keeper was killed, its keepalived may still run and hold the address. This stops that process.
+/// If an earlier agent was killed, its keepalived may still run and hold the address. This stops that process.
 pub(super) fn stop_orphan(folder: &Path) {
     let config = folder.join(CONFIG_FILE);
     // Another process may have its number by now.

@@ -11,7 +11,7 @@ use socket2::{Domain, Socket, Type};
 
 use super::keepalived;
 use crate::config::is_shareable;
-use crate::pair_address::order::Placement;
+use crate::pair_address::protocol::Placement;
 use crate::transport::DISCARD_PORT;
 
 /// Debian does not have the folders of system programs in every user's `PATH`.

@@ -1,17 +1,13 @@
-//! Converts the configuration to settings of the machines and actors.
+//! Converts the configuration to the rules of sessions.
 
 use std::sync::Arc;
 
-use crate::actor::node::flows::FlowOptions;
 use crate::config::{self, Config};
 use crate::csta::Features;
-use crate::feature::start_error::StartError;
 use crate::machine::dial_plan::DialPlan;
 use crate::machine::directory::Directory;
 use crate::machine::profile::Switches;
 use crate::machine::rules::{IDLE_EXPIRES_S, INFO_TIMEOUT_MS, OUT_OF_SERVICE_AFTER_MS, Rules, STATUS_GRACE_MS};
-use crate::sip::stream::Limits;
-use crate::trace::Collector;
 
 /// The rules that a node's sessions use.
 pub fn rules(config: &Config, users: Arc<Directory>, dial_plan: DialPlan, bound_port: u16) -> Rules {
@@ -51,25 +47,4 @@ pub fn rules(config: &Config, users: Arc<Directory>, dial_plan: DialPlan, bound_
         partitioned_systems: partitioned.map(|link| config.system_of(link)).collect(),
         systems: config.cti.iter().filter_map(|link| Some((link.name.clone(), config.system_of(link)?))).collect(),
     }
-}
-
-pub(super) fn flow_options(config: &Config) -> FlowOptions {
-    let limits = &config.sip.limits;
-    FlowOptions {
-        limits: Limits {
-            head_bytes_max: limits.head_bytes_max,
-            headers_max: limits.headers_max,
-            body_bytes_max: limits.body_bytes_max,
-        },
-        head_timeout_ms: u64::from(limits.head_timeout_s) * 1000,
-    }
-}
-
-/// `None`: no collector is configured.
-pub(super) fn collector(config: &Config) -> Result<Option<Collector>, StartError> {
-    let start = |hep: &config::HepAddress| {
-        let target = (hep.host.clone(), hep.port);
-        Collector::start(target, config.node.id, config.trace.hep_shows_numbers).map_err(StartError::Collector)
-    };
-    config.trace.hep.as_ref().map(start).transpose()
 }

@@ -28,7 +28,7 @@ pub(super) struct OrderHeaders {
     id: Option<String>,
 }
 
-/// The statuses that only [`OrderError::response`] has, for the OpenAPI document.
+/// The statuses that only [`error_response`] has, for the OpenAPI document.
 pub(super) struct OrderErrors;
 
 impl IntoResponses for OrderErrors {
@@ -53,26 +53,21 @@ pub(super) enum HeaderError {
     Deadline,
 }
 
-impl PhoneOrder {
-    pub(super) fn read(action: PhoneAction, headers: &HeaderMap) -> Result<Self, HeaderError> {
-        let text = |name| headers.get(name).map(|value| value.to_str().unwrap_or_default());
-        let is_id = |id: &str| {
-            (1..=ID_BYTES_MAX).contains(&id.len()) && id.bytes().all(|c| c.is_ascii_alphanumeric() || c == b'-')
-        };
-        let id = text(ID_HEADER).map(|id| is_id(id).then(|| id.to_owned()).ok_or(HeaderError::Id)).transpose()?;
-        let deadline = text(DEADLINE_HEADER).map(str::parse).transpose().map_err(|_| HeaderError::Deadline)?;
-        Ok(Self { action, id, deadline })
-    }
+pub(super) fn read_order(action: PhoneAction, headers: &HeaderMap) -> Result<PhoneOrder, HeaderError> {
+    let text = |name| headers.get(name).map(|value| value.to_str().unwrap_or_default());
+    let is_id =
+        |id: &str| (1..=ID_BYTES_MAX).contains(&id.len()) && id.bytes().all(|c| c.is_ascii_alphanumeric() || c == b'-');
+    let id = text(ID_HEADER).map(|id| is_id(id).then(|| id.to_owned()).ok_or(HeaderError::Id)).transpose()?;
+    let deadline = text(DEADLINE_HEADER).map(str::parse).transpose().map_err(|_| HeaderError::Deadline)?;
+    Ok(PhoneOrder { action, id, deadline })
 }
 
-impl OrderError {
-    /// Only a client that sends deadlines receives the statuses after which it may send a copy.
-    pub(crate) fn response(self, has_deadline: bool) -> Response {
-        match self {
-            Self::Late if has_deadline => phone_problem(StatusCode::PRECONDITION_FAILED, PhoneProblem::Late),
-            Self::Unanswered if has_deadline => phone_problem(StatusCode::BAD_GATEWAY, PhoneProblem::NodeSilent),
-            error => answer(Err(error)),
-        }
+/// Only a client that sends deadlines receives the statuses after which it may send a copy.
+pub(crate) fn error_response(error: OrderError, has_deadline: bool) -> Response {
+    match error {
+        OrderError::Late if has_deadline => phone_problem(StatusCode::PRECONDITION_FAILED, PhoneProblem::Late),
+        OrderError::Unanswered if has_deadline => phone_problem(StatusCode::BAD_GATEWAY, PhoneProblem::NodeSilent),
+        error => answer(Err(error)),
     }
 }
 
@@ -86,7 +81,7 @@ mod tests {
     fn read(name: &'static str, value: &str) -> Result<PhoneOrder, HeaderError> {
         let mut headers = HeaderMap::new();
         headers.insert(name, value.parse().unwrap());
-        PhoneOrder::read(PhoneAction::Command(PhoneCommand::SeeMissed), &headers)
+        read_order(PhoneAction::Command(PhoneCommand::SeeMissed), &headers)
     }
 
     #[test]

@@ -46,7 +46,7 @@ pub const CONTAINERS: [u32; 2] = [2, 3];
 /// The instance of what the person has chosen, the same for all devices (MS-PRES).
 pub const USER_STATE: u32 = 0x2000_0000;
 /// The category that blocks incoming Lync calls. The availability "Do not disturb" alone does not.
-pub(super) const DND_STATE: &str = "dndState";
+pub(crate) const DND_STATE: &str = "dndState";
 
 /// Why a body is not the expected document.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]

@@ -17,7 +17,7 @@ use tracing::{error, info, warn};
 
 use self::keepalived::{Instance, Keepalived};
 pub(crate) use self::network::{AddressError, examine};
-use super::order::{KeeperLink, Order, Placement, Rank, Request};
+use super::protocol::{AgentLink, Order, Placement, Rank, Request};
 use crate::transport::is_own_address;
 
 const STEP_INTERVAL: Duration = Duration::from_millis(25);
@@ -30,7 +30,7 @@ const READY_FOR: Duration = Duration::from_secs(2);
 const RETRY_DELAY: Duration = Duration::from_secs(3);
 const CONNECTIONS_MAX: usize = 16;
 
-/// What the connections and the keeper's thread share.
+/// What the connections and the agent's thread share.
 #[derive(Default)]
 struct Shared {
     latest: Mutex<Option<(Order, Instant)>>,
@@ -41,8 +41,8 @@ struct Shared {
 /// Serves until `stop` resolves, and then releases the address. `folder` gets the files of keepalived.
 pub(crate) async fn run(listener: UnixListener, folder: &Path, stop: impl Future<Output = ()>) -> io::Result<()> {
     let shared = Arc::<Shared>::default();
-    let keeper = Keeper::new(folder, shared.clone());
-    let mut keeping = spawn_blocking(move || keeper.run());
+    let agent = Agent::new(folder, shared.clone());
+    let mut keeping = spawn_blocking(move || agent.run());
     let accepted = tokio::select! {
         error = accept(listener, &shared) => Err(error),
         () = stop => Ok(()),
@@ -58,7 +58,7 @@ async fn accept(listener: UnixListener, shared: &Arc<Shared>) -> io::Error {
     loop {
         tokio::select! {
             accepted = listener.accept(), if connections.len() < CONNECTIONS_MAX => match accepted {
-                Ok((stream, _)) => drop(connections.spawn(answer(KeeperLink::new(stream), shared.clone()))),
+                Ok((stream, _)) => drop(connections.spawn(answer(AgentLink::new(stream), shared.clone()))),
                 Err(error) => return error,
             },
             Some(_) = connections.join_next() => {}
@@ -67,7 +67,7 @@ async fn accept(listener: UnixListener, shared: &Arc<Shared>) -> io::Error {
 }
 
 /// The end of a connection that has sent orders shows at once that the node's process has ended.
-async fn answer(mut link: KeeperLink, shared: Arc<Shared>) {
+async fn answer(mut link: AgentLink, shared: Arc<Shared>) {
     let mut ordered_at = None;
     while let Ok(request) = link.read().await {
         let problem = match request {
@@ -89,7 +89,7 @@ async fn answer(mut link: KeeperLink, shared: Arc<Shared>) {
     }
 }
 
-struct Keeper {
+struct Agent {
     folder: PathBuf,
     shared: Arc<Shared>,
     running: Option<Keepalived>,
@@ -101,7 +101,7 @@ struct Keeper {
     failed: Option<(Placement, Instant)>,
 }
 
-impl Keeper {
+impl Agent {
     fn new(folder: &Path, shared: Arc<Shared>) -> Self {
         Self {
             folder: folder.to_owned(),

@@ -4,8 +4,8 @@
 //! caller ═ phone     ──►     caller ═ Local;1 ─ Local;2 (music)        phone ═ colleague
 //! ```
 //!
-//! The keeper `Local;1` replaces the phone's channel, and counts as a channel of the device. So the client shows the same
-//! call on hold, and transfers and conferences need no special case. A new call to the phone replaces the keeper again.
+//! The hold channel `Local;1` replaces the phone's channel, and counts as a channel of the device. So the client shows the same
+//! call on hold, and transfers and conferences need no special case. A new call to the phone replaces the hold channel again.
 
 use super::block::Action;
 use super::channel::{Channel, Stage};
@@ -23,7 +23,7 @@ const RECALL_RINGS_MS: u64 = 30_000;
 /// The extension for the second half.
 const KEEP: &str = "keep";
 
-/// Opens a keeper, which plays the music of this class. It is named after the device, so that a call which it parks
+/// Opens a hold channel, which plays the music of this class. It is named after the device, so that a call which it parks
 /// returns to the phone. Returns the actions that write its extensions, and the `Originate`.
 pub fn open(device: &str, music: Option<&str>) -> (Vec<Action>, Action) {
     let steps = [
@@ -43,38 +43,43 @@ pub fn open(device: &str, music: Option<&str>) -> (Vec<Action>, Action) {
     ([stand_in::extensions(device), extension(KEEP, &steps)].concat(), originate)
 }
 
-/// Lets an originated channel take the call from a keeper. With one other party that needs no mixing.
-pub fn taking_from(keeper: &Channel, channels: &Channels, originate: Action) -> (Vec<Action>, Action) {
-    match channels.bridged_with(keeper).collect::<Vec<_>>()[..] {
+/// Lets an originated channel take the call from a hold channel. With one other party that needs no mixing.
+pub fn taking_from(hold_channel: &Channel, channels: &Channels, originate: Action) -> (Vec<Action>, Action) {
+    match channels.bridged_with(hold_channel).collect::<Vec<_>>()[..] {
         [peer] => taking(originate, &peer.name),
-        _ => entering(originate, &keeper.name),
+        _ => entering(originate, &hold_channel.name),
     }
 }
 
-/// The call that rings at the phone for this keeper.
-pub fn ringing_recall<'a>(keeper: &Channel, channels: &'a Channels) -> Option<&'a Channel> {
-    channels.get(&replacement_id(&keeper.id)).filter(|recall| keeper.is_keeper() && recall.stage < Stage::Up)
+/// The call that rings at the phone for this hold channel.
+pub fn ringing_recall<'a>(hold_channel: &Channel, channels: &'a Channels) -> Option<&'a Channel> {
+    channels
+        .get(&replacement_id(&hold_channel.id))
+        .filter(|recall| hold_channel.is_hold_channel() && recall.stage < Stage::Up)
 }
 
 /// Rings the phone for a kept call, if it is idle. Both nodes may do so, because Asterisk refuses an id that is in use.
-pub fn recall(keeper: &Channel, channels: &Channels) -> Vec<Action> {
-    let Some(device) = keeper.device() else { return Vec::new() };
+pub fn recall(hold_channel: &Channel, channels: &Channels) -> Vec<Action> {
+    let Some(device) = hold_channel.device() else { return Vec::new() };
     let oldest = channels.of_device(device).next();
-    if !channels.of_device(device).all(Channel::is_keeper) || oldest.is_some_and(|oldest| oldest.id != keeper.id) {
+    if !channels.of_device(device).all(Channel::is_hold_channel)
+        || oldest.is_some_and(|oldest| oldest.id != hold_channel.id)
+    {
         return Vec::new();
     }
     let mut originate = Action::new("Originate")
         .with("Channel", &format!("PJSIP/{device}"))
         .with("Async", "true")
         .with("Timeout", &RECALL_RINGS_MS.to_string())
-        .with("ChannelId", &replacement_id(&keeper.id))
+        .with("ChannelId", &replacement_id(&hold_channel.id))
         .with("Variable", NO_FORWARDING);
-    // The keeper's own connected number is not used, because it may be withheld.
-    if let Some(DeviceRef::Device(number)) = channels.reach(keeper).parties().next().map(|party| name_of(keeper, party))
+    // The hold channel's own connected number is not used, because it may be withheld.
+    if let Some(DeviceRef::Device(number)) =
+        channels.reach(hold_channel).parties().next().map(|party| name_of(hold_channel, party))
     {
         originate = originate.with("Variable", &format!("CONNECTEDLINE(num,i)={number}"));
     }
-    let (mut actions, originate) = taking_from(keeper, channels, originate);
+    let (mut actions, originate) = taking_from(hold_channel, channels, originate);
     actions.push(originate);
     actions
 }

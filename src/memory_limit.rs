@@ -7,7 +7,7 @@
 use std::fs;
 use std::path::Path;
 
-use rlimit::Resource;
+use rustix::process::{Resource, getrlimit};
 use serde::{Deserialize, Serialize};
 
 use crate::config::{Config, Problem};
@@ -189,12 +189,9 @@ fn held_bytes() -> Option<u64> {
 
 /// The lowest limit of this process and of its control groups. `None`: there is none.
 fn limit_bytes() -> Option<u64> {
-    let of_process = [Resource::AS, Resource::DATA].into_iter().filter_map(|resource| resource.get_soft().ok());
+    let of_process = [Resource::As, Resource::Data].into_iter().filter_map(|resource| getrlimit(resource).current);
     let groups = fs::read_to_string("/proc/self/cgroup").unwrap_or_default();
-    of_process
-        .filter(|limit| *limit != rlimit::INFINITY)
-        .chain(limit_of_groups(&groups, Path::new("/sys/fs/cgroup")))
-        .min()
+    of_process.chain(limit_of_groups(&groups, Path::new("/sys/fs/cgroup"))).min()
 }
 
 /// `groups`: as in `/proc/self/cgroup`, see cgroups(7). In a container, `root` is the container's own group.

@@ -28,7 +28,7 @@ use crate::machine::whole_call::{Answer, CallChange, CallNews, End, Part, Party,
 const PARTIAL_END_MS: u64 = 1_000;
 
 #[derive(Debug)]
-pub(super) struct Story {
+pub(super) struct CallTracker {
     call: WholeCall,
     reported: Option<WholeCall>,
     /// The live channels of its phones and lines.
@@ -86,7 +86,7 @@ impl OpenPart {
     }
 }
 
-impl Story {
+impl CallTracker {
     pub fn new(id: &str, first: &Channel, order: u64, is_partial: bool, now: Moment) -> Self {
         let is_caller = first.dialled.is_some();
         Self {

@@ -4,7 +4,7 @@ use std::ops::RangeInclusive;
 
 use crate::csta::tree::Element;
 use crate::csta::writer::Writer;
-use crate::presence::machine::LyncPresence;
+use crate::lync_presence::LyncPresence;
 
 const STATE: &str = "http://schemas.microsoft.com/2006/09/sip/state";
 const XSI: &str = "http://www.w3.org/2001/XMLSchema-instance";

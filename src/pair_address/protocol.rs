@@ -1,4 +1,4 @@
-//! The messages between a node and its keeper: one line of JSON each, over a Unix socket.
+//! The messages between a node and its agent: one line of JSON each, over a Unix socket.
 
 use std::io;
 use std::net::IpAddr;
@@ -58,9 +58,9 @@ pub(super) enum Request {
 }
 
 /// Either end of the connection.
-pub(super) struct KeeperLink(BufReader<UnixStream>);
+pub(super) struct AgentLink(BufReader<UnixStream>);
 
-impl KeeperLink {
+impl AgentLink {
     pub fn new(stream: UnixStream) -> Self {
         Self(BufReader::new(stream))
     }

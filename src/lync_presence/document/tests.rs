@@ -1,7 +1,7 @@
 use bytes::Bytes;
 
 use super::*;
-use crate::presence::machine::LyncPresence;
+use crate::lync_presence::LyncPresence;
 use crate::sip::Message;
 
 fn presence(availability: u32, text: &str, token: &str) -> LyncPresence {

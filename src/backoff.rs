@@ -1,3 +1,0 @@
-//! Exponential back-off; defined in the cluster crate, which needs it too.
-
-pub(crate) use lyncpin_cluster::backoff::Backoff;
