@@ -23,7 +23,8 @@ pub(crate) fn since_epoch() -> Duration {
     SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default()
 }
 
-/// As [`since_epoch`], in milliseconds. Never for a time that another machine compares with its own.
+/// The wall clock's time since 1970 ([`since_epoch`]), in milliseconds. Never for a time that another machine compares
+/// with its own.
 pub(crate) fn wall_ms() -> u64 {
     u64::try_from(since_epoch().as_millis()).unwrap_or(u64::MAX)
 }
@@ -33,7 +34,7 @@ pub fn now_ms() -> u64 {
     PAIR.get().map_or_else(wall_ms, |clock| clock.now().0)
 }
 
-/// What [`now_ms`] returned when the wall clock showed this time.
+/// The value that [`now_ms`] returned when the wall clock showed this time.
 pub(crate) fn from_wall_ms(at_ms: u64) -> u64 {
     let Some(clock) = PAIR.get() else { return at_ms };
     at_ms.saturating_add(clock.now().0).saturating_sub(wall_ms())

@@ -52,7 +52,7 @@ pub struct MemoryLimit {
 }
 
 impl MemoryLimit {
-    /// That of this process. `None`: it has none.
+    /// The memory limit of this process. `None`: it has none.
     pub(crate) fn own(voter: &str, is_witness: bool) -> Option<Self> {
         Some(Self { voter: voter.to_owned(), is_witness, bytes: limit_bytes()? })
     }

@@ -38,7 +38,7 @@ pub struct Row {
     pub invalid: usize,
     pub lasted_ms: u64,
     pub acknowledged: usize,
-    /// Of any user, after any fault.
+    /// The longest pause of any user, after any fault.
     pub longest_pause_ms: u64,
 }
 

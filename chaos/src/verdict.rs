@@ -33,7 +33,7 @@ pub enum Outcome {
     Invalid,
 }
 
-/// As JSON in `verdict.json`, and as text through `Display`.
+/// The result of a run. It is written as JSON to `verdict.json`, and as text through `Display`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Verdict {
     pub outcome: Outcome,
@@ -62,7 +62,7 @@ pub struct Operations {
     pub failed: usize,
     pub unknown: usize,
     pub per_s: u64,
-    /// Of the acknowledged operations.
+    /// The latency percentiles of the acknowledged operations.
     pub p50_us: u64,
     pub p99_us: u64,
 }

@@ -46,7 +46,7 @@ pub enum Obstacle {
     Stalled,
 }
 
-/// What a voter has found out about itself.
+/// A voter's findings about its own health.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Report {

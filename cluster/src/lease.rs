@@ -24,9 +24,9 @@ pub struct Lease {
     length: Duration,
     /// The last message of a leader. Microseconds after `began`, plus one; 0: never.
     last_from_leader: AtomicU64,
-    /// As `last_from_leader`: the last confirmation by a quorum, as leader.
+    /// The time of the last confirmation by a quorum, as leader. It is encoded like `last_from_leader`.
     led: AtomicU64,
-    /// As `last_from_leader`: when this node stopped leading.
+    /// The time when this node stopped leading. It is encoded like `last_from_leader`.
     deposed: AtomicU64,
     /// Number of renewals after the lease had expired, and up to which of them the node has caught up.
     gaps: AtomicU64,
@@ -34,7 +34,7 @@ pub struct Lease {
     /// A candidate has an older log than this node.
     outdated: Notify,
     has_left: AtomicBool,
-    /// Of the other voters, by id.
+    /// The lease lengths of the other voters, by id.
     peer_lengths: Mutex<BTreeMap<u64, Duration>>,
 }
 
@@ -60,7 +60,8 @@ impl Lease {
         self.renew_from(Instant::now())
     }
 
-    /// As [`Lease::renew_from_leader`], for a message that arrived at this time and may have waited for the disk since.
+    /// Renews the lease like [`Lease::renew_from_leader`], for a message that arrived at this time and may have waited
+    /// for the disk since.
     pub(crate) fn renew_from(&self, arrived: Instant) -> Option<u64> {
         let (arrived, now) = (self.micros(arrived), self.micros(Instant::now()));
         let length = u64::try_from(self.length.as_micros()).unwrap_or(u64::MAX);

@@ -56,7 +56,7 @@ impl fmt::Display for Role {
     }
 }
 
-/// For openraft's own log lines.
+/// Describes a command for openraft's own log lines.
 impl fmt::Display for Command {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {

@@ -48,8 +48,8 @@ pub struct Record {
 pub enum Change {
     /// Creates the record for the writer, or replaces claims and body of the writer's own record.
     Put { writer: Incarnation, key: Arc<str>, expected: u64, claims: Claims, body: Body },
-    /// As `Put`, for the writer's own record: the body is a delta to that of the expected version, and claims are
-    /// sent only if they changed. Since feature level 2.
+    /// Replaces the writer's own record, like `Put`. The body is a delta to that of the expected version, and claims
+    /// are sent only if they changed. Since feature level 2.
     Amend { writer: Incarnation, key: Arc<str>, expected: u64, claims: Option<Claims>, body: Delta },
     /// Removes the writer's own record and its claims.
     Delete { writer: Incarnation, key: Arc<str>, expected: u64 },
@@ -85,7 +85,7 @@ impl Change {
         64 + self.key().len() + content
     }
 
-    /// The same change in fewer bytes, if it can be expressed as a delta to this record.
+    /// Returns this change in fewer bytes, if it can be expressed as a delta to `record`.
     pub fn over(self, record: &Record) -> Self {
         let Self::Put { writer, key, expected, claims, body } = self else { return self };
         let delta = (record.version == expected).then(|| Delta::between(&record.body, &body)).flatten();
@@ -134,7 +134,7 @@ pub enum Limit {
     KeyBytesMax,
     BodyBytesMax,
     ClaimsMax,
-    /// For a claim's name and for its holder.
+    /// The size limit of a claim's name and of its holder.
     ClaimBytesMax,
 }
 
@@ -188,7 +188,7 @@ impl Claims {
         self.0.as_deref().unwrap_or_default().iter()
     }
 
-    /// The same claims, with `key` shared by every holder of equal text. This saves one allocation for each.
+    /// Returns these claims with `key` shared by every holder of equal text. This saves one allocation for each.
     pub(crate) fn sharing(self, key: &Arc<str>) -> Self {
         if !self.iter().any(|claim| claim.holder == *key && !Arc::ptr_eq(&claim.holder, key)) {
             return self;

@@ -98,7 +98,7 @@ impl Records {
         self.machine().read(key).cloned()
     }
 
-    /// The same command in fewer bytes, if every node understands deltas.
+    /// Returns `command` in fewer bytes, if every node understands deltas.
     pub fn shortened(&self, command: Command) -> Command {
         match command {
             Command::Batch { changes } if self.machine().feature_level() >= DELTAS_SINCE => {

@@ -14,6 +14,6 @@ pub trait SnapshotStore: Send + Sync + 'static {
 
     fn load(&self) -> BoxFuture<'static, io::Result<Option<(SnapshotMeta, SnapshotImage)>>>;
 
-    /// As `load`, but reads the chunks only when they are sent.
+    /// Opens the snapshot for a transfer. Unlike `load`, it reads the chunks only when they are sent.
     fn open_transfer(&self) -> BoxFuture<'static, io::Result<Option<(SnapshotMeta, SnapshotTransfer)>>>;
 }

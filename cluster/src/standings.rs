@@ -93,7 +93,7 @@ impl Standing {
     }
 }
 
-/// What this voter has found out about the stores of all voters.
+/// This voter's findings about the stores of all voters.
 #[derive(Default)]
 pub(crate) struct Standings {
     state: Mutex<State>,

@@ -86,7 +86,7 @@ impl Kind {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Frame {
-    /// As received: it may be a kind of a later version.
+    /// The frame's kind as received: it may be a kind of a later version.
     pub kind: u8,
     pub id: u64,
     pub body: Vec<u8>,

@@ -26,7 +26,7 @@ pub(super) struct DomainProbe {
     pub node: Arc<Node>,
     pub users: Arc<UserList>,
     pub alerts: Arc<Alerts>,
-    /// Of `[active_directory]`.
+    /// The setting `poll_s` of `[active_directory]`.
     pub poll_s: u32,
 }
 

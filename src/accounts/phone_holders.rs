@@ -41,7 +41,7 @@ pub(crate) fn may_control(
         && has_address(backend, user, phone, &sign_in.account)
 }
 
-/// The same for a token in that record.
+/// Whether a token in `phone`, the record of `user`, may still be used. [`may_control`] checks a sign-in.
 pub(crate) fn may_use(
     backend: &dyn PhoneBackend,
     book: &AccountBook,

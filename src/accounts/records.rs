@@ -35,7 +35,7 @@ pub struct SiteAccounts {
 struct Decoded {
     book: Arc<AccountBook>,
     contents: Contents,
-    /// Of the first record, which every change writes.
+    /// The version of the first record. Every change writes that record.
     version: u64,
 }
 

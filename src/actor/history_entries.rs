@@ -49,7 +49,7 @@ impl Node {
         self.history.record(of_session(session, entry));
     }
 
-    /// Also keeps it as the last one.
+    /// Records a takeover, and keeps it as the last one.
     pub fn record_takeover(&self, takeover: Takeover) {
         let Takeover { is_planned, from, to, moved, stayed, gap, .. } = &takeover;
         let (from, gap_ms) = (from.as_deref().unwrap_or("a node"), gap.as_millis());

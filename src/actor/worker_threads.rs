@@ -37,7 +37,7 @@ impl WorkerThreads {
         }
     }
 
-    /// The same threads, for callers that run on others.
+    /// Returns a handle to these threads, for callers that run on other threads.
     pub fn for_others(&self) -> Self {
         if self.arbiters.is_empty() {
             Self { arbiters: Arbiter::try_current().into_iter().collect(), next: Arc::default() }

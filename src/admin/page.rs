@@ -41,7 +41,8 @@ const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; i
                       base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; \
                       trusted-types 'none'";
 
-/// The same with a manifest, and with one Trusted Types policy for the address of the service worker.
+/// The phone page's content security policy: `POLICY` with a manifest, and with one Trusted Types policy for the
+/// address of the service worker.
 const PHONE_POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; \
                             manifest-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; \
                             require-trusted-types-for 'script'; trusted-types phone-worker";

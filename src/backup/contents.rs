@@ -68,7 +68,7 @@ pub(super) struct Contents {
 #[derive(Default)]
 pub(super) struct Dialogs {
     pub records: Vec<Record>,
-    /// Those for which there was no room.
+    /// The dialogs for which there was no room.
     pub tally: Tally,
     bytes: usize,
 }

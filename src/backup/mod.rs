@@ -121,7 +121,7 @@ fn interrupted(error: impl Error + Send + Sync + 'static) -> NotDone {
     NotDone::failed(RestoreRefusal::Interrupted(Box::new(error)))
 }
 
-/// The same records, if the voters have the memory for their users.
+/// Returns the saved records, if the voters have the memory for their users.
 async fn if_they_fit(
     list: Arc<UserList>,
     saved: Vec<Record>,

@@ -17,9 +17,9 @@ use crate::store::{Record, Records};
 #[derive(Default)]
 pub(super) struct Restored {
     pub versions: Tally,
-    /// Those that were left out.
+    /// The sections that were left out.
     pub sections: Tally,
-    /// Those that must be entered again.
+    /// The secrets that must be entered again.
     pub secrets: Tally,
     /// The number of the version that has the backup's settings, unchanged.
     pub saved_as: u64,

@@ -87,7 +87,7 @@ fn failed(out: &mut dyn Write, what: &str, reason: &dyn Display, remedy: &str) -
     writeln!(out, "FAILED  {what}: {reason}\n        -> {remedy}").map(|()| ExitCode::FAILURE)
 }
 
-/// For `lyncpin check-config`.
+/// The problem of the certificate for Teams, if any, for `lyncpin check-config`.
 pub(super) fn certificate_problem(config: &Config) -> Option<Problem> {
     Some(match signing_key(&config.teams.application()).err()? {
         EntraError::File(TlsError::Read { path, source }) => {

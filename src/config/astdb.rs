@@ -20,13 +20,13 @@ const NONE: &str = "none";
 const FREEPBX: &str = "freepbx";
 
 impl AstDb {
-    /// As FreePBX names them.
+    /// The families with the names that FreePBX uses.
     pub fn freepbx() -> Self {
         let [always, busy, no_answer, do_not_disturb] = ["CF", "CFB", "CFU", "DND"].map(str::to_owned);
         Self { always, busy, no_answer, do_not_disturb }
     }
 
-    /// As FreePBX names them, for the phones that FreePBX manages. No family can have the name in this value.
+    /// Stands for FreePBX's families, at the phones that FreePBX manages. No family can have the name in this value.
     pub(crate) fn auto() -> Self {
         Self { always: "*".to_owned(), ..Self::default() }
     }

@@ -41,7 +41,7 @@ impl EntraApplication {
     }
 }
 
-/// For the address of one of Microsoft's services.
+/// The problem, if any, with the address of one of Microsoft's services.
 pub(super) fn service_url_problem(url: &HttpUrl, key: String) -> Option<Problem> {
     if url.target() != "/" {
         let problem = Problem::fault("form", key);

@@ -20,7 +20,7 @@ pub struct HttpUrl {
 impl HttpUrl {
     pub(super) const FORMS: &str = "\"https://host/path\" or \"http://host:port/path\", without user and password";
 
-    /// As written, with the query.
+    /// The URL as written, with the query.
     pub fn as_str(&self) -> &str {
         &self.text
     }

@@ -66,12 +66,12 @@ pub fn create_private(path: &Path) -> io::Result<File> {
     Ok(file)
 }
 
-/// The same, written completely or not at all.
+/// Writes a file that only its owner can read, completely or not at all.
 pub fn write_private(path: &Path, bytes: &[u8]) -> io::Result<()> {
     write_private_with(path, |file| file.write_all(bytes))
 }
 
-/// The same for content that is not in memory as a whole.
+/// Writes a file like [`write_private`], for content that is not in memory as a whole.
 pub(crate) fn write_private_with(path: &Path, write: impl FnOnce(&mut File) -> io::Result<()>) -> io::Result<()> {
     let next = path.with_extension("partial");
     let mut file = create_private(&next)?;

@@ -29,7 +29,7 @@ pub struct Key {
     /// `sip.limits.head_bytes_max`, `cti[].name`.
     pub path: String,
     pub doc: &'static [&'static str],
-    /// As TOML; `None` when the key must be given or is unset by default.
+    /// The default as TOML; `None` when the key must be given or is unset by default.
     pub default: Option<String>,
     pub is_required: bool,
     /// A table whose keys follow.
@@ -45,7 +45,7 @@ pub(super) trait Setting: Sized {
     /// `None`: the problem has been reported already.
     fn read(input: &Input<'_>, value: &Value<'_>, key: &str, allowed: &str) -> Option<Self>;
 
-    /// As TOML; `None` when unset.
+    /// The value as TOML; `None` when unset.
     fn show(&self) -> Option<String>;
 
     /// Its shape in a form.

@@ -12,7 +12,7 @@ impl Config {
         self.system_named(link.system.as_deref())
     }
 
-    /// The same for a link's name.
+    /// The phone system behind the link with this name; `None`: the default one, or there is no such link.
     pub fn system_of_link(&self, name: &str) -> Option<String> {
         self.cti.iter().find(|link| link.name == name).and_then(|link| self.system_of(link))
     }

@@ -66,7 +66,7 @@ impl Text {
         Self::of_owned(bytes.to_vec())
     }
 
-    /// As [`Text::of`], for large files: UTF-8 is not copied.
+    /// Decodes a large file like [`Text::of`], without copying UTF-8.
     pub(crate) fn of_owned(mut bytes: Vec<u8>) -> Result<Self, NotText> {
         if NotText::is_workbook(&bytes) {
             return Err(NotText::Workbook);
@@ -119,7 +119,8 @@ impl Text {
         Self { text, is_guess }
     }
 
-    /// As [`Text::of`], for XML. Its first line may name a code page: `<?xml version="1.0" encoding="windows-1250"?>`.
+    /// Decodes an XML file like [`Text::of`]. Its first line may name a code page:
+    /// `<?xml version="1.0" encoding="windows-1250"?>`.
     pub fn of_xml(bytes: &[u8]) -> Result<Self, NotText> {
         let text = Self::of(bytes)?;
         let declared = || {

@@ -140,7 +140,7 @@ impl TrunkPeer {
         file.or_else(|| self.password_env.clone().map(SecretSource::Environment))
     }
 
-    /// Who may connect as this peer.
+    /// The networks that may connect as this peer.
     pub fn sources(&self) -> Vec<Network> {
         match self.networks.is_empty() {
             true => self.address.host.parse().into_iter().collect(),

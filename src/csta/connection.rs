@@ -62,7 +62,7 @@ pub enum LocalState {
 }
 
 impl LocalState {
-    /// As ECMA-323 spells it.
+    /// The state's name as ECMA-323 spells it.
     pub fn as_str(self) -> &'static str {
         match self {
             Self::Null => "null",

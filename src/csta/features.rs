@@ -348,7 +348,7 @@ impl Features {
         self.services.iter().any(|(_, leaves)| leaves.iter().any(|leaf| leaf == service_leaf))
     }
 
-    /// The same capabilities in the schema's order; names that are not in the schema come last.
+    /// Returns these capabilities in the schema's order; names that are not in the schema come last.
     pub fn in_schema_order(&self) -> Self {
         Self { services: ordered(&self.services, SERVICES), events: ordered(&self.events, EVENTS) }
     }

@@ -26,7 +26,7 @@ pub struct Tree<'a> {
 #[derive(Debug)]
 struct Node<'a> {
     name: &'a str,
-    /// As written in the tag, already checked.
+    /// The attributes as written in the tag, already checked.
     attributes: &'a str,
     text: Text<'a>,
     /// One past the last descendant.

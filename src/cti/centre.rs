@@ -49,7 +49,7 @@ impl CentreReport {
 /// A fault that a link works around until it ends, or until an administrator fixes it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CentreFault {
-    /// For programs. It never changes.
+    /// The fault's name for programs. It never changes.
     pub name: &'static str,
     pub text: String,
     pub remedy: &'static str,

@@ -36,7 +36,7 @@ pub enum Output {
     Phones { phones: Vec<NamedPhone>, is_all: bool },
     /// The link serves, but an administrator should change a setting of the phone system.
     Advise(&'static str),
-    /// For those who follow people's statuses.
+    /// The contact centre's report, for the features that follow people's statuses.
     Centre(CentreReport),
 }
 
@@ -95,8 +95,8 @@ pub trait Driver: Send {
         Vec::new()
     }
 
-    /// What the phone system has reported in its own words since the last call, for the log. The link calls this
-    /// after `received` and `tick`, and masks numbers.
+    /// Returns the warnings that the phone system has reported in its own words since the last call, for the log. The
+    /// link calls this after `received` and `tick`, and masks numbers.
     fn take_warnings(&mut self) -> Vec<String> {
         Vec::new()
     }
@@ -119,7 +119,7 @@ pub trait Driver: Send {
     #[doc(hidden)]
     fn follow_all_calls(&mut self) {}
 
-    /// What it has found about them since the last call.
+    /// Returns the driver's news about whole calls since this was last called.
     #[doc(hidden)]
     fn take_call_news(&mut self) -> Vec<CallNews> {
         Vec::new()

@@ -16,7 +16,7 @@ use crate::transport::{CertificateFacts, ClientPurpose, KeptEngine};
 
 #[derive(Default)]
 pub(super) struct MachineAlerts {
-    /// Those that tasks report, also the tasks of features.
+    /// The alerts that tasks report, including the tasks of features.
     pub reported: Arc<Alerts>,
     /// CTI links whose password cannot be read, and the reason.
     links: Mutex<BTreeMap<String, String>>,
@@ -24,7 +24,7 @@ pub(super) struct MachineAlerts {
     admin: OnceLock<TroubleSource>,
     /// TLS towards front ends; `None`: no certificate is configured.
     sip: Option<Arc<KeptEngine>>,
-    /// That certificate is also used as a client's.
+    /// Whether the certificate of `sip` is also used as a client certificate.
     is_sip_client: bool,
 }
 

@@ -35,11 +35,11 @@ pub(crate) struct Membership {
     lone_store: Option<Arc<dyn FencedStore>>,
     /// `None`: the node has no configuration file.
     pub settings: Option<Arc<NodeSettings>>,
-    /// That of the pages' listeners, which outlast a gateway.
+    /// The pages' certificate. Their listeners outlast a gateway.
     pub page_certificate: PreferredCertificate,
     /// The trunk's listeners and connections, between the gateways of two modes.
     pub(super) trunk: Option<crate::trunk::feature::Listeners>,
-    /// Those of the latest gateway.
+    /// The unwritten calls of the latest gateway.
     pub(super) unwritten_calls: Arc<UnwrittenCalls>,
 }
 

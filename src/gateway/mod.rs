@@ -115,7 +115,7 @@ impl Gateway {
         Self::start_as(&mut Membership::new(WithoutQuorum::Stop), config, users_file, options).await
     }
 
-    /// As [`Gateway::start`], in the mode that the quorum allows.
+    /// Starts a gateway like [`Gateway::start`], in the mode that the quorum allows.
     pub(crate) async fn start_as(
         membership: &mut Membership,
         config: Config,
@@ -290,7 +290,7 @@ impl Gateway {
         self.threads.serve(self.node.clone(), Accepted { stream, peer });
     }
 
-    /// For the admin API.
+    /// The backend of the admin API.
     pub fn backend(&self) -> Arc<NodeBackend> {
         self.backend.clone()
     }

@@ -11,8 +11,8 @@ use super::{Gateway, Membership};
 /// Time-out for handing the users over to the other node.
 const HAND_OVER_TIMEOUT: Duration = Duration::from_secs(60);
 const CHILD_STOP_TIMEOUT: Duration = Duration::from_secs(10);
-/// As [`CHILD_STOP_TIMEOUT`], before the next gateway. Users wait meanwhile, and without a quorum a session that is
-/// committing does not stop for many seconds.
+/// The shorter [`CHILD_STOP_TIMEOUT`] that applies before the next gateway. Users wait meanwhile, and without a quorum
+/// a session that is committing does not stop for many seconds.
 const CHILD_STOP_TIMEOUT_SHORT: Duration = Duration::from_millis(300);
 /// Time-out for writing the last messages.
 const FLUSH_TIMEOUT: Duration = Duration::from_secs(2);
@@ -42,7 +42,8 @@ impl Gateway {
         self.threads.stop();
     }
 
-    /// As [`Gateway::make_way`], for a gateway in the other mode. That one continues the trunk's connections.
+    /// Stops this gateway like [`Gateway::make_way`], for a gateway in the other mode. That one continues the trunk's
+    /// connections.
     pub(crate) async fn change_mode(self, membership: &mut Membership) {
         let trunk = self.backend.features.trunk.clone();
         trunk.iter().for_each(|trunk| trunk.pause());

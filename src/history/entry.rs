@@ -46,7 +46,7 @@ impl Kind {
     }
 }
 
-/// As in the files: a field without content is left out.
+/// An entry of the history, as in the files: a field without content is left out.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Entry {
@@ -67,7 +67,7 @@ pub struct Entry {
     /// The other party of a call, or the line that was requested.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub number: String,
-    /// Whose number it was, by the phone book at that time. For calls only if whole numbers are stored.
+    /// The name of the number's holder, by the phone book at that time. For calls only if whole numbers are stored.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub name: String,
     /// The event, in plain words and without numbers.

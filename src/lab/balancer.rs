@@ -92,7 +92,7 @@ pub async fn passes(address: SocketAddr, user: &str) -> bool {
     answer_to(address, user).await == Some(true)
 }
 
-/// As [`passes`]. `None`: the node has not answered.
+/// Whether the node passes the health check, like [`passes`]. `None`: the node has not answered.
 pub async fn answer_to(address: SocketAddr, user: &str) -> Option<bool> {
     tokio::time::timeout(Duration::from_millis(ANSWER_MS), ask(address, user)).await.ok()?.ok()
 }

@@ -152,7 +152,7 @@ impl Pair {
         self.start_part_with(&self.program, name, arguments)
     }
 
-    /// As [`Self::start_part`], with another build than that of the voters.
+    /// Starts a process like [`Self::start_part`], with another build than that of the voters.
     pub(crate) fn start_part_with<'a>(
         &self,
         program: &Path,

@@ -126,7 +126,7 @@ pub fn state_of(pid: u32) -> Option<char> {
     state_in(Path::new(&format!("/proc/{pid}/stat")))
 }
 
-/// As [`state_of`], from a process's or thread's file `stat`.
+/// Reads the kernel's letter for the state from a process's or thread's file `stat`. See [`state_of`].
 pub fn state_in(stat: &Path) -> Option<char> {
     fs::read_to_string(stat).ok()?.rsplit(')').next()?.trim().chars().next()
 }

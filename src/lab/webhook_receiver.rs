@@ -23,7 +23,7 @@ use tokio::task::JoinSet;
 
 use crate::clock::seconds_until;
 
-/// For demonstrations and tests only.
+/// A signing secret for demonstrations and tests only.
 pub const SECRET: &str = "whsec_bHluY3Bpbi10ZXN0LXZlY3Rvci0zMi1ieXRlcy1rZXk=";
 
 const RECEIVED_MAX: usize = 100_000;

@@ -13,7 +13,8 @@ pub struct DeviceId {
     /// Digits without a leading `+`, or a name in lower case.
     name: String,
     ext: Option<String>,
-    /// These distinguish devices that share a number: `device=`, `partition=`, and the host of `5101@site-b`.
+    /// The qualifiers that distinguish devices with the same number: `device=`, `partition=`, and the host of
+    /// `5101@site-b`.
     pub device: Option<String>,
     pub partition: Option<String>,
     host: Option<String>,

@@ -24,7 +24,7 @@ pub enum Effect {
     HasCalls(bool),
     /// The session controls another phone, perhaps over another link.
     PhoneChanged { former: Box<Appearance>, former_link: String },
-    /// For the log and the counters.
+    /// A note for the log and the counters.
     Note(Note),
     /// The session has ended. The record is deleted, and no effect follows.
     End(EndReason),
@@ -75,7 +75,7 @@ impl EndReason {
         }
     }
 
-    /// For the history of the user.
+    /// The reason in words, for the history of the user.
     pub fn description(self) -> &'static str {
         match self {
             Self::SignedOut => "signed out",

@@ -12,7 +12,7 @@ pub use super::tel::NumberError;
 pub struct Numbers<'r> {
     pub directory: &'r Directory,
     pub plan: &'r DialPlan,
-    /// For numbers that cannot be made global.
+    /// The `phone-context` of numbers that cannot be made global.
     pub phone_context: &'r str,
     /// The CTI link; dial-plan rules may apply to one link only.
     pub link: &'r str,

@@ -117,7 +117,7 @@ pub struct Outbox {
 }
 
 impl Outbox {
-    /// For a new session.
+    /// The outbox of a new session.
     pub fn new(is_answering: bool) -> Self {
         Self { is_answering, unanswered_in_a_row: UNANSWERED_IN_A_ROW_MAX - 1, ..Self::default() }
     }

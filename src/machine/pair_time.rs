@@ -12,7 +12,7 @@ const EQUAL_MS: u64 = 500;
 /// Wall clocks that differ by more disagree.
 pub(crate) const AGREE_MS: u64 = 5_000;
 
-/// What a machine's value of the pair's time is worth.
+/// The reliability of a machine's value of the pair's time.
 ///
 /// ```text
 ///           joins the pair            serves alone

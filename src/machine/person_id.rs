@@ -1,4 +1,4 @@
-//! Who a person is, apart from the address that the person has now.
+//! A person's identity, independent of the address that the person has now.
 
 use std::fmt;
 

@@ -38,7 +38,7 @@ impl Refusal {
         Self::SystemUnknown,
     ];
 
-    /// Those that depend on the user list alone.
+    /// The refusals that depend on the user list alone.
     pub(crate) const OF_USER_LIST: [Self; 5] =
         [Self::UserUnknown, Self::LineUnknown, Self::LineNotAllowed, Self::NoClientLicense, Self::UserAmbiguous];
 

@@ -16,7 +16,7 @@ pub enum Refresher {
 }
 
 impl Refresher {
-    /// As in `Session-Expires: 1800;refresher=uac`.
+    /// The refresher's name, as in `Session-Expires: 1800;refresher=uac`.
     pub fn name(self) -> &'static str {
         match self {
             Self::Uac => "uac",

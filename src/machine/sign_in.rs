@@ -25,7 +25,7 @@ pub enum SignIn {
     Refused { response: Message, refusal: Option<Refusal>, user: String },
 }
 
-/// As [`sign_in_as_chosen`], for users who have chosen no phone.
+/// Decides on a sign-in like [`sign_in_as_chosen`], for users who have chosen no phone.
 pub fn sign_in(
     cx: Context<'_>,
     id: SessionId,

@@ -1,4 +1,4 @@
-//! What a driver reports about all calls of its phone system, without monitors. Numbers are as that system writes them.
+//! A driver's reports about all calls of its phone system, without monitors. Numbers are as that system writes them.
 //!
 //! A whole call runs from the first dial to the last hang-up, through groups, queues, transfers and conferences. Each
 //! phone or outside line in it has a part. The links of both nodes report the same calls under the same ids.
@@ -90,7 +90,7 @@ pub(crate) struct Part {
     pub changes: u32,
     pub started_at: Moment,
     pub answered_at: Option<Moment>,
-    /// As [`Answer::by`], if another phone has answered instead.
+    /// The phone that has answered instead of this one, if any, in the form of [`Answer::by`].
     pub answered_by: String,
     pub end: Option<End>,
 }

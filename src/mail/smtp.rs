@@ -22,7 +22,7 @@ use crate::entra::EntraError;
 use crate::transport::{Trust, source_address};
 use lyncpin_cluster::dns;
 
-/// For connecting, and for each reply.
+/// The time limit for connecting, and for each reply.
 const REPLY_TIMEOUT: Duration = Duration::from_secs(20);
 /// The port on which a server begins with TLS (RFC 8314 §3.3).
 const TLS_PORT: u16 = 465;

@@ -17,7 +17,7 @@ const AWAY_MS_MAX: u64 = 7 * 24 * 3_600_000;
 pub(crate) struct AddressRecord {
     pub address: Address,
     pub holder: Holder,
-    /// That of the latest id which began here.
+    /// The generation of the latest id that began at this address.
     generation: u64,
     /// Where former holders are now. Their tokens and ids still name this address.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -160,7 +160,7 @@ impl Holder {
 }
 
 impl AddressRecord {
-    /// That of an address without a record.
+    /// The entry for an address without a record.
     pub fn first(address: Address, state: State) -> Self {
         Self {
             holder: Holder::new(&address, 0, state),

@@ -33,7 +33,8 @@ use crate::users::{InUse, UserList};
 const CHECK_INTERVAL: Duration = Duration::from_millis(250);
 /// The pause after a review is this many times as long as the review.
 const PAUSE_FACTOR: u32 = 10;
-/// The same if further people have only had their first call, which at a large site happens all day.
+/// The factor for the pause after a review if further people have only had their first call, which at a large site
+/// happens all day.
 const CALLERS_PAUSE_FACTOR: u32 = 200;
 const SETTLE_TIMEOUT: Duration = Duration::from_secs(2);
 const SETTLE_RETRY: Duration = Duration::from_millis(20);
@@ -52,7 +53,7 @@ pub(crate) struct People {
     /// The address of the phone page. `None`: it is off.
     page_url: Option<String>,
     notices: AtomicU64,
-    /// Those of the last complete review. Locked during a review.
+    /// The inputs of the last complete review. Locked during a review.
     reviewed: tokio::sync::Mutex<Inputs>,
     newest: parking_lot::Mutex<NewestList>,
 }
@@ -114,7 +115,7 @@ impl People {
         }
     }
 
-    /// A further person may have something to lose.
+    /// Requests a review, because another person may now have an account or calls.
     pub fn request_review(&self) {
         self.notices.fetch_add(1, Ordering::Relaxed);
     }

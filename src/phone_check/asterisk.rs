@@ -1,4 +1,4 @@
-//! What the driver for Asterisk finds out about the site, as parts of the test's result. Other drivers find nothing.
+//! The Asterisk driver's findings about the site, as parts of the test's result. Other drivers find nothing.
 
 use std::time::Duration;
 

@@ -136,7 +136,7 @@ impl Conversation {
         self.features_of(None).await
     }
 
-    /// The same for one phone, if `line` names one.
+    /// The features that the phone system reports, for one phone if `line` names one. `None`: it reports none.
     pub(super) async fn features_of(&mut self, line: Option<String>) -> Option<Features> {
         match self.ask(Service::GetCstaFeatures { line }).await {
             Ok(Outcome::GetCstaFeatures { features }) => Some(features),

@@ -56,7 +56,7 @@ pub(super) struct PhoneClient {
     used: Mutex<Instant>,
     /// The phone's settings must be read now.
     pub refresh: Notify,
-    /// The same, when it is this phone's turn.
+    /// The phone's settings must be read when it is this phone's turn.
     pub poll: Notify,
     /// Locked while a program dials.
     pub dialling: tokio::sync::Mutex<()>,
@@ -147,8 +147,8 @@ impl PhoneClient {
         self.check_phone();
     }
 
-    /// As [`PhonePage::own_phone`], while the person is signed in or a program dials. The first page may be faster than its
-    /// sign-in's record.
+    /// The person's phone ([`PhonePage::own_phone`]), while the person is signed in or a program dials. The first page
+    /// may be faster than its sign-in's record.
     fn phone_to_control(&self, phones: &PhonePage) -> Result<Appearance, (PhoneStatus, Option<PhoneProblem>)> {
         let is_lent = self.state(|state| state.lent_until > Some(Instant::now()));
         if is_lent || phones.is_signed_in(&self.user, &phones.record(&self.user)) {

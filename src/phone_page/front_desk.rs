@@ -13,7 +13,7 @@ use crate::machine::number::Numbers;
 use crate::machine::tel::Tel;
 use crate::machine::whole_call::{Queue, WaitingCaller};
 
-/// Who sees the callers of other people.
+/// The rights to see the callers of other people.
 pub(super) struct CallerRights {
     is_everyone: bool,
     users: Vec<u64>,
@@ -136,7 +136,7 @@ impl PhonePage {
     }
 }
 
-/// What the phones of this phone system dial to reach a colleague there.
+/// The number that the phones of this phone system dial to reach a colleague there.
 fn extension(numbers: &Numbers<'_>, colleague: &str) -> Option<String> {
     let dialled = numbers.dialled(colleague).ok()?;
     let line = Tel::parse(&numbers.shown(&dialled)).ok()?;

@@ -92,7 +92,7 @@ impl PhonePage {
         Box::new(move || lists.changes(&*itself.upgrade()?, &user))
     }
 
-    /// Who is ringing this user's phone.
+    /// The caller who is ringing this user's phone.
     fn caller_of(&self, user: &str) -> Option<WaitingCallerView> {
         let calls = self.node.call_feed.open_of(user);
         let call = calls.into_iter().rfind(|call| !call.is_outgoing && call.answered_ms.is_none())?;

@@ -1,4 +1,4 @@
-//! Who is signed in to Remote Call Control, and whose phone is in a call: read from the sessions of all nodes.
+//! Reads from the sessions of all nodes who is signed in to Remote Call Control, and whose phone is in a call.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -35,7 +35,7 @@ const PROBE_AFTER_S: u64 = 2;
 pub(crate) struct Presence {
     config: Arc<Config>,
     node: Arc<Node>,
-    /// For pools without certificates of their own.
+    /// The TLS engine for pools without certificates of their own.
     engine: Option<Arc<dyn TlsEngine>>,
     rules: Arc<RulesFile>,
     state: PresenceState,

@@ -32,7 +32,7 @@ const CRASH_WINDOW: Duration = Duration::from_secs(60);
 /// The state that another node needs to continue.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct PersonRecord {
-    /// As the list of users has it: `sip:alice@contoso.com`.
+    /// The person's address as the user list has it: `sip:alice@contoso.com`.
     pub sip: Arc<str>,
     pub sync: Sync,
     #[serde(default)]

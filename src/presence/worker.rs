@@ -94,7 +94,7 @@ pub async fn run(setup: Setup) -> Infallible {
     pending().await
 }
 
-/// The same, until the node stops.
+/// Synchronises presence whenever this node is chosen, until the node stops.
 pub(crate) async fn run_until(setup: Setup, stop: impl Future<Output = ()>) {
     let mut stop = pin!(stop);
     loop {

@@ -29,7 +29,7 @@ pub(crate) struct Report {
     version: u64,
     error: Option<String>,
     values: Values,
-    /// Those that the other node lacks.
+    /// The keys that the other node lacks.
     keys: KeyRing,
     /// The sections and keys that its file sets.
     pub in_file: Vec<String>,

@@ -65,7 +65,7 @@ impl<'a> Balancer<'a> {
         Ok(Self { config, nodes: machines.iter().filter(|machine| !machine.is_witness).collect(), admin_port })
     }
 
-    /// Of the admin page.
+    /// The URL of the admin page.
     pub fn address(&self) -> String {
         format!("https://{}/", host_and_port(self.config.sip.fqdn.as_str(), self.admin_port))
     }

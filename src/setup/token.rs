@@ -53,7 +53,7 @@ pub struct JoinToken {
     pub role: MachineRole,
     /// The node that the new machine connects to.
     pub node: IpAddr,
-    /// Of the whole PEM text, so that no second authority can be appended.
+    /// The fingerprint of the authority's whole PEM text, so that no second authority can be appended.
     authority: Fingerprint,
     secret: [u8; 16],
 }

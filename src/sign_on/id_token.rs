@@ -57,7 +57,7 @@ pub(super) fn verify(token: &str, keys: &[Jwk], expected: &Expected<'_>) -> Resu
     Ok(Claims(claims))
 }
 
-/// What the provider states about an account.
+/// The provider's claims about an account.
 #[derive(Debug)]
 pub(crate) struct Claims(Value);
 
@@ -94,7 +94,7 @@ impl Claims {
         self.claim(settings.address_claim())?.as_str().filter(|_| !is_unverified)
     }
 
-    /// For the audit log.
+    /// The account's name for the audit log.
     pub(super) fn name(&self, settings: &SignOn) -> String {
         let name = self.address(settings).or(self.0["sub"].as_str()).unwrap_or_default();
         name.chars().filter(|c| !c.is_control()).take(128).collect()

@@ -43,7 +43,7 @@ use crate::store::site::EditError;
 use crate::supervision::spec::ChildSpec;
 
 const CHECK_INTERVAL: Duration = Duration::from_secs(20);
-/// Also the interval of checks during an outage.
+/// The delay before a retry, and the interval of checks during an outage.
 const RETRY_DELAY: Duration = Duration::from_secs(3);
 
 pub(crate) struct SignOn {

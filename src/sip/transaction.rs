@@ -108,7 +108,7 @@ pub(crate) fn response<'a>(
     response
 }
 
-/// The same response for a repeated request, which has other Vias.
+/// Returns a copy of `response` for a repeated request, which has other Vias.
 pub(crate) fn response_again(request: &Message, response: &Message) -> Message {
     let mut again = response.clone();
     again.headers.remove("Via");

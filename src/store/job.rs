@@ -35,7 +35,7 @@ pub(crate) struct Roster<const KIND: u8> {
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 struct Seat<const KIND: u8> {
-    /// Of the holder. The seat is free again when this incarnation is no member.
+    /// The incarnation of the seat's holder. The seat is free again when this incarnation is no member.
     incarnation: u64,
 }
 

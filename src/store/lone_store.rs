@@ -24,7 +24,7 @@ const SAVED_LATER: [&str; 2] = ["site/presence/people/", "site/calls/"];
 const SAVE_DELAY: Duration = Duration::from_secs(1);
 /// After a late save, the next one waits this many times as long as it took.
 const SAVE_DELAY_FACTOR: u32 = 20;
-/// The same after a save that a writer has waited for.
+/// After a save that a writer has waited for, the next one waits this many times as long as it took.
 const REQUESTED_SAVE_DELAY_FACTOR: u32 = 3;
 
 /// Users, accounts and presence survive a restart; sessions do not.
@@ -107,7 +107,8 @@ impl SiteFile {
         }
     }
 
-    /// The same with pauses, so that frequent changes of a large site share a write and do not occupy the disk.
+    /// Returns when the file has this change. It pauses between saves, so that frequent changes of a large site share a
+    /// write and do not occupy the disk.
     async fn save_soon(self: Arc<Self>, change: u64) {
         let mut requested = self.requested.lock().await;
         let (covered, next_at) = *requested;

@@ -132,9 +132,9 @@ impl Records {
         self.commit_unless_known(key, expected, claims, value).unwrap_or_else(|| Commit::known(expected))
     }
 
-    /// As [`Records::commit`], before an effect that does not change the record. If nothing is written, the
-    /// store confirms that this node still owns the record. Otherwise a node that has not noticed that it was
-    /// fenced would continue.
+    /// Commits a record like [`Records::commit`], before an effect that does not change the record. If nothing is
+    /// written, the store confirms that this node still owns the record. Otherwise a node that has not noticed that it
+    /// was fenced would continue.
     pub fn commit_to_act<T: RecordBody>(&self, key: &str, expected: u64, claims: Claims, value: &T) -> Commit {
         self.commit_unless_known(key, expected, claims, value).unwrap_or_else(|| self.confirm(key, expected))
     }
@@ -206,7 +206,7 @@ impl Records {
         self.propose(Change::Take { writer: self.0.incarnation, key: key.into(), expected })
     }
 
-    /// As [`Records::take`], for all of these keys and versions or for none.
+    /// Takes records like [`Records::take`]: all of these keys and versions, or none.
     pub async fn take_all(&self, records: impl Iterator<Item = (String, u64)>) -> Result<Vec<u64>, CommitRefused> {
         let take =
             |(key, expected): (String, u64)| Change::Take { writer: self.0.incarnation, key: key.into(), expected };
@@ -233,7 +233,8 @@ impl Records {
         self.0.store.scan(prefix).into_iter().map(|record| self.open(record))
     }
 
-    /// As `load_all`, but reads only those members of `T` that `G` names: faster for a scan of many records.
+    /// Loads every record with this prefix like `load_all`, but reads only those members of `T` that `G` names: faster
+    /// for a scan of many records.
     pub fn load_partial<T: RecordBody, G: DeserializeOwned>(
         &self,
         prefix: &str,

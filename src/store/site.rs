@@ -71,7 +71,8 @@ impl Records {
         self.store().read(key).is_none().then(|| self.put(key.into(), 0, value)).transpose()
     }
 
-    /// As [`Records::edit_all`]. If `decide` changes its record, it may add changes of other ones to the same commit.
+    /// Changes records of the whole site like [`Records::edit_all`]. If `decide` changes its record, it may add changes
+    /// of other ones to the same commit.
     pub(crate) async fn edit_with<T, E>(
         &self,
         keys: &[Arc<str>],

@@ -50,7 +50,7 @@ pub struct SupervisorNotStarted {
     pub why: StartFailed,
 }
 
-/// For the administrator.
+/// An event that a supervisor reports for the administrator.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SupervisorEvent {
     Started {

@@ -28,7 +28,7 @@ pub(super) struct Health {
     streaks: RefCell<[Option<Streak>; 3]>,
     /// The people whose presence Graph forbids to change.
     forbidden: RefCell<BTreeMap<String, Streak>>,
-    /// Those of them who were refused since a presence was last set.
+    /// The people in `forbidden` who were refused since a presence was last set.
     forbidden_in_a_row: RefCell<BTreeSet<String>>,
     has_set_presence: Cell<bool>,
     /// Each person whom the last lookup has not found, with its time.

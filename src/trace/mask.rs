@@ -14,7 +14,7 @@ pub fn masked(number: &str) -> String {
     hidden(number, SHORT)
 }
 
-/// As [`masked`], but also masks short numbers: an extension names a colleague.
+/// Masks a number like [`masked`], even a short one: an extension names a colleague.
 pub fn strictly_masked(number: &str) -> String {
     hidden(number, 0)
 }
@@ -50,7 +50,7 @@ pub fn masked_head(head: &str) -> String {
     hidden_in_head(head, SHORT)
 }
 
-/// As [`masked_head`], but also masks short numbers.
+/// Masks the head of a SIP message like [`masked_head`], including short numbers.
 pub fn strictly_masked_head(head: &str) -> String {
     hidden_in_head(head, 0)
 }

@@ -140,7 +140,7 @@ fn ipv4(from: Ipv4Addr, to: Ipv4Addr, tcp: &mut [u8]) -> Vec<u8> {
     ip
 }
 
-/// As [`ipv4`], for IPv6 (RFC 8200).
+/// Returns the IPv6 header (RFC 8200), and writes the checksum of the segment.
 fn ipv6(from: Ipv6Addr, to: Ipv6Addr, tcp: &mut [u8]) -> Vec<u8> {
     let length = tcp.len() as u16;
     let mut pseudo = [from.octets(), to.octets()].concat();

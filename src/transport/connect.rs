@@ -44,7 +44,7 @@ impl Connector {
         Self { options, tls: tls.map(|engine| engine as Arc<dyn TlsClient>), gate: None }
     }
 
-    /// For one server with its own TLS settings.
+    /// A connector for one server with its own TLS settings.
     pub fn to_server(options: ConnectOptions, tls: Option<Arc<dyn TlsClient>>) -> Self {
         Self { options, tls, gate: None }
     }
@@ -143,7 +143,7 @@ impl Connector {
     }
 }
 
-/// The same addresses, from another one on at each turn.
+/// Rotates the addresses, so that another one comes first at each turn.
 fn in_turn(mut addresses: Vec<SocketAddr>, turn: usize) -> Vec<SocketAddr> {
     let first = turn % addresses.len().max(1);
     addresses.rotate_left(first);

@@ -32,7 +32,7 @@ impl FileForm {
         }
     }
 
-    /// As [`Self::of_certificates`], for a key.
+    /// Err: the file contains no usable PEM key, but something known.
     pub(crate) fn of_key(bytes: &[u8]) -> Result<(), Self> {
         if holds(bytes, "-----BEGIN ENCRYPTED PRIVATE KEY-----") || holds(bytes, "Proc-Type: 4,ENCRYPTED") {
             return Err(Self::EncryptedKey);

@@ -85,7 +85,7 @@ pub(crate) fn is_about_certificate(error: &(dyn std::error::Error + 'static)) ->
 #[derive(Debug)]
 pub(crate) struct HttpResponse {
     pub status: u16,
-    /// As the server has sent it; the caller limits it.
+    /// The delay of `Retry-After` as the server has sent it; the caller limits it.
     pub retry_after_ms: Option<u64>,
     /// Cut off at [`BODY_BYTES_MAX`].
     pub body: Bytes,

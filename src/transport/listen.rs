@@ -108,7 +108,7 @@ impl Listener {
         Self::over(listen(&options, false)?, options, tls)
     }
 
-    /// As [`Self::bind`], for an address that this machine has only at times.
+    /// Binds a listener like [`Self::bind`], to an address that this machine has only at times.
     pub(crate) fn bind_ahead(options: ListenOptions, tls: Option<Arc<dyn TlsEngine>>) -> io::Result<Self> {
         Self::over(listen(&options, true)?, options, tls)
     }
@@ -276,7 +276,7 @@ struct Acceptor {
     ready: mpsc::Sender<Accepted>,
     /// No accepting before this time, because the system had no descriptor or no memory.
     retry: Option<Instant>,
-    /// Of `accept`, in a row.
+    /// The number of consecutive failures of `accept`.
     failures: u32,
     /// One of these is closed when `accept` finds no other descriptor.
     spares: Vec<OwnedFd>,

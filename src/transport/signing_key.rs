@@ -13,7 +13,7 @@ use super::rustls_engine::{certificates, key_error};
 use super::{FileForm, TlsError};
 
 pub(crate) struct SigningKey {
-    /// As DER.
+    /// The certificate, as DER.
     pub certificate: Vec<u8>,
     signer: Box<dyn Signer>,
 }

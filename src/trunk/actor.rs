@@ -29,16 +29,16 @@ use crate::supervision::child::Order;
 const TIMER_MIN: Duration = Duration::from_millis(20);
 /// Shortest interval between two resumptions for closed connections. A peer may close each connection after one exchange.
 const RESUME_INTERVAL_MS: u64 = 5_000;
-/// The same if a request has had no response.
+/// Shortest interval between two resumptions if a request has had no response.
 const RETRY_INTERVAL_MS: u64 = 2_000;
 
-/// What an actor does first.
+/// The first action of a call's actor.
 pub(super) enum Start {
     /// Executes the effects of the call's first step.
     New(Vec<Effect>),
     /// Continues the call from its record.
     Resume,
-    /// The same after a change of mode, in which the call has kept its connections.
+    /// Continues the call from its record after a change of mode, in which the call has kept its connections.
     Continue,
 }
 

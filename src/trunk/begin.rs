@@ -30,7 +30,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(500);
 pub(super) struct Beginning {
     pub call: Box<Call>,
     pub effects: Vec<Effect>,
-    /// Of its first record. 0: that is being committed.
+    /// The version of the call's first record. 0: that is being committed.
     pub version: u64,
     pub counted: Counted,
 }

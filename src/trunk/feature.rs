@@ -47,7 +47,7 @@ pub(crate) struct Listeners {
 /// The certificates and addresses by which the peers know this node.
 #[derive(Clone)]
 struct Endpoint {
-    /// Of the listeners and of connections to peers.
+    /// The TLS engines of the listeners and of connections to peers.
     engines: Arc<Engines>,
     tcp: String,
     tls: String,

@@ -33,7 +33,7 @@ pub(super) enum Loss {
     Nothing,
     /// The INVITE that begins a dialog, for the first time at this peer.
     Invite,
-    /// The same over a new connection, so the peer cannot be reached.
+    /// The INVITE that begins a dialog was also lost over a new connection, so the peer cannot be reached.
     InviteAgain(Box<Message>),
     Others,
 }

@@ -112,7 +112,8 @@ impl Trunk {
         Self::install_with(node, options, None, false)
     }
 
-    /// As [`Trunk::install`], in a gateway. `may_serve_alone`: another trunk follows if the quorum is lost or returns.
+    /// Installs the trunk like [`Trunk::install`], in a gateway. `may_serve_alone`: another trunk follows if the quorum
+    /// is lost or returns.
     pub(crate) fn install_with(
         node: &Arc<Node>,
         options: Options,

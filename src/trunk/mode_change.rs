@@ -71,7 +71,7 @@ pub(crate) struct Inheritance {
     abandoned: VecDeque<SessionId>,
 }
 
-/// The same for a request and its responses.
+/// A key that is the same for a request and its responses.
 fn transaction_key(message: &Message) -> Option<TransactionKey> {
     Some((transaction::invite_key(message)?, message.headers.cseq().ok()?.method == "CANCEL"))
 }

@@ -1,5 +1,5 @@
-//! What the trunks of two nodes send each other, beside the router's relayed messages: new calls that a draining node
-//! does not accept, and responses for the other node's flows.
+//! The messages that the trunks of two nodes send each other, beside the router's relayed messages: new calls that a
+//! draining node does not accept, and responses for the other node's flows.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::future::poll_fn;

@@ -31,8 +31,8 @@ fn lists_that_differ(services: &[(&str, &ServiceView)]) -> Option<String> {
     differ(users.map(|(name, list)| (name, list.count, &list.digest, list.is_new)))
 }
 
-/// The same for the nodes' own files, and the node whose file counts. `None` also if a node's version does not
-/// report its file.
+/// Describes how the nodes' own users files differ, and names the node whose file counts. `None` also if a node's
+/// version does not report its file.
 fn files_that_differ<'a>(services: &[(&'a str, &ServiceView)]) -> Option<(String, &'a str)> {
     let users = services.iter().filter_map(|(name, service)| Some((*name, service.users.as_ref()?)));
     let files: Vec<_> = users.map(|(name, list)| Some((name, list.file.as_ref()?))).collect::<Option<_>>()?;

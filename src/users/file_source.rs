@@ -194,7 +194,7 @@ pub(super) fn source_users(users: FileUsers) -> impl Iterator<Item = SourceUser>
     })
 }
 
-/// The same for some users only ([`crate::machine::directory::user_hash`]), without their names.
+/// The entries of a users file for some users only ([`crate::machine::directory::user_hash`]), without their names.
 pub(super) fn source_users_of(file: &FileUsers, users: &BTreeSet<u64>) -> Vec<SourceUser> {
     let of_user = |user: &u64| file.directory.ranked_entries_of(*user).into_iter().enumerate();
     let one = |(n, (rank, entry)): (usize, (usize, AppearanceRef<'_>))| {

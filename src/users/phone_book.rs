@@ -26,7 +26,7 @@ pub(super) struct BookSlot {
     changed: Notify,
 }
 
-/// Of the users, of the contacts, and of the phones' names.
+/// The basis of a phone book: the state of the users, of the contacts, and of the phones' names.
 type BookBasis = (Basis, Contents, u64);
 
 #[derive(Default)]

@@ -90,7 +90,7 @@ pub struct Head {
     /// Why it cannot be read now. The users above stay in use.
     #[serde(default)]
     pub trouble: Option<SourceTrouble>,
-    /// For Active Directory.
+    /// The accounts of Active Directory that are left out.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub left_out: Vec<LeftOutAccounts>,
     /// For Active Directory: facts that it does not show. Rights that depend on them are not granted.

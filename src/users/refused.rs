@@ -18,7 +18,7 @@ pub enum UserRefused {
     /// The change was made from an older state of the entry.
     #[error("another administrator has changed this user at {node} meanwhile: {}. Reload the entry and change it again", listed(.differences))]
     Changed { node: String, differences: Vec<Difference> },
-    /// As `Changed`, for a removal.
+    /// The removal was made from an older state of the entry.
     #[error(
         "another administrator has changed this user at {node} meanwhile, who has now {line} at the phone {device}. Reload the entry and remove it again if that is still right"
     )]

@@ -127,7 +127,7 @@ impl Users {
         sources
     }
 
-    /// For the metrics.
+    /// The number of users of each source, for the metrics.
     pub(crate) fn users_by_source(&self) -> Vec<(&'static str, u64)> {
         let in_use = self.list.in_use();
         let count = |source| in_use.counts.get(&source).copied().unwrap_or_default() as u64;

@@ -55,7 +55,8 @@ impl UserList {
         self.replace_with(source, users, Head { trouble: Some(problem), ..self.head(source).unwrap_or_default() }).await
     }
 
-    /// As [`replace`](Self::replace). `notes`: the accounts that are left out, the gaps and the trouble.
+    /// Replaces all users of a source like [`replace`](Self::replace). `notes`: the accounts that are left out, the
+    /// gaps and the trouble.
     pub(crate) async fn replace_with(
         &self,
         source: Source,

@@ -7,7 +7,7 @@ use std::ops::Range;
 use super::{Breach, Checked, stalled_us};
 use crate::history::{AloneSeen, Done, Entry, History, Message, Phase, Standing, What};
 
-/// These judge the history as it is. The others judge [`with_lost_dialogs_excused`].
+/// The invariants that judge the history as it is. The others judge [`with_lost_dialogs_excused`].
 pub const INVARIANTS: [&str; 5] = ["I22", "I23", "I24", "I25", "I26"];
 
 pub(super) const SERVES_WITHIN_US: u64 = 15_000_000;

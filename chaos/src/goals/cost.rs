@@ -26,7 +26,7 @@ enum Work {
     Call,
 }
 
-/// For one operation.
+/// The cost of one operation.
 #[derive(Clone, Copy)]
 struct Cost {
     voters_us: f64,

@@ -11,7 +11,7 @@ use crate::usage::memory_bytes;
 
 const SETTLE: Duration = Duration::from_secs(3);
 
-/// Of each voter, in KB.
+/// The resident memory of each voter, in KB.
 async fn resident(place: &Place) -> Result<Vec<f64>> {
     tokio::time::sleep(SETTLE).await;
     place.of_voters(|pid| Some(memory_bytes(pid, "VmRSS:")? as f64 / 1_000.0))

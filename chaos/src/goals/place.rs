@@ -25,7 +25,7 @@ pub const PATIENCE: Duration = Duration::from_secs(60);
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// Extension of the first user.
 const FIRST: usize = 100_001;
-/// The same in the dial plan of the Asterisk.
+/// The first user's extension in the dial plan of the Asterisk.
 const FIRST_AT_ASTERISK: usize = 5_000;
 /// Limit of concurrent sign-ins.
 const SIGN_INS_MAX: usize = 32;

@@ -19,7 +19,7 @@ const ASKING: usize = 50;
 struct Round {
     calm_p99: f64,
     longest_p99: f64,
-    /// Of the whole switchover.
+    /// The duration of the whole switchover.
     took: f64,
 }
 

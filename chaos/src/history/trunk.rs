@@ -15,7 +15,7 @@ pub enum TrunkSeen {
     Counted {
         /// Calls that have reached the other side.
         calls: u64,
-        /// Those that still ring or are up at one side.
+        /// The calls that still ring or are up at one side.
         left: Vec<String>,
         /// Numbers at which a call has arrived more than once.
         repeated: Vec<String>,

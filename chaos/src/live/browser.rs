@@ -35,7 +35,7 @@ const IS_READY: &str = "one('#own-status').dataset.status == 'ready' && one('#ph
 pub struct BrowserUser {
     input: ChildStdin,
     output: BufReader<ChildStdout>,
-    /// Of the DevTools protocol.
+    /// The session of the DevTools protocol.
     session: Option<Value>,
     recorder: Arc<Recorder>,
     served: ServedTimes,

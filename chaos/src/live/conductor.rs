@@ -29,7 +29,8 @@ const AGREE_WITHIN: Duration = Duration::from_secs(20);
 const ACCOUNT_EVERY_US: u64 = 100_000;
 /// Time limit of the nodes for the rest of a message.
 const HEAD_S: u64 = 10;
-/// The same for scenarios with endless requests, which must be cut off before the run is over.
+/// The nodes' time limit for the rest of a message in scenarios with endless requests, which must be cut off before the
+/// run is over.
 const HURRIED_HEAD_S: u64 = 2;
 
 pub struct Conductor {

@@ -22,7 +22,7 @@ use crate::history::Difference;
 
 const ADMIN_ADDRESS: &str = "127.0.0.1:8480";
 const EVERY: Duration = Duration::from_millis(100);
-/// As a scraper with a short time-out.
+/// The observer's time-out, which is as short as that of an impatient scraper.
 const PATIENCE: Duration = Duration::from_millis(700);
 const BYTES_MAX: u64 = 4 * 1024 * 1024;
 /// Older results are ignored.

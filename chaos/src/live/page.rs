@@ -130,7 +130,7 @@ impl PageWay {
         Ok((status.ok_or(io::ErrorKind::UnexpectedEof)?, stream))
     }
 
-    /// As [`PageWay::send`]. Returns the body of a response with status 200.
+    /// Sends one request with [`PageWay::send`]. Returns the body of a response with status 200.
     pub async fn json(&self, line: &str, headers: &str, body: &str) -> Option<Value> {
         let Ok((200, body)) = self.send(line, headers, body).await else { return None };
         serde_json::from_str(&body.lines().next_line().await.ok()??).ok()

@@ -64,7 +64,8 @@ pub struct Figures {
     /// Time from Asterisk's event until the client shows the ringing phone. Only for Asterisk, like all that follow.
     pub late_ms_p50: u64,
     pub late_ms_max: u64,
-    /// The same from the phone itself, without the burst. It includes Asterisk's own delay.
+    /// Time from the ringing of the phone itself until the client shows it, without the burst. It includes Asterisk's
+    /// own delay.
     pub since_ringing_ms_p50: u64,
     pub since_ringing_ms_max: u64,
     /// Events in the busiest second of the burst.

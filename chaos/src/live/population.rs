@@ -22,8 +22,8 @@ use crate::history::Difference;
 const USERS_PER_FRONT_END: usize = 3;
 /// A node limits the connections from one address.
 const FRONT_ENDS_MAX: usize = 200;
-/// As in a real pool, many users share a connection. Without a balancer, a front end notices a pulled cable only when it
-/// sends the next request of any of them.
+/// The number of front ends at the pair's address. Many users share a connection, as in a real pool. Without a
+/// balancer, a front end notices a pulled cable only when it sends the next request of any of them.
 const FRONT_ENDS_AT_PAIR_ADDRESS: usize = 2;
 /// Longer than a node needs to settle an unacknowledged service, shorter than Timer F.
 const ANSWER_WITHIN: Duration = Duration::from_secs(15);

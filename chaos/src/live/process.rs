@@ -75,7 +75,7 @@ pub struct Voter {
     pub log: PathBuf,
     /// `None`: the namespace of this process.
     pub namespace: Option<String>,
-    /// For preloaded libraries.
+    /// Environment variables for preloaded libraries.
     pub environment: Vec<(String, String)>,
 }
 

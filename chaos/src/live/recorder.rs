@@ -78,7 +78,7 @@ impl Recorder {
         }
     }
 
-    /// For the progress line.
+    /// One counter's value, for the progress line.
     pub fn count(&self, of: &'static str) -> u64 {
         self.book.lock().counts.get(of).copied().unwrap_or(0)
     }

@@ -338,7 +338,7 @@ impl Site {
         Ok(())
     }
 
-    /// For the users whose phones ring.
+    /// A client of the PBX's control port, for the users whose phones ring.
     pub fn pbx_control(&self) -> Result<PbxControl, LiveError> {
         let address =
             self.pbx.control_address().ok_or(LiveError::Unavailable("reaching the PBX: it has no control port"))?;

@@ -39,9 +39,9 @@ pub struct Match {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Action {
     Drop,
-    /// As with a wrong MTU: the sender gets no ICMP message.
+    /// Drops large packets, as a wrong MTU does: the sender gets no ICMP message.
     DropLarge,
-    /// As a firewall that permits only TCP and UDP.
+    /// Drops VRRP, like a firewall that permits only TCP and UDP.
     DropVrrp,
     /// Percentage of lost frames.
     Lose(u64),

@@ -26,7 +26,7 @@ pub struct Clocks {
     net: Net,
     /// One machine, and by how much its wall clock is ahead at each of its starts.
     pub wrong: Option<(u64, i64)>,
-    /// Of the processes that run.
+    /// The clocks of the running processes.
     running: RefCell<BTreeMap<u64, Rc<PairClock>>>,
 }
 

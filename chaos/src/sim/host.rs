@@ -126,7 +126,7 @@ pub struct Setting {
     pub net: Net,
     pub run_log: RunLog,
     pub timers: Timers,
-    /// Of the new cluster.
+    /// The feature level of the new cluster.
     pub feature_level: u32,
     /// Maximum delay of a disk write; 0: every write is durable at once.
     pub disk_us: u64,

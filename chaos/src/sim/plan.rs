@@ -95,11 +95,12 @@ pub enum Fault {
     LostDisk { node: u64 },
     /// The disk is copied. When the fault ends, the machine restarts from that copy.
     Reverted { node: u64 },
-    /// As `Reverted`, for both other machines. If this one `is_off` then, they continue without its entries.
+    /// Both other machines restart from an earlier copy of their disks, as in `Reverted`. If this one `is_off` then,
+    /// they continue without its entries.
     OthersReverted { node: u64, is_off: bool },
     /// Another machine takes its place. Later the old one is switched on again.
     ReplacedReturns { node: u64 },
-    /// As `Hold`, from the data node that leads at that time to the other one.
+    /// Packets from the data node that leads at that time to the other one are held back until the fault ends.
     HoldLeader,
     /// The leader hands its leadership and its sessions over to a data node, as before maintenance.
     Switchover,
@@ -111,9 +112,9 @@ pub enum Fault {
     LinkLost { node: u64 },
     /// Packets between the node and the PBX are lost.
     LinkSilent { node: u64 },
-    /// As `LinkLost`, again and again.
+    /// The PBX repeatedly closes the node's link and refuses new ones.
     LinkFlaps { node: u64 },
-    /// As `LinkLost`, for this node and the other one in turn.
+    /// The PBX closes and refuses the links of this node and of the other one in turn.
     LinksFlapInTurn { node: u64 },
 }
 

@@ -64,7 +64,7 @@ pub struct Outcome {
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Violation {
-    /// As in the list of invariants: `I14`.
+    /// The invariant's name in the list of invariants: `I14`.
     pub invariant: String,
     pub what: String,
 }

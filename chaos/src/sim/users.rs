@@ -206,7 +206,7 @@ pub struct Person {
     pub number: u64,
     pub client: RccUser,
     pub numbers: Rc<Numbers>,
-    /// As in the plan.
+    /// How many of a thousand actions are sign-outs, as in the plan.
     pub leaves_permille: u64,
     /// Signs in again after a 481. Every second such user makes no calls, so no event ends a superseded session.
     pub may_lose_dialog: bool,

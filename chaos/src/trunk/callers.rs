@@ -14,7 +14,7 @@ use crate::random::Rng;
 
 /// Calls at a time.
 pub const CALLERS: usize = 12;
-/// Those of them that last, and how often they are held.
+/// The number of simultaneous calls that last, and how often they are held.
 const LASTING: usize = 4;
 const LASTING_HOLDS: u64 = 100;
 

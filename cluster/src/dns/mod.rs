@@ -114,7 +114,7 @@ struct Lookup {
     began: Instant,
     /// Closed when the answer is too old to be used again.
     answer: watch::Receiver<Option<Answer>>,
-    /// What earlier lookups have found.
+    /// The addresses that earlier lookups have found.
     last_good: Vec<SocketAddr>,
     /// The previous lookup got no answer.
     was_stale: bool,

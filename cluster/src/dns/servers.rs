@@ -20,7 +20,7 @@ use super::{Answer, DnsError, HEAD_START};
 const PORT: u16 = 53;
 /// Time for each server, with all search domains.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(3);
-/// As in resolv.conf(5).
+/// The most name servers that are used from the system's list, as in resolv.conf(5).
 const SYSTEM_SERVERS_MAX: usize = 3;
 
 /// RFC 2782.

@@ -94,7 +94,7 @@ impl DiskSnapshots {
         }
     }
 
-    /// That of the current snapshot.
+    /// The membership of the current snapshot.
     pub(super) fn membership(&self) -> Membership {
         self.membership.lock().clone()
     }

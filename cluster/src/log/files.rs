@@ -133,7 +133,7 @@ impl FileDisk {
         Ok(Self { folder: folder.to_owned(), seed, sync, state: Mutex::new(state) })
     }
 
-    /// As [`Disk::commit`].
+    /// Writes one batch, with the guarantees of [`Disk::commit`].
     pub(super) fn write<'a>(&self, writes: impl IntoIterator<Item = &'a Write>) -> io::Result<()> {
         let mut state = self.lock();
         let current = match state.files.last_key_value() {

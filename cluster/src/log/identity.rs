@@ -40,7 +40,7 @@ struct IdentityFile {
 }
 
 impl Identity {
-    /// For a new store.
+    /// Creates the identity of a new store.
     pub fn fresh(cluster_id: &str, epoch: u64, node_id: u64) -> io::Result<Self> {
         let bits = || getrandom::u64().map_err(|error| io::Error::other(error.to_string()));
         let store_id = format!("{:016x}{:016x}", bits()?, bits()?);

@@ -88,7 +88,7 @@ impl Disk for SledDisk {
 }
 
 impl SledDisk {
-    /// As [`Disk::commit`].
+    /// Writes one batch, with the guarantees of [`Disk::commit`].
     pub(super) fn write<'a>(&self, writes: impl IntoIterator<Item = &'a Write>) -> io::Result<()> {
         let mut batch = sled::Batch::default();
         for write in writes {

@@ -24,7 +24,8 @@ pub fn create(folder: &Path, identity: &Identity) -> Result<Log, OpenError> {
     create_for(folder, identity, FILES_SINCE)
 }
 
-/// As [`create`], for a cluster at this feature level. Below [`FILES_SINCE`], an older version can open the store.
+/// Creates a store like [`create`], for a cluster at this feature level. Below [`FILES_SINCE`], an older version can
+/// open the store.
 pub fn create_for(folder: &Path, identity: &Identity, feature_level: u32) -> Result<Log, OpenError> {
     fs::create_dir_all(folder)?;
     // An empty mark may exist: an earlier start was interrupted, or is in progress and holds the store's lock.

@@ -21,7 +21,7 @@ pub(super) struct Tail {
     pub reserves_terms: bool,
     /// The number of queued changes of vote and entries. They become durable in this order.
     pub changes: u64,
-    /// Those among the entries, by index.
+    /// The memberships among the entries, by index.
     pub memberships: BTreeMap<u64, Membership>,
     pub snapshot_membership: Membership,
     pub committed: Option<LogId>,

@@ -142,8 +142,8 @@ impl Node {
         Self::start_among(options, BTreeMap::new())
     }
 
-    /// As [`Node::start`], with further voters that the configuration does not list. A node with an empty store asks
-    /// them, too. Unlike configured addresses, theirs never replace those in the membership.
+    /// Starts a node like [`Node::start`], with further voters that the configuration does not list. A node with an
+    /// empty store asks them, too. Unlike configured addresses, theirs never replace those in the membership.
     pub fn start_among(
         mut options: NodeOptions,
         unlisted: BTreeMap<u64, Voter>,

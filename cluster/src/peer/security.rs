@@ -112,7 +112,7 @@ impl Security {
         Self::load(certificate, key, authority, |path| std::fs::read(path))
     }
 
-    /// As [`Security::from_files`], with a function that reads the files.
+    /// Loads the PEM files like [`Security::from_files`], with a function that reads them.
     pub fn load(certificate: &Path, key: &Path, authority: &Path, read: ReadPem) -> io::Result<Self> {
         let in_use = Material::load(certificate, key, authority, read, TrustedTime::default())?;
         Ok(Self::of([certificate, key, authority], read, in_use))

@@ -298,7 +298,8 @@ impl Replica {
         tokio::time::sleep(Duration::from_millis(DEPOSED_MS)).await;
     }
 
-    /// As `follow_up`; concurrent callers share one request.
+    /// Waits until this node has applied everything that was committed before this call. Unlike in `follow_up`,
+    /// concurrent callers share one request.
     async fn follow_up_together(&self) -> Result<(), CommitError> {
         let Rounds { begun, done } = &self.0.rounds;
         let wanted = begun.load(Ordering::Acquire) + 1;

@@ -82,7 +82,7 @@ async fn an_idle_node_whose_disk_hangs_is_replaced_and_returns_after_a_normal_sy
     }
 }
 
-/// Then the healthy node begins to count the time until it serves alone.
+/// When it has lost the lease, the healthy node begins to count the time until it serves alone.
 #[tokio::test(start_paused = true)]
 async fn of_two_voters_both_lose_the_lease_if_one_disk_hangs() {
     for hung in [1, 2] {

@@ -343,7 +343,7 @@ async fn start(folder: &Path, security: &Security, more: &[(u64, &str)]) -> Resu
     .await
 }
 
-/// As in Kubernetes, where the name of a pod that is down does not resolve.
+/// In Kubernetes, the name of a pod that is down does not resolve.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_node_starts_while_a_peers_name_does_not_resolve() {
     let authority = Authority::new();

@@ -182,8 +182,8 @@ async fn sign_in(
     }
 }
 
-/// The same answer after the same time, whichever account it was and whether there is one. `is_down`: this
-/// password was not checked, even if the domain has answered another question since.
+/// Refuses a sign-in with the same answer after the same time, whichever account it was and whether there is one.
+/// `is_down`: this password was not checked, even if the domain has answered another question since.
 async fn refused(state: &AdminState, started_at: Instant, is_down: bool) -> Response {
     let backend = state.backend();
     let Some(domain) = backend.domain() else { return unauthorized("name or password is wrong") };

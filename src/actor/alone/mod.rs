@@ -121,7 +121,7 @@ impl<V: LocalVoter> Modes<V> {
         }
     }
 
-    /// As [`Modes::serve`], without the idle clients.
+    /// Resolves when the mode changes. Unlike [`Modes::serve`], it does not make idle clients sign in again.
     pub async fn until_over(&mut self, node: &Node) {
         let Self { voter, clock, timer, copy, joined, join_after, merge, .. } = self;
         if copy.is_none() {

@@ -50,7 +50,7 @@ impl Outline {
     }
 }
 
-/// What a takeover needs to know about a session before it starts.
+/// The facts about a session that a takeover needs before it starts.
 pub(super) struct Summary {
     pub is_idle: bool,
     pub phone: Option<Phone>,

@@ -93,7 +93,7 @@ pub async fn hand_over(node: &Arc<Node>, successor: &str, is_wanted: impl Fn() -
     hand_over_some(node, successor, || node.routes.ids(), is_wanted).await
 }
 
-/// As [`hand_over`], for the sessions or the calls that `select` returns when an earlier switchover has ended.
+/// Moves some sessions or calls like [`hand_over`]: those that `select` returns when an earlier switchover has ended.
 pub(crate) async fn hand_over_some(
     node: &Arc<Node>,
     successor: &str,

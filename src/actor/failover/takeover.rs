@@ -197,7 +197,7 @@ async fn record_when_served(node: &Node, peers: &dyn Peers, lost: Lost, unserved
 struct Unserved {
     urgent: Vec<SessionId>,
     idle: Vec<SessionId>,
-    /// Of the idle sessions.
+    /// The phones of the idle sessions.
     phones: Vec<Phone>,
 }
 

@@ -69,7 +69,7 @@ where
     run_flow(&mut flow, handle, tap, on_message).await
 }
 
-/// As [`run`]. If the future is dropped, the flow can be run again, and loses nothing.
+/// Runs a flow until it ends, like [`run`]. If the future is dropped, the flow can be run again, and loses nothing.
 pub(crate) async fn run_flow<S: AsyncRead + AsyncWrite + Unpin>(
     flow: &mut Flow<S>,
     handle: &FlowHandle,

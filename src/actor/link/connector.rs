@@ -85,7 +85,7 @@ impl TlsClient for LinkTls {
 /// taken over and settled the command as not executed, so the phone system must not execute it.
 pub(crate) struct LinkConnector {
     connector: Connector,
-    /// For reloading its files.
+    /// The link's TLS client, kept for reloading its files.
     pub tls: Option<Arc<dyn TlsClient>>,
 }
 

@@ -20,7 +20,7 @@ pub struct FeatureProbe {
 }
 
 impl FeatureProbe {
-    /// For one run of the link's actor. Ends with it.
+    /// Creates the probe for one run of the link's actor. It ends with that run.
     pub fn new(entry: Arc<LinkEntry>, link_handle: Arc<LinkMail>) -> Self {
         Self { entry, link_handle }
     }

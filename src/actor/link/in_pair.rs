@@ -1,5 +1,5 @@
-//! What a link does for the [handover](crate::machine::handover) in a pair: it publishes whether it answers, and
-//! handles [`LinkCheck`]s.
+//! A link's part in the [handover](crate::machine::handover) in a pair: it publishes whether it answers, and handles
+//! [`LinkCheck`]s.
 
 use actix::prelude::*;
 

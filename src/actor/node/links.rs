@@ -86,7 +86,7 @@ impl LinkEntry {
         }
     }
 
-    /// As [`LinkEntry::check`], without waiting. Lost if the link's mailbox is full.
+    /// Sends a check to the link like [`LinkEntry::check`], without waiting. Lost if the link's mailbox is full.
     pub(crate) fn check_soon(&self, check: LinkCheck) {
         if let Some(checks) = self.checks.load_full() {
             let _ = checks.try_send(check);

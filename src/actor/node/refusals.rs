@@ -17,7 +17,7 @@ const TEXT_BYTES_MAX: usize = 256;
 pub struct RefusedSignIn {
     pub at: Moment,
     pub user: String,
-    /// As the client sent it. Empty: the client sent none.
+    /// The line as the client sent it. Empty: the client sent none.
     pub line: String,
     /// A stable name, e.g. `line_unknown`.
     pub reason: &'static str,

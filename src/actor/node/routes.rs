@@ -123,7 +123,7 @@ impl Routes {
         self.moved.notify_waiters();
     }
 
-    /// As [`Routes::leave`], for a session that may start here again. Its last flow is kept for the answer to
+    /// Removes a session like [`Routes::leave`], if it may start here again. Its last flow is kept for the answer to
     /// its pending request.
     pub fn rest(&self, session: &Session, flow: FlowId) {
         self.leave(session);
@@ -218,7 +218,7 @@ impl Routes {
         self.read().router.running().keys().cloned().collect()
     }
 
-    /// As [`Routes::ids`], for one phone system.
+    /// The sessions of one phone system that run here, in no particular order.
     pub(crate) fn ids_of(&self, system: Option<&str>) -> Vec<SessionId> {
         let table = self.read();
         let is_meant = |id: &&SessionId| table.systems.get(*id).map(AsRef::as_ref) == system;

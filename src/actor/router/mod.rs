@@ -100,7 +100,7 @@ pub fn returned(node: &Arc<Node>, sequence: Sequence, flow: FlowId, message: Box
     }
 }
 
-/// As [`returned`], for a call.
+/// Routes a call's message that its actor has not handled. [`returned`] does this for a session.
 fn returned_by_call(node: &Arc<Node>, sequence: Sequence, flow: FlowId, message: Box<Message>) {
     if let Some(trunk) = node.trunk()
         && Handle::try_current().is_ok()
@@ -127,7 +127,7 @@ pub fn moved(node: &Arc<Node>, session: &SessionId) {
     }
 }
 
-/// As [`moved`], for many sessions, or if the sessions are unknown.
+/// Reports that the records of many sessions, or of unknown ones, have a new owner or were deleted. See [`moved`].
 pub fn moved_all(node: &Arc<Node>) {
     node.routes.moved.notify_waiters();
     for family in Family::ALL {

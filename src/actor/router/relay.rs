@@ -36,7 +36,7 @@ pub enum PeerMessage {
     SignIn { flow: u64, peer: SocketAddr, secure: bool },
     /// A session has stopped at the sender. The receiver takes it over if its record has this version.
     Take { session: SessionId, version: u64 },
-    /// As `Take`, for several sessions. Version 0.1.0 does not understand it.
+    /// Offers several sessions, each like `Take`. Version 0.1.0 does not understand it.
     TakeAll { offers: Vec<Offer> },
     /// These sessions are offered soon. Version 0.1.0 does not understand it.
     Prepare { sessions: Vec<SessionId> },
@@ -129,7 +129,7 @@ pub async fn relay_to(node: &Arc<Node>, owner: &str, flow: FlowId, text: &[u8]) 
     matches!(send(node, owner, bytes).await, Ok(PeerReply::Taken))
 }
 
-/// As [`relay_to`], for a call.
+/// Relays a message to the node that owns its call. [`relay_to`] does this for a session.
 pub(super) async fn to_call(node: &Arc<Node>, owner: &str, call: &SessionId, flow: FlowId, text: &[u8]) -> bool {
     let Some(bytes) = node.trunk().map(|trunk| trunk.relay_message(call, flow, text)) else { return false };
     node.counters.count("trunk", "relayed");

@@ -179,7 +179,7 @@ pub(in crate::actor) fn end_cancelled(node: &Arc<Node>, flow: FlowId, session: &
     record::forget(node, session, version);
 }
 
-/// As [`arrive`], for an INVITE that another node has relayed. `flow` represents that node's flow.
+/// Handles a sign-in like [`arrive`], for an INVITE that another node has relayed. `flow` represents that node's flow.
 pub(in crate::actor) fn take_sign_in(node: &Arc<Node>, flow: &FlowHandle, text: &Bytes) -> relay::PeerReply {
     let Ok(invite) = Message::parse(text) else { return relay::PeerReply::NotMine };
     let Outside::SignIn(open) = outside(&node.rules.load(), flow.id, &invite, SESSIONS_ONLY) else {

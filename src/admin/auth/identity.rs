@@ -1,4 +1,4 @@
-//! Who sent a request, and how that was proved.
+//! The identity of a request's sender, and how it was proved.
 
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -34,9 +34,9 @@ pub struct Identity {
 pub enum Proof {
     /// A sign-in with name and password, by its id.
     SignIn(String),
-    /// The same with a domain account.
+    /// A sign-in with a domain account, by its id.
     Domain(String),
-    /// The same through the provider of single sign-on.
+    /// A sign-in through the provider of single sign-on, by its id.
     Provider(String),
     /// The token of `[admin] secret_file`.
     Token,

@@ -78,7 +78,7 @@ impl Authenticator {
         Ok(Self::with(secret.map(StoredSecret::of).transpose()?))
     }
 
-    /// For a secret that cannot be read yet.
+    /// An authenticator for a secret that cannot be read yet.
     pub fn awaiting(source: SecretSource) -> Self {
         Self::with(Some(StoredSecret::Awaited { source, found: OnceLock::new() }))
     }

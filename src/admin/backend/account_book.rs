@@ -13,7 +13,7 @@ use crate::machine::person_id::{Address, PersonId};
 use crate::store::RecordBody;
 use crate::store::kinds::RecordType;
 
-/// Of those that may use the admin page. Accounts with the role `user` have the limit of the user list.
+/// The most accounts that may use the admin page. Accounts with the role `user` have the limit of the user list.
 const ACCOUNTS_MAX: usize = 200;
 /// If there are more, the one that was unused for the longest time ends.
 const SIGN_INS_MAX: usize = 400;
@@ -47,7 +47,7 @@ pub struct AccountBook {
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Account {
-    /// As [`account_name`] returns it.
+    /// The account's name, as [`account_name`] returns it.
     pub name: String,
     pub role: Role,
     /// The Argon2 hash of the password.
@@ -61,7 +61,7 @@ pub struct Account {
 pub struct SignIn {
     /// The hash of its token.
     pub id: String,
-    /// Of the account, which has the role unless it is a domain account.
+    /// The name of the account, which has the role unless it is a domain account.
     pub name: String,
     pub(crate) began_ms: u64,
     used_ms: u64,
@@ -281,7 +281,7 @@ impl AccountBook {
         Ok(())
     }
 
-    /// Also ends its sign-ins.
+    /// Removes an account, and ends its sign-ins.
     pub fn remove(&mut self, name: &str, keeps_administrator: bool) -> Result<(), NotDone> {
         if self.account(name).is_none() {
             return Err(unknown(name));
@@ -354,7 +354,7 @@ impl AccountBook {
         Ok(())
     }
 
-    /// As [`Self::begin_sign_in`], for an account that Active Directory or the provider has checked.
+    /// Adds a sign-in like [`Self::begin_sign_in`], for an account that Active Directory or the provider has checked.
     pub fn begin_domain_sign_in(&mut self, sign_in: SignIn) {
         let now_ms = sign_in.began_ms;
         self.sign_ins.retain(|other| other.is_valid(now_ms));

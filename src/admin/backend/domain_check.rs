@@ -25,7 +25,7 @@ pub struct DomainSignIn {
 /// Why a domain account does not sign in.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DomainRefusal {
-    /// For the log, not for the person who tries.
+    /// The reason for the log. The person who tries to sign in does not see it.
     pub reason: String,
     /// No domain controller answers, so the password was not checked.
     pub is_down: bool,

@@ -56,7 +56,7 @@ pub enum AdminCommand {
     RemoveVoter { id: u64 },
     /// Enable the newest features that all nodes support.
     RaiseFeatureLevel,
-    /// As [`Backend::restore`], for a file in one piece.
+    /// Restores a backup like [`Backend::restore`], from a file in one piece.
     Restore { bytes: Vec<u8> },
     /// Enter a user, or change one. `expected` is the version that the administrator saw; 0: the user is new.
     SaveUser { user: Box<ListedUser>, expected: u64 },
@@ -67,7 +67,7 @@ pub enum AdminCommand {
 }
 
 impl AdminCommand {
-    /// For the audit line and the answer.
+    /// The command's name, for the audit line and the answer.
     pub fn name(&self) -> &'static str {
         match self {
             Self::Drain => "drain",
@@ -224,7 +224,7 @@ pub trait Backend: Send + Sync + 'static {
         None
     }
 
-    /// As [`AdminCommand::Reload`], also of files that lose most of their people.
+    /// Reloads like [`AdminCommand::Reload`], and also accepts files that lose most of their people.
     fn reload_with_loss(&self) -> BoxFuture<'_, Result<Done, NotDone>> {
         self.execute(AdminCommand::Reload)
     }

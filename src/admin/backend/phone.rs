@@ -21,7 +21,7 @@ use crate::machine::personal_phone::{Choice, PersonalPhone};
 /// A change of a person's record. It is called again if another node has changed the record meanwhile.
 pub type PhoneChange = Box<dyn Fn(&mut PersonalPhone) + Send + Sync>;
 
-/// As [`PhoneChange`], for tokens. Err: the change is refused.
+/// A change of the tokens, in the manner of [`PhoneChange`]. Err: the change is refused.
 pub type TokensChange = Box<dyn Fn(&mut Tokens) -> Result<(), PhoneError> + Send + Sync>;
 
 /// Returns a person's favourites and colleagues at its first call, and whenever they have changed since the last one.
@@ -109,8 +109,8 @@ pub trait PhoneBackend: Send + Sync {
         false
     }
 
-    /// As [`Self::choose`] or [`Self::execute`], at most once for each id and never after the deadline. The default
-    /// ignores both.
+    /// Carries out an order like [`Self::choose`] or [`Self::execute`], at most once for each id and never after the
+    /// deadline. The default ignores both.
     fn order(&self, user: String, order: PhoneOrder) -> BoxFuture<'_, Result<Done, OrderError>> {
         let doing = match order.action {
             PhoneAction::Command(command) => self.execute(user, command),

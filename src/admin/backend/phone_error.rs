@@ -41,7 +41,7 @@ impl PhoneProblem {
         self.because(NotDone::Failed(self.text().to_owned()))
     }
 
-    /// For a text with a detail.
+    /// A failure with this code, whose text has a detail.
     pub(crate) fn failed_with(self, detail: &str) -> PhoneError {
         self.because(NotDone::Failed(self.text_with(detail)))
     }

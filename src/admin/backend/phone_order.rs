@@ -41,7 +41,7 @@ impl FromStr for NodeTime {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PhoneOrder {
     pub action: PhoneAction,
-    /// The same in each copy of one request. Only one copy is carried out.
+    /// The request's id, which is the same in each of its copies. Only one copy is carried out.
     pub id: Option<String>,
     /// `None`: the time counts from the request's arrival.
     pub deadline: Option<NodeTime>,
@@ -56,7 +56,7 @@ pub enum PhoneAction {
         number: String,
         key: Option<DialKey>,
     },
-    /// As [`PhoneCommand::Refresh`], when it is this phone's turn.
+    /// Reads the phone's settings like [`PhoneCommand::Refresh`], when it is this phone's turn.
     Poll,
 }
 
@@ -97,7 +97,7 @@ impl From<OrderError> for PhoneError {
 }
 
 impl OrderError {
-    /// For a node that knows no codes.
+    /// Returns this error without its code, for a node that has no codes.
     pub(crate) fn in_released_form(self) -> Self {
         match self {
             Self::Problem(error) => Self::NotDone(error.reason),

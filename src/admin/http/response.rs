@@ -26,7 +26,7 @@ pub(crate) fn problem(status: StatusCode, error: impl Into<String>) -> Response 
     (status, Json(Problem { error: error.into(), code: None })).into_response()
 }
 
-/// As [`problem`], with the code by which the phone page translates it.
+/// An error response like [`problem`], with the code by which the phone page translates it.
 pub(crate) fn phone_problem(status: StatusCode, code: PhoneProblem) -> Response {
     (status, Json(Problem { error: code.text().to_owned(), code: Some(code) })).into_response()
 }

@@ -15,7 +15,7 @@ pub(crate) fn event_stream(events: Body, open: OpenStream) -> Response {
     holding((headers, events).into_response(), open)
 }
 
-/// The same response. `held` is dropped when its body ends, or its connection does.
+/// Attaches `held` to a response. It is dropped when the body ends, or the connection does.
 pub(crate) fn holding(response: Response, held: impl Send + 'static) -> Response {
     response.map(|body| {
         Body::from_stream(body.into_data_stream().inspect(move |_| {

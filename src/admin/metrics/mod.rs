@@ -15,7 +15,7 @@ pub(crate) struct Scrape {
     pub node: NodeView,
     pub cluster: Option<ClusterView>,
     pub links: Vec<LinkView>,
-    /// For the metrics of features. `None` in tests.
+    /// The backend, for the metrics of features. `None` in tests.
     pub backend: Option<Arc<dyn Backend>>,
     pub counters: Vec<(&'static str, &'static str, u64)>,
     pub figures: Figures,

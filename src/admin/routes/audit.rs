@@ -15,7 +15,8 @@ pub(crate) enum Audit {
     None,
     /// The value of the path's parameter follows the text.
     Change(&'static str),
-    /// As `Change`, followed by the handler's [`AuditDetail`]: the path alone does not show who gained a right.
+    /// A change that is recorded like `Change`, followed by the handler's [`AuditDetail`]: the path alone does not show
+    /// who gained a right.
     DetailedChange(&'static str),
     /// The handler names the user with an [`AuditTarget`]: the id in the path means nothing to people.
     UserChange(&'static str),

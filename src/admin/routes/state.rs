@@ -46,7 +46,7 @@ impl AdminState {
         }
     }
 
-    /// For the phone page.
+    /// The backend's slot, for the phone page.
     pub(crate) fn slot(&self) -> Arc<BackendSlot> {
         self.slot.clone()
     }

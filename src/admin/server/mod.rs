@@ -176,7 +176,7 @@ impl AdminServer {
         &self.addresses
     }
 
-    /// Those of the phone page.
+    /// The addresses of the phone page's listeners.
     pub fn phone_addresses(&self) -> &[SocketAddr] {
         &self.phone_addresses
     }

@@ -99,7 +99,7 @@ fn has_spare(site: Site<'_>) -> bool {
     site.0.spare_failures > 0 || (site.0.nodes.len() == 2 && may_serve_alone.len() == 2)
 }
 
-/// For a site whose machines all work.
+/// The finding that no machine is spare, for a site whose machines all work.
 fn no_spare(site: Site<'_>) -> Option<Finding> {
     let (says, remedy) = match (site.0.nodes.len(), site.services().count()) {
         (1, _) => return None,

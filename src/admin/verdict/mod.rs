@@ -94,7 +94,7 @@ impl<'a> Site<'a> {
         self.0.nodes.len() == 1
     }
 
-    /// What the loss of a machine does if none is spare.
+    /// Describes the effect of losing a machine if none is spare.
     fn next_loss(self) -> &'static str {
         if self.any(|service| service.may_serve_alone) {
             "would leave a node to serve alone"

@@ -24,7 +24,7 @@ fn holders(site: Site<'_>, for_ms: u64) -> Vec<(&str, &str)> {
     holding.filter_map(|(name, way)| Some((name, way.address.as_deref()?))).collect()
 }
 
-/// For the summary.
+/// The summary's sentence about the node that has the pair's address.
 pub(super) fn holder_sentence(site: Site<'_>) -> String {
     match holders(site, 0)[..] {
         [(name, address)] => format!(" The address {address} is at {name}."),

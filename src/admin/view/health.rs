@@ -18,7 +18,7 @@ pub enum Level {
 }
 
 impl Level {
-    /// As monitoring systems name it.
+    /// The level's name in monitoring systems.
     pub fn label(self) -> &'static str {
         match self {
             Self::Ok => "OK",

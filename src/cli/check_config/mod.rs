@@ -81,7 +81,7 @@ impl Report {
         Self::from_checked(path, load(path))
     }
 
-    /// Like `read`, for a file that has been loaded.
+    /// Builds the report like `read`, for a file that has been loaded.
     pub(super) fn from_checked(path: &Path, checked: Checked) -> (Self, Config, Option<DirectoryWatch>) {
         let mut problems = checked.problems;
         let mut users_file = None;

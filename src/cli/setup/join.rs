@@ -24,7 +24,7 @@ use crate::setup::token::{Fingerprint, JoinToken};
 use crate::setup::{JOIN_PORT, VOTER_PORT};
 use crate::store::cluster_node::FEATURE_LEVEL;
 
-/// Of one request, and of the retries while the node starts or applies settings.
+/// The time limit of one request, and of the retries while the node starts or applies settings.
 const TIMEOUT: Duration = Duration::from_secs(30);
 const RETRY_DELAY: Duration = Duration::from_millis(500);
 

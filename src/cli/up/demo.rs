@@ -25,7 +25,7 @@ use crate::lab::pbx_control::PbxControl;
 use crate::lab::ports::free_address;
 use crate::lab::webhook_receiver::{Receiver, SECRET};
 
-/// Of every account. It is no secret: the pair listens on loopback only, and its phones are simulated.
+/// The password of every account. It is no secret: the pair listens on loopback only, and its phones are simulated.
 const PASSWORD: &str = "lyncpin-demo";
 const ACCOUNTS_PATH: &str = "/api/v1/accounts";
 const ACCOUNTS_TIMEOUT: Duration = Duration::from_secs(60);

@@ -41,12 +41,12 @@ impl Trunk {
         Ok(Self { sides: Arc::new(sides), lost: Arc::default(), callers: JoinSet::new() })
     }
 
-    /// For the configuration of node 1 or 2.
+    /// The trunk's section in the configuration of node 1 or 2.
     pub fn section(&self, node: u32) -> String {
         self.sides.section(node as usize - 1)
     }
 
-    /// As the configuration names them.
+    /// The peers' addresses, with their names in the configuration.
     pub fn peers(&self) -> [(&'static str, SocketAddr); 2] {
         [("med01", self.sides.lync.address()), ("pbx1", self.sides.phones.address())]
     }

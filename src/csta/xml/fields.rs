@@ -25,7 +25,7 @@ impl<'t, 'a> Fields<'t, 'a> {
         self.element
     }
 
-    /// The same document, at an inner element.
+    /// Returns the fields of an inner element of this document.
     pub(super) fn at(&self, element: Element<'t, 'a>) -> Self {
         Self { element, ..*self }
     }

@@ -108,7 +108,7 @@ pub struct Dial {
     pub line_number: Option<Arc<str>>,
     /// The number that the person dialled. It is known from the answer on.
     pub dialled_as: Option<Arc<str>>,
-    /// Of the caller's number, as the called phone gets it.
+    /// The presentation of the caller's number, as the called phone gets it.
     pub presentation: Presentation,
     /// Another channel has taken the first caller's place.
     pub is_handed_on: bool,

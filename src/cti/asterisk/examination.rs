@@ -131,7 +131,7 @@ impl Examination {
     }
 }
 
-/// What a function changes if the site has accepted it, else what clients cannot do.
+/// Describes a function's side effect if the site has accepted it, else what clients cannot do.
 fn describe(side_effect: SideEffect, accepted: &[SideEffect]) -> String {
     let keyword = side_effect.keyword();
     if accepted.contains(&side_effect) {
@@ -148,7 +148,7 @@ fn describe(side_effect: SideEffect, accepted: &[SideEffect]) -> String {
     format!("side_effects lacks \"{keyword}\": clients cannot {refused}")
 }
 
-/// What a function changes at the site.
+/// Describes what a function changes at the site.
 pub fn effect(side_effect: SideEffect) -> &'static str {
     match side_effect {
         SideEffect::Answer => {

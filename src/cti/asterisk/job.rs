@@ -35,7 +35,7 @@ pub enum Step {
     /// Sends the actions in one piece, so that a failing node sends all or none. Continues when Asterisk has accepted
     /// them. Most responses report no more than that.
     Send(Vec<Action>),
-    /// Like `Send`, but ignores refusals.
+    /// Sends the actions like `Send`, but ignores refusals.
     Try(Vec<Action>),
     /// Waits until events show that the goal is reached.
     Until(Goal),

@@ -1,4 +1,4 @@
-//! What is a telephone number among the texts that Asterisk reports.
+//! Recognizes telephone numbers among the texts that Asterisk reports.
 
 /// A longer number is an outside number or a provider's account.
 const EXTENSION_DIGITS_MAX: usize = 8;

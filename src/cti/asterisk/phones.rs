@@ -1,4 +1,4 @@
-//! What is known of the phones beyond their settings: their names, and whether they have remote control.
+//! Facts about the phones beyond their settings: their names, and whether they have remote control.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -23,7 +23,7 @@ pub const ADDRESS: &str = "CHANNEL(pjsip,target_uri)";
 /// Headers of the last request that the phone has sent on a channel.
 pub const ALLOW_EVENTS: &str = "PJSIP_HEADER(read,Allow-Events)";
 pub const USER_AGENT: &str = "PJSIP_HEADER(read,User-Agent)";
-/// The same of the `200 OK` with which it has answered. An old Asterisk lacks this function.
+/// Headers of the `200 OK` with which the phone has answered. An old Asterisk lacks this function.
 pub const ANSWER_ALLOW_EVENTS: &str = "PJSIP_RESPONSE_HEADER(read,Allow-Events)";
 pub const ANSWER_USER_AGENT: &str = "PJSIP_RESPONSE_HEADER(read,User-Agent)";
 

@@ -6,7 +6,7 @@ use crate::csta::Failure;
 #[derive(Clone, Debug)]
 pub struct Refusal {
     pub failure: Failure,
-    /// For the journal.
+    /// Advice for the journal.
     pub advice: Option<&'static str>,
 }
 

@@ -38,7 +38,7 @@ impl Checks {
         }
     }
 
-    /// Like `add`, but replaces an earlier time.
+    /// Adds a check like `add`, but replaces an earlier time.
     fn postpone(&mut self, id: &ChannelId, at: Moment) {
         self.due.retain(|(_, other)| other != id);
         self.open.remove(id);

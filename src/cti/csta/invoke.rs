@@ -22,7 +22,7 @@ pub struct InvokeTable<P> {
     open: HashMap<u16, P>,
     /// Abandoned ids, and when each is free again.
     quarantine: HashMap<u16, Moment>,
-    /// The same, earliest first.
+    /// The abandoned ids by the time when each is free again, earliest first.
     releases: BTreeSet<(Moment, u16)>,
 }
 

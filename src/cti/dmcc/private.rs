@@ -1,4 +1,4 @@
-//! What an AES sends in addition to ECMA-323: exceptions, and the state of its links to the switches.
+//! The additions of an AES to ECMA-323: exceptions, and the state of its links to the switches.
 
 use memchr::memmem;
 

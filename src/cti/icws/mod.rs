@@ -109,7 +109,7 @@ enum RequestKind {
     Job(Ticket),
     Accounts,
     Names,
-    /// Of the person with this phone.
+    /// Sets the status of the person with this phone.
     SetStatus(Arc<str>, String),
     /// The person's status is read before this one is set again.
     ReadStatus(Arc<str>, String),

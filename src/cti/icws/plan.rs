@@ -64,7 +64,7 @@ fn act(interaction: &str, action: &str, body: Value) -> Step {
     post(format!("/interactions/{}/{action}", segment(interaction)), body)
 }
 
-/// The same action for each of the user's own interactions in the call. In a conference, it never reaches the others.
+/// Plans one action for each of the user's own interactions in the call. In a conference, it never reaches the others.
 fn each(leg: &Leg, action: &str, body: &Value) -> Vec<Step> {
     leg.members.iter().map(|member| act(member, action, body.clone())).collect()
 }

@@ -11,7 +11,7 @@ const HOST_BYTES_MAX: usize = 253;
 pub struct Servers {
     /// The configured one first.
     hosts: Vec<String>,
-    /// The one to use now.
+    /// The index of the host to use now.
     at: usize,
     /// Tried in the present log-in, including this one.
     tried: usize,
@@ -79,7 +79,7 @@ impl Servers {
         self.refusals.push(format!("{host}: {reason}"));
     }
 
-    /// What each server has answered.
+    /// The refusals of all servers, in one text.
     pub fn refusals(&self) -> String {
         self.refusals.join("; ")
     }

@@ -19,7 +19,7 @@ pub struct UserStatus {
     before: String,
 }
 
-/// What a client switches on and off.
+/// A setting that a client switches on and off.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Setting {
     Forwarding,
@@ -118,13 +118,13 @@ impl Statuses {
         self.of(|status| status.is_do_not_disturb && !status.is_forward).map(|id| json!({"statusId": id}))
     }
 
-    /// The same for forwarding.
+    /// The body that sets a status with forwarding. `None`: this contact centre has no such status.
     pub fn forward(&self, to: &str) -> Option<Value> {
         self.of(|status| status.is_forward).map(|id| json!({"statusId": id, "forwardNumber": to}))
     }
 
-    /// The same for a status with neither. It is the user's former one if possible: that may be one without calls
-    /// of a queue.
+    /// The body that sets a status with neither forwarding nor do not disturb. It is the user's former one if possible:
+    /// that may be one without calls of a queue.
     pub fn free(&self, user: &UserStatus) -> Option<Value> {
         let is_free = |status: &Status| !status.is_do_not_disturb && !status.is_forward;
         let previous = self.of(|status| is_free(status) && status.id.eq_ignore_ascii_case(&user.before));

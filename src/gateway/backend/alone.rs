@@ -1,4 +1,4 @@
-//! What administrators see of a node that serves alone.
+//! The administrators' view of a node that serves alone.
 
 use crate::actor::node::Node;
 use crate::admin::TroubleView;

@@ -137,7 +137,8 @@ impl NodeBackend {
         }
     }
 
-    /// As [`Self::successor`]. If the users must stay, the trunk's calls move all the same: they need no CTI link.
+    /// Returns the node that can take this one's users, like [`Self::successor`]. If the users must stay, the trunk's
+    /// calls move all the same: they need no CTI link.
     async fn successor_or_move_calls(&self, pair: &ClusterNode) -> Result<String, NotDone> {
         let (reason, trunk) = match (self.successor(pair).await, &self.features.trunk) {
             (Err(reason), Some(trunk)) => (reason, trunk),

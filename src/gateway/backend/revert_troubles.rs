@@ -8,7 +8,7 @@ use crate::store::cluster_node::reverts::PeerProblem;
 const GUIDE: &str = "docs/operate/recovery.md#a-reverted-machine";
 const EMPTY_IT: &str = "To use it again, empty it and let it join: docs/operate/recovery.md#empty-a-machine";
 
-/// Those that this machine has noticed. Each text names its machine.
+/// The reverts and replacements that this machine has noticed. Each text names its machine.
 pub(super) fn revert_troubles(pair: &ClusterNode) -> Vec<TroubleView> {
     let own = pair.name();
     if pair.is_replaced() {

@@ -44,7 +44,7 @@ pub struct WitnessBackend {
 }
 
 impl WitnessBackend {
-    /// Also reports its status to the other nodes.
+    /// Creates the witness's backend, which also reports its status to the other nodes.
     pub fn of(pair: ClusterNode, config: &Config) -> Arc<Self> {
         let certificates = Arc::new(Certificates::new(config, None));
         let alerts = MachineAlerts::new(None, false, Some(&pair));

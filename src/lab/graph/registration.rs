@@ -22,7 +22,7 @@ type Rejection = (u16, &'static str, u32, &'static str);
 
 pub(super) struct Registration {
     pub permissions: Vec<&'static str>,
-    /// As DER.
+    /// The certificate, as DER.
     pub certificate: Vec<u8>,
     pub token_lifetime_s: u64,
     pub tokens: VecDeque<Token>,

@@ -104,7 +104,7 @@ impl Session {
         news.into_iter().for_each(|message| self.send(message));
     }
 
-    /// The same for statuses. `stations`: by user.
+    /// Sends the statuses that differ from those that were sent. `stations`: by user.
     pub fn refresh_statuses(
         &mut self,
         pbx: &SharedPbx,

@@ -38,7 +38,7 @@ const OPEN_MAX: usize = 512;
 const IN_FLIGHT_MAX: usize = 10_000;
 /// Idle phones that ring in a drill.
 const RINGING_MAX: usize = 100;
-/// Such a call is ended after this time, also if its user has not seen it.
+/// A call that rings an idle phone in a drill is ended after this time, even if its user has not seen it.
 const RINGING_TIMEOUT: Duration = Duration::from_secs(25);
 /// Interval of the check whether the nodes serve.
 const POLL_INTERVAL: Duration = Duration::from_millis(20);

@@ -7,7 +7,7 @@ use super::model::{Applied, At, Due, Emitted, Model, operation, state};
 use super::routing::Target;
 use crate::csta::{ConnectionId, DeviceRef, EventBody, Failure, LocalState, Outcome};
 
-/// As at FreePBX, it is dialled before an extension.
+/// The code for a call pickup. It is dialled before an extension, as at FreePBX.
 const PICKUP_CODE: &str = "**";
 
 impl Model {

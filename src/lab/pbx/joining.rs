@@ -182,7 +182,7 @@ impl Model {
         self.divert(at, to, emitted)
     }
 
-    /// As [`Self::deflect`], for any ringing party.
+    /// Sends a ringing call elsewhere like [`Self::deflect`], for any ringing party.
     pub(super) fn divert(&mut self, at: &At, to: &str, emitted: &mut Emitted) -> Result<(), Failure> {
         self.require(at, LocalState::Alerting, "invalidConnectionState")?;
         let call = self.call(at.call);

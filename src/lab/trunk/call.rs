@@ -26,7 +26,7 @@ pub struct PendingRequest {
     pub cseq: u32,
     pub method: String,
     pub branch: String,
-    /// As it was sent, and the connection.
+    /// The request as it was sent. `flow` is its connection.
     pub request: Message,
     pub flow: u64,
 }

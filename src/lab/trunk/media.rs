@@ -51,7 +51,7 @@ pub fn answer_to(offered: &str) -> &'static str {
     }
 }
 
-/// Who owes a session description.
+/// The state of the offer/answer exchange: which side owes a session description.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Exchange {
     #[default]

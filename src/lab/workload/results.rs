@@ -24,7 +24,7 @@ pub trait Results: Send + Sync {
     fn signed_in(&self, _user: &RccUser) {}
 }
 
-/// For callers whose results are not needed.
+/// Discards the results, for callers that do not need them.
 impl Results for () {}
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -12,11 +12,11 @@ const RICH_PRESENCE: &str = "http://schemas.microsoft.com/2006/09/sip/rich-prese
 pub enum ExpireType {
     /// Until it is changed.
     Static,
-    /// As long as the endpoint that published it is registered.
+    /// The publication lasts as long as the endpoint that published it is registered.
     Endpoint,
-    /// As long as the person has a registered endpoint.
+    /// The publication lasts as long as the person has a registered endpoint.
     User,
-    /// For the given seconds.
+    /// The publication lasts for the given seconds.
     Time,
 }
 

@@ -9,7 +9,7 @@ const ROAMING_SELF: &str = "http://schemas.microsoft.com/2006/09/sip/roaming-sel
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RoamingData {
     pub categories: Categories,
-    /// Who may see what: access level and type of its member. Only the simulated pool writes these.
+    /// The access rights: each access level and the type of its member. Only the simulated pool writes these.
     pub members: Vec<(u32, &'static str)>,
 }
 

@@ -11,7 +11,7 @@ const XSI: &str = "http://www.w3.org/2001/XMLSchema-instance";
 /// English. Clients show it if there is no text in their own language.
 const ENGLISH: &str = "1033";
 
-/// Who published a state.
+/// The kind of a state, by its publisher.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum StateKind {
     /// The person's choice.

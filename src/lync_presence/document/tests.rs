@@ -8,7 +8,7 @@ fn presence(availability: u32, text: &str, token: &str) -> LyncPresence {
     LyncPresence { availability, text: text.to_owned(), token: token.to_owned() }
 }
 
-/// As a pool sends it: other categories, prefixes, and the person's own data around the states.
+/// Roaming data as a pool sends it: other categories, prefixes, and the person's own data around the states.
 const ROAMING: &str = r#"<roamingData xmlns="http://schemas.microsoft.com/2006/09/sip/roaming-self">
   <categories xmlns="http://schemas.microsoft.com/2006/09/sip/categories" uri="sip:alice@lab.example">
     <category name="state" instance="536870912" container="2" version="7" expireType="static" publishTime="2026-11-20T10:00:00.123">

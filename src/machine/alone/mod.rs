@@ -47,7 +47,7 @@ pub const LAST_RESORT: &str = "last-resort";
 pub enum Mode {
     /// The replicated records.
     Paired,
-    /// Its own copy.
+    /// The node serves from its own copy.
     Alone,
 }
 
@@ -101,7 +101,7 @@ pub(crate) fn is_ordinary_health_check(request: &Message) -> bool {
     request.method() == Some("OPTIONS") && !is_in_dialog && !is_for_last_resort
 }
 
-/// What shows a node that is alone that no pair serves the replicated sessions.
+/// Evidence, for a node that is alone, that no pair serves the replicated sessions.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Evidence {
     /// There are two voters, so the other one has no quorum either.
@@ -135,7 +135,7 @@ pub(crate) enum RecordKind {
     Session,
     /// A call of the trunk.
     Call,
-    /// Who is signed in to the admin page or the phone page, a person's chosen phone, and the calls of all phones.
+    /// The sign-ins to the admin page and the phone page, a person's chosen phone, and the calls of all phones.
     SignIns,
     /// Users and contacts from files and from Active Directory.
     Imported,

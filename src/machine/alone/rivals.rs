@@ -35,8 +35,8 @@ pub(crate) fn in_order_of_log(replicated: &[Contender], former: &BTreeSet<Sessio
     ordered
 }
 
-/// Of two rivals, the one that began first: a client signs in again only after it has given up its dialog. Sessions
-/// of the same list are not compared, because they have existed together.
+/// The superseded sessions. Of two rivals, that is the one that began first: a client signs in again only after it has
+/// given up its dialog. Sessions of the same list are not compared, because they have existed together.
 pub(crate) fn superseded(local: &[Contender], replicated: &[Contender]) -> BTreeSet<SessionId> {
     let mut holders: BTreeMap<&str, Vec<(&str, &Contender)>> = BTreeMap::new();
     for session in replicated {

@@ -39,11 +39,12 @@ const OUTDATED_MS: u64 = 10_000;
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct PhoneCall {
-    /// The same on every node. Each phone in a call has another one.
+    /// The call's id, which is the same on every node. Each phone in a call has another one.
     pub id: String,
     /// SIP addresses. Several if the phone is shared.
     pub users: Vec<String>,
-    /// Who had those addresses when the call began. Empty: an older version has written it, or none had.
+    /// The people who had the addresses in `users` when the call began. Empty: an older version has written it, or none
+    /// had.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub people: Vec<PersonId>,
     pub line: String,
@@ -56,7 +57,7 @@ pub(crate) struct PhoneCall {
     pub answered_ms: Option<u64>,
     pub ended_ms: Option<u64>,
     pub has_failed: bool,
-    /// The same at all phones of a whole call. Empty: the phone system has no whole calls.
+    /// The key of the whole call, which is the same at all its phones. Empty: the phone system has no whole calls.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub key: String,
     /// The phone system's id of the whole call, or else of this call.
@@ -107,7 +108,7 @@ pub(crate) struct Whole {
 }
 
 impl PhoneCall {
-    /// For a call that has ended.
+    /// The result of a call that has ended.
     pub fn result(&self) -> CallResult {
         match self {
             Self { answered_ms: Some(_), .. } => CallResult::Answered,
@@ -189,7 +190,7 @@ impl CallEvent {
         Self { stage, call: PhoneCall { answered_ms, ended_ms, ..call.clone() } }
     }
 
-    /// The same on every node and in every attempt.
+    /// The event's id, which is the same on every node and in every attempt.
     pub fn id(&self) -> String {
         let id = format!("{}_{}", self.call.id, self.stage.name());
         if self.stage == Stage::Changed { format!("{id}_{}", self.call.changes()) } else { id }
@@ -223,7 +224,7 @@ pub(crate) struct Report {
     pub endings: Vec<(String, Ending)>,
 }
 
-/// What a session knows about the end of a call.
+/// A session's information about the end of a call.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Ending {
     /// The cause of its Failed event, or else of its last one (ECMA-269, EventCause).
@@ -236,7 +237,7 @@ pub(crate) enum Ending {
 pub(crate) struct ReportedCall {
     pub seen: Sighting,
     pub pbx_id: String,
-    /// Of the other party.
+    /// The name of the other party.
     pub name: String,
 }
 

@@ -1,4 +1,4 @@
-//! What one session knows of its calls: direction, other party, and when they were answered.
+//! One session's view of its calls: direction, other party, and when they were answered.
 
 use std::collections::BTreeMap;
 

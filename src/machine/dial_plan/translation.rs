@@ -1,4 +1,4 @@
-//! What a matched number becomes, with the substitutions of .NET, in which Lync's rules are written.
+//! The translation of a matched number, with the substitutions of .NET, in which Lync's rules are written.
 
 use fancy_regex::{Captures, Regex};
 

@@ -46,8 +46,8 @@ impl Directory {
         Self::placed(appearances.into_iter().map(|appearance| (0, appearance)))
     }
 
-    /// The same for a user list that will be patched. The entries are in order of their places, and within one place in
-    /// order of their users.
+    /// Builds a user list that will be patched, with the checks of [`Self::new`]. The entries are in order of their
+    /// places, and within one place in order of their users.
     pub fn placed(appearances: impl IntoIterator<Item = (u32, Appearance)>) -> Result<Self, Vec<EntryFault>> {
         let (mut entries, mut faults) = (Entries::default(), Vec::new());
         for (row, (place, appearance)) in appearances.into_iter().enumerate() {
@@ -68,8 +68,8 @@ impl Directory {
         if faults.is_empty() { Ok(user_list) } else { Err(faults) }
     }
 
-    /// The same list after some users have changed. `users`: their [`user_hash`]. `entries`: all that these users have now,
-    /// with their places. `None`: make a new user list, because too much has changed.
+    /// Returns this list after some users have changed. `users`: their [`user_hash`]. `entries`: all that these users
+    /// have now, with their places. `None`: make a new user list, because too much has changed.
     pub fn patched(&self, users: &BTreeSet<u64>, entries: Vec<(u32, Appearance)>) -> Option<Self> {
         let mut hidden = self.hidden.clone();
         for row in users.iter().flat_map(|user| self.base.rows_of_user(*user)) {
@@ -153,8 +153,8 @@ impl Directory {
         Err(if self.has_line(&requested) { Refusal::LineNotAllowed } else { Refusal::LineUnknown })
     }
 
-    /// As [`Self::appearance`], but the one that the user has chosen comes first. The choice gives no right to a line:
-    /// it must still be one of the user's entries.
+    /// Finds the entry that a sign-in controls like [`Self::appearance`], but the one that the user has chosen comes
+    /// first. The choice gives no right to a line: it must still be one of the user's entries.
     pub fn chosen_appearance(
         &self,
         sip_user: &str,

@@ -16,7 +16,7 @@ pub(super) struct KeepAlive {
     pub(super) received_at: Moment,
     /// The first heartbeat since `received_at`.
     pub(super) unanswered_since: Option<Moment>,
-    /// The same, including the heartbeats that only serve the status.
+    /// The time of the first heartbeat since `received_at`, including the heartbeats that only serve the status.
     pub(super) awaited_since: Option<Moment>,
 }
 

@@ -1,4 +1,4 @@
-//! What a person has done about recent calls. The calls themselves are in the journal of the phone.
+//! A person's marks on recent calls. The calls themselves are in the journal of the phone.
 
 use serde::{Deserialize, Serialize};
 

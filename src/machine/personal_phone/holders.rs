@@ -88,7 +88,7 @@ impl PersonalPhone {
         }
     }
 
-    /// What stays at an address after this record's person has left it.
+    /// Returns the part of this record that stays at an address after its person has left it.
     pub(crate) fn left_behind(self) -> Self {
         Self { holders: Holders { set_aside: self.holders.set_aside, ..Holders::default() }, ..Self::default() }
     }
@@ -220,7 +220,7 @@ mod tests {
         MissedCall { id: number.to_owned(), number: number.to_owned(), at_ms: 1, is_seen: false }
     }
 
-    /// As an older version writes it.
+    /// The record of a signed-in person, as an older version writes it.
     fn signed_in(id: &str) -> PersonalPhone {
         let chosen = Some(Choice { line: format!("tel:{id}"), device: id.to_owned(), partition: None, system: None });
         let mut phone = PersonalPhone { chosen, missed: vec![missed(id)], ..PersonalPhone::default() };

@@ -38,7 +38,8 @@ const USE_STORED_EVERY_MS: u64 = 2 * 3_600_000;
 /// Times are in milliseconds since 1970.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PersonalPhone {
-    /// Whose record this is. `None`: an older version has written it, for the present holder of its address.
+    /// The person to whom this record belongs. `None`: an older version has written it, for the present holder of its
+    /// address.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) person: Option<PersonId>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -138,7 +139,7 @@ impl AnsweredElsewhere {
 /// A ringing call that the person has declined or sent elsewhere on the page: it is not missed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DismissedCall {
-    /// As in [`MissedCall`].
+    /// The call's id, as in [`MissedCall`].
     pub id: String,
     pub at_ms: u64,
 }

@@ -108,7 +108,8 @@ impl PhoneBook {
         (first.into_iter().chain(later).take(max).map(|row| self.contact(row)).collect(), total)
     }
 
-    /// As [`Self::find`], in the order of what `place` returns, then of names. It is called for each match.
+    /// Finds people like [`Self::find`], in the order of what `place` returns, then of names. `place` is called for
+    /// each match.
     pub fn find_in_order<Place: Ord>(
         &self,
         search: &str,
@@ -229,7 +230,7 @@ pub fn sort_key(text: &str) -> Option<String> {
     Some(fold(text, Spelling::Plain)).filter(|key| !key.is_empty())
 }
 
-/// The same in every process, because decisions have no randomness.
+/// A hash of `key` that is the same in every process, because decisions have no randomness.
 fn hash_of(key: &str) -> u64 {
     let mut hasher = DefaultHasher::new();
     key.hash(&mut hasher);

@@ -32,7 +32,8 @@ use crate::sip::Message;
 pub const QUEUED_MAX: usize = 64;
 /// Longest time that a message waits for its session. Over UDP, the client would have sent it twice more by then.
 const QUEUED_MAX_MS: u64 = 2_000;
-/// The same for a call: its peer does not repeat a refused BYE, and waits until Timer F.
+/// Longest time that a message waits for its call. The call's peer does not repeat a refused BYE, and waits until Timer
+/// F.
 const CALL_QUEUED_MAX_MS: u64 = TIMER_F_MS;
 /// After this time without a result, the task that should report it counts as lost.
 const RESULT_MAX_MS: u64 = 10_000;
@@ -289,7 +290,8 @@ impl<H: Clone> Router<H> {
         self.relays.may_answer(now, flow, response)
     }
 
-    /// As [`Router::may_answer`], for a call: the response is sent in any case, because a 2xx is repeated on purpose.
+    /// Records a call's response like [`Router::may_answer`]. The response is sent in any case, because a 2xx is
+    /// repeated on purpose.
     pub(crate) fn answered(&mut self, call: &SessionId, now: Moment, flow: FlowId, response: &Message) {
         self.relays.answered(call, now, flow, response);
     }

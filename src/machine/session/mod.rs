@@ -95,10 +95,10 @@ pub struct Session {
     pub keepalive_at: Option<Moment>,
     /// The client was sent OutOfService, and not yet BackInService.
     pub is_out_of_service: bool,
-    /// As the phone system has reported it since the user signed in.
+    /// Whether do not disturb is on, as the phone system has reported it since the user signed in.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_do_not_disturb: bool,
-    /// The same for the forwarding of all calls.
+    /// Whether all calls are forwarded, as the phone system has reported it since the user signed in.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     is_forwarded: bool,
     /// The phone system has reported that the phone itself is out of service.

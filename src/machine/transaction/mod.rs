@@ -129,7 +129,7 @@ pub struct Answered {
     pub fingerprint: u64,
     pub status: u16,
     pub body: AnswerBody,
-    /// As in [`OpenRequest`].
+    /// The request's `branch`, as in [`OpenRequest`].
     #[serde(default)]
     pub branch: u64,
     #[serde(default)]

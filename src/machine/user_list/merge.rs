@@ -178,7 +178,7 @@ impl Source {
         }
     }
 
-    /// For a sentence.
+    /// The source's name within a sentence.
     pub fn name(self) -> &'static str {
         match self {
             Self::Entered => "the list of entered users",

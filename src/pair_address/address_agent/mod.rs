@@ -30,7 +30,7 @@ const READY_FOR: Duration = Duration::from_secs(2);
 const RETRY_DELAY: Duration = Duration::from_secs(3);
 const CONNECTIONS_MAX: usize = 16;
 
-/// What the connections and the agent's thread share.
+/// The state that the connections and the agent's thread share.
 #[derive(Default)]
 struct Shared {
     latest: Mutex<Option<(Order, Instant)>>,

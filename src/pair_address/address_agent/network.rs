@@ -155,7 +155,7 @@ pub(super) fn check_own_address(own: IpAddr) -> Result<(), AddressError> {
     }
 }
 
-/// As [`examine`], for an address that either node may have already. Returns the name of the interface.
+/// Checks an address like [`examine`], but either node may have it already. Returns the name of the interface.
 pub(super) fn prepare(placement: Placement) -> Result<String, AddressError> {
     let Placement { address, own, peer } = placement;
     let (interface, is_assigned) = survey(placement)?;

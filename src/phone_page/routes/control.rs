@@ -101,7 +101,7 @@ pub(super) async fn order(state: Arc<PhoneState>, user: String, headers: &Header
     order_with(state, user, headers, action, |done| answer(Ok::<_, NotDone>(done))).await
 }
 
-/// As [`order`], with another answer to a success.
+/// Carries out an action like [`order`], with another answer to a success.
 pub(super) async fn order_with(
     state: Arc<PhoneState>,
     user: String,

@@ -32,7 +32,7 @@ use crate::admin::view::role::Role;
 
 /// Sent after this time without a change, so that a page notices a frozen node.
 const SILENCE: Duration = Duration::from_secs(1);
-/// The same while this node does not serve, which usually ends within a second.
+/// The shorter `SILENCE` that applies while this node does not serve, which usually ends within a second.
 const SILENCE_NOT_SERVING: Duration = Duration::from_millis(250);
 /// While a page is open, the settings that can be changed at the phone are read this often.
 const POLL_EVERY: Duration = Duration::from_secs(30);

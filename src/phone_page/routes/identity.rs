@@ -1,4 +1,4 @@
-//! Who uses the phone page. The token of a sign-in names the person, whose record has the sign-in.
+//! The identity of the phone page's user. The token of a sign-in names the person, whose record has the sign-in.
 
 use super::state::PhoneState;
 use crate::accounts::phone_holders::may_control;

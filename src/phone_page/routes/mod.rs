@@ -53,7 +53,7 @@ pub(crate) fn router(state: Arc<PhoneState>) -> Router {
     router.with_state(state)
 }
 
-/// For the admin port.
+/// The phone page's routes for the admin port.
 pub(crate) fn router_for(slot: Arc<BackendSlot>) -> Router {
     router(PhoneState::new(slot))
 }

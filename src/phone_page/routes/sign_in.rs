@@ -52,7 +52,7 @@ pub(super) fn declare(table: &mut RouteTable<PhoneState>) {
 pub(super) struct Verified {
     pub user: String,
     pub account: PhoneAccount,
-    /// Of a domain account.
+    /// The time when the password of a domain account was set.
     pub password_set_ms: Option<u64>,
 }
 

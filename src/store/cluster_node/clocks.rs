@@ -86,7 +86,7 @@ impl ClusterNode {
         self.0.clock.differences(self.is_only_voter())
     }
 
-    /// Of the certificates in use. `None`: the voters use no TLS.
+    /// The dates of the certificates in use. `None`: the voters use no TLS.
     pub(crate) fn certificate_dates(&self) -> Option<Dates> {
         self.0.security.dates()
     }

@@ -22,7 +22,8 @@ pub(crate) enum StoreProblem {
 }
 
 impl ClusterNode {
-    /// Those of all voters. Their reports are small, so they also arrive if the answers to status requests do not.
+    /// The store problems of all voters. Their reports are small, so they also arrive if the answers to status requests
+    /// do not.
     pub(crate) fn store_problems(&self) -> Vec<StoreProblem> {
         let voters = self.0.node.voters();
         let name = |id: &u64| voters.get(id).map(|voter| voter.name.clone());

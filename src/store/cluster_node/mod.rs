@@ -45,7 +45,7 @@ const STATUS_TIMEOUT_MS: u64 = 500;
 
 /// Reports this node's status to the other nodes.
 pub trait StatusSource: Send + Sync + 'static {
-    /// As JSON.
+    /// The node's status, as JSON.
     fn status(&self) -> Vec<u8>;
 }
 
@@ -317,7 +317,7 @@ impl ClusterNode {
         self.0.node.failed()
     }
 
-    /// As [`Peers::send`], for an answer that may take longer.
+    /// Sends a message like [`Peers::send`], for an answer that may take longer.
     pub fn send_within(
         &self,
         to: &str,

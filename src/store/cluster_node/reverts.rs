@@ -1,4 +1,4 @@
-//! What the voter has found out about stores that went back in time, and about replaced machines.
+//! The voter's findings about stores that went back in time, and about replaced machines.
 
 use std::path::PathBuf;
 

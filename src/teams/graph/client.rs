@@ -51,7 +51,7 @@ impl GraphClient {
         self.change(token, id, "setPresence", body).await
     }
 
-    /// Also succeeds if no status was set.
+    /// Clears a person's presence. It also succeeds if no status was set.
     pub async fn clear(&self, token: &Token, id: ObjectId) -> Result<(), EntraError> {
         match self.change(token, id, "clearPresence", json!({})).await {
             Err(EntraError::Refused { status: 404, .. }) => Ok(()),

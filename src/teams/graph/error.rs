@@ -1,4 +1,4 @@
-//! What a failed request to Microsoft means for Teams, and what an administrator can do.
+//! The effect of a failed request to Microsoft on Teams, and what an administrator can do.
 
 use crate::entra::EntraError;
 use crate::teams::machine::Outcome;

@@ -91,7 +91,7 @@ pub(crate) enum Event<'a> {
 pub(crate) struct Flow<S> {
     stream: S,
     outgoing: Arc<Outgoing>,
-    /// For the log. `None`: not known.
+    /// The peer's address, for the log. `None`: not known.
     peer: Option<SocketAddr>,
     head_timeout_ms: u64,
     has_timeouts: bool,

@@ -11,11 +11,13 @@ use parking_lot::{Mutex, MutexGuard};
 
 /// If more is queued for one flow, its peer reads slowly, and its requests are not read.
 pub const WAITING_BYTES_MAX: usize = 1024 * 1024;
-/// The same for a peer that reads nothing: it may read only after it has written all its requests.
+/// The queue's limit in place of [`WAITING_BYTES_MAX`] for a peer that reads nothing: it may read only after it has
+/// written all its requests.
 pub(crate) const RESERVE_BYTES_MAX: usize = 32 * 1024 * 1024;
 /// If more is queued, the flow is closed. Events and the answers to requests in progress cannot be held back.
 const FLOW_BYTES_MAX: usize = 64 * 1024 * 1024;
-/// The same for all flows together. It closes only flows with more than [`WAITING_BYTES_MAX`]. Reserves end at half of it.
+/// The limit of the queues of all flows together. It closes only flows with more than [`WAITING_BYTES_MAX`]. Reserves
+/// end at half of it.
 const ALL_BYTES_MAX: usize = 256 * 1024 * 1024;
 /// Memory for a queued message in addition to its bytes. An answer to a ping has only two bytes.
 const ENTRY_BYTES: usize = 96;

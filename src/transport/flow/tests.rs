@@ -10,7 +10,7 @@ use super::throttle::{STALL, UNANSWERED_MAX};
 use super::*;
 
 const ANSWER_BYTES: usize = 4_096;
-/// What one turn of reading can add to the queue.
+/// The bytes that one turn of reading can add to the queue.
 const TURN_BYTES: usize = 2 * MESSAGES_IN_A_ROW_MAX * ANSWER_BYTES;
 
 fn request(method: &str, tag: &str) -> String {
@@ -115,7 +115,7 @@ async fn a_peer_that_reads_nothing_fills_only_the_reserve_and_is_closed_after_th
     assert!(rig.peak_bytes.get() <= RESERVE_BYTES_MAX + TURN_BYTES, "{:?}", rig.peak_bytes);
 }
 
-/// As if its sessions were on the other node: the answers come later, and all at once.
+/// The flow's answers come later and all at once, as if its sessions were on the other node.
 #[tokio::test(start_paused = true)]
 async fn answers_that_are_still_to_come_slow_the_peer_down_too() {
     const COUNT: usize = 10_000;

@@ -65,7 +65,7 @@ impl Authority {
         (wanted.params().signed_by(key, &self.issuer).unwrap().pem(), key.serialize_pem())
     }
 
-    /// The same for parameters that the test provides.
+    /// Issues a certificate and its key, as PEM, for parameters that the test provides.
     pub fn sign(&self, params: CertificateParams) -> (String, String) {
         let key = KeyPair::generate().unwrap();
         (params.signed_by(&key, &self.issuer).unwrap().pem(), key.serialize_pem())

@@ -1,4 +1,4 @@
-//! What our ACK to a 2xx must contain, also if the other side contributes nothing (RFC 3261 §13.2.2.4).
+//! The content that our ACK to a 2xx must have, even if the other side contributes nothing (RFC 3261 §13.2.2.4).
 
 use super::leg::Offer;
 use super::step::Step;

@@ -12,7 +12,7 @@ use super::{Settings, Side, sdp};
 use crate::config::TrunkPeer;
 use crate::sip::{Message, Uri, long_form};
 
-/// What the gateway does with a header, and why.
+/// The gateway's rule for a header, and its reason.
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Rule {
     /// Dropped: it concerns one connection or transaction.

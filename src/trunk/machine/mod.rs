@@ -95,7 +95,7 @@ pub struct Settings {
     pub rules: Arc<Rules>,
     /// Host and port of our Via and Contact towards peers without TLS: `gw.contoso.com:5066`.
     pub tcp: String,
-    /// The same towards peers with TLS.
+    /// Host and port of our Via and Contact towards peers with TLS.
     pub tls: String,
 }
 
@@ -142,7 +142,7 @@ pub enum Effect {
     Tried { peer: String, is_good: bool },
     /// A call was answered in Lync. The desk phone of the same person, which may have rung too, has not missed it.
     AnsweredInLync(AnsweredInLync),
-    /// For the log and the counters.
+    /// A note for the log and the counters.
     Note(Note),
     /// The call has ended on both sides, and its record is deleted. No effect follows.
     Ended(Reason),
@@ -227,7 +227,7 @@ impl Note {
 pub struct Call {
     names: key::Names,
     began_at: Moment,
-    /// As the caller's INVITE named them.
+    /// The caller and the called party, as the caller's INVITE named them.
     caller: String,
     called: String,
     /// Keys of the caller's first INVITE.

@@ -77,12 +77,13 @@ impl Description {
         self.lines().any(|line| begins(line, &["a=sendonly", "a=inactive", "c=IN IP4 0.0.0.0"]))
     }
 
-    /// The same media in both directions, which is the default.
+    /// Returns this description with its media in both directions, which is the default.
     pub(super) fn resumed(&self) -> Self {
         Self(self.lines().filter(|line| !begins(line, &DIRECTIONS)).collect())
     }
 
-    /// The same media in no direction. This answers an offer of each direction (RFC 3264 §6.1).
+    /// Returns this description with its media in no direction. This answers an offer of each direction (RFC 3264
+    /// §6.1).
     pub(super) fn inactive(&self) -> Self {
         let mut text = String::new();
         let mut is_in_stream = false;

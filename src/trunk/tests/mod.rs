@@ -131,7 +131,7 @@ fn a_call_outlives_its_node() {
     });
 }
 
-/// As in a pair of which one node still runs a version without the trunk.
+/// This happens in a pair of which one node still runs a version without the trunk.
 #[test]
 fn a_node_that_handles_no_calls_does_not_keep_them() {
     test(async {

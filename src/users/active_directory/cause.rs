@@ -205,7 +205,7 @@ impl fmt::Display for LogOn {
 pub struct NotRead(pub Vec<(String, Cause)>);
 
 impl NotRead {
-    /// That of the first server, which is the preferred one.
+    /// The remedy for the first server, which is the preferred one.
     pub fn remedy(&self) -> &'static str {
         self.0.first().map_or("name a domain controller in servers in [active_directory]", |(_, cause)| cause.remedy())
     }

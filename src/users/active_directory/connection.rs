@@ -40,7 +40,7 @@ pub(super) struct Connection {
     settings: ActiveDirectory,
     tls: LoadTls,
     open: Option<Open>,
-    /// That of the last log-on.
+    /// The password of the last log-on.
     password: Option<Secret>,
 }
 

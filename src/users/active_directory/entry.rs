@@ -29,7 +29,7 @@ impl Guid {
 }
 
 impl fmt::Display for Guid {
-    /// As `Get-ADUser` shows it.
+    /// Formats the GUID as `Get-ADUser` shows it.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         for (place, at) in ORDER.into_iter().enumerate() {
             let dash = if [4, 6, 8, 10].contains(&place) { "-" } else { "" };

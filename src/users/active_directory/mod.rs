@@ -77,7 +77,8 @@ impl ActiveDirectory {
         cause.map_or(Ok(is_new), |cause| Err(self.not_read(cause)))
     }
 
-    /// As [`read`](Self::read), but after an `Err` the old list always remains. See [`gaps`](Self::gaps).
+    /// Reads what has changed like [`read`](Self::read), but after an `Err` the old list always remains. See
+    /// [`gaps`](Self::gaps).
     pub(crate) async fn poll(&mut self) -> Result<bool, NotRead> {
         // The LDAP library panics if an answer has another form than LDAP's.
         let read = AssertUnwindSafe(self.0.read()).catch_unwind().await;
@@ -88,7 +89,7 @@ impl ActiveDirectory {
         NotRead(vec![(self.0.server().map(ToString::to_string).unwrap_or_default(), cause)])
     }
 
-    /// What the last successful read could not see.
+    /// The gaps of the last successful read: what it could not see.
     pub(crate) fn gaps(&self) -> Vec<Gap> {
         self.0.gaps()
     }

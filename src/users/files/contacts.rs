@@ -42,7 +42,7 @@ pub fn contacts(config: &Config, plan: &DialPlan) -> Result<LoadedContacts, Vec<
     contacts_within(config, plan, Room::now())
 }
 
-/// As [`contacts`]. A file whose people do not fit into `room` is a fault.
+/// Reads the contacts file like [`contacts`]. A file whose people do not fit into `room` is a fault.
 fn contacts_within(config: &Config, plan: &DialPlan, room: Room) -> Result<LoadedContacts, Vec<Problem>> {
     let Some(path) = &config.users.contacts_file else { return Ok(LoadedContacts::default()) };
     let bytes = content(path, KEY, config.users.file_bytes_max, USERS_MAX, room)?;
@@ -213,7 +213,7 @@ impl ContactsFile {
         self.poll_replacing(is_ordered, 0)
     }
 
-    /// As [`Self::look`], at a node that holds this many people of a former file.
+    /// Reads the file like [`Self::look`], at a node that holds this many people of a former file.
     pub(crate) fn poll_replacing(
         &mut self,
         is_ordered: bool,

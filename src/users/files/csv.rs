@@ -68,7 +68,7 @@ pub(super) fn read(text: &Text, file: &Arc<str>, rows_max: usize, problems_max: 
     }
 }
 
-/// As [`read`], below a header that is already found.
+/// Reads the rows like [`read`], below a header that is already found.
 pub(super) fn read_rows(
     mut table: Table<'_>,
     text: &Text,

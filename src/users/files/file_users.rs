@@ -14,7 +14,7 @@ pub struct FileUsers {
 }
 
 impl FileUsers {
-    /// As [`digest`], also of the names. Both are the same if the file has none.
+    /// A digest of the entries, like [`digest`], and also of the names. Both are the same if the file has none.
     pub fn digest(&self) -> u64 {
         let entries = self.directory.iter().enumerate();
         let people = entries.filter_map(|(row, entry)| Some(digest_of_person(&entry, self.people.texts(row)?)));

@@ -53,7 +53,7 @@ pub fn import(name: &str, bytes: &[u8], users_max: usize) -> Import {
     Import { users: rows.into_iter().map(|row| (row.user.appearance, row.user.person)).collect(), problems }
 }
 
-/// As [`import`]. It holds the text and the rows in memory once, and the text only while it reads.
+/// Imports a file like [`import`]. It holds the text and the rows in memory once, and the text only while it reads.
 pub(crate) fn import_rows(
     name: &str,
     bytes: Vec<u8>,

@@ -37,7 +37,7 @@ pub fn load(config: &Config, lines: &Lines) -> Result<Loaded, Vec<Problem>> {
     load_within(config, lines, Room::now())
 }
 
-/// As [`load`]. A file whose users do not fit into `room` is a fault.
+/// Loads the users like [`load`]. A file whose users do not fit into `room` is a fault.
 pub(super) fn load_within(config: &Config, lines: &Lines, room: Room) -> Result<Loaded, Vec<Problem>> {
     let users_max = config.users.users_max;
     let mut rows = Row::from_tables(&config.user, None, lines, Offset::default());

@@ -53,7 +53,8 @@ impl<'t> Table<'t> {
         Self::find_by(text, columns, |_| 0)
     }
 
-    /// As [`Self::find`], for a header whose names may all be unknown. Of equal rows, that with most values counts.
+    /// Finds the table like [`Self::find`], for a header whose names may all be unknown. Of equal rows, that with most
+    /// values counts.
     pub(super) fn find_widest(text: &'t str, columns: &[Column]) -> Result<Self, Vec<Problem>> {
         Self::find_by(text, columns, |record| record.fields.iter().filter(|field| !field.is_empty()).count())
     }

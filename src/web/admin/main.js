@@ -68,7 +68,7 @@ async function read() {
   show(seen);
 }
 
-/** Soon; what comes until then is read with it. */
+/** Schedules one read for all changes that arrive meanwhile. */
 function read_soon(after_ms = GATHER_MS) {
   clearTimeout(reading);
   reading = setTimeout(async () => {

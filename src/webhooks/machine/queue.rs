@@ -50,7 +50,7 @@ enum Lane {
 struct Call {
     /// Never empty. Only the first one is sent.
     events: Vec<Arc<Event>>,
-    /// Of the first event.
+    /// The number of failed attempts to deliver the first event.
     failures: u32,
     retry_at: Moment,
 }

@@ -20,7 +20,7 @@ use openraft::storage::Snapshot;
 
 use super::{Answer, Net, NoAnswer, Question};
 
-/// As in the product's links. openraft's own time limit for an append is one heartbeat.
+/// The time limit for an append, as in the product's links. openraft's own time limit for an append is one heartbeat.
 const APPEND_MS: u64 = 2_000;
 const INSTALL_MS: u64 = 60_000;
 

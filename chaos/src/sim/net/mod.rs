@@ -34,7 +34,7 @@ const RESET_US: u64 = 500;
 #[derive(Clone)]
 pub enum Question {
     Append(AppendEntriesRequest<Types>),
-    /// As `Append`, without entries. No other request waits for it.
+    /// An `Append` without entries. No other request waits for it.
     Heartbeat(AppendEntriesRequest<Types>),
     Vote(VoteRequest<Types>),
     PreVote(VoteRequest<Types>),

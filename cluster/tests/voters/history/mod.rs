@@ -54,7 +54,7 @@ impl fmt::Debug for Unexplained {
 struct Reached {
     /// All operations that were answered before this one are done.
     first: usize,
-    /// And these after it.
+    /// The operations after `first` that are also done.
     ahead: Vec<usize>,
     /// Operations with an unknown outcome that took effect.
     happened: Vec<usize>,

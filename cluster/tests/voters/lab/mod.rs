@@ -48,7 +48,7 @@ pub struct Lab {
     pub timers: Timers,
     /// Timers of node 1, if they differ.
     pub timers_of_first: Option<Timers>,
-    /// Of the new cluster.
+    /// The feature level of the new cluster.
     pub feature_level: u32,
 }
 

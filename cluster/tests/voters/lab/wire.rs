@@ -42,7 +42,7 @@ impl Wire {
         self.is_cut.iter().for_each(|way| _ = way.send_replace(is_cut));
     }
 
-    /// As `cut`, but only for the direction back.
+    /// Holds back data like `cut`, but only in the direction back.
     pub fn hold_answers(&self, is_held: bool) {
         self.is_cut[1].send_replace(is_held);
     }
@@ -52,7 +52,7 @@ impl Wire {
         self.accepting.abort();
     }
 
-    /// As a firewall that rejects with a reset: connections end, and new ones are refused.
+    /// Ends connections and refuses new ones, like a firewall that rejects with a reset.
     pub fn reject(&self) {
         self.refuse();
         self.rejects.send_replace(true);

@@ -37,8 +37,8 @@ const UNMASKED: &[&str] =
 /// Begins an id that stands for one with a number in it.
 const MASKED_ID: &str = "masked-";
 
-/// The same answer with all digits of each number masked but the last two. Only JSON and event streams are
-/// masked; viewers have no route with another format that contains numbers.
+/// Masks all digits but the last two of each number in an answer. Only JSON and event streams are masked; viewers have
+/// no route with another format that contains numbers.
 pub async fn masked_answer(answer: Response) -> Response {
     let kind = answer.headers().get(header::CONTENT_TYPE).and_then(|kind| kind.to_str().ok()).unwrap_or_default();
     let (is_json, is_stream) = (kind.starts_with("application/json"), kind.starts_with("text/event-stream"));

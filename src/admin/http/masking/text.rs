@@ -20,7 +20,7 @@ pub(crate) fn masked_text(text: &str) -> String {
     masked(text, |_| false)
 }
 
-/// As [`masked_text`], for a message of the node.
+/// Masks the numbers in a message of the node. Unlike [`masked_text`], it keeps figures.
 pub(crate) fn masked_message(text: &str) -> String {
     masked(text, |number| is_figure(text, number))
 }

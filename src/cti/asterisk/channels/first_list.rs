@@ -34,7 +34,7 @@ pub(super) struct FirstList {
     rows: Vec<ChannelId>,
 }
 
-/// What is left to find out about the listed channels.
+/// The open questions about the listed channels.
 #[derive(Debug, Default)]
 pub struct Listed {
     pub channels: Vec<ChannelId>,
@@ -134,8 +134,8 @@ impl FirstList {
         }
     }
 
-    /// Of the channels with its `Linkedid`, the one in its bridge, or the one whose arguments name it. A queue does
-    /// not name its members.
+    /// Finds the caller of `called` among the channels with its `Linkedid`: the one in its bridge, or the one whose
+    /// arguments name it. A queue does not name its members.
     fn caller_of(&self, channels: &Channels, called: &Channel) -> Option<Arc<str>> {
         let (resource, _) = called.name.rsplit_once('-')?;
         let half = channels.other_half(called).map(|half| &half.id);

@@ -16,7 +16,7 @@ pub const FORWARDING: &str = "forwarding";
 /// Prefix of the ActionIDs that read the user who is logged in at a device.
 pub const USER: &str = "user";
 
-/// What a monitor needs to know of its PJSIP endpoint.
+/// The facts that a monitor needs about its PJSIP endpoint.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Endpoint {
     /// The extension of its user, under which the dial plan keeps forwarding and do-not-disturb.

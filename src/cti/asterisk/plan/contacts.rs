@@ -104,7 +104,7 @@ impl<'a> Planner<'a> {
             .or_else(|| only(&|_| channel.stage < Stage::Up || channel.dial.is_some())))
     }
 
-    /// Of the channels on which one call rings at a device, the one at the preferred phone.
+    /// Selects the channel at the preferred phone from those on which one call rings at a device.
     pub(super) fn preferred(&self, ringing: Vec<&'a Channel>) -> Planned<Option<&'a Channel>> {
         let contacts: Vec<_> = ringing.iter().map(|channel| self.contact_of(channel)).collect::<Planned<_>>()?;
         let ranked = contacts.into_iter().zip(ringing).min_by_key(|(contact, _)| (contact.is_none(), *contact));

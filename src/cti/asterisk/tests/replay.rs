@@ -40,7 +40,7 @@ fn describe(output: &Output) -> String {
     text
 }
 
-/// The same events with the driver's present output.
+/// Returns the recorded events with the driver's present output.
 fn replayed(recorded: &str) -> String {
     let mut site = Site::new(BEGAN);
     let mut text = String::new();

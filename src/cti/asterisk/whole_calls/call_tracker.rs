@@ -108,7 +108,7 @@ impl CallTracker {
         }
     }
 
-    /// Of two calls that are joined, the lower one continues: the customer's, or else the older one.
+    /// The call's rank. If two calls are joined, the lower one continues: the customer's, or else the older one.
     pub fn rank(&self) -> (bool, u64) {
         (!self.is_from_outside, self.order)
     }
@@ -382,7 +382,7 @@ impl CallTracker {
         }
     }
 
-    /// What has changed since the last report.
+    /// Returns the changes since the last report.
     pub fn report(&mut self) -> Option<CallNews> {
         let mut parts = Vec::new();
         for open in self.parts.iter_mut().filter(|open| !open.is_hidden) {

@@ -12,7 +12,7 @@ use crate::machine::whole_call::{CallNews, FrontDesk, Party, Queue, QueueMember,
 /// ActionID of both lists.
 pub const FRONT_DESK: &str = "front-desk";
 const READ_EVERY_MS: u64 = 1_000;
-/// Of the callers, and of the members, in one list.
+/// The most callers, and the most members, in one list.
 const ROWS_MAX: usize = 500;
 
 #[derive(Debug, Default)]

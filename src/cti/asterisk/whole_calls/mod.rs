@@ -40,7 +40,7 @@ struct Member {
     call: CallId,
     since: Moment,
     lending: Lending,
-    /// Of its number when it began to call. The dial plan may still withhold it.
+    /// The presentation of the member's number when it began to call. The dial plan may still withhold it.
     presentation: Presentation,
     /// It has dialled a feature code or a parking space. `None`: its number is not known yet.
     is_fetching: Option<bool>,

@@ -152,7 +152,7 @@ impl Changes<'_> {
         all
     }
 
-    /// As clients do it: the value is emptied, not deleted.
+    /// The publications that switch do not disturb. The value is emptied, not deleted, as clients do it.
     fn dnd(&self, blocks: bool) -> impl Iterator<Item = Publication> {
         let presence =
             LyncPresence { availability: if blocks { DO_NOT_DISTURB } else { 0 }, ..LyncPresence::default() };

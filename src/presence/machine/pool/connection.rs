@@ -15,7 +15,7 @@ use crate::sip::{Message, transaction};
 const KEEP_ALIVE_MS: u64 = 120_000;
 const KEEP_ALIVE_MS_MIN: u64 = 10_000;
 
-/// Whose answer or notification a message is.
+/// The owner of an answer or a notification.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Owner {
     /// By their address in lower case.
@@ -196,7 +196,7 @@ impl Connection {
         self.requests.remove(&number)
     }
 
-    /// Whose notification this is.
+    /// The owner of this notification.
     pub fn owner_of(&self, notification: &Message) -> Option<Owner> {
         self.calls.get(notification.headers.call_id().ok()?).cloned()
     }

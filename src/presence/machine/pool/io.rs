@@ -105,7 +105,7 @@ pub struct Settings {
     pub is_secure: bool,
     /// Address of the application's own endpoint, which subscribes to people who are only watched.
     pub watcher: Option<String>,
-    /// For `User-Agent`.
+    /// The product's name for `User-Agent`.
     pub product: String,
 }
 

@@ -42,7 +42,7 @@ pub use self::io::{Choice, Effect, Input, PoolEvent, PoolMemory, PoolRequest, Se
 const SIGN_INS_MAX: usize = 50;
 /// The wait before the next attempt to connect.
 const RECONNECT: Backoff = Backoff { first_ms: 500, ceiling_ms: 3_000 };
-/// The same if the topology must be changed first.
+/// The wait before the next attempt to connect if the topology must be changed first.
 const NOT_TRUSTED: Backoff = Backoff { first_ms: 2_000, ceiling_ms: 60_000 };
 /// Refusals without a served request after which another server is tried.
 const UNSERVED_MAX: u32 = 3;

@@ -41,7 +41,7 @@ pub enum UserState {
     LoggedInToClient,
 }
 
-/// Whom a decision is about.
+/// The person whom a decision is about.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Person {
     /// `alice@contoso.com`.

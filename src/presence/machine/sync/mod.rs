@@ -117,7 +117,7 @@ pub enum Input {
         presence: LyncPresence,
         is_own: bool,
     },
-    /// The same with its cause.
+    /// The presence in Lync, as in `Lync`, with its cause.
     LyncBecause {
         presence: LyncPresence,
         is_own: bool,

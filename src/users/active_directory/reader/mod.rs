@@ -94,7 +94,7 @@ pub(super) trait Controller {
     /// Whether any object below `base` matches.
     async fn finds(&mut self, base: &str, filter: &str) -> Result<bool, Cause>;
 
-    /// Those of these attributes that the forest's schema has.
+    /// Returns the attributes among `names` that the forest's schema has.
     async fn schema(&mut self, names: &[&str]) -> Result<Vec<SchemaAttribute>, Cause>;
 
     /// Whether this account may see deleted accounts. That needs a right of its own.
@@ -198,7 +198,7 @@ impl<C: Controller> Reader<C> {
         self.cache.iter().flat_map(|cache| cache.accounts.values()).map(|account| &account.found)
     }
 
-    /// What the last successful read could not see.
+    /// The gaps of the last successful read: what it could not see.
     pub fn gaps(&self) -> Vec<Gap> {
         let Some(cache) = &self.cache else { return Vec::new() };
         let of_read = cache.gap.iter().cloned();

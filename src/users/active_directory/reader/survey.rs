@@ -7,7 +7,7 @@ use super::super::forest::{Domain, domain_of};
 use super::super::groups::Group;
 use super::{Controller, PERSONS, Reader, State};
 
-/// What sign-ins read beside the attributes of users.
+/// The attributes that sign-ins read beside those of users.
 const OF_SIGN_INS: [&str; 2] = ["accountExpires", "pwdLastSet"];
 
 #[derive(Debug, Default, Serialize)]

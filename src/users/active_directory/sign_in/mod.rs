@@ -37,7 +37,7 @@ pub struct DomainAccount {
     pub name: String,
     /// Its address in Lync: `sip:alice@contoso.com`.
     pub sip: Option<String>,
-    /// Those of the given groups that it is a member of, also through other groups.
+    /// The groups, among the given ones, that the account is a member of, also through other groups.
     pub groups: BTreeSet<String>,
 }
 
@@ -54,7 +54,7 @@ pub enum NotSignedIn {
     Down(NotRead),
 }
 
-/// As [`NotSignedIn`], with the reasons for which a password is not tried.
+/// The reason for a refused sign-in: [`NotSignedIn`], or a reason for which a password is not tried.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum Refusal {
     #[error(transparent)]
@@ -115,7 +115,7 @@ impl DomainAccounts {
         })
     }
 
-    /// As [`Self::sign_in`]. `admit` decides before the password is tried.
+    /// Checks a name and its password like [`Self::sign_in`]. `admit` decides before the password is tried.
     pub(crate) async fn sign_in_if<T>(
         &self,
         name: &str,
@@ -168,7 +168,7 @@ impl DomainAccounts {
         Ok(name.meant(people, &forest))
     }
 
-    /// Those of the accounts with these ids that may still be used, with their present groups.
+    /// Returns the accounts with these ids that may still be used, with their present groups.
     pub async fn usable(&self, ids: &[String], groups: &[String]) -> Result<Vec<DomainAccount>, NotRead> {
         let people = self.look_up(ids, groups).await?.people.into_iter();
         Ok(people.filter(|person| person.standing.is_usable()).map(|person| person.account).collect())

@@ -47,7 +47,7 @@ impl TypedName {
         }
     }
 
-    /// The one account that it means. A short name alone is first looked for in the server's own domain.
+    /// The one account that this name means. A short name alone is first looked for in the server's own domain.
     pub fn meant(&self, mut people: Vec<Person>, forest: &Forest) -> Option<Person> {
         let is_in = |person: &Person, domain: &str| person.short_name == self.short() && person.domain == domain;
         let local_domain = domain_of(&forest.local_domain);

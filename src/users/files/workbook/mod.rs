@@ -20,7 +20,7 @@ use self::sheet::{Content, Sheet, SheetTable};
 /// The sheet with the users.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct UsersSheet {
-    /// As CSV. Its lines are the rows of the sheet, so that a report names the right one.
+    /// The sheet as CSV. Its lines are the rows of the sheet, so that a report names the right one.
     pub table: String,
     /// For the administrator: which sheet this is, and what was not read.
     pub notes: Vec<String>,
@@ -80,7 +80,7 @@ pub(crate) fn users_of(mut file: impl Read + Seek, wanted: Option<&str>) -> Resu
     choice.finish()
 }
 
-/// The same for `content.xml` of a LibreOffice workbook, for the fuzzer.
+/// Finds the users in `content.xml` of a LibreOffice workbook, for the fuzzer.
 #[doc(hidden)]
 pub fn users_of_open_document(xml: &[u8]) -> Result<UsersSheet, WorkbookError> {
     let mut choice = Choice::new(None);

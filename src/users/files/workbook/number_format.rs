@@ -14,7 +14,7 @@ pub fn shown_number(value: f64, format: &str) -> String {
     }
 }
 
-/// The same for a cell of LibreOffice, which stores the text that it shows.
+/// Formats the number in a cell of LibreOffice, which stores the text that it shows.
 pub(super) fn number_shown_as(value: f64, displayed: &str) -> String {
     let plain = plain_number(value);
     let is_digit = |c: char| c.is_ascii_digit();

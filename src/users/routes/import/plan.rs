@@ -19,7 +19,7 @@ const REPORTED_MAX: usize = 200;
 /// Lines of one user that are compared with other sources. Further rows count as different.
 const LINES_COMPARED_MAX: usize = 64;
 
-/// What an import changes.
+/// The changes that an import makes.
 pub(crate) struct Plan {
     /// The entries that its users have afterwards.
     pub users: Vec<ListedUser>,
