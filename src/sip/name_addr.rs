@@ -104,12 +104,12 @@ mod tests {
     #[test]
     fn without_brackets_parameters_belong_to_the_header() {
         // RFC 3261 §20.10
-        let from = read("sip:caller@example.com ; tag = 938;x");
+        let from = read("sip:alice@contoso.com ; tag = 938;x");
         assert_eq!(
             (from.uri.text.as_str(), from.tag(), from.param("x")),
-            ("sip:caller@example.com", Some("938"), Some(""))
+            ("sip:alice@contoso.com", Some("938"), Some(""))
         );
-        assert_eq!(read("caller<sip:caller@example.com>;tag=323").display, "caller");
+        assert_eq!(read("Alice<sip:alice@contoso.com>;tag=323").display, "Alice");
         assert_eq!(read("Jürgen M. <tel:+1;ext=5>").uri.params, "ext=5");
     }
 
@@ -118,9 +118,9 @@ mod tests {
         for bad in [
             "",
             "*",
-            "\"Mr. J. User <sip:j.user@example.com>",
+            "\"Alice <sip:alice@contoso.com>",
             "\"A\" < sip:a@b >",
-            "Bell, Alexander <sip:a@b>",
+            "Sales, EU <sip:a@b>",
             "<sip:a@b",
             "<sip:a@b> x",
             "<sip:a@b>;;;;",

@@ -206,7 +206,7 @@ mod tests {
         assert_eq!(uri.headers(), Some("Route=%3Csip:x%3E&a=b"));
         let tel = read("tel:+14255550101;ext=5101");
         assert_eq!((tel.user.as_str(), tel.param("ext"), tel.host.as_str()), ("+14255550101", Some("5101"), ""));
-        assert_eq!(read("soap.beep://192.0.2.103:3002").scheme, "soap.beep");
+        assert_eq!(read("iris.xpc://10.0.0.20:713").scheme, "iris.xpc");
     }
 
     #[test]
@@ -229,7 +229,7 @@ mod tests {
             "sip:a@b@c",
             "sip:a@",
             "sip:a b@c",
-            "sip:2001:db8::10",
+            "sip:2001:db8:c0:5::20",
             "sip:h:",
             "sip:h:65536",
             "sip:[::1",

@@ -82,11 +82,11 @@ mod tests {
 
     #[test]
     fn blanks_and_addresses_of_any_kind_are_read() {
-        let via = Via::parse("SIP  / 2.0  / TCP     spindle.example.com   ;  branch  =   z9hG4bK9ikj8").expect("valid");
-        assert_eq!((via.sent_by.as_str(), via.branch.as_deref()), ("spindle.example.com", Some("z9hG4bK9ikj8")));
+        let via = Via::parse("SIP  / 2.0  / TCP     fe01.contoso.com   ;  branch  =   z9hG4bK4f1c7").expect("valid");
+        assert_eq!((via.sent_by.as_str(), via.branch.as_deref()), ("fe01.contoso.com", Some("z9hG4bK4f1c7")));
         let via =
-            Via::parse("SIP/2.0/UDP [2001:db8::9:1]:6050;received=2001:db8::9:255;branch=z9hG4bKas3").expect("valid");
-        assert_eq!((via.sent_by.as_str(), via.param("received")), ("[2001:db8::9:1]:6050", Some("2001:db8::9:255")));
+            Via::parse("SIP/2.0/UDP [2001:db8:c0::1]:6050;received=2001:db8:c0::255;branch=z9hG4bKe62").expect("valid");
+        assert_eq!((via.sent_by.as_str(), via.param("received")), ("[2001:db8:c0::1]:6050", Some("2001:db8:c0::255")));
     }
 
     #[test]

@@ -255,9 +255,9 @@ fn each_refused_sign_in_has_its_stable_name_and_status() {
 /// RFC 4475 §3.3.2, §3.3.3, §3.3.5.
 #[test]
 fn options_with_an_unknown_scheme_or_extension_are_refused() {
-    for uri in ["nobodyKnowsThisScheme:totallyopaquecontent", "soap.beep://192.0.2.103:3002"] {
+    for uri in ["x-desk:5101", "iris.xpc://10.0.0.20:713"] {
         assert_eq!(decided(&request("OPTIONS", uri, &[]), false), "416");
     }
-    assert_eq!(decided(&request("OPTIONS", US, &["Require: nothingSupportsThis"]), false), "420");
+    assert_eq!(decided(&request("OPTIONS", US, &["Require: x-park"]), false), "420");
     assert!(decided(&request("OPTIONS", US, &["Require: timer"]), false).starts_with("200"));
 }

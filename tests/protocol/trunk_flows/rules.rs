@@ -198,7 +198,7 @@ fn options_with_an_unknown_scheme_or_extension_are_refused() {
             "Require: timer, novel\r\n",
             "420 Bad Extension | 1 OPTIONS | tag none | Unsupported: novel",
         ),
-        ("nobodyKnowsThisScheme:totallyopaquecontent", "", "416 "),
+        ("x-desk:5101", "", "416 "),
     ] {
         let mut rig = Rig::new("");
         let dialog =
