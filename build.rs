@@ -3,7 +3,7 @@
 //! A development build has no files and no commit in it, so that a commit, a guide or a style sheet needs no compiler.
 //! `LYNCPIN_COMMIT` overrides the commit. Set it where the sources have no `.git`.
 
-#[path = "src/gateway/pages/files.rs"]
+#[path = "src/lyncpin/gateway/pages/files.rs"]
 mod files;
 
 use std::path::{Path, PathBuf};
@@ -30,7 +30,7 @@ fn main() -> io::Result<()> {
     embed_files()
 }
 
-/// Writes the table `FILES` of `src/gateway/pages/mod.rs`.
+/// Writes the table `FILES` of `src/lyncpin/gateway/pages/mod.rs`.
 fn embed_files() -> io::Result<()> {
     for source in files::SOURCES {
         println!("cargo::rerun-if-changed={source}");
@@ -44,7 +44,7 @@ fn embed_files() -> io::Result<()> {
 }
 
 /// mimalloc takes its settings when it is compiled, and its crate offers no way to pass them. So this compiles the
-/// crate's sources once more. The linker takes this copy, because `src/lib.rs` depends on that crate.
+/// crate's sources once more. The linker takes this copy, because `src/lyncpin/lib.rs` depends on that crate.
 ///
 /// By default it maps 1 GiB at the start, and reuses large blocks badly. A limit of the process (`ulimit`, and the
 /// workbook reader's own) counts all of that as used. With these settings it maps little more than it needs.

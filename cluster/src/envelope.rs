@@ -139,7 +139,9 @@ pub fn decode<T: Serialize + DeserializeOwned>(
     let json = opened(kind, body)?;
     let mut is_known = true;
     let mut reader = serde_json::Deserializer::from_slice(json);
-    let value: T = serde_ignored::deserialize(&mut reader, |_| is_known = false)?;
+    // A closure would be another type for each `T`, and the readers of shared members would be compiled again.
+    let on_unknown: &mut dyn FnMut(serde_ignored::Path<'_>) = &mut |_| is_known = false;
+    let value: T = serde_ignored::deserialize(&mut reader, on_unknown)?;
     reader.end()?;
     if is_known {
         return Ok((value, Unknown::default()));
@@ -166,8 +168,9 @@ fn opened(kind: u8, body: &[u8]) -> Result<&[u8], EnvelopeError> {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use serde::Deserialize;
+
+    use super::*;
 
     const KEYS: &[&str] = &["/id"];
 

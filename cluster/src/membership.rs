@@ -16,13 +16,12 @@ use serde::{Deserialize, Serialize};
 use tokio::time::{Instant, sleep};
 
 use crate::apply::Raft;
+#[doc(hidden)]
+pub use crate::old_paths::membership::*;
 use crate::peer::Links;
 use crate::raft::Voter;
 use crate::replica::Replica;
 use crate::wire::{self, Kind};
-
-#[doc(hidden)]
-pub use crate::old_paths::membership::*;
 
 const NODE_NUMBER_BITS: u32 = 16;
 /// Catching up may include the transfer of a whole snapshot.

@@ -4,23 +4,23 @@
 use std::sync::{Arc, Weak};
 
 use arc_swap::ArcSwap;
+use lyncpin_node::transport::{KeptEngine, PreferredCertificate};
 use parking_lot::Mutex;
 
 use super::auth::guesses::Guesses;
 use super::backend::Backend;
 use super::backend::TroubleSource;
-use crate::transport::{KeptEngine, PreferredCertificate};
 
 pub struct BackendSlot {
     backend: ArcSwap<Arc<dyn Backend>>,
     /// Here because all listeners share the slot, whichever backend it has.
-    pub(crate) guesses: Guesses,
+    pub guesses: Guesses,
     /// The certificate of the phone page's listeners, while they run.
-    pub(crate) phone_certificate: Mutex<Weak<KeptEngine>>,
+    pub phone_certificate: Mutex<Weak<KeptEngine>>,
     /// Both pages show it for its names.
-    pub(crate) page_certificate: PreferredCertificate,
+    pub page_certificate: PreferredCertificate,
     /// `None`: the phone page is off.
-    pub(crate) page_troubles: Mutex<Option<TroubleSource>>,
+    pub page_troubles: Mutex<Option<TroubleSource>>,
 }
 
 impl BackendSlot {

@@ -8,7 +8,7 @@ use parking_lot::Mutex;
 /// The last check or the first use of this value, and the time between the last two checks.
 static LAST: LazyLock<Mutex<(Instant, Option<Duration>)>> = LazyLock::new(|| Mutex::new((Instant::now(), None)));
 
-pub(crate) struct Seen {
+pub struct Seen {
     pub none_for: Duration,
     pub interval: Option<Duration>,
 }
@@ -18,7 +18,7 @@ pub(super) fn note() {
     *last = (Instant::now(), Some(last.0.elapsed()));
 }
 
-pub(crate) fn seen() -> Seen {
+pub fn seen() -> Seen {
     let (at, interval) = *LAST.lock();
     Seen { none_for: at.elapsed(), interval }
 }

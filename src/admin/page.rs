@@ -13,11 +13,11 @@ use super::routes::Api;
 use super::routes::state::AdminState;
 
 /// The content type and the content of a file.
-pub(crate) type PageFile = (&'static str, Cow<'static, [u8]>);
+pub type PageFile = (&'static str, Cow<'static, [u8]>);
 
 /// Finds a file by its name. The program has the files, so that a changed guide does not rebuild this crate.
 #[derive(Clone, Copy)]
-pub(crate) struct PageFiles(pub fn(&str) -> Option<PageFile>);
+pub struct PageFiles(pub fn(&str) -> Option<PageFile>);
 
 impl FromRef<Arc<AdminState>> for PageFiles {
     fn from_ref(state: &Arc<AdminState>) -> Self {
@@ -26,7 +26,7 @@ impl FromRef<Arc<AdminState>> for PageFiles {
 }
 
 /// Released names of files, each with its present name.
-pub(crate) const ALIASES: [(&str, &str); 6] = [
+pub const ALIASES: [(&str, &str); 6] = [
     ("recent_dialogs_mobile.css", "parts.css"),
     ("told.js", "recent.js"),
     ("words.js", "labels.js"),
@@ -107,7 +107,7 @@ pub(super) async fn index(State(files): State<PageFiles>) -> Response {
         (status = 404, body = String, description = "The page has no such part."),
     ),
 )]
-pub(crate) async fn part(State(files): State<PageFiles>, Path(name): Path<String>) -> Response {
+pub async fn part(State(files): State<PageFiles>, Path(name): Path<String>) -> Response {
     let name = ALIASES.iter().find(|(previous, _)| *previous == name).map_or(name.as_str(), |(_, present)| present);
     if name.ends_with(".html") {
         return no_such_part();

@@ -4,10 +4,9 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use lyncpin_proto::machine::centre::{CentreStatus, UserType};
 use parking_lot::Mutex;
 use tokio::sync::Notify;
-
-use crate::machine::centre::{CentreStatus, UserType};
 
 /// A request to the contact centre. Other phone systems ignore it.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -93,18 +92,21 @@ impl CentreBoard {
         self.changed.notify_one();
     }
 
-    pub(crate) fn put_statuses(&self, system: Option<Arc<str>>, ids: Vec<String>) {
+    #[doc(hidden)]
+    pub fn put_statuses(&self, system: Option<Arc<str>>, ids: Vec<String>) {
         self.statuses.lock().insert(system, ids);
         self.are_statuses_changed.store(true, Ordering::Release);
         self.changed.notify_one();
     }
 
-    pub(crate) fn take_statuses_changed(&self) -> bool {
+    #[doc(hidden)]
+    pub fn take_statuses_changed(&self) -> bool {
         self.are_statuses_changed.swap(false, Ordering::AcqRel)
     }
 
     /// The ids of all statuses. `None`: not every one of these `centres` has sent its list.
-    pub(crate) fn statuses(&self, centres: usize) -> Option<Vec<String>> {
+    #[doc(hidden)]
+    pub fn statuses(&self, centres: usize) -> Option<Vec<String>> {
         let statuses = self.statuses.lock();
         (statuses.len() >= centres.max(1)).then(|| statuses.values().flatten().cloned().collect())
     }
@@ -114,12 +116,14 @@ impl CentreBoard {
         news.into_iter().map(|((phone, _), news)| (phone, news)).collect()
     }
 
-    pub(crate) fn set_faults(&self, link: &str, faults: Vec<CentreFault>) {
+    #[doc(hidden)]
+    pub fn set_faults(&self, link: &str, faults: Vec<CentreFault>) {
         self.faults.lock().insert(link.to_owned(), faults);
     }
 
     /// The present faults, each with its link's name.
-    pub(crate) fn faults(&self) -> Vec<(String, CentreFault)> {
+    #[doc(hidden)]
+    pub fn faults(&self) -> Vec<(String, CentreFault)> {
         let all = self.faults.lock();
         all.iter().flat_map(|(link, faults)| faults.iter().map(move |fault| (link.clone(), fault.clone()))).collect()
     }

@@ -1,18 +1,16 @@
 //! The interface of a driver: a codec that tracks its open requests and does no I/O.
 
+use lyncpin_proto::csta::Service;
+use lyncpin_proto::id::Moment;
+use lyncpin_proto::machine::link::{LinkRequest, Received, Ticket, Unreadable};
+use lyncpin_proto::machine::phone_book::NamedPhone;
+use lyncpin_proto::machine::whole_call::CallNews;
+
 use super::asterisk::block::BlockError;
 use super::centre::{CentreAsk, CentreFault, CentreReport};
 use super::csta::frame::{FrameError, TooLong};
 use super::csta::invoke::NoInvokeId;
 use super::icws::wire::LineError;
-use crate::csta::Service;
-use crate::id::Moment;
-use crate::machine::link::{LinkRequest, Received, Ticket, Unreadable};
-use crate::machine::phone_book::NamedPhone;
-use crate::machine::whole_call::CallNews;
-
-#[doc(hidden)]
-pub use crate::old_paths::cti::driver::*;
 
 /// Limit of unreadable documents in a row. After that, the peer is probably not the configured PBX.
 pub const UNREADABLE_IN_A_ROW_MAX: u32 = 16;

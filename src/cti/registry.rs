@@ -2,8 +2,9 @@
 
 use std::sync::Arc;
 
+use lyncpin_proto::config::{Cti, Secret};
+
 use super::{Connector, Driver, PhoneSystem};
-use crate::config::{Cti, Secret};
 
 /// Wraps the network in a client of the phone system's own.
 pub type Wrap = fn(&Cti, Arc<dyn Connector>) -> Arc<dyn Connector>;
@@ -19,13 +20,13 @@ pub struct Registration {
 inventory::collect!(Registration);
 
 /// Makes a phone system known to addresses, `check-config`, the reference and the links, and defines it as `SYSTEM`.
-/// The arguments are its [`Facts`](crate::config::Facts) and the fields of its [`Registration`].
+/// The arguments are its [`Facts`](lyncpin_proto::config::Facts) and the fields of its [`Registration`].
 #[macro_export]
 macro_rules! register_phone_system {
     (facts: $facts:expr, driver: $driver:expr, connector: $connector:expr $(,)?) => {
-        pub const SYSTEM: $crate::cti::PhoneSystem = $crate::cti::PhoneSystem(&$facts);
+        pub const SYSTEM: $crate::PhoneSystem = $crate::PhoneSystem(&$facts);
         inventory::submit!(SYSTEM);
-        inventory::submit!($crate::cti::Registration { system: SYSTEM, driver: $driver, connector: $connector });
+        inventory::submit!($crate::Registration { system: SYSTEM, driver: $driver, connector: $connector });
     };
 }
 
@@ -40,7 +41,7 @@ pub fn driver(link: &Cti, password: &Secret) -> Box<dyn Driver> {
 }
 
 /// Whether a new password needs a new driver. A phone system's own client reads it for each log-in.
-pub(crate) fn driver_has_password(link: &Cti) -> bool {
+pub fn driver_has_password(link: &Cti) -> bool {
     registration(link).connector.is_none()
 }
 

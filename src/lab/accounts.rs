@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use crate::client::{RccUser, UserOptions};
+use lyncpin_node::client::{RccUser, UserOptions};
 
 pub fn line_of(extension: usize) -> String {
     format!("tel:+1425555{extension};ext={extension}")

@@ -8,6 +8,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::Duration;
 
+use lyncpin_node::runtime::spawn_task;
 use tokio::io::{AsyncReadExt, AsyncWriteExt, copy_bidirectional};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;
@@ -53,9 +54,9 @@ impl Balancer {
         let address = listener.local_addr()?;
         let backend = |address| Backend { address, is_well: watch::Sender::new(false) };
         let nodes: Arc<[Backend]> = nodes.into_iter().map(backend).collect();
-        let mut tasks: Vec<_> = (0..nodes.len()).map(|nth| tokio::spawn(check_health(nodes.clone(), nth))).collect();
+        let mut tasks: Vec<_> = (0..nodes.len()).map(|nth| spawn_task(check_health(nodes.clone(), nth))).collect();
         let turn = Arc::new(Turn::default());
-        tasks.push(tokio::spawn(accept(listener, nodes.clone(), turn.clone())));
+        tasks.push(spawn_task(accept(listener, nodes.clone(), turn.clone())));
         Ok(Self { address, nodes, turn, tasks })
     }
 
@@ -116,7 +117,7 @@ async fn ask(address: SocketAddr, user: &str) -> io::Result<bool> {
 
 async fn accept(listener: TcpListener, nodes: Arc<[Backend]>, turn: Arc<Turn>) {
     while let Ok((client, _)) = listener.accept().await {
-        tokio::spawn(run_connection(client, nodes.clone(), turn.clone()));
+        spawn_task(run_connection(client, nodes.clone(), turn.clone()));
     }
 }
 

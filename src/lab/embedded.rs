@@ -1,8 +1,9 @@
 //! The simulated phone system that `[lab] embedded_pbx` asks for, on the addresses of the configured links.
 
+use lyncpin_cti as cti;
+use lyncpin_proto::config::{Config, Cti};
+
 use super::pbx::{DeviceRange, LinkOptions, PbxLab, PbxOptions, StartError};
-use crate::config::{Config, Cti};
-use crate::cti;
 
 /// Starts the PBX and points the configured links to it. `None`: the configuration does not ask for a PBX.
 pub async fn start(config: &mut Config) -> Result<Option<PbxLab>, StartError> {

@@ -10,9 +10,6 @@ use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::net::TcpStream;
 use tokio::sync::Mutex;
 
-#[doc(hidden)]
-pub use crate::old_paths::lab::lines::*;
-
 /// Longest accepted line. A longer one gets an error as its answer and is skipped.
 pub const LINE_BYTES_MAX: usize = 64 * 1024;
 

@@ -8,6 +8,7 @@ use std::process::{Command, Stdio};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use lyncpin_node::runtime::spawn_blocking;
 use parking_lot::{Mutex, MutexGuard};
 
 use super::balancer;
@@ -153,7 +154,8 @@ impl Pair {
     }
 
     /// Starts a process like [`Self::start_part`], with another build than that of the voters.
-    pub(crate) fn start_part_with<'a>(
+    #[doc(hidden)]
+    pub fn start_part_with<'a>(
         &self,
         program: &Path,
         name: &str,
@@ -258,7 +260,8 @@ impl Pair {
     }
 
     /// The number of sessions that a node serves.
-    pub(crate) async fn sessions(&self, id: u32) -> io::Result<u64> {
+    #[doc(hidden)]
+    pub async fn sessions(&self, id: u32) -> io::Result<u64> {
         let status: serde_json::Value = serde_json::from_slice(&self.ctl_output(id, "--json status").await?)?;
         status["node"]["service"]["sessions"].as_u64().ok_or_else(|| io::Error::other(format!("voter {id} is no node")))
     }
@@ -266,7 +269,7 @@ impl Pair {
     async fn ctl_output(&self, id: u32, what: &str) -> io::Result<Vec<u8>> {
         let mut command = self.ctl_command(id);
         command.args(what.split(' '));
-        let run = tokio::task::spawn_blocking(move || command.output()).await.map_err(io::Error::other)??;
+        let run = spawn_blocking(move || command.output()).await.map_err(io::Error::other)??;
         match run.status.success() {
             true => Ok(run.stdout),
             false => Err(io::Error::other(format!("ctl {what}: {}", String::from_utf8_lossy(&run.stderr).trim()))),

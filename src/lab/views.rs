@@ -2,9 +2,10 @@
 
 use std::collections::BTreeMap;
 
+use lyncpin_node::client::RccUser;
+use lyncpin_proto::csta::LocalState;
+
 use super::pbx::CallSeen;
-use crate::client::RccUser;
-use crate::csta::LocalState;
 
 /// The phone's state in each call, by the call's id.
 pub type PhoneCalls = BTreeMap<String, LocalState>;

@@ -15,13 +15,12 @@ use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper::{Method, Request, Response};
 use hyper_util::rt::TokioIo;
+use lyncpin_node::clock::seconds_until;
 use parking_lot::Mutex;
 use ring::hmac;
 use serde_json::Value;
 use tokio::net::TcpListener;
 use tokio::task::JoinSet;
-
-use crate::clock::seconds_until;
 
 /// A signing secret for demonstrations and tests only.
 pub const SECRET: &str = "whsec_bHluY3Bpbi10ZXN0LXZlY3Rvci0zMi1ieXRlcy1rZXk=";

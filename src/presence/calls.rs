@@ -3,16 +3,16 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use lyncpin_node::store::changes::Changed;
+use lyncpin_node::store::kinds::RecordType;
+use lyncpin_node::store::{Records, part_of};
+use lyncpin_proto::csta::LocalState;
+use lyncpin_proto::id::WATCH_PREFIX;
+use lyncpin_proto::machine::session::Session;
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 
 use super::person::address_of;
-use crate::csta::LocalState;
-use crate::id::WATCH_PREFIX;
-use crate::machine::session::Session;
-use crate::store::changes::Changed;
-use crate::store::kinds::RecordType;
-use crate::store::{Records, part_of};
 
 /// Prefix of the keys of session records.
 pub(super) const SESSIONS: &str = RecordType::Session.prefix();

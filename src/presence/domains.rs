@@ -2,14 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use crate::config::{PresencePool, Problem};
-use crate::machine::directory::{Directory, address_of_record};
+use lyncpin_proto::config::{PresencePool, Problem};
+use lyncpin_proto::machine::directory::{Directory, address_of_record};
 
 /// More domains are counted, but not named.
 const NAMED_MAX: usize = 5;
 
 /// `None`: all users have a pool, or presence is not used.
-pub(crate) fn domains_without_pool(user_list: &Directory, pools: &[PresencePool]) -> Option<Problem> {
+pub fn domains_without_pool(user_list: &Directory, pools: &[PresencePool]) -> Option<Problem> {
     pools.first()?;
     let mut examples: BTreeMap<String, &str> = BTreeMap::new();
     for entry in user_list.iter() {

@@ -4,25 +4,25 @@ use std::convert::Infallible;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
+use lyncpin_admin::feature::start_error::StartError;
+use lyncpin_admin::feature::tls::Engines;
+use lyncpin_admin::feature::{Context, Feature};
+use lyncpin_admin::{PresencePoolView, PresenceView, ServiceView, TroubleView};
+use lyncpin_cti::centre::CentreAsk;
+use lyncpin_node::actor::messages::AskCentre;
+use lyncpin_node::actor::node::Node;
+use lyncpin_node::runtime::spawn_blocking;
+use lyncpin_node::supervision::child::{Exit, StopSignal};
+use lyncpin_node::supervision::spec::ChildSpec;
+use lyncpin_node::transport::{ConnectOptions, Connector, Gate, TlsClient, TlsEngine, TlsError, chain, watch};
+use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::config::{Config, PresencePool};
 use tokio::sync::mpsc::{Receiver, Sender};
-use tokio::task::spawn_blocking;
 use tokio::time::{Instant, sleep};
 
 use super::machine::pool::Delayed;
-use crate::actor::messages::AskCentre;
-use crate::actor::node::Node;
-use crate::admin::{PresencePoolView, PresenceView, ServiceView, TroubleView};
-use crate::alert_name::AlertName;
-use crate::config::{Config, PresencePool};
-use crate::cti::centre::CentreAsk;
-use crate::feature::start_error::StartError;
-use crate::feature::tls::Engines;
-use crate::feature::{Context, Feature};
-use crate::presence::pool::{Control, PoolEvent, PoolRequest, connect_among};
-use crate::presence::{ConnectPool, PoolState, PresenceState, RulesFile, Setup, domains_without_pool, run_until};
-use crate::supervision::child::{Exit, StopSignal};
-use crate::supervision::spec::ChildSpec;
-use crate::transport::{ConnectOptions, Connector, Gate, TlsClient, TlsEngine, TlsError, chain, watch};
+use crate::pool::{Control, PoolEvent, PoolRequest, connect_among};
+use crate::{ConnectPool, PoolState, PresenceState, RulesFile, Setup, domains_without_pool, run_until};
 
 /// Pause before a pool's certificate is loaded again.
 const CERTIFICATE_RETRY_DELAY: Duration = Duration::from_secs(5);
@@ -32,7 +32,7 @@ const DOMAINS_EVERY: Duration = Duration::from_secs(2);
 const PROBE_AFTER_S: u64 = 2;
 
 /// The synchronisation of a node that has Lync pools.
-pub(crate) struct Presence {
+pub struct Presence {
     config: Arc<Config>,
     node: Arc<Node>,
     /// The TLS engine for pools without certificates of their own.

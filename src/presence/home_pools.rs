@@ -5,11 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
+use lyncpin_proto::config::PresencePool;
 use tokio::time::Instant;
 use tracing::error;
 
 use super::person::address_of;
-use crate::config::PresencePool;
 
 /// While a person is moved, two pools can name each other. Then one of them is asked this often.
 const MOVES_EVERY: Duration = Duration::from_secs(10);

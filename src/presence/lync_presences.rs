@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use lyncpin_node::store::{Parts, Records};
 use parking_lot::Mutex;
 use serde::Deserialize;
 
 use super::machine::LyncPresence;
 use super::machine::sync::Sync;
 use super::person::{PREFIX, PersonRecord, address_of};
-use crate::store::{Parts, Records};
 
 #[derive(Default)]
 pub struct LyncPresences(Mutex<Parts<PersonRecord, Shown>>);

@@ -1,11 +1,11 @@
 //! The metrics of presence.
 
-use crate::admin::metrics::Kind::{Counter, Gauge};
-use crate::admin::metrics::list::counted;
-use crate::admin::metrics::{Metric, Sample, Scrape};
-use crate::admin::view::presence::{PresencePoolView, PresenceView};
+use lyncpin_admin::metrics::Kind::{Counter, Gauge};
+use lyncpin_admin::metrics::list::counted;
+use lyncpin_admin::metrics::{Metric, Sample, Scrape};
+use lyncpin_admin::view::presence::{PresencePoolView, PresenceView};
 
-pub(crate) const LIST: &[Metric] = &[
+pub const LIST: &[Metric] = &[
     Metric {
         name: "lyncpin_presence_people",
         kind: Gauge,

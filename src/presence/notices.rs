@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use crate::alert_name::AlertName;
+use lyncpin_proto::alert_name::AlertName;
 
 /// Names that one line of the status lists. The log has all of them.
 const NAMES_MAX: usize = 10;

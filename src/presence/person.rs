@@ -4,6 +4,12 @@ use std::mem::discriminant;
 use std::sync::Arc;
 use std::time::Duration;
 
+use lyncpin_cti::centre::{CentreAccount, Phone};
+use lyncpin_node::store::kinds::RecordType;
+use lyncpin_node::store::settle::Expected;
+use lyncpin_node::store::{Claims, CommitRefused, RecordBody};
+use lyncpin_proto::machine::centre::CentreStatus;
+use lyncpin_proto::machine::directory::address_of_record;
 use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 
@@ -13,12 +19,6 @@ use super::machine::sync::{Effect, Input, Sync};
 use super::machine::{EndpointStates, Origin};
 use super::pool::PoolMemory;
 use super::worker::Setup;
-use crate::cti::centre::{CentreAccount, Phone};
-use crate::machine::centre::CentreStatus;
-use crate::machine::directory::address_of_record;
-use crate::store::kinds::RecordType;
-use crate::store::settle::Expected;
-use crate::store::{Claims, CommitRefused, RecordBody};
 
 pub const PREFIX: &str = RecordType::PresencePerson.prefix();
 /// Longest address of a person who is synchronised. It is a part of the record's key.

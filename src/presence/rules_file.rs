@@ -7,10 +7,10 @@ use std::sync::Arc;
 use std::time::SystemTime;
 
 use arc_swap::ArcSwap;
+use lyncpin_proto::config::{LastGood, Presence, Problem, SAVE_AS_UTF8, Text};
 use parking_lot::Mutex;
 
 use super::machine::rules::{RULES_BYTES_MAX, Rules, read};
-use crate::config::{LastGood, Presence, Problem, SAVE_AS_UTF8, Text};
 
 /// Name of the copy in the folder of the last good files.
 const COPY: &str = "presence.xml";
@@ -173,10 +173,11 @@ impl RulesFile {
 
 #[cfg(test)]
 mod tests {
+    use lyncpin_proto::config::Config;
+    use lyncpin_proto::machine::centre::CentreStatus;
+
     use super::*;
-    use crate::config::Config;
-    use crate::machine::centre::CentreStatus;
-    use crate::presence::machine::rules::Person;
+    use crate::machine::rules::Person;
 
     fn rules(shown: u32) -> String {
         format!(

@@ -15,6 +15,12 @@ use std::time::Duration;
 use futures_util::future::LocalBoxFuture;
 use futures_util::stream::FuturesUnordered;
 use futures_util::{FutureExt, StreamExt};
+use lyncpin_cti::centre::{CentreAsk, CentreBoard, CentreReport, Phone};
+use lyncpin_node::clock::Clock;
+use lyncpin_node::store::changes::Changes;
+use lyncpin_node::store::{CommitRefused, Records};
+use lyncpin_proto::config::PresencePool;
+use lyncpin_proto::machine::directory::Directory;
 use tokio::sync::mpsc::{Receiver, Sender, channel};
 use tokio::task::JoinSet;
 use tokio::time::{MissedTickBehavior, interval, sleep};
@@ -32,12 +38,6 @@ use super::pool::{PoolEvent, PoolMemory, PoolRequest};
 use super::pool_entry::{PoolEntry, PoolRole};
 use super::state::{PresenceState, State};
 use super::working_node::{release, until_chosen};
-use crate::clock::Clock;
-use crate::config::PresencePool;
-use crate::cti::centre::{CentreAsk, CentreBoard, CentreReport, Phone};
-use crate::machine::directory::Directory;
-use crate::store::changes::Changes;
-use crate::store::{CommitRefused, Records};
 
 /// Requests and reports that wait for a pool's connection.
 const POOL_QUEUE_MAX: usize = 1_024;
@@ -505,7 +505,7 @@ impl<'s> Worker<'s> {
         let mut record = member.record.clone();
         let decided = catch_unwind(AssertUnwindSafe(|| {
             #[cfg(test)]
-            crate::presence::machine::crash::if_planted("sync", address);
+            crate::machine::crash::if_planted("sync", address);
             let inputs = member.inputs.iter().cloned();
             let mut effects: Vec<Effect> = inputs.flat_map(|input| record.sync.step(input, &context)).collect();
             effects.retain(|effect| !record.sync.is_obsolete(effect));

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use crate::store::job::Roster;
-use crate::store::kinds::RecordType;
-use crate::store::{Notice, Records, Watched};
+use lyncpin_node::store::job::Roster;
+use lyncpin_node::store::kinds::RecordType;
+use lyncpin_node::store::{Notice, Records, Watched};
 
 /// It has one seat, without a name.
 const ROSTER: Roster<{ RecordType::PresenceSeat as u8 }> = Roster { prefix: RecordType::PresenceSeat.prefix() };
@@ -33,7 +33,7 @@ pub async fn until_chosen(records: &Records, may_work: impl Fn() -> bool) {
 }
 
 /// Resolves when another node may have to be chosen.
-async fn changes(notices: &mut crate::store::Watch) {
+async fn changes(notices: &mut lyncpin_node::store::Watch) {
     loop {
         match notices.next().await {
             Some(Watched::Notice(Notice::Deleted { key, .. })) if *key == *ROSTER.prefix => return,
@@ -55,10 +55,10 @@ pub async fn release(records: &Records) {
 mod tests {
     use std::sync::Arc;
 
+    use lyncpin_node::store::MemoryStore;
     use tokio::time::timeout;
 
     use super::*;
-    use crate::store::MemoryStore;
 
     #[tokio::test(start_paused = true)]
     async fn one_node_works_until_it_is_lost_or_leaves() {

@@ -5,6 +5,17 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use actix::{Actor, ActorContext, ActorFutureExt, Addr, AsyncContext, Context, Handler, SpawnHandle, WrapFuture};
+use lyncpin_node::actor::messages::{SessionNotice, StopForSwitchover, StopOutcome};
+use lyncpin_node::actor::node::session_handle::{Inbound, MAILBOX_MAX, SessionMail};
+use lyncpin_node::actor::session::Supervised;
+use lyncpin_node::actor::{record, router};
+use lyncpin_node::store::settle::Expected;
+use lyncpin_node::store::{Claims, CommitRefused};
+use lyncpin_node::supervision::child::Order;
+use lyncpin_proto::id::{Moment, SessionId};
+use lyncpin_proto::machine::input::FlowId;
+use lyncpin_proto::machine::transaction::fingerprint;
+use lyncpin_proto::sip::Message;
 use tracing::{debug, error, info};
 
 use super::Trunk;
@@ -13,17 +24,6 @@ use super::in_flight::{InFlight, Loss};
 use super::load::Counted;
 use super::machine::{self as trunk, Call, Effect, Input, Note, begins_call};
 use super::sending::Undeliverable;
-use crate::actor::messages::{SessionNotice, StopForSwitchover, StopOutcome};
-use crate::actor::node::session_handle::{Inbound, MAILBOX_MAX, SessionMail};
-use crate::actor::session::Supervised;
-use crate::actor::{record, router};
-use crate::id::{Moment, SessionId};
-use crate::machine::input::FlowId;
-use crate::machine::transaction::fingerprint;
-use crate::sip::Message;
-use crate::store::settle::Expected;
-use crate::store::{Claims, CommitRefused};
-use crate::supervision::child::Order;
 
 /// Shortest delay of the timer, so that a deadline that stays in the past cannot keep the thread busy.
 const TIMER_MIN: Duration = Duration::from_millis(20);

@@ -4,19 +4,19 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 use std::time::Duration;
 
+use lyncpin_node::actor::{record, router, tasks};
+use lyncpin_node::runtime;
+use lyncpin_node::store::settle::Expected;
+use lyncpin_node::store::{Claims, CommitRefused};
+use lyncpin_proto::id::SessionId;
+use lyncpin_proto::machine::input::FlowId;
+use lyncpin_proto::sip::Message;
 use tokio::time::{sleep, timeout};
 use tracing::{error, info};
 
 use super::Trunk;
 use super::load::Counted;
 use super::machine::{Begun, Call, Context, Effect, key_of};
-use crate::actor::{record, router, tasks};
-use crate::id::SessionId;
-use crate::machine::input::FlowId;
-use crate::runtime;
-use crate::sip::Message;
-use crate::store::settle::Expected;
-use crate::store::{Claims, CommitRefused};
 
 /// How long a new call waits for the store. Lync tries its next gateway after 10 s without an answer.
 const COMMIT_TIMEOUT: Duration = Duration::from_secs(3);

@@ -6,16 +6,16 @@ use std::sync::Arc;
 
 use actix::Recipient;
 use bytes::Bytes;
+use lyncpin_node::actor::node::flows::{FlowHandle, Flows};
+use lyncpin_node::store::Incarnation;
+use lyncpin_proto::machine::effect::NextHop;
+use lyncpin_proto::machine::input::FlowId;
+use lyncpin_proto::sip::Message;
 use parking_lot::Mutex;
 use tokio::time::Instant;
 
 use super::in_flight::WrittenTo;
 use super::sending::Undeliverable;
-use crate::actor::node::flows::{FlowHandle, Flows};
-use crate::machine::effect::NextHop;
-use crate::machine::input::FlowId;
-use crate::sip::Message;
-use crate::store::Incarnation;
 
 /// Messages that wait while one connection is being opened.
 const WAITING_MAX: usize = 1_024;

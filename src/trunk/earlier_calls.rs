@@ -5,6 +5,10 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;
 
+use lyncpin_node::actor::{record, router, tasks};
+use lyncpin_proto::id::SessionId;
+use lyncpin_proto::machine::input::FlowId;
+use lyncpin_proto::sip::Message;
 use parking_lot::Mutex;
 use tokio::time::Instant;
 use tracing::info;
@@ -13,10 +17,6 @@ use super::Trunk;
 use super::machine::{Call, begins_emergency_call};
 use super::mode_change::UNANSWERED_FOR_MAX;
 use super::routing::RETRY_AFTER_S;
-use crate::actor::{record, router, tasks};
-use crate::id::SessionId;
-use crate::machine::input::FlowId;
-use crate::sip::Message;
 
 /// When a node has served alone for this long, another node with a quorum has acknowledged or cancelled its INVITEs.
 const TAKEN_OVER_AFTER: Duration = Duration::from_secs(3);

@@ -8,27 +8,27 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
+use lyncpin_node::actor::failover::takeover;
+use lyncpin_node::actor::node::Node;
+use lyncpin_node::actor::node::flows::FlowOptions;
+use lyncpin_node::actor::node::links::Links;
+use lyncpin_node::clock::Clock;
+use lyncpin_node::runtime::spawn_local;
+use lyncpin_node::store::peers::Peers;
+use lyncpin_node::store::{Incarnation, Records};
+use lyncpin_node::supervision::child::StopSignal;
+use lyncpin_node::trace::Tap;
+use lyncpin_node::transport::{Accepted, Stream};
+use lyncpin_proto::config::{self, TrunkPeer};
+use lyncpin_proto::machine::effect::NextHop;
+use lyncpin_proto::machine::rules::Rules;
+use lyncpin_proto::sip::stream::Limits;
 use parking_lot::Mutex;
 use tokio::sync::{mpsc, oneshot};
-use tokio::task::spawn_local;
 use tokio::time::Instant;
 
 use super::machine::AnsweredInLync;
 use super::{Answer, Moved, Options, PeerMessage, Trunk, TrunkState};
-use crate::actor::failover::takeover;
-use crate::actor::node::Node;
-use crate::actor::node::flows::FlowOptions;
-use crate::actor::node::links::Links;
-use crate::clock::Clock;
-use crate::config::{self, TrunkPeer};
-use crate::machine::effect::NextHop;
-use crate::machine::rules::Rules;
-use crate::sip::stream::Limits;
-use crate::store::peers::Peers;
-use crate::store::{Incarnation, Records};
-use crate::supervision::child::StopSignal;
-use crate::trace::Tap;
-use crate::transport::{Accepted, Stream};
 
 /// A suitable capacity for [`Setup::requests`].
 pub const REQUESTS_MAX: usize = 1_024;

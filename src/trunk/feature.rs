@@ -3,22 +3,23 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use lyncpin_admin::feature::listen::listen;
+use lyncpin_admin::feature::start_error::StartError;
+use lyncpin_admin::feature::tls::Engines;
+use lyncpin_admin::feature::{Context, Feature};
+use lyncpin_admin::{ServiceView, TroubleView, TrunkPeerView, TrunkView};
+use lyncpin_node::actor::node::Node;
+use lyncpin_node::runtime::spawn_task;
+use lyncpin_node::supervision::spec::ChildSpec;
+use lyncpin_node::transport::{ConnectOptions, Connector, KeptEngine, Listener};
+use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::config::{self, Config, LastGood};
 use parking_lot::Mutex;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::machine::AnsweredInLync;
-use crate::actor::node::Node;
-use crate::admin::{ServiceView, TroubleView, TrunkPeerView, TrunkView};
-use crate::alert_name::AlertName;
-use crate::config::{self, Config, LastGood};
-use crate::feature::listen::listen;
-use crate::feature::start_error::StartError;
-use crate::feature::tls::Engines;
-use crate::feature::{Context, Feature};
-use crate::supervision::spec::ChildSpec;
-use crate::transport::{ConnectOptions, Connector, KeptEngine, Listener};
-use crate::trunk::{self, Inheritance, Moved, Options, PeerState, connect, is_in_set_up};
+use crate::{Inheritance, Moved, Options, PeerState, connect, is_in_set_up};
 
 /// The calls of a node move within this time, or stay.
 const MOVE_TIMEOUT: Duration = Duration::from_secs(30);
@@ -26,8 +27,8 @@ const MOVE_TIMEOUT: Duration = Duration::from_secs(30);
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// The trunk as the rest of the node sees it.
-pub(crate) struct Trunk {
-    pub calls: Arc<trunk::Trunk>,
+pub struct Trunk {
+    pub calls: Arc<crate::Trunk>,
     config: Arc<config::Trunk>,
     /// Calls that have moved to another node before they were answered. Their answers may arrive here.
     in_set_up: Arc<Mutex<Vec<String>>>,
@@ -37,7 +38,7 @@ pub(crate) struct Trunk {
 }
 
 /// The bound listeners of a trunk.
-pub(crate) struct Listeners {
+pub struct Listeners {
     listeners: Vec<Listener>,
     endpoint: Endpoint,
     /// The connections of the previous mode.
@@ -87,12 +88,12 @@ impl Listeners {
             let calls = trunk.calls.clone();
             let paused = trunk.paused.clone();
             let mut closing = closing.subscribe();
-            tokio::spawn(async move {
+            spawn_task(async move {
                 loop {
                     tokio::select! {
                         next = listener.accept() => {
                             let Some(accepted) = next else { return };
-                            tokio::spawn(calls.clone().accept(accepted));
+                            spawn_task(calls.clone().accept(accepted));
                         }
                         // Err: the gateway was dropped without a stop.
                         Ok(()) = closing.changed() => break,
@@ -111,7 +112,7 @@ impl Listeners {
 impl Feature for Trunk {
     /// Probes the peers, and follows the changes in the cluster.
     fn children(self: Arc<Self>) -> Vec<ChildSpec> {
-        vec![ChildSpec::task("trunk", self.calls.clone(), trunk::Trunk::keep_up)]
+        vec![ChildSpec::task("trunk", self.calls.clone(), crate::Trunk::keep_up)]
     }
 
     fn describe(&self, service: &mut ServiceView) {
@@ -167,7 +168,7 @@ impl Trunk {
             connect: Box::new(move |peer, hop| Box::pin(connect(connector.clone(), peer, hop))),
             answered_in_lync: Box::new(answered_in_lync),
         };
-        let calls = trunk::Trunk::install_with(node, options, for_pools, may_serve_alone);
+        let calls = crate::Trunk::install_with(node, options, for_pools, may_serve_alone);
         Self { calls, config, in_set_up: Arc::default(), paused: Arc::default(), endpoint }
     }
 

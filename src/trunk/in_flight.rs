@@ -4,9 +4,10 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
+use lyncpin_proto::machine::input::FlowId;
+use lyncpin_proto::sip::Message;
+
 use super::machine::{Call, Outgoing, begins_call};
-use crate::machine::input::FlowId;
-use crate::sip::Message;
 
 /// The flow that a request was written to, once it has one. Clones share it.
 #[derive(Clone)]

@@ -1,11 +1,11 @@
 //! Metrics of the trunk between Lync and the phone systems.
 
-use crate::admin::metrics::Kind::{Counter, Gauge};
-use crate::admin::metrics::list::counted;
-use crate::admin::metrics::{Metric, Sample, Scrape};
-use crate::admin::view::trunk::{TrunkPeerView, TrunkView};
+use lyncpin_admin::metrics::Kind::{Counter, Gauge};
+use lyncpin_admin::metrics::list::counted;
+use lyncpin_admin::metrics::{Metric, Sample, Scrape};
+use lyncpin_admin::view::trunk::{TrunkPeerView, TrunkView};
 
-pub(crate) const LIST: &[Metric] = &[
+pub const LIST: &[Metric] = &[
     Metric {
         name: "lyncpin_trunk_calls",
         kind: Gauge,

@@ -12,6 +12,13 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
+use lyncpin_node::actor::tasks;
+use lyncpin_node::transport::Stream;
+use lyncpin_node::transport::flow::Flow;
+use lyncpin_proto::id::SessionId;
+use lyncpin_proto::machine::input::FlowId;
+use lyncpin_proto::machine::routing::Sequence;
+use lyncpin_proto::sip::{Message, transaction};
 use parking_lot::Mutex;
 use tokio::sync::watch;
 use tokio::time::Instant;
@@ -20,13 +27,6 @@ use super::Trunk;
 use super::connections::Kept;
 use super::earlier_calls::{EarlierCalls, Refusal};
 use super::machine::{begins_emergency_call, refusal};
-use crate::actor::tasks;
-use crate::id::SessionId;
-use crate::machine::input::FlowId;
-use crate::machine::routing::Sequence;
-use crate::sip::{Message, transaction};
-use crate::transport::Stream;
-use crate::transport::flow::Flow;
 
 /// The sender of a request gives it up after this time (RFC 3261 §17.1.2.2).
 pub(super) const UNANSWERED_FOR_MAX: Duration = Duration::from_secs(32);
@@ -224,7 +224,8 @@ impl Trunk {
 
     /// Answers 503 to each new emergency call that still waits, so that its caller tries another gateway. After
     /// 100 Trying the caller has no timer that would do so. False: none waits.
-    pub(crate) fn refuse_held(self: &Arc<Self>) -> bool {
+    #[doc(hidden)]
+    pub fn refuse_held(self: &Arc<Self>) -> bool {
         let settings = self.settings();
         let mut held = std::mem::take(&mut *self.mode_change.unanswered.lock());
         held.retain(|_, request| begins_emergency_call(&request.message, &settings));

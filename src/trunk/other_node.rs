@@ -7,17 +7,17 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
+use lyncpin_node::actor::failover::successor;
+use lyncpin_node::actor::node::flows::FlowHandle;
+use lyncpin_node::actor::router::relay::{self, Offer, PeerReply};
+use lyncpin_node::actor::{record, router, tasks};
+use lyncpin_proto::machine::input::FlowId;
+use lyncpin_proto::sip::Message;
 
 use super::machine::{Key, begins_call, key_of};
 use super::mode_change::UNANSWERED_FOR_MAX;
 use super::routing::call_id;
 use super::{Answer, PeerMessage, Trunk};
-use crate::actor::failover::successor;
-use crate::actor::node::flows::FlowHandle;
-use crate::actor::router::relay::{self, Offer, PeerReply};
-use crate::actor::{record, router, tasks};
-use crate::machine::input::FlowId;
-use crate::sip::Message;
 
 /// New calls that are being offered to other nodes, and messages for each. Further ones are refused.
 const REDIRECTED_MAX: usize = 4_096;

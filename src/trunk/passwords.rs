@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
+use lyncpin_node::transport::chain;
 use tracing::error;
 
 use super::Trunk;
-use crate::transport::chain;
 
 /// Interval at which the passwords are read again.
 pub(super) const READ_INTERVAL: Duration = Duration::from_secs(2);

@@ -4,7 +4,7 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
 /// Begins every message, so that the node can route it.
-pub const BEGIN: &[u8] = crate::actor::node::call_service::BEGIN;
+pub const BEGIN: &[u8] = lyncpin_node::actor::node::call_service::BEGIN;
 
 /// The fields have names, so that a later version can add some.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -5,14 +5,14 @@ use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
+use lyncpin_proto::config;
+use lyncpin_proto::sip::Message;
 use tokio::time::Instant;
 use tracing::{debug, info, warn};
 
 use super::Trunk;
 use super::connections::Target;
 use super::machine::probe;
-use crate::config;
-use crate::sip::Message;
 
 /// Time-out of one request.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(4);

@@ -1,15 +1,16 @@
 //! The record of a call, and how the takeover and a lone node read it.
 
+use lyncpin_node::actor::node::call_service::CallReader;
+use lyncpin_node::store::kinds::RecordType;
+use lyncpin_node::store::{RecordBody, part_of, rewrite};
+
 use super::machine::Call;
-use crate::actor::node::call_service::CallReader;
-use crate::store::kinds::RecordType;
-use crate::store::{RecordBody, part_of, rewrite};
 
 impl RecordBody for Call {
     const KIND: u8 = RecordType::TrunkCall as u8;
 }
 
-pub(crate) const CALL_READER: CallReader = CallReader {
+pub const CALL_READER: CallReader = CallReader {
     has_ended: |record| part_of::<Call, Call>(record).map(|call| call.has_ended()),
     continues_alone: |record| part_of::<Call, Call>(record).is_ok_and(|call| call.is_emergency_in_set_up()),
     move_times: rewrite::move_times::<Call>,

@@ -3,17 +3,17 @@
 use std::sync::Arc;
 
 use futures_util::future::BoxFuture;
+use lyncpin_node::actor::node::call_service::{CallReader, CallService};
+use lyncpin_node::actor::{record, router};
+use lyncpin_proto::id::SessionId;
+use lyncpin_proto::machine::input::FlowId;
+use lyncpin_proto::machine::routing::{Input, NotRouted, Sequence};
+use lyncpin_proto::sip::Message;
 use tokio::time::Instant;
 
 use super::machine::{Call, Side, begins_call, id_of, key_of, key_replaced, refusal, stray};
 use super::records::CALL_READER;
 use super::{PeerMessage, Trunk};
-use crate::actor::node::call_service::{CallReader, CallService};
-use crate::actor::{record, router};
-use crate::id::SessionId;
-use crate::machine::input::FlowId;
-use crate::machine::routing::{Input, NotRouted, Sequence};
-use crate::sip::Message;
 
 /// The peer repeats a refused request within a call after this time (RFC 3261 §21.5.1).
 pub(super) const RETRY_AFTER_S: u32 = 2;

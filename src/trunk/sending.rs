@@ -8,6 +8,16 @@ use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 use std::time::Duration;
 
+use lyncpin_node::actor::flow::{self, FlowEnd};
+use lyncpin_node::actor::messages::SessionNotice;
+use lyncpin_node::actor::node::flows::FlowHandle;
+use lyncpin_node::actor::tasks::{self, has_panicked};
+use lyncpin_node::transport::flow::Flow;
+use lyncpin_node::transport::{Accepted, Stream};
+use lyncpin_proto::config::TrunkPeer;
+use lyncpin_proto::machine::effect::NextHop;
+use lyncpin_proto::machine::input::FlowId;
+use lyncpin_proto::sip::Message;
 use tokio::time::{sleep, timeout};
 use tracing::{debug, warn};
 
@@ -16,16 +26,6 @@ use super::addresses::{is_name_of, own_address, permitted, whose};
 use super::connections::{NOWHERE, Requester, Sending, Target, Waiting};
 use super::machine::Outgoing;
 use super::routing::call_id;
-use crate::actor::flow::{self, FlowEnd};
-use crate::actor::messages::SessionNotice;
-use crate::actor::node::flows::FlowHandle;
-use crate::actor::tasks::{self, has_panicked};
-use crate::config::TrunkPeer;
-use crate::machine::effect::NextHop;
-use crate::machine::input::FlowId;
-use crate::sip::Message;
-use crate::transport::flow::Flow;
-use crate::transport::{Accepted, Stream};
 
 /// Trunk → call: there is no connection for this request of it.
 #[derive(actix::Message)]
@@ -44,7 +44,8 @@ impl Trunk {
     }
 
     /// Closes all connections, and waits at most this long for their last messages. A paused trunk keeps them.
-    pub(crate) async fn close(self: &Arc<Self>, within: Duration) {
+    #[doc(hidden)]
+    pub async fn close(self: &Arc<Self>, within: Duration) {
         if self.mode_change.is_paused() {
             return;
         }

@@ -3,9 +3,9 @@
 
 use std::collections::BTreeSet;
 
-use crate::store::job::Roster;
-use crate::store::kinds::RecordType;
-use crate::store::{Incarnation, Records};
+use lyncpin_node::store::job::Roster;
+use lyncpin_node::store::kinds::RecordType;
+use lyncpin_node::store::{Incarnation, Records};
 
 /// Each node has a seat with its name.
 const ROSTER: Roster<{ RecordType::TrunkSeat as u8 }> = Roster { prefix: RecordType::TrunkSeat.prefix() };

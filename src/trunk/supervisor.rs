@@ -5,6 +5,12 @@ use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use actix::AsyncContext;
+use lyncpin_node::actor::session::Supervised;
+use lyncpin_node::actor::{record, tasks};
+use lyncpin_node::supervision::child::{Starter, StopSignal};
+use lyncpin_node::supervision::dynamic::{DynamicEvent, DynamicSupervisor, NotStarted, Plan};
+use lyncpin_node::supervision::supervisor::Ended;
+use lyncpin_proto::id::SessionId;
 use tokio::time::timeout;
 use tracing::{error, warn};
 
@@ -13,12 +19,6 @@ use super::actor::{CallActor, Start};
 use super::begin::Beginning;
 use super::load::Counted;
 use super::machine::Call;
-use crate::actor::session::Supervised;
-use crate::actor::{record, tasks};
-use crate::id::SessionId;
-use crate::supervision::child::{Starter, StopSignal};
-use crate::supervision::dynamic::{DynamicEvent, DynamicSupervisor, NotStarted, Plan};
-use crate::supervision::supervisor::Ended;
 
 const START_DELAY: Duration = Duration::from_millis(20);
 

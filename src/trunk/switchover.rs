@@ -3,15 +3,15 @@
 
 use std::time::Duration;
 
+use lyncpin_node::actor::failover::{successor, switchover};
+use lyncpin_node::actor::record;
+use lyncpin_node::actor::router::relay::Offer;
+use lyncpin_node::store::{Loaded, Records};
 use tokio::time::sleep;
 use tracing::info;
 
 use super::machine::Call;
 use super::{PREFIX, Trunk, serving_nodes};
-use crate::actor::failover::{successor, switchover};
-use crate::actor::record;
-use crate::actor::router::relay::Offer;
-use crate::store::{Loaded, Records};
 
 /// Further rounds move the calls that were just beginning, or that the successor has refused.
 const ROUNDS_MAX: usize = 20;

@@ -5,14 +5,14 @@ use std::future::pending;
 use std::sync::Arc;
 use std::time::Duration;
 
+use lyncpin_node::actor::messages::SessionNotice;
+use lyncpin_node::actor::tasks;
+use lyncpin_node::store::{Notice, Watched};
+use lyncpin_proto::machine::input::FlowId;
 use tokio::time::{Instant, MissedTickBehavior, interval};
 use tracing::warn;
 
 use super::{Trunk, passwords, serving_nodes};
-use crate::actor::messages::SessionNotice;
-use crate::actor::tasks;
-use crate::machine::input::FlowId;
-use crate::store::{Notice, Watched};
 
 const TICK: Duration = Duration::from_millis(100);
 /// A node that has just started enters itself within this time. Until then its calls are not taken from it.

@@ -2,17 +2,19 @@
 
 use std::collections::BTreeSet;
 
+use lyncpin_node::store::{Unreadable, part_of};
+use lyncpin_proto::machine::directory::user_hash;
+use lyncpin_proto::machine::user_list::Source;
+
 use super::UserList;
 use super::records::{Bucket, Outline, OutlineOfBucket, bucket_key, prefix};
-use crate::machine::directory::user_hash;
-use crate::machine::user_list::Source;
-use crate::store::{Unreadable, part_of};
 
 impl UserList {
     /// False: the list has this account at another address, or another account at this one. Reads one record.
     ///
     /// `account`: an objectGUID. An account that is not listed may have an entered user or one of the users file.
-    pub(crate) fn may_be_address_of(&self, user: &str, account: &str) -> bool {
+    #[doc(hidden)]
+    pub fn may_be_address_of(&self, user: &str, account: &str) -> bool {
         let Ok(listed) = self.accounts_in(&bucket_key(Source::ActiveDirectory, account)) else { return false };
         match listed.into_iter().find(|listed| listed.id == account) {
             Some(listed) => user_hash(&listed.appearance.sip) == user_hash(user),
@@ -26,7 +28,8 @@ impl UserList {
 
     /// The objectGUID of the account that is listed with this address, also if another source overrules its entry.
     /// Waits while the list is merged: call it on a thread that serves no session.
-    pub(crate) fn account_of(&self, user: &str) -> Option<String> {
+    #[doc(hidden)]
+    pub fn account_of(&self, user: &str) -> Option<String> {
         let user = user_hash(user)?;
         let prefix = prefix(Source::ActiveDirectory);
         let keys = self.index.lock().records_of(&BTreeSet::from([user]));
@@ -34,7 +37,8 @@ impl UserList {
         records.flatten().find(|listed| user_hash(&listed.appearance.sip) == Some(user)).map(|listed| listed.id)
     }
 
-    pub(crate) fn has_account(&self, account: &str) -> bool {
+    #[doc(hidden)]
+    pub fn has_account(&self, account: &str) -> bool {
         let listed = self.accounts_in(&bucket_key(Source::ActiveDirectory, account)).unwrap_or_default();
         listed.iter().any(|listed| listed.id == account)
     }

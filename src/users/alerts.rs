@@ -1,12 +1,13 @@
 //! Problems with the users file, and nodes whose users differ.
 
+use lyncpin_admin::feature::alerts::file_alert;
+use lyncpin_admin::{RefusalView, SeenNode, ServiceView, TroubleView, UsersFileView, UsersView};
+use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::machine::refusal::Refusal;
+use lyncpin_proto::text::plural::counted;
+
 use super::files::DirectoryWatch;
-use crate::admin::{RefusalView, SeenNode, ServiceView, TroubleView, UsersFileView, UsersView};
-use crate::alert_name::AlertName;
-use crate::feature::alerts::file_alert;
-use crate::machine::refusal::Refusal;
-use crate::text::plural::counted;
-use crate::users::UserList;
+use crate::UserList;
 
 pub(crate) fn users_file_alert(users_file: &DirectoryWatch) -> Option<TroubleView> {
     let count = users_file.list().count;
@@ -54,7 +55,7 @@ fn differ<'a>(lists: impl Iterator<Item = (&'a str, usize, &'a String, bool)>) -
 
 /// Two nodes with different users files, or with different users: a user who is in one list only is served there
 /// and refused by the other node.
-pub(crate) fn users_differ(nodes: &[SeenNode]) -> Option<TroubleView> {
+pub fn users_differ(nodes: &[SeenNode]) -> Option<TroubleView> {
     let service = |node: &SeenNode| node.says.as_ref()?.service.clone();
     let services: Vec<(&str, ServiceView)> =
         nodes.iter().filter_map(|node| Some((node.name.as_str(), service(node)?))).collect();
@@ -81,7 +82,7 @@ pub(crate) fn users_differ(nodes: &[SeenNode]) -> Option<TroubleView> {
 }
 
 /// Corrects the advice to add a user whom the other node already has.
-pub(crate) fn correct_refusal_advice(refusals: &mut [RefusalView], services: &[(&str, &ServiceView)]) {
+pub fn correct_refusal_advice(refusals: &mut [RefusalView], services: &[(&str, &ServiceView)]) {
     let counts = files_that_differ(services).map(|(counts, _)| counts).or_else(|| lists_that_differ(services));
     let Some(counts) = counts else { return };
     for refusal in
@@ -96,8 +97,9 @@ pub(crate) fn correct_refusal_advice(refusals: &mut [RefusalView], services: &[(
 
 #[cfg(test)]
 mod tests {
+    use lyncpin_admin::NodeView;
+
     use super::*;
-    use crate::admin::NodeView;
 
     fn service(count: usize, digest: &str, is_new: bool) -> ServiceView {
         ServiceView {

@@ -3,17 +3,18 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use lyncpin_node::runtime::spawn_blocking;
+use lyncpin_node::store::contents::Contents;
+use lyncpin_node::store::kinds::RecordType;
+use lyncpin_node::store::site::Edit;
+use lyncpin_node::store::{CommitError, CommitRefused, RecordBody};
+use lyncpin_proto::machine::directory::USERS_MAX;
+use lyncpin_proto::machine::phone_book::Contact;
 use serde::{Deserialize, Serialize};
 
 use super::records::{CONTACTS, CONTACTS_FILE, bucket_of};
 use super::sources::changed;
 use super::{UserList, UserRefused};
-use crate::machine::directory::USERS_MAX;
-use crate::machine::phone_book::Contact;
-use crate::store::contents::Contents;
-use crate::store::kinds::RecordType;
-use crate::store::site::Edit;
-use crate::store::{CommitError, CommitRefused, RecordBody};
 
 /// Records in one change: about 300 kB.
 const BATCH: usize = 32;
@@ -54,7 +55,7 @@ impl UserList {
         self.records().store().catch_up().await.map_err(CommitRefused::from)?;
         let records = self.records().clone();
         let compared = self.compared.clone();
-        let comparing = tokio::task::spawn_blocking(move || {
+        let comparing = spawn_blocking(move || {
             let mut buckets: BTreeMap<Arc<str>, ContactBucket> = BTreeMap::new();
             for (id, contact) in contacts {
                 buckets.entry(bucket_of(prefix, &id).into()).or_default().contacts.push(ListedContact { id, contact });
@@ -85,7 +86,7 @@ impl UserList {
 
     pub(super) fn contacts(&self, prefix: &'static str) -> impl Iterator<Item = Contact> {
         let buckets = self.records().load_all::<ContactBucket>(prefix);
-        let buckets = buckets.filter_map(|bucket| bucket.inspect_err(super::build::log_unreadable).ok());
+        let buckets = buckets.filter_map(|bucket| bucket.inspect_err(super::builder::log_unreadable).ok());
         buckets.flat_map(|bucket| bucket.value.contacts).map(|listed| listed.contact)
     }
 }

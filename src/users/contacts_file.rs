@@ -1,12 +1,12 @@
 //! The contacts file: if the nodes have different ones, all nodes use the one that was changed last.
 
+use lyncpin_node::store::site::Edit;
+use lyncpin_proto::machine::phone_book::Contact;
 use serde::Serialize;
 
 use super::files::Loss;
 use super::records::{CONTACTS_FILE, Head, contacts_head_key, stable_hash};
 use super::{UserList, UserRefused};
-use crate::machine::phone_book::Contact;
-use crate::store::site::Edit;
 
 /// The people of this node's contacts file.
 #[derive(Clone, Debug)]

@@ -4,17 +4,18 @@ use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
 
+use lyncpin_admin::feature::Alerts;
+use lyncpin_admin::feature::alerts::file_alert;
+use lyncpin_node::runtime::spawn_blocking;
+use lyncpin_node::supervision::spec::ChildSpec;
+use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::config::{Config, Problem};
+use lyncpin_proto::machine::dial_plan::DialPlan;
 use tokio::sync::Mutex;
 use tracing::{error, info, warn};
 
 use super::files::{ContactsFile, NewContacts};
-use crate::alert_name::AlertName;
-use crate::config::{Config, Problem};
-use crate::feature::Alerts;
-use crate::feature::alerts::file_alert;
-use crate::machine::dial_plan::DialPlan;
-use crate::supervision::spec::ChildSpec;
-use crate::users::{OwnContacts, UserList};
+use crate::{OwnContacts, UserList};
 
 /// Pause after a failed attempt to reach the other nodes, if the file is not checked for changes.
 const RETRY: Duration = Duration::from_secs(5);
@@ -53,7 +54,7 @@ impl Contacts {
     pub async fn poll(&self, is_ordered: bool) -> Result<usize, Vec<Problem>> {
         let file = self.file.clone();
         let in_use = self.list.people_of_contacts_file();
-        let reading = tokio::task::spawn_blocking(move || file.lock().poll_replacing(is_ordered, in_use));
+        let reading = spawn_blocking(move || file.lock().poll_replacing(is_ordered, in_use));
         // If the read has panicked, the previous contacts stay in use.
         let read = reading.await.unwrap_or_default();
         let mut local_file = self.local_file.lock().await;

@@ -4,14 +4,16 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use lyncpin_node::runtime::spawn_blocking;
+use lyncpin_node::store::site::Edit;
+use lyncpin_node::store::{CommitError, CommitRefused, Loaded, Records};
+use lyncpin_proto::config::Problem;
+use lyncpin_proto::machine::directory::{FIELD_BYTES_MAX, Fault, USERS_MAX, address_of_record, user_hash};
+use lyncpin_proto::machine::user_list::ListedUser;
+
 use super::files::unlinked_system;
 use super::records::{ENTERED, EnteredUser, OutlineOfEntered, entered_key, stable_hash};
 use super::{Difference, FaultyUser, UserList, UserRefused};
-use crate::config::Problem;
-use crate::machine::directory::{FIELD_BYTES_MAX, Fault, USERS_MAX, address_of_record, user_hash};
-use crate::machine::user_list::ListedUser;
-use crate::store::site::Edit;
-use crate::store::{CommitError, CommitRefused, Loaded, Records};
 
 pub const ID_BYTES_MAX: usize = 200;
 /// Users in one change of an import.
@@ -138,7 +140,7 @@ impl UserList {
     /// among them are removed. It may be repeated after an error.
     pub async fn import(&self, users: Vec<ListedUser>, replaces: bool) -> Result<Imported, UserRefused> {
         let records = self.records().clone();
-        let planning = tokio::task::spawn_blocking(move || ImportPlan::new(&records, users, replaces));
+        let planning = spawn_blocking(move || ImportPlan::new(&records, users, replaces));
         let ImportPlan { mut to_write, to_remove, done } =
             planning.await.map_err(|_| CommitRefused::from(CommitError::Closed))??;
         let keys: Vec<Arc<str>> = to_write.iter().map(|user| entered_key(&user.id).into()).collect();
@@ -166,7 +168,8 @@ impl UserList {
     }
 
     /// A warning if no link leads to this phone system.
-    pub(crate) fn unlinked_system(&self, system: &str) -> Option<Problem> {
+    #[doc(hidden)]
+    pub fn unlinked_system(&self, system: &str) -> Option<Problem> {
         unlinked_system(&self.config, Some(system))
     }
 

@@ -1,11 +1,22 @@
 //! The users of a running node: the tasks that read their sources, and the list with which they sign in.
 
+use std::collections::BTreeMap;
 use std::convert::Infallible;
 use std::future::pending;
 use std::sync::Arc;
 use std::time::Duration;
 
-use tokio::task::spawn_blocking;
+use lyncpin_admin::feature::{Alerts, Context, Feature};
+use lyncpin_admin::{Figures, NotDone, ServiceView, TroubleView};
+use lyncpin_node::actor::node::Node;
+use lyncpin_node::runtime::spawn_blocking;
+use lyncpin_node::store::Records;
+use lyncpin_node::supervision::spec::ChildSpec;
+use lyncpin_proto::config::{Config, Problem};
+use lyncpin_proto::lync_presence::LyncPresence;
+use lyncpin_proto::machine::dial_plan::DialPlan;
+use lyncpin_proto::machine::rules::Rules;
+use lyncpin_proto::text::plural::counted;
 use tokio::time::sleep;
 use tracing::{error, info, warn};
 
@@ -15,23 +26,12 @@ use super::contacts_poll::{Contacts, contacts_child};
 use super::files::{DirectoryWatch, Reload};
 use super::phone_states::PhoneStates;
 use super::requests::source_alerts;
-use crate::actor::node::Node;
-use crate::admin::{Figures, NotDone, ServiceView, TroubleView};
-use crate::config::{Config, Problem};
-use crate::feature::{Alerts, Context, Feature};
-use crate::lync_presence::LyncPresence;
-use crate::machine::dial_plan::DialPlan;
-use crate::machine::rules::Rules;
-use crate::store::Records;
-use crate::supervision::spec::ChildSpec;
-use crate::text::plural::counted;
-use crate::users::{FileRead, UserList};
-use std::collections::BTreeMap;
+use crate::{FileRead, UserList};
 
 /// Returns the known presences in Lync, by address: `alice@contoso.com` in lower case.
 pub(crate) type Presences = Box<dyn Fn(&Records) -> BTreeMap<Arc<str>, LyncPresence> + Send + Sync>;
 
-pub(crate) struct Users {
+pub struct Users {
     pub list: Arc<UserList>,
     pub file: Arc<DirectoryWatch>,
     pub states: Arc<PhoneStates>,

@@ -4,12 +4,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
+use lyncpin_node::store::site::Edit;
+use lyncpin_proto::machine::directory::{Appearance, AppearanceRef, address_of_record, user_hash};
+use lyncpin_proto::machine::user_list::{ListedUser, Person, Source};
+
 use super::files::{FileUsers, Loss, digest};
 use super::records::{Head, SourceUser, head_key, stable_hash};
 use super::{UserList, UserRefused};
-use crate::machine::directory::{Appearance, AppearanceRef, address_of_record, user_hash};
-use crate::machine::user_list::{ListedUser, Person, Source};
-use crate::store::site::Edit;
 
 /// Earlier lists that are recognised at a start.
 const PREVIOUS_MAX: usize = 16;
@@ -194,7 +195,7 @@ pub(super) fn source_users(users: FileUsers) -> impl Iterator<Item = SourceUser>
     })
 }
 
-/// The entries of a users file for some users only ([`crate::machine::directory::user_hash`]), without their names.
+/// The entries of a users file for some users only ([`lyncpin_proto::machine::directory::user_hash`]), without their names.
 pub(super) fn source_users_of(file: &FileUsers, users: &BTreeSet<u64>) -> Vec<SourceUser> {
     let of_user = |user: &u64| file.directory.ranked_entries_of(*user).into_iter().enumerate();
     let one = |(n, (rank, entry)): (usize, (usize, AppearanceRef<'_>))| {
@@ -215,7 +216,7 @@ fn nth_id(sip: &str, n: usize) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::users::files::Directory;
+    use crate::files::Directory;
 
     #[test]
     fn the_newest_file_counts_and_an_old_one_at_a_start_does_not() {
@@ -244,7 +245,7 @@ mod tests {
         ]);
         let seen: Vec<(&str, u32)> = users.iter().map(|one| (one.user.id.as_str(), one.rank)).collect();
         assert_eq!(seen, [("file:alice@contoso.com", 0), ("file:alice@contoso.com#2", 0), ("file:bob@contoso.com", 1)]);
-        let hash = |name: &str| crate::machine::directory::user_hash(&format!("{name}@contoso.com")).unwrap();
+        let hash = |name: &str| lyncpin_proto::machine::directory::user_hash(&format!("{name}@contoso.com")).unwrap();
         let file = Arc::new(Directory::new(users.iter().map(|one| one.user.appearance.clone())).unwrap()).into();
         let mut some = source_users_of(&file, &["bob", "alice", "carol"].map(hash).into());
         some.sort_by(|one, other| one.user.id.cmp(&other.user.id));

@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::Arc;
 
-use crate::machine::user_list::merge::SourceEntry;
-use crate::store::Record;
+use lyncpin_node::store::Record;
+use lyncpin_proto::machine::user_list::merge::SourceEntry;
 
 /// Takes 16 bytes an entry.
 #[derive(Default)]
@@ -81,10 +81,11 @@ fn fingerprint(entry: &SourceEntry) -> u64 {
 
 #[cfg(test)]
 mod tests {
+    use lyncpin_node::store::Incarnation;
+    use lyncpin_proto::machine::directory::{Appearance, user_hash};
+    use lyncpin_proto::machine::user_list::Source;
+
     use super::*;
-    use crate::machine::directory::{Appearance, user_hash};
-    use crate::machine::user_list::Source;
-    use crate::store::Incarnation;
 
     fn record(key: &str, version: u64) -> Record {
         Record { key: key.into(), owner: Incarnation(1), version, claims: Default::default(), body: Vec::new().into() }

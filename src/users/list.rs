@@ -6,11 +6,19 @@ use std::time::{Duration, Instant};
 
 use arc_swap::ArcSwap;
 use futures_util::future::join_all;
+use lyncpin_node::clock::Clock;
+use lyncpin_node::runtime::spawn_blocking;
+use lyncpin_node::store::site::{Edit, EditError};
+use lyncpin_node::store::{Notice, RecordBody, Records, Watched, job};
+use lyncpin_proto::config::Config;
+use lyncpin_proto::machine::directory::{AppearanceRef, user_hash};
+use lyncpin_proto::machine::user_list::Source;
+use lyncpin_proto::machine::user_list::merge::Conflict;
 use parking_lot::Mutex;
 use tokio::sync::Notify;
 
 use super::UserRefused;
-use super::build::Basis;
+use super::builder::Basis;
 use super::file_source::{FileRead, LocalFile};
 use super::files::{Directory, FileUsers, digest};
 use super::index::Index;
@@ -18,13 +26,6 @@ use super::phone_book::BookSlot;
 use super::phone_names::PhoneNames;
 use super::records::{PREFIX, head_key};
 use super::sources::Compared;
-use crate::clock::Clock;
-use crate::config::Config;
-use crate::machine::directory::{AppearanceRef, user_hash};
-use crate::machine::user_list::Source;
-use crate::machine::user_list::merge::Conflict;
-use crate::store::site::{Edit, EditError};
-use crate::store::{Notice, RecordBody, Records, Watched, job};
 
 /// Changes that arrive within this time are merged together.
 const BURST: Duration = Duration::from_millis(100);
@@ -175,7 +176,7 @@ impl UserList {
     pub async fn rebuild(self: &Arc<Self>) {
         let _one = self.building.lock().await;
         let list = self.clone();
-        let built = tokio::task::spawn_blocking(move || list.build(&list.in_use())).await;
+        let built = spawn_blocking(move || list.build(&list.in_use())).await;
         match built {
             Ok(Some(mut next)) => {
                 tracing::debug!(read = next.read, users = next.directory.len(), "users merged");

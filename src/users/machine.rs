@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::machine::appearance::{Appearance, address_of_record};
-use crate::machine::user_list::{ListedUser, Person};
+use lyncpin_proto::machine::appearance::{Appearance, address_of_record};
+use lyncpin_proto::machine::user_list::{ListedUser, Person};
 
 /// The changes of an import to the entered users. Positions are those in the two lists that were compared.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

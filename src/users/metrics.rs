@@ -1,12 +1,12 @@
 //! The metrics of the user list.
 
-use crate::admin::metrics::Kind::Gauge;
-use crate::admin::metrics::list::service_sample;
-use crate::admin::metrics::{Metric, Sample};
-use crate::admin::view::ClusterView;
-use crate::alert_name::AlertName;
+use lyncpin_admin::metrics::Kind::Gauge;
+use lyncpin_admin::metrics::list::service_sample;
+use lyncpin_admin::metrics::{Metric, Sample};
+use lyncpin_admin::view::ClusterView;
+use lyncpin_proto::alert_name::AlertName;
 
-pub(crate) const LIST: &[Metric] = &[
+pub const LIST: &[Metric] = &[
     Metric {
         name: "lyncpin_users",
         kind: Gauge,

@@ -4,14 +4,15 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use arc_swap::ArcSwap;
+use lyncpin_node::runtime::spawn_blocking;
+use lyncpin_node::store::contents::Contents;
+use lyncpin_proto::machine::phone_book::{Contact, PhoneBook};
 use parking_lot::Mutex;
 use tokio::sync::Notify;
 
-use super::build::Basis;
+use super::builder::Basis;
 use super::records::{CONTACTS, CONTACTS_FILE};
 use super::{ListedEntry, UserList};
-use crate::machine::phone_book::{Contact, PhoneBook};
-use crate::store::contents::Contents;
 
 /// After it was made, the pause before the next time is this many times as long.
 const DELAY_FACTOR: u32 = 10;
@@ -69,7 +70,7 @@ impl UserList {
         loop {
             let list = self.clone();
             let started_at = Instant::now();
-            if let Err(error) = tokio::task::spawn_blocking(move || list.make_phone_book()).await {
+            if let Err(error) = spawn_blocking(move || list.make_phone_book()).await {
                 tracing::error!(reason = %error, "the phone book stays as it was: making it failed");
             }
             tokio::time::sleep(DELAY_FACTOR * started_at.elapsed()).await;

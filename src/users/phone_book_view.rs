@@ -1,12 +1,13 @@
 //! The phone book, with the state of each phone.
 
+use lyncpin_admin::{Availability, DirectoryColumn, DirectoryEntryView, PhoneState, ShownPresenceView};
+use lyncpin_proto::lync_presence::LyncPresence;
+use lyncpin_proto::lync_presence::document::class_of;
+use lyncpin_proto::machine::directory::{address_of_record, user_hash};
+use lyncpin_proto::machine::phone_book::{Contact, sort_key};
+use lyncpin_proto::machine::sort_order::Order;
+
 use super::feature::Users;
-use crate::admin::{Availability, DirectoryColumn, DirectoryEntryView, PhoneState, ShownPresenceView};
-use crate::lync_presence::LyncPresence;
-use crate::lync_presence::document::class_of;
-use crate::machine::directory::{address_of_record, user_hash};
-use crate::machine::phone_book::{Contact, sort_key};
-use crate::machine::sort_order::Order;
 
 fn user_key(sip: &str) -> Option<String> {
     address_of_record(sip).map(|(user, host)| format!("{user}@{host}").to_lowercase())
@@ -57,7 +58,7 @@ fn key(
 }
 
 impl Users {
-    pub(crate) fn phone_book_entries(
+    pub fn phone_book_entries(
         &self,
         search: &str,
         order: Option<Order<DirectoryColumn>>,

@@ -2,11 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use lyncpin_proto::machine::directory::Directory;
+use lyncpin_proto::machine::phone_book::{Contact, NamedPhone, NamesOfUsers, find_users};
 use parking_lot::Mutex;
 
 use super::UserList;
-use crate::machine::directory::Directory;
-use crate::machine::phone_book::{Contact, NamedPhone, NamesOfUsers, find_users};
 
 /// By the name of the link.
 #[derive(Debug, Default)]

@@ -4,21 +4,20 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 
 use futures_util::FutureExt;
+use lyncpin_admin::PhoneState;
+use lyncpin_node::actor::record::PREFIX;
+use lyncpin_node::store::changes::{Changed, Changes};
+use lyncpin_node::store::{Records, part_of};
+use lyncpin_proto::csta::LocalState;
+use lyncpin_proto::machine::directory::user_hash;
+use lyncpin_proto::machine::session::Session;
 use parking_lot::{Mutex, RwLock};
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 
-use crate::actor::record::PREFIX;
-use crate::admin::PhoneState;
-use crate::csta::LocalState;
-use crate::machine::directory::user_hash;
-use crate::machine::session::Session;
-use crate::store::changes::{Changed, Changes};
-use crate::store::{Records, part_of};
-
 /// The states of phones that have a session.
 #[derive(Default)]
-pub(crate) struct PhoneStates {
+pub struct PhoneStates {
     progress: Mutex<Progress>,
     /// By [`user_hash`], and by a serial number, because a user can have several sessions.
     states: RwLock<BTreeMap<(u64, u64), PhoneState>>,

@@ -2,13 +2,13 @@
 
 use std::collections::BTreeMap;
 
+use lyncpin_node::store::RecordBody;
+use lyncpin_node::store::kinds::RecordType;
+use lyncpin_proto::machine::directory::Appearance;
+use lyncpin_proto::machine::user_list::{ListedUser, Source};
 use serde::{Deserialize, Serialize};
 
 use super::active_directory::LeftOutAccounts;
-use crate::machine::directory::Appearance;
-use crate::machine::user_list::{ListedUser, Source};
-use crate::store::RecordBody;
-use crate::store::kinds::RecordType;
 
 pub(super) const PREFIX: &str = RecordType::UserBucket.prefix();
 pub(super) const ENTERED: &str = RecordType::EnteredUser.prefix();
@@ -42,7 +42,7 @@ pub struct Bucket {
 #[derive(Clone, Debug, PartialEq, Hash, Serialize, Deserialize)]
 pub struct SourceUser {
     pub user: ListedUser,
-    /// See [`crate::machine::user_list::merge::SourceEntry`].
+    /// See [`lyncpin_proto::machine::user_list::merge::SourceEntry`].
     #[serde(default, skip_serializing_if = "is_zero")]
     pub rank: u32,
 }

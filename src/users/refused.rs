@@ -2,10 +2,10 @@
 
 use std::fmt;
 
-use crate::machine::directory::{Fault, USERS_MAX};
-use crate::machine::user_list::ListedUser;
-use crate::store::site::EditError;
-use crate::store::{CommitRefused, Unreadable};
+use lyncpin_node::store::site::EditError;
+use lyncpin_node::store::{CommitRefused, Unreadable};
+use lyncpin_proto::machine::directory::{Fault, USERS_MAX};
+use lyncpin_proto::machine::user_list::ListedUser;
 
 /// Each text names the remedy.
 #[derive(Debug, thiserror::Error)]

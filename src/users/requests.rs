@@ -1,13 +1,14 @@
 //! The administrators' requests that read and change the user list.
 
+use lyncpin_admin::{Done, ListedUserView, NotDone, TroubleView, UserColumn, UserSourceView, is_masked_id};
+use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::machine::phone_book::{Search, sort_key};
+use lyncpin_proto::machine::sort_order::Order;
+use lyncpin_proto::machine::user_list::{ListedUser, Source};
+
 use super::alerts::users_file_alert;
 use super::feature::Users;
-use crate::admin::{Done, ListedUserView, NotDone, TroubleView, UserColumn, UserSourceView, is_masked_id};
-use crate::alert_name::AlertName;
-use crate::machine::phone_book::{Search, sort_key};
-use crate::machine::sort_order::Order;
-use crate::machine::user_list::{ListedUser, Source};
-use crate::users::{Head, InUse, ListedEntry, SourceTrouble, UserList, UserRefused};
+use crate::{Head, InUse, ListedEntry, SourceTrouble, UserList, UserRefused};
 
 /// Alerts about the sources that all nodes share.
 pub(crate) fn source_alerts(users: &UserList) -> Vec<TroubleView> {
@@ -76,7 +77,7 @@ fn view(entry: ListedEntry, in_use: &InUse) -> ListedUserView {
 }
 
 impl Users {
-    pub(crate) fn listed_users(
+    pub fn listed_users(
         &self,
         like: &str,
         source: Option<Source>,
@@ -102,12 +103,12 @@ impl Users {
         (found.into_iter().take(max).map(|entry| view(entry, &in_use)).collect(), total)
     }
 
-    pub(crate) fn listed_user(&self, id: &str) -> Option<ListedUserView> {
+    pub fn listed_user(&self, id: &str) -> Option<ListedUserView> {
         let found = self.list.entries().find(|entry| entry.user.id == id || is_masked_id(id, &entry.user.id))?;
         Some(view(found, &self.list.in_use()))
     }
 
-    pub(crate) fn sources(&self) -> Vec<UserSourceView> {
+    pub fn sources(&self) -> Vec<UserSourceView> {
         let in_use = self.list.in_use();
         let view = |source, head: Option<Head>, failure: Option<(String, String)>| {
             let (problem, remedy) = failure.unzip();
@@ -136,18 +137,18 @@ impl Users {
             .to_vec()
     }
 
-    pub(crate) async fn save_user(&self, user: ListedUser, expected: u64) -> Result<Done, NotDone> {
+    pub async fn save_user(&self, user: ListedUser, expected: u64) -> Result<Done, NotDone> {
         let sip = user.appearance.sip.clone();
         self.list.save(user, expected).await.map_err(not_done)?;
         Ok(self.changed(format!("{sip} is in the list")).await)
     }
 
-    pub(crate) async fn remove_user(&self, id: String, expected: u64) -> Result<Done, NotDone> {
+    pub async fn remove_user(&self, id: String, expected: u64) -> Result<Done, NotDone> {
         self.list.remove(&id, expected).await.map_err(not_done)?;
         Ok(self.changed(format!("{id} is removed from the entered users")).await)
     }
 
-    pub(crate) async fn import_users(&self, users: Vec<ListedUser>, replaces: bool) -> Result<Done, NotDone> {
+    pub async fn import_users(&self, users: Vec<ListedUser>, replaces: bool) -> Result<Done, NotDone> {
         let done = self.list.import(users, replaces).await.map_err(not_done)?;
         let done = format!("{} entries added, {} changed, {} removed", done.added, done.changed, done.removed);
         Ok(self.changed(done).await)
@@ -170,9 +171,10 @@ fn not_done(error: UserRefused) -> NotDone {
 
 #[cfg(test)]
 mod tests {
+    use lyncpin_proto::machine::directory::Appearance;
+    use lyncpin_proto::machine::user_list::Person;
+
     use super::*;
-    use crate::machine::directory::Appearance;
-    use crate::machine::user_list::Person;
 
     #[test]
     fn the_list_is_sorted_by_any_column_and_then_by_address() {

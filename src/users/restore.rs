@@ -3,18 +3,18 @@
 use std::collections::{BTreeMap, HashSet};
 use std::sync::Arc;
 
-use tokio::task::spawn_blocking;
+use lyncpin_node::runtime::spawn_blocking;
+use lyncpin_node::store::site::{Edit, EditError};
+use lyncpin_node::store::{CommitError, CommitRefused, Record, Records, part_of};
+use lyncpin_proto::machine::directory::{Appearance, USERS_MAX};
+use lyncpin_proto::machine::person_id::Address;
+use lyncpin_proto::machine::restore::{Skip, Tally};
+use lyncpin_proto::machine::transaction::fingerprint;
+use lyncpin_proto::machine::user_list::ListedUser;
 
 use super::entered::{BATCH, PART, check_id, fault_of, nth_id, user_of};
 use super::records::{ENTERED, EnteredUser, Outline, OutlineOfEntered, entered_key};
 use super::{UserList, UserRefused};
-use crate::machine::directory::{Appearance, USERS_MAX};
-use crate::machine::person_id::Address;
-use crate::machine::restore::{Skip, Tally};
-use crate::machine::transaction::fingerprint;
-use crate::machine::user_list::ListedUser;
-use crate::store::site::{Edit, EditError};
-use crate::store::{CommitError, CommitRefused, Record, Records, part_of};
 
 /// The right that an entry gives: this user controls this line at this phone.
 fn right_of(entry: &Appearance) -> String {
@@ -48,12 +48,14 @@ impl UserList {
     }
 
     /// Whether a record of a backup is one for [`Self::restore`].
-    pub(crate) fn is_entered(key: &str) -> bool {
+    #[doc(hidden)]
+    pub fn is_entered(key: &str) -> bool {
         key.starts_with(ENTERED)
     }
 
     /// The entered users after a restore, at most. `true`: it comes from the backup.
-    pub(crate) fn entered_with<'s>(&'s self, saved: &'s [Record]) -> impl Iterator<Item = (ListedUser, bool)> + 's {
+    #[doc(hidden)]
+    pub fn entered_with<'s>(&'s self, saved: &'s [Record]) -> impl Iterator<Item = (ListedUser, bool)> + 's {
         let present = self.records().store().scan(ENTERED).into_iter().map(|record| (record, false));
         let missing = saved.iter().filter(|record| self.records().store().read(&record.key).is_none());
         let all = present.chain(missing.map(|record| (record.clone(), true)));
@@ -62,7 +64,8 @@ impl UserList {
 
     /// For each address with an entry in the backup: whether its person will be here after [`Self::restore`]. That is so
     /// if one of the entries is restored, or if an entry here has the address with the same phone or name.
-    pub(crate) fn returning(
+    #[doc(hidden)]
+    pub fn returning(
         &self,
         saved: &[Record],
         is_removed: impl Fn(&str) -> bool,
@@ -89,7 +92,8 @@ impl UserList {
 
     /// Changes no entry that is here. `is_removed`: whether a right was removed after the backup. It may be repeated
     /// after an error.
-    pub(crate) async fn restore(
+    #[doc(hidden)]
+    pub async fn restore(
         &self,
         saved: Vec<Record>,
         is_removed: impl Fn(&str) -> bool + Send + 'static,

@@ -4,16 +4,17 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::Arc;
 
+use lyncpin_node::runtime::spawn_blocking;
+use lyncpin_node::store::site::Edit;
+use lyncpin_node::store::{CommitError, CommitRefused, RecordBody, Records};
+use lyncpin_proto::machine::directory::USERS_MAX;
+use lyncpin_proto::machine::user_list::{ListedUser, Source};
 use parking_lot::Mutex;
 
 use super::active_directory::LeftOutAccounts;
 use super::files::digest;
 use super::records::{Bucket, Head, SourceTrouble, SourceUser, bucket_key, head_key, prefix};
 use super::{UserList, UserRefused};
-use crate::machine::directory::USERS_MAX;
-use crate::machine::user_list::{ListedUser, Source};
-use crate::store::site::Edit;
-use crate::store::{CommitError, CommitRefused, RecordBody, Records};
 
 /// Records in one change: about 300 kB.
 const BATCH: usize = 32;
@@ -45,7 +46,7 @@ impl UserList {
     ) -> Result<usize, UserRefused> {
         self.records().store().catch_up().await.map_err(CommitRefused::from)?;
         let list = self.clone();
-        let narrowing = tokio::task::spawn_blocking(move || {
+        let narrowing = spawn_blocking(move || {
             let of_source = list.entries().filter(|entry| entry.source == source);
             let existing: BTreeSet<String> = of_source.map(|entry| entry.user.id).collect();
             users.retain(|user| existing.contains(&user.id));
@@ -96,7 +97,7 @@ impl UserList {
         self.records().store().catch_up().await.map_err(CommitRefused::from)?;
         let records = self.records().clone();
         let compared = self.compared.clone();
-        let comparing = tokio::task::spawn_blocking(move || differences(&records, source, users(), &compared));
+        let comparing = spawn_blocking(move || differences(&records, source, users(), &compared));
         let plan = comparing.await.map_err(|_| CommitRefused::from(CommitError::Closed))?;
         let keys: Vec<Arc<str>> = plan.keys().cloned().collect();
         let decide = |key: &str, _: Option<&Bucket>| match plan.get(key) {

@@ -4,14 +4,14 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::join_all;
+use lyncpin_node::store::{MemoryStore, Records};
+use lyncpin_proto::config::Config;
+use lyncpin_proto::machine::directory::{Appearance, AppearanceRef};
+use lyncpin_proto::machine::phone_book::{Contact, NamedPhone};
+use lyncpin_proto::machine::user_list::{ListedUser, People, Person, Source};
 
 use super::files::{Directory, FileUsers};
 use super::*;
-use crate::config::Config;
-use crate::machine::directory::{Appearance, AppearanceRef};
-use crate::machine::phone_book::{Contact, NamedPhone};
-use crate::machine::user_list::{ListedUser, People, Person, Source};
-use crate::store::{MemoryStore, Records};
 
 fn appearance(user: &str, device: &str) -> Appearance {
     Appearance::new(format!("sip:{user}@contoso.com"), format!("tel:+1425555{device};ext={device}"), device)

@@ -1,12 +1,12 @@
 //! Users as administrators enter, import and export them.
 
+use lyncpin_admin::view::schema;
+use lyncpin_admin::view::users::{ListedUserView, entry_of};
+use lyncpin_proto::machine::user_list::ListedUser;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::files::{ImportColumn, csv_of};
-use crate::admin::view::schema;
-use crate::admin::view::users::{ListedUserView, entry_of};
-use crate::machine::user_list::ListedUser;
 
 /// A user as an administrator enters it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -124,7 +124,7 @@ pub struct RowProblemView {
 }
 
 /// The table of an export.
-pub(crate) fn users_csv(users: Vec<ListedUserView>) -> String {
+pub fn users_csv(users: Vec<ListedUserView>) -> String {
     let users: Vec<ListedUser> = users.into_iter().map(entry_of).collect();
     csv_of(users.iter().map(|user| (&user.appearance, &user.person)))
 }

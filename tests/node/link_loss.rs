@@ -7,8 +7,6 @@ use std::collections::{BTreeMap, HashMap};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use crate::support::gateway::{FIRST, Lab, Plan, alone, line};
-use crate::support::size;
 use futures_util::future::join_all;
 use lyncpin::client::{Phase, RccUser, Reply as Answer, Unanswered};
 use lyncpin::csta::{Failure, MonitorObject, Service};
@@ -16,6 +14,8 @@ use lyncpin::lab::pbx::{Did, Occurrence, Request};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep};
 
+use crate::support::gateway::{FIRST, Lab, Plan, alone, line};
+use crate::support::size;
 use crate::support::wait::WAIT;
 
 /// Pairs in the most common faults. Some calls end before the link is lost, so 500 are left.

@@ -8,12 +8,12 @@ use std::process::{Command, Stdio};
 use std::sync::OnceLock;
 use std::time::Duration;
 
-use crate::support::gateway::{Lab, Plan, line};
 use lyncpin::admin::{AdminServer, metric_names};
 use lyncpin::client::{FrontEnd, FrontEndOptions, Phase, UserOptions};
 use lyncpin::config::Admin;
 use lyncpin::lab::pbx::Request;
 
+use crate::support::gateway::{Lab, Plan, line};
 use crate::support::http;
 use crate::support::programs::{Program, require};
 use crate::support::wait::{WAIT, accept_if, until};

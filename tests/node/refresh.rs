@@ -4,10 +4,11 @@
 
 use std::time::Duration;
 
-use crate::support::gateway::{FIRST, Lab, Plan, line};
 use futures_util::future::join_all;
 use lyncpin::client::{FrontEnd, FrontEndOptions, Product, RccUser, UserOptions};
 use lyncpin::lab::pbx::{Reply, Request};
+
+use crate::support::gateway::{FIRST, Lab, Plan, line};
 
 fn paused(test: impl Future<Output = ()>) {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().start_paused(true).build();

@@ -8,12 +8,12 @@ use std::process::{Child, ChildStdout, Command, Stdio};
 use std::sync::OnceLock;
 use std::time::Duration;
 
-use crate::support::gateway::{Lab, Plan};
 use lyncpin::admin::AdminServer;
 use lyncpin::client::Phase;
 use lyncpin::config::Admin;
 use lyncpin::trace::{Capture, Line, Way, What};
 
+use crate::support::gateway::{Lab, Plan};
 use crate::support::programs::{Program, require};
 use crate::support::wait::until;
 

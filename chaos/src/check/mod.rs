@@ -28,10 +28,9 @@ pub(crate) mod watched;
 #[cfg(test)]
 pub(crate) mod golden;
 
-use serde::{Deserialize, Serialize};
-
 pub(crate) use recovery::{EXAMPLE_BALANCER, PAIR_ADDRESS, SILENT_EXITS};
 pub use recovery::{Recovery, recoveries};
+use serde::{Deserialize, Serialize};
 
 use crate::history::{History, What};
 

@@ -20,7 +20,6 @@ mod hostile;
 mod inject;
 mod intrusion;
 mod link_faults;
-mod load;
 mod name_servers;
 mod network;
 mod observer;
@@ -57,16 +56,15 @@ mod watch;
 mod watched;
 mod workload;
 
+use std::io;
+
 pub use balancer::BalancerPart;
 pub use doctor::Doctor;
-pub use load::{Load, LoadReport};
 pub use observer::ObserverPart;
 pub use options::Live;
 pub use phones::Phones;
 pub use plan::{Plan, Profile, SCENARIOS, Step, Target};
 pub use runs::{free_folder, run};
-
-use std::io;
 
 /// The run could not be made. This is no result for the product.
 #[derive(Debug, thiserror::Error)]

@@ -12,7 +12,6 @@ use serde::{Deserialize, Serialize};
 #[doc(hidden)]
 pub use super::error::OpenError;
 use super::high_water_mark::HighWaterMark;
-
 #[doc(hidden)]
 pub use crate::old_paths::log::identity::*;
 

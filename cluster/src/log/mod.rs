@@ -43,13 +43,6 @@ use openraft::storage::{IOFlushed, LogState, RaftLogReader, RaftLogStorage};
 use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::{oneshot, watch};
 
-use crate::log::disk::{Disk, Write};
-use crate::log::fragments::{Name, put, removals};
-use crate::log::tail::Tail;
-use crate::log::writer::{Done, Job, Queue};
-use crate::mutant::{Mutant, mutant};
-use crate::raft::{Entry, LogId, Types, Vote};
-
 pub use self::disk_snapshots::DiskSnapshots;
 pub use self::error::OpenError;
 pub use self::identity::Identity;
@@ -57,9 +50,14 @@ pub(crate) use self::progress::LogProgress;
 pub(crate) use self::reservation::NO_CANDIDATE;
 pub(crate) use self::vote::FoundVote;
 pub use self::writer::Mode;
-
+use crate::log::disk::{Disk, Write};
+use crate::log::fragments::{Name, put, removals};
+use crate::log::tail::Tail;
+use crate::log::writer::{Done, Job, Queue};
+use crate::mutant::{Mutant, mutant};
 #[doc(hidden)]
 pub use crate::old_paths::log::*;
+use crate::raft::{Entry, LogId, Types, Vote};
 
 /// A disk that works on one batch for this long hangs. Shorter pauses are normal on a busy disk.
 const HUNG: Duration = Duration::from_secs(3);

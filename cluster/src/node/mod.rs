@@ -28,6 +28,7 @@ use tokio::time::Instant;
 
 use self::exclusion::Note;
 use self::listener::{ClusterListener, hello};
+pub use self::local_node::LocalNode;
 use self::opening::{Discovered, Discovery, Opened};
 pub use self::status::Status;
 use crate::log::Log;
@@ -36,19 +37,17 @@ use crate::log::migration::FILES_SINCE;
 use crate::log::store_folder;
 use crate::machine::Command;
 use crate::membership;
+#[doc(hidden)]
+pub use crate::old_paths::node::*;
 use crate::peer::{Acceptor, Links, Relay, Security, Service};
 use crate::raft::{Role, Voter};
 use crate::record::Incarnation;
 use crate::replica::{Parts, Replica};
+use crate::runtime::boxed::spawn_task;
 use crate::runtime::ends_node_by_panic;
 use crate::store::{CommitError, FencedStore};
 use crate::timers::Timers;
 use crate::wire::StopNotice;
-
-pub use self::local_node::LocalNode;
-
-#[doc(hidden)]
-pub use crate::old_paths::node::*;
 
 /// The highest feature level that this version supports. Its features may be used only when [`Node::allows`] it.
 pub const FEATURE_LEVEL: u32 = 4;
@@ -316,14 +315,14 @@ impl Node {
             self.begin_task("membership", join::finish_changes(self.clone())),
             self.begin_task("failure of the store", ending::end_when_it_must(self.clone())),
             // Keeps `service` alive: the listener answers requests while it exists.
-            tokio::spawn(async move { service.closed().await }),
+            spawn_task(async move { service.closed().await }),
         ];
         *self.0.tasks.lock() = tasks;
     }
 
     /// The node cannot run without this task: if it panics, the node exits.
     fn begin_task(&self, what: &'static str, task: impl Future<Output = ()> + Send + 'static) -> JoinHandle<()> {
-        tokio::spawn(ends_node_by_panic(what, self.0.exit_reason.clone(), task))
+        spawn_task(ends_node_by_panic(what, self.0.exit_reason.clone(), task))
     }
 
     pub fn id(&self) -> u64 {

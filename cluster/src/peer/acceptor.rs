@@ -18,6 +18,7 @@ use super::security::{Security, Stream, node_name};
 use super::service::{Answering, Service, write_all};
 use crate::mutant::{Mutant, mutant};
 use crate::runtime::again_after_panic;
+use crate::runtime::boxed::spawn_task;
 use crate::wire::{self, Hello, Kind};
 
 /// Connections that have not identified themselves yet.
@@ -44,7 +45,7 @@ impl Acceptor {
         let listener = Arc::new(listener);
         let shared = Arc::new(Shared { security, local, service, strangers: Semaphore::new(STRANGERS_MAX) });
         let accepting = move || accept(listener.clone(), shared.clone(), stopped.clone());
-        let task = tokio::spawn(again_after_panic("cluster listener", accepting));
+        let task = spawn_task(again_after_panic("cluster listener", accepting));
         Ok(Self { address, stop, task })
     }
 

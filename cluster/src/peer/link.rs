@@ -20,6 +20,7 @@ use super::security::{Security, Stream};
 use super::service::{Answering, write_all};
 use crate::backoff::Backoff;
 use crate::runtime::again_after_panic;
+use crate::runtime::boxed::spawn_task;
 use crate::wire::{self, Hello, Kind};
 
 const CONNECT_MS: u64 = 1_000;
@@ -146,7 +147,7 @@ impl Link {
                 }
             }
         };
-        tokio::spawn(again_after_panic("link to another voter", connecting));
+        spawn_task(again_after_panic("link to another voter", connecting));
     }
 
     /// Closes the connection. The next request, or `keep_up`, opens it again.
@@ -201,7 +202,7 @@ impl Shared {
         let Some(inbound) = inbound else { return self.connected().await };
         if self.connecting.try_lock().is_ok_and(|attempts| attempts.may_retry()) {
             let shared = self.clone();
-            tokio::spawn(async move {
+            spawn_task(async move {
                 // Err: the next request tries again.
                 let _ = shared.connected().await;
             });
@@ -297,7 +298,7 @@ impl Shared {
         let weak = outbox.downgrade();
         let channel = Channel::new(outbox);
         let is_closed = self.is_closed.subscribe();
-        tokio::spawn(run_connection(to, stream, waiting, weak, channel.pending().clone(), inbound, is_closed));
+        spawn_task(run_connection(to, stream, waiting, weak, channel.pending().clone(), inbound, is_closed));
         Ok(channel)
     }
 }

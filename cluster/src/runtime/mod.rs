@@ -6,17 +6,17 @@ use std::time::Duration;
 
 use futures_util::FutureExt;
 use futures_util::future::BoxFuture;
-use tokio::runtime::Handle;
-use tokio::sync::watch::Sender;
-use tokio::task::JoinError;
-
 #[cfg(not(feature = "sim"))]
 pub use openraft_rt_tokio::TokioRuntime as Turns;
 #[cfg(feature = "sim")]
 pub use sim::{Seeded as Turns, chance, is_simulated, seed};
+use tokio::runtime::Handle;
+use tokio::sync::watch::Sender;
+use tokio::task::JoinError;
 
 /// Spawns on `handle`; in a simulation, on the calling node's task set.
 pub fn spawn_on(handle: &Handle, future: impl Future<Output = ()> + Send + 'static) {
+    let future = future.boxed();
     #[cfg(feature = "sim")]
     if is_simulated() {
         tokio::task::spawn_local(future);
@@ -41,7 +41,7 @@ pub async fn blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'stat
     if is_simulated() {
         return Ok(work());
     }
-    tokio::task::spawn_blocking(work).await
+    boxed::spawn_blocking(work).await
 }
 
 /// 64 random bits. `None`: the kernel provides none.
@@ -72,6 +72,8 @@ pub async fn ends_node_by_panic(what: &'static str, over: Sender<Option<String>>
     }
 }
 
+#[doc(hidden)]
+pub mod boxed;
 #[cfg(feature = "sim")]
 mod sim;
 #[cfg(feature = "sim")]

@@ -5,8 +5,6 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use crate::rig::platter::Platter;
-use crate::rig::{batch, disk_in, entries, fresh, fresh_at, image, log_id, no_sync, reopened};
 use futures_util::FutureExt;
 use lyncpin_cluster::Machine;
 use lyncpin_cluster::apply::Applier;
@@ -24,6 +22,9 @@ use openraft::storage::{IOFlushed, RaftLogReader, RaftLogStorage, RaftLogStorage
 use openraft::testing::log::{StoreBuilder, Suite};
 use openraft::type_config::TypeConfigExt;
 use tempfile::TempDir;
+
+use crate::rig::platter::Platter;
+use crate::rig::{batch, disk_in, entries, fresh, fresh_at, image, log_id, no_sync, reopened};
 
 /// The store of a cluster at this feature level.
 struct OnDisk(u32);

@@ -8,7 +8,6 @@ use std::process::{Command, Stdio};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use crate::rig::{batch, entries, fresh, image, log_id, reopened};
 use lyncpin_cluster::log::disk::{Disk, Visitor, Write};
 use lyncpin_cluster::log::identity::Identity;
 use lyncpin_cluster::log::memory::MemoryDisk;
@@ -19,6 +18,8 @@ use lyncpin_cluster::snapshot_format::SnapshotImage;
 use lyncpin_cluster::snapshot_store::SnapshotStore;
 use openraft::entry::RaftEntry;
 use openraft::storage::{RaftLogReader, RaftLogStorage, RaftLogStorageExt};
+
+use crate::rig::{batch, entries, fresh, image, log_id, reopened};
 
 /// Set in the child process of a test: the folder of the log.
 const CHILD: &str = "LOG_CRASH_FOLDER";

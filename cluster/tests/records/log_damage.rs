@@ -4,7 +4,6 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use crate::rig::{batch, copy, entries, fresh, image, log_id, reopened};
 use lyncpin_cluster::log::disk::{Disk, Write};
 use lyncpin_cluster::log::identity::Identity;
 use lyncpin_cluster::log::memory::MemoryDisk;
@@ -17,6 +16,8 @@ use openraft::EntryPayload;
 use openraft::entry::RaftEntry;
 use openraft::storage::{RaftLogReader, RaftLogStorage, RaftLogStorageExt};
 use tempfile::TempDir;
+
+use crate::rig::{batch, copy, entries, fresh, image, log_id, reopened};
 
 /// A stopped store with a vote, a snapshot of 200 records, and the entries after 150.
 struct Stopped {

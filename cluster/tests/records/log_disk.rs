@@ -2,7 +2,6 @@
 
 use std::fs;
 
-use crate::rig::{self, batch, entries, fresh, image, log_id, reopened};
 use lyncpin_cluster::raft::{Entry, SnapshotMeta};
 use lyncpin_cluster::snapshot_format::SnapshotImage;
 use lyncpin_cluster::snapshot_store::SnapshotStore;
@@ -10,6 +9,8 @@ use lyncpin_cluster::{Command, Machine};
 use openraft::EntryPayload;
 use openraft::entry::RaftEntry;
 use openraft::storage::{RaftLogStorage, RaftLogStorageExt};
+
+use crate::rig::{self, batch, entries, fresh, image, log_id, reopened};
 
 /// sled stores large values in separate files and does not sync them, so data there is not durable.
 #[tokio::test]

@@ -7,8 +7,6 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
-use crate::rig::platter::Platter;
-use crate::rig::{batch, copy, entries, fresh, fresh_at, image, log_id, reopened};
 use lyncpin_cluster::log::disk::{Disk, Write};
 use lyncpin_cluster::log::files::FileDisk;
 use lyncpin_cluster::log::identity::Identity;
@@ -21,6 +19,9 @@ use lyncpin_cluster::snapshot_format::SnapshotImage;
 use lyncpin_cluster::snapshot_store::SnapshotStore;
 use openraft::storage::{RaftLogReader, RaftLogStorage, RaftLogStorageExt};
 use tempfile::TempDir;
+
+use crate::rig::platter::Platter;
+use crate::rig::{batch, copy, entries, fresh, fresh_at, image, log_id, reopened};
 
 #[derive(Debug, PartialEq)]
 struct Content {

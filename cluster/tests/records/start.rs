@@ -4,7 +4,6 @@ use std::io;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use crate::rig::image;
 use futures_util::future::BoxFuture;
 use lyncpin_cluster::apply::Applier;
 use lyncpin_cluster::raft::SnapshotMeta;
@@ -12,6 +11,8 @@ use lyncpin_cluster::snapshot_format::SnapshotImage;
 use lyncpin_cluster::snapshot_store::SnapshotStore;
 use lyncpin_cluster::snapshot_transfer::{ChunkSource, SnapshotTransfer};
 use openraft::storage::RaftStateMachine;
+
+use crate::rig::image;
 
 /// Counts loads and saves.
 #[derive(Default)]

@@ -5,34 +5,34 @@ use std::time::Instant;
 
 use axum::http::StatusCode;
 use axum::response::Response;
+use lyncpin_proto::machine::transaction::fingerprint;
 
 use super::lock_out::LockOut;
 use super::password::{PasswordCheck, Verdict};
-use crate::admin::backend::account_book::Account;
-use crate::admin::backend::domain_check::{DomainRefusal, FoundAccount};
-use crate::admin::http::response::phone_problem;
-use crate::admin::view::phone_problem::PhoneProblem;
-use crate::machine::transaction::fingerprint;
+use crate::backend::account_book::Account;
+use crate::backend::domain_check::{DomainRefusal, FoundAccount};
+use crate::http::response::phone_problem;
+use crate::view::phone_problem::PhoneProblem;
 
 /// Wrong passwords from one address at the phone page, for all accounts together. Behind a balancer, all people have one
 /// address.
 const PHONE_PAGE_FAILURES_MAX: u32 = 100;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Page {
+pub enum Page {
     Admin,
     Phone,
 }
 
 /// The client that sends a password.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Guesser {
+pub struct Guesser {
     pub from: IpAddr,
     pub page: Page,
 }
 
 #[derive(Default)]
-pub(crate) struct Guesses {
+pub struct Guesses {
     passwords: PasswordCheck,
     /// For each address and account, at either page.
     of_account: LockOut<(IpAddr, u64)>,
@@ -41,7 +41,7 @@ pub(crate) struct Guesses {
 }
 
 /// The answer to a client that is locked out.
-pub(crate) fn locked_out() -> Response {
+pub fn locked_out() -> Response {
     phone_problem(StatusCode::TOO_MANY_REQUESTS, PhoneProblem::LockedOut)
 }
 
@@ -122,8 +122,8 @@ mod tests {
     use futures_util::future::join_all;
 
     use super::*;
-    use crate::admin::auth::lock_out::FAILURES_MAX;
-    use crate::admin::view::role::Role;
+    use crate::auth::lock_out::FAILURES_MAX;
+    use crate::view::role::Role;
 
     const AT_PHONE: Guesser = Guesser { from: IpAddr::V4(std::net::Ipv4Addr::LOCALHOST), page: Page::Phone };
 

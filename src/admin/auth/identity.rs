@@ -9,15 +9,16 @@ use axum::response::Response;
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use blake2::{Blake2s256, Digest};
+use lyncpin_node::clock::now_ms;
+use lyncpin_node::runtime::spawn_task;
 use tracing::info;
 
 use super::password::Verdict;
 use super::token::Authenticator;
-use crate::admin::backend::{Backend, NotDone};
-use crate::admin::http::OPERATOR_HEADER;
-use crate::admin::http::response::{answer, problem};
-use crate::admin::view::role::Role;
-use crate::clock::now_ms;
+use crate::backend::{Backend, NotDone};
+use crate::http::OPERATOR_HEADER;
+use crate::http::response::{answer, problem};
+use crate::view::role::Role;
 
 /// Begins every token of a sign-in, so that an expired one is not counted as a guess of the configured token.
 const TOKEN_PREFIX: &str = "lyncpin-sign-in-";
@@ -72,11 +73,11 @@ pub fn new_token() -> Option<(String, String)> {
 }
 
 /// A random token that names its user. `None`: the kernel provides no random numbers.
-pub(crate) fn token_naming(prefix: &str, user: &str) -> Option<String> {
+pub fn token_naming(prefix: &str, user: &str) -> Option<String> {
     Some(format!("{prefix}{}.{}", URL_SAFE_NO_PAD.encode(user), random_text()?))
 }
 
-pub(crate) fn user_of_token(prefix: &str, token: &str) -> Option<String> {
+pub fn user_of_token(prefix: &str, token: &str) -> Option<String> {
     let (user, _) = token.strip_prefix(prefix)?.split_once('.')?;
     String::from_utf8(URL_SAFE_NO_PAD.decode(user).ok()?).ok()
 }
@@ -145,7 +146,7 @@ pub fn signed_in(backend: Arc<dyn Backend>, id: &str) -> Result<Option<Identity>
     if sign_in.is_use_due(now_ms) {
         let id = id.to_owned();
         // Err: there is no quorum. The next request tries again.
-        tokio::spawn(
+        spawn_task(
             async move { backend.accounts()?.change(Box::new(move |book| book.use_sign_in(&id, now_ms))).await },
         );
     }

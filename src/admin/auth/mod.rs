@@ -1,7 +1,7 @@
 //! Authentication: the configured token, passwords, sign-ins, and the lock-out after wrong guesses.
 
-pub(crate) mod guesses;
-pub(crate) mod identity;
+pub mod guesses;
+pub mod identity;
 mod lock_out;
-pub(crate) mod password;
+pub mod password;
 pub(super) mod token;

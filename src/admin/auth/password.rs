@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use argon2::Argon2;
 use argon2::password_hash::{PasswordHash, PasswordHasher, PasswordVerifier, SaltString};
+use lyncpin_node::runtime::spawn_blocking;
 use tokio::sync::Semaphore;
 
 /// Fits no password. Compared if a name is unknown, so that the answer takes the same time.
@@ -46,7 +47,7 @@ impl PasswordCheck {
         if !count() {
             return Verdict::LockedOut;
         }
-        let compared = tokio::task::spawn_blocking(move || {
+        let compared = spawn_blocking(move || {
             // The turn lasts even if the client disconnects.
             let _turn = turn;
             PasswordHash::new(hash.as_deref().unwrap_or(DECOY))

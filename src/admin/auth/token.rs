@@ -8,11 +8,11 @@ use argon2::Params;
 use argon2::password_hash::PasswordHash;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
+use lyncpin_proto::config::{Secret, SecretError, SecretSource};
 use parking_lot::Mutex;
 
 use super::lock_out::LockOut;
 use super::password::{PasswordCheck, Verdict};
-use crate::config::{Secret, SecretError, SecretSource};
 
 /// Why the configured token cannot be used.
 #[derive(Debug, thiserror::Error)]
@@ -163,8 +163,8 @@ fn are_same(one: &[u8], other: &[u8]) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::admin::auth::lock_out::FAILURES_MAX;
-    use crate::admin::auth::password::hash_of;
+    use crate::auth::lock_out::FAILURES_MAX;
+    use crate::auth::password::hash_of;
 
     const HERE: IpAddr = IpAddr::V4(std::net::Ipv4Addr::LOCALHOST);
     const THERE: IpAddr = IpAddr::V4(std::net::Ipv4Addr::new(10, 0, 0, 9));

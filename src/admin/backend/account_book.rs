@@ -3,15 +3,15 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use lyncpin_node::store::RecordBody;
+use lyncpin_node::store::kinds::RecordType;
+use lyncpin_proto::machine::directory::USERS_MAX;
+use lyncpin_proto::machine::person_id::{Address, PersonId};
 use serde::{Deserialize, Serialize};
 
 use super::NotDone;
 use super::domain_check::DomainRole;
-use crate::admin::view::role::Role;
-use crate::machine::directory::USERS_MAX;
-use crate::machine::person_id::{Address, PersonId};
-use crate::store::RecordBody;
-use crate::store::kinds::RecordType;
+use crate::view::role::Role;
 
 /// The most accounts that may use the admin page. Accounts with the role `user` have the limit of the user list.
 const ACCOUNTS_MAX: usize = 200;
@@ -36,13 +36,15 @@ pub struct AccountBook {
     sign_ins: Vec<SignIn>,
     /// The checks of signed-in domain accounts that fail, for either page, and since when.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub(crate) unchecked_since_ms: BTreeMap<String, u64>,
+    #[doc(hidden)]
+    pub unchecked_since_ms: BTreeMap<String, u64>,
     /// The person whom each account names, by the account's name. Without an entry, it is the holder of its address.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     people: BTreeMap<String, PersonId>,
     /// Rises with each change of the further records. See [`Self::split`].
     #[serde(default)]
-    pub(crate) revision: u64,
+    #[doc(hidden)]
+    pub revision: u64,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -63,13 +65,15 @@ pub struct SignIn {
     pub id: String,
     /// The name of the account, which has the role unless it is a domain account.
     pub name: String,
-    pub(crate) began_ms: u64,
+    #[doc(hidden)]
+    pub began_ms: u64,
     used_ms: u64,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub domain: Option<DomainRole>,
     /// When the password of its domain account was set. A later one ends the sign-in.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) password_set_ms: Option<u64>,
+    #[doc(hidden)]
+    pub password_set_ms: Option<u64>,
     /// The role that the provider of single sign-on has given.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) provided_role: Option<Role>,
@@ -85,7 +89,8 @@ impl SignIn {
     }
 
     /// No account can have the resulting name. So an older node, which does not know the role, finds none for it.
-    pub(crate) fn of_provider(id: String, name: &str, role: Role, now_ms: u64) -> Self {
+    #[doc(hidden)]
+    pub fn of_provider(id: String, name: &str, role: Role, now_ms: u64) -> Self {
         Self { provided_role: Some(role), ..Self::new(id, format!("sso:{name}"), now_ms) }
     }
 
@@ -115,7 +120,7 @@ pub fn account_name(text: &str) -> Result<String, NotDone> {
 
 /// Why an account is not added or changed.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum AccountRefusal {
+pub enum AccountRefusal {
     #[error("an account's name has 1 to {NAME_BYTES_MAX} letters, digits or the characters . - _ @")]
     BadName,
     #[error("{text:?} is not a SIP address; write e.g. sip:alice@contoso.com")]
@@ -161,17 +166,20 @@ impl AccountBook {
         self.accounts.binary_search_by(|account| account.name.as_str().cmp(name))
     }
 
-    pub(crate) fn person_of(&self, name: &str) -> Option<&PersonId> {
+    #[doc(hidden)]
+    pub fn person_of(&self, name: &str) -> Option<&PersonId> {
         self.people.get(name)
     }
 
-    pub(crate) fn name_person(&mut self, name: &str, person: PersonId) {
+    #[doc(hidden)]
+    pub fn name_person(&mut self, name: &str, person: PersonId) {
         self.people.entry(name.to_owned()).or_insert(person);
     }
 
     /// The person of an account has another address, or none after a removal. An account that only served for the phone
     /// page then ends.
-    pub(crate) fn follow_person(&mut self, name: &str, person: &PersonId, address: Option<&Address>) {
+    #[doc(hidden)]
+    pub fn follow_person(&mut self, name: &str, person: &PersonId, address: Option<&Address>) {
         let (Ok(at), true) = (self.place_of(name), self.person_of(name) == Some(person)) else { return };
         self.accounts[at].user = address.map(Address::sip);
         if address.is_none() {
@@ -184,7 +192,8 @@ impl AccountBook {
 
     /// Moves accounts of the phone page out of this book, which must fit into one record, into further books by their
     /// `part`. `stored`: the first record before the change. Its accounts stay there, because older versions read only it.
-    pub(crate) fn split<P: Ord>(&mut self, stored: &Self, part: impl Fn(&str) -> P) -> BTreeMap<P, Self> {
+    #[doc(hidden)]
+    pub fn split<P: Ord>(&mut self, stored: &Self, part: impl Fn(&str) -> P) -> BTreeMap<P, Self> {
         let must_stay = |account: &Account| account.role != Role::User || stored.account(&account.name).is_some();
         let mut room = ACCOUNTS_MAX.saturating_sub(self.accounts.iter().filter(|account| must_stay(account)).count());
         let mut further: BTreeMap<P, Self> = BTreeMap::new();
@@ -202,7 +211,8 @@ impl AccountBook {
     }
 
     /// Undoes [`Self::split`].
-    pub(crate) fn join(mut self, further: impl IntoIterator<Item = Self>) -> Self {
+    #[doc(hidden)]
+    pub fn join(mut self, further: impl IntoIterator<Item = Self>) -> Self {
         for book in further {
             self.accounts.extend(book.accounts);
             self.people.extend(book.people);
@@ -320,7 +330,8 @@ impl AccountBook {
         self.domain_sign_ins(now_ms).map(|(_, domain)| domain.account.as_str()).collect()
     }
 
-    pub(crate) fn domain_sign_ins(&self, now_ms: u64) -> impl Iterator<Item = (&SignIn, &DomainRole)> {
+    #[doc(hidden)]
+    pub fn domain_sign_ins(&self, now_ms: u64) -> impl Iterator<Item = (&SignIn, &DomainRole)> {
         let valid = self.sign_ins.iter().filter(move |sign_in| sign_in.is_valid(now_ms));
         valid.filter_map(|sign_in| Some((sign_in, sign_in.domain.as_ref()?)))
     }
@@ -336,7 +347,8 @@ impl AccountBook {
     }
 
     /// `roles`: by the id of a sign-in. `None` ends it.
-    pub(crate) fn change_domain_sign_ins(&mut self, roles: &BTreeMap<String, Option<Role>>) {
+    #[doc(hidden)]
+    pub fn change_domain_sign_ins(&mut self, roles: &BTreeMap<String, Option<Role>>) {
         self.sign_ins.retain_mut(|sign_in| {
             let (Some(domain), Some(role)) = (&mut sign_in.domain, roles.get(&sign_in.id)) else { return true };
             domain.role = role.unwrap_or(domain.role);

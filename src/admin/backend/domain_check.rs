@@ -1,10 +1,10 @@
 //! The interface between signing in and Active Directory.
 
 use futures_util::future::BoxFuture;
+use lyncpin_proto::config::Secret;
 use serde::{Deserialize, Serialize};
 
-use crate::admin::view::role::Role;
-use crate::config::Secret;
+use crate::view::role::Role;
 
 /// A domain account with the role that its groups give it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -35,9 +35,11 @@ pub struct DomainRefusal {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FoundAccount {
     /// Its objectGUID.
-    pub(crate) id: String,
+    #[doc(hidden)]
+    pub id: String,
     /// When its password was set, in milliseconds since 1970.
-    pub(crate) password_set_ms: Option<u64>,
+    #[doc(hidden)]
+    pub password_set_ms: Option<u64>,
 }
 
 pub trait DomainCheck: Send + Sync {

@@ -1,20 +1,28 @@
 //! The interface between the admin API and a node.
 
-pub(crate) mod account_book;
+pub mod account_book;
 pub(super) mod account_store;
-pub(crate) mod domain_check;
-pub(super) mod not_ready;
-pub(crate) mod page_refusal;
-pub(crate) mod phone;
-pub(super) mod phone_error;
-pub(crate) mod phone_order;
-pub(super) mod refusal;
+pub mod domain_check;
+pub mod not_ready;
+pub mod page_refusal;
+pub mod phone;
+pub mod phone_error;
+pub mod phone_order;
+pub mod refusal;
+pub mod released;
 pub(super) mod restore;
 
 use std::any::{Any, TypeId};
 use std::sync::Arc;
 
 use futures_util::future::BoxFuture;
+use lyncpin_node::history::{Entry, Query, Span};
+use lyncpin_node::memory_limit::MemoryLimit;
+use lyncpin_node::store::Watch;
+use lyncpin_node::trace::Tracing;
+use lyncpin_proto::config::Users;
+use lyncpin_proto::machine::sort_order::Order;
+use lyncpin_proto::machine::user_list::{ListedUser, Source};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -31,13 +39,6 @@ use super::view::link_test::LinkTestView;
 use super::view::phone_book::{DirectoryColumn, DirectoryEntryView};
 use super::view::users::{ListedUserView, UserColumn, UserSourceView, entry_of};
 use super::view::{ClusterView, Done, LinkView, NodeView, RefusalView, SessionColumn, SessionView, TroubleView};
-use crate::config::Users;
-use crate::history::{Entry, Query, Span};
-use crate::machine::sort_order::Order;
-use crate::machine::user_list::{ListedUser, Source};
-use crate::memory_limit::MemoryLimit;
-use crate::store::Watch;
-use crate::trace::Tracing;
 
 /// A change that an administrator requests.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -220,7 +221,7 @@ pub trait Backend: Send + Sync + 'static {
     }
 
     /// A warning if no link leads to this phone system.
-    fn unlinked_system(&self, _system: &str) -> Option<crate::config::Problem> {
+    fn unlinked_system(&self, _system: &str) -> Option<lyncpin_proto::config::Problem> {
         None
     }
 
@@ -340,7 +341,8 @@ pub trait Backend: Send + Sync + 'static {
 
 impl dyn Backend {
     /// The running feature, for its routes and metrics.
-    pub(crate) fn feature<F: Any + Send + Sync>(&self) -> Result<Arc<F>, NotDone> {
+    #[doc(hidden)]
+    pub fn feature<F: Any + Send + Sync>(&self) -> Result<Arc<F>, NotDone> {
         Ok(self.find_feature(TypeId::of::<F>())?.downcast().expect("it was found by this type"))
     }
 }

@@ -37,11 +37,13 @@ pub enum NotReady {
 
 impl NotReady {
     /// The released form, in which the reasons reach a client or another node.
-    pub(crate) fn texts(reasons: &[Self]) -> Vec<String> {
+    #[doc(hidden)]
+    pub fn texts(reasons: &[Self]) -> Vec<String> {
         reasons.iter().map(Self::to_string).collect()
     }
 
-    pub(crate) fn readiness(reasons: &[Self]) -> Result<(), Vec<String>> {
+    #[doc(hidden)]
+    pub fn readiness(reasons: &[Self]) -> Result<(), Vec<String>> {
         if reasons.is_empty() { Ok(()) } else { Err(Self::texts(reasons)) }
     }
 }
@@ -49,9 +51,11 @@ impl NotReady {
 /// The voters that a starting node cannot reach.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct MissingVoters {
-    pub(crate) ids: Vec<u32>,
+    #[doc(hidden)]
+    pub ids: Vec<u32>,
     /// The number of all voters.
-    pub(crate) voters: usize,
+    #[doc(hidden)]
+    pub voters: usize,
 }
 
 impl fmt::Display for MissingVoters {
@@ -59,7 +63,7 @@ impl fmt::Display for MissingVoters {
         let ids: Vec<String> = self.ids.iter().map(u32::to_string).collect();
         let missing = match ids.as_slice() {
             [one] => format!("voter {one} does not answer"),
-            several => format!("voters {} do not answer", crate::text::plural::listed(several)),
+            several => format!("voters {} do not answer", lyncpin_proto::text::plural::listed(several)),
         };
         if self.voters - self.ids.len() > self.voters / 2 {
             write!(f, "{missing}, and the first start of a pair needs all of them")

@@ -4,6 +4,9 @@ use std::sync::Arc;
 
 use futures_util::future::BoxFuture;
 use futures_util::stream::{self, BoxStream};
+use lyncpin_proto::config::Secret;
+use lyncpin_proto::machine::api_token::Tokens;
+use lyncpin_proto::machine::personal_phone::{Choice, PersonalPhone};
 use tokio::sync::watch;
 
 use super::NotDone;
@@ -11,12 +14,9 @@ use super::domain_check::{DomainRefusal, FoundAccount};
 use super::page_refusal::PageRefusal;
 use super::phone_error::PhoneError;
 use super::phone_order::{NodeTime, OrderError, PhoneAction, PhoneOrder};
-use crate::admin::view::Done;
-use crate::admin::view::phone::{AppearanceView, PeopleView, PhoneCommand, PhoneView};
-use crate::admin::view::phone_problem::PhoneProblem;
-use crate::config::Secret;
-use crate::machine::api_token::Tokens;
-use crate::machine::personal_phone::{Choice, PersonalPhone};
+use crate::view::Done;
+use crate::view::phone::{AppearanceView, PeopleView, PhoneCommand, PhoneView};
+use crate::view::phone_problem::PhoneProblem;
 
 /// A change of a person's record. It is called again if another node has changed the record meanwhile.
 pub type PhoneChange = Box<dyn Fn(&mut PersonalPhone) + Send + Sync>;

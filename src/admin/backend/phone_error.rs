@@ -3,7 +3,7 @@
 use serde::{Deserialize, Deserializer, Serialize};
 
 use super::NotDone;
-use crate::admin::view::phone_problem::PhoneProblem;
+use crate::view::phone_problem::PhoneProblem;
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 #[error("{reason}")]
@@ -27,27 +27,32 @@ impl From<NotDone> for PhoneError {
 
 impl PhoneError {
     /// See [`PhoneProblem::from_text`].
-    pub(crate) fn from_released_form(reason: NotDone) -> Self {
+    #[doc(hidden)]
+    pub fn from_released_form(reason: NotDone) -> Self {
         Self { code: PhoneProblem::from_text(&reason.to_string()), reason }
     }
 }
 
 impl PhoneProblem {
-    pub(crate) fn refused(self) -> PhoneError {
+    #[doc(hidden)]
+    pub fn refused(self) -> PhoneError {
         self.because(NotDone::Refused(self.text().to_owned()))
     }
 
-    pub(crate) fn failed(self) -> PhoneError {
+    #[doc(hidden)]
+    pub fn failed(self) -> PhoneError {
         self.because(NotDone::Failed(self.text().to_owned()))
     }
 
     /// A failure with this code, whose text has a detail.
-    pub(crate) fn failed_with(self, detail: &str) -> PhoneError {
+    #[doc(hidden)]
+    pub fn failed_with(self, detail: &str) -> PhoneError {
         self.because(NotDone::Failed(self.text_with(detail)))
     }
 
     /// This code for a reason that is already worded.
-    pub(crate) fn because(self, reason: NotDone) -> PhoneError {
+    #[doc(hidden)]
+    pub fn because(self, reason: NotDone) -> PhoneError {
         PhoneError { reason, code: Some(self) }
     }
 }

@@ -5,14 +5,14 @@
 use std::fmt;
 use std::str::FromStr;
 
+use lyncpin_proto::id::Moment;
+use lyncpin_proto::machine::personal_phone::Choice;
 use serde::{Deserialize, Serialize};
 
 use super::NotDone;
 use super::phone_error::PhoneError;
-use crate::admin::view::phone::PhoneCommand;
-use crate::admin::view::phone_problem::PhoneProblem;
-use crate::id::Moment;
-use crate::machine::personal_phone::Choice;
+use crate::view::phone::PhoneCommand;
+use crate::view::phone_problem::PhoneProblem;
 
 /// A time on the clock of one node, written as `3f2a91c0.1766744589000`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -98,7 +98,8 @@ impl From<OrderError> for PhoneError {
 
 impl OrderError {
     /// Returns this error without its code, for a node that has no codes.
-    pub(crate) fn in_released_form(self) -> Self {
+    #[doc(hidden)]
+    pub fn in_released_form(self) -> Self {
         match self {
             Self::Problem(error) => Self::NotDone(error.reason),
             other => other,

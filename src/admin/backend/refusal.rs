@@ -3,13 +3,14 @@
 use std::error::Error;
 use std::io;
 
+use lyncpin_node::transport::TlsError;
+
 use super::NotDone;
 use super::not_ready::NotReady;
-use crate::transport::TlsError;
 
 /// The reasons that belong to no feature.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum Refusal {
+pub enum Refusal {
     #[error("this machine serves no users; send the request to a node")]
     ServesNoUsers,
     #[error("nothing was changed: this node serves alone; wait for a quorum")]
@@ -53,7 +54,7 @@ pub(crate) enum Refusal {
 
 /// The failures that belong to no feature. The command may work later.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum Failure {
+pub enum Failure {
     #[error("this node is {0}")]
     NotStarted(NotReady),
     #[error("there is no randomness")]
@@ -70,11 +71,13 @@ pub(crate) enum Failure {
 
 /// The text of a [`NotDone`] is only shown. It is the released form, in which a reason reaches a client or another node.
 impl NotDone {
-    pub(crate) fn refused(reason: impl Error) -> Self {
+    #[doc(hidden)]
+    pub fn refused(reason: impl Error) -> Self {
         Self::Refused(reason.to_string())
     }
 
-    pub(crate) fn failed(error: impl Error) -> Self {
+    #[doc(hidden)]
+    pub fn failed(error: impl Error) -> Self {
         Self::Failed(error.to_string())
     }
 }

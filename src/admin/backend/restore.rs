@@ -8,7 +8,7 @@ use futures_util::stream::BoxStream;
 
 use super::refusal::Refusal;
 use super::{AdminCommand, Backend, NotDone};
-use crate::admin::view::backup::RestoredView;
+use crate::view::backup::RestoredView;
 
 /// Limit for a file that a backend needs in one piece.
 const WHOLE_BYTES_MAX: usize = 64 * 1024 * 1024;

@@ -3,8 +3,8 @@
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use crate::admin::view::schema;
-use crate::admin::view::{CallView, LinkView, Readiness, RefusalView, SessionView, TakeoverView};
+use crate::view::schema;
+use crate::view::{CallView, LinkView, Readiness, RefusalView, SessionView, TakeoverView};
 
 /// One change. A reader ignores unknown kinds.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]

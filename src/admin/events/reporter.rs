@@ -8,14 +8,14 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::Arc;
 use std::time::Duration;
 
+use lyncpin_node::store::kinds::RecordType;
+use lyncpin_node::store::{Notice, Watch, Watched};
 use tokio::time::{Instant, MissedTickBehavior, interval};
 
 use super::event::{Event, NodeEvent};
 use super::journal::Journal;
-use crate::admin::backend_slot::BackendSlot;
-use crate::admin::view::{ClusterView, LinkView, SeenNode, SessionView, TakeoverView};
-use crate::store::kinds::RecordType;
-use crate::store::{Notice, Watch, Watched};
+use crate::backend_slot::BackendSlot;
+use crate::view::{ClusterView, LinkView, SeenNode, SessionView, TakeoverView};
 
 /// Interval between two polls of nodes, links and refusals.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);

@@ -4,14 +4,14 @@ use axum::body::Bytes;
 use axum::extract::{FromRequest, Request};
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
+use lyncpin_proto::machine::personal_phone::Choice;
 use serde::de::DeserializeOwned;
 
 use super::response::problem;
-use crate::admin::view::phone::PhoneCommand;
-use crate::machine::personal_phone::Choice;
+use crate::view::phone::PhoneCommand;
 
 /// A type that can be a body.
-pub(crate) trait RequestBody: DeserializeOwned {
+pub trait RequestBody: DeserializeOwned {
     /// Shown in the error if the body is invalid.
     const EXAMPLE: &str;
 }
@@ -25,7 +25,7 @@ impl RequestBody for PhoneCommand {
 }
 
 /// A parsed body. An invalid one is answered 400, with the example and the position of the error.
-pub(crate) struct JsonBody<T>(pub T);
+pub struct JsonBody<T>(pub T);
 
 impl<S: Send + Sync, T: RequestBody> FromRequest<S> for JsonBody<T> {
     type Rejection = Response;

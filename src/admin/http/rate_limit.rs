@@ -55,7 +55,7 @@ impl<K: Copy + Eq + Hash> RateLimit<K> {
 }
 
 /// The answer to a client that has sent too many requests.
-pub(crate) fn too_fast<K: Copy + Eq + Hash>(limit: &RateLimit<K>, from: K) -> Option<Response> {
+pub fn too_fast<K: Copy + Eq + Hash>(limit: &RateLimit<K>, from: K) -> Option<Response> {
     let wait = limit.check(from, Instant::now()).err()?;
     let mut refused = problem(StatusCode::TOO_MANY_REQUESTS, "too many requests at once; ask more slowly");
     refused.headers_mut().insert(header::RETRY_AFTER, HeaderValue::from(wait.as_secs().max(1)));

@@ -6,14 +6,14 @@ use axum::{Extension, Json};
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use crate::admin::backend::NotDone;
-use crate::admin::backend::phone_error::PhoneError;
-use crate::admin::view::Done;
-use crate::admin::view::phone_problem::PhoneProblem;
+use crate::backend::NotDone;
+use crate::backend::phone_error::PhoneError;
+use crate::view::Done;
+use crate::view::phone_problem::PhoneProblem;
 
 /// The JSON body of an error.
 #[derive(Debug, Serialize, ToSchema)]
-pub(crate) struct Problem {
+pub struct Problem {
     /// The fault and its remedy, as text.
     error: String,
     /// Only for the problems that the phone page shows.
@@ -22,28 +22,28 @@ pub(crate) struct Problem {
     code: Option<PhoneProblem>,
 }
 
-pub(crate) fn problem(status: StatusCode, error: impl Into<String>) -> Response {
+pub fn problem(status: StatusCode, error: impl Into<String>) -> Response {
     (status, Json(Problem { error: error.into(), code: None })).into_response()
 }
 
 /// An error response like [`problem`], with the code by which the phone page translates it.
-pub(crate) fn phone_problem(status: StatusCode, code: PhoneProblem) -> Response {
+pub fn phone_problem(status: StatusCode, code: PhoneProblem) -> Response {
     (status, Json(Problem { error: code.text().to_owned(), code: Some(code) })).into_response()
 }
 
 /// The user whom a request concerned. Its handler adds it to the response, because the address has only an id.
 #[derive(Clone, Debug)]
-pub(crate) struct AuditTarget(pub String);
+pub struct AuditTarget(pub String);
 
 /// The result of a request in words. Its handler adds it to the response.
 #[derive(Clone, Debug)]
-pub(crate) struct AuditDetail(pub String);
+pub struct AuditDetail(pub String);
 
-pub(crate) fn json_or_problem(outcome: Result<impl Serialize, impl Into<PhoneError>>) -> Response {
+pub fn json_or_problem(outcome: Result<impl Serialize, impl Into<PhoneError>>) -> Response {
     outcome.map_or_else(|error| answer(Err(error)), |view| Json(view).into_response())
 }
 
-pub(crate) fn answer(outcome: Result<Done, impl Into<PhoneError>>) -> Response {
+pub fn answer(outcome: Result<Done, impl Into<PhoneError>>) -> Response {
     match outcome.map_err(Into::into) {
         Ok(done) => (Extension(AuditDetail(done.done.clone())), Json(done)).into_response(),
         Err(PhoneError { reason, code }) => {

@@ -5,10 +5,11 @@ use std::sync::Arc;
 
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
+use lyncpin_node::runtime::spawn_blocking;
 use tokio::sync::Semaphore;
 
 use super::response::problem;
-use crate::admin::backend::Backend;
+use crate::backend::Backend;
 
 /// One permit: the running scan.
 pub struct ScanQueue(Arc<Semaphore>);
@@ -31,7 +32,7 @@ impl ScanQueue {
         scan: impl FnOnce(&dyn Backend) -> T + Send + 'static,
     ) -> Result<T, ScanFailed> {
         let permit = self.0.clone().acquire_owned().await.map_err(|_| ScanFailed)?;
-        let pending = tokio::task::spawn_blocking(move || {
+        let pending = spawn_blocking(move || {
             let _permit = permit;
             scan(&*backend)
         });

@@ -9,7 +9,7 @@ use super::response::problem;
 use super::stream_limit::{OpenStream, TooManyStreams};
 
 /// The response that sends these events.
-pub(crate) fn event_stream(events: Body, open: OpenStream) -> Response {
+pub fn event_stream(events: Body, open: OpenStream) -> Response {
     // Otherwise nginx and similar proxies would buffer the stream.
     let headers = [("content-type", "text/event-stream"), ("x-accel-buffering", "no")];
     holding((headers, events).into_response(), open)
@@ -25,7 +25,7 @@ pub(crate) fn holding(response: Response, held: impl Send + 'static) -> Response
 }
 
 /// Answers 429 with the time after which to try again.
-pub(crate) fn too_many(error: &TooManyStreams) -> Response {
+pub fn too_many(error: &TooManyStreams) -> Response {
     try_later(StatusCode::TOO_MANY_REQUESTS, problem(StatusCode::TOO_MANY_REQUESTS, error.to_string()))
 }
 

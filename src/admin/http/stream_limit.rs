@@ -12,7 +12,7 @@ const OF_TOKEN_MAX: usize = 32;
 
 /// The reader of a stream.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub(crate) enum Reader {
+pub enum Reader {
     /// By the name of the account, or by the SIP address.
     Person(String),
     Token(std::net::IpAddr),
@@ -20,15 +20,15 @@ pub(crate) enum Reader {
 
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
 #[error("you have {0} pages or event streams open here, which is the limit; close one of them")]
-pub(crate) struct TooManyStreams(usize);
+pub struct TooManyStreams(usize);
 
-pub(crate) struct StreamLimit {
+pub struct StreamLimit {
     connections_max: usize,
     open: Mutex<HashMap<Reader, usize>>,
 }
 
 /// Counts as one stream until it is dropped.
-pub(crate) struct OpenStream(Arc<StreamLimit>, Reader);
+pub struct OpenStream(Arc<StreamLimit>, Reader);
 
 impl StreamLimit {
     pub fn new(connections_max: usize) -> Arc<Self> {

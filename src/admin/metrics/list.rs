@@ -1,12 +1,13 @@
 //! The metrics of the core. Names end in their unit, counters in `_total`.
 
+use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::machine::effect::EndReason;
+use lyncpin_proto::machine::profile::Profile;
+use lyncpin_proto::machine::refusal::Refusal;
+
 use super::Kind::{Counter, Gauge};
 use super::{Metric, Sample, Scrape};
-use crate::admin::view::{ClusterView, ServiceView, VoterView};
-use crate::alert_name::AlertName;
-use crate::machine::effect::EndReason;
-use crate::machine::profile::Profile;
-use crate::machine::refusal::Refusal;
+use crate::view::{ClusterView, ServiceView, VoterView};
 
 pub(crate) const LIST: &[Metric] = &[
     Metric {
@@ -337,7 +338,7 @@ const FLOW_ENDS: &[&str] =
     &["closed_by_peer", "closed_by_us", "malformed", "head_timeout", "write_timeout", "too_slow", "broken"];
 
 /// One sample of a node that serves users.
-pub(crate) fn service_sample(scrape: &Scrape, value: impl Fn(&ServiceView) -> u64) -> Vec<Sample> {
+pub fn service_sample(scrape: &Scrape, value: impl Fn(&ServiceView) -> u64) -> Vec<Sample> {
     scrape.node.service.iter().map(|service| Sample::new(value(service))).collect()
 }
 
@@ -346,7 +347,7 @@ fn voter_samples(scrape: &Scrape, value: impl Fn(&VoterView) -> u64) -> Vec<Samp
 }
 
 /// The counters of a group. The `predefined` ones are reported as 0 before they first count.
-pub(crate) fn counted(scrape: &Scrape, group: &str, label: &'static str, predefined: &[&'static str]) -> Vec<Sample> {
+pub fn counted(scrape: &Scrape, group: &str, label: &'static str, predefined: &[&'static str]) -> Vec<Sample> {
     if scrape.node.service.is_none() {
         return Vec::new();
     }

@@ -1,17 +1,18 @@
 //! Metrics in the Prometheus text format. [`list`] has those of the core, and each feature has its own.
 
-pub(crate) mod list;
+pub mod list;
 
 use std::fmt::Write;
 use std::sync::Arc;
 
+pub use lyncpin_node::clock::seconds_until;
+
 use super::backend::Backend;
 use super::view::figures::Figures;
 use super::view::{ClusterView, LinkView, NodeView};
-pub use crate::clock::seconds_until;
 
 /// The data for one scrape.
-pub(crate) struct Scrape {
+pub struct Scrape {
     pub node: NodeView,
     pub cluster: Option<ClusterView>,
     pub links: Vec<LinkView>,
@@ -23,7 +24,7 @@ pub(crate) struct Scrape {
 }
 
 #[derive(Clone, Copy)]
-pub(crate) enum Kind {
+pub enum Kind {
     Counter,
     Gauge,
 }
@@ -38,7 +39,7 @@ impl Kind {
 }
 
 /// One metric: its description for the scraper, and the source of its samples.
-pub(crate) struct Metric {
+pub struct Metric {
     pub name: &'static str,
     pub kind: Kind,
     /// Names each label in backticks, because the manual shows this text.
@@ -47,7 +48,7 @@ pub(crate) struct Metric {
     pub samples: fn(&Scrape) -> Vec<Sample>,
 }
 
-pub(crate) struct Sample {
+pub struct Sample {
     labels: Vec<(&'static str, String)>,
     value: f64,
 }

@@ -3,14 +3,14 @@
 use axum::extract::{FromRequestParts, RawPathParams, Request};
 use axum::http::Method;
 use axum::response::Response;
+use lyncpin_node::history::{Entry, Kind};
 
-use crate::admin::http::dry_run::is_preview;
-use crate::admin::http::response::{AuditDetail, AuditTarget};
-use crate::history::{Entry, Kind};
+use crate::http::dry_run::is_preview;
+use crate::http::response::{AuditDetail, AuditTarget};
 
 /// The entry that a route adds to the history. The text follows the operator's name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Audit {
+pub enum Audit {
     /// The route changes nothing, or other code records the change.
     None,
     /// The value of the path's parameter follows the text.

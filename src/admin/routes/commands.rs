@@ -2,6 +2,8 @@
 
 use axum::extract::{Path, Query, State};
 use axum::response::Response;
+use lyncpin_node::runtime::spawn_blocking;
+use lyncpin_node::transport::TlsClient;
 use serde::Deserialize;
 use utoipa::{IntoParams, ToSchema};
 use utoipa_axum::routes;
@@ -10,12 +12,11 @@ use super::audit::Audit;
 use super::responses::{Executed, Failed, Refused};
 use super::state::{AdminState, Shared};
 use super::table::RouteTable;
-use crate::admin::Failure;
-use crate::admin::backend::{AdminCommand, NotDone};
-use crate::admin::http::json_body::{JsonBody, RequestBody};
-use crate::admin::http::response::answer;
-use crate::admin::view::role::Role;
-use crate::transport::TlsClient;
+use crate::Failure;
+use crate::backend::{AdminCommand, NotDone};
+use crate::http::json_body::{JsonBody, RequestBody};
+use crate::http::response::answer;
+use crate::view::role::Role;
 
 pub(super) fn declare(table: &mut RouteTable<AdminState>) {
     table.add(routes!(drain), Role::Operator, Audit::Change("drained the node"));
@@ -77,7 +78,7 @@ struct ReloadOptions {
 )]
 async fn reload(State(state): Shared, Query(how): Query<ReloadOptions>) -> Response {
     if let Some(engine) = state.certificate.clone()
-        && let Ok(Err(reason)) = tokio::task::spawn_blocking(move || engine.reload()).await
+        && let Ok(Err(reason)) = spawn_blocking(move || engine.reload()).await
     {
         return answer(Err(NotDone::failed(Failure::AdminCertificate(reason))));
     }

@@ -16,13 +16,13 @@ use utoipa_axum::routes;
 use super::audit::Audit;
 use super::state::{AdminState, Shared};
 use super::table::RouteTable;
-use crate::admin::auth::identity::Identity;
-use crate::admin::events::event::Event;
-use crate::admin::http::Caller;
-use crate::admin::http::response::{Problem, problem};
-use crate::admin::http::stream::{event_stream, full, too_many};
-use crate::admin::http::stream_limit::{Reader, StreamLimit};
-use crate::admin::view::role::Role;
+use crate::auth::identity::Identity;
+use crate::events::event::Event;
+use crate::http::Caller;
+use crate::http::response::{Problem, problem};
+use crate::http::stream::{event_stream, full, too_many};
+use crate::http::stream_limit::{Reader, StreamLimit};
+use crate::view::role::Role;
 
 const LAST_EVENT_ID: &str = "last-event-id";
 

@@ -10,19 +10,20 @@ use axum::http::{HeaderMap, HeaderValue, StatusCode, header};
 use axum::middleware::Next;
 use axum::response::Response;
 use futures_util::StreamExt;
+use lyncpin_node::history::Entry;
+use lyncpin_node::logging::AUDIT;
+use lyncpin_node::runtime::spawn_task;
+use lyncpin_proto::machine::transaction::fingerprint;
 use tracing::info;
 
 use super::state::AdminState;
 use super::table::{Access, Policies, Policy};
-use crate::admin::auth::identity::{Identity, hashed_token, identify, signed_in};
-use crate::admin::http::masking::masked_answer;
-use crate::admin::http::rate_limit::{Sender, too_fast};
-use crate::admin::http::response::problem;
-use crate::admin::http::{Caller, OPERATOR_HEADER};
-use crate::admin::view::role::Role;
-use crate::history::Entry;
-use crate::logging::AUDIT;
-use crate::machine::transaction::fingerprint;
+use crate::auth::identity::{Identity, hashed_token, identify, signed_in};
+use crate::http::masking::masked_answer;
+use crate::http::rate_limit::{Sender, too_fast};
+use crate::http::response::problem;
+use crate::http::{Caller, OPERATOR_HEADER};
+use crate::view::role::Role;
 
 /// The key of the rate limit. Behind a balancer all people have one address, so a signed-in person counts alone.
 fn sender(state: &AdminState, from: IpAddr, headers: &HeaderMap) -> Sender {
@@ -87,7 +88,7 @@ pub async fn guard(
     let (proof, what) = (proof.name(), format!("{} {}", request.method(), request.uri().path()));
     // In a task of its own: if the client disconnects, a change must not stop half-way and leave users without
     // service.
-    let change = tokio::spawn(async move {
+    let change = spawn_task(async move {
         info!(target: AUDIT, operator, proof, peer = %from, what, "audit: an operator begins to change something");
         let response = next.run(request).await;
         let entry = entry.and_then(|entry| audit.with_outcome(entry, &response));

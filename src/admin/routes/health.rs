@@ -4,18 +4,18 @@ use axum::Json;
 use axum::extract::State;
 use axum::http::{StatusCode, Uri, header};
 use axum::response::{IntoResponse, Response};
+use lyncpin_node::transport::OpenFiles;
+use lyncpin_proto::machine::alone::LAST_RESORT;
 use utoipa_axum::routes;
 
 use super::audit::Audit;
 use super::state::{AdminState, Shared};
 use super::table::{Access, RouteTable};
-use crate::admin::NotReady;
-use crate::admin::health_checks;
-use crate::admin::metrics::Scrape;
-use crate::admin::view::health::Verdict;
-use crate::admin::view::role::Role;
-use crate::machine::alone::LAST_RESORT;
-use crate::transport::OpenFiles;
+use crate::NotReady;
+use crate::health_checks;
+use crate::metrics::Scrape;
+use crate::view::health::Verdict;
+use crate::view::role::Role;
 
 pub(super) fn declare(table: &mut RouteTable<AdminState>) {
     table.add(routes!(livez), Access::Public, Audit::None);

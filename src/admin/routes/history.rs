@@ -4,6 +4,10 @@ use axum::Json;
 use axum::extract::{Query, State};
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
+use lyncpin_node::clock::utc;
+use lyncpin_node::history::{self, Kind, Span};
+use lyncpin_node::runtime::spawn_blocking;
+use lyncpin_proto::text::csv_cell::csv_cell;
 use serde::Deserialize;
 use utoipa::IntoParams;
 use utoipa_axum::routes;
@@ -11,13 +15,10 @@ use utoipa_axum::routes;
 use super::audit::Audit;
 use super::state::{AdminState, Shared};
 use super::table::RouteTable;
-use crate::admin::http::response::{Problem, problem};
-use crate::admin::view::history::{HistoryEntryView, HistoryFiguresView, HistoryView};
-use crate::admin::view::role::Role;
-use crate::admin::view::schema;
-use crate::clock::utc;
-use crate::history::{self, Kind, Span};
-use crate::text::csv_cell::csv_cell;
+use crate::http::response::{Problem, problem};
+use crate::view::history::{HistoryEntryView, HistoryFiguresView, HistoryView};
+use crate::view::role::Role;
+use crate::view::schema;
 
 const ENTRIES_USUAL: usize = 200;
 const ENTRIES_MAX: usize = 10_000;
@@ -131,7 +132,7 @@ async fn export(
     };
     let history = state.backend().history(query).await;
     // A long table must not delay health checks.
-    let Ok(table) = tokio::task::spawn_blocking(move || csv_of(&history)).await else {
+    let Ok(table) = spawn_blocking(move || csv_of(&history)).await else {
         return problem(StatusCode::INTERNAL_SERVER_ERROR, "the export failed; please report the panic in the log");
     };
     let attachment = "attachment; filename=\"lyncpin-history.csv\"";
@@ -178,7 +179,7 @@ async fn figures(State(state): Shared, Query(Graph { span }): Query<Graph>) -> R
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::admin::view::history::MissingNodeView;
+    use crate::view::history::MissingNodeView;
 
     #[test]
     fn no_text_of_a_user_is_a_formula_in_the_table() {

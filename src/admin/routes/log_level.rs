@@ -6,6 +6,8 @@ use axum::extract::ConnectInfo;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use axum::{Extension, Json};
+use lyncpin_node::logging::{self, AUDIT, Filter};
+use lyncpin_node::runtime::spawn_task;
 use serde::{Deserialize, Serialize};
 use tracing::info;
 use utoipa::ToSchema;
@@ -15,12 +17,11 @@ use super::audit::Audit;
 use super::responses::Refused;
 use super::state::AdminState;
 use super::table::RouteTable;
-use crate::admin::auth::identity::Identity;
-use crate::admin::http::Caller;
-use crate::admin::http::json_body::{JsonBody, RequestBody};
-use crate::admin::http::response::problem;
-use crate::admin::view::role::Role;
-use crate::logging::{self, AUDIT, Filter};
+use crate::auth::identity::Identity;
+use crate::http::Caller;
+use crate::http::json_body::{JsonBody, RequestBody};
+use crate::http::response::problem;
+use crate::view::role::Role;
 
 /// The longest time after which the configured filter is restored.
 const FOR_S_MAX: u64 = 7 * 24 * 3600;
@@ -98,7 +99,7 @@ async fn change(
             let for_s = length.map(|length| length.as_secs());
             info!(target: AUDIT, operator, peer = %from, filter = directives, for_s, "audit: an operator changed the log level");
             if let Some(length) = length {
-                tokio::spawn(async move {
+                spawn_task(async move {
                     tokio::time::sleep(length).await;
                     if filter.come_back(change) {
                         info!(target: AUDIT, filter = filter.configured(), "the log level is as configured again");

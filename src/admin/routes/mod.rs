@@ -4,7 +4,7 @@
 //! path and the responses. The file's `declare` function adds the role and the audit text. The router, the guard and
 //! the OpenAPI document all follow from that declaration.
 
-pub(crate) mod audit;
+pub mod audit;
 mod commands;
 mod events;
 mod guard;
@@ -13,10 +13,10 @@ mod history;
 pub(super) mod log_level;
 mod nodes;
 mod openapi;
-pub(crate) mod responses;
-pub(crate) mod state;
+pub mod responses;
+pub mod state;
 mod status;
-pub(crate) mod table;
+pub mod table;
 mod trace;
 
 use std::sync::Arc;
@@ -44,7 +44,7 @@ const BODY_BYTES_MAX: usize = 64 * 1024;
 
 /// The routes and metrics that features add to those of the core. It is static, because the admin server outlives a
 /// gateway. A handler asks the backend for its running feature.
-pub(crate) struct Api {
+pub struct Api {
     pub routes: &'static [fn(&mut RouteTable<AdminState>)],
     /// The routes of the phone page, which have a guard of their own.
     pub phone_router: fn(Arc<BackendSlot>) -> Router,

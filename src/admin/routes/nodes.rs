@@ -9,10 +9,10 @@ use super::audit::Audit;
 use super::responses::{Executed, Failed, Refused};
 use super::state::{AdminState, Shared};
 use super::table::RouteTable;
-use crate::admin::auth::identity::Identity;
-use crate::admin::backend::{Author, NodeCommand};
-use crate::admin::http::response::answer;
-use crate::admin::view::role::Role;
+use crate::auth::identity::Identity;
+use crate::backend::{Author, NodeCommand};
+use crate::http::response::answer;
+use crate::view::role::Role;
 
 pub(super) fn declare(table: &mut RouteTable<AdminState>) {
     // The node that executes the command records it.

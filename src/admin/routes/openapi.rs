@@ -10,10 +10,10 @@ use utoipa::openapi::security::{HttpAuthScheme, HttpBuilder, SecurityScheme};
 use utoipa::openapi::{Object, OpenApi, Ref, RefOr, Required, Schema, Type};
 
 use super::responses;
-use crate::admin::events::event::Event;
-use crate::admin::http::OPERATOR_HEADER;
-use crate::admin::http::response::Problem;
-use crate::admin::view::Done;
+use crate::events::event::Event;
+use crate::http::OPERATOR_HEADER;
+use crate::http::response::Problem;
+use crate::view::Done;
 
 type Schemas = BTreeMap<String, RefOr<Schema>>;
 

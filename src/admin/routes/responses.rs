@@ -6,10 +6,10 @@ use utoipa::IntoResponses;
 use utoipa::openapi::{Content, Header, Object, Ref, RefOr, Response, Type};
 
 /// By status, or by name.
-pub(crate) type Responses = BTreeMap<String, RefOr<Response>>;
+pub type Responses = BTreeMap<String, RefOr<Response>>;
 
 /// 200 with the result of a command.
-pub(crate) struct Executed;
+pub struct Executed;
 
 impl IntoResponses for Executed {
     fn responses() -> Responses {
@@ -18,7 +18,7 @@ impl IntoResponses for Executed {
 }
 
 /// 409: the backend has returned `NotDone::Refused`.
-pub(crate) struct Refused;
+pub struct Refused;
 
 impl IntoResponses for Refused {
     fn responses() -> Responses {
@@ -27,7 +27,7 @@ impl IntoResponses for Refused {
 }
 
 /// 503: the backend has returned `NotDone::Failed`.
-pub(crate) struct Failed;
+pub struct Failed;
 
 impl IntoResponses for Failed {
     fn responses() -> Responses {
@@ -94,11 +94,11 @@ fn references(names: &[(&str, &str)]) -> Responses {
     names.iter().map(|&(status, name)| (status.to_owned(), RefOr::Ref(Ref::from_response_name(name)))).collect()
 }
 
-pub(crate) fn problem_response(description: &str) -> Response {
+pub fn problem_response(description: &str) -> Response {
     json_response(description, "Problem")
 }
 
-pub(crate) fn json_response(description: &str, schema: &str) -> Response {
+pub fn json_response(description: &str, schema: &str) -> Response {
     let mut response = Response::new(description);
     response.content.insert("application/json".into(), Content::new(Some(Ref::from_schema_name(schema))).into());
     response

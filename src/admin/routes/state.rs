@@ -3,28 +3,28 @@
 use std::sync::Arc;
 
 use axum::extract::State;
+use lyncpin_node::clock::seconds_until;
+use lyncpin_node::transport::KeptEngine;
+use lyncpin_proto::alert_name::AlertName;
 
 use super::Api;
-use crate::admin::auth::token::Authenticator;
-use crate::admin::backend::Backend;
-use crate::admin::backend_slot::BackendSlot;
-use crate::admin::events::journal::Journal;
-use crate::admin::http::rate_limit::{RateLimit, Sender};
-use crate::admin::http::scan_queue::ScanQueue;
-use crate::admin::view::TroubleView;
-use crate::alert_name::AlertName;
-use crate::clock::seconds_until;
-use crate::transport::KeptEngine;
+use crate::auth::token::Authenticator;
+use crate::backend::Backend;
+use crate::backend_slot::BackendSlot;
+use crate::events::journal::Journal;
+use crate::http::rate_limit::{RateLimit, Sender};
+use crate::http::scan_queue::ScanQueue;
+use crate::view::TroubleView;
 
-pub(crate) struct AdminState {
+pub struct AdminState {
     pub(crate) api: &'static Api,
     slot: Arc<BackendSlot>,
-    pub(crate) authenticator: Authenticator,
+    pub authenticator: Authenticator,
     pub(super) rate_limit: RateLimit<Sender>,
     pub(crate) journal: Arc<Journal>,
     /// The certificate of the listeners that use TLS.
     pub(super) certificate: Option<Arc<KeptEngine>>,
-    pub(crate) scans: ScanQueue,
+    pub scans: ScanQueue,
 }
 
 impl AdminState {
@@ -47,11 +47,11 @@ impl AdminState {
     }
 
     /// The backend's slot, for the phone page.
-    pub(crate) fn slot(&self) -> Arc<BackendSlot> {
+    pub fn slot(&self) -> Arc<BackendSlot> {
         self.slot.clone()
     }
 
-    pub(crate) fn backend(&self) -> Arc<dyn Backend> {
+    pub fn backend(&self) -> Arc<dyn Backend> {
         self.slot.backend()
     }
 
@@ -82,4 +82,4 @@ impl AdminState {
     }
 }
 
-pub(crate) type Shared = State<Arc<AdminState>>;
+pub type Shared = State<Arc<AdminState>>;

@@ -4,6 +4,7 @@ use axum::Json;
 use axum::extract::{Query, State};
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
+use lyncpin_proto::machine::sort_order::Order;
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 use utoipa_axum::routes;
@@ -11,11 +12,10 @@ use utoipa_axum::routes;
 use super::audit::Audit;
 use super::state::{AdminState, Shared};
 use super::table::RouteTable;
-use crate::admin::backend::Backend;
-use crate::admin::http::response::{Problem, problem};
-use crate::admin::view::role::Role;
-use crate::admin::view::{ClusterView, LinkView, NodeView, RefusalView, SessionColumn, SessionView};
-use crate::machine::sort_order::Order;
+use crate::backend::Backend;
+use crate::http::response::{Problem, problem};
+use crate::view::role::Role;
+use crate::view::{ClusterView, LinkView, NodeView, RefusalView, SessionColumn, SessionView};
 
 /// Sessions in one answer.
 const SESSIONS_MAX: usize = 10_000;

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use axum::Router;
 use axum::extract::{MatchedPath, Request};
 use axum::http::Method;
+use lyncpin_proto::machine::api_token::TokenScope;
 use utoipa::openapi::extensions::ExtensionsBuilder;
 use utoipa::openapi::path::{Operation, Parameter, ParameterIn, PathItem};
 use utoipa::openapi::{OpenApi, Ref, RefOr};
@@ -13,12 +14,11 @@ use utoipa_axum::router::{OpenApiRouter, UtoipaMethodRouter};
 
 use super::audit::Audit;
 use super::responses;
-use crate::admin::view::role::Role;
-use crate::machine::api_token::TokenScope;
+use crate::view::role::Role;
 
 /// The clients that may use a route.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Access {
+pub enum Access {
     /// All, and the request does not pass the guard.
     Public,
     /// All, but the guard limits the rate and rejects pages of other sites. The handler checks the password.
@@ -38,7 +38,7 @@ impl From<Role> for Access {
 
 /// The guard's instructions for one route.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Policy {
+pub struct Policy {
     pub access: Access,
     pub audit: Audit,
 }
@@ -50,7 +50,7 @@ impl Policy {
 
 /// By path, with its parameters in braces, and by method.
 #[derive(Default)]
-pub(crate) struct Policies(HashMap<String, HashMap<Method, Policy>>);
+pub struct Policies(HashMap<String, HashMap<Method, Policy>>);
 
 impl Policies {
     /// The router answers HEAD with the handler of GET, so HEAD has its policy.
@@ -62,7 +62,7 @@ impl Policies {
 }
 
 /// Routes whose handlers share a state `S`.
-pub(crate) struct RouteTable<S> {
+pub struct RouteTable<S> {
     public: OpenApiRouter<Arc<S>>,
     guarded: OpenApiRouter<Arc<S>>,
     policies: Policies,

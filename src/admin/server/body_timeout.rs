@@ -79,7 +79,7 @@ mod tests {
     use futures_util::{StreamExt, stream};
 
     use super::*;
-    use crate::admin::server::connections::Connections;
+    use crate::server::connections::Connections;
 
     /// Whether a body of 100 such parts, one each second, arrives.
     async fn arrives(part_bytes: usize) -> bool {

@@ -16,6 +16,7 @@ use hyper::server::conn::http1;
 use hyper::service::{Service, service_fn};
 use hyper_util::rt::{TokioIo, TokioTimer};
 use hyper_util::service::TowerToHyperService;
+use lyncpin_node::transport::{Accepted, Listener, Stream};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
@@ -23,11 +24,10 @@ use tokio::time::{sleep, timeout};
 use super::body_timeout::BodyTimeout;
 use super::connections::{Admitted, Connection, Connections, Standing};
 use super::write_timeout::WriteTimeout;
-use crate::admin::http::response::problem;
-use crate::admin::http::stream::{full, holding};
-use crate::admin::http::stream_limit::StreamLimit;
-use crate::admin::http::{Caller, dry_run};
-use crate::transport::{Accepted, Listener, Stream};
+use crate::http::response::problem;
+use crate::http::stream::{full, holding};
+use crate::http::stream_limit::StreamLimit;
+use crate::http::{Caller, dry_run};
 
 /// The head of a request must be complete this long after the connection was opened, or after the last response.
 const HEAD_TIMEOUT: Duration = Duration::from_secs(10);
@@ -40,7 +40,7 @@ const LINGER: Duration = Duration::from_secs(5);
 const HEALTH_CHECKS: [&str; 2] = ["/livez", "/readyz"];
 
 /// Returns when the server is closed and its last connection has ended.
-pub(crate) async fn serve(mut listener: Listener, app: Router, connections_max: usize, closed: watch::Receiver<bool>) {
+pub async fn serve(mut listener: Listener, app: Router, connections_max: usize, closed: watch::Receiver<bool>) {
     let connections = Connections::new(connections_max);
     let streams = StreamLimit::new(connections_max);
     let mut tasks = JoinSet::new();

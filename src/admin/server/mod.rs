@@ -2,7 +2,7 @@
 
 mod body_timeout;
 mod connections;
-pub(crate) mod listener;
+pub mod listener;
 mod pair_address;
 mod write_timeout;
 
@@ -13,6 +13,12 @@ use std::sync::Arc;
 use std::thread::JoinHandle;
 use std::time::Duration;
 
+use lyncpin_node::runtime::spawn_task;
+use lyncpin_node::transport::{
+    ClientCertificates, Copies, KeptEngine, ListenOptions, Listener, PreferredCertificate, RustlsEngine, TlsEngine,
+    TlsError, TlsFiles, TlsOptions,
+};
+use lyncpin_proto::config::{Admin, LastGood, Secret, SecretError, SecretSource};
 use tokio::sync::{oneshot, watch};
 use tracing::{error, info};
 
@@ -26,14 +32,9 @@ use super::events::reporter::Reporter;
 use super::routes;
 use super::routes::Api;
 use super::routes::state::AdminState;
-use crate::config::{Admin, LastGood, Secret, SecretError, SecretSource};
-use crate::transport::{
-    ClientCertificates, Copies, KeptEngine, ListenOptions, Listener, PreferredCertificate, RustlsEngine, TlsEngine,
-    TlsError, TlsFiles, TlsOptions,
-};
 
 /// Interval between two checks of the certificate files. The same as the default of `[sip.tls] reload_s`.
-pub(crate) const RELOAD_EVERY: Duration = Duration::from_secs(5);
+pub const RELOAD_EVERY: Duration = Duration::from_secs(5);
 
 /// Reserved for administrators, metrics and health checks: they must work when the node has no other descriptor
 /// left.
@@ -73,16 +74,22 @@ fn page_port_remedy(error: &io::Error) -> &'static str {
 
 /// Serves until it is dropped.
 pub struct AdminServer {
-    pub(crate) api: &'static Api,
-    pub(crate) slot: Arc<BackendSlot>,
+    #[doc(hidden)]
+    pub api: &'static Api,
+    #[doc(hidden)]
+    pub slot: Arc<BackendSlot>,
     troubles: TroubleSource,
     addresses: Vec<SocketAddr>,
-    pub(crate) phone_addresses: Vec<SocketAddr>,
+    #[doc(hidden)]
+    pub phone_addresses: Vec<SocketAddr>,
     /// Stops the phone page at once. It is closed when the ports are free.
-    pub(crate) phone_stop: Option<watch::Sender<bool>>,
-    pub(crate) closing: watch::Sender<bool>,
+    #[doc(hidden)]
+    pub phone_stop: Option<watch::Sender<bool>>,
+    #[doc(hidden)]
+    pub closing: watch::Sender<bool>,
     /// The admin page answers there, too.
-    pub(crate) pair_address: watch::Sender<Option<IpAddr>>,
+    #[doc(hidden)]
+    pub pair_address: watch::Sender<Option<IpAddr>>,
     thread: Option<JoinHandle<()>>,
 }
 
@@ -92,7 +99,8 @@ impl AdminServer {
     ///
     /// With `copies` of the last good files, a broken file stops neither the node nor this API after its first start.
     /// Without its token, the API answers health checks only.
-    pub(crate) async fn start(
+    #[doc(hidden)]
+    pub async fn start(
         api: &'static Api,
         config: &Admin,
         backend: Arc<dyn Backend>,
@@ -132,18 +140,18 @@ impl AdminServer {
                 };
                 let addresses = listeners.iter().map(Listener::address).collect();
                 let _ = publish.send(Ok(addresses));
-                let reporting = tokio::spawn(report(reporter, journal, closed.clone()));
+                let reporting = spawn_task(report(reporter, journal, closed.clone()));
                 let app = routes::router(state);
                 if let Some(engine) = certificate {
                     // Both end with the runtime.
-                    tokio::spawn(pair_address::follow(
+                    spawn_task(pair_address::follow(
                         wanted,
                         config.clone(),
                         engine.clone(),
                         app.clone(),
                         closed.clone(),
                     ));
-                    tokio::spawn(crate::transport::watch(engine, RELOAD_EVERY, reloaded));
+                    spawn_task(lyncpin_node::transport::watch(engine, RELOAD_EVERY, reloaded));
                 }
                 let serving = |listener| serve(listener, app.clone(), config.connections_max, closed.clone());
                 futures_util::future::join_all(listeners.into_iter().map(serving)).await;
@@ -199,7 +207,7 @@ fn alerts_of(state: &Arc<AdminState>) -> TroubleSource {
     Arc::new(move || state.upgrade().map(|state| state.troubles()).unwrap_or_default())
 }
 
-pub(crate) async fn bind(config: &Admin, certificate: Option<&Arc<KeptEngine>>) -> Result<Vec<Listener>, StartError> {
+pub async fn bind(config: &Admin, certificate: Option<&Arc<KeptEngine>>) -> Result<Vec<Listener>, StartError> {
     let mut listeners = Vec::new();
     for address in &config.listen {
         let failed = |source| StartError::Listen { address: address.to_string(), source };
@@ -228,7 +236,7 @@ fn listen_options(config: &Admin, socket: SocketAddr) -> ListenOptions {
 }
 
 /// The TLS engine of all listeners. `None`: no listener uses TLS.
-pub(crate) fn engine(
+pub fn engine(
     config: &Admin,
     copies: Option<LastGood>,
     name: &'static str,

@@ -5,13 +5,13 @@ use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 
 use axum::Router;
+use lyncpin_node::transport::{KeptEngine, Listener};
+use lyncpin_proto::config::Admin;
 use tokio::sync::watch;
 use tracing::error;
 
 use super::listen_options;
 use super::listener::serve;
-use crate::config::Admin;
-use crate::transport::{KeptEngine, Listener};
 
 pub(super) async fn follow(
     mut wanted: watch::Receiver<Option<IpAddr>>,

@@ -1,11 +1,12 @@
 //! Problems of the machines: one is missing or accepts no users, or none is spare.
 
+use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::text::plural::listed;
+
 use super::Site;
-use crate::admin::view::health::Finding;
-use crate::admin::view::health::Level::{Bad, Warn};
-use crate::admin::view::{DrainedView, SeenNode, ServiceView};
-use crate::alert_name::AlertName;
-use crate::text::plural::listed;
+use crate::view::health::Finding;
+use crate::view::health::Level::{Bad, Warn};
+use crate::view::{DrainedView, SeenNode, ServiceView};
 
 pub(super) const RESTORE_QUORUM: &str = "start the missing machines, or check the network between them";
 

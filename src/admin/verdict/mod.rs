@@ -13,22 +13,23 @@ mod way_in;
 
 use std::cmp::Reverse;
 
+use lyncpin_cluster::mutant::{Mutant, mutant};
+use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::text::plural::{counted, listed};
+
 use super::backend::Backend;
 use super::view::health::{Finding, Level, Verdict};
 use super::view::{ClusterView, NodeView, Revert, SeenNode, ServiceView, TroubleView};
-use crate::alert_name::AlertName;
-use crate::text::plural::{counted, listed};
-use lyncpin_cluster::mutant::{Mutant, mutant};
 
 impl Verdict {
     /// Asks all nodes for their reports.
-    pub(crate) async fn ask(backend: &dyn Backend) -> Self {
+    pub async fn ask(backend: &dyn Backend) -> Self {
         let cluster = backend.cluster().await;
         Self::new(&backend.node(), cluster.as_ref())
     }
 
     /// `cluster` is `None` if the node is single or starting.
-    pub(crate) fn new(node: &NodeView, cluster: Option<&ClusterView>) -> Self {
+    pub fn new(node: &NodeView, cluster: Option<&ClusterView>) -> Self {
         match cluster {
             Some(cluster) => Site(cluster).verdict(),
             None => Site(&cluster_of_one(node)).verdict(),

@@ -2,11 +2,12 @@
 
 use std::collections::BTreeSet;
 
+use lyncpin_proto::text::plural::{counted, listed};
+
 use super::{Site, services};
-use crate::admin::view::health::Level::{Bad, Warn};
-use crate::admin::view::health::{Finding, RefusedPhoneView};
-use crate::admin::view::{LinkView, SeenNode, ServiceView};
-use crate::text::plural::{counted, listed};
+use crate::view::health::Level::{Bad, Warn};
+use crate::view::health::{Finding, RefusedPhoneView};
+use crate::view::{LinkView, SeenNode, ServiceView};
 
 const CHECK_SYSTEM: &str = "Check the phone system and the network to it";
 
@@ -57,7 +58,7 @@ fn is_cut_off(service: &ServiceView) -> bool {
 }
 
 /// Links to a phone system for which another node has no link at all.
-pub(crate) fn missing_links(nodes: &[SeenNode]) -> Vec<Finding> {
+pub fn missing_links(nodes: &[SeenNode]) -> Vec<Finding> {
     let mut found = Vec::new();
     for (node, service) in services(nodes).filter(|(_, service)| service.link_states.is_some()) {
         let missing = all_links(nodes).filter(|link| links(service).all(|own| own.system != link.system));

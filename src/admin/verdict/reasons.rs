@@ -1,11 +1,12 @@
 //! Gives a machine that is out one reason. Without this, a bad certificate or disk would also look like a fault of the
 //! network, whose remedy does not help.
 
+use lyncpin_cluster::mutant::{Mutant, mutant};
+use lyncpin_proto::alert_name::AlertName;
+
 use super::Site;
 use super::machines::RESTORE_QUORUM;
-use crate::admin::view::health::{Finding, Level};
-use crate::alert_name::AlertName;
-use lyncpin_cluster::mutant::{Mutant, mutant};
+use crate::view::health::{Finding, Level};
 
 /// The kinds of findings that keep a machine out. Their texts name it. An earlier one may be the cause of a later one.
 const REASONS: [&str; 7] = [

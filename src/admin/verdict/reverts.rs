@@ -1,9 +1,9 @@
 //! Machines that were reverted or replaced. That is the true reason if they also seem silent or cut off.
 
 use super::Site;
-use crate::admin::view::Revert;
-use crate::admin::view::health::Finding;
-use crate::admin::view::health::Level::{Bad, Warn};
+use crate::view::Revert;
+use crate::view::health::Finding;
+use crate::view::health::Level::{Bad, Warn};
 
 /// Puts these findings before those of the `machines`, and removes the ones that they explain.
 pub(super) fn explain(site: Site<'_>, mut machines: Vec<Finding>) -> Vec<Finding> {
@@ -27,8 +27,8 @@ pub(super) fn explain(site: Site<'_>, mut machines: Vec<Finding>) -> Vec<Finding
 
 #[cfg(test)]
 mod tests {
-    use crate::admin::view::health::Verdict;
-    use crate::admin::view::{ClusterView, NodeView, Revert, SeenNode, ServiceView};
+    use crate::view::health::Verdict;
+    use crate::view::{ClusterView, NodeView, Revert, SeenNode, ServiceView};
 
     /// Node 2 does not answer, and the other two report this about it.
     fn problems(revert: Revert) -> Vec<String> {

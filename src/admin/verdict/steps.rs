@@ -2,12 +2,13 @@
 //!
 //! Each node tests these steps itself, and reports a failure as a trouble.
 
-use super::Site;
-use crate::admin::view::health::Finding;
-use crate::admin::view::health::Level::{self, Bad, Warn};
-use crate::admin::view::{NodeView, TroubleView};
-use crate::alert_name::AlertName;
 use lyncpin_cluster::mutant::{Mutant, mutant};
+use lyncpin_proto::alert_name::AlertName;
+
+use super::Site;
+use crate::view::health::Finding;
+use crate::view::health::Level::{self, Bad, Warn};
+use crate::view::{NodeView, TroubleView};
 
 /// The name of each trouble, and its level if all nodes that serve have it. People who are signed in can still
 /// telephone while sign-ins fail.

@@ -1,6 +1,7 @@
+use lyncpin_proto::alert_name::AlertName;
+
 use super::*;
-use crate::admin::view::{DrainedView, LinkView, Readiness};
-use crate::alert_name::AlertName;
+use crate::view::{DrainedView, LinkView, Readiness};
 
 /// Two nodes with a link to each of two phone systems, and a witness.
 fn pair() -> ClusterView {

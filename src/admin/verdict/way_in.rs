@@ -1,10 +1,11 @@
 //! Whether users are led to exactly the nodes that can serve them. Each node reports by itself if the way leads nowhere.
 
+use lyncpin_proto::text::plural::listed;
+
 use super::Site;
-use crate::admin::view::WayInView;
-use crate::admin::view::health::Finding;
-use crate::admin::view::health::Level::Warn;
-use crate::text::plural::listed;
+use crate::view::WayInView;
+use crate::view::health::Finding;
+use crate::view::health::Level::Warn;
 
 /// During a move, both nodes may report the address.
 const MOVE_MS_MAX: u64 = 3_000;
@@ -61,7 +62,7 @@ pub(super) fn findings(site: Site<'_>) -> Vec<Finding> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::admin::view::{ClusterView, NodeView, SeenNode, ServiceView};
+    use crate::view::{ClusterView, NodeView, SeenNode, ServiceView};
 
     fn ids(ways: [WayInView; 2]) -> Vec<String> {
         let node = |(id, way): (u64, WayInView)| {

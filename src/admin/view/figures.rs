@@ -1,6 +1,6 @@
 //! Values that only the metrics contain.
 
-use crate::transport::OpenFiles;
+use lyncpin_node::transport::OpenFiles;
 
 /// Values that only the metrics contain.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -1,9 +1,8 @@
 //! The history of all nodes, as the API returns it.
 
+use lyncpin_node::history::{Kind, Point, Span};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
-
-use crate::history::{Kind, Point, Span};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct HistoryView {

@@ -1,7 +1,7 @@
 //! The data that administrators see, with the same names in the API, in `lyncpin ctl --json` and on the page.
 
 pub mod backup;
-pub(super) mod figures;
+pub mod figures;
 pub mod health;
 pub mod history;
 pub mod link_test;
@@ -11,25 +11,24 @@ pub mod phone_problem;
 pub mod presence;
 mod revert;
 pub mod role;
-pub(crate) mod schema;
+pub mod schema;
 mod trouble;
 pub mod trunk;
 pub mod users;
 
 use std::fmt;
 
+pub use lyncpin_node::store::cluster_node::Status as VoterView;
+use lyncpin_proto::machine::user_list::Source;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use self::backup::BackupView;
 use self::health::RefusedPhonesView;
 use self::presence::PresenceView;
-pub(crate) use self::revert::Revert;
-pub(crate) use self::trouble::EXPIRES_SOON_S;
-pub use self::trouble::TroubleView;
+pub use self::revert::Revert;
+pub use self::trouble::{EXPIRES_SOON_S, TroubleView};
 use self::trunk::TrunkView;
-use crate::machine::user_list::Source;
-pub use crate::store::cluster_node::Status as VoterView;
 
 /// One node, as reported by itself.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -271,7 +270,8 @@ pub struct SeenNode {
 
 impl SeenNode {
     /// Its name in texts.
-    pub(crate) fn label(&self) -> &str {
+    #[doc(hidden)]
+    pub fn label(&self) -> &str {
         if self.role == "witness" { "the witness" } else { &self.name }
     }
 }

@@ -75,7 +75,8 @@ problems! {
 }
 
 impl PhoneProblem {
-    pub(crate) fn text_with(self, detail: &str) -> String {
+    #[doc(hidden)]
+    pub fn text_with(self, detail: &str) -> String {
         self.text().replace("{}", detail)
     }
 

@@ -3,7 +3,7 @@
 use super::TroubleView;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Revert {
+pub enum Revert {
     OlderData,
     /// Its history contradicts that of the reporting machine.
     OtherData,

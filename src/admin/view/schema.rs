@@ -79,11 +79,11 @@ pub(crate) fn voter_role() -> ObjectBuilder {
     one_of(&["data", "witness"])
 }
 
-pub(crate) fn import_change() -> ObjectBuilder {
+pub fn import_change() -> ObjectBuilder {
     one_of(&["new", "changed", "removed"])
 }
 
-pub(crate) fn proof() -> ObjectBuilder {
+pub fn proof() -> ObjectBuilder {
     one_of(&["password", "domain", "provider", "token", "nothing"]).description(Some(
         "Domain: an account of Active Directory. Provider: single sign-on. Nothing: no token is configured, and the request \
             comes from this machine.",

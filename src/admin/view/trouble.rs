@@ -1,10 +1,9 @@
 //! Problems that a node words itself.
 
+use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::text::plural::counted;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
-
-use crate::alert_name::AlertName;
-use crate::text::plural::counted;
 
 /// A problem that a node or a pair works around until an administrator has fixed it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -17,11 +16,12 @@ pub struct TroubleView {
 }
 
 /// Warn this long before a certificate expires. An authority may need some days to renew it.
-pub(crate) const EXPIRES_SOON_S: i64 = 14 * 86_400;
+pub const EXPIRES_SOON_S: i64 = 14 * 86_400;
 
 impl TroubleView {
     /// For the section of a certificate and the seconds until it expires. `None`: that is not soon.
-    pub(crate) fn for_expiry((section, left_s): (&str, i64)) -> Option<Self> {
+    #[doc(hidden)]
+    pub fn for_expiry((section, left_s): (&str, i64)) -> Option<Self> {
         let (what, when) = match left_s {
             ..0 => (AlertName::CertificateExpired, "has expired".to_owned()),
             0..EXPIRES_SOON_S => {

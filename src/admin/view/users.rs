@@ -1,10 +1,9 @@
 //! The pair's user list, as the API returns it.
 
+use lyncpin_proto::machine::directory::Appearance;
+use lyncpin_proto::machine::user_list::{ListedUser, Person, Source};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
-
-use crate::machine::directory::Appearance;
-use crate::machine::user_list::{ListedUser, Person, Source};
 
 /// An entry of the user list: one user's right to one line on one phone.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -73,7 +72,7 @@ pub struct UserSourceView {
 }
 
 /// An entry as the list shows it, to compare it with others.
-pub(crate) fn entry_of(view: ListedUserView) -> ListedUser {
+pub fn entry_of(view: ListedUserView) -> ListedUser {
     let appearance = Appearance {
         sip: view.user,
         line: view.line,

@@ -3,11 +3,12 @@
 use std::borrow::Cow;
 use std::sync::Arc;
 
+use lyncpin_proto::id::Moment;
+
 use super::block::Block;
 use super::number::number;
 use super::originated::{Purpose, original};
 use super::route::Route;
-use crate::id::Moment;
 
 /// `Uniqueid` of a channel.
 pub type ChannelId = Arc<str>;

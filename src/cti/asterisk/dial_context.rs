@@ -3,11 +3,12 @@
 //! With only a context, `DIALPLAN_EXISTS` is one look-up in a hash table, and evaluates nothing. `ShowDialPlan` is no
 //! alternative: it holds the lock of the whole dial plan while it sends, so every call would wait for a slow link.
 
+use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::id::Moment;
+
 use super::Output;
 use super::actions::read;
-use crate::alert_name::AlertName;
-use crate::cti::centre::CentreFault;
-use crate::id::Moment;
+use crate::centre::CentreFault;
 
 /// ActionID of the question, and name of the fault.
 pub const DIAL_CONTEXT: &str = AlertName::DialContext.as_str();

@@ -4,6 +4,9 @@
 
 use std::collections::BTreeSet;
 
+use lyncpin_proto::config::SideEffect;
+use lyncpin_proto::csta::{MonitorObject, Service};
+use lyncpin_proto::id::Moment;
 use tokio::sync::mpsc;
 
 use super::Output;
@@ -13,9 +16,6 @@ use super::modules::Module;
 use super::originated::check_id;
 use super::plan::{Planned, Planner};
 use super::watch::UNANSWERED;
-use crate::config::SideEffect;
-use crate::csta::{MonitorObject, Service};
-use crate::id::Moment;
 
 /// The events that the test call causes and that the driver needs.
 const EVENTS: [&str; 8] =

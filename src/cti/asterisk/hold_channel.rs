@@ -7,6 +7,8 @@
 //! The hold channel `Local;1` replaces the phone's channel, and counts as a channel of the device. So the client shows the same
 //! call on hold, and transfers and conferences need no special case. A new call to the phone replaces the hold channel again.
 
+use lyncpin_proto::csta::DeviceRef;
+
 use super::block::Action;
 use super::channel::{Channel, Stage};
 use super::channels::Channels;
@@ -14,7 +16,6 @@ use super::dial_plan::{CONTEXT, NO_FORWARDING, NO_RECORD, entering, extension, l
 use super::originated::replacement_id;
 use super::party::name_of;
 use super::stand_in;
-use crate::csta::DeviceRef;
 
 /// The phone has no key for a kept call. So it rings when it has been idle for this time.
 pub const RECALL_AFTER_MS: u64 = 5_000;

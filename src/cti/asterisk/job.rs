@@ -5,6 +5,10 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
+use lyncpin_proto::csta::{ConnectionId, Failure, Outcome, Service};
+use lyncpin_proto::id::Moment;
+use lyncpin_proto::machine::link::Ticket;
+
 use super::Output;
 use super::block::Action;
 use super::channel::{ChannelId, DialState, Stage};
@@ -12,9 +16,6 @@ use super::channels::Channels;
 use super::monitors::Endpoint;
 use super::originated::Purpose;
 use super::refusal::Refusal;
-use crate::csta::{ConnectionId, Failure, Outcome, Service};
-use crate::id::Moment;
-use crate::machine::link::Ticket;
 
 /// Time-out of a step that events must confirm. It must end before the time-out of the whole service (5 s by
 /// default).

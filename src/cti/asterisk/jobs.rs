@@ -1,5 +1,8 @@
 //! Executes services step by step.
 
+use lyncpin_proto::csta::{Event, Failure, Outcome, Service};
+use lyncpin_proto::id::Moment;
+
 use super::actions::ANSWERS;
 use super::block::Block;
 use super::channel::ChannelId;
@@ -7,8 +10,6 @@ use super::job::{Fallback, Finish, Goal, Job, PHONE_TIMEOUT_MS, REPEATS_MAX, STE
 use super::plan::{Planner, Stop, device_of};
 use super::refusal::Refusal;
 use super::{AsteriskDriver, Output, Received, Ticket};
-use crate::csta::{Event, Failure, Outcome, Service};
-use crate::id::Moment;
 
 impl AsteriskDriver {
     pub(super) fn begin(&mut self, ticket: Ticket, service: &Service, now: Moment, outputs: &mut Vec<Output>) {

@@ -3,13 +3,14 @@
 
 use std::collections::BTreeSet;
 
+use lyncpin_proto::id::Moment;
+use lyncpin_proto::machine::link::LoginRefusal;
+
 use super::actions::{NO_MODULE, check_module};
 use super::block::{Action, Block};
 use super::channels::VARIABLES;
 use super::modules::Module;
 use super::{LinkRequest, Output, Received, SystemStatus};
-use crate::id::Moment;
-use crate::machine::link::LoginRefusal;
 
 /// ActionIDs of the link's own actions.
 const LOGIN: &str = "login";

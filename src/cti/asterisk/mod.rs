@@ -47,16 +47,21 @@ mod tests;
 
 use std::collections::BTreeMap;
 
+use lyncpin_proto::config::{Cti, Secret, TalkEvents};
+use lyncpin_proto::csta::{FORWARDING_TYPES, Failure, Outcome, Service};
+use lyncpin_proto::id::Moment;
+use lyncpin_proto::machine::link::{LinkRequest, Received, SystemStatus, Ticket};
+use lyncpin_proto::machine::whole_call::CallNews;
 use tokio::sync::mpsc;
 
 use self::actions::read_on;
 use self::block::{Action, Block, BlockReader};
 use self::channel::{Kind, Stage};
 use self::channels::{Change, Channels};
-pub(crate) use self::dial_context::CONTEXT_REMEDY;
+pub use self::dial_context::CONTEXT_REMEDY;
 use self::dial_context::{DIAL_CONTEXT, DialContext};
 use self::examination::Examination;
-pub(crate) use self::examination::{Finding, effect};
+pub use self::examination::{Finding, effect};
 use self::job::{Answers, Job};
 use self::login::Login;
 use self::monitors::Monitors;
@@ -71,11 +76,6 @@ use self::watch::{Checks, UNANSWERED, ask};
 use self::whole_calls::{FRONT_DESK, WholeCalls};
 use super::centre::CentreFault;
 use super::{Driver, EncodeError, LinkBroken, Output};
-use crate::config::{Cti, Secret, TalkEvents};
-use crate::csta::{FORWARDING_TYPES, Failure, Outcome, Service};
-use crate::id::Moment;
-use crate::machine::link::{LinkRequest, Received, SystemStatus, Ticket};
-use crate::machine::whole_call::CallNews;
 
 /// Prefixes of the ActionIDs of the three questions about a phone in a call: its address, its events and its user agent.
 /// The last one has the answer before it in it.
@@ -127,12 +127,14 @@ impl AsteriskDriver {
     }
 
     /// The driver also examines the link and each monitored phone.
-    pub(crate) fn examining(self, findings: mpsc::Sender<Finding>) -> Self {
+    #[doc(hidden)]
+    pub fn examining(self, findings: mpsc::Sender<Finding>) -> Self {
         Self { examination: Some(Examination::new(findings)), ..self }
     }
 
     /// The driver lists all extensions at once after its log-in.
-    pub(crate) fn listing(mut self) -> Self {
+    #[doc(hidden)]
+    pub fn listing(mut self) -> Self {
         self.survey.is_requested = true;
         self
     }

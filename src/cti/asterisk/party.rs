@@ -1,9 +1,10 @@
 //! The number under which a client shows another party: the one that the phone shows. An endpoint's name is never used.
 
+use lyncpin_proto::csta::DeviceRef;
+
 use super::channel::{Channel, Presentation};
 use super::channels::Channels;
 use super::number::number;
-use crate::csta::DeviceRef;
 
 pub fn named(text: &str) -> DeviceRef {
     number(text).map_or(DeviceRef::NotKnown, DeviceRef::device)

@@ -3,13 +3,14 @@
 use std::collections::HashMap;
 use std::sync::Arc;
 
+use lyncpin_proto::id::Moment;
+use lyncpin_proto::machine::phone_book::NamedPhone;
+use lyncpin_proto::machine::transaction::fingerprint;
+use lyncpin_proto::machine::user_list::PERSON_CHARS_MAX;
+
 use super::actions::read_database;
 use super::block::Action;
 use super::number::{caller_id, is_extension};
-use crate::id::Moment;
-use crate::machine::phone_book::NamedPhone;
-use crate::machine::transaction::fingerprint;
-use crate::machine::user_list::PERSON_CHARS_MAX;
 
 /// When this many phones are stored, nothing is learned of further ones.
 const PHONES_MAX: usize = 20_000;

@@ -1,7 +1,7 @@
 //! Why the driver refuses a service: the failure for the client, and what the administrator can do about it.
 
-use crate::config::SideEffect;
-use crate::csta::Failure;
+use lyncpin_proto::config::SideEffect;
+use lyncpin_proto::csta::Failure;
 
 #[derive(Clone, Debug)]
 pub struct Refusal {

@@ -1,21 +1,22 @@
 //! The events that lead from the calls last reported for a device to its present calls.
 //!
 //! This file adds the facts that only Asterisk provides: why a call ended, and who joined whom. All other
-//! events come from [`reconcile`](crate::machine::reconcile), so the client always ends with the present
+//! events come from [`reconcile`](lyncpin_proto::machine::reconcile), so the client always ends with the present
 //! calls.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+
+use lyncpin_proto::csta::{ConnectionId, ConnectionListItem, DeviceRef, EventBody, LocalState, RedirectionRef};
+use lyncpin_proto::id::Moment;
+use lyncpin_proto::machine::call::Calls;
+use lyncpin_proto::machine::reconcile::reconcile;
 
 use super::channel::Channel;
 use super::channels::{Channels, End};
 use super::number::number;
 use super::route::{ANSWERED_ELSEWHERE, CALL_REJECTED, USER_BUSY, is_refusal};
 use super::view::{ANONYMOUS, Leg, Legs};
-use crate::csta::{ConnectionId, ConnectionListItem, DeviceRef, EventBody, LocalState, RedirectionRef};
-use crate::id::Moment;
-use crate::machine::call::Calls;
-use crate::machine::reconcile::reconcile;
 
 /// How a device's channel ended, by call id.
 pub type Endings = BTreeMap<String, Ending>;

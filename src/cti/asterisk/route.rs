@@ -5,7 +5,7 @@
 
 use std::sync::Arc;
 
-use crate::id::Moment;
+use lyncpin_proto::id::Moment;
 
 /// An application that may run before or after the answer counts as an answer after this time.
 const UNCLEAR_MS: u64 = 4_000;

@@ -1,10 +1,11 @@
 //! Snapshots of devices and calls, computed from the channels without a request to Asterisk.
 
+use lyncpin_proto::csta::{CallInSnapshot, ConnectionId, DeviceRef, Failure, Outcome, PartyInSnapshot};
+use lyncpin_proto::id::Moment;
+
 use super::AsteriskDriver;
 use super::originated::Purpose;
 use super::view::{Legs, view};
-use crate::csta::{CallInSnapshot, ConnectionId, DeviceRef, Failure, Outcome, PartyInSnapshot};
-use crate::id::Moment;
 
 impl AsteriskDriver {
     /// The calls as last reported to the device's monitors, so that the next event continues from there.

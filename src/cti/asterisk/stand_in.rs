@@ -10,13 +10,14 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use lyncpin_proto::id::Moment;
+
 use super::actions::set_on;
 use super::block::{Action, Block};
 use super::channel::Channel;
 use super::channels::Channels;
 use super::dial_plan::{CONTEXT, extension};
 use super::originated::Purpose;
-use crate::id::Moment;
 
 /// The extension for the phone's channel. An answered phone plays no tones by itself.
 pub const CALL: &str = "call";

@@ -4,10 +4,11 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use lyncpin_proto::id::Moment;
+
 use super::Output;
 use super::block::{Action, Block};
 use super::plan::setting;
-use crate::id::Moment;
 
 /// ActionID of all questions.
 pub const SURVEY: &str = "survey";

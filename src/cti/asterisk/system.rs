@@ -1,7 +1,8 @@
 //! Registers `ami://`.
 
+use lyncpin_proto::config::built_in;
+
 use super::AsteriskDriver;
-use crate::config::built_in;
 
 register_phone_system! {
     facts: built_in::ASTERISK,

@@ -3,14 +3,15 @@
 
 use std::collections::BTreeMap;
 
+use lyncpin_proto::csta::{DeviceRef, LocalState};
+use lyncpin_proto::id::Moment;
+use lyncpin_proto::machine::call::{CALLS_MAX, Call, PARTIES_MAX};
+
 use super::channel::{Channel, ChannelId, DialState, Presentation, Stage};
 use super::channels::{Channels, End};
 use super::originated::Purpose;
 use super::party::{name_of, named, sent_to};
 use super::route::Progress;
-use crate::csta::{DeviceRef, LocalState};
-use crate::id::Moment;
-use crate::machine::call::{CALLS_MAX, Call, PARTIES_MAX};
 
 /// A channel that has lost its neighbour usually ends or gets a new one within this time.
 const MOVE_TIMEOUT_MS: u64 = 300;

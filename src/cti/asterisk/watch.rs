@@ -2,6 +2,8 @@
 
 use std::collections::{BTreeSet, HashSet};
 
+use lyncpin_proto::id::Moment;
+
 use super::actions::{NORMAL_CLEARING, hang_up, mute, read_on};
 use super::block::{Action, Block};
 use super::channel::{Channel, ChannelId, DialState, Presentation, Stage};
@@ -9,7 +11,6 @@ use super::channels::Change;
 use super::hold_channel::{self, RECALL_AFTER_MS};
 use super::originated::Purpose;
 use super::{AsteriskDriver, Output};
-use crate::id::Moment;
 
 /// Delay of the first check of a channel, so that the events of one step can arrive.
 const FIRST_CHECK_MS: u64 = 50;

@@ -1,9 +1,9 @@
 //! Application sessions (ECMA-354): the documents that open, extend and close a session with a PBX.
 
-use crate::csta::XmlError;
-use crate::csta::tree::{Element, Tree};
-use crate::csta::writer::Writer;
-use crate::machine::link::LoginRefusal;
+use lyncpin_proto::csta::XmlError;
+use lyncpin_proto::csta::tree::{Element, Tree};
+use lyncpin_proto::csta::writer::Writer;
+use lyncpin_proto::machine::link::LoginRefusal;
 
 /// ECMA-354's namespace.
 pub const NAMESPACE: &str = "http://www.ecma-international.org/standards/ecma-354/appl_session";

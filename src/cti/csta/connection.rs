@@ -1,19 +1,20 @@
 //! The layer that all CSTA XML/TCP drivers share. It reads frames, classifies documents and matches answers
 //! to requests.
 
+use lyncpin_proto::csta::{self, ED3, Event, Namespace, Outcome, Payload, Service, XmlError};
+use lyncpin_proto::id::Moment;
+use lyncpin_proto::machine::link::{Ticket, Unreadable};
+use lyncpin_proto::machine::whole_call::FrontDesk;
+
 use super::app_session::{self, AppSession};
 use super::frame::{self, EVENT_ID, Frame, FrameReader};
 use super::invoke::InvokeTable;
 use super::lab_front_desk;
-use crate::csta::{self, ED3, Event, Namespace, Outcome, Payload, Service, XmlError};
-use crate::cti::{EncodeError, LinkBroken, UNREADABLE_IN_A_ROW_MAX};
-use crate::id::Moment;
-use crate::machine::link::{Ticket, Unreadable};
-use crate::machine::whole_call::FrontDesk;
+use crate::{EncodeError, LinkBroken, UNREADABLE_IN_A_ROW_MAX};
 
 /// The purpose of one of our open requests.
 #[derive(Clone, Debug, PartialEq)]
-pub(in crate::cti) enum RequestKind {
+pub(crate) enum RequestKind {
     Login,
     ResetTimer,
     Logout,
@@ -31,7 +32,7 @@ pub(in crate::cti) enum RequestKind {
 
 /// One classified document.
 #[derive(Debug, PartialEq)]
-pub(in crate::cti) enum Decoded {
+pub(crate) enum Decoded {
     Answer { purpose: RequestKind, content: Content },
     Service { invoke: u16, service: Service },
     Event(Event),
@@ -42,7 +43,7 @@ pub(in crate::cti) enum Decoded {
 }
 
 #[derive(Debug, PartialEq)]
-pub(in crate::cti) enum Content {
+pub(crate) enum Content {
     Outcome(Outcome),
     Session(AppSession),
     /// A document that only one driver uses.
@@ -52,9 +53,9 @@ pub(in crate::cti) enum Content {
 
 /// State of one connection.
 #[derive(Debug)]
-pub(in crate::cti) struct Connection {
+pub(crate) struct Connection {
     frames: FrameReader,
-    pub(in crate::cti) invokes: InvokeTable<RequestKind>,
+    pub(crate) invokes: InvokeTable<RequestKind>,
     unreadable_in_a_row: u32,
     namespace: Namespace,
 }
@@ -73,22 +74,17 @@ impl Default for Connection {
 impl Connection {
     /// Uses the granted protocol version as the namespace of CSTA if it is a URL. Some servers grant `3.0`,
     /// others nothing.
-    pub(in crate::cti) fn granted(&mut self, protocol_version: &str) {
+    pub(crate) fn granted(&mut self, protocol_version: &str) {
         if protocol_version.contains("://") {
             self.namespace = csta::namespace(protocol_version);
         }
     }
 
-    pub(in crate::cti) fn namespace(&self) -> &Namespace {
+    pub(crate) fn namespace(&self) -> &Namespace {
         &self.namespace
     }
 
-    pub(in crate::cti) fn request(
-        &mut self,
-        purpose: RequestKind,
-        body: &[u8],
-        now: Moment,
-    ) -> Result<Vec<u8>, EncodeError> {
+    pub(crate) fn request(&mut self, purpose: RequestKind, body: &[u8], now: Moment) -> Result<Vec<u8>, EncodeError> {
         let invoke = self.invokes.open(purpose, now)?;
         frame::encode(invoke, body).map_err(|too_long| {
             self.invokes.answered(invoke);
@@ -96,33 +92,28 @@ impl Connection {
         })
     }
 
-    pub(in crate::cti) fn ask(
-        &mut self,
-        purpose: RequestKind,
-        service: Service,
-        now: Moment,
-    ) -> Result<Vec<u8>, EncodeError> {
+    pub(crate) fn ask(&mut self, purpose: RequestKind, service: Service, now: Moment) -> Result<Vec<u8>, EncodeError> {
         let body = csta::encode(&Payload::Service(service), &self.namespace);
         self.request(purpose, &body, now)
     }
 
-    pub(in crate::cti) fn answer(&self, invoke: u16, outcome: Outcome) -> Result<Vec<u8>, EncodeError> {
+    pub(crate) fn answer(&self, invoke: u16, outcome: Outcome) -> Result<Vec<u8>, EncodeError> {
         Ok(frame::encode(invoke, &csta::encode(&Payload::Outcome(outcome), &self.namespace))?)
     }
 
-    pub(in crate::cti) fn read(&mut self, bytes: &[u8]) -> Result<Vec<Decoded>, LinkBroken> {
+    pub(crate) fn read(&mut self, bytes: &[u8]) -> Result<Vec<Decoded>, LinkBroken> {
         let frames = self.frames(bytes)?;
         frames.into_iter().map(|frame| self.sort(frame)).collect()
     }
 
     /// Returns the frames for [`Connection::sort`]. A driver that sends requests in between sorts one frame at a
     /// time. Then it makes no difference whether frames arrived together.
-    pub(in crate::cti) fn frames(&mut self, bytes: &[u8]) -> Result<Vec<Frame>, LinkBroken> {
+    pub(crate) fn frames(&mut self, bytes: &[u8]) -> Result<Vec<Frame>, LinkBroken> {
         Ok(self.frames.received(bytes)?)
     }
 
     /// Classifies a document by its content, not by its invoke id. A PBX may use our ids for its own requests.
-    pub(in crate::cti) fn sort(&mut self, frame: Frame) -> Result<Decoded, LinkBroken> {
+    pub(crate) fn sort(&mut self, frame: Frame) -> Result<Decoded, LinkBroken> {
         let invoke = frame.invoke;
         let payload = match csta::decode(&frame.body) {
             Ok(document) => document.payload.sent_by_switch(),
@@ -190,8 +181,9 @@ fn text_of(body: &[u8], name: &str) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
+    use lyncpin_proto::csta::EventBody;
+
     use super::*;
-    use crate::csta::EventBody;
 
     fn framed(invoke: u16, body: &str) -> Vec<u8> {
         frame::encode(invoke, body.as_bytes()).unwrap()

@@ -2,8 +2,9 @@
 
 use std::collections::{BTreeSet, HashMap};
 
+use lyncpin_proto::id::Moment;
+
 use super::frame::{REQUEST_ID_MAX, REQUEST_ID_MIN};
-use crate::id::Moment;
 
 /// How long the id of an abandoned request is not reused. A late answer within this time matches no other
 /// request. Later answers are not expected: this time is many heartbeat intervals long.

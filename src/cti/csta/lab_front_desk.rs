@@ -1,11 +1,11 @@
 //! The document in which the simulated phone system lists its parked calls and queues. No real one sends it.
 
-use crate::machine::whole_call::FrontDesk;
+use lyncpin_proto::machine::whole_call::FrontDesk;
 
 pub(super) const ROOT: &str = "LyncpinLabFrontDesk";
 
 /// The simulator's numbers have no character that XML would need to escape.
-pub(crate) fn write(desk: &FrontDesk) -> Vec<u8> {
+pub fn write(desk: &FrontDesk) -> Vec<u8> {
     format!("<{ROOT}>{}</{ROOT}>", serde_json::json!(desk)).into_bytes()
 }
 

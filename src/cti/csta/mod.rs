@@ -4,20 +4,21 @@ pub mod app_session;
 pub(super) mod connection;
 pub mod frame;
 pub mod invoke;
-pub(crate) mod lab_front_desk;
+pub mod lab_front_desk;
 pub(super) mod parameters;
 mod system;
+
+use lyncpin_proto::config::{ApplicationSession, Cti};
+use lyncpin_proto::csta::{ED3, ED4, ED5, Failure, Outcome, Service};
+use lyncpin_proto::id::Moment;
+use lyncpin_proto::machine::link::{LinkRequest, LoginRefusal, Received, SystemStatus, Ticket, Unreadable};
+use lyncpin_proto::machine::whole_call::CallNews;
 
 use self::app_session::AppSession;
 use self::connection::{Connection, Content, Decoded, RequestKind};
 use self::parameters::Parameters;
 pub use self::system::SYSTEM;
 use super::{Driver, EncodeError, LinkBroken, Output};
-use crate::config::{ApplicationSession, Cti};
-use crate::csta::{ED3, ED4, ED5, Failure, Outcome, Service};
-use crate::id::Moment;
-use crate::machine::link::{LinkRequest, LoginRefusal, Received, SystemStatus, Ticket, Unreadable};
-use crate::machine::whole_call::CallNews;
 
 const APPLICATION_ID: &str = "lyncpin";
 
@@ -409,7 +410,7 @@ mod tests {
         let (invoke, second) = document(std::slice::from_ref(again));
         assert_eq!(second, first.replace("<correlatorData><string>3336</string></correlatorData>", ""));
         let placed = "<MakeCallResponse><callingDevice><callID>1</callID></callingDevice></MakeCallResponse>";
-        let outcome = Outcome::MakeCall { calling: crate::csta::ConnectionId::new("1", "") };
+        let outcome = Outcome::MakeCall { calling: lyncpin_proto::csta::ConnectionId::new("1", "") };
         assert_eq!(
             reply(&mut driver, invoke, placed),
             [Output::Received(Received::Answer { ticket: Ticket(7), outcome })]
@@ -419,7 +420,7 @@ mod tests {
 
     #[test]
     fn the_clients_line_does_not_reach_the_pbx() {
-        let object = crate::csta::MonitorObject::Device("5101".into());
+        let object = lyncpin_proto::csta::MonitorObject::Device("5101".into());
         let service = Service::MonitorStart { object, line: Some("tel:+14255550101".into()) };
         let (_, monitor) = document(&logged_in().send(Ticket(1), &service, NOW).unwrap());
         assert!(monitor.contains("<deviceObject>5101</deviceObject>") && !monitor.contains("tel:"), "{monitor}");

@@ -2,8 +2,8 @@
 
 use std::collections::HashMap;
 
-use crate::csta::{Outcome, Service};
-use crate::machine::link::Ticket;
+use lyncpin_proto::csta::{Outcome, Service};
+use lyncpin_proto::machine::link::Ticket;
 
 /// An optional parameter that a service can go without.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -37,7 +37,7 @@ impl Parameter {
 /// parameter, the service is sent once more without it. That is safe, because a refusal proves that nothing
 /// was done. After a time-out, the service is not sent again.
 #[derive(Debug, Default)]
-pub(in crate::cti) struct Parameters {
+pub(crate) struct Parameters {
     taken: Vec<Parameter>,
     refused: Vec<Parameter>,
     open: HashMap<Ticket, Open>,
@@ -52,7 +52,7 @@ struct Open {
 
 impl Parameters {
     /// The service for the first attempt, without the parameters that the system has refused.
-    pub(in crate::cti) fn first(&mut self, ticket: Ticket, mut service: Service) -> Service {
+    pub(crate) fn first(&mut self, ticket: Ticket, mut service: Service) -> Service {
         for parameter in &self.refused {
             parameter.leave_out(&mut service);
         }
@@ -63,7 +63,7 @@ impl Parameters {
     }
 
     /// The service to send instead of reporting this outcome; `None` if the outcome is final.
-    pub(in crate::cti) fn again(&mut self, ticket: Ticket, outcome: &Outcome) -> Option<Service> {
+    pub(crate) fn again(&mut self, ticket: Ticket, outcome: &Outcome) -> Option<Service> {
         let Open { mut service, left_out } = self.open.remove(&ticket)?;
         match outcome {
             Outcome::Failed(failure) if failure.may_mean_a_parameter() => {
@@ -81,7 +81,7 @@ impl Parameters {
         }
     }
 
-    pub(in crate::cti) fn abandon(&mut self, ticket: Ticket) {
+    pub(crate) fn abandon(&mut self, ticket: Ticket) {
         self.open.remove(&ticket);
     }
 
@@ -93,8 +93,9 @@ impl Parameters {
 
 #[cfg(test)]
 mod tests {
+    use lyncpin_proto::csta::{ConnectionId, Failure};
+
     use super::*;
-    use crate::csta::{ConnectionId, Failure};
 
     fn make_call(correlator: Option<&str>, auto_originate: Option<&str>) -> Service {
         Service::MakeCall {

@@ -1,7 +1,8 @@
 //! Registers `csta://`.
 
+use lyncpin_proto::config::built_in;
+
 use super::CstaDriver;
-use crate::config::built_in;
 
 register_phone_system! {
     facts: built_in::CSTA,

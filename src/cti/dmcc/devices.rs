@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeSet, HashMap, HashSet, VecDeque};
 
-use crate::csta::{DeviceRef, EventBody, Outcome, RedirectionRef, Service};
+use lyncpin_proto::csta::{DeviceRef, EventBody, Outcome, RedirectionRef, Service};
 
 /// Limit of stored pairs. The oldest that the session does not hold is dropped for the next.
 pub(super) const DEVICES_MAX: usize = 65_536;
@@ -219,7 +219,7 @@ mod tests {
             let (mut devices, mut party, mut connection) = (Devices::default(), DeviceRef::device(id), id.to_owned());
             devices.show(&mut connection);
             devices.show_device(&mut party);
-            let clear = Service::ClearCall { call: crate::csta::ConnectionId::new("1", connection.as_str()) };
+            let clear = Service::ClearCall { call: lyncpin_proto::csta::ConnectionId::new("1", connection.as_str()) };
             assert_eq!((party, devices.unnamed(&clear)), (DeviceRef::NotKnown, vec![]), "{id}");
             devices.hide(&mut connection);
             assert_eq!(connection, id);

@@ -2,9 +2,9 @@
 
 use std::collections::{HashMap, HashSet};
 
-use crate::csta::{MonitorObject, Outcome, Service};
-use crate::id::Moment;
-use crate::machine::link::Ticket;
+use lyncpin_proto::csta::{MonitorObject, Outcome, Service};
+use lyncpin_proto::id::Moment;
+use lyncpin_proto::machine::link::Ticket;
 
 /// Delay of the release, so that the services of one sign-in or one call need one id.
 const RELEASE_AFTER_MS: u64 = 5_000;

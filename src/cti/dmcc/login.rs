@@ -1,13 +1,14 @@
 //! The log-in: it resumes the last session, or starts a new one and moves the monitors there.
 
+use lyncpin_proto::id::Moment;
+use lyncpin_proto::machine::link::{LoginRefusal, Received, is_about_password};
+
 use super::in_use::InUse;
 use super::{DmccDriver, LoginStep, messages};
-use crate::cti::csta::app_session::{self, AppSession, LoginInfo};
-use crate::cti::csta::connection::{Content, RequestKind};
-use crate::cti::csta::refusal;
-use crate::cti::{EncodeError, LinkBroken, Output};
-use crate::id::Moment;
-use crate::machine::link::{LoginRefusal, Received, is_about_password};
+use crate::csta::app_session::{self, AppSession, LoginInfo};
+use crate::csta::connection::{Content, RequestKind};
+use crate::csta::refusal;
+use crate::{EncodeError, LinkBroken, Output};
 
 const APPLICATION_ID: &str = "lyncpin";
 /// Requested protocol versions, best first. The AES grants one, and that string is then the namespace.

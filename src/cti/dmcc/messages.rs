@@ -1,7 +1,8 @@
 //! The messages of an AES that ECMA-323 lacks, or that carry Avaya's private data.
 
-use crate::csta::writer::Writer;
-use crate::cti::csta::app_session::AVAYA;
+use lyncpin_proto::csta::writer::Writer;
+
+use crate::csta::app_session::AVAYA;
 
 /// Avaya's elements at their place in a message: `extensions/privateData/private`.
 fn private(writer: &mut Writer, root: &str, fill: impl FnOnce(&mut Writer)) {

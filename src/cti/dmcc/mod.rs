@@ -10,6 +10,12 @@ mod system;
 #[cfg(test)]
 mod tests;
 
+use lyncpin_proto::config::{Cti, Secret};
+use lyncpin_proto::csta::tree::Tree;
+use lyncpin_proto::csta::{self, EventBody, Failure, Outcome, Payload, Service};
+use lyncpin_proto::id::Moment;
+use lyncpin_proto::machine::link::{LinkRequest, LoginRefusal, Received, SystemStatus, Ticket};
+
 use self::devices::Devices;
 use self::in_use::InUse;
 use self::private::Private;
@@ -20,14 +26,6 @@ use super::csta::frame::Frame;
 use super::csta::parameters::Parameters;
 use super::csta::{encode_own, for_the_switch, interpret};
 use super::{Driver, EncodeError, LinkBroken, Output};
-use crate::config::{Cti, Secret};
-use crate::csta::tree::Tree;
-use crate::csta::{self, EventBody, Failure, Outcome, Payload, Service};
-use crate::id::Moment;
-use crate::machine::link::{LinkRequest, LoginRefusal, Received, SystemStatus, Ticket};
-
-#[doc(hidden)]
-pub use crate::old_paths::cti::dmcc::*;
 
 /// Limit of services that wait for device ids. More are refused.
 const WAITING_MAX: usize = 1_000;

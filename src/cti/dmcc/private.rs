@@ -1,10 +1,9 @@
 //! The additions of an AES to ECMA-323: exceptions, and the state of its links to the switches.
 
+use lyncpin_proto::csta::tree::{Element, Tree};
+use lyncpin_proto::csta::writer::Writer;
+use lyncpin_proto::csta::{self, ED3, Failure, Outcome, Payload};
 use memchr::memmem;
-
-use crate::csta::tree::{Element, Tree};
-use crate::csta::writer::Writer;
-use crate::csta::{self, ED3, Failure, Outcome, Payload};
 
 /// Longest text of an exception that is passed on, in characters.
 const MESSAGE_CHARS_MAX: usize = 200;

@@ -1,7 +1,8 @@
 //! Registers `dmcc://`.
 
+use lyncpin_proto::config::built_in;
+
 use super::DmccDriver;
-use crate::config::built_in;
 
 register_phone_system! {
     facts: built_in::DMCC,

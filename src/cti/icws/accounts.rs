@@ -6,12 +6,12 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::SystemTime;
 
+use lyncpin_proto::config::{NotText, Secret, Text};
+use lyncpin_proto::machine::centre::UserType;
 use parking_lot::Mutex;
 use serde::Deserialize;
 
-use crate::config::{NotText, Secret, Text};
-use crate::cti::centre::CentreAccount;
-use crate::machine::centre::UserType;
+use crate::centre::CentreAccount;
 
 /// Limit of the file.
 const FILE_BYTES_MAX: u64 = 16 * 1024 * 1024;

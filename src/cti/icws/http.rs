@@ -11,13 +11,13 @@ use hyper::client::conn::http1::{SendRequest, handshake};
 use hyper::header::{HOST, HeaderMap};
 use hyper::{Request, Response, StatusCode};
 use hyper_util::rt::TokioIo;
+use lyncpin_proto::config::CtiAddress;
 use parking_lot::Mutex;
 use tokio::sync::Semaphore;
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 
-use crate::config::CtiAddress;
-use crate::cti::Connector;
+use crate::Connector;
 
 /// Requests at the same time, and so connections, without the one for messages.
 pub const REQUESTS_MAX: usize = 16;

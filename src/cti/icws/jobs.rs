@@ -3,6 +3,8 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
+use lyncpin_proto::csta::{ConnectionId, Failure, Outcome, Service};
+use lyncpin_proto::machine::link::Ticket;
 use serde_json::Value;
 
 use super::phone::{Consultation, Phone, Stage};
@@ -10,8 +12,6 @@ use super::plan::{Finish, Plan, Planner, Step};
 use super::status::Setting;
 use super::wire::{Arrival, Method};
 use super::{IcwsDriver, Output, Received, RequestKind};
-use crate::csta::{ConnectionId, Failure, Outcome, Service};
-use crate::machine::link::Ticket;
 
 #[derive(Debug)]
 pub struct Job {

@@ -2,13 +2,13 @@
 
 use std::collections::BTreeMap;
 
+use lyncpin_proto::id::Moment;
+use lyncpin_proto::machine::link::LoginRefusal;
 use serde_json::Value;
 
 use super::refusal::{is_about_account, message_of, words};
 use super::wire::{Arrival, Method, What};
 use super::{IcwsDriver, Output, Received, RequestKind};
-use crate::id::Moment;
-use crate::machine::link::LoginRefusal;
 
 /// If a server has not answered the log-in after this time, the next one is tried too. A slow server may still
 /// answer, until the link's `request_timeout_ms`.

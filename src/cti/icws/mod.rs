@@ -39,6 +39,10 @@ mod tests;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use lyncpin_proto::config::Cti;
+use lyncpin_proto::csta::{ConnectionId, DeviceRef, EventBody, Failure, MonitorObject, Outcome, Service};
+use lyncpin_proto::id::Moment;
+use lyncpin_proto::machine::link::{LinkRequest, Received, SystemStatus, Ticket, Unreadable};
 use serde_json::Value;
 
 pub use self::accounts::{Accounts, AccountsError};
@@ -58,10 +62,6 @@ use self::user_watch::UserWatch;
 use self::wire::{ACCOUNTS_FILE, Arrival, LineReader, Method, Reply, Request, What};
 use super::centre::{CentreAsk, CentreFault};
 use super::{Driver, EncodeError, LinkBroken, Output};
-use crate::config::Cti;
-use crate::csta::{ConnectionId, DeviceRef, EventBody, Failure, MonitorObject, Outcome, Service};
-use crate::id::Moment;
-use crate::machine::link::{LinkRequest, Received, SystemStatus, Ticket, Unreadable};
 
 #[derive(Debug)]
 pub struct IcwsDriver {
@@ -241,7 +241,8 @@ impl IcwsDriver {
             }
             let (was, is) = (self.statuses.forwarded_to(&before), self.statuses.forwarded_to(&phone.status));
             if was != is {
-                let (forwarding_type, to) = (crate::csta::FORWARDING_TYPES[0].to_owned(), is.map(str::to_owned));
+                let (forwarding_type, to) =
+                    (lyncpin_proto::csta::FORWARDING_TYPES[0].to_owned(), is.map(str::to_owned));
                 phone.report(&EventBody::Forwarding { device, forwarding_type, on: to.is_some(), to }, outputs);
             }
         }

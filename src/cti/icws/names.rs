@@ -1,8 +1,9 @@
 //! The names of all users, for the phone book: it also has people without Lync.
 
+use lyncpin_proto::id::Moment;
+
 use super::wire::{Arrival, What};
 use super::{IcwsDriver, Output, RequestKind};
-use crate::id::Moment;
 
 /// After the log-in, the users' monitors start first.
 const FIRST_AFTER_MS: u64 = 5_000;

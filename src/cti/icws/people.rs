@@ -3,17 +3,17 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use lyncpin_cluster::mutant::{Mutant, mutant};
+use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::id::Moment;
+use lyncpin_proto::machine::centre::CentreStatus;
 use serde_json::{Value, json};
 
 use super::refusal::words;
 use super::status::Statuses;
 use super::wire::{Arrival, Method, Reply, What, segment};
 use super::{IcwsDriver, Output, RequestKind};
-use crate::alert_name::AlertName;
-use crate::cti::centre::{CentreAccount, CentreAsk, CentreFault, CentreReport};
-use crate::id::Moment;
-use crate::machine::centre::CentreStatus;
-use lyncpin_cluster::mutant::{Mutant, mutant};
+use crate::centre::{CentreAccount, CentreAsk, CentreFault, CentreReport};
 
 /// The accounts file is read again after this time.
 const ACCOUNTS_EVERY_MS: u64 = 10_000;

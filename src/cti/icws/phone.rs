@@ -2,6 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use lyncpin_proto::csta::{
+    CallInSnapshot, ConnectionId, DeviceRef, Event, EventBody, Failure, LocalState, Outcome, PartyInSnapshot, Service,
+};
+use lyncpin_proto::id::Moment;
+use lyncpin_proto::machine::link::Ticket;
 use serde_json::Value;
 
 use super::queue::{Leg, Legs, Queue};
@@ -11,11 +16,6 @@ use super::station::Station;
 use super::status::UserStatus;
 use super::wire::segment;
 use super::{Output, Received};
-use crate::csta::{
-    CallInSnapshot, ConnectionId, DeviceRef, Event, EventBody, Failure, LocalState, Outcome, PartyInSnapshot, Service,
-};
-use crate::id::Moment;
-use crate::machine::link::Ticket;
 
 /// How far the user's log-in is.
 ///

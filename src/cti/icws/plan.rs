@@ -3,6 +3,7 @@
 
 use std::collections::VecDeque;
 
+use lyncpin_proto::csta::{ConnectionId, FORWARDING_TYPES, Failure, LocalState, Outcome, Service};
 use serde_json::{Value, json};
 
 use super::phone::Phone;
@@ -10,7 +11,6 @@ use super::queue::{DIALLED, INTENT, Leg};
 use super::report::{Ending, parties, rows};
 use super::status::{Setting, Statuses};
 use super::wire::{Method, segment};
-use crate::csta::{ConnectionId, FORWARDING_TYPES, Failure, LocalState, Outcome, Service};
 
 /// Limit of one GenerateDigits.
 const DIGITS_MAX: usize = 32;

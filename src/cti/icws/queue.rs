@@ -2,10 +2,9 @@
 
 use std::collections::BTreeMap;
 
+use lyncpin_proto::csta::{DeviceRef, LocalState};
+use lyncpin_proto::machine::call::{CALLS_MAX, Call, PARTIES_MAX};
 use serde_json::Value;
-
-use crate::csta::{DeviceRef, LocalState};
-use crate::machine::call::{CALLS_MAX, Call, PARTIES_MAX};
 
 /// Our own attributes of a call: the id of the command that made it, and the number as it was dialled. So each
 /// node sees the same, independent of who made the call.

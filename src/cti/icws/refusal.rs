@@ -1,9 +1,8 @@
 //! Why a user cannot control their phone, with the names that the contact centre's own Lync integration logs.
 
+use lyncpin_proto::csta::Failure;
+use lyncpin_proto::machine::link::is_about_password;
 use serde_json::Value;
-
-use crate::csta::Failure;
-use crate::machine::link::is_about_password;
 
 /// The licence that a user or the station must have.
 pub const CLIENT_LICENCE: &str = "I3_ACCESS_CLIENT";

@@ -1,14 +1,15 @@
 //! The events that lead from the calls last reported for a phone to its present calls.
 //!
 //! This file adds the link's own state: which calls the user has joined or sent elsewhere. All other events
-//! come from [`reconcile`](crate::machine::reconcile), so the client always ends with the present calls.
+//! come from [`reconcile`](lyncpin_proto::machine::reconcile), so the client always ends with the present calls.
 
 use std::collections::BTreeMap;
 
+use lyncpin_proto::csta::{ConnectionId, ConnectionListItem, DeviceRef, EventBody, LocalState, RedirectionRef};
+use lyncpin_proto::machine::call::Calls;
+use lyncpin_proto::machine::reconcile::reconcile;
+
 use super::queue::{Leg, Legs};
-use crate::csta::{ConnectionId, ConnectionListItem, DeviceRef, EventBody, LocalState, RedirectionRef};
-use crate::machine::call::Calls;
-use crate::machine::reconcile::reconcile;
 
 /// Why a call leaves the phone, by call id. It is known before the contact centre removes the call.
 pub type Endings = BTreeMap<String, Ending>;

@@ -2,6 +2,9 @@
 
 use std::sync::Arc;
 
+use lyncpin_proto::csta::{Failure, Outcome};
+use lyncpin_proto::id::Moment;
+use lyncpin_proto::machine::link::Ticket;
 use serde_json::{Value, json};
 
 use super::phone::{Phone, Stage};
@@ -10,9 +13,6 @@ use super::station::Station;
 use super::watch::subscription;
 use super::wire::{Arrival, Method, What};
 use super::{IcwsDriver, Output, Received, RequestKind, is_down, kind};
-use crate::csta::{Failure, Outcome};
-use crate::id::Moment;
-use crate::machine::link::Ticket;
 
 /// Limit of monitored phones.
 const PHONES_MAX: usize = 20_000;

@@ -1,8 +1,7 @@
 //! Forwarding and do not disturb: at the contact centre, both are statuses of the user.
 
+use lyncpin_proto::csta::{FORWARDING_TYPES, Features, ForwardItem};
 use serde_json::{Value, json};
-
-use crate::csta::{FORWARDING_TYPES, Features, ForwardItem};
 
 /// Limit of the contact centre's list of statuses.
 const STATUSES_MAX: usize = 1_000;

@@ -1,13 +1,13 @@
 //! Keeps the contact centre's list of statuses up to date. It has their texts, and shows which ones forward calls.
 
+use lyncpin_cluster::backoff::Backoff;
+use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::id::Moment;
 use serde_json::Value;
 
 use super::wire::{Arrival, Method};
 use super::{IcwsDriver, Output, RequestKind};
-use crate::alert_name::AlertName;
-use crate::cti::centre::CentreFault;
-use crate::id::Moment;
-use lyncpin_cluster::backoff::Backoff;
+use crate::centre::CentreFault;
 
 const RETRY: Backoff = Backoff { first_ms: 250, ceiling_ms: 4_000 };
 /// After this many failures the link serves without the list, because calls do not need it.

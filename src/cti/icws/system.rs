@@ -2,8 +2,9 @@
 
 use std::sync::Arc;
 
+use lyncpin_proto::config::built_in;
+
 use super::{HttpConnector, IcwsDriver};
-use crate::config::built_in;
 
 register_phone_system! {
     facts: built_in::ICWS,

@@ -5,15 +5,15 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use lyncpin_cluster::backoff::Backoff;
+use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::id::Moment;
 use serde_json::json;
 
 use super::refusal::message_of;
 use super::wire::{Arrival, Method};
 use super::{IcwsDriver, Output, RequestKind};
-use crate::alert_name::AlertName;
-use crate::cti::centre::CentreFault;
-use crate::id::Moment;
-use lyncpin_cluster::backoff::Backoff;
+use crate::centre::CentreFault;
 
 /// Delay before the list is sent, so that many sign-ins cause one request.
 const GATHER_MS: u64 = 200;

@@ -2,6 +2,8 @@
 
 use std::sync::Arc;
 
+use lyncpin_proto::csta::Failure;
+use lyncpin_proto::id::Moment;
 use serde_json::{Value, json};
 
 use super::phone::Stage;
@@ -10,8 +12,6 @@ use super::refusal::words;
 use super::sign_in::KEEP_ALIVE_MS;
 use super::wire::{Arrival, Method, segment};
 use super::{IcwsDriver, Output, RequestKind, is_value};
-use crate::csta::Failure;
-use crate::id::Moment;
 
 /// Delay before a subscription that has worked is requested again. Later attempts have the keep-alive's interval.
 const AGAIN_AFTER_MS: u64 = 2_000;

@@ -5,13 +5,13 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use lyncpin_proto::machine::phone_book::NamedPhone;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::refusal::message_of;
-use crate::cti::centre::CentreAccount;
-use crate::machine::phone_book::NamedPhone;
+use crate::centre::CentreAccount;
 
 /// Longest line. It is longer than the longest answer that the client accepts.
 pub const LINE_BYTES_MAX: usize = 8 * 1024 * 1024;

@@ -6,13 +6,15 @@
 mod registration;
 mod requests;
 mod server;
-pub(crate) mod tenant;
+pub mod tenant;
 
 use std::io;
 use std::net::SocketAddr;
 use std::path::Path;
 use std::sync::Arc;
 
+use lyncpin_node::clock::Clock;
+use lyncpin_node::runtime::spawn_task;
 use parking_lot::Mutex;
 use tokio::net::TcpListener;
 use tokio::task::JoinHandle;
@@ -22,7 +24,6 @@ use self::server::Cloud;
 pub use self::tenant::Counts;
 use self::tenant::Person;
 use super::random::Rng;
-use crate::clock::Clock;
 
 /// It stops listening when it is dropped.
 pub struct Graph {
@@ -38,7 +39,7 @@ impl Graph {
         let registration = Mutex::new(Registration::new());
         let cloud = Arc::new(Cloud { tenant: Mutex::default(), registration, clock: Clock::start() });
         let router = axum::Router::new().fallback(server::answer).with_state(cloud.clone());
-        Ok(Self { cloud, address, server: tokio::spawn(axum::serve(listener, router).into_future()) })
+        Ok(Self { cloud, address, server: spawn_task(axum::serve(listener, router).into_future()) })
     }
 
     pub fn address(&self) -> SocketAddr {

@@ -7,6 +7,7 @@ use axum::extract::State;
 use axum::http::StatusCode;
 use axum::http::request::Parts;
 use axum::response::{IntoResponse, Response};
+use lyncpin_node::clock::{Clock, now_ms};
 use parking_lot::Mutex;
 use percent_encoding::percent_decode_str;
 use serde_json::{Value, json};
@@ -14,7 +15,6 @@ use serde_json::{Value, json};
 use super::registration::{Fields, READ_USERS, Registration, TENANT, WRITE_PRESENCE, token_endpoint};
 use super::requests::{self, error};
 use super::tenant::{Fate, Service, Tenant};
-use crate::clock::{Clock, now_ms};
 
 pub(super) struct Cloud {
     pub tenant: Mutex<Tenant>,

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use crate::lab::random::Rng;
+use crate::random::Rng;
 
 /// The requests that a tenant has received.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -20,7 +20,7 @@ pub struct Counts {
 }
 
 #[derive(Clone, Copy, Debug)]
-pub(crate) enum Service {
+pub enum Service {
     Directory,
     Presence,
 }
@@ -38,7 +38,7 @@ impl Service {
 
 /// How a request is treated.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Fate {
+pub enum Fate {
     Served,
     Slow {
         ms: u64,
@@ -53,7 +53,7 @@ pub(crate) enum Fate {
 }
 
 #[derive(Debug)]
-pub(crate) struct Person {
+pub struct Person {
     pub name: String,
     pub sip: String,
     pub principal_name: String,
@@ -62,7 +62,7 @@ pub(crate) struct Person {
 
 /// A person is identified by the position in `people`.
 #[derive(Default)]
-pub(crate) struct Tenant {
+pub struct Tenant {
     pub people: Vec<Person>,
     /// The names of the people whose presence the application may not change.
     pub forbidden: Vec<String>,

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
+use lyncpin_proto::csta::{ConnectionListItem, DeviceRef, LocalState};
 use serde_json::Value;
 
-use crate::csta::{ConnectionListItem, DeviceRef, LocalState};
-use crate::lab::pbx::{Call, Connection, SharedPbx};
+use crate::pbx::{Call, Connection, SharedPbx};
 
 pub type Attributes = BTreeMap<String, String>;
 

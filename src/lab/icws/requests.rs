@@ -4,13 +4,13 @@ use std::net::SocketAddr;
 
 use hyper::header::{ACCEPT_LANGUAGE, CONTENT_LENGTH, COOKIE, HOST, HeaderMap};
 use hyper::{Method, Uri};
+use lyncpin_proto::csta::Service;
 use percent_encoding::percent_decode_str;
 use serde_json::{Value, json};
 use tokio::time::Instant;
 
 use super::sessions::{Queue, Session};
 use super::{Centre, State, statuses, users};
-use crate::csta::Service;
 
 const LICENCE_AVAILABLE: u64 = 2;
 const LICENCE_NOT_ASSIGNED: u64 = 3;

@@ -1,11 +1,11 @@
 //! Call control: what a user's session may do with the user's interactions.
 
+use lyncpin_proto::csta::{ConnectionId, Failure, Outcome, Service};
 use serde_json::{Value, json};
 
 use super::interactions::Interaction;
 use super::requests::{Answer, Answered, ApiRequest, done, not_found};
 use super::{Centre, State};
-use crate::csta::{ConnectionId, Failure, Outcome, Service};
 
 /// Our names of the attributes that show the PBX's history by which command a call was made.
 const INTENT: &str = "Lyncpin_Intent";
@@ -130,7 +130,7 @@ impl Centre {
             return Err(Answer::refused(400, "error.request.invalidRepresentation", "interactions"));
         };
         let at = |one: &Interaction| ConnectionId::new(one.call.to_string(), user);
-        let is_held = |one: &Interaction| one.state == crate::csta::LocalState::Hold;
+        let is_held = |one: &Interaction| one.state == lyncpin_proto::csta::LocalState::Hold;
         let (held, active) = if is_held(one) { (one, other) } else { (other, one) };
         let service = Service::ConferenceCall { held: at(held), active: at(active) };
         let Outcome::ConferenceCall { conference, connections } = self.done(request, user, service)? else {
@@ -147,7 +147,7 @@ impl Centre {
         let call = ConnectionId::new(one.call.to_string(), user);
         // Another party of a conference, or the user. Every user has the right to hold or disconnect the others.
         let party = ConnectionId::new(one.call.to_string(), one.remote.as_deref().unwrap_or(user));
-        let is_alerting = one.state == crate::csta::LocalState::Alerting;
+        let is_alerting = one.state == lyncpin_proto::csta::LocalState::Alerting;
         let service = match action {
             "pickup" => Service::AnswerCall { call },
             "hold" if request.body["on"] == Value::Bool(true) => Service::HoldCall { call: party },

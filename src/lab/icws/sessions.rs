@@ -10,7 +10,7 @@ use tokio::time::Instant;
 use super::interactions::{Attributes, Interactions};
 use super::statuses::{self, UserStatus};
 use super::{IDLE, State};
-use crate::lab::pbx::SharedPbx;
+use crate::pbx::SharedPbx;
 
 /// Messages that wait for one session. If there are more, the session ends.
 const MESSAGES_MAX: usize = 10_000;

@@ -2,11 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use lyncpin_proto::csta::LocalState;
 use serde_json::{Value, json};
 use time::{Duration, OffsetDateTime};
 
-use crate::csta::LocalState;
-use crate::lab::pbx::{Call, Device, SharedPbx};
+use crate::pbx::{Call, Device, SharedPbx};
 
 pub const AVAILABLE: &str = "Available";
 pub const FORWARD: &str = "Available, Forward";

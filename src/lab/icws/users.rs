@@ -6,7 +6,7 @@ use hyper::header::RANGE;
 use serde_json::{Value, json};
 
 use super::requests::{Answer, Answered, ApiRequest};
-use crate::lab::pbx::SharedPbx;
+use crate::pbx::SharedPbx;
 
 /// Users in one answer, as in a real contact centre.
 const PAGE_MAX: usize = 200;

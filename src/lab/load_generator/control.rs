@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::traffic::Counted;
-use crate::lab::workload::Asked;
+use crate::workload::Asked;
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(tag = "op", rename_all = "snake_case", deny_unknown_fields)]

@@ -3,15 +3,16 @@
 use std::time::Duration;
 
 use futures_util::future::join_all;
+use lyncpin_node::client::{Phase, RccUser, Reply, Unanswered};
+use lyncpin_node::runtime::spawn_task;
+use lyncpin_proto::csta::Service;
 use parking_lot::Mutex;
 use tokio::task::{JoinError, JoinHandle};
 use tokio::time::sleep;
 
 use super::control::{CommandResult, LoadMix, LoadResults};
-use crate::client::{Phase, RccUser, Reply, Unanswered};
-use crate::csta::Service;
-use crate::lab::pbx_control::PbxControl;
-use crate::lab::workload::{Asked, Caller, Results, Shift, ask};
+use crate::pbx_control::PbxControl;
+use crate::workload::{Asked, Caller, Results, Shift, ask};
 
 /// Pause after a request without an answer.
 const UNANSWERED_DELAY_MS: u64 = 5;
@@ -33,12 +34,12 @@ impl Load {
             let pause = Duration::from_millis(mix.pause_ms);
             Worker { user, phone, pbx: pbx.clone(), prefix, pause }.work(shift.clone())
         });
-        let working = tokio::spawn(join_all(working.collect::<Vec<_>>()));
+        let working = spawn_task(join_all(working.collect::<Vec<_>>()));
         let asking = asking.into_iter().map(|user| {
             let service = Service::GetCstaFeatures { line: Some(user.line()) };
             ask(user, service, [mix.pause_ms, UNANSWERED_DELAY_MS], shift.clone())
         });
-        let asking = tokio::spawn(join_all(asking.collect::<Vec<_>>()));
+        let asking = spawn_task(join_all(asking.collect::<Vec<_>>()));
         Self { shift, asking, working }
     }
 
@@ -135,8 +136,9 @@ pub fn name_of(service: &Service) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
+    use lyncpin_proto::csta::ConnectionId;
+
     use super::*;
-    use crate::csta::ConnectionId;
 
     #[test]
     fn a_command_has_the_same_name_at_the_user_and_at_the_pbx() {

@@ -2,11 +2,11 @@
 
 use std::time::{Duration, Instant};
 
+use lyncpin_node::client::{RccUser, SignInError, Unanswered, Violation};
+use lyncpin_proto::csta::Failure;
 use parking_lot::Mutex;
 
-use crate::client::{RccUser, SignInError, Unanswered, Violation};
-use crate::csta::Failure;
-use crate::lab::workload::{CallFailure, talk};
+use crate::workload::{CallFailure, talk};
 
 /// Time-out for sign-ins that are refused temporarily and repeated. On a busy machine the quorum or a CTI
 /// link may be missing for a moment.

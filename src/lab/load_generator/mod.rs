@@ -15,6 +15,8 @@ use std::time::{Duration, Instant};
 use clap::Args;
 use futures_util::future::join_all;
 use futures_util::{StreamExt, TryStreamExt, stream};
+use lyncpin_node::client::{FrontEnd, FrontEndOptions, Phase, RccUser, SignInError};
+use lyncpin_node::runtime::spawn_task;
 use serde::Serialize;
 use tokio::net::TcpListener;
 use tokio::sync::Mutex;
@@ -30,7 +32,6 @@ use super::pbx_control::PbxControl;
 use super::views::{PhoneCalls, by_phone, difference};
 use super::workload::{CallFailure, blind_times_ms};
 use super::{balancer, lines};
-use crate::client::{FrontEnd, FrontEndOptions, Phase, RccUser, SignInError};
 
 /// Limit of concurrent sign-ins, refreshes and calls.
 const OPEN_MAX: usize = 512;
@@ -108,12 +109,12 @@ pub async fn run(options: LoadGeneratorOptions) -> io::Result<()> {
     tokio::time::sleep(balancer::DETECTION).await;
     let generator = LoadGenerator::new(&options).await?;
     let control = TcpListener::bind(options.control).await?;
-    tokio::spawn(generator.clone().open(options.calls));
-    tokio::spawn(generator.clone().keep());
+    spawn_task(generator.clone().open(options.calls));
+    spawn_task(generator.clone().keep());
     loop {
         let (stream, _) = control.accept().await?;
         let generator = generator.clone();
-        tokio::spawn(lines::serve(stream, move |line| answer(generator.clone(), line)));
+        spawn_task(lines::serve(stream, move |line| answer(generator.clone(), line)));
     }
 }
 
@@ -142,7 +143,7 @@ async fn ring(pbx: PbxControl, user: RccUser) -> io::Result<()> {
     let call = pbx.ring(&phone, "+12065550111").await?;
     user.until(RINGING_TIMEOUT, |view| view.in_phase(Phase::Alerting)).await;
     // Not a part of the measured time.
-    tokio::spawn(async move { pbx.hang_up(&phone, Some(&call)).await });
+    spawn_task(async move { pbx.hang_up(&phone, Some(&call)).await });
     Ok(())
 }
 

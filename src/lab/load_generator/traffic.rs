@@ -2,10 +2,9 @@
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 
+use lyncpin_node::client::{Direction, FlowId, Tap};
+use lyncpin_proto::sip::Message;
 use serde::{Deserialize, Serialize};
-
-use crate::client::{Direction, FlowId, Tap};
-use crate::sip::Message;
 
 #[derive(Debug, Default)]
 pub struct TrafficCounter {

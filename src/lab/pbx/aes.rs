@@ -1,10 +1,11 @@
 //! Where an Avaya AES (DMCC) differs from the standard: its device ids, its refusals and its status.
 
+use lyncpin_proto::csta::writer::Writer;
+use lyncpin_proto::csta::{DeviceRef, ED3, Failure, Outcome, Payload, Service, encode};
+
 use super::documents::DMCC_NAMESPACE;
 use super::session::{Dialect, Session};
 use super::switch::Switch;
-use crate::csta::writer::Writer;
-use crate::csta::{DeviceRef, ED3, Failure, Outcome, Payload, Service, encode};
 
 impl Switch {
     /// Replaces a device by its id. A party without a number gets the dynamic id of its trunk.

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use crate::csta::{ConnectionId, ConnectionListItem, DeviceRef, LocalState, RedirectionRef};
+use lyncpin_proto::csta::{ConnectionId, ConnectionListItem, DeviceRef, LocalState, RedirectionRef};
 
 /// A participant of a call. Its name is also the deviceID of its connection.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -2,10 +2,11 @@
 
 use std::sync::Arc;
 
+use lyncpin_proto::csta::{ConnectionId, DeviceRef, EventBody, Failure, LocalState, Outcome};
+
 use super::call::{Call, Connection, Party, PartyKind};
 use super::model::{Applied, At, Due, Emitted, Model, operation, state};
 use super::routing::Target;
-use crate::csta::{ConnectionId, DeviceRef, EventBody, Failure, LocalState, Outcome};
 
 /// The code for a call pickup. It is dialled before an extension, as at FreePBX.
 const PICKUP_CODE: &str = "**";

@@ -3,9 +3,10 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use lyncpin_proto::csta::LocalState;
+
 use super::call::PartyKind;
 use super::model::Model;
-use crate::csta::LocalState;
 
 /// A broken invariant: a bug in the model.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]

@@ -1,12 +1,12 @@
 //! The requests of the PBX's control port: one JSON object per line, such as `{"op":"ring","device":"5101"}`.
 
+use lyncpin_proto::csta::{Failure, LocalState};
 use serde::{Deserialize, Serialize};
 
 use super::fault::Faults;
 use super::history::HistoryPage;
 use super::switch::Stats;
-use crate::csta::{Failure, LocalState};
-use crate::lab::lines::LINE_BYTES_MAX;
+use crate::lines::LINE_BYTES_MAX;
 
 /// The most entries or calls one reply carries.
 pub const PAGE_MAX: usize = 10_000;

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use crate::csta::ForwardItem;
+use lyncpin_proto::csta::ForwardItem;
 
 /// `calls` holds the calls the device takes part in, oldest first.
 #[derive(Clone, Debug, PartialEq, Eq)]

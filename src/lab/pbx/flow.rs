@@ -4,6 +4,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 
 use bytes::BytesMut;
+use lyncpin_cti::csta::frame::FrameReader;
 use parking_lot::{Mutex, MutexGuard};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
@@ -13,7 +14,6 @@ use tokio::time::{Instant, sleep_until};
 
 use super::serve;
 use super::switch::{FlowState, Outgoing, Switch};
-use crate::cti::csta::frame::FrameReader;
 
 const READ_BYTES: usize = 16 * 1024;
 /// Limit of frames in one write.

@@ -4,18 +4,19 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use lyncpin_cti::csta::{frame, lab_front_desk};
+use lyncpin_node::clock::now_ms;
+use lyncpin_proto::csta::LocalState;
+use lyncpin_proto::id::Moment;
+use lyncpin_proto::machine::whole_call::{FrontDesk, Party, Queue, QueueMember, WaitingCaller};
+
 use super::model::{At, Emitted, Model};
 use super::switch::{Switch, Task};
-use crate::clock::now_ms;
-use crate::csta::LocalState;
-use crate::cti::csta::{frame, lab_front_desk};
-use crate::id::Moment;
-use crate::machine::whole_call::{FrontDesk, Party, Queue, QueueMember, WaitingCaller};
 
-pub(crate) const PARK_NUMBER: &str = "70";
-pub(crate) const QUEUE: &str = "600";
-pub(crate) const LOG_IN_CODE: &str = "*45";
-pub(crate) const PAUSE_CODE: &str = "*46";
+pub const PARK_NUMBER: &str = "70";
+pub const QUEUE: &str = "600";
+pub const LOG_IN_CODE: &str = "*45";
+pub const PAUSE_CODE: &str = "*46";
 const FIRST_SPACE: u32 = 71;
 const REPORT_INTERVAL: Duration = Duration::from_millis(250);
 
@@ -115,7 +116,7 @@ impl Switch {
         self.model.run_desk(&mut desk, &mut emitted);
         let document = lab_front_desk::write(&desk.lists());
         self.model.desk = Some(desk);
-        self.execute(emitted.applied(crate::csta::Outcome::DeflectCall));
+        self.execute(emitted.applied(lyncpin_proto::csta::Outcome::DeflectCall));
         let flows: Vec<u64> = self.flows.iter().filter(|(_, end)| end.session.is_some()).map(|(id, _)| *id).collect();
         for flow in flows {
             self.send(flow, frame::EVENT_ID, &document, None);

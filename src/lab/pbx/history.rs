@@ -3,10 +3,10 @@
 use std::collections::VecDeque;
 use std::net::SocketAddr;
 
+use lyncpin_proto::csta::{EventBody, Failure, Outcome, Service};
 use serde::{Deserialize, Serialize};
 
 use super::control::Request;
-use crate::csta::{EventBody, Failure, Outcome, Service};
 
 /// One entry of the history. `seq` counts from 1 without gaps; `ms` is monotonic, from the PBX's start.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

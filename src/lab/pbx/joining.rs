@@ -2,10 +2,11 @@
 
 use std::sync::Arc;
 
+use lyncpin_proto::csta::{ConnectionId, DeviceRef, EventBody, Failure, LocalState, Outcome, RedirectionRef};
+
 use super::call::{Call, Connection};
 use super::model::{At, Emitted, Model, operation, state};
 use super::routing::{Route, Target};
-use crate::csta::{ConnectionId, DeviceRef, EventBody, Failure, LocalState, Outcome, RedirectionRef};
 
 impl Model {
     /// Holds the call and dials another party (ECMA-269, Consultation Call).
@@ -150,7 +151,7 @@ impl Model {
         let (id, target) = (new.id, route.target.party());
         let mut rows = new.rows(|_| Some(old.id));
         let transferred = new.connection_id(&target.name);
-        rows.push(crate::csta::ConnectionListItem {
+        rows.push(lyncpin_proto::csta::ConnectionListItem {
             new: Some(transferred.clone()),
             old: None,
             endpoint: Some(target.shown()),
@@ -232,7 +233,7 @@ impl Model {
         let joined = route.target.party();
         let mut rows = call.rows(|_| Some(at.call));
         let conferenced = call.connection_id(&joined.name);
-        rows.push(crate::csta::ConnectionListItem {
+        rows.push(lyncpin_proto::csta::ConnectionListItem {
             new: Some(conferenced.clone()),
             old: None,
             endpoint: Some(joined.shown()),

@@ -13,7 +13,7 @@ mod device;
 mod documents;
 mod fault;
 mod flow;
-pub(crate) mod front_desk;
+pub mod front_desk;
 mod history;
 mod joining;
 mod model;
@@ -49,6 +49,3 @@ pub use settings::features;
 pub use shared::SharedPbx;
 pub use switch::Stats;
 pub use view::{CallView, DeviceView};
-
-#[doc(hidden)]
-pub use crate::old_paths::lab::pbx::*;

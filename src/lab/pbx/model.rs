@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use lyncpin_proto::csta::{ConnectionId, EventBody, Failure, LocalState, Outcome, Service};
 use serde::{Deserialize, Serialize};
 
 use super::call::{Call, Connection};
 use super::device::Device;
 use super::front_desk::Desk;
 use super::number::{self, NumberPlan};
-use crate::csta::{ConnectionId, EventBody, Failure, LocalState, Outcome, Service};
 
 /// Behaviour and limits of the PBX. A number that is not a device is outside.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -1,13 +1,14 @@
 //! Executes requests of the control port: phone actions, faults, queries.
 
+use lyncpin_cti::csta::frame;
+use lyncpin_proto::csta::{ConnectionId, LocalState, Outcome, Service};
+
 use super::control::{CallSeen, LinkSeen, PAGE_MAX, PartySeen, Reply, Request, RequestError};
 use super::fault::Faults;
 use super::history::{Did, Occurrence};
 use super::model::Applied;
 use super::switch::{FlowState, Switch};
 use super::{call::PartyKind, documents};
-use crate::csta::{ConnectionId, LocalState, Outcome, Service};
-use crate::cti::csta::frame;
 
 const SYSTEM_STATUS: [&str; 9] = [
     "disabled",

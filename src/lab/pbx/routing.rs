@@ -2,9 +2,10 @@
 
 use std::sync::Arc;
 
+use lyncpin_proto::csta::{DeviceRef, EventBody, LocalState, RedirectionRef};
+
 use super::call::{Connection, Party};
 use super::model::{Due, Emitted, Model, OutsideDoes};
-use crate::csta::{DeviceRef, EventBody, LocalState, RedirectionRef};
 
 /// Limit of forwardings of one call. After that, the call fails.
 const FORWARDS_MAX: usize = 8;

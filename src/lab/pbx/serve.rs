@@ -1,14 +1,17 @@
 //! Handles the documents that arrive over a link.
 
+use lyncpin_cti::csta::frame::Frame;
+use lyncpin_proto::csta::writer::Writer;
+use lyncpin_proto::csta::{
+    Failure, MonitorObject, Namespace, Outcome, Payload, Service, XmlError, decode, encode, namespace,
+};
+
 use super::history::{Did, Occurrence};
 use super::model::Applied;
 use super::options::{Snapshots, Unknown};
 use super::session::Dialect;
 use super::switch::Switch;
 use super::{aes, documents};
-use crate::csta::writer::Writer;
-use crate::csta::{Failure, MonitorObject, Namespace, Outcome, Payload, Service, XmlError, decode, encode, namespace};
-use crate::cti::csta::frame::Frame;
 
 /// A received document, interpreted as far as possible without the board.
 pub enum Arrived {
@@ -37,7 +40,7 @@ pub fn understand(frame: &Frame) -> Arrived {
             },
         },
         Err(XmlError::Missing { .. } | XmlError::Invalid { .. }) => {
-            Arrived::Wrong(namespace(crate::csta::ED3), "invalidParameterValue")
+            Arrived::Wrong(namespace(lyncpin_proto::csta::ED3), "invalidParameterValue")
         }
         Err(_) => Arrived::Malformed,
     }

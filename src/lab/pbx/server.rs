@@ -5,6 +5,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
+use lyncpin_node::runtime::spawn_task;
 use parking_lot::Mutex;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{Notify, watch};
@@ -18,8 +19,8 @@ use super::model::{AddDevicesError, Model};
 use super::options::PbxOptions;
 use super::shared::SharedPbx;
 use super::switch::{Link, Switch};
-use crate::lab::icws::Centre;
-use crate::lab::lines;
+use crate::icws::Centre;
+use crate::lines;
 
 /// Limit of connections to the control port.
 const CONTROL_FLOWS_MAX: usize = 64;
@@ -117,20 +118,20 @@ impl PbxLab {
                 is_listening: listening_set,
                 is_stopping: is_stopping.subscribe(),
             };
-            tasks.push(tokio::spawn(listening.run(listener)));
+            tasks.push(spawn_task(listening.run(listener)));
         }
-        tasks.push(tokio::spawn(run_timers(switch.clone(), wake, is_stopping.subscribe())));
+        tasks.push(spawn_task(run_timers(switch.clone(), wake, is_stopping.subscribe())));
         let centre = Centre::new(SharedPbx(switch.clone()), &servers, credentials);
         let icws_addresses = centre_listeners.iter().map(|(_, address)| *address).collect();
         for (at, (listener, _)) in centre_listeners.into_iter().enumerate() {
-            tasks.push(tokio::spawn(centre.clone().listen(at, listener, is_stopping.subscribe())));
+            tasks.push(spawn_task(centre.clone().listen(at, listener, is_stopping.subscribe())));
         }
         if !servers.is_empty() {
-            tasks.push(tokio::spawn(centre.clone().report_changes(is_stopping.subscribe())));
+            tasks.push(spawn_task(centre.clone().report_changes(is_stopping.subscribe())));
         }
         let control_port = ControlPort { switch, is_listening, centre };
         let control_address = control.map(|(listener, address)| {
-            tasks.push(tokio::spawn(serve_control(control_port.clone(), listener, is_stopping.subscribe())));
+            tasks.push(spawn_task(serve_control(control_port.clone(), listener, is_stopping.subscribe())));
             address
         });
         Ok(Self { control_port, addresses, icws_addresses, control_address, is_stopping, tasks })

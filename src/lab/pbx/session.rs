@@ -5,13 +5,13 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
+use lyncpin_proto::csta::Namespace;
 use tokio::time::Instant;
 
 use super::documents::{self, DMCC_NAMESPACE, SESSION_NAMESPACE, SessionRequest, Start};
 use super::history::{Occurrence, SessionTurn};
 use super::options::Sessions;
 use super::switch::{FlowState, Monitor, Switch, Task};
-use crate::csta::Namespace;
 
 /// Interval at which an overdue session of a frozen link is checked again.
 const FROZEN_RETRY_MS: u64 = 50;
@@ -80,12 +80,22 @@ impl Switch {
             SessionRequest::DeviceId { extension, switch } => {
                 // Any number gets an id, as on a real server, because services also refer to outside numbers by id.
                 let Some(number) = self.model.number(&extension) else {
-                    return self.refuse(flow, invoke, crate::csta::namespace(DMCC_NAMESPACE), "invalidDeviceID");
+                    return self.refuse(
+                        flow,
+                        invoke,
+                        lyncpin_proto::csta::namespace(DMCC_NAMESPACE),
+                        "invalidDeviceID",
+                    );
                 };
                 let session = self.flows.get(&flow).and_then(|end| end.session);
                 let session = session.and_then(|id| self.sessions.get_mut(&id));
                 let Some(Session { dialect: Dialect::Dmcc { switch: kept, .. }, device_ids, .. }) = session else {
-                    return self.refuse(flow, invoke, crate::csta::namespace(DMCC_NAMESPACE), "serviceNotSupported");
+                    return self.refuse(
+                        flow,
+                        invoke,
+                        lyncpin_proto::csta::namespace(DMCC_NAMESPACE),
+                        "serviceNotSupported",
+                    );
                 };
                 let is_name = (1..=32).contains(&switch.len()) && switch.bytes().all(|b| b.is_ascii_alphanumeric());
                 if is_name {
@@ -99,18 +109,30 @@ impl Switch {
                 let session = self.flows.get(&flow).and_then(|end| end.session).and_then(|id| self.sessions.get(&id));
                 match session {
                     Some(Session { dialect: Dialect::Dmcc { .. }, name, .. }) => documents::session_monitored(name),
-                    _ => return self.refuse(flow, invoke, crate::csta::namespace(crate::csta::ED3), "invalidDeviceID"),
+                    _ => {
+                        return self.refuse(
+                            flow,
+                            invoke,
+                            lyncpin_proto::csta::namespace(lyncpin_proto::csta::ED3),
+                            "invalidDeviceID",
+                        );
+                    }
                 }
             }
             SessionRequest::ReleaseDeviceId { device } => {
                 if !self.release_device_id(flow, &device) {
-                    return self.refuse(flow, invoke, crate::csta::namespace(DMCC_NAMESPACE), "invalidDeviceID");
+                    return self.refuse(
+                        flow,
+                        invoke,
+                        lyncpin_proto::csta::namespace(DMCC_NAMESPACE),
+                        "invalidDeviceID",
+                    );
                 }
                 documents::done("ReleaseDeviceIdResponse", DMCC_NAMESPACE)
             }
             SessionRequest::TransferMonitors { from, to } => {
                 if !self.transfer_monitors(flow, &from, &to) {
-                    return self.refuse(flow, invoke, crate::csta::namespace(DMCC_NAMESPACE), "objectNotKnown");
+                    return self.refuse(flow, invoke, lyncpin_proto::csta::namespace(DMCC_NAMESPACE), "objectNotKnown");
                 }
                 documents::done("TransferMonitorObjectsResponse", DMCC_NAMESPACE)
             }
@@ -164,7 +186,7 @@ impl Switch {
         self.prolong(id, duration_s);
         let turn = if resumed.is_some() { SessionTurn::Resumed } else { SessionTurn::Started };
         self.record_turn(id, Some(peer), turn);
-        let version = start.protocol_version.as_deref().unwrap_or(crate::csta::ED3);
+        let version = start.protocol_version.as_deref().unwrap_or(lyncpin_proto::csta::ED3);
         let name = self.sessions.get(&id).map(|session| session.name.clone()).unwrap_or_default();
         documents::started(&name, version, duration_s)
     }
@@ -200,7 +222,7 @@ impl Switch {
             link,
             flow: Some(flow),
             dialect,
-            namespace: crate::csta::namespace(""),
+            namespace: lyncpin_proto::csta::namespace(""),
             monitors: BTreeMap::new(),
             device_ids: BTreeSet::new(),
             next_xref: 0,

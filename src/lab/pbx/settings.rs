@@ -1,11 +1,12 @@
 //! The settings and snapshots of devices, and the features of the PBX.
 
-use super::device::Forward;
-use super::model::{Emitted, Model, operation};
-use crate::csta::{
+use lyncpin_proto::csta::{
     CallInSnapshot, DeviceRef, EventBody, FORWARDING_TYPES, Failure, Features, LocalState, Outcome, PartyInSnapshot,
     Service,
 };
+
+use super::device::Forward;
+use super::model::{Emitted, Model, operation};
 
 impl Model {
     pub(super) fn serve_device(

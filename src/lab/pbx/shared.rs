@@ -3,6 +3,7 @@
 use std::net::SocketAddr;
 use std::sync::Arc;
 
+use lyncpin_proto::csta::{Outcome, Service};
 use tokio::sync::watch;
 
 use super::call::Call;
@@ -10,7 +11,6 @@ use super::device::Device;
 use super::flow::{Shared, lock};
 use super::history::{Did, Occurrence};
 use super::switch::Switch;
-use crate::csta::{Outcome, Service};
 
 /// Clones share one PBX.
 #[derive(Clone)]

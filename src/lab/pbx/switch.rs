@@ -7,6 +7,8 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
+use lyncpin_cti::csta::frame;
+use lyncpin_proto::csta::{Event, EventBody, Payload, encode};
 use serde::{Deserialize, Serialize};
 use tokio::sync::{Notify, mpsc, watch};
 use tokio::time::Instant;
@@ -16,8 +18,6 @@ use super::history::{History, Occurrence, SessionTurn};
 use super::model::{Applied, Due, Model};
 use super::options::{PbxOptions, Sessions};
 use super::session::{Dialect, Session};
-use crate::csta::{Event, EventBody, Payload, encode};
-use crate::cti::csta::frame;
 
 /// A frame to send. A fault may delay it until `not_before`.
 #[derive(Debug)]

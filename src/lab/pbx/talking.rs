@@ -1,8 +1,9 @@
 //! An existing call: answering, holding, clearing, and its timers.
 
+use lyncpin_proto::csta::{ConnectionId, DeviceRef, EventBody, Failure, LocalState, Outcome};
+
 use super::call::{Connection, Party};
 use super::model::{Applied, At, Due, Emitted, Model, state};
-use crate::csta::{ConnectionId, DeviceRef, EventBody, Failure, LocalState, Outcome};
 
 impl Model {
     /// Answers a ringing call, holding the active one first; a prompted call is dialled.

@@ -2,11 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use lyncpin_proto::csta::{ConnectionId, LocalState, Outcome, Service};
 use proptest::prelude::*;
 
 use super::model::{Due, Model, ModelOptions, OutsideDoes, OutsideRule};
 use super::view::DeviceView;
-use crate::csta::{ConnectionId, LocalState, Outcome, Service};
 
 const DEVICES: usize = 6;
 const STEPS: usize = 250;

@@ -7,9 +7,9 @@
 //!
 //! The XML is read here, and not with the gateway's reader, so that the pool also checks what that reader leaves out.
 
-use crate::csta::tree::{Element, Tree};
-use crate::lync_presence::LyncPresence;
-use crate::lync_presence::document::DOCUMENT_BYTES_MAX;
+use lyncpin_proto::csta::tree::{Element, Tree};
+use lyncpin_proto::lync_presence::LyncPresence;
+use lyncpin_proto::lync_presence::document::DOCUMENT_BYTES_MAX;
 
 const OFFLINE: u32 = 18_500;
 

@@ -4,8 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
+use lyncpin_proto::lync_presence::document::{Fault, Publication, WRONG_VERSION, WrongVersion};
+
 use super::PoolLab;
-use crate::lync_presence::document::{Fault, Publication, WRONG_VERSION, WrongVersion};
 
 #[derive(Default)]
 pub(super) struct Mishaps {

@@ -22,6 +22,9 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 
 use bytes::Bytes;
+use lyncpin_node::runtime::spawn_task;
+use lyncpin_node::transport::{ListenOptions, Listener, Network, TlsEngine};
+use lyncpin_proto::lync_presence::LyncPresence;
 use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::{mpsc, watch};
 use tokio::task::JoinHandle;
@@ -29,8 +32,6 @@ use tokio::task::JoinHandle;
 use self::front_ends::FrontEnd;
 pub use self::own_clients::ClientAction;
 use self::requests::Inside;
-use crate::lync_presence::LyncPresence;
-use crate::transport::{ListenOptions, Listener, Network, TlsEngine};
 
 pub struct PoolOptions {
     /// The front ends. Port 0: the system chooses.
@@ -109,10 +110,10 @@ impl PoolLab {
             let port = listener.address().port();
             lab.inside().front_ends.all.push(FrontEnd { host, port, is_down: false, connections: 0 });
             let is_down = watch::Sender::new(false);
-            lab.tasks.push(tokio::spawn(server::serve(lab.shared.clone(), at, listener, is_down.subscribe())));
+            lab.tasks.push(spawn_task(server::serve(lab.shared.clone(), at, listener, is_down.subscribe())));
             lab.is_down.push(is_down);
         }
-        lab.tasks.push(tokio::spawn(server::expire(lab.shared.clone())));
+        lab.tasks.push(spawn_task(server::expire(lab.shared.clone())));
         Ok(lab)
     }
 

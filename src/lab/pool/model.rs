@@ -2,12 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::aggregation::{Input, aggregate};
-use crate::clock::{Clock, utc};
-use crate::lync_presence::LyncPresence;
-use crate::lync_presence::document::{
+use lyncpin_node::clock::{Clock, utc};
+use lyncpin_proto::lync_presence::LyncPresence;
+use lyncpin_proto::lync_presence::document::{
     Categories, Category, ExpireType, Fault, Publication, State, StateKind, WRONG_VERSION, WrongVersion,
 };
+
+use super::aggregation::{Input, aggregate};
 
 /// The instance of the server's own state.
 const AGGREGATE: u32 = 1;
@@ -174,8 +175,9 @@ impl Published {
 
 #[cfg(test)]
 mod tests {
+    use lyncpin_proto::lync_presence::document::{Publish, USER_STATE};
+
     use super::*;
-    use crate::lync_presence::document::{Publish, USER_STATE};
 
     fn publish(published: &mut Published, all: &[Publication]) -> Result<Changed, Unpublished> {
         published.publish("e", all, &Publish { uri: String::new(), all: all.to_vec() }.write())

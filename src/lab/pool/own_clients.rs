@@ -1,12 +1,13 @@
 //! The people's own Lync clients, which the laboratory plays. They publish what Microsoft's schema reference lists under
 //! "Aggregation containers" and "Publication behaviors of category instances".
 
+use lyncpin_proto::csta::writer::Writer;
+use lyncpin_proto::lync_presence::LyncPresence;
+use lyncpin_proto::lync_presence::document::Publish;
+
 use super::PoolLab;
 use super::model::{Changed, Published};
 use super::requests::{Inside, Outgoing};
-use crate::csta::writer::Writer;
-use crate::lync_presence::LyncPresence;
-use crate::lync_presence::document::Publish;
 
 /// The endpoint of each person's own client.
 const OWN_CLIENT: &str = "own-client";

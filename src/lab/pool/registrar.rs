@@ -2,12 +2,12 @@
 
 use std::time::Duration;
 
+use lyncpin_proto::lync_presence::document::{PRESENCE, ROAMING_SELF};
+use lyncpin_proto::sip::Message;
 use tokio::time::Instant;
 
 use super::instance;
 use super::requests::{Caller, Endpoint, Inside, Outgoing, ROAMING_CONTACTS};
-use crate::lync_presence::document::{PRESENCE, ROAMING_SELF};
-use crate::sip::Message;
 
 impl Inside {
     pub fn is_registered(&self, caller: &Caller) -> bool {

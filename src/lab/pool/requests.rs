@@ -2,19 +2,19 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use lyncpin_proto::csta::writer::Writer;
+use lyncpin_proto::lync_presence::LyncPresence;
+use lyncpin_proto::lync_presence::document::{
+    BATCH_TYPE, Batch, CATEGORIES_TYPE, CONTAINERS, FAULT_TYPE, PRESENCE, PUBLISH_TYPE, Publish, RLMI_TYPE,
+    ROAMING_SELF, ROAMING_SELF_TYPE, ResourceList, RoamingData, SubscriptionResult, related, roaming_list_types,
+};
+use lyncpin_proto::sip::{Message, reason_of};
 use tokio::time::Instant;
 
 use super::front_ends::FrontEnds;
 use super::mishaps::Mishaps;
 use super::model::{Changed, Published, Unpublished};
 use super::subscriptions::{Subscription, Topic};
-use crate::csta::writer::Writer;
-use crate::lync_presence::LyncPresence;
-use crate::lync_presence::document::{
-    BATCH_TYPE, Batch, CATEGORIES_TYPE, CONTAINERS, FAULT_TYPE, PRESENCE, PUBLISH_TYPE, Publish, RLMI_TYPE,
-    ROAMING_SELF, ROAMING_SELF_TYPE, ResourceList, RoamingData, SubscriptionResult, related, roaming_list_types,
-};
-use crate::sip::{Message, reason_of};
 
 pub(super) const ROAMING_CONTACTS: &str = "vnd-microsoft-roaming-contacts";
 const CONTACTS_TYPE: &str = "application/vnd-microsoft-roaming-contacts+xml";

@@ -4,6 +4,8 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use bytes::Bytes;
+use lyncpin_node::transport::{Accepted, Listener, Stream, read_with};
+use lyncpin_proto::sip::stream::{Frame, Framer, Limits};
 use parking_lot::MutexGuard;
 use tokio::io::{AsyncWriteExt, split};
 use tokio::sync::{mpsc, watch};
@@ -12,8 +14,6 @@ use tokio::time::{Instant, interval, sleep};
 
 use super::Shared;
 use super::requests::{Inside, Outgoing};
-use crate::sip::stream::{Frame, Framer, Limits};
-use crate::transport::{Accepted, Listener, Stream, read_with};
 
 /// Messages that wait for a slow client. Its connection is closed when there are more.
 const WAITING_MAX: usize = 10_000;

@@ -2,8 +2,9 @@
 
 use std::time::{Duration, Instant};
 
+use lyncpin_proto::sip::{Message, reason_of};
+
 use super::media::{Exchange, Media, answer_to};
-use crate::sip::{Message, reason_of};
 
 /// A refresh without a good response is repeated after this time.
 const REFRESH_AGAIN: Duration = Duration::from_secs(10);
@@ -330,7 +331,7 @@ fn is_of(one: &Message, other: &Message) -> bool {
 
 /// A text that is not used twice.
 pub fn token() -> String {
-    format!("{:016x}", crate::runtime::random().expect("the operating system gives random bytes"))
+    format!("{:016x}", lyncpin_node::runtime::random().expect("the operating system gives random bytes"))
 }
 
 fn branch_of(message: &Message) -> String {

@@ -17,6 +17,8 @@ use std::time::{Duration, Instant};
 
 use futures_util::FutureExt;
 use futures_util::future::{AbortHandle, abortable};
+use lyncpin_node::runtime;
+use lyncpin_proto::sip::Message;
 use parking_lot::{Mutex, MutexGuard};
 
 pub use self::call::Phase;
@@ -25,8 +27,6 @@ use self::media::{Exchange, Media};
 pub use self::sides::Sides;
 pub use self::transport::Dial;
 use self::transport::Transport;
-use crate::runtime;
-use crate::sip::Message;
 
 /// A peer's reaction to a call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,9 +1,10 @@
 //! A simulated peer checks each message of the gateway and responds to it.
 
+use lyncpin_proto::sip::{Message, reason_of};
+
 use super::call::{Call, Phase};
 use super::media::Exchange;
 use super::{Answering, Inside, Shared};
-use crate::sip::{Message, reason_of};
 
 /// Parameters and headers of Lync that phone systems must not get.
 const OF_LYNC: [&str; 3] = ["epid=", "opaque=", ";gruu"];
@@ -63,7 +64,7 @@ impl Shared {
         }
         let id = inside.calls.last_key_value().map_or(1, |(last, _)| last + 1);
         let mut call = self.new_call(id, flow);
-        let user = |name: Result<crate::sip::NameAddr, _>| name.map(|name| name.uri.user_name().to_owned());
+        let user = |name: Result<lyncpin_proto::sip::NameAddr, _>| name.map(|name| name.uri.user_name().to_owned());
         call.call_id = headers.call_id().unwrap_or_default().to_owned();
         call.caller = user(headers.from()).unwrap_or_default();
         call.called = invite.request_uri().and_then(|uri| uri.split(['@', ';']).next()).unwrap_or_default().to_owned();

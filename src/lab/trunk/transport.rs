@@ -6,6 +6,10 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
+use lyncpin_node::runtime;
+use lyncpin_node::transport::read_with;
+use lyncpin_proto::sip::Message;
+use lyncpin_proto::sip::stream::{Frame, Framer, Limits};
 use parking_lot::Mutex;
 use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt, DuplexStream, split};
 use tokio::net::{TcpListener, TcpSocket, TcpStream};
@@ -13,10 +17,6 @@ use tokio::sync::mpsc;
 use tokio::time::timeout;
 
 use super::Shared;
-use crate::runtime;
-use crate::sip::Message;
-use crate::sip::stream::{Frame, Framer, Limits};
-use crate::transport::read_with;
 
 const WAITING_MAX: usize = 4_096;
 /// A frozen node's kernel accepts connections. Others refuse at once.

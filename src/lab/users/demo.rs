@@ -5,16 +5,16 @@ use std::io::Write as _;
 use std::sync::Arc;
 use std::time::Duration;
 
+use lyncpin_node::client::{Direction, FlowId, FrontEnd, FrontEndOptions, Secure, Tap, UserOptions};
+use lyncpin_proto::csta::{self, EventBody, Payload};
+use lyncpin_proto::sip::{Message, StartLine};
 use tokio::time::{Instant, sleep};
 
 use super::UsersError;
 use super::options::UsersOptions;
 use super::report::Report;
 use super::tally::{Tally, add, read};
-use crate::client::{Direction, FlowId, FrontEnd, FrontEndOptions, Secure, Tap, UserOptions};
-use crate::csta::{self, EventBody, Payload};
-use crate::lab::workload::{Caller, Plan, Players};
-use crate::sip::{Message, StartLine};
+use crate::workload::{Caller, Plan, Players};
 
 /// Prints time, arrow, message; one line each.
 struct Transcript {

@@ -5,6 +5,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
+use lyncpin_node::client::{FrontEnd, FrontEndOptions, History, RccUser, Secure, Spread, UserOptions};
+use lyncpin_node::runtime::spawn_task;
 use parking_lot::Mutex;
 use tokio::net::TcpListener;
 use tokio::sync::Semaphore;
@@ -14,8 +16,7 @@ use tokio::time::{Instant, MissedTickBehavior, interval, sleep, sleep_until, tim
 use super::options::{UsersOptions, fill};
 use super::report::Report;
 use super::tally::{Tally, add, read};
-use crate::client::{FrontEnd, FrontEndOptions, History, RccUser, Secure, Spread, UserOptions};
-use crate::lab::workload::{Caller, Plan, Players};
+use crate::workload::{Caller, Plan, Players};
 
 /// Limit of concurrent sign-ins and sign-outs.
 const SIGN_INS_OPEN_MAX: usize = 512;
@@ -86,9 +87,9 @@ impl Engine {
     }
 
     pub async fn run(self: &Arc<Self>) -> Report {
-        let status = (!self.options.quiet).then(|| tokio::spawn(self.clone().show_progress()));
-        let refresher = tokio::spawn(self.clone().refresh());
-        let interrupt = tokio::spawn({
+        let status = (!self.options.quiet).then(|| spawn_task(self.clone().show_progress()));
+        let refresher = spawn_task(self.clone().refresh());
+        let interrupt = spawn_task({
             let engine = self.clone();
             async move {
                 if tokio::signal::ctrl_c().await.is_ok() {

@@ -3,11 +3,11 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use lyncpin_node::client::StreamedHistory;
+use lyncpin_node::runtime::spawn_task;
 use tokio::fs::File;
 use tokio::io::{AsyncWriteExt, BufWriter};
 use tokio::task::JoinHandle;
-
-use crate::client::StreamedHistory;
 
 /// Limit of entries that wait for the disk. More are lost, and counted.
 const ENTRIES_MAX: usize = 65_536;
@@ -30,7 +30,7 @@ impl HistoryFile {
         let failed = |reason| HistoryFileError { file: path.to_owned(), why: reason };
         let mut file = BufWriter::new(File::create(path).await.map_err(failed)?);
         let (history, mut entries) = StreamedHistory::new(ENTRIES_MAX);
-        let writer = tokio::spawn(async move {
+        let writer = spawn_task(async move {
             while let Some(entry) = entries.recv().await {
                 let mut line = serde_json::to_vec(&entry).map_err(std::io::Error::other)?;
                 line.push(b'\n');

@@ -15,22 +15,17 @@ use std::io;
 use std::net::SocketAddr;
 use std::sync::Arc;
 
-use tokio::net::TcpListener;
-
+use engine::Engine;
+use history_file::HistoryFile;
 pub use history_file::HistoryFileError;
+use lyncpin_node::client::{History, Io, Secure, UserOptions};
+use lyncpin_node::transport::{RustlsEngine, TlsClient, TlsError, TlsFiles, TlsOptions};
+use lyncpin_proto::sip::Uri;
 pub use meter::Meter;
 pub use options::UsersOptions;
 pub use population::{PopulationError, USERS_MAX};
 pub use report::{Report, Timing};
-
-use crate::client::{History, Io, Secure, UserOptions};
-use crate::sip::Uri;
-use crate::transport::{RustlsEngine, TlsClient, TlsError, TlsFiles, TlsOptions};
-use engine::Engine;
-use history_file::HistoryFile;
-
-#[doc(hidden)]
-pub use crate::old_paths::lab::users::*;
+use tokio::net::TcpListener;
 
 /// The run could not begin, or its history is incomplete: exit status 2.
 #[derive(Debug, thiserror::Error)]

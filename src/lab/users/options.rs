@@ -4,8 +4,7 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 
 use clap::Args;
-
-use crate::client::Product;
+use lyncpin_node::client::Product;
 
 /// Simulated Lync users that sign in and call each other.
 ///

@@ -5,11 +5,11 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use clap::ValueEnum;
+use lyncpin_node::client::{Product, UserOptions};
+use lyncpin_proto::config::{Problem, Text};
+use lyncpin_users::files::{Column, LINE_COLUMN, SIP_COLUMN, Table};
 
 use super::options::{UsersOptions, fill};
-use crate::client::{Product, UserOptions};
-use crate::config::{Problem, Text};
-use crate::users::files::{Column, LINE_COLUMN, SIP_COLUMN, Table};
 
 /// Limit of users in one process. A higher number is probably a mistake in the options.
 pub const USERS_MAX: usize = 200_000;

@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
+use lyncpin_node::client::{FrontEnd, RccUser};
 use serde::Serialize;
 
 use super::meter::Meter;
 use super::tally::{Tally, read};
-use crate::client::{FrontEnd, RccUser};
 
 /// All durations in microseconds.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]

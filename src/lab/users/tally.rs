@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
+use lyncpin_node::client::{FrontEnd, Reply, Unanswered};
 use parking_lot::Mutex;
 
 use super::meter::Meter;
-use crate::client::{FrontEnd, Reply, Unanswered};
-use crate::lab::workload::{Results, Step};
+use crate::workload::{Results, Step};
 
 /// Limit of failure kinds that are counted separately. All others share one counter.
 const KINDS_MAX: usize = 64;

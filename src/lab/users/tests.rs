@@ -1,7 +1,11 @@
+#[expect(dead_code, reason = "the tests of the client use the rest")]
+#[path = "../../node/client/fake/mod.rs"]
+mod fake;
+
 use clap::Parser;
 
+use self::fake::FakeGateway;
 use super::*;
-use crate::client::fake::FakeGateway;
 
 #[derive(Parser)]
 struct Line {
@@ -54,8 +58,10 @@ async fn every_call_outside_dials_a_number_of_its_own() {
     let mut dialled: Vec<String> = gateway
         .received()
         .iter()
-        .filter_map(|(_, m)| match crate::csta::decode(&m.body).ok()?.payload {
-            crate::csta::Payload::Service(crate::csta::Service::MakeCall { called, .. }) => Some(called),
+        .filter_map(|(_, m)| match lyncpin_proto::csta::decode(&m.body).ok()?.payload {
+            lyncpin_proto::csta::Payload::Service(lyncpin_proto::csta::Service::MakeCall { called, .. }) => {
+                Some(called)
+            }
             _ => None,
         })
         .collect();
@@ -120,7 +126,7 @@ async fn users_come_from_a_file() {
     let found = population::population(&UsersOptions { users_csv: Some(file.clone()), ..options("") });
     let found = found.expect("two users");
     assert_eq!((found[0].user.as_str(), found[1].line.as_str()), ("sip:a@x", "tel:+2"));
-    assert_eq!(found[0].product, crate::client::Product::Lcs2005);
+    assert_eq!(found[0].product, lyncpin_node::client::Product::Lcs2005);
     std::fs::write(&file, "user\nsip:a@x\n").expect("written");
     let wrong = population::population(&UsersOptions { users_csv: Some(file), ..options("") });
     assert!(wrong.expect_err("no line").to_string().contains("users.csv: "));

@@ -2,11 +2,11 @@
 
 use std::time::{Duration, Instant};
 
+use lyncpin_node::client::RccUser;
+use lyncpin_proto::csta::Service;
 use serde::{Deserialize, Serialize};
 
 use super::shift::Shift;
-use crate::client::RccUser;
-use crate::csta::Service;
 
 /// Time between a user's last answer and the end of the load that does not count as a pause.
 const END_TOLERANCE: Duration = Duration::from_millis(500);

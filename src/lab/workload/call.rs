@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
+use lyncpin_node::client::{Call, CallView, Phase};
 use tokio::time::{Instant, sleep};
 
 use super::caller::{CallFailure, Caller};
 use super::results::Step;
-use crate::client::{Call, CallView, Phase};
 
 /// The steps of one call.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

@@ -2,12 +2,12 @@
 
 use std::time::Duration;
 
-use crate::client::{RccUser, Reply, Unanswered};
+use lyncpin_node::client::{RccUser, Reply, Unanswered};
 
 /// Receives what callers do, in the order of their actions. Each method does nothing by default.
 ///
 /// This is about calls. To record every request and event of a client, give its front end a
-/// [`History`](crate::client::History).
+/// [`History`](lyncpin_node::client::History).
 pub trait Results: Send + Sync {
     /// A command has its answer, or gets none. `about`: the number dialled, or the call.
     fn answered(&self, _command: &'static str, _about: &str, _answer: &Result<Reply, Unanswered>) {}

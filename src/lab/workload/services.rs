@@ -1,10 +1,11 @@
 //! Users of supplementary services: consultation, transfer, conference, digits, deflection, forwarding.
 
+use lyncpin_node::client::{Phase, RccUser};
+
 use super::caller::Caller;
 use super::tasks::Workload;
-use crate::client::{Phase, RccUser};
-use crate::lab::accounts::phone_of;
-use crate::lab::random::Rng;
+use crate::accounts::phone_of;
+use crate::random::Rng;
 
 impl Workload {
     pub(super) async fn use_services(self, user: RccUser, mut rng: Rng) {

@@ -4,6 +4,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
+use lyncpin_node::client::{Phase, RccUser};
+use lyncpin_proto::csta::Service;
 use tokio::task::JoinSet;
 use tokio::time::sleep;
 
@@ -11,11 +13,9 @@ use super::ask::ask;
 use super::caller::{Caller, talk};
 use super::results::Results;
 use super::shift::Shift;
-use crate::client::{Phase, RccUser};
-use crate::csta::Service;
-use crate::lab::accounts::phone_of;
-use crate::lab::pbx_control::PbxControl;
-use crate::lab::random::Rng;
+use crate::accounts::phone_of;
+use crate::pbx_control::PbxControl;
+use crate::random::Rng;
 
 /// The longest wait for an event.
 pub const PATIENCE: Duration = Duration::from_secs(10);

@@ -11,8 +11,8 @@ pub mod pool;
 pub mod rules;
 pub mod sync;
 
-pub use crate::lync_presence::{LyncPresence, document};
-pub use crate::machine::centre::CentreStatus;
+pub use lyncpin_proto::lync_presence::{LyncPresence, document};
+pub use lyncpin_proto::machine::centre::CentreStatus;
 
 /// The cause of a presence that Lync shows.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

@@ -6,12 +6,11 @@ use std::sync::Arc;
 use std::task::Poll;
 
 use bytes::Bytes;
-
-use crate::machine::rules::TIMER_F_MS;
-use crate::sip::Message;
-use crate::sip::stream::Limits;
-use crate::transport::Stream;
-use crate::transport::flow::{Closed, Event, Flow, FlowOptions, Outgoing};
+use lyncpin_node::transport::Stream;
+use lyncpin_node::transport::flow::{Closed, Event, Flow, FlowOptions, Outgoing};
+use lyncpin_proto::machine::rules::TIMER_F_MS;
+use lyncpin_proto::sip::Message;
+use lyncpin_proto::sip::stream::Limits;
 
 /// A notification about 1,000 people has some 600 kB. Servers accept bodies of up to 5,000 kB.
 const LIMITS: Limits = Limits { head_bytes_max: 32 * 1024, headers_max: 256, body_bytes_max: 5_000 * 1024 };

@@ -7,7 +7,7 @@ use parking_lot::Mutex;
 use tokio::sync::watch;
 use tokio::time::Instant;
 
-use crate::presence::machine::pool::Delayed;
+use crate::machine::pool::Delayed;
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Progress {

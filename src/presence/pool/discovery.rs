@@ -3,13 +3,13 @@
 use std::io;
 use std::net::SocketAddr;
 
+use lyncpin_cluster::dns::DnsError;
+use lyncpin_node::transport::{Connector, Stream, lookup_srv};
+use lyncpin_proto::config::PresencePool;
 use parking_lot::{Mutex, MutexGuard};
 
 use super::trust::Trust;
-use crate::config::PresencePool;
-use crate::presence::machine::pool::Server;
-use crate::transport::{Connector, Stream, lookup_srv};
-use lyncpin_cluster::dns::DnsError;
+use crate::machine::pool::Server;
 
 /// More records are not used.
 const SERVERS_MAX: usize = 16;

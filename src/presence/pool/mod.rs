@@ -14,21 +14,20 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::select_all;
+use lyncpin_node::clock::Clock;
+use lyncpin_node::transport::{Connector, Stream};
+use lyncpin_proto::config::PresencePool;
+use lyncpin_proto::id::Moment;
 use tokio::sync::mpsc;
 use tokio::time::{Instant, MissedTickBehavior, interval, sleep};
 use tracing::{error, info, warn};
 
 use self::connection::{Connection, Ended};
+pub(crate) use self::control::Control;
 use self::control::Progress;
 use self::discovery::Discovery;
 use self::trust::Trust;
 use super::machine::pool::{Delayed, Effect, Effects, FrontEnd, FrontEnds, Input, Server, Settings, Topology};
-use crate::clock::Clock;
-use crate::config::PresencePool;
-use crate::id::Moment;
-use crate::transport::{Connector, Stream};
-
-pub(crate) use self::control::Control;
 pub use super::machine::pool::{PoolEvent, PoolMemory, PoolRequest};
 
 /// While more events wait for their receiver, nothing is read from the pool.

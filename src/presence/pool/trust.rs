@@ -5,8 +5,8 @@
 
 use std::net::IpAddr;
 
-use crate::config::{Host, PresencePool};
-use crate::transport::NamePattern;
+use lyncpin_node::transport::NamePattern;
+use lyncpin_proto::config::{Host, PresencePool};
 
 #[derive(Clone, Debug)]
 pub(super) struct Trust {

@@ -1,7 +1,7 @@
 //! A panic costs one person on one node.
 
 use super::*;
-use crate::presence::machine::crash::plant;
+use crate::machine::crash::plant;
 
 #[test]
 fn a_person_who_crashes_restarts_and_the_others_notice_nothing() {

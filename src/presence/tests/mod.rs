@@ -8,6 +8,13 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
+use lyncpin_cti::centre::{CentreAccount, CentreAsk, CentreBoard, CentreReport};
+use lyncpin_node::clock::Clock;
+use lyncpin_node::store::{Claims, MemoryStore, RecordBody, Records};
+use lyncpin_proto::config::{Presence, PresencePool};
+use lyncpin_proto::machine::centre::CentreStatus;
+use lyncpin_proto::machine::directory::{Appearance, Directory};
+use lyncpin_proto::machine::session::Session;
 use serde::{Deserialize, Serialize};
 use tokio::sync::mpsc::{Receiver, Sender};
 use tokio::sync::watch;
@@ -17,13 +24,6 @@ use tokio::time::{sleep, timeout};
 use super::machine::LyncPresence;
 use super::pool::{PoolEvent, PoolMemory, PoolRequest};
 use super::*;
-use crate::clock::Clock;
-use crate::config::{Presence, PresencePool};
-use crate::cti::centre::{CentreAccount, CentreAsk, CentreBoard, CentreReport};
-use crate::machine::centre::CentreStatus;
-use crate::machine::directory::{Appearance, Directory};
-use crate::machine::session::Session;
-use crate::store::{Claims, MemoryStore, RecordBody, Records};
 
 const ALICE: &str = "sip:alice@contoso.com";
 const BOB: &str = "sip:bob@contoso.com";

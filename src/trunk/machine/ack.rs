@@ -1,9 +1,10 @@
 //! The content that our ACK to a 2xx must have, even if the other side contributes nothing (RFC 3261 §13.2.2.4).
 
+use lyncpin_proto::sip::Message;
+
 use super::leg::Offer;
 use super::step::Step;
 use super::{digest, sdp};
-use crate::sip::Message;
 
 impl Step<'_> {
     /// If this 2xx has an offer, prepares the answer for a call that ends before the other side has answered it.

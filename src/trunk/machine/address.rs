@@ -1,14 +1,15 @@
 //! Addresses and numbers: how each side writes the same person, and where a message goes.
 
+use lyncpin_proto::config::{Network, TrunkPeer};
+use lyncpin_proto::machine::dial_plan::By;
+use lyncpin_proto::machine::effect::NextHop;
+use lyncpin_proto::machine::number::Numbers;
+use lyncpin_proto::machine::tel::Tel;
+use lyncpin_proto::sip::{Message, NameAddr, Uri, dialog, transaction};
+
 use super::identity::is_anonymous;
 use super::leg::Leg;
 use super::{Settings, Side};
-use crate::config::{Network, TrunkPeer};
-use crate::machine::dial_plan::By;
-use crate::machine::effect::NextHop;
-use crate::machine::number::Numbers;
-use crate::machine::tel::Tel;
-use crate::sip::{Message, NameAddr, Uri, dialog, transaction};
 
 pub(super) const ANONYMOUS: &str = "\"Anonymous\" <sip:anonymous@anonymous.invalid>";
 
@@ -49,7 +50,7 @@ impl<'s> LocalAddress<'s> {
 /// a proxy has sent it back.
 pub(super) fn is_loop(invite: &Message, settings: &Settings) -> bool {
     let user = invite.request_uri().and_then(|uri| Uri::parse(uri).ok()).map(|uri| loop_mark(&uri.user));
-    invite.headers.values("Via").filter_map(|via| crate::sip::Via::parse(via).ok()).any(|via| {
+    invite.headers.values("Via").filter_map(|via| lyncpin_proto::sip::Via::parse(via).ok()).any(|via| {
         let is_ours = [&settings.tcp, &settings.tls].iter().any(|local| via.sent_by.eq_ignore_ascii_case(local));
         let mark = via.branch.as_deref().and_then(|branch| branch.rsplit_once('.')).map(|(_, mark)| mark.to_owned());
         is_ours && mark.is_some() && mark == user
@@ -58,7 +59,7 @@ pub(super) fn is_loop(invite: &Message, settings: &Settings) -> bool {
 
 /// The last part of a branch: the number that the INVITE asks for.
 pub(super) fn loop_mark(user: &str) -> String {
-    format!("{:08x}", crate::machine::transaction::fingerprint(user.as_bytes()) as u32)
+    format!("{:08x}", lyncpin_proto::machine::transaction::fingerprint(user.as_bytes()) as u32)
 }
 
 /// From or To without tag, epid and other parameters.

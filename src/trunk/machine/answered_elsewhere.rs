@@ -1,9 +1,10 @@
 //! A person whose Lync client and desk phone ring for the same call has one call, not two: if it is answered in Lync,
 //! the desk phone has not missed it.
 
+use lyncpin_proto::sip::{Message, NameAddr, Uri};
+
 use super::step::Step;
 use super::{AnsweredInLync, Effect, Side};
-use crate::sip::{Message, NameAddr, Uri};
 
 impl Step<'_> {
     /// The caller gives up, because another phone has answered. Those that still ring receive that reason.

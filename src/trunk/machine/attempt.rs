@@ -1,5 +1,9 @@
 //! An INVITE of ours that asks one peer for a new dialog (RFC 3261 §13.2, §17.1.1).
 
+use lyncpin_proto::id::Moment;
+use lyncpin_proto::machine::transaction::timeout_at;
+use lyncpin_proto::sip::transaction;
+use lyncpin_proto::sip::{Message, Uri};
 use serde::{Deserialize, Serialize};
 
 use super::address::{LocalAddress, hop, loop_mark};
@@ -7,10 +11,6 @@ use super::digest::{self, Account};
 use super::key::Names;
 use super::stored_message::StoredMessage;
 use super::{Context, Outgoing, Settings, Side, code, header};
-use crate::id::Moment;
-use crate::machine::transaction::timeout_at;
-use crate::sip::transaction;
-use crate::sip::{Message, Uri};
 
 /// INVITEs of one call to one peer, each corrected as the last refusal demands.
 const INVITES_MAX: u32 = 6;

@@ -1,5 +1,11 @@
 //! The first INVITE of a call: refused at once, or the beginning of the record.
 
+use lyncpin_proto::machine::input::FlowId;
+use lyncpin_proto::machine::session_timer::Asked;
+use lyncpin_proto::machine::tel::Tel;
+use lyncpin_proto::sip::dialog;
+use lyncpin_proto::sip::{Message, Uri};
+
 use super::address::is_loop;
 use super::emergency::is_emergency;
 use super::key::{Key, Names, Replaces};
@@ -9,11 +15,6 @@ use super::setup::{Exact, Origin, Setup};
 use super::step::Step;
 use super::stored_message::StoredMessage;
 use super::{Call, Context, Effect, Side, header, stray};
-use crate::machine::input::FlowId;
-use crate::machine::session_timer::Asked;
-use crate::machine::tel::Tel;
-use crate::sip::dialog;
-use crate::sip::{Message, Uri};
 
 #[derive(Clone, Debug, PartialEq)]
 pub enum Begun {

@@ -13,6 +13,9 @@
 //!
 //! The same happens after a planned switchover, so one doubtful response never ends a call.
 
+use lyncpin_proto::id::Moment;
+use lyncpin_proto::machine::rules::TIMER_F_MS;
+use lyncpin_proto::sip::{Message, StartLine};
 use serde::{Deserialize, Serialize};
 
 use super::attempt::Stage;
@@ -21,9 +24,6 @@ use super::sent::{RequestKind, Sent};
 use super::setup::Origin;
 use super::step::Step;
 use super::{Effect, Reason};
-use crate::id::Moment;
-use crate::machine::rules::TIMER_F_MS;
-use crate::sip::{Message, StartLine};
 
 /// Linux gives up a connection whose data is not acknowledged after about this time.
 const LASTS_MS: u64 = 16 * 60_000;

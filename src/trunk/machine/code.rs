@@ -1,7 +1,7 @@
 //! The status that the caller receives for a failed call, and whether another peer is tried first.
 
-use crate::config::{Trunk, TrunkCode};
-use crate::sip::Message;
+use lyncpin_proto::config::{Trunk, TrunkCode};
+use lyncpin_proto::sip::Message;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Verdict {

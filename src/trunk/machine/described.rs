@@ -1,9 +1,9 @@
 //! The session as one peer has received it from the gateway (RFC 3264 §8).
 
+use lyncpin_proto::sip::Message;
 use serde::{Deserialize, Serialize};
 
 use super::sdp::{self, Description};
-use crate::sip::Message;
 
 /// The session descriptions that the gateway has sent in one dialog. A transfer changes their author, which the peer
 /// must not notice. Empty after a takeover from a version that does not store them.

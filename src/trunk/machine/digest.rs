@@ -6,6 +6,8 @@
 //!
 //! The password is in [`super::Peers`], never in a record. Each request is first sent without credentials.
 
+use lyncpin_proto::config::Secret;
+use lyncpin_proto::sip::Message;
 use rsip::headers::auth::{Algorithm, AuthQop};
 use rsip::headers::typed::Tokenize;
 use rsip::headers::typed::tokenizers::AuthTokenizer;
@@ -14,8 +16,6 @@ use rsip::services::DigestGenerator;
 use super::sent::RequestKind;
 use super::step::Step;
 use super::{Context, Note};
-use crate::config::Secret;
-use crate::sip::Message;
 
 /// The header of a challenge, and the header of its credentials.
 const HEADERS: [(&str, &str); 2] =

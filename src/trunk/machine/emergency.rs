@@ -1,9 +1,10 @@
 //! Emergency calls. No limit refuses one, and no timer of the gateway ends one: only a party does.
 
+use lyncpin_proto::machine::tel::Tel;
+use lyncpin_proto::sip::{Message, Uri};
+
 use super::step::Step;
 use super::{Call, Settings, begins_call};
-use crate::machine::tel::Tel;
-use crate::sip::{Message, Uri};
 
 /// The timers apply again after this time. Otherwise a call whose parties have both vanished would keep its record.
 const EXEMPT_MS: u64 = 2 * 3_600_000;

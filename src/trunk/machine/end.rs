@@ -1,12 +1,13 @@
 //! The end of a call on each side (RFC 3261 §15).
 
+use lyncpin_proto::machine::transaction::timeout_at;
+use lyncpin_proto::sip::Message;
+
 use super::leg::{Leg, State};
 use super::sent::RequestKind;
 use super::served::Served;
 use super::step::Step;
 use super::{Reason, code};
-use crate::machine::transaction::timeout_at;
-use crate::sip::Message;
 
 impl Step<'_> {
     /// The peer ends its dialog. [`Step::finish`] ends the other side.

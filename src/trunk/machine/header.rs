@@ -4,13 +4,14 @@
 
 use std::ops::RangeInclusive;
 
+use lyncpin_proto::config::TrunkPeer;
+use lyncpin_proto::sip::{Message, Uri, long_form};
+
 use super::identity::{self, Parties, SENDER};
 use super::key::unescaped;
 use super::leg::has;
 use super::step::Step;
 use super::{Settings, Side, sdp};
-use crate::config::TrunkPeer;
-use crate::sip::{Message, Uri, long_form};
 
 /// The gateway's rule for a header, and its reason.
 #[derive(Clone, Debug, PartialEq, Eq)]

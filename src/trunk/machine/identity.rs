@@ -1,9 +1,10 @@
 //! Headers that name a party: who calls, answers, forwards or transfers, and whether the number is withheld.
 
+use lyncpin_proto::config::TrunkPeer;
+use lyncpin_proto::sip::{Message, NameAddr, Uri};
+
 use super::address::{LocalAddress, caller, calling, host_text, subscriber};
 use super::{Settings, Side};
-use crate::config::TrunkPeer;
-use crate::sip::{Message, NameAddr, Uri};
 
 /// The sender of a message, as its network names it (RFC 3325, draft-ietf-sip-privacy-04).
 pub(super) const SENDER: [&str; 3] = ["P-Asserted-Identity", "P-Preferred-Identity", "Remote-Party-ID"];

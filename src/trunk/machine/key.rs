@@ -1,5 +1,7 @@
 //! How a message finds its call, and the names that a call gives to its dialogs and transactions.
 
+use lyncpin_proto::machine::transaction::fingerprint;
+use lyncpin_proto::sip::{Message, NameAddr, Uri};
 use percent_encoding::percent_decode_str;
 use serde::{Deserialize, Serialize};
 
@@ -7,8 +9,6 @@ use super::Call;
 use super::leg::{Leg, State};
 use super::pending::Pending;
 use super::setup::Origin;
-use crate::machine::transaction::fingerprint;
-use crate::sip::{Message, NameAddr, Uri};
 
 /// Call-ID and our tag. A request without our tag has the caller's tag instead, after a `>`.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]

@@ -1,5 +1,10 @@
 //! One dialog of a call (RFC 3261 §12), in either role.
 
+use lyncpin_proto::id::Moment;
+use lyncpin_proto::machine::session_timer::{Agreed, Refresher};
+use lyncpin_proto::machine::transaction::{Order, RemoteCSeq};
+use lyncpin_proto::sip::Message;
+use lyncpin_proto::sip::dialog::{self, DialogId, Request};
 use serde::{Deserialize, Serialize};
 
 use super::address::{LocalAddress, bare};
@@ -8,11 +13,6 @@ use super::header;
 use super::key::Names;
 use super::stored_message::StoredMessage;
 use super::{Reason, Settings, Side};
-use crate::id::Moment;
-use crate::machine::session_timer::{Agreed, Refresher};
-use crate::machine::transaction::{Order, RemoteCSeq};
-use crate::sip::Message;
-use crate::sip::dialog::{self, DialogId, Request};
 
 /// ```text
 /// Early ──2xx──▶ Up ──BYE──▶ Ending ──answer──▶ removed
@@ -160,7 +160,7 @@ impl Leg {
     /// The caller's side of the dialog that a response to our INVITE begins (RFC 3261 §12.1.2).
     pub fn of_called(no: u32, peer: (&str, Side), invite: &Message, response: &Message, now: Moment) -> Self {
         let text = |name: &str| bare(invite.headers.get(name).unwrap_or_default());
-        let tag = |address: Result<crate::sip::NameAddr, _>| {
+        let tag = |address: Result<lyncpin_proto::sip::NameAddr, _>| {
             address.ok().and_then(|address| address.tag().map(str::to_owned)).unwrap_or_default()
         };
         let mut leg = Self {

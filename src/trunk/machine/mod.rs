@@ -49,6 +49,13 @@ mod transfer;
 use std::net::IpAddr;
 use std::sync::Arc;
 
+use lyncpin_proto::config::{self, TrunkSide};
+use lyncpin_proto::id::Moment;
+use lyncpin_proto::machine::effect::NextHop;
+use lyncpin_proto::machine::input::FlowId;
+use lyncpin_proto::machine::rules::Rules;
+use lyncpin_proto::machine::session_timer::{Agreed, Refresher};
+use lyncpin_proto::sip::Message;
 use serde::{Deserialize, Serialize};
 
 pub use self::begin::Begun;
@@ -56,13 +63,6 @@ pub(crate) use self::emergency::begins_emergency_call;
 pub use self::key::{Key, begins_call, id_of, key_of, key_replaced};
 pub use self::peers::Peers;
 pub use self::stray::{probe, refusal, stray};
-use crate::config::{self, TrunkSide};
-use crate::id::Moment;
-use crate::machine::effect::NextHop;
-use crate::machine::input::FlowId;
-use crate::machine::rules::Rules;
-use crate::machine::session_timer::{Agreed, Refresher};
-use crate::sip::Message;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Side {

@@ -3,10 +3,11 @@
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 
+use lyncpin_proto::config::Secret;
+use lyncpin_proto::id::Moment;
+use lyncpin_proto::machine::transaction::fingerprint;
+
 use super::{Settings, Side};
-use crate::config::Secret;
-use crate::id::Moment;
-use crate::machine::transaction::fingerprint;
 
 /// Unanswered OPTIONS in a row after which a peer is down. Lync counts the same way.
 const MISSES_MAX: u32 = 5;

@@ -1,15 +1,15 @@
 //! Responses to an INVITE that the peer has to confirm: with ACK (RFC 3261 §13.3.1.4, §17.2.1) or PRACK (RFC 3262 §3).
 
+use lyncpin_proto::id::Moment;
+use lyncpin_proto::machine::input::FlowId;
+use lyncpin_proto::machine::transaction::{Retransmission, timeout_at};
+use lyncpin_proto::sip::Message;
 use serde::{Deserialize, Serialize};
 
 use super::Effect;
 use super::sent::RequestKind;
 use super::step::Step;
 use super::stored_message::StoredMessage;
-use crate::id::Moment;
-use crate::machine::input::FlowId;
-use crate::machine::transaction::{Retransmission, timeout_at};
-use crate::sip::Message;
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(super) struct Pending {

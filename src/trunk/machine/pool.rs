@@ -2,9 +2,10 @@
 
 use std::net::IpAddr;
 
+use lyncpin_proto::sip::Message;
+
 use super::Call;
 use super::step::Step;
-use crate::sip::Message;
 
 /// Servers that one call tries, beside the usual one of each peer.
 const SERVERS_MAX: usize = 8;

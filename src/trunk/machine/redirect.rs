@@ -1,12 +1,12 @@
 //! Redirections of a call in set-up (RFC 3261 §8.1.3.4).
 
+use lyncpin_proto::sip::{Message, NameAddr, Uri};
 use serde::{Deserialize, Serialize};
 
 use super::attempt::Attempt;
 use super::step::Step;
 use super::stored_message::StoredMessage;
 use super::{Side, identity};
-use crate::sip::{Message, NameAddr, Uri};
 
 /// Redirections of one call.
 const REDIRECTS_MAX: u8 = 5;

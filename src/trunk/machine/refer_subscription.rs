@@ -1,5 +1,7 @@
 //! The subscription that a REFER begins: it reports the progress of the transfer (RFC 3515 §2.4.4).
 
+use lyncpin_proto::sip::{Message, reason_of};
+
 use super::address::LocalAddress;
 use super::attempt::Stage;
 use super::leg::State;
@@ -7,7 +9,6 @@ use super::sent::RequestKind;
 use super::served::Served;
 use super::setup::Origin;
 use super::step::Step;
-use crate::sip::{Message, reason_of};
 
 impl Step<'_> {
     /// 202 and the first NOTIFY.

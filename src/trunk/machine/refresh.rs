@@ -1,12 +1,13 @@
 //! Session refreshes (RFC 4028 §7.4), and other requests that only ask a peer whether it still has the call.
 
+use lyncpin_proto::machine::rules::TIMER_F_MS;
+use lyncpin_proto::sip::Message;
+
 use super::header;
 use super::identity::SENDER;
 use super::leg::{Leg, Offer, State, Timer};
 use super::sent::RequestKind;
 use super::step::Step;
-use crate::machine::rules::TIMER_F_MS;
-use crate::sip::Message;
 
 /// Delay of a re-INVITE while another offer is open (RFC 3261 §14.1).
 pub(super) const POSTPONED_MS: u64 = 2_000;

@@ -1,5 +1,9 @@
 //! Requests and responses in a dialog that pass from one side to the other.
 
+use lyncpin_proto::machine::input::FlowId;
+use lyncpin_proto::machine::session_timer::Asked;
+use lyncpin_proto::sip::Message;
+
 use super::address::LocalAddress;
 use super::attempt::companion;
 use super::leg::{Offer, State, Timer};
@@ -10,9 +14,6 @@ use super::served::Served;
 use super::step::Step;
 use super::stored_message::StoredMessage;
 use super::{Effect, Reason, header};
-use crate::machine::input::FlowId;
-use crate::machine::session_timer::Asked;
-use crate::sip::Message;
 
 impl Step<'_> {
     /// A new request of a dialog.

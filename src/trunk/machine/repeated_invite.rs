@@ -1,5 +1,8 @@
 //! The INVITE that began the call, sent again: the caller has lost its connection, perhaps with its node.
 
+use lyncpin_proto::machine::input::FlowId;
+use lyncpin_proto::sip::{Message, transaction};
+
 use super::address::LocalAddress;
 use super::leg::{Leg, State};
 use super::served::answer_to;
@@ -7,8 +10,6 @@ use super::setup::Origin;
 use super::step::Step;
 use super::stored_message::StoredMessage;
 use super::{Call, header};
-use crate::machine::input::FlowId;
-use crate::sip::{Message, transaction};
 
 impl Step<'_> {
     /// The INVITE comes over another connection, with another branch (RFC 3263 §4.3). The caller gets what it may have

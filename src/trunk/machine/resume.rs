@@ -1,15 +1,16 @@
 //! Time, lost connections, and the continuation on another node.
 
+use lyncpin_proto::id::Moment;
+use lyncpin_proto::machine::rules::TIMER_F_MS;
+use lyncpin_proto::sip::Message;
+use lyncpin_proto::sip::transaction::invite_key;
+
 use super::attempt::{Stage, companion};
 use super::checks::Checks;
 use super::leg::{Leg, State};
 use super::sent::RequestKind;
 use super::step::Step;
 use super::{Call, Context, Effect};
-use crate::id::Moment;
-use crate::machine::rules::TIMER_F_MS;
-use crate::sip::Message;
-use crate::sip::transaction::invite_key;
 
 /// Pause before a request in a dialog is sent again if there was no connection.
 const RETRY_MS: u64 = 2_000;

@@ -1,9 +1,10 @@
 //! A call whose route set is too long is refused. An emergency call is not: it keeps all its routes.
 
+use lyncpin_proto::machine::transaction::timeout_at;
+use lyncpin_proto::sip::{Message, dialog};
+
 use super::attempt::Stage;
 use super::step::Step;
-use crate::machine::transaction::timeout_at;
-use crate::sip::{Message, dialog};
 
 impl Step<'_> {
     /// Gives an attempt up before its response is handled, if that has too many routes. The peer then gets a CANCEL,

@@ -5,10 +5,9 @@
 use std::ops::Range;
 
 use bytes::Bytes;
+use lyncpin_proto::sip::Message;
+use lyncpin_proto::sip::multipart::parts;
 use serde::{Deserialize, Serialize};
-
-use crate::sip::Message;
-use crate::sip::multipart::parts;
 
 pub(super) const SDP_TYPE: &str = "application/sdp";
 

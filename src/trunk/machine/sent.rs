@@ -1,5 +1,8 @@
 //! Our own requests in a dialog, until their final responses.
 
+use lyncpin_proto::id::Moment;
+use lyncpin_proto::machine::transaction::{fingerprint, timeout_at};
+use lyncpin_proto::sip::Message;
 use serde::{Deserialize, Serialize};
 
 use super::address::LocalAddress;
@@ -10,9 +13,6 @@ use super::served::Served;
 use super::step::Step;
 use super::stored_message::StoredMessage;
 use super::{Side, header};
-use crate::id::Moment;
-use crate::machine::transaction::{fingerprint, timeout_at};
-use crate::sip::Message;
 
 /// A refresh that was refused, perhaps because of a crossing request, is sent again after this time.
 const REFRESH_AGAIN_MS: u64 = 10_000;

@@ -1,13 +1,13 @@
 //! A request of a peer that the gateway has to answer, on this node or after a takeover.
 
+use lyncpin_proto::machine::input::FlowId;
+pub(super) use lyncpin_proto::sip::transaction::response_again as answer_to;
+use lyncpin_proto::sip::{Message, reason_of, transaction};
 use serde::{Deserialize, Serialize};
 
 use super::leg::Timer;
 use super::stored_message::StoredMessage;
 use super::{Effect, Settings, Side, header};
-use crate::machine::input::FlowId;
-pub(super) use crate::sip::transaction::response_again as answer_to;
-use crate::sip::{Message, reason_of, transaction};
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(super) struct Served {

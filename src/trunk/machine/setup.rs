@@ -1,5 +1,8 @@
 //! A call in set-up: which peer is asked, which phones ring, who answers.
 
+use lyncpin_proto::id::Moment;
+use lyncpin_proto::machine::transaction::timeout_at;
+use lyncpin_proto::sip::{Message, Uri};
 use serde::{Deserialize, Serialize};
 
 use super::address::{called, caller, dialled_target, loop_mark, peer_at, peer_uri, subscriber};
@@ -14,9 +17,6 @@ use super::served::Served;
 use super::step::Step;
 use super::stored_message::StoredMessage;
 use super::{Effect, Note, Reason, Side, emergency};
-use crate::id::Moment;
-use crate::machine::transaction::timeout_at;
-use crate::sip::{Message, Uri};
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(super) struct Setup {

@@ -1,5 +1,10 @@
 //! One input of a call: which dialog it concerns, and the rule that ends the other side.
 
+use lyncpin_proto::id::Moment;
+use lyncpin_proto::machine::input::FlowId;
+use lyncpin_proto::machine::transaction::timeout_at;
+use lyncpin_proto::sip::{Message, transaction};
+
 use super::address::hop_over;
 use super::leg::{Leg, State};
 use super::pending::Pending;
@@ -8,10 +13,6 @@ use super::served::{Served, answer_to};
 use super::setup::Origin;
 use super::stored_message::StoredMessage;
 use super::{Call, Context, Effect, Input, Outgoing, Reason, code, stray};
-use crate::id::Moment;
-use crate::machine::input::FlowId;
-use crate::machine::transaction::timeout_at;
-use crate::sip::{Message, transaction};
 
 /// The call, and what has been decided so far.
 pub(super) struct Step<'s> {

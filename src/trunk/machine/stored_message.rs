@@ -1,10 +1,9 @@
 //! SIP messages inside a record.
 
 use bytes::Bytes;
+use lyncpin_proto::sip::Message;
 use serde::de::Error;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
-
-use crate::sip::Message;
 
 /// Stored as it is sent. Each character of the stored text is one byte, so a body may have any encoding.
 #[derive(Clone, Debug, PartialEq)]

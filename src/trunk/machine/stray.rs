@@ -1,8 +1,9 @@
 //! Requests that belong to no call, and our own OPTIONS.
 
+use lyncpin_proto::sip::{Message, Uri, reason_of, transaction};
+
 use super::address::{LocalAddress, hop, host_text};
 use super::{Outgoing, Settings, Side, header};
-use crate::sip::{Message, Uri, reason_of, transaction};
 
 /// A response to a request without a call. `None`: an ACK and a response get none.
 pub fn refusal(request: &Message, status: u16, retry_after_s: Option<u32>, settings: &Settings) -> Option<Message> {

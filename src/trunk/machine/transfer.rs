@@ -14,6 +14,10 @@
 
 use std::borrow::Cow;
 
+use lyncpin_proto::config::TrunkPeer;
+use lyncpin_proto::machine::transaction::timeout_at;
+use lyncpin_proto::sip::{Message, NameAddr, Uri};
+
 use super::address::{ANONYMOUS, called, subscriber, with_configured_host};
 use super::key::Replaces;
 use super::leg::{Leg, Offer, State};
@@ -25,9 +29,6 @@ use super::setup::{Exact, Origin, Setup};
 use super::step::Step;
 use super::stored_message::StoredMessage;
 use super::{Note, Reason, Settings, Side, header, identity};
-use crate::config::TrunkPeer;
-use crate::machine::transaction::timeout_at;
-use crate::sip::{Message, NameAddr, Uri};
 
 impl Setup {
     /// The caller's INVITE, as it applies to the address that is called now and to this peer.

@@ -1,13 +1,13 @@
 //! A phone system whose connection closes before it has confirmed a message of the gateway.
 
+use lyncpin_lab::trunk::{Answering, Phase};
+use lyncpin_proto::sip::Message;
+use lyncpin_proto::sip::stream::{Frame, Framer, Limits};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpSocket, TcpStream};
 use tokio::time::timeout;
 
 use super::rig::{PATIENCE, Site, test};
-use crate::lab::trunk::{Answering, Phase};
-use crate::sip::Message;
-use crate::sip::stream::{Frame, Framer, Limits};
 
 /// Each call arrives at the listener, because the other phone system refuses all calls.
 async fn site() -> (Site, TcpListener) {

@@ -3,10 +3,11 @@
 mod lost_connections;
 mod rig;
 
-use super::machine::{AnsweredInLync, Input};
-use crate::lab::trunk::{Answering, Phase};
-use crate::store::Records;
+use lyncpin_lab::trunk::{Answering, Phase};
+use lyncpin_node::store::Records;
 use rig::{Site, test, until};
+
+use super::machine::{AnsweredInLync, Input};
 
 /// A transfer to this number crashes its call.
 const PLANTED: &str = "+14255550666";

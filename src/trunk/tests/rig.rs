@@ -7,20 +7,20 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
+use lyncpin_lab::trunk::{Answering, PeerOptions, Phase, SeenCall, TrunkPeer};
+use lyncpin_node::clock::Clock;
+use lyncpin_node::store::{FencedStore, MemoryStore, Records};
+use lyncpin_node::trace::Tap;
+use lyncpin_node::transport::{Connector, ListenOptions, Listener};
+use lyncpin_proto::config::{Config, check};
+use lyncpin_proto::machine::directory::Directory;
+use lyncpin_proto::sip::stream::Limits;
+use lyncpin_users::files::dial_plan;
 use tokio::sync::{mpsc, oneshot};
 use tokio::task::{AbortHandle, LocalSet};
 
 use super::super::{PREFIX, PeerMessage, REQUESTS_MAX, Reading, Request, Setup, TrunkState, connect, run};
-use crate::clock::Clock;
-use crate::config::{Config, check};
-use crate::lab::trunk::{Answering, PeerOptions, Phase, SeenCall, TrunkPeer};
-use crate::machine::directory::Directory;
-use crate::sip::stream::Limits;
-use crate::store::{FencedStore, MemoryStore, Records};
-use crate::trace::Tap;
-use crate::transport::{Connector, ListenOptions, Listener};
-use crate::trunk::machine::{AnsweredInLync, Call};
-use crate::users::files::dial_plan;
+use crate::machine::{AnsweredInLync, Call};
 
 pub const PATIENCE: Duration = Duration::from_secs(30);
 
@@ -142,7 +142,7 @@ impl Site {
                 let _ = accepting.send(next).await;
             }
         });
-        let rules = Arc::new(crate::feature::rules::rules(
+        let rules = Arc::new(lyncpin_admin::feature::rules::rules(
             &self.config,
             Arc::new(Directory::default()),
             dial_plan(&self.config).unwrap(),

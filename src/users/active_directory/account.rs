@@ -4,16 +4,17 @@ use std::fmt;
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 use std::sync::Arc;
 
+use lyncpin_proto::config::{Config, EXTENSION, Text};
+use lyncpin_proto::machine::dial_plan::DialPlan;
+use lyncpin_proto::machine::directory::{Appearance, Fault};
+use lyncpin_proto::machine::phone_book::{Contact, uri_of_number};
+use lyncpin_proto::machine::tel::Tel;
+use lyncpin_proto::machine::user_list::ListedUser;
+
 use super::attributes::{AttributeFile, Attributes, Field};
 use super::entry::Entry;
 use super::forest::domain_of;
-use crate::config::{Config, EXTENSION, Text};
-use crate::machine::dial_plan::DialPlan;
-use crate::machine::directory::{Appearance, Fault};
-use crate::machine::phone_book::{Contact, uri_of_number};
-use crate::machine::tel::Tel;
-use crate::machine::user_list::ListedUser;
-use crate::users::files::boolean::parse_boolean;
+use crate::files::boolean::parse_boolean;
 
 pub(super) const FLAGS: &str = "msRTCSIP-OptionFlags";
 pub(super) const SIP: &str = "msRTCSIP-PrimaryUserAddress";
@@ -323,14 +324,15 @@ fn is_no(value: &str) -> bool {
 mod tests {
     //! Single accounts as users and as people of the phone book.
 
+    use lyncpin_proto::machine::user_list::Person;
+
     use super::*;
-    use crate::machine::user_list::Person;
 
     const ALICE: [(&str, &str); 4] =
         [(SIP, "sip:alice@contoso.com"), (ENABLED, "TRUE"), (CONTROL, "512"), (LINE, "tel:+14255550101;ext=5101")];
 
     fn mapping(settings: &str) -> Mapping {
-        Mapping::from_config(&crate::config::examine(settings).config)
+        Mapping::from_config(&lyncpin_proto::config::examine(settings).config)
     }
 
     /// Alice's account with other values. An empty value removes the attribute.

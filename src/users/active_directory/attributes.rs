@@ -3,9 +3,10 @@
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
+use lyncpin_proto::config::{Config, LastGood, Problem, SAVE_AS_UTF8, Text};
+use lyncpin_proto::machine::user_list::{PERSON_CHARS_MAX, Person};
+
 use super::entry::Entry;
-use crate::config::{Config, LastGood, Problem, SAVE_AS_UTF8, Text};
-use crate::machine::user_list::{PERSON_CHARS_MAX, Person};
 
 /// Largest accepted file.
 const FILE_BYTES_MAX: u64 = 64 * 1024;

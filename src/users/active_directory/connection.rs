@@ -12,6 +12,9 @@ use ldap3::controls::{ControlType, PagedResults, RawControl};
 use ldap3::{
     Ldap, LdapConnAsync, LdapConnSettings, LdapError, LdapResult, Scope, SearchResult, StdStream, ldap_escape,
 };
+use lyncpin_cluster::dns;
+use lyncpin_node::runtime::spawn_task;
+use lyncpin_proto::config::{ActiveDirectory, LdapAddress, Secret};
 use rustls::{CertificateError, ClientConfig};
 use tokio::net::TcpStream;
 use tokio::time::timeout;
@@ -20,8 +23,6 @@ use super::cause::{Cause, LogOn};
 use super::entry::{Entry, Guid};
 use super::forest::{DOMAINS, Domain, SchemaAttribute};
 use super::reader::{Controller, State};
-use crate::config::{ActiveDirectory, LdapAddress, Secret};
-use lyncpin_cluster::dns;
 
 /// Time-out for the name look-up, TCP and TLS together.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
@@ -277,7 +278,7 @@ async fn connect(server: &LdapAddress, tls: &LoadTls, is_encrypted: bool) -> Res
         reason => ldap_cause(reason),
     })?;
     // Err: the connection is lost, which the next operation reports.
-    tokio::spawn(connection.drive());
+    spawn_task(connection.drive());
     Ok(ldap)
 }
 

@@ -12,7 +12,7 @@ use super::cause::Cause;
 const RIGHTS: &str = "docs/reference/active-directory.md#hardened-domains";
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Gap {
+pub enum Gap {
     /// Every account has this attribute. Those that do not show it are no users.
     Hidden {
         attribute: &'static str,

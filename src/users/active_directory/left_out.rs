@@ -2,8 +2,9 @@
 
 use std::collections::BTreeMap;
 
+pub use lyncpin_admin::view::users::LeftOutAccounts;
+
 use super::LeftOut;
-pub use crate::admin::view::users::LeftOutAccounts;
 
 /// Reasons in one list. Faults of single lines can make very many.
 const REASONS_MAX: usize = 20;

@@ -13,7 +13,7 @@ mod forest;
 mod gap;
 mod groups;
 mod left_out;
-pub(crate) mod poll;
+pub mod poll;
 mod reader;
 mod sign_in;
 
@@ -21,6 +21,10 @@ use std::panic::AssertUnwindSafe;
 use std::sync::Arc;
 
 use futures_util::FutureExt;
+use lyncpin_proto::config::{Config, LastGood, LdapAddress, Problem};
+use lyncpin_proto::machine::dial_plan::DialPlan;
+use lyncpin_proto::machine::phone_book::Contact;
+use lyncpin_proto::machine::user_list::ListedUser;
 
 pub use self::account::{LeftOut, WhyLeftOut};
 pub use self::attributes::attribute_faults;
@@ -30,13 +34,8 @@ pub use self::connection::LoadTls;
 pub(crate) use self::gap::Gap;
 pub use self::left_out::{LeftOutAccounts, by_reason};
 use self::reader::Reader;
-pub(crate) use self::reader::Survey;
-pub use self::sign_in::{DomainAccount, DomainAccounts, NotSignedIn};
-pub(crate) use self::sign_in::{Person, Refusal, Standing};
-use crate::config::{Config, LastGood, LdapAddress, Problem};
-use crate::machine::dial_plan::DialPlan;
-use crate::machine::phone_book::Contact;
-use crate::machine::user_list::ListedUser;
+pub use self::reader::Survey;
+pub use self::sign_in::{DomainAccount, DomainAccounts, NotSignedIn, Person, Refusal, Standing};
 
 /// The users in Active Directory, as they were last read. Call [`read`](Self::read) every `poll_s`.
 pub struct ActiveDirectory(Reader<Connection>);
@@ -79,7 +78,8 @@ impl ActiveDirectory {
 
     /// Reads what has changed like [`read`](Self::read), but after an `Err` the old list always remains. See
     /// [`gaps`](Self::gaps).
-    pub(crate) async fn poll(&mut self) -> Result<bool, NotRead> {
+    #[doc(hidden)]
+    pub async fn poll(&mut self) -> Result<bool, NotRead> {
         // The LDAP library panics if an answer has another form than LDAP's.
         let read = AssertUnwindSafe(self.0.read()).catch_unwind().await;
         read.unwrap_or_else(|_| Err(self.not_read(Cause::Unreadable)))
@@ -90,7 +90,8 @@ impl ActiveDirectory {
     }
 
     /// The gaps of the last successful read: what it could not see.
-    pub(crate) fn gaps(&self) -> Vec<Gap> {
+    #[doc(hidden)]
+    pub fn gaps(&self) -> Vec<Gap> {
         self.0.gaps()
     }
 
@@ -101,24 +102,28 @@ impl ActiveDirectory {
     }
 
     /// The forest's domains and the configured groups. Call it after a successful read.
-    pub(crate) async fn survey(&mut self) -> Result<Survey, NotRead> {
+    #[doc(hidden)]
+    pub async fn survey(&mut self) -> Result<Survey, NotRead> {
         // As above.
         let survey = AssertUnwindSafe(self.0.survey()).catch_unwind().await;
         survey.unwrap_or(Err(Cause::Unreadable)).map_err(|cause| self.not_read(cause))
     }
 
     /// Without Lync, lines are made with this dial plan, and not with one that lacks the rules.
-    pub(crate) fn use_dial_plan(&mut self, plan: Arc<DialPlan>) {
+    #[doc(hidden)]
+    pub fn use_dial_plan(&mut self, plan: Arc<DialPlan>) {
         self.0.use_dial_plan(plan);
     }
 
     /// `false`: the configuration or the forest's schema excludes Lync.
-    pub(crate) fn has_lync(&self) -> bool {
+    #[doc(hidden)]
+    pub fn has_lync(&self) -> bool {
         self.0.has_lync()
     }
 
     /// `false`: there is no Lync, and no attribute names phones.
-    pub(crate) fn reads_users(&self) -> bool {
+    #[doc(hidden)]
+    pub fn reads_users(&self) -> bool {
         self.0.reads_users()
     }
 

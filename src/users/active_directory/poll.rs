@@ -4,20 +4,21 @@ use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
 
+use lyncpin_admin::feature::Alerts;
+use lyncpin_admin::feature::alerts::file_alert;
+use lyncpin_node::runtime::spawn_blocking;
+use lyncpin_node::supervision::spec::ChildSpec;
+use lyncpin_node::transport::{chain, library_tls};
+use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::config::{Config, LastGood};
+use lyncpin_proto::machine::dial_plan::DialPlan;
+use lyncpin_proto::machine::phone_book::{Contact, uri_of_number};
+use lyncpin_proto::machine::user_list::{ListedUser, Source};
 use tokio::time::{Instant, sleep, timeout};
 use tracing::{error, info, warn};
 
 use super::{ActiveDirectory, LoadTls, NotRead, attribute_faults, by_reason};
-use crate::alert_name::AlertName;
-use crate::config::{Config, LastGood};
-use crate::feature::Alerts;
-use crate::feature::alerts::file_alert;
-use crate::machine::dial_plan::DialPlan;
-use crate::machine::phone_book::{Contact, uri_of_number};
-use crate::machine::user_list::{ListedUser, Source};
-use crate::supervision::spec::ChildSpec;
-use crate::transport::{chain, library_tls};
-use crate::users::{Head, SourceTrouble, UserList};
+use crate::{Head, SourceTrouble, UserList};
 
 const SOURCE: Source = Source::ActiveDirectory;
 /// A list that stays the same is stored again after this time, which shows that it is still read.
@@ -30,7 +31,7 @@ pub fn active_directory(config: &Config) -> ActiveDirectory {
 }
 
 /// TLS to the domain controllers, with the authorities that the file contains then.
-pub(crate) fn tls(config: &Config) -> LoadTls {
+pub fn tls(config: &Config) -> LoadTls {
     let authorities = config.active_directory.authorities.clone();
     Arc::new(move || library_tls(authorities.as_deref()).map_err(|error| chain(&error)))
 }
@@ -106,7 +107,7 @@ impl Poll {
     /// On each node, because any of them may be the next to read Active Directory.
     async fn check_attribute_file(&self) {
         let config = self.config.clone();
-        let checking = tokio::task::spawn_blocking(move || attribute_faults(&config));
+        let checking = spawn_blocking(move || attribute_faults(&config));
         // Err: it has panicked. The reader reports it again.
         let faults = checking.await.unwrap_or_default();
         let message = "the attribute file of Active Directory is rejected, the last good attributes stay in use";

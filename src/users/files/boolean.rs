@@ -1,6 +1,6 @@
 //! True and false as spreadsheets write them in each language, and yes and no as people write them.
 
-use crate::config::{Text, in_every_code_page};
+use lyncpin_proto::config::{Text, in_every_code_page};
 
 const TRUE: &str = "\
     true yes y 1 -1 on wahr ja vrai oui verdadero sí si verdadeiro sim vero sì waar sand sann sant tosi \

@@ -1,10 +1,11 @@
 //! Completes the entry of a person without Lync, who has neither a SIP address nor a Line URI.
 
+use lyncpin_proto::machine::dial_plan::DialPlan;
+use lyncpin_proto::machine::directory::Appearance;
+use lyncpin_proto::machine::phone_book::uri_of_number;
+use lyncpin_proto::machine::transaction::fingerprint;
+
 use super::table::folded;
-use crate::machine::dial_plan::DialPlan;
-use crate::machine::directory::Appearance;
-use crate::machine::phone_book::uri_of_number;
-use crate::machine::transaction::fingerprint;
 
 /// Ends each generated address. No real domain can have this name (RFC 6761 §6.4).
 const GENERATED: &str = "@lyncpin.invalid";
@@ -17,7 +18,7 @@ const HASH_LETTERS: u32 = 10;
 ///
 /// Name and phone determine it. So a repeated import adds no copy, and the next person at this phone is not controlled
 /// by the account of the last one. It is stored, so the formula must not change.
-pub(crate) fn generated_address(name: &str, entry: &Appearance) -> String {
+pub fn generated_address(name: &str, entry: &Appearance) -> String {
     let name = folded(name);
     let [partition, system] = [&entry.partition, &entry.system].map(|text| text.as_deref().unwrap_or_default());
     let hash = fingerprint(format!("{name}\n{}\n{partition}\n{system}", entry.device).to_lowercase().as_bytes());
@@ -27,14 +28,14 @@ pub(crate) fn generated_address(name: &str, entry: &Appearance) -> String {
     format!("sip:{}.{hash}{GENERATED}", if letters.is_empty() { "person" } else { letters.as_str() })
 }
 
-pub(crate) fn is_generated(address: &str) -> bool {
+pub fn is_generated(address: &str) -> bool {
     address.ends_with(GENERATED)
 }
 
 /// Turns a plain number into a Line URI. An empty line becomes the phone's number, if its name is one.
 ///
 /// A number without `+` stays a fault for a Lync user: the line must match Lync's, and spreadsheets drop the `+`.
-pub(crate) fn complete_line(entry: &mut Appearance, plan: &DialPlan) {
+pub fn complete_line(entry: &mut Appearance, plan: &DialPlan) {
     let uri = match entry.line.as_str() {
         "" => {
             let number = entry.device.split(';').next().filter(|name| !name.contains(char::is_alphabetic));

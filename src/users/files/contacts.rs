@@ -4,6 +4,13 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use lyncpin_node::memory_limit::{FILE_CONTACT, ListSize, Room};
+use lyncpin_proto::config::{Config, Problem, Text};
+use lyncpin_proto::machine::dial_plan::DialPlan;
+use lyncpin_proto::machine::directory::USERS_MAX;
+use lyncpin_proto::machine::phone_book::{Contact, uri_of_number};
+use lyncpin_proto::machine::user_list::{PERSON_CHARS_MAX, Person};
+
 use super::contact_columns::{
     COLUMNS, COMPANY, DEPARTMENT, FIRST_NAME, LAST_NAME, MAIL, NAME, PHONES, TITLES, label_of,
 };
@@ -12,12 +19,6 @@ use super::records::Record;
 use super::seen_file::{PollOutcome, SeenFile};
 use super::spreadsheet::Damage;
 use super::table::{Table, uncertain_name};
-use crate::config::{Config, Problem, Text};
-use crate::machine::dial_plan::DialPlan;
-use crate::machine::directory::USERS_MAX;
-use crate::machine::phone_book::{Contact, uri_of_number};
-use crate::machine::user_list::{PERSON_CHARS_MAX, Person};
-use crate::memory_limit::{FILE_CONTACT, ListSize, Room};
 
 /// The setting that names the file.
 const KEY: &str = "users.contacts_file";

@@ -1,10 +1,10 @@
 //! The user list as a file of our own, and a digest with which two nodes check that they have the same users.
 
 use ::csv::{ReaderBuilder, WriterBuilder};
+use lyncpin_proto::machine::directory::{Appearance, AppearanceRef, Directory};
+use lyncpin_proto::machine::user_list::{People, Person};
 
 use super::file_users::FileUsers;
-use crate::machine::directory::{Appearance, AppearanceRef, Directory};
-use crate::machine::user_list::{People, Person};
 
 /// Columns of every entry. Later versions may add some at the end.
 const COLUMNS: usize = 5;

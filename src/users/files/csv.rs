@@ -2,15 +2,16 @@
 
 use std::sync::Arc;
 
+use lyncpin_proto::config::{Problem, SAVE_AS_UTF8, Text};
+use lyncpin_proto::machine::directory::Appearance;
+use lyncpin_proto::machine::tel::Tel;
+use lyncpin_proto::machine::user_list::{PERSON_CHARS_MAX, Person};
+use lyncpin_proto::text::plural::counted;
+
 use super::boolean::parse_boolean;
 use super::records::Record;
 use super::row::{Absent, Place, Row};
 use super::table::{Column, Table, uncertain_name};
-use crate::config::{Problem, SAVE_AS_UTF8, Text};
-use crate::machine::directory::Appearance;
-use crate::machine::tel::Tel;
-use crate::machine::user_list::{PERSON_CHARS_MAX, Person};
-use crate::text::plural::counted;
 
 const fn column(name: &'static str, aliases: &'static [&'static str], is_required: bool) -> Column {
     Column { name, aliases, is_required }

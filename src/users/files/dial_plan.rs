@@ -3,14 +3,15 @@
 use std::io::Read;
 use std::path::Path;
 
+use lyncpin_proto::config::{Config, DIAL_RULES_MAX, LastGood, Problem, SAVE_AS_UTF8, Text};
+use lyncpin_proto::machine::dial_plan::{DialPlan, Rule};
+
 use super::load::PROBLEMS_MAX;
-use crate::config::{Config, DIAL_RULES_MAX, LastGood, Problem, SAVE_AS_UTF8, Text};
-use crate::machine::dial_plan::{DialPlan, Rule};
 
 /// Largest accepted file of address-book rules; Lync's sample has 10 KB.
 const FILE_BYTES_MAX: u64 = 1024 * 1024;
 /// The rule of the warning that a translation names no group.
-pub(crate) const UNKNOWN_GROUP: &str = "dial_group";
+pub const UNKNOWN_GROUP: &str = "dial_group";
 /// Name of the copy of the last good address-book rules.
 const COPY: &str = "address-book-rules.txt";
 
@@ -84,7 +85,7 @@ pub fn dial_plan(config: &Config) -> Result<DialPlan, Vec<Problem>> {
 }
 
 /// Warns of translations that name a group which their pattern does not have. Their result is no number.
-pub(crate) fn unknown_groups(config: &Config, plan: &DialPlan) -> Vec<Problem> {
+pub fn unknown_groups(config: &Config, plan: &DialPlan) -> Vec<Problem> {
     let warning = |rule: &Rule, key: String| {
         let problem = Problem::warning(UNKNOWN_GROUP, key).value(rule.unknown_group()?);
         let problem = problem.allowed("the pattern has no such group, so this rule gives no number");
@@ -204,9 +205,10 @@ fn address_book(path: &Path) -> Result<Vec<Rule>, Vec<Problem>> {
 
 #[cfg(test)]
 mod tests {
+    use lyncpin_proto::config;
+    use lyncpin_proto::machine::tel::Tel;
+
     use super::*;
-    use crate::config;
-    use crate::machine::tel::Tel;
 
     fn plan_of(settings: &str, address_book: &str) -> Result<DialPlan, Vec<Problem>> {
         let folder = tempfile::tempdir().expect("folder");

@@ -2,9 +2,9 @@
 
 use std::fmt::Write;
 
-use crate::machine::directory::Appearance;
-use crate::machine::user_list::Person;
-use crate::text::csv_cell::csv_cell;
+use lyncpin_proto::machine::directory::Appearance;
+use lyncpin_proto::machine::user_list::Person;
+use lyncpin_proto::text::csv_cell::csv_cell;
 
 /// A CSV file. It begins with a byte order mark, by which Excel recognizes UTF-8.
 pub fn csv_of<'u>(users: impl IntoIterator<Item = (&'u Appearance, &'u Person)>) -> String {
@@ -22,9 +22,10 @@ pub fn csv_of<'u>(users: impl IntoIterator<Item = (&'u Appearance, &'u Person)>)
 
 #[cfg(test)]
 mod tests {
+    use lyncpin_proto::text::csv_cell::FORMULA_SIGNS;
+
     use super::*;
-    use crate::text::csv_cell::FORMULA_SIGNS;
-    use crate::users::files::import;
+    use crate::files::import;
 
     fn person(name: &str) -> Person {
         Person { name: name.into(), department: "R&D, \"Lab\"".into(), title: "-".into(), mail: "@alice".into() }

@@ -2,9 +2,10 @@
 
 use std::sync::Arc;
 
+use lyncpin_proto::machine::directory::Directory;
+use lyncpin_proto::machine::user_list::People;
+
 use super::copy::{digest, digest_of_person};
-use crate::machine::directory::Directory;
-use crate::machine::user_list::People;
 
 #[derive(Clone, Debug, Default)]
 pub struct FileUsers {
@@ -31,9 +32,10 @@ impl From<Arc<Directory>> for FileUsers {
 
 #[cfg(test)]
 mod tests {
+    use lyncpin_proto::machine::directory::Appearance;
+    use lyncpin_proto::machine::user_list::Person;
+
     use super::*;
-    use crate::machine::directory::Appearance;
-    use crate::machine::user_list::Person;
 
     #[test]
     fn a_new_name_is_another_list_and_no_names_are_no_difference() {

@@ -5,15 +5,16 @@ use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::Arc;
 
+use lyncpin_proto::config::{Problem, Severity, Text, sort};
+use lyncpin_proto::machine::dial_plan::DialPlan;
+use lyncpin_proto::machine::directory::{Appearance, Directory};
+use lyncpin_proto::machine::user_list::{ListedUser, Person};
+
 use super::completion::{complete_line, generated_address, is_generated};
 use super::csv::{self, SIP};
 use super::import_columns::{ColumnChoice, ImportColumn, ImportTable};
 use super::load::{FAULTS_MAX, PROBLEMS_MAX, from_bytes, problem_of, whole};
 use super::row::{Absent, Place, Row};
-use crate::config::{Problem, Severity, Text, sort};
-use crate::machine::dial_plan::DialPlan;
-use crate::machine::directory::{Appearance, Directory};
-use crate::machine::user_list::{ListedUser, Person};
 
 /// Names of the row with which a spreadsheet ends a table.
 const TOTALS: [&str; 6] = ["total", "grand total", "sum", "summe", "gesamt", "合計"];

@@ -1,13 +1,13 @@
 //! Which column of an imported table fills which field: guessed from the header, or chosen by the administrator.
 
+use lyncpin_proto::config::Problem;
+use lyncpin_proto::machine::user_list::PERSON_CHARS_MAX;
 use serde::Deserialize;
 
 use super::csv::{
     ACCOUNT_NAME, COLUMNS, DEPARTMENT, DEVICE, LICENSED, LINE, MAIL, NAME, PARTITION, SIP, SYSTEM, TITLE,
 };
 use super::table::{Column, Table, folded};
-use crate::config::Problem;
-use crate::machine::user_list::PERSON_CHARS_MAX;
 
 /// Columns that are offered for a choice. An export of FreePBX has about 130.
 const OFFERED_MAX: usize = 256;

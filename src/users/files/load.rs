@@ -5,14 +5,15 @@ use std::io::Read;
 use std::path::Path;
 use std::sync::Arc;
 
+use lyncpin_node::memory_limit::{FILE_USER, ListSize, NoRoom, Room};
+use lyncpin_proto::config::{Config, Lines, Problem, SAVE_AS_UTF8, Text, sort};
+use lyncpin_proto::machine::directory::{Directory, EntryFault, Fault};
+use lyncpin_proto::machine::user_list::People;
+
 use super::file_users::FileUsers;
 use super::row::{Offset, Row};
 use super::table::empty_file;
 use super::{csv, user_tables};
-use crate::config::{Config, Lines, Problem, SAVE_AS_UTF8, Text, sort};
-use crate::machine::directory::{Directory, EntryFault, Fault};
-use crate::machine::user_list::People;
-use crate::memory_limit::{FILE_USER, ListSize, NoRoom, Room};
 
 /// The setting that names the users file.
 pub(super) const KEY: &str = "users.file";
@@ -262,10 +263,11 @@ pub(super) fn fault_of_file(path: &Path, key: &str, rule: &'static str, allowed:
 mod tests {
     use std::path::PathBuf;
 
+    use lyncpin_proto::machine::directory::Appearance;
+    use lyncpin_proto::machine::refusal::Refusal;
+    use lyncpin_proto::machine::user_list::Person;
+
     use super::*;
-    use crate::machine::directory::Appearance;
-    use crate::machine::refusal::Refusal;
-    use crate::machine::user_list::Person;
 
     /// A configuration with a users file of this text. The file is deleted when the first element is dropped.
     fn with_file(name: &str, text: impl AsRef<[u8]>) -> (tempfile::TempDir, Config) {

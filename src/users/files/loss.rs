@@ -2,7 +2,7 @@
 //! intent, so the old list stays until the loss is confirmed: by a second read of Active Directory, or by an
 //! administrator for a file or an import.
 
-use crate::config::Problem;
+use lyncpin_proto::config::Problem;
 
 /// A list with fewer people may shrink below half without confirmation.
 const PEOPLE_MIN: usize = 20;

@@ -6,7 +6,7 @@
 //! * `records` and `table` parse separated text, and `workbook` converts Excel and LibreOffice files to it.
 //! * `loss` decides when a much shorter list is held back.
 //!
-//! [`crate::machine::directory`] has the lookups, and `crate::memory_limit` decides whether a list fits into memory.
+//! [`lyncpin_proto::machine::directory`] has the lookups, and `lyncpin_node::memory_limit` decides whether a list fits into memory.
 
 pub(super) mod boolean;
 mod completion;
@@ -30,17 +30,11 @@ mod user_tables;
 mod watch;
 pub mod workbook;
 
-pub(crate) use self::spreadsheet::visible;
-pub use crate::machine::directory::{Appearance, AppearanceRef, Directory};
-pub use crate::machine::refusal::Refusal;
-pub use crate::memory_limit::MemoryLimit;
-pub use crate::text::csv_cell::csv_cell;
-pub(crate) use completion::{complete_line, generated_address, is_generated};
+pub use completion::{complete_line, generated_address, is_generated};
 pub use contacts::{ContactsFile, LoadedContacts, NewContacts, contacts};
 pub use copy::digest;
 pub use csv::{LINE_COLUMN, SIP_COLUMN};
-pub(crate) use dial_plan::{UNKNOWN_GROUP, unknown_groups};
-pub use dial_plan::{dial_plan, dial_plan_at_start};
+pub use dial_plan::{UNKNOWN_GROUP, dial_plan, dial_plan_at_start, unknown_groups};
 pub use export::csv_of;
 pub use file_users::FileUsers;
 pub use import::{Import, faults_of, import};
@@ -49,6 +43,12 @@ pub(crate) use import_columns::{ColumnChoice, ImportColumn};
 pub(crate) use load::unlinked_system;
 pub use load::{Loaded, PROBLEMS_MAX, load};
 pub(crate) use loss::{Loss, USERS_LOST};
+pub use lyncpin_node::memory_limit::MemoryLimit;
+pub use lyncpin_proto::machine::directory::{Appearance, AppearanceRef, Directory};
+pub use lyncpin_proto::machine::refusal::Refusal;
+pub use lyncpin_proto::text::csv_cell::csv_cell;
 pub use records::Record;
 pub use table::{Column, Table};
 pub use watch::{DirectoryWatch, NO_COPY, Reload, UsersList};
+
+pub(crate) use self::spreadsheet::visible;

@@ -2,12 +2,13 @@
 
 use std::sync::Arc;
 
+use lyncpin_proto::config::{Lines, Problem, Severity, UserEntry};
+use lyncpin_proto::machine::directory::{Appearance, Fault};
+use lyncpin_proto::machine::tel::Tel;
+use lyncpin_proto::machine::user_list::{PERSON_CHARS_MAX, Person};
+
 use super::spreadsheet::{Damage, has_lost_letters, has_lost_zeros};
 use super::visible;
-use crate::config::{Lines, Problem, Severity, UserEntry};
-use crate::machine::directory::{Appearance, Fault};
-use crate::machine::tel::Tel;
-use crate::machine::user_list::{PERSON_CHARS_MAX, Person};
 
 /// The fields of an entry that a problem can name.
 const FIELDS: [&str; 5] = ["sip", "line", "device", "partition", "system"];

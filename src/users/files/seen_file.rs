@@ -70,7 +70,7 @@ impl SeenFile {
     /// When the file that was read last was changed, in milliseconds since 1970 of the pair's time.
     pub fn modified_ms(&self) -> Option<u64> {
         let since_epoch = self.read?.0.duration_since(SystemTime::UNIX_EPOCH).ok()?;
-        u64::try_from(since_epoch.as_millis()).ok().map(crate::clock::from_wall_ms)
+        u64::try_from(since_epoch.as_millis()).ok().map(lyncpin_node::clock::from_wall_ms)
     }
 }
 

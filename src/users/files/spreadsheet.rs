@@ -1,6 +1,6 @@
 //! Detects how spreadsheets damage telephone numbers and phone names, so that a message can name the cause.
 
-use crate::text::csv_cell::formula_starts;
+use lyncpin_proto::text::csv_cell::formula_starts;
 
 /// Removes the blanks, marks and formula signs around a value. `="5105"` and `'+4930…` are ways to stop a
 /// spreadsheet from converting a text to a number or a formula.

@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use icu_normalizer::DecomposingNormalizerBorrowed;
+use lyncpin_proto::config::{Problem, SAVE_AS_UTF8, Text};
 
 use super::records::{BadLine, FIELDS_MAX, Malformed, ROW_BYTES_MAX, Record, Records};
-use crate::config::{Problem, SAVE_AS_UTF8, Text};
 
 /// Rows in which the header is searched. A title or the date of an export may stand above it.
 pub(super) const HEADER_ROWS_MAX: usize = 100;

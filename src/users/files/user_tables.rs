@@ -2,9 +2,10 @@
 
 use std::sync::Arc;
 
+use lyncpin_proto::config::{Problem, Text, examine_users};
+
 use super::row::{Offset, Row};
 use super::table::{empty_file, too_many_lines};
-use crate::config::{Problem, Text, examine_users};
 
 /// A part ends at the next `[[user]]` after this many bytes.
 const PART_BYTES: usize = 16 * 1024;

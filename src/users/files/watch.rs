@@ -6,6 +6,10 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use arc_swap::ArcSwap;
+use lyncpin_node::memory_limit::Room;
+use lyncpin_node::runtime::spawn_blocking;
+use lyncpin_proto::config::{Config, LastGood, Lines, Problem};
+use lyncpin_proto::machine::directory::Directory;
 use parking_lot::{Mutex, MutexGuard};
 
 use super::copy;
@@ -13,9 +17,6 @@ use super::file_users::FileUsers;
 use super::load::{KEY, Loaded, load, load_within};
 use super::loss::Loss;
 use super::seen_file::{PollOutcome, SeenFile};
-use crate::config::{Config, LastGood, Lines, Problem};
-use crate::machine::directory::Directory;
-use crate::memory_limit::Room;
 
 /// Result of one check of the file.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -125,7 +126,8 @@ impl DirectoryWatch {
     }
 
     /// The fault for which a node with these copies holds the file back.
-    pub(crate) fn loss_fault(&self, copies: &LastGood) -> Option<Problem> {
+    #[doc(hidden)]
+    pub fn loss_fault(&self, copies: &LastGood) -> Option<Problem> {
         self.loss_since(copies).map(|(loss, _)| loss.fault(KEY, "users"))
     }
 
@@ -290,7 +292,7 @@ impl DirectoryWatch {
             ticks.tick().await;
             let watch = self.clone();
             // A panic while reading must not stop these checks. The old user list stays in use.
-            if let Ok(reload) = tokio::task::spawn_blocking(move || watch.look()).await {
+            if let Ok(reload) = spawn_blocking(move || watch.look()).await {
                 record(&reload);
             }
         }

@@ -8,12 +8,12 @@ use axum::extract::Request;
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use http_body_util::BodyExt;
+use lyncpin_admin::http::response::problem;
+use lyncpin_node::memory_limit::{NoRoom, Room};
+use lyncpin_node::runtime::spawn_task;
+use lyncpin_proto::config::Users;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::timeout;
-
-use crate::admin::http::response::problem;
-use crate::config::Users;
-use crate::memory_limit::{NoRoom, Room};
 
 /// Imports that run or wait. A waiting one has not read its file yet.
 const IMPORTS_MAX: usize = 16;
@@ -85,7 +85,7 @@ impl ImportQueue {
         let received = receiving.await;
         // Most clients read the answer only after they have sent everything. If we closed, they would not get it.
         if is_sending && received.as_ref().is_err_and(|error| *error != NotReceived::Incomplete) {
-            tokio::spawn(timeout(DISCARD_TIME, async move { while let Some(Ok(_)) = body.frame().await {} }));
+            spawn_task(timeout(DISCARD_TIME, async move { while let Some(Ok(_)) = body.frame().await {} }));
         }
         received
     }

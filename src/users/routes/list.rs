@@ -6,25 +6,25 @@ use axum::extract::{Path, Query, State};
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use axum::{Extension, Json};
+use lyncpin_admin::backend::{AdminCommand, Backend, NotDone};
+use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
+use lyncpin_admin::http::response::{AuditTarget, Problem, problem};
+use lyncpin_admin::routes::audit::Audit;
+use lyncpin_admin::routes::responses::Failed;
+use lyncpin_admin::routes::state::{AdminState, Shared};
+use lyncpin_admin::routes::table::RouteTable;
+use lyncpin_admin::view::role::Role;
+use lyncpin_admin::view::users::{ListedUserView, UserColumn, UserSourceView, entry_of};
+use lyncpin_proto::machine::dial_plan::DialPlan;
+use lyncpin_proto::machine::sort_order::Order;
+use lyncpin_proto::machine::user_list::{ListedUser, PERSON_CHARS_MAX, Person, Source};
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 use utoipa_axum::routes;
 
-use crate::admin::backend::{AdminCommand, Backend, NotDone};
-use crate::admin::http::json_body::{JsonBody, RequestBody};
-use crate::admin::http::response::{AuditTarget, Problem, problem};
-use crate::admin::routes::audit::Audit;
-use crate::admin::routes::responses::Failed;
-use crate::admin::routes::state::{AdminState, Shared};
-use crate::admin::routes::table::RouteTable;
-use crate::admin::view::role::Role;
-use crate::admin::view::users::{ListedUserView, UserColumn, UserSourceView, entry_of};
-use crate::machine::dial_plan::DialPlan;
-use crate::machine::sort_order::Order;
-use crate::machine::user_list::{ListedUser, PERSON_CHARS_MAX, Person, Source};
-use crate::users::files::visible;
-use crate::users::files::{Appearance, complete_line, faults_of, is_generated};
-use crate::users::view::{EnteredUser, FieldProblemView, users_csv};
+use crate::files::visible;
+use crate::files::{Appearance, complete_line, faults_of, is_generated};
+use crate::view::{EnteredUser, FieldProblemView, users_csv};
 
 /// Users in one answer. An export has all of them.
 const USERS_MAX: usize = 200_000;
@@ -266,7 +266,7 @@ async fn id_of(state: &AdminState, appearance: Appearance) -> String {
     entered(state, appearance).await.map(|user| user.id).unwrap_or_default()
 }
 
-pub(crate) async fn entered(state: &AdminState, appearance: Appearance) -> Option<ListedUserView> {
+pub async fn entered(state: &AdminState, appearance: Appearance) -> Option<ListedUserView> {
     let find = move |backend: &dyn Backend| {
         let (found, _) = backend.users(&appearance.sip, Some(Source::Entered), None, USERS_MAX);
         found.into_iter().find(|user| entry_of(user.clone()).appearance == appearance)
@@ -274,12 +274,12 @@ pub(crate) async fn entered(state: &AdminState, appearance: Appearance) -> Optio
     state.scans.run(state.backend(), find).await.ok().flatten()
 }
 
-pub(crate) fn dial_plan(backend: &dyn Backend) -> Arc<DialPlan> {
-    backend.feature::<crate::users::feature::Users>().map(|users| users.dial_plan()).unwrap_or_default()
+pub fn dial_plan(backend: &dyn Backend) -> Arc<DialPlan> {
+    backend.feature::<crate::feature::Users>().map(|users| users.dial_plan()).unwrap_or_default()
 }
 
 /// Without blanks around the texts. An address may lack its `sip:`.
-pub(crate) fn listed(id: String, entered: EnteredUser) -> ListedUser {
+pub fn listed(id: String, entered: EnteredUser) -> ListedUser {
     let trimmed = |text: String| visible(&text).trim().to_owned();
     let or_none = |text: Option<String>| text.map(trimmed).filter(|text| !text.is_empty());
     let user = trimmed(entered.user);
@@ -301,7 +301,7 @@ pub(crate) fn listed(id: String, entered: EnteredUser) -> ListedUser {
     ListedUser { id, appearance, person }
 }
 
-pub(crate) fn field_problems(user: &ListedUser, backend: &dyn Backend) -> Vec<FieldProblemView> {
+pub fn field_problems(user: &ListedUser, backend: &dyn Backend) -> Vec<FieldProblemView> {
     let unlinked = user.appearance.system.as_deref().and_then(|system| backend.unlinked_system(system));
     let faults = faults_of(&user.appearance).into_iter().chain(unlinked).map(|fault| FieldProblemView {
         field: if fault.key == "sip" { "user".to_owned() } else { fault.key },
@@ -321,12 +321,12 @@ pub(crate) fn field_problems(user: &ListedUser, backend: &dyn Backend) -> Vec<Fi
 
 #[derive(Serialize, ToSchema)]
 #[schema(as = UnfitUser)]
-pub(crate) struct Invalid {
+pub struct Invalid {
     error: String,
     fields: Vec<FieldProblemView>,
 }
 
-pub(crate) fn unfit(fields: Vec<FieldProblemView>) -> Response {
+pub fn unfit(fields: Vec<FieldProblemView>) -> Response {
     let details: Vec<String> =
         fields.iter().map(|one| format!("{}: {}; {}", one.field, one.says, one.remedy)).collect();
     (StatusCode::UNPROCESSABLE_ENTITY, Json(Invalid { error: details.join(". "), fields })).into_response()

@@ -3,17 +3,16 @@
 use axum::Json;
 use axum::extract::{Query, State};
 use axum::response::{IntoResponse, Response};
+use lyncpin_admin::backend::Backend;
+use lyncpin_admin::routes::audit::Audit;
+use lyncpin_admin::routes::state::{AdminState, Shared};
+use lyncpin_admin::routes::table::RouteTable;
+use lyncpin_admin::view::phone_book::{DirectoryColumn, DirectoryEntryView};
+use lyncpin_admin::view::role::Role;
+use lyncpin_proto::machine::sort_order::Order;
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 use utoipa_axum::routes;
-
-use crate::admin::backend::Backend;
-use crate::admin::routes::audit::Audit;
-use crate::admin::routes::state::{AdminState, Shared};
-use crate::admin::routes::table::RouteTable;
-use crate::admin::view::phone_book::{DirectoryColumn, DirectoryEntryView};
-use crate::admin::view::role::Role;
-use crate::machine::sort_order::Order;
 
 /// Entries in one answer.
 const LIMIT_MAX: usize = 1_000;

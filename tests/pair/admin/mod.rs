@@ -22,7 +22,6 @@ use std::sync::mpsc::{Receiver, channel};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use crate::dashboard::{fake_node, stranger};
 use futures_util::future::BoxFuture;
 use lyncpin::admin::{
     AdminCommand, AdminServer, Backend, ClusterView, Done, LinkView, NodeView, NotDone, RefusalView, SessionColumn,
@@ -32,6 +31,7 @@ use lyncpin::config::Admin;
 use lyncpin::machine::order::Order;
 use tempfile::TempDir;
 
+use crate::dashboard::{fake_node, stranger};
 use crate::support::wait::{WAIT_FOR_CTL, accept_if};
 
 /// A node that counts the commands it receives.

@@ -27,7 +27,6 @@ use serde_json::{Value, json};
 use tempfile::TempDir;
 
 use self::phone_backend::OnePhone;
-
 use crate::support::wait::WAIT;
 
 pub const PASSWORD: &str = "correct horse battery";

@@ -21,11 +21,12 @@ mod users;
 
 use std::time::{Duration, Instant};
 
-use crate::support::pair::{self, PATIENCE, Pair, until};
 use futures_util::future::join_all;
 use lyncpin::client::{RccUser, Spread, Unanswered};
 use lyncpin::lab::workload;
 use lyncpin::trace::{Line, What};
+
+use crate::support::pair::{self, PATIENCE, Pair, until};
 
 /// One user calls, the other answers. Returns the call's id on either side.
 async fn talk(caller: &RccUser, callee: &RccUser) -> (String, String) {

@@ -7,12 +7,13 @@ use axum::body::{Body, Bytes, to_bytes};
 use axum::http::{StatusCode, header};
 use axum::response::Response;
 use futures_util::StreamExt;
+use lyncpin_node::runtime::spawn_blocking;
+use lyncpin_node::trace::strictly_masked;
+use lyncpin_proto::machine::transaction::fingerprint;
 use serde_json::Value;
 
 use self::text::{masked_message, masked_text};
 use super::response::problem;
-use crate::machine::transaction::fingerprint;
-use crate::trace::strictly_masked;
 
 /// Members that are a number or a device named after one, or a list of them. All their digits count as one number.
 const NUMBERS: &[&str] = &["line", "device", "number", "extension", "numbers", "with"];
@@ -53,7 +54,7 @@ pub async fn masked_answer(answer: Response) -> Response {
     let failed = || problem(StatusCode::INTERNAL_SERVER_ERROR, "the numbers in the answer could not be masked");
     // The answer is in memory already. A long one must not delay health checks.
     let Ok(json) = to_bytes(body, usize::MAX).await else { return failed() };
-    match tokio::task::spawn_blocking(move || masked_json(&json)).await {
+    match spawn_blocking(move || masked_json(&json)).await {
         Ok(Some(json)) => {
             head.headers.remove(header::CONTENT_LENGTH);
             Response::from_parts(head, Body::from(json))
@@ -117,7 +118,7 @@ fn masked_id(id: &str) -> String {
 }
 
 /// Whether a viewer received `masked_form` in place of a user's `id`.
-pub(crate) fn is_masked_id(masked_form: &str, id: &str) -> bool {
+pub fn is_masked_id(masked_form: &str, id: &str) -> bool {
     masked_form.starts_with(MASKED_ID) && masked_form == masked_id(id)
 }
 

@@ -3,14 +3,15 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use lyncpin_proto::id::Moment;
+
 use super::{BridgeKind, Channels};
-use crate::cti::asterisk::block::Block;
-use crate::cti::asterisk::channel::unescaped;
-use crate::cti::asterisk::channel::{Channel, ChannelId, Dial, DialState, Presentation, Stage, given};
-use crate::cti::asterisk::number::{number, passed_to_line};
-use crate::cti::asterisk::originated::Purpose;
-use crate::cti::asterisk::route::{NO_CIRCUIT, Progress, Route, USER_BUSY, is_refusal};
-use crate::id::Moment;
+use crate::asterisk::block::Block;
+use crate::asterisk::channel::unescaped;
+use crate::asterisk::channel::{Channel, ChannelId, Dial, DialState, Presentation, Stage, given};
+use crate::asterisk::number::{number, passed_to_line};
+use crate::asterisk::originated::Purpose;
+use crate::asterisk::route::{NO_CIRCUIT, Progress, Route, USER_BUSY, is_refusal};
 
 /// Effect of an event on the calls.
 #[derive(Debug, Default)]

@@ -5,13 +5,14 @@
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
 
+use lyncpin_proto::id::Moment;
+
 use super::{BridgeKind, Channels};
-use crate::cti::asterisk::block::Block;
-use crate::cti::asterisk::channel::{Channel, ChannelId, Dial, DialState, Presentation, Stage};
-use crate::cti::asterisk::number::passed_to_line;
-use crate::cti::asterisk::originated::Purpose;
-use crate::cti::asterisk::route::{Progress, Route, USER_BUSY, is_dialling};
-use crate::id::Moment;
+use crate::asterisk::block::Block;
+use crate::asterisk::channel::{Channel, ChannelId, Dial, DialState, Presentation, Stage};
+use crate::asterisk::number::passed_to_line;
+use crate::asterisk::originated::Purpose;
+use crate::asterisk::route::{Progress, Route, USER_BUSY, is_dialling};
 
 /// Variables in each row. Never add a function of the channel driver, such as CHANNEL(rtp,hold): `Status` locks the
 /// channel while it waits for the value. If the phone holds or resumes at that moment, the whole Asterisk stops

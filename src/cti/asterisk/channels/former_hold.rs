@@ -3,11 +3,12 @@
 //! That release takes both channels out of their bridge. The other party is parked in the extension `hold` of the
 //! run-time context, and the user's channel waits. Only their `Linkedid` connects them.
 
+use lyncpin_proto::id::Moment;
+
 use super::Channels;
-use crate::cti::asterisk::block::Block;
-use crate::cti::asterisk::channel::{Channel, Stage};
-use crate::cti::asterisk::dial_plan::CONTEXT;
-use crate::id::Moment;
+use crate::asterisk::block::Block;
+use crate::asterisk::channel::{Channel, Stage};
+use crate::asterisk::dial_plan::CONTEXT;
 
 impl Channels {
     pub(super) fn note_if_parked(&mut self, block: &Block) {

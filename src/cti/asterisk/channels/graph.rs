@@ -11,9 +11,9 @@ use std::collections::{BTreeSet, HashSet};
 use std::sync::Arc;
 
 use super::{BridgeKind, Channels};
-use crate::cti::asterisk::channel::{Channel, ChannelId, DialState};
-use crate::cti::asterisk::originated::Purpose;
-use crate::cti::asterisk::stand_in::is_first_half;
+use crate::asterisk::channel::{Channel, ChannelId, DialState};
+use crate::asterisk::originated::Purpose;
+use crate::asterisk::stand_in::is_first_half;
 
 /// Most Local pairs between a caller and a called channel. Asterisk stops after 20 forwards.
 const HOPS_MAX: usize = 32;

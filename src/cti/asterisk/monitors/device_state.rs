@@ -2,14 +2,15 @@
 
 use std::sync::Arc;
 
+use lyncpin_proto::csta::{DeviceRef, EventBody, FORWARDING_TYPES};
+use lyncpin_proto::id::Moment;
+
 use super::{Monitor, Monitors};
-use crate::csta::{DeviceRef, EventBody, FORWARDING_TYPES};
-use crate::cti::Output;
-use crate::cti::asterisk::actions::read_database;
-use crate::cti::asterisk::channels::Channels;
-use crate::cti::asterisk::plan::logged_in_user;
-use crate::cti::asterisk::watch::ask;
-use crate::id::Moment;
+use crate::Output;
+use crate::asterisk::actions::read_database;
+use crate::asterisk::channels::Channels;
+use crate::asterisk::plan::logged_in_user;
+use crate::asterisk::watch::ask;
 
 /// Prefix of the ActionIDs that read a device's forwarding after its lamp has changed.
 pub const FORWARDING: &str = "forwarding";

@@ -5,15 +5,16 @@ mod device_state;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 
+use lyncpin_proto::csta::{DeviceRef, Event, EventBody, LocalState};
+use lyncpin_proto::id::Moment;
+use lyncpin_proto::machine::call::{CALLS_MAX, Call};
+
 pub use self::device_state::{Endpoint, FORWARDING, USER};
 use super::channel::Channel;
 use super::channels::{Change, Channels};
 use super::report::{Ending, Endings, events, initiated, only_party};
 use super::view::{ANONYMOUS, Leg, Legs, View, view};
 use super::{Output, Received};
-use crate::csta::{DeviceRef, Event, EventBody, LocalState};
-use crate::id::Moment;
-use crate::machine::call::{CALLS_MAX, Call};
 
 /// When calls are joined or end, several events arrive within a few milliseconds, in any order. After this
 /// time they are reported as one step.

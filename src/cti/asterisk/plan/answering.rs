@@ -1,16 +1,17 @@
 //! Answering. A phone with remote control gets a NOTIFY inside the call. Any other phone is called a second time, and
 //! picks up its own ringing call as with a pickup key. So `Dial` and `Queue` get their answer, or a colleague was first.
 
+use lyncpin_proto::config::SideEffect;
+use lyncpin_proto::csta::{ConnectionId, DeviceRef, Failure, LocalState};
+
 use super::{Goal, Planner, Step, Steps, fallback};
-use crate::config::SideEffect;
-use crate::csta::{ConnectionId, DeviceRef, Failure, LocalState};
-use crate::cti::asterisk::actions::{NORMAL_CLEARING, hang_up};
-use crate::cti::asterisk::block::Action;
-use crate::cti::asterisk::channel::{Channel, ChannelId, DialState, Presentation, Stage};
-use crate::cti::asterisk::job::STEP_TIMEOUT_MS;
-use crate::cti::asterisk::modules::Module;
-use crate::cti::asterisk::originated::replacement_id;
-use crate::cti::asterisk::view::{Leg, view};
+use crate::asterisk::actions::{NORMAL_CLEARING, hang_up};
+use crate::asterisk::block::Action;
+use crate::asterisk::channel::{Channel, ChannelId, DialState, Presentation, Stage};
+use crate::asterisk::job::STEP_TIMEOUT_MS;
+use crate::asterisk::modules::Module;
+use crate::asterisk::originated::replacement_id;
+use crate::asterisk::view::{Leg, view};
 
 /// `event`: `talk` answers a ringing call and resumes a held one, `hold` holds it.
 pub(super) fn notify(channel: &Channel, event: &str) -> Action {

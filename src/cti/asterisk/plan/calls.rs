@@ -1,12 +1,13 @@
 //! Clearing.
 
+use lyncpin_proto::csta::{ConnectionId, LocalState};
+
 use super::{Goal, Planned, Planner, Step, Steps};
-use crate::csta::{ConnectionId, LocalState};
-use crate::cti::asterisk::actions::{NORMAL_CLEARING, hang_up, read_on};
-use crate::cti::asterisk::channel::Channel;
-use crate::cti::asterisk::dial_plan::local_pair;
-use crate::cti::asterisk::originated::{hang_up_id, is_join_of};
-use crate::cti::asterisk::route::USER_BUSY;
+use crate::asterisk::actions::{NORMAL_CLEARING, hang_up, read_on};
+use crate::asterisk::channel::Channel;
+use crate::asterisk::dial_plan::local_pair;
+use crate::asterisk::originated::{hang_up_id, is_join_of};
+use crate::asterisk::route::USER_BUSY;
 
 impl<'a> Planner<'a> {
     /// The channels of a call at its device. It may ring at several contacts.

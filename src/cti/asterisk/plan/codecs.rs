@@ -3,12 +3,13 @@
 //! Two channels with the same codec need no translation. A third channel, such as the music of a hold, makes Asterisk
 //! mix the sound. It then ends each channel whose codec it cannot translate, often G.729, and the call with it.
 
+use lyncpin_proto::csta::Failure;
+
 use super::{Planned, Planner};
-use crate::csta::Failure;
-use crate::cti::asterisk::actions::{NO_MODULE, check_module, read_on};
-use crate::cti::asterisk::block::Action;
-use crate::cti::asterisk::channel::Channel;
-use crate::cti::asterisk::refusal::Refusal;
+use crate::asterisk::actions::{NO_MODULE, check_module, read_on};
+use crate::asterisk::block::Action;
+use crate::asterisk::channel::Channel;
+use crate::asterisk::refusal::Refusal;
 
 /// Beginnings of codec names, and the modules that translate them. Every other codec has the module `codec_NAME`.
 const TRANSLATORS: [(&str, &[&str]); 6] = [

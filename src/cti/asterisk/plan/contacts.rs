@@ -2,15 +2,16 @@
 
 use std::cmp::Reverse;
 
+use lyncpin_proto::config::TalkEvents;
+use lyncpin_proto::csta::Failure;
+
 use super::{Planned, Planner, is_plain, setting};
-use crate::config::TalkEvents;
-use crate::csta::Failure;
-use crate::cti::asterisk::actions::{read, read_on};
-use crate::cti::asterisk::block::Action;
-use crate::cti::asterisk::channel::{Channel, Stage};
-use crate::cti::asterisk::dial_plan::NO_FORWARDING;
-use crate::cti::asterisk::modules::Module;
-use crate::cti::asterisk::phones::{self, ADDRESS, ALLOW_EVENTS, USER_AGENT, allows_talk, is_desk_phone};
+use crate::asterisk::actions::{read, read_on};
+use crate::asterisk::block::Action;
+use crate::asterisk::channel::{Channel, Stage};
+use crate::asterisk::dial_plan::NO_FORWARDING;
+use crate::asterisk::modules::Module;
+use crate::asterisk::phones::{self, ADDRESS, ALLOW_EVENTS, USER_AGENT, allows_talk, is_desk_phone};
 
 /// Contacts of one endpoint that are considered. FreePBX allows 100, and sites use a handful.
 const CONTACTS_MAX: usize = 16;

@@ -1,11 +1,12 @@
 //! Where a phone may call: its context, and whether a number leads anywhere there.
 
+use lyncpin_proto::csta::Failure;
+
 use super::{Planned, Planner, is_plain, setting};
-use crate::csta::Failure;
-use crate::cti::asterisk::actions::{NO_EXTENSION, look_up, read_on};
-use crate::cti::asterisk::channel::Channel;
-use crate::cti::asterisk::modules::Module;
-use crate::cti::asterisk::number::{caller_id, number};
+use crate::asterisk::actions::{NO_EXTENSION, look_up, read_on};
+use crate::asterisk::channel::Channel;
+use crate::asterisk::modules::Module;
+use crate::asterisk::number::{caller_id, number};
 
 impl<'a> Planner<'a> {
     /// The context in which the phone dials.

@@ -6,17 +6,18 @@
 //! There the dial plan cannot read the phone's endpoint or its variables, and a site may bar calls by them. FreePBX
 //! identifies a phone by its caller ID.
 
+use lyncpin_proto::config::DialChannel;
+use lyncpin_proto::csta::{ConnectionId, Failure, LocalState};
+
 use super::{Goal, Planned, Planner, Step, is_plain, setting};
-use crate::config::DialChannel;
-use crate::csta::{ConnectionId, Failure, LocalState};
-use crate::cti::asterisk::actions::{NORMAL_CLEARING, hang_up, read, read_database};
-use crate::cti::asterisk::block::Action;
-use crate::cti::asterisk::dial_plan::{CONTEXT, NO_RECORD};
-use crate::cti::asterisk::modules::Module;
-use crate::cti::asterisk::number::{caller_id, is_feature_code};
-use crate::cti::asterisk::originated::call_id;
-use crate::cti::asterisk::refusal::Refusal;
-use crate::cti::asterisk::stand_in;
+use crate::asterisk::actions::{NORMAL_CLEARING, hang_up, read, read_database};
+use crate::asterisk::block::Action;
+use crate::asterisk::dial_plan::{CONTEXT, NO_RECORD};
+use crate::asterisk::modules::Module;
+use crate::asterisk::number::{caller_id, is_feature_code};
+use crate::asterisk::originated::call_id;
+use crate::asterisk::refusal::Refusal;
+use crate::asterisk::stand_in;
 
 /// How long the user's own phone rings before the call is given up.
 const PROMPT_MS: u64 = 20_000;

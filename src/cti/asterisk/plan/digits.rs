@@ -1,8 +1,9 @@
 //! Digits that a user presses in the client during a call.
 
+use lyncpin_proto::csta::{ConnectionId, Failure, LocalState};
+
 use super::{Planner, Step, Steps};
-use crate::csta::{ConnectionId, Failure, LocalState};
-use crate::cti::asterisk::block::Action;
+use crate::asterisk::block::Action;
 
 /// Duration of each digit.
 const DIGIT_MS: u64 = 100;

@@ -1,13 +1,14 @@
 //! Forwarding, do-not-disturb and messages. Asterisk has neither of the first two: the site's dial plan provides them,
 //! and stores them in Asterisk's database under the extension of the user.
 
+use lyncpin_proto::config::{AstDb, SideEffect};
+use lyncpin_proto::csta::{FORWARDING_TYPES, Failure, Features, ForwardItem, Outcome};
+
 use super::{Finish, Plan, Planned, Planner, Step, is_plain, setting};
-use crate::config::{AstDb, SideEffect};
-use crate::csta::{FORWARDING_TYPES, Failure, Features, ForwardItem, Outcome};
-use crate::cti::asterisk::actions::{read, read_database};
-use crate::cti::asterisk::block::Action;
-use crate::cti::asterisk::modules::Module;
-use crate::cti::asterisk::monitors::Endpoint;
+use crate::asterisk::actions::{read, read_database};
+use crate::asterisk::block::Action;
+use crate::asterisk::modules::Module;
+use crate::asterisk::monitors::Endpoint;
 
 /// forwardImmediate, forwardBusy and forwardNoAns with their database families and FreePBX's lamps, if the site has them.
 fn kinds(astdb: &AstDb) -> impl Iterator<Item = (&'static str, &str, &'static str)> {

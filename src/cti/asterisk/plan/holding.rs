@@ -4,21 +4,22 @@
 //! channel leaves its application, so queue logs, call records and recordings continue as in a hold at the phone.
 //! If Asterisk cannot mix the call's codec, the Local channel stays outside, and the other party hears silence.
 
+use lyncpin_proto::config::SideEffect;
+use lyncpin_proto::csta::{ConnectionId, DeviceRef, Failure, LocalState};
+
 use super::answering::{notify, second_call};
 use super::calls::end;
 use super::{Goal, Planned, Planner, Step, Steps, fallback, is_plain, setting};
-use crate::config::SideEffect;
-use crate::csta::{ConnectionId, DeviceRef, Failure, LocalState};
-use crate::cti::asterisk::actions::{NORMAL_CLEARING, bridge, hang_up, mute, read_on, set_on};
-use crate::cti::asterisk::block::Action;
-use crate::cti::asterisk::channel::{Channel, ChannelId, Stage};
-use crate::cti::asterisk::channels::{BridgeKind, End};
-use crate::cti::asterisk::dial_plan::{entering, local_pair, taking};
-use crate::cti::asterisk::hold_channel;
-use crate::cti::asterisk::modules::Module;
-use crate::cti::asterisk::originated::{hold_id, second_half};
-use crate::cti::asterisk::party::named;
-use crate::cti::asterisk::view::Leg;
+use crate::asterisk::actions::{NORMAL_CLEARING, bridge, hang_up, mute, read_on, set_on};
+use crate::asterisk::block::Action;
+use crate::asterisk::channel::{Channel, ChannelId, Stage};
+use crate::asterisk::channels::{BridgeKind, End};
+use crate::asterisk::dial_plan::{entering, local_pair, taking};
+use crate::asterisk::hold_channel;
+use crate::asterisk::modules::Module;
+use crate::asterisk::originated::{hold_id, second_half};
+use crate::asterisk::party::named;
+use crate::asterisk::view::Leg;
 
 const WAIT: (&str, &str) = ("Wait", "86400");
 

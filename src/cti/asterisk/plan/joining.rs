@@ -3,22 +3,23 @@
 //! Only the user's direct neighbours are moved, also if they are halves of Local pairs. Everything behind them, such
 //! as a queue or a recording, continues as after a transfer with the phone's own key.
 
+use lyncpin_proto::config::SideEffect;
+use lyncpin_proto::csta::{ConnectionId, Failure, LocalState, Outcome};
+
 use super::calls::end;
 use super::codecs::no_translator;
 use super::{Finish, Goal, Plan, Planned, Planner, Step, Steps, setting};
-use crate::config::SideEffect;
-use crate::csta::{ConnectionId, Failure, LocalState, Outcome};
-use crate::cti::asterisk::actions::{NORMAL_CLEARING, bridge, hang_up, read_on, set_on};
-use crate::cti::asterisk::block::Action;
-use crate::cti::asterisk::channel::{Channel, ChannelId, DialState};
-use crate::cti::asterisk::channels::BridgeKind;
-use crate::cti::asterisk::dial_plan::joining_pair;
-use crate::cti::asterisk::job::FREE_AFTER_MS;
-use crate::cti::asterisk::modules::Module;
-use crate::cti::asterisk::originated::{hold_id, join_id, second_half};
-use crate::cti::asterisk::report::rows;
-use crate::cti::asterisk::route::ANSWERED_ELSEWHERE;
-use crate::cti::asterisk::view::Leg;
+use crate::asterisk::actions::{NORMAL_CLEARING, bridge, hang_up, read_on, set_on};
+use crate::asterisk::block::Action;
+use crate::asterisk::channel::{Channel, ChannelId, DialState};
+use crate::asterisk::channels::BridgeKind;
+use crate::asterisk::dial_plan::joining_pair;
+use crate::asterisk::job::FREE_AFTER_MS;
+use crate::asterisk::modules::Module;
+use crate::asterisk::originated::{hold_id, join_id, second_half};
+use crate::asterisk::report::rows;
+use crate::asterisk::route::ANSWERED_ELSEWHERE;
+use crate::asterisk::view::Leg;
 
 /// One of the two calls that are joined.
 struct Side<'a> {

@@ -1,14 +1,15 @@
 //! Two calls at a phone that has call waiting off. A [`hold_channel`] has the held one.
 
+use lyncpin_proto::config::SideEffect;
+use lyncpin_proto::csta::{ConnectionId, LocalState};
+
 use super::calls::end;
 use super::{Planner, Step, Steps};
-use crate::config::SideEffect;
-use crate::csta::{ConnectionId, LocalState};
-use crate::cti::asterisk::actions::NORMAL_CLEARING;
-use crate::cti::asterisk::channel::{Channel, Stage};
-use crate::cti::asterisk::hold_channel;
-use crate::cti::asterisk::refusal::Refusal;
-use crate::cti::asterisk::view::Leg;
+use crate::asterisk::actions::NORMAL_CLEARING;
+use crate::asterisk::channel::{Channel, Stage};
+use crate::asterisk::hold_channel;
+use crate::asterisk::refusal::Refusal;
+use crate::asterisk::view::Leg;
 
 impl Planner<'_> {
     /// Gives the phone's calls to hold channels, so that it accepts another one.

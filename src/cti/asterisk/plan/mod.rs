@@ -19,6 +19,11 @@ mod users;
 
 use std::collections::BTreeSet;
 
+use lyncpin_proto::config::{Cti, SideEffect};
+use lyncpin_proto::csta::{ConnectionId, Failure, LocalState, MonitorObject, Outcome, Service};
+use lyncpin_proto::id::Moment;
+use lyncpin_proto::machine::link::Ticket;
+
 pub use self::features::offered;
 pub use self::users::logged_in_user;
 use super::actions::read;
@@ -30,10 +35,6 @@ use super::modules::Module;
 use super::phones::Phones;
 use super::refusal::Refusal;
 use super::view::{Leg, view};
-use crate::config::{Cti, SideEffect};
-use crate::csta::{ConnectionId, Failure, LocalState, MonitorObject, Outcome, Service};
-use crate::id::Moment;
-use crate::machine::link::Ticket;
 
 /// The data from which a plan is made.
 pub struct Planner<'a> {

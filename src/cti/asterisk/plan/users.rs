@@ -1,12 +1,13 @@
 //! The user of a phone. FreePBX has its devices and users in Asterisk's database, which also shows that a site has
 //! FreePBX.
 
+use lyncpin_proto::config::AstDb;
+
 use super::{Planned, Planner, is_plain, setting};
-use crate::config::AstDb;
-use crate::cti::asterisk::actions::read_database;
-use crate::cti::asterisk::block::Action;
-use crate::cti::asterisk::channel::Channel;
-use crate::cti::asterisk::number::{caller_id, is_extension};
+use crate::asterisk::actions::read_database;
+use crate::asterisk::block::Action;
+use crate::asterisk::channel::Channel;
+use crate::asterisk::number::{caller_id, is_extension};
 
 /// The question for the user who is logged in at a device of FreePBX. The answer is `none` after a log-out.
 pub fn logged_in_user(device: &str) -> Action {

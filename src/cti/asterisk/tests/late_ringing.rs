@@ -2,8 +2,9 @@
 
 use std::collections::BTreeMap;
 
+use lyncpin_proto::machine::call_journal::result::CallResult;
+
 use super::*;
-use crate::machine::call_journal::result::CallResult;
 
 const CALLER: &str = "5101.1";
 

@@ -5,11 +5,12 @@ mod replay;
 mod site;
 mod undoing;
 
+use lyncpin_proto::csta::{ConnectionId, DeviceRef, Event, EventBody, MonitorObject};
+use lyncpin_proto::machine::link::LoginRefusal;
+use lyncpin_proto::machine::phone_book::NamedPhone;
+
 use self::site::Site;
 use super::*;
-use crate::csta::{ConnectionId, DeviceRef, Event, EventBody, MonitorObject};
-use crate::machine::link::LoginRefusal;
-use crate::machine::phone_book::NamedPhone;
 
 const NOW: Moment = Moment(1_000_000);
 const BANNER: &str = "Asterisk Call Manager/11.0.0\r\n";

@@ -82,7 +82,7 @@ fn is_head(line: &str) -> bool {
 
 #[test]
 fn recorded_events_give_the_recorded_reports() {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/samples/asterisk");
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/samples/asterisk");
     let mut files: Vec<_> = fs::read_dir(folder).unwrap().map(|file| file.unwrap().path()).collect();
     files.sort();
     assert!(!files.is_empty());

@@ -1,8 +1,9 @@
 //! A service is done whole or refused whole, also if Asterisk is late.
 
+use lyncpin_proto::csta::{Failure, LocalState};
+
 use super::*;
-use crate::csta::{Failure, LocalState};
-use crate::cti::asterisk::view::view;
+use crate::asterisk::view::view;
 
 fn call() -> ConnectionId {
     ConnectionId::new("5101.1", "5101")

@@ -11,18 +11,19 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 
+use lyncpin_proto::csta::LocalState;
+use lyncpin_proto::id::Moment;
+use lyncpin_proto::machine::call_journal::result::{CallFailure, CallResult};
+use lyncpin_proto::machine::whole_call::{Answer, CallChange, CallNews, End, Part, Party, WholeCall};
+
 use super::questions::Lending;
 use super::{Member, party, party_at};
-use crate::csta::LocalState;
-use crate::cti::asterisk::channel::{Channel, ChannelId, Stage};
-use crate::cti::asterisk::channels::Channels;
-use crate::cti::asterisk::number::is_extension;
-use crate::cti::asterisk::report::{cause, only_party, refusal_for};
-use crate::cti::asterisk::route::{ANSWERED_ELSEWHERE, CALL_REJECTED, USER_BUSY, is_refusal};
-use crate::cti::asterisk::view::{Leg, device_of, precedence, view_of};
-use crate::id::Moment;
-use crate::machine::call_journal::result::{CallFailure, CallResult};
-use crate::machine::whole_call::{Answer, CallChange, CallNews, End, Part, Party, WholeCall};
+use crate::asterisk::channel::{Channel, ChannelId, Stage};
+use crate::asterisk::channels::Channels;
+use crate::asterisk::number::is_extension;
+use crate::asterisk::report::{cause, only_party, refusal_for};
+use crate::asterisk::route::{ANSWERED_ELSEWHERE, CALL_REJECTED, USER_BUSY, is_refusal};
+use crate::asterisk::view::{Leg, device_of, precedence, view_of};
 
 /// A link that has missed the beginning of a call lets the other node report its end first.
 const PARTIAL_END_MS: u64 = 1_000;

@@ -1,13 +1,14 @@
 //! The parked calls and the queues. Events of queues need a further right, so they are read once a second instead.
 
+use lyncpin_proto::config::Cti;
+use lyncpin_proto::id::Moment;
+use lyncpin_proto::machine::whole_call::{CallNews, FrontDesk, Party, Queue, QueueMember, WaitingCaller};
+
 use super::WholeCalls;
-use crate::config::Cti;
-use crate::cti::Output;
-use crate::cti::asterisk::block::{Action, Block};
-use crate::cti::asterisk::channel::Channel;
-use crate::cti::asterisk::channels::Channels;
-use crate::id::Moment;
-use crate::machine::whole_call::{CallNews, FrontDesk, Party, Queue, QueueMember, WaitingCaller};
+use crate::Output;
+use crate::asterisk::block::{Action, Block};
+use crate::asterisk::channel::Channel;
+use crate::asterisk::channels::Channels;
 
 /// ActionID of both lists.
 pub const FRONT_DESK: &str = "front-desk";

@@ -15,6 +15,10 @@ mod questions;
 use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 
+use lyncpin_proto::config::Cti;
+use lyncpin_proto::id::Moment;
+use lyncpin_proto::machine::whole_call::{CallNews, Party};
+
 use self::call_tracker::CallTracker;
 use self::front_desk::DeskReader;
 pub use self::front_desk::FRONT_DESK;
@@ -25,9 +29,6 @@ use super::channel::{Channel, ChannelId, Presentation};
 use super::channels::{Change, Channels};
 use super::number::{is_extension, is_feature_code, number};
 use super::originated::Purpose;
-use crate::config::Cti;
-use crate::id::Moment;
-use crate::machine::whole_call::{CallNews, Party};
 
 /// The events of one step arrive within this time, and give one report.
 const COLLECT_MS: u64 = 30;

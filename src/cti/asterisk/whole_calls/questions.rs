@@ -3,15 +3,16 @@
 
 use std::collections::VecDeque;
 
+use lyncpin_proto::id::Moment;
+
 use super::WholeCalls;
-use crate::cti::Output;
-use crate::cti::asterisk::actions::read_on;
-use crate::cti::asterisk::block::{Action, Block};
-use crate::cti::asterisk::channel::{Channel, Presentation};
-use crate::cti::asterisk::job::Answers;
-use crate::cti::asterisk::plan::{Planner, Stop, logged_in_user};
-use crate::cti::asterisk::watch::ask;
-use crate::id::Moment;
+use crate::Output;
+use crate::asterisk::actions::read_on;
+use crate::asterisk::block::{Action, Block};
+use crate::asterisk::channel::{Channel, Presentation};
+use crate::asterisk::job::Answers;
+use crate::asterisk::plan::{Planner, Stop, logged_in_user};
+use crate::asterisk::watch::ask;
 
 /// Prefixes of ActionIDs. The id of the channel follows.
 const LENT: &str = "lent";

@@ -2,11 +2,12 @@
 
 mod private;
 
+use lyncpin_proto::csta::{Event, LocalState, MonitorObject};
+
 use super::login::{PROTOCOL_BASE, RESUMPTIONS_MAX};
 use super::*;
-use crate::csta::{Event, LocalState, MonitorObject};
-use crate::cti::csta::app_session;
-use crate::cti::csta::frame::{self, FrameReader};
+use crate::csta::app_session;
+use crate::csta::frame::{self, FrameReader};
 
 const NOW: Moment = Moment(0);
 

@@ -6,19 +6,20 @@ use std::time::Duration;
 
 use hyper::StatusCode;
 use hyper::header::{HeaderMap, SET_COOKIE};
+use lyncpin_cluster::runtime::boxed::spawn_task;
+use lyncpin_proto::config::SecretError;
+use lyncpin_proto::machine::link::Rest;
 use parking_lot::Mutex;
 use serde_json::{Value, json};
 use tokio::sync::{Semaphore, oneshot};
 use tokio::time::{Instant, timeout};
 
 use super::{Client, JSON, Session, answered, json_of, request};
-use crate::config::SecretError;
-use crate::cti::icws::accounts::{Account, AccountsError};
-use crate::cti::icws::http::{Http, NoAnswer, REQUESTS_MAX};
-use crate::cti::icws::refusal::{is_about_account, message_of};
-use crate::cti::icws::wire::{Arrival, Method};
-use crate::cti::{Connector, CtiAddress};
-use crate::machine::link::Rest;
+use crate::icws::accounts::{Account, AccountsError};
+use crate::icws::http::{Http, NoAnswer, REQUESTS_MAX};
+use crate::icws::refusal::{is_about_account, message_of};
+use crate::icws::wire::{Arrival, Method};
+use crate::{Connector, CtiAddress};
 
 const APPLICATION: &str = "Lyncpin";
 /// How long the answer to a log-in is awaited after its time-out, in order to delete its session.
@@ -87,7 +88,7 @@ impl Logins {
         let timed_out = || Err(answered(Err(NoAnswer::TimedOut)));
         let Ok(room) = self.room.clone().acquire_owned().await else { return timed_out() };
         let (response_timeout, (caller, opened)) = (self.response_timeout, oneshot::channel());
-        tokio::spawn(async move {
+        spawn_task(async move {
             if let Err(Ok((unused, _))) = caller.send(self.exchange(&name, host, &account).await) {
                 unused.delete(&self.http).await;
             }

@@ -14,6 +14,8 @@ use http_body_util::{BodyExt, Full};
 use hyper::body::Bytes;
 use hyper::header::{ACCEPT, ACCEPT_LANGUAGE, CONTENT_LENGTH, CONTENT_TYPE, COOKIE};
 use hyper::{Request as HttpRequest, StatusCode};
+use lyncpin_cluster::runtime::boxed::{spawn_blocking, spawn_task};
+use lyncpin_proto::config::Cti;
 use parking_lot::Mutex;
 use serde_json::Value;
 use tokio::io::{AsyncBufReadExt, AsyncRead, AsyncWrite, AsyncWriteExt, BufReader, DuplexStream, ReadBuf, split};
@@ -25,8 +27,7 @@ use super::accounts::Accounts;
 use super::http::{Answer, Call, Http, NoAnswer};
 use super::sse::{Event, EventReader};
 use super::wire::{ACCOUNTS_FILE, Arrival, Method, Reply, Request, What, written};
-use crate::config::Cti;
-use crate::cti::{BoxedStream, Connecting, Connector, CtiAddress};
+use crate::{BoxedStream, Connecting, Connector, CtiAddress};
 
 /// Bytes between driver and client that wait to be read.
 const PIPE_BYTES: usize = 256 * 1024;
@@ -73,7 +74,7 @@ impl Connector for HttpConnector {
         });
         Box::pin(async move {
             let (ours, theirs) = tokio::io::duplex(PIPE_BYTES);
-            let client = tokio::spawn(serve(theirs, client));
+            let client = spawn_task(serve(theirs, client));
             Ok(Box::new(Pipe { stream: ours, client }) as BoxedStream)
         })
     }
@@ -175,7 +176,7 @@ impl Client {
         let mut reported = None;
         loop {
             let accounts = self.accounts.clone();
-            let Ok(state) = tokio::task::spawn_blocking(move || accounts.version()).await else { return };
+            let Ok(state) = spawn_blocking(move || accounts.version()).await else { return };
             let state = state.map_err(|fault| Arrival::Failed { why: fault.to_string() });
             if reported.as_ref() != Some(&state) {
                 let arrival = state.clone().err().unwrap_or(Arrival::Alive);

@@ -1,12 +1,12 @@
 //! The contact centre's list of users, which it sends page by page.
 
 use hyper::header::{CONTENT_RANGE, HeaderMap, RANGE};
+use lyncpin_proto::machine::phone_book::NamedPhone;
+use lyncpin_proto::machine::user_list::PERSON_CHARS_MAX;
 use serde_json::Value;
 
 use super::{Client, JSON, Session, answered, json_of};
-use crate::cti::icws::wire::{Arrival, Method};
-use crate::machine::phone_book::NamedPhone;
-use crate::machine::user_list::PERSON_CHARS_MAX;
+use crate::icws::wire::{Arrival, Method};
 
 /// With this filter, the right to view the users is enough.
 const USERS: &str = "/configuration/users?select=extension&rightsFilter=view";

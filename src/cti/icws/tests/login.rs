@@ -1,7 +1,8 @@
 //! The log-in of the gateway's own session.
 
+use lyncpin_proto::machine::link::LoginRefusal;
+
 use super::*;
-use crate::machine::link::LoginRefusal;
 
 /// The configured server is not active, and names two others. The first of them has not answered yet.
 fn waiting_for_ic2() -> (Talk, u64) {

@@ -5,14 +5,14 @@ mod sessions;
 mod set_status;
 mod subscriptions;
 
+use lyncpin_proto::csta::LocalState;
+use lyncpin_proto::machine::centre::CentreStatus;
+use lyncpin_proto::machine::phone_book::NamedPhone;
 use serde_json::{Value, json};
 
 use super::wire::written;
 use super::*;
-use crate::csta::LocalState;
-use crate::cti::centre::{CentreAccount, CentreReport};
-use crate::machine::centre::CentreStatus;
-use crate::machine::phone_book::NamedPhone;
+use crate::centre::{CentreAccount, CentreReport};
 
 const NOW: Moment = Moment(1_000_000);
 const GRANTED: Output = Output::Received(Received::Granted { duration_ms: 0, resumed: false });

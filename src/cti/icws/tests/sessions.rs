@@ -18,7 +18,7 @@ fn service(is_in: bool) -> Output {
     let (device, cause) = (DeviceRef::device("5101"), None);
     let body =
         if is_in { EventBody::BackInService { device, cause } } else { EventBody::OutOfService { device, cause } };
-    Output::Received(Received::Event(crate::csta::Event { xref: "1".into(), body }))
+    Output::Received(Received::Event(lyncpin_proto::csta::Event { xref: "1".into(), body }))
 }
 
 fn stays_out() -> [Output; 2] {

@@ -3,9 +3,9 @@
 use serde_json::{Value, json};
 
 use super::Talk;
-use crate::cti::centre::{CentreAccount, CentreAsk, CentreReport};
-use crate::cti::icws::wire::Arrival;
-use crate::cti::{Driver, Output};
+use crate::centre::{CentreAccount, CentreAsk, CentreReport};
+use crate::icws::wire::Arrival;
+use crate::{Driver, Output};
 
 const SET: &str = "Put /status/user-statuses/Ann";
 const READ: &str = "GET /status/user-statuses/Ann";

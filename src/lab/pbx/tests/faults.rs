@@ -1,5 +1,6 @@
+use lyncpin_proto::csta::ConnectionId;
+
 use super::*;
-use crate::csta::ConnectionId;
 
 async fn lab() -> (PbxLab, Client, String) {
     let pbx = PbxLab::start(PbxOptions::default()).await.unwrap();

@@ -1,8 +1,9 @@
 //! The call flows, as transcripts in `flows.txt`.
 
+use lyncpin_proto::csta::{ConnectionId, Outcome, Service};
+
 use super::short;
-use crate::csta::{ConnectionId, Outcome, Service};
-use crate::lab::pbx::{Applied, Due, Model, ModelOptions, OutsideDoes, OutsideRule};
+use crate::pbx::{Applied, Due, Model, ModelOptions, OutsideDoes, OutsideRule};
 
 const TRANSCRIPTS: &str = include_str!("flows.txt");
 
@@ -96,11 +97,13 @@ fn describe(outcome: &Outcome) -> String {
         Outcome::SingleStepConferenceCall { conferenced } => format!("call {}", id(conferenced)),
         Outcome::Failed(failure) => format!("{failure:?}"),
         Outcome::SnapshotDevice { calls, .. } => {
-            let call = |call: &crate::csta::CallInSnapshot| format!("{} {:?}", id(&call.connection), call.states);
+            let call =
+                |call: &lyncpin_proto::csta::CallInSnapshot| format!("{} {:?}", id(&call.connection), call.states);
             format!("calls {}", calls.iter().map(call).collect::<Vec<_>>().join(", "))
         }
         Outcome::SnapshotCall { parties, calling, called, correlator } => {
-            let party = |party: &crate::csta::PartyInSnapshot| format!("{} {:?}", id(&party.connection), party.state);
+            let party =
+                |party: &lyncpin_proto::csta::PartyInSnapshot| format!("{} {:?}", id(&party.connection), party.state);
             let parties = parties.iter().map(party).collect::<Vec<_>>().join(", ");
             format!("parties {parties} {calling:?} {called:?} {correlator:?}")
         }

@@ -1,16 +1,17 @@
 //! The gateway's own drivers against this PBX: two codecs that were not written for each other.
 
+use lyncpin_cti::{Driver, Output};
+use lyncpin_proto::config::{Cti, Secret};
+use lyncpin_proto::id::Moment;
+use lyncpin_proto::machine::link::{LinkRequest, Received, SystemStatus, Ticket};
+
 use super::*;
-use crate::config::{Cti, Secret};
-use crate::cti::{Driver, Output};
-use crate::id::Moment;
-use crate::machine::link::{LinkRequest, Received, SystemStatus, Ticket};
 
 const NOW: Moment = Moment(0);
 
 fn driver(address: &str) -> Box<dyn Driver> {
     let link = Cti { address: address.parse().unwrap(), switch_name: Some("CM1".into()), ..Cti::default() };
-    crate::cti::driver(&link, &Secret::new("secret"))
+    lyncpin_cti::driver(&link, &Secret::new("secret"))
 }
 
 struct Line {
@@ -109,7 +110,7 @@ async fn talk(line: &mut Line) {
     assert_eq!([line.monitor("5101").await, line.monitor("5102").await], ["0", "1"]);
     line.send(2, make_call("5101", "5102")).await;
     let Outcome::MakeCall { calling } = line.answer().await else { panic!() };
-    assert_eq!(calling, crate::csta::ConnectionId::new("1001", "5101"));
+    assert_eq!(calling, lyncpin_proto::csta::ConnectionId::new("1001", "5101"));
     assert_eq!(
         line.events(4).await,
         [

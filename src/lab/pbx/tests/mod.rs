@@ -9,12 +9,12 @@ mod sessions;
 use std::net::SocketAddr;
 use std::time::Duration;
 
+use lyncpin_cti::csta::frame::{self, Frame, FrameReader};
+use lyncpin_proto::csta::{ED3, Event, EventBody, MonitorObject, Outcome, Payload, Service, decode, encode};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 
 use super::*;
-use crate::csta::{ED3, Event, EventBody, MonitorObject, Outcome, Payload, Service, decode, encode};
-use crate::cti::csta::frame::{self, Frame, FrameReader};
 
 /// Time-out for something that must arrive. It expires only if the PBX has a fault.
 const PATIENCE: Duration = Duration::from_secs(10);
@@ -170,8 +170,8 @@ pub(super) fn short(event: &EventBody) -> String {
         Transferred { primary, secondary, connections, local, cause, .. }
         | Conferenced { primary, secondary, connections, local, cause, .. } => {
             let name = if matches!(event, Transferred { .. }) { "Transferred" } else { "Conferenced" };
-            let id = |id: &crate::csta::ConnectionId| format!("{}/{}", id.call, id.device);
-            let row = |row: &crate::csta::ConnectionListItem| {
+            let id = |id: &lyncpin_proto::csta::ConnectionId| format!("{}/{}", id.call, id.device);
+            let row = |row: &lyncpin_proto::csta::ConnectionListItem| {
                 let old = row.old.as_ref().map_or("-".to_owned(), |old| old.call.clone());
                 format!("{old}>{}", row.new.as_ref().map(id).unwrap_or_default())
             };

@@ -2,7 +2,7 @@ use serde_json::Value;
 use tokio::io::{AsyncBufReadExt, BufReader};
 
 use super::*;
-use crate::lab::lines::LINE_BYTES_MAX;
+use crate::lines::LINE_BYTES_MAX;
 
 async fn port(pbx: &PbxLab) -> BufReader<TcpStream> {
     BufReader::new(TcpStream::connect(pbx.control_address().unwrap()).await.unwrap())

@@ -1,5 +1,6 @@
+use lyncpin_proto::csta::{ConnectionId, Failure};
+
 use super::*;
-use crate::csta::{ConnectionId, Failure};
 
 #[tokio::test]
 async fn both_monitors_receive_a_call_between_their_devices_in_order() {

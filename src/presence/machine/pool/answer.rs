@@ -1,7 +1,7 @@
 //! The meaning of each response of the pool: one table for all requests.
 
-use crate::sip::dialog;
-use crate::sip::{Message, NameAddr};
+use lyncpin_proto::sip::dialog;
+use lyncpin_proto::sip::{Message, NameAddr};
 
 /// The consequence of a final answer.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -44,7 +44,7 @@ impl Verdict {
         let status = answer.status().unwrap_or(500);
         let cause = || match diagnosis(answer) {
             Some(reason) => format!("the pool answers {status}: {reason}"),
-            None => format!("the pool answers {status} {}", crate::sip::reason_of(status)),
+            None => format!("the pool answers {status} {}", lyncpin_proto::sip::reason_of(status)),
         };
         match status {
             200..=299 if dialog::has_too_many_routes(answer) => {
@@ -100,8 +100,9 @@ fn moved(answer: &Message, pool: &str) -> Verdict {
 
 #[cfg(test)]
 mod tests {
+    use lyncpin_proto::sip::reason_of;
+
     use super::*;
-    use crate::sip::reason_of;
 
     fn answer(status: u16, header: Option<(&str, &str)>) -> Message {
         let mut answer = Message::response(status, reason_of(status));

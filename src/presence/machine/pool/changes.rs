@@ -9,11 +9,11 @@
 
 use super::io::Choice;
 use super::table::{SELF, Table};
-use crate::presence::machine::document::{
+use crate::machine::document::{
     CONTAINERS, DND_STATE, ExpireType, Publication, State, StateKind, USER_STATE, class_of,
 };
-use crate::presence::machine::rules::CALL_TOKEN;
-use crate::presence::machine::{EndpointStates, LyncPresence};
+use crate::machine::rules::CALL_TOKEN;
+use crate::machine::{EndpointStates, LyncPresence};
 
 /// Clients cut longer texts.
 const TEXT_CHARS_MAX: usize = 64;

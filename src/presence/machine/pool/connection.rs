@@ -4,12 +4,13 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
+use lyncpin_proto::id::Moment;
+use lyncpin_proto::machine::transaction::timeout_at;
+use lyncpin_proto::sip::{Message, transaction};
+
 use super::io::{Effect, PoolEvent, Settings};
 use super::series::Series;
 use super::timers::Timers;
-use crate::id::Moment;
-use crate::machine::transaction::timeout_at;
-use crate::sip::{Message, transaction};
 
 /// How often an idle connection is kept alive if the server names no time.
 const KEEP_ALIVE_MS: u64 = 120_000;

@@ -7,11 +7,12 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
 
+use lyncpin_proto::id::Moment;
+use lyncpin_proto::sip::{Message, Uri};
+
 use super::answer::Verdict;
 use super::io::{Effect, Input, PoolEvent, PoolRequest, Settings};
 use super::{Pool, key_of};
-use crate::id::Moment;
-use crate::sip::{Message, Uri};
 
 /// A pool has up to 12 front ends, and can redirect to other pools.
 const FRONT_ENDS_MAX: usize = 64;

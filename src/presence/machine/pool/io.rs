@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
+use lyncpin_proto::sip::Message;
 use serde::{Deserialize, Serialize};
 
-use crate::presence::machine::{EndpointStates, LyncPresence, Origin};
-use crate::sip::Message;
+use crate::machine::{EndpointStates, LyncPresence, Origin};
 
 /// State that the connection needs to continue after a takeover. Stored with the person's record. The registration needs
 /// no entry: its ids are made from the person's address, so both nodes have the same ones.

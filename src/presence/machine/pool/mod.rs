@@ -25,18 +25,18 @@ mod tests;
 
 use std::sync::Arc;
 
+use lyncpin_cluster::backoff::Backoff;
+use lyncpin_proto::id::Moment;
+use lyncpin_proto::sip::{Message, reason_of};
+
 use self::answer::Verdict;
 use self::connection::{Connection, Owner, RequestKind, Timer};
+pub(crate) use self::front_ends::{Delayed, Effects, FrontEnd, FrontEnds, Server, Topology};
+pub use self::io::{Choice, Effect, Input, PoolEvent, PoolMemory, PoolRequest, Settings};
 use self::people::People;
 use self::person::Person;
 use self::silence::Silence;
 use self::watch::Watch;
-use crate::id::Moment;
-use crate::sip::{Message, reason_of};
-use lyncpin_cluster::backoff::Backoff;
-
-pub(crate) use self::front_ends::{Delayed, Effects, FrontEnd, FrontEnds, Server, Topology};
-pub use self::io::{Choice, Effect, Input, PoolEvent, PoolMemory, PoolRequest, Settings};
 
 /// Sign-ins that are open at the same time.
 const SIGN_INS_MAX: usize = 50;

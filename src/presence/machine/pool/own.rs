@@ -2,15 +2,14 @@
 
 use std::sync::Arc;
 
+use lyncpin_proto::id::Moment;
+
 use super::changes::{Changes, is_shown_as};
 use super::io::{Choice, PoolEvent, PoolMemory};
 use super::table::{SELF, Table};
-use crate::id::Moment;
-use crate::presence::machine::document::{
-    Categories, Fault, Publication, Publish, USER_STATE, WRONG_VERSION, class_of,
-};
-use crate::presence::machine::rules::CALL_TOKEN;
-use crate::presence::machine::{EndpointStates, LyncPresence, Origin};
+use crate::machine::document::{Categories, Fault, Publication, Publish, USER_STATE, WRONG_VERSION, class_of};
+use crate::machine::rules::CALL_TOKEN;
+use crate::machine::{EndpointStates, LyncPresence, Origin};
 
 /// Consecutive conflicts after which the table is read again.
 const CONFLICTS_MAX: u32 = 3;

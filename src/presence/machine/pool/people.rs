@@ -23,7 +23,7 @@ impl People {
     pub fn get_mut(&mut self, key: &Arc<str>) -> Option<&mut Person> {
         self.stepping = Some(Arc::clone(key));
         #[cfg(test)]
-        crate::presence::machine::crash::if_planted("pool", key);
+        crate::machine::crash::if_planted("pool", key);
         self.all.get_mut(key)
     }
 }

@@ -4,19 +4,20 @@
 
 use std::sync::Arc;
 
+use lyncpin_cluster::backoff::Backoff;
+use lyncpin_proto::id::Moment;
+use lyncpin_proto::sip::{Message, NameAddr};
+
 use super::answer::Verdict;
 use super::connection::{Connection, Owner, RequestKind, Timer};
 use super::endpoint::Endpoint;
 use super::io::{PoolEvent, PoolMemory};
 use super::own::{Next, OwnPresence, Repair};
 use super::series::{Series, add_notification_extensions, expires_s};
-use crate::id::Moment;
-use crate::presence::machine::document::{
+use crate::machine::document::{
     Fault, PUBLISH_TYPE, Publish, ROAMING_SELF, ROAMING_SELF_TYPE, RoamingData, roaming_list,
 };
-use crate::presence::machine::{EndpointStates, LyncPresence};
-use crate::sip::{Message, NameAddr};
-use lyncpin_cluster::backoff::Backoff;
+use crate::machine::{EndpointStates, LyncPresence};
 
 const REGISTRATION_S: u64 = 600;
 /// The first notification must arrive in this time.

@@ -1,7 +1,7 @@
 //! Detects a server that has stopped answering, long before a request's own time-out.
 
-use crate::id::Moment;
 use lyncpin_cluster::backoff::Backoff;
+use lyncpin_proto::id::Moment;
 
 /// How long a server may send nothing while a request is open. A slow server needs more with each silence.
 const RESPONSE_TIMEOUT: Backoff = Backoff { first_ms: 3_000, ceiling_ms: 32_000 };

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use super::io::Choice;
-use crate::presence::machine::LyncPresence;
-use crate::presence::machine::document::{
+use crate::machine::LyncPresence;
+use crate::machine::document::{
     CONTAINERS, Categories, Category, DND_STATE, ExpireType, Publication, State, StateKind, USER_STATE,
 };
 

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::id::Moment;
+use lyncpin_proto::id::Moment;
 
 #[derive(Debug)]
 pub(super) struct Timers<S> {

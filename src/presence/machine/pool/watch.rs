@@ -4,18 +4,19 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use lyncpin_proto::id::Moment;
+use lyncpin_proto::sip::Message;
+
 use super::answer::Verdict;
 use super::connection::{Connection, Owner, RequestKind, Timer};
 use super::io::PoolEvent;
 use super::person::Person;
 use super::series::{Series, add_notification_extensions, expires_s};
-use crate::id::Moment;
-use crate::presence::machine::LyncPresence;
-use crate::presence::machine::document::{
+use crate::machine::LyncPresence;
+use crate::machine::document::{
     BATCH_TYPE, Batch, BatchAction, CATEGORIES_TYPE, Categories, Notification, PRESENCE, RELATED_TYPE, RLMI_TYPE,
     SubscriptionResult,
 };
-use crate::sip::Message;
 
 /// Maximum number of people in one subscription.
 const PEOPLE_MAX: usize = 1_000;

@@ -14,11 +14,11 @@ mod tests;
 
 use std::ops::RangeInclusive;
 
-use super::LyncPresence;
-use crate::machine::centre::CentreStatus;
-pub use crate::machine::centre::UserType;
+use lyncpin_proto::machine::centre::CentreStatus;
+pub use lyncpin_proto::machine::centre::UserType;
 
 pub use self::read::{RULES_BYTES_MAX, read};
+use super::LyncPresence;
 
 /// The rules without a file. They are also the example for administrators.
 const BUILT_IN: &str = include_str!("../../../../deploy/presence.xml");

@@ -2,11 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use lyncpin_proto::config::Problem;
+use lyncpin_proto::csta::tree::{Element, Tree};
+use lyncpin_proto::machine::centre::UserType;
+
 use super::warnings::overlap_warnings;
 use super::{Condition, Configuration, Mapping, Profile, Rules, Scope, UserState};
-use crate::config::Problem;
-use crate::csta::tree::{Element, Tree};
-use crate::machine::centre::UserType;
 
 /// Largest file of rules.
 pub const RULES_BYTES_MAX: usize = 1024 * 1024;

@@ -57,7 +57,7 @@ fn problems(text: &str) -> (Vec<(usize, &'static str)>, bool) {
         Ok((_, warnings)) => (warnings, false),
         Err(problems) => (problems, true),
     };
-    let describe = |problem: crate::config::Problem| {
+    let describe = |problem: lyncpin_proto::config::Problem| {
         assert!(!problem.allowed.is_empty() && !problem.remedy.is_empty(), "{problem}");
         (problem.line.expect("a line"), problem.rule)
     };

@@ -1,7 +1,8 @@
 //! Mappings that can be used, but hardly do what was meant.
 
+use lyncpin_proto::config::Problem;
+
 use super::{Mapping, is_same};
-use crate::config::Problem;
 
 /// Warnings about the mappings of one configuration, each with the position of its mapping.
 pub(super) fn overlap_warnings(mappings: &[&Mapping]) -> Vec<(usize, Problem)> {

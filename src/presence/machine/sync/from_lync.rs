@@ -3,9 +3,9 @@
 use serde::{Deserialize, Serialize};
 
 use super::{Context, Effect, Side, Sync};
-use crate::presence::machine::document::class_of;
-use crate::presence::machine::rules::{CALL_TOKEN, UserState, is_same};
-use crate::presence::machine::{LyncPresence, Origin};
+use crate::machine::document::class_of;
+use crate::machine::rules::{CALL_TOKEN, UserState, is_same};
+use crate::machine::{LyncPresence, Origin};
 
 const AVAILABLE: u32 = 3_500;
 const AWAY: u32 = 15_500;

@@ -19,15 +19,15 @@
 
 mod from_lync;
 
+use lyncpin_cluster::mutant::{Mutant, mutant};
+use lyncpin_proto::id::Moment;
+use lyncpin_proto::machine::centre::CentreStatus;
 use serde::{Deserialize, Serialize};
 
 use self::from_lync::Interruption;
 use super::document::class_of;
 use super::rules::{CALL_TOKEN, Person, Rules, UserState, is_same};
 use super::{EndpointStates, LyncPresence, Origin};
-use crate::id::Moment;
-use crate::machine::centre::CentreStatus;
-use lyncpin_cluster::mutant::{Mutant, mutant};
 
 /// After this time without the new status, it is set again.
 const CONFIRM_TIMEOUT_MS: u64 = 2_000;

@@ -10,6 +10,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use lyncpin_proto::machine::directory::USERS_MAX;
 use tokio::time::Instant;
 
 use super::super::account::Account;
@@ -17,8 +18,7 @@ use super::super::cause::Cause;
 use super::super::entry::{Entry, Guid};
 use super::licenses::{LicensedGroup, grant};
 use super::{Cache, Controller, PERSONS, Reader, State};
-use crate::machine::directory::USERS_MAX;
-use crate::users::files::Loss;
+use crate::files::Loss;
 
 /// If the ids are read in this time, that is done with each poll, so that a deletion is noticed within a minute.
 const SHORT_CHECK: Duration = Duration::from_secs(20);

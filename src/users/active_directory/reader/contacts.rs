@@ -2,14 +2,14 @@
 
 use std::time::Duration;
 
+use lyncpin_proto::machine::directory::USERS_MAX;
+use lyncpin_proto::machine::phone_book::Contact;
 use tokio::time::Instant;
 
 use super::super::attributes::Field;
 use super::super::entry::Entry;
 use super::{Controller, PERSONS, Reader};
-use crate::machine::directory::USERS_MAX;
-use crate::machine::phone_book::Contact;
-use crate::users::files::Loss;
+use crate::files::Loss;
 
 /// After a read, the pause before the next one is this many times as long. Changes here are not urgent.
 const DELAY_FACTOR: u32 = 50;

@@ -12,22 +12,22 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
+use lyncpin_proto::config::{self, Config, LastGood, LdapAddress};
+use lyncpin_proto::machine::dial_plan::DialPlan;
+use lyncpin_proto::machine::directory::USERS_MAX;
+use lyncpin_proto::machine::user_list::ListedUser;
 use tokio::time::Instant;
 
 use self::contacts::Contacts;
 use self::licenses::{LicensedGroup, grant};
-pub(crate) use self::survey::Survey;
+pub use self::survey::Survey;
 use super::account::{Account, FLAGS, LeftOut, Mapping, SIP};
 use super::cause::{Cause, LogOn, NotRead};
 use super::entry::{Entry, Guid};
 use super::filter::{line_server_filter, standard_form};
 use super::forest::{Domain, SchemaAttribute, domain_of};
 use super::gap::Gap;
-use crate::config::{self, Config, LastGood, LdapAddress};
-use crate::machine::dial_plan::DialPlan;
-use crate::machine::directory::USERS_MAX;
-use crate::machine::user_list::ListedUser;
-use crate::users::files::Loss;
+use crate::files::Loss;
 
 /// People, without contacts and computers.
 pub(super) const PEOPLE: &str = "(objectCategory=person)(objectClass=user)";
@@ -673,7 +673,7 @@ mod tests {
             let domain = Rc::new(RefCell::new(Domain::default()));
             (1..=users).for_each(|id| domain.borrow_mut().put(id, "old", true));
             let fake = Fake { domain: domain.clone(), server: String::new() };
-            Self { domain, reader: Reader::new(&crate::config::examine(&text).config, fake) }
+            Self { domain, reader: Reader::new(&lyncpin_proto::config::examine(&text).config, fake) }
         }
 
         fn domain(&self) -> RefMut<'_, Domain> {

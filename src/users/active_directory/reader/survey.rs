@@ -11,7 +11,7 @@ use super::{Controller, PERSONS, Reader, State};
 const OF_SIGN_INS: [&str; 2] = ["accountExpires", "pwdLastSet"];
 
 #[derive(Debug, Default, Serialize)]
-pub(crate) struct Survey {
+pub struct Survey {
     /// The DNS names of the forest's domains.
     pub domains_read: Vec<String>,
     pub domains_left_out: Vec<String>,
@@ -22,7 +22,7 @@ pub(crate) struct Survey {
 }
 
 #[derive(Debug, Serialize)]
-pub(crate) struct SurveyedGroup {
+pub struct SurveyedGroup {
     /// The key in the configuration.
     pub key: &'static str,
     pub name: String,

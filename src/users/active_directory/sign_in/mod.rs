@@ -11,17 +11,17 @@ mod server;
 
 use std::collections::BTreeSet;
 
+use lyncpin_proto::config::{ActiveDirectory, LdapAddress, Secret};
+use lyncpin_proto::machine::transaction::fingerprint;
 use tokio::sync::Mutex;
 
 use self::name::TypedName;
-pub(crate) use self::person::{Person, Standing};
+pub use self::person::{Person, Standing};
 pub(crate) use self::server::Answer;
 use self::server::{LAST_RESPONSE_TIMEOUT, Servers, guarded};
 use super::cause::{Cause, LogOn, NotRead};
 use super::connection::{LoadTls, check_password};
 use super::entry::Guid;
-use crate::config::{ActiveDirectory, LdapAddress, Secret};
-use crate::machine::transaction::fingerprint;
 
 /// Accounts in one question.
 const ACCOUNTS_MAX: usize = 100;
@@ -56,7 +56,7 @@ pub enum NotSignedIn {
 
 /// The reason for a refused sign-in: [`NotSignedIn`], or a reason for which a password is not tried.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub(crate) enum Refusal {
+pub enum Refusal {
     #[error(transparent)]
     NotSignedIn(#[from] NotSignedIn),
     #[error("{account} is the gateway's own account, which never signs in")]
@@ -116,7 +116,8 @@ impl DomainAccounts {
     }
 
     /// Checks a name and its password like [`Self::sign_in`]. `admit` decides before the password is tried.
-    pub(crate) async fn sign_in_if<T>(
+    #[doc(hidden)]
+    pub async fn sign_in_if<T>(
         &self,
         name: &str,
         password: &Secret,
@@ -162,7 +163,8 @@ impl DomainAccounts {
     }
 
     /// The account that a typed name means.
-    pub(crate) async fn find(&self, name: &str) -> Result<Option<Person>, NotRead> {
+    #[doc(hidden)]
+    pub async fn find(&self, name: &str) -> Result<Option<Person>, NotRead> {
         let Some(name) = TypedName::read(name) else { return Ok(None) };
         let (_, Answer { people, forest, .. }) = self.servers.ask(&name.condition(), &[]).await?;
         Ok(name.meant(people, &forest))
@@ -175,7 +177,8 @@ impl DomainAccounts {
     }
 
     /// The accounts with these ids that exist. Without ids, it still looks for the groups.
-    pub(crate) async fn look_up(&self, ids: &[String], groups: &[String]) -> Result<Answer, NotRead> {
+    #[doc(hidden)]
+    pub async fn look_up(&self, ids: &[String], groups: &[String]) -> Result<Answer, NotRead> {
         let conditions: Vec<String> = ids.iter().filter_map(|id| Some(Guid::parse(id)?.condition())).collect();
         let mut conditions = conditions.chunks(ACCOUNTS_MAX).map(|some| format!("(|{})", some.concat()));
         let (_, mut answer) = self.servers.ask(&conditions.next().unwrap_or_default(), groups).await?;

@@ -24,7 +24,7 @@ pub(super) fn ticks_of(since_1970: Duration) -> u64 {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Person {
+pub struct Person {
     pub account: DomainAccount,
     pub standing: Standing,
     /// `pwdLastSet`, in milliseconds since 1970. 0: it must be changed at the next log-on.
@@ -46,7 +46,7 @@ pub(crate) struct Person {
 
 /// Whether an account may be used.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Standing {
+pub enum Standing {
     Enabled,
     /// Enabled, but a global catalogue has neither its expiry nor the time of its password. Only a log-on checks them.
     PartlyKnown,

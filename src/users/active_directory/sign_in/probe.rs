@@ -5,18 +5,20 @@
 
 use std::time::Duration;
 
+use lyncpin_proto::config::LdapAddress;
+
 use super::super::cause::NotRead;
 use super::super::connection::check_reachable;
 use super::DomainAccounts;
 use super::server::guarded;
-use crate::config::LdapAddress;
 
 /// For each domain controller.
 const REACH_TIMEOUT: Duration = Duration::from_secs(7);
 
 impl DomainAccounts {
     /// `may_log_on`: another part of the pair has used the password successfully.
-    pub(crate) async fn probe(&self, may_log_on: bool) -> Result<(), NotRead> {
+    #[doc(hidden)]
+    pub async fn probe(&self, may_log_on: bool) -> Result<(), NotRead> {
         // First, because people would wait behind a question that gets no answer.
         let reached = self.first_reachable(&self.servers.addresses).await?;
         if !may_log_on {

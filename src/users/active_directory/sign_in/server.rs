@@ -6,6 +6,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::FutureExt;
+use lyncpin_node::clock::since_epoch;
+use lyncpin_proto::config::{ActiveDirectory, LdapAddress};
 use tokio::sync::Mutex;
 use tokio::time::{Instant, timeout};
 
@@ -16,8 +18,6 @@ use super::super::groups::Group;
 use super::super::reader::{Controller, PEOPLE, WRONG_PASSWORD_DELAY};
 use super::lock_out::LockOutPolicy;
 use super::person::{Person, SIP, ticks_of};
-use crate::clock::since_epoch;
-use crate::config::{ActiveDirectory, LdapAddress};
 
 /// Time-out for a domain controller if another attempt follows: a person waits for the answer.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(5);
@@ -48,7 +48,7 @@ pub(super) struct Forest {
     pub domains: Vec<Domain>,
 }
 
-pub(crate) struct Answer {
+pub struct Answer {
     pub people: Vec<Person>,
     /// The groups that are missing or ambiguous. They have no members.
     pub lost_groups: Vec<Cause>,

@@ -5,7 +5,7 @@
 mod excel;
 mod number_format;
 mod open_document;
-pub(crate) mod process;
+pub mod process;
 mod sheet;
 mod xml;
 
@@ -162,7 +162,7 @@ mod tests {
     use std::io::Cursor;
 
     use super::*;
-    use crate::users::files::import;
+    use crate::files::import;
 
     #[test]
     fn the_users_of_a_workbook_are_read_and_a_faulty_row_has_its_number() {

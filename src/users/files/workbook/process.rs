@@ -6,11 +6,11 @@ use std::os::unix::process::ExitStatusExt;
 use std::path::PathBuf;
 use std::process::{Command, Stdio};
 
+use lyncpin_node::memory_limit::Room;
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use serde::{Deserialize, Serialize};
 
 use super::{UsersSheet, users_of};
-use crate::memory_limit::Room;
 
 const MEMORY_MB_MAX: u64 = 384;
 const PROCESSOR_S_MAX: u64 = 120;
@@ -19,7 +19,7 @@ const NOTES_BYTES_MAX: u64 = 64 * 1024;
 
 /// Why a workbook gives no table. Each message ends with its remedy.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum ReadError {
+pub enum ReadError {
     #[error("the reader for workbooks cannot run: {0}; save the users as \"CSV UTF-8\"")]
     Process(#[from] io::Error),
     #[error("{reason}")]
@@ -44,7 +44,7 @@ enum Outcome {
 }
 
 /// The users of a workbook, from the sheet with this name. Blocks until the process has exited.
-pub(crate) fn read(mut file: impl Read, sheet: Option<&str>, table_bytes_max: u64) -> Result<UsersSheet, ReadError> {
+pub fn read(mut file: impl Read, sheet: Option<&str>, table_bytes_max: u64) -> Result<UsersSheet, ReadError> {
     // Both processes count towards the limit of one control group.
     let free_bytes = Room::now().free_bytes();
     let memory_mb = ((free_bytes / 2) >> 20).clamp(1, MEMORY_MB_MAX);
@@ -81,7 +81,7 @@ fn program() -> io::Result<PathBuf> {
 }
 
 /// The work of that process: reads a workbook from standard input. If a limit cannot be set, it reads nothing.
-pub(crate) fn print(sheet: Option<&str>, memory_mb: u64, out: &mut impl Write) -> io::Result<()> {
+pub fn print(sheet: Option<&str>, memory_mb: u64, out: &mut impl Write) -> io::Result<()> {
     for (resource, limit) in [(Resource::Data, memory_mb << 20), (Resource::Cpu, PROCESSOR_S_MAX), (Resource::Core, 0)]
     {
         let limit = Some(limit.min(getrlimit(resource).current.unwrap_or(u64::MAX)));

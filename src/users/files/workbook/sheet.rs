@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 
 use super::WorkbookError;
-use crate::users::files::csv::{DEVICE, LINE, SIP};
-use crate::users::files::import_columns::ImportTable;
-use crate::users::files::table::HEADER_ROWS_MAX;
+use crate::files::csv::{DEVICE, LINE, SIP};
+use crate::files::import_columns::ImportTable;
+use crate::files::table::HEADER_ROWS_MAX;
 
 /// The size of a sheet in Excel and LibreOffice. Cells beyond it are dropped.
 pub(super) const ROWS_MAX: u32 = 1_048_576;

@@ -2,12 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::admin::backend::Backend;
-use crate::config::Problem;
-use crate::machine::directory::user_hash;
-use crate::machine::user_list::{ListedUser, Source};
-use crate::text::plural::listed;
-use crate::users::files::{ImportedRow, is_generated};
+use lyncpin_admin::backend::Backend;
+use lyncpin_proto::config::Problem;
+use lyncpin_proto::machine::directory::user_hash;
+use lyncpin_proto::machine::user_list::{ListedUser, Source};
+use lyncpin_proto::text::plural::listed;
+
+use crate::files::{ImportedRow, is_generated};
 
 /// Accounts that one warning names.
 const NAMED_MAX: usize = 20;

@@ -3,16 +3,17 @@
 use std::collections::BTreeMap;
 use std::mem;
 
+use lyncpin_admin::backend::Backend;
+use lyncpin_node::memory_limit::{ListSize, MemoryLimit};
+use lyncpin_proto::config::Problem;
+use lyncpin_proto::machine::directory::user_hash;
+use lyncpin_proto::machine::tel::Tel;
+use lyncpin_proto::machine::user_list::{ListedUser, Source};
+
 use super::phones;
-use crate::admin::backend::Backend;
-use crate::config::Problem;
-use crate::machine::directory::user_hash;
-use crate::machine::tel::Tel;
-use crate::machine::user_list::{ListedUser, Source};
-use crate::memory_limit::{ListSize, MemoryLimit};
-use crate::users::files::{Appearance, ImportedRow, Loss, USERS_LOST, is_generated};
-use crate::users::machine::UserImport;
-use crate::users::view::{ImportChangeView, ImportView, RowProblemView};
+use crate::files::{Appearance, ImportedRow, Loss, USERS_LOST, is_generated};
+use crate::machine::UserImport;
+use crate::view::{ImportChangeView, ImportView, RowProblemView};
 
 /// Changes and problems in one answer.
 const REPORTED_MAX: usize = 200;

@@ -4,12 +4,13 @@ use std::io;
 
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
+use lyncpin_admin::http::response::problem;
+use lyncpin_node::memory_limit::{NoRoom, Room};
+use lyncpin_node::runtime::spawn_blocking;
+use lyncpin_proto::config::{NotText, Users};
 
-use crate::admin::http::response::problem;
-use crate::config::{NotText, Users};
-use crate::memory_limit::{NoRoom, Room};
-use crate::users::files::workbook::UsersSheet;
-use crate::users::files::workbook::process::{self, ReadError};
+use crate::files::workbook::UsersSheet;
+use crate::files::workbook::process::{self, ReadError};
 
 /// The last three members are those of [`UsersSheet`], and empty for other files.
 #[derive(Default)]
@@ -53,7 +54,7 @@ impl Upload {
         }
         let room = Room::now();
         let bytes_max = limits.file_bytes_max as u64;
-        let reading = tokio::task::spawn_blocking(move || process::read(bytes.as_slice(), sheet.as_deref(), bytes_max));
+        let reading = spawn_blocking(move || process::read(bytes.as_slice(), sheet.as_deref(), bytes_max));
         let UsersSheet { table, notes, is_ambiguous, sheets } =
             reading.await.map_err(|error| ReadError::Process(io::Error::other(error)))??;
         room.check_rows(table.as_bytes(), limits.users_max)?;

@@ -2,12 +2,13 @@
 
 use std::collections::VecDeque;
 
+use lyncpin_proto::id::Moment;
+use lyncpin_proto::sip::{Message, reason_of};
+
 use super::rig::{ALICE, categories, line};
-use crate::id::Moment;
-use crate::presence::machine::pool::{
+use crate::machine::pool::{
     Effect, Effects, FrontEnd, FrontEnds, Input, PoolMemory, PoolRequest, Server, Settings, Topology,
 };
-use crate::sip::{Message, reason_of};
 
 const FE02: &str = "<sip:FE02.lab.example:5061;transport=TLS>";
 

@@ -2,8 +2,8 @@
 
 use super::publish::conflict;
 use super::rig::{ALICE, Rig, categories, chosen, device, presence, shown};
-use crate::presence::machine::document::{Category, ExpireType};
-use crate::presence::machine::pool::Input;
+use crate::machine::document::{Category, ExpireType};
+use crate::machine::pool::Input;
 
 const NOTHING: [&str; 0] = [];
 const RESTORED: &str = "SERVICE alice 2:user@0=9500 3:user@0=6900";

@@ -7,8 +7,9 @@ mod recovery;
 mod rig;
 mod watch;
 
-use super::*;
 use rig::{ALICE, Rig, categories, presence, shown};
+
+use super::*;
 
 #[test]
 fn a_person_is_registered_and_their_presence_is_reported() {

@@ -1,9 +1,9 @@
 //! Publications: versions, conflicts with the person's own client, and what counts as ours.
 
 use super::rig::{ALICE, Rig, categories, chosen, device, our_device, presence, shown};
-use crate::presence::machine::document::{Category, FAULT_TYPE, Fault, WRONG_VERSION, WrongVersion};
-use crate::presence::machine::pool::{Input, PoolRequest};
-use crate::presence::machine::{EndpointStates, LyncPresence};
+use crate::machine::document::{Category, FAULT_TYPE, Fault, WRONG_VERSION, WrongVersion};
+use crate::machine::pool::{Input, PoolRequest};
+use crate::machine::{EndpointStates, LyncPresence};
 
 const NOTHING: [&str; 0] = [];
 
@@ -273,7 +273,7 @@ fn the_blocking_of_calls_ends_if_a_client_only_replaces_our_choice() {
 fn a_panic_costs_one_person_who_can_sign_in_again() {
     let mut rig = Rig::signed_in(&[device(3_500)]);
     assert_eq!(rig.follow("sip:bob@lab.example"), ["REGISTER bob"]);
-    crate::presence::machine::crash::plant("pool", ALICE, 1);
+    crate::machine::crash::plant("pool", ALICE, 1);
     assert_eq!(rig.publish(6_500, ""), ["alice has crashed"]);
     assert_eq!(rig.answer(200), ["SUBSCRIBE bob"]);
     assert_eq!(rig.follow(ALICE), ["REGISTER alice"]);

@@ -2,7 +2,7 @@
 
 use super::publish::conflict;
 use super::rig::{ALICE, Rig, categories, device, shown};
-use crate::presence::machine::pool::Pool;
+use crate::machine::pool::Pool;
 
 const NOTHING: [&str; 0] = [];
 

@@ -2,14 +2,13 @@
 
 use std::collections::VecDeque;
 
-use crate::id::Moment;
-use crate::presence::machine::LyncPresence;
-use crate::presence::machine::document::{
-    Batch, Categories, Category, Publish, RoamingData, State, StateKind, USER_STATE,
-};
-use crate::presence::machine::pool::endpoint::Endpoint;
-use crate::presence::machine::pool::{Effect, Input, Pool, PoolEvent, PoolMemory, PoolRequest, Settings};
-use crate::sip::{Message, reason_of};
+use lyncpin_proto::id::Moment;
+use lyncpin_proto::sip::{Message, reason_of};
+
+use crate::machine::LyncPresence;
+use crate::machine::document::{Batch, Categories, Category, Publish, RoamingData, State, StateKind, USER_STATE};
+use crate::machine::pool::endpoint::Endpoint;
+use crate::machine::pool::{Effect, Input, Pool, PoolEvent, PoolMemory, PoolRequest, Settings};
 
 pub const ALICE: &str = "sip:alice@lab.example";
 

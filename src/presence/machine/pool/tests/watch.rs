@@ -1,11 +1,12 @@
 //! People who are only watched.
 
+use lyncpin_proto::sip::Message;
+
 use super::rig::{Rig, presence};
-use crate::presence::machine::document::{
+use crate::machine::document::{
     CATEGORIES_TYPE, Categories, Category, RLMI_TYPE, ResourceList, State, StateKind, SubscriptionResult, related,
 };
-use crate::presence::machine::pool::{Input, PoolRequest};
-use crate::sip::Message;
+use crate::machine::pool::{Input, PoolRequest};
 
 const NOTHING: [&str; 0] = [];
 

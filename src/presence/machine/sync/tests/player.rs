@@ -151,7 +151,7 @@ pub fn play(script: &str) {
         at += expected.len();
         if let Some((old, new)) = line.strip_prefix("rules ").and_then(|change| change.split_once(' ')) {
             let text = include_str!("../../../../../deploy/presence.xml").replace(old, new);
-            rules = crate::presence::machine::rules::read(&text).unwrap().0;
+            rules = crate::machine::rules::read(&text).unwrap().0;
         }
         assert_eq!(play.step(line, &rules), expected, "{line} ({at})\n{:#?}", play.sync);
     }

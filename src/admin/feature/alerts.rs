@@ -1,0 +1,57 @@
+//! Problems that tasks report until an administrator has fixed them.
+
+use std::collections::BTreeMap;
+
+use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::config::Problem;
+use parking_lot::Mutex;
+
+use crate::TroubleView;
+
+/// The latest alert of each name.
+#[derive(Default)]
+pub struct Alerts(Mutex<BTreeMap<&'static str, TroubleView>>);
+
+impl Alerts {
+    /// `None`: the problem is over.
+    pub fn set(&self, name: AlertName, alert: Option<TroubleView>) {
+        let mut alerts = self.0.lock();
+        match alert {
+            Some(alert) => alerts.insert(name.as_str(), alert),
+            None => alerts.remove(name.as_str()),
+        };
+    }
+
+    pub fn all(&self) -> Vec<TroubleView> {
+        self.0.lock().values().cloned().collect()
+    }
+}
+
+/// A file that is not used because of these problems. `message`: what is used instead. `None`: it has no problems.
+pub fn file_alert(what: AlertName, message: &str, problems: &[Problem]) -> Option<TroubleView> {
+    let first = problems.first()?;
+    let more = match problems.len() {
+        1 => String::new(),
+        count => format!(" (and {} more)", count - 1),
+    };
+    Some(TroubleView {
+        what: what.into(),
+        says: format!("{message}: {}{more}", place_and_rule(first)),
+        remedy: format!(
+            "{}; `lyncpin check-config` lists every fault, a good file is loaded within seconds",
+            first.remedy
+        ),
+    })
+}
+
+/// Omits the value, which may be a phone number.
+fn place_and_rule(problem: &Problem) -> String {
+    let place = [
+        problem.file.clone(),
+        problem.line.map(|line| format!("line {line}")),
+        problem.column.map(|column| format!("column {column}")),
+        Some(problem.key.clone()).filter(|key| !key.is_empty()),
+    ];
+    let place: Vec<String> = place.into_iter().flatten().collect();
+    format!("{}: {}", place.join(", "), problem.allowed)
+}

@@ -1,0 +1,90 @@
+//! Requests to the other node. They use the authenticated link between the voters, and the gateway there answers them.
+
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use lyncpin_node::history::{Query, Span};
+use lyncpin_node::store::cluster_node::ClusterNode;
+use lyncpin_node::store::peers::Peers;
+use lyncpin_proto::config::site::KeyRing;
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+
+use crate::{Author, NodeCommand};
+
+/// Begins every request. The messages of sessions begin differently.
+pub const BEGIN: &[u8] = b"{\"admin\":";
+/// Time-out for a part of the history. The page waits a little longer.
+const READ_TIMEOUT: Duration = Duration::from_secs(5);
+/// Time-out for a command. A node may take a minute to hand its users over.
+const COMMAND_TIMEOUT: Duration = Duration::from_secs(120);
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum PeerRequest {
+    /// Answered with a list of [`lyncpin_node::history::Entry`].
+    History(Query),
+    /// Renews the sender's certificate. Answered with a `Result` of its PEM text or `NotDone`.
+    Certify { public_key: String },
+    /// Answered with a list of [`lyncpin_node::history::Point`].
+    Points { span: Span, now_ms: u64 },
+    /// The sender's keys. Answered with a report on the settings in use.
+    Settings { keys: KeyRing },
+    /// Answered with a `Result<Done, NotDone>`.
+    Execute { command: NodeCommand, author: Author },
+}
+
+#[derive(Deserialize)]
+pub struct Envelope {
+    pub admin: PeerRequest,
+}
+
+/// Why a node has provided no result. A command may have been executed all the same.
+#[derive(Debug, thiserror::Error)]
+pub enum RequestError {
+    #[error("{node} runs an older version that does not support this; upgrade it")]
+    Unsupported { node: String },
+    #[error("the answer of {node} is not understood: {source}")]
+    Malformed { node: String, source: serde_json::Error },
+    /// The link has failed, or the node has reported an error.
+    #[error(transparent)]
+    Failed(Box<dyn std::error::Error + Send + Sync>),
+}
+
+/// Sends a request to one node.
+pub async fn request_one<T: DeserializeOwned>(
+    pair: &ClusterNode,
+    to: &str,
+    request: &PeerRequest,
+) -> Result<T, RequestError> {
+    let is_command = matches!(request, PeerRequest::Execute { .. });
+    let time_max = if is_command { COMMAND_TIMEOUT } else { READ_TIMEOUT };
+    // Without the line break, an older version does not report that the request is unknown.
+    let message = format!("{}\n", serde_json::json!({ "admin": request })).into_bytes();
+    let answer = pair.send_within(to, message, time_max).await.map_err(|error| {
+        if is_unknown_request(&error) {
+            RequestError::Unsupported { node: to.to_owned() }
+        } else {
+            RequestError::Failed(error.into())
+        }
+    })?;
+    serde_json::from_slice(&answer).map_err(|source| RequestError::Malformed { node: to.to_owned(), source })
+}
+
+/// Sends a request to every other node that serves users. Returns each name with its answer.
+pub async fn request_all<T: DeserializeOwned>(
+    pair: &ClusterNode,
+    request: &PeerRequest,
+) -> Vec<(String, Result<T, RequestError>)> {
+    let pending = pair.other_data_nodes().into_iter().map(|name| async move {
+        let answer = request_one(pair, &name, request).await;
+        (name, answer)
+    });
+    join_all(pending).await
+}
+
+/// Whether this error of another node means that its version does not know the request. Released versions report that
+/// only by the text of their JSON library.
+pub fn is_unknown_request(error: &str) -> bool {
+    error.contains("unknown variant")
+}

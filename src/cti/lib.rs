@@ -1,0 +1,36 @@
+//! CTI links: the drivers for phone systems. A driver turns services into bytes, and bytes into answers and
+//! events. It does no I/O and contains no rule about sessions.
+//!
+//! To add a phone system:
+//!
+//! 1. Write a folder here with its [`Driver`]. A system without CSTA gets its services as
+//!    [`csta::Service`](lyncpin_proto::csta::Service), answers them with an `Outcome` and reports `Event`s, like the others.
+//!    One service may take several exchanges (return [`Output::WriteFor`] from `received`). Timers use `deadline` and
+//!    `tick`. Test it with byte transcripts, as `dmcc/tests.rs` does.
+//! 2. In that folder, state its scheme, ports and keys, as `dmcc/system.rs` does.
+//! 3. Add its `pub mod` line below.
+//!
+//! If it needs a setting that no other system has, that key goes into `src/proto/config/cti.rs`.
+//!
+//! This crate is internal: programs use `lyncpin`. It may use `lyncpin-proto` and `lyncpin-cluster`.
+
+#![cfg_attr(not(test), deny(clippy::unwrap_used, clippy::disallowed_methods))]
+
+pub mod centre;
+pub mod connector;
+#[doc(hidden)]
+pub mod driver;
+#[macro_use]
+mod registry;
+
+// The phone systems.
+pub mod asterisk;
+pub mod csta;
+pub mod dmcc;
+pub mod icws;
+
+pub use connector::{BoxedStream, ByteStream, Connecting, Connector};
+pub use driver::{Driver, EncodeError, LinkBroken, Output, UNREADABLE_IN_A_ROW_MAX};
+pub use lyncpin_proto::config::{CtiAddress, PhoneSystem};
+pub use lyncpin_proto::machine::service_request::{LinkFailed, ServiceId};
+pub use registry::{Registration, connector, driver, driver_has_password};

@@ -1,0 +1,11 @@
+//! The features that report to other programs: [`webhooks`] for a CRM, "In a call" in [`teams`], and alerts by [`mail`].
+//! [`watches`] follows the phones whose calls they report. No feature here imports another one.
+//!
+//! This crate is internal: programs use `lyncpin`. It may use `lyncpin-admin` and the crates below it.
+
+#![cfg_attr(not(test), deny(clippy::unwrap_used, clippy::disallowed_methods))]
+
+pub mod mail;
+pub mod teams;
+pub mod watches;
+pub mod webhooks;

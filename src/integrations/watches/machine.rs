@@ -1,0 +1,123 @@
+//! Which phones need a watch. A phone needs none while the phone page monitors it, so it costs one monitor either way.
+
+use std::collections::{BTreeMap, HashMap};
+
+use lyncpin_proto::id::{Moment, SessionId};
+use lyncpin_proto::machine::directory::Appearance;
+
+/// By [`Appearance::phone_hash`].
+pub(crate) type Phones = HashMap<u64, Appearance>;
+
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) enum Step {
+    Begin(Appearance),
+    End(SessionId),
+}
+
+#[derive(Default)]
+pub(crate) struct Watches {
+    wanted: Phones,
+    /// The sessions of all nodes that feed a phone's journal.
+    monitors: HashMap<u64, Vec<(SessionId, Appearance)>>,
+    phone_of: HashMap<SessionId, u64>,
+    /// Phones that may need a step, and since when.
+    unsettled: BTreeMap<u64, Moment>,
+}
+
+impl Watches {
+    pub fn want(&mut self, phones: Phones, now: Moment) {
+        for phone in phones.keys().chain(self.wanted.keys()) {
+            if phones.get(phone) != self.wanted.get(phone) {
+                self.unsettled.entry(*phone).or_insert(now);
+            }
+        }
+        self.wanted = phones;
+    }
+
+    /// A watch or a session of the phone page monitors this phone. `None`: it has ended, or has no monitor.
+    pub fn set_monitor(&mut self, session: &SessionId, phone: Option<Appearance>, now: Moment) {
+        if let Some(previous) = self.phone_of.remove(session) {
+            let mut others = self.monitors.remove(&previous).unwrap_or_default();
+            others.retain(|(other, _)| other != session);
+            self.monitors.extend((!others.is_empty()).then_some((previous, others)));
+            self.unsettled.entry(previous).or_insert(now);
+        }
+        if let Some(phone) = phone {
+            let hash = phone.phone_hash();
+            self.phone_of.insert(session.clone(), hash);
+            self.monitors.entry(hash).or_insert_with(|| Vec::with_capacity(1)).push((session.clone(), phone));
+            self.unsettled.entry(hash).or_insert(now);
+        }
+    }
+
+    /// A step is returned again until [`Self::set_monitor`] shows that it is done. At most `begin_max` watches begin, and
+    /// only at phones that have needed one since `since`.
+    pub fn steps(&mut self, mut begin_max: usize, since: Moment) -> Vec<Step> {
+        let mut steps = Vec::new();
+        self.unsettled.retain(|phone, unsettled_at| {
+            let wanted = self.wanted.get(phone);
+            let sessions = self.monitors.get(phone).map_or(&[][..], Vec::as_slice);
+            match (wanted, sessions.iter().find(|(session, _)| session.is_watch())) {
+                (_, Some((watch, watched))) if wanted != Some(watched) || sessions.len() > 1 => {
+                    steps.push(Step::End(watch.clone()));
+                }
+                (Some(wanted), None) if sessions.is_empty() => {
+                    if begin_max > 0 && *unsettled_at <= since {
+                        begin_max -= 1;
+                        steps.push(Step::Begin(wanted.clone()));
+                    }
+                }
+                _ => return false,
+            }
+            true
+        });
+        steps
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use lyncpin_proto::machine::directory::Directory;
+    use lyncpin_proto::machine::personal_phone::{Choice, own_phones};
+
+    use super::*;
+
+    const NOW: Moment = Moment(10);
+
+    fn phone(user: &str, line: u32, device: &str) -> Appearance {
+        Appearance::new(format!("sip:{user}@contoso.com"), format!("tel:+1425555{line}"), device)
+    }
+
+    #[test]
+    fn a_phone_has_a_watch_unless_the_page_monitors_it() {
+        let alice = phone("alice", 5101, "5101");
+        let bob = phone("bob", 5101, "5101");
+        let watch = SessionId::new("watch-1");
+        let page = SessionId::new("2");
+        let mut watches = Watches::default();
+        watches.want([(alice.phone_hash(), alice.clone())].into(), NOW);
+        assert!(watches.steps(0, NOW).is_empty() && watches.steps(1, Moment(9)).is_empty());
+        let mut after = |session: &SessionId, phone: Option<&Appearance>| {
+            watches.set_monitor(session, phone.cloned(), NOW);
+            watches.steps(1, NOW)
+        };
+        assert_eq!(after(&page, None), [Step::Begin(alice.clone())]);
+        assert_eq!(after(&watch, Some(&alice)), []);
+        assert_eq!(after(&page, Some(&bob)), [Step::End(watch.clone())]);
+        assert_eq!(after(&watch, None), []);
+        assert_eq!(after(&page, None), [Step::Begin(alice.clone())]);
+        assert_eq!(after(&watch, Some(&alice)), []);
+        watches.want([(bob.phone_hash(), bob)].into(), NOW);
+        assert_eq!(watches.steps(1, NOW), [Step::End(watch)], "the phone has another user");
+    }
+
+    #[test]
+    fn each_line_is_watched_once_until_its_user_chooses_a_phone() {
+        let phones = [phone("alice", 5101, "desk"), phone("alice", 5101, "home"), phone("alice", 5109, "5109")];
+        let users = Directory::new(phones.clone()).unwrap();
+        let own = |chosen| own_phones(&users, "sip:alice@contoso.com", chosen);
+        assert_eq!(own(None), [phones[0].clone(), phones[2].clone()]);
+        let home = Choice::of(&phones[1]);
+        assert_eq!(own(Some(&home)), phones[1..2]);
+    }
+}

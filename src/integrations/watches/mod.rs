@@ -1,0 +1,45 @@
+//! Watches: sessions that follow the calls of phones without a client.
+//!
+//! `machine` decides which watches to start and end, and `scheduler` carries that out. The same task runs the call feed.
+
+mod machine;
+mod scheduler;
+
+use std::sync::Arc;
+
+use lyncpin_admin::feature::{Alerts, Context, Feature};
+use lyncpin_node::actor::node::Node;
+use lyncpin_node::actor::record;
+use lyncpin_node::supervision::spec::ChildSpec;
+
+use self::scheduler::{WatchScheduler, watched_systems};
+
+pub struct WatchedCalls {
+    node: Arc<Node>,
+    alerts: Arc<Alerts>,
+    /// The phone systems whose phones are watched.
+    systems: Vec<Option<String>>,
+}
+
+impl Feature for WatchedCalls {
+    fn children(self: Arc<Self>) -> Vec<ChildSpec> {
+        vec![ChildSpec::task("calls", self, Self::run)]
+    }
+}
+
+impl WatchedCalls {
+    pub fn new(context: &Context<'_>) -> Self {
+        Self { node: context.node.clone(), alerts: context.alerts.clone(), systems: watched_systems(context.config) }
+    }
+
+    async fn run(self: Arc<Self>) {
+        let feed = &self.node.call_feed;
+        tokio::select! {
+            () = WatchScheduler::run(self.node.clone(), self.alerts.clone(), self.systems.clone()) => {}
+            () = feed.follow() => {}
+            never = feed.agree_on_links() => match never {},
+            never = feed.write_reports() => match never {},
+            never = feed.keep_up(record::has_call) => match never {},
+        }
+    }
+}

@@ -1,0 +1,218 @@
+//! Begins and ends the watches of phones. Every node ends its own. The oldest node begins them, or another one if that
+//! does not. A watch claims its phone in the store, so no phone gets two.
+
+use std::collections::{BTreeSet, HashMap};
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use lyncpin_admin::TroubleView;
+use lyncpin_admin::feature::Alerts;
+use lyncpin_node::actor::messages::SessionNotice;
+use lyncpin_node::actor::node::Node;
+use lyncpin_node::actor::record::resolve::{Expected, is_committed};
+use lyncpin_node::actor::{personal_phone, record, router};
+use lyncpin_node::runtime;
+use lyncpin_node::store::changes::Changed;
+use lyncpin_node::store::{job, part_of};
+use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::config::Config;
+use lyncpin_proto::id::{Moment, SessionId};
+use lyncpin_proto::machine::directory::{Appearance, Directory};
+use lyncpin_proto::machine::input::Retire;
+use lyncpin_proto::machine::personal_phone::{Choice, own_phones};
+use lyncpin_proto::machine::profile::is_phone_page;
+use lyncpin_proto::machine::session::Session;
+use serde::Deserialize;
+use serde::de::IgnoredAny;
+use tokio::time::{MissedTickBehavior, interval};
+
+use super::machine::{Phones, Step, Watches};
+
+const ROUND: Duration = Duration::from_millis(100);
+/// Watches that begin in one round.
+const AT_ONCE: usize = 256;
+/// A node that is not the oldest waits this long before it begins a watch.
+const SECOND_CHOICE_MS: u64 = 2_000;
+/// Shortest time between two readings of all users.
+const USERS_EVERY_MS: u64 = 1_000;
+
+/// The phone systems whose phones are watched.
+pub(super) fn watched_systems(config: &Config) -> Vec<Option<String>> {
+    let links = config.cti.iter().filter(|link| {
+        config.calls.watch && (config.calls.watch_contact_centre || !link.address.system.facts().is_contact_centre)
+    });
+    links.map(|link| config.system_of(link)).collect()
+}
+
+/// The members of a session's record that are read.
+#[derive(Deserialize)]
+struct WatchedSession {
+    appearance: Appearance,
+    monitors: Vec<IgnoredAny>,
+    dialog: Client,
+}
+
+#[derive(Deserialize)]
+struct Client {
+    user_agent: String,
+}
+
+pub(super) struct WatchScheduler {
+    node: Arc<Node>,
+    alerts: Arc<Alerts>,
+    systems: Vec<Option<String>>,
+    watches: Watches,
+    /// The sessions that were read, and whether each is one of the phone page. Only those are read again.
+    is_page: HashMap<SessionId, bool>,
+    /// The list from which the wanted phones were taken. `None`: a choice has changed since.
+    users: Option<Arc<Directory>>,
+    users_read_at: Moment,
+    /// The chosen phones at that time, by the key of the person's record.
+    choices: HashMap<String, Choice>,
+}
+
+impl WatchScheduler {
+    /// Runs until the store is closed.
+    pub async fn run(node: Arc<Node>, alerts: Arc<Alerts>, systems: Vec<Option<String>>) {
+        // Both sessions and the phones that people choose.
+        let mut changes = node.records.follow("");
+        let (watches, is_page, choices) = Default::default();
+        let scheduler =
+            Self { node, alerts, systems, watches, is_page, users: None, users_read_at: Moment(0), choices };
+        let mut scheduler = scheduler.run_blocking(Self::read_sessions).await;
+        let mut rounds = interval(ROUND);
+        rounds.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        loop {
+            tokio::select! {
+                changed = changes.next() => match changed {
+                    Some(Changed::Put(key) | Changed::Deleted(key)) => scheduler.read(&key),
+                    Some(Changed::All) => scheduler = scheduler.run_blocking(Self::read_sessions).await,
+                    None => return,
+                },
+                _ = rounds.tick() => {
+                    if scheduler.are_users_outdated() {
+                        scheduler = scheduler.run_blocking(Self::read_users).await;
+                    }
+                    scheduler.act().await;
+                    rounds.reset();
+                }
+            }
+        }
+    }
+
+    /// Works on another thread, because this one also serves users.
+    async fn run_blocking(mut self, work: fn(&mut Self)) -> Self {
+        let working = runtime::run_blocking(move || {
+            work(&mut self);
+            self
+        });
+        working.await
+    }
+
+    fn read_sessions(&mut self) {
+        let prefix = if self.systems.is_empty() { record::WATCHES } else { record::PREFIX };
+        let stored = self.node.records.store().scan(prefix).into_iter().map(|record| record.key.to_string());
+        let keys: BTreeSet<String> = stored.chain(self.is_page.keys().map(record::key)).collect();
+        keys.iter().for_each(|key| self.read(key));
+        self.users = None;
+    }
+
+    fn read(&mut self, key: &str) {
+        if self.systems.is_empty() && !key.starts_with(record::WATCHES) {
+            return;
+        }
+        if let Some(user) = key.strip_prefix(personal_phone::PREFIX)
+            && personal_phone::choice(&self.node.records, user).as_ref() != self.choices.get(key)
+        {
+            self.users = None;
+        }
+        let Some(id) = key.strip_prefix(record::PREFIX).map(SessionId::new) else { return };
+        let phone = match self.node.records.store().read(key) {
+            Some(_) if self.is_page.get(&id) == Some(&false) => return,
+            Some(record) => part_of::<Session, WatchedSession>(&record).ok().and_then(|session| {
+                let is_page = is_phone_page(&session.dialog.user_agent);
+                self.is_page.insert(id.clone(), is_page);
+                (id.is_watch() || (is_page && !session.monitors.is_empty())).then_some(session.appearance)
+            }),
+            None => {
+                self.is_page.remove(&id);
+                None
+            }
+        };
+        self.watches.set_monitor(&id, phone, self.node.clock.now());
+    }
+
+    fn are_users_outdated(&self) -> bool {
+        let is_current = self.users.as_ref().is_some_and(|users| Arc::ptr_eq(users, &self.node.rules.load().directory));
+        !self.systems.is_empty() && !is_current && self.node.clock.now().ms_from(self.users_read_at) >= USERS_EVERY_MS
+    }
+
+    fn read_users(&mut self) {
+        let users = self.node.rules.load().directory.clone();
+        self.choices = personal_phone::choices(&self.node.records).collect();
+        // In the same order on every node, so that all want the same user for a shared phone.
+        let names: BTreeSet<&str> = users.iter().map(|entry| entry.sip).collect();
+        let phones =
+            names.iter().flat_map(|user| own_phones(&users, user, self.choices.get(&personal_phone::key(user))));
+        // The other half is left for clients.
+        let mut wanted = Phones::new();
+        let max = self.node.sessions_max / 2;
+        let mut left_out = 0;
+        for phone in phones.filter(|phone| self.systems.contains(&phone.system)) {
+            if wanted.len() < max || wanted.contains_key(&phone.phone_hash()) {
+                wanted.entry(phone.phone_hash()).or_insert(phone);
+            } else {
+                left_out += 1;
+            }
+        }
+        let alert = (left_out > 0).then(|| TroubleView {
+            what: AlertName::PhonesUnwatched.into(),
+            says: format!("only {max} of {} phones are watched", max + left_out),
+            remedy: "raise [sip] sessions_max to twice the number of phones".to_owned(),
+        });
+        self.alerts.set(AlertName::PhonesUnwatched, alert);
+        self.users_read_at = self.node.clock.now();
+        self.watches.want(wanted, self.users_read_at);
+        self.users = Some(users);
+    }
+
+    async fn act(&mut self) {
+        let node = self.node.clone();
+        let is_oldest =
+            job::worker(&node.records).is_some_and(|worker| worker.incarnation == node.records.incarnation());
+        let since = Moment(node.clock.now().0.saturating_sub(if is_oldest { 0 } else { SECOND_CHOICE_MS }));
+        let room = node.sessions_max.saturating_sub(node.routes.sessions_count()).min(AT_ONCE);
+        let mut beginning = Vec::new();
+        for step in self.watches.steps(if node.may_act() && !node.takes_no_more_users() { room } else { 0 }, since) {
+            match step {
+                Step::Begin(phone) => beginning.push(begin(&node, phone)),
+                Step::End(id) => {
+                    node.routes
+                        .session(&id)
+                        .iter()
+                        .for_each(|watch| watch.notify(SessionNotice::End(Retire::Superseded)));
+                }
+            }
+        }
+        join_all(beginning).await.into_iter().flatten().for_each(|key| self.read(&key));
+    }
+}
+
+/// Returns the key of the new record. `None`: the next round tries again, unless another node was faster.
+async fn begin(node: &Arc<Node>, phone: Appearance) -> Option<String> {
+    let link = node.links.pick(phone.system.as_deref())?.name.clone();
+    let watch = Session::watch(runtime::random()?, phone, link, node.clock.now());
+    let key = record::key(&watch.id);
+    let version = match node.records.commit(&key, 0, record::claims(&watch), &watch).await {
+        Ok(version) => version,
+        Err(error) if error.is_definite() => return None,
+        Err(_) => is_committed(node.clone(), watch.id.clone(), Expected::written(&watch)).await?,
+    };
+    // A drain may have begun meanwhile.
+    if node.is_draining() && node.records.remove(&key, version).await.is_ok() {
+        return None;
+    }
+    router::start(node, &watch.id);
+    Some(key)
+}

@@ -1,0 +1,95 @@
+//! The record of a receiver. The sending node writes it, and every node shows it.
+
+use std::convert::Infallible;
+
+use lyncpin_admin::TroubleView;
+use lyncpin_node::store::kinds::RecordType;
+use lyncpin_node::store::site::{Edit, EditError};
+use lyncpin_node::store::{RecordBody, Records};
+use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::config::WebhookReceiver;
+use lyncpin_proto::id::Moment;
+use lyncpin_proto::text::plural::counted;
+use serde::{Deserialize, Serialize};
+
+use super::machine::{ReceiverState, Report};
+use super::view::ReceiverView;
+
+const PREFIX: &str = RecordType::WebhookReceiver.prefix();
+/// A dropped call is an alert for this long.
+const DROP_ALERT_MS: u64 = 3_600_000;
+
+pub(super) type Stored = Result<(), EditError<Infallible>>;
+
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub(super) struct Status {
+    pub report: Report,
+    /// Counted by the node that has sent the test.
+    pub tests_passed: u64,
+    /// `tests_passed` and the URL's fingerprint at the time of the report. A change of either resumes the queue.
+    pub resumed_for: Option<(u64, u64)>,
+}
+
+impl RecordBody for Status {
+    const KIND: u8 = RecordType::WebhookReceiver as u8;
+}
+
+fn key_of(receiver: &WebhookReceiver) -> String {
+    format!("{PREFIX}{}", receiver.name)
+}
+
+impl Status {
+    pub fn load(records: &Records, receiver: &WebhookReceiver) -> Self {
+        records.load(&key_of(receiver)).ok().flatten().map(|loaded| loaded.value).unwrap_or_default()
+    }
+
+    pub async fn edit(records: &Records, receiver: &WebhookReceiver, change: &(dyn Fn(&mut Self) + Sync)) -> Stored {
+        let changed = |stored: Option<&Self>| {
+            let mut status = stored.cloned().unwrap_or_default();
+            change(&mut status);
+            Ok(Edit::Put(status))
+        };
+        records.edit(&key_of(receiver), changed).await
+    }
+
+    /// Removes the records of all other receivers.
+    pub async fn retain(records: &Records, receivers: &[WebhookReceiver]) -> Stored {
+        for record in records.store().scan(PREFIX) {
+            if !receivers.iter().any(|receiver| key_of(receiver) == *record.key) {
+                records.edit(&record.key, |_: Option<&Self>| Ok::<_, Infallible>(Edit::Remove)).await?;
+            }
+        }
+        Ok(())
+    }
+
+    pub fn view(self, receiver: &WebhookReceiver) -> ReceiverView {
+        let name = receiver.name.clone();
+        let address = receiver.url.origin().to_owned();
+        let state = self.report.state();
+        let Report { queued, delivered, late, dropped, failures, .. } = self.report;
+        ReceiverView { name, address, state, queued, delivered, late, dropped, failures }
+    }
+
+    pub fn alerts(&self, name: &str, now: Moment) -> Vec<TroubleView> {
+        let report = &self.report;
+        let reason = report.failures.first().map_or("", |failure| &failure.says);
+        let problem = match report.state() {
+            ReceiverState::Working => None,
+            ReceiverState::Behind => Some("is more than five minutes behind".to_owned()),
+            ReceiverState::Failing => Some(format!("fails: {reason}")),
+            ReceiverState::Gone => Some("is turned off, because it answered 410 Gone".to_owned()),
+        };
+        let problem = problem.map(|problem| TroubleView {
+            what: AlertName::Webhook.into(),
+            says: format!("the webhook receiver {name} {problem}"),
+            remedy: "check the receiver, then test it under Webhooks on the admin page; ended calls wait for it".into(),
+        });
+        let loss = report.dropped_at.filter(|at| now < at.after_ms(DROP_ALERT_MS)).map(|_| TroubleView {
+            what: AlertName::WebhookDropped.into(),
+            says: format!("the webhook receiver {name} has lost {}", counted(report.dropped, "ended call")),
+            remedy: "fix the receiver, or raise events_max and keep_hours in [webhooks]".to_owned(),
+        });
+        problem.into_iter().chain(loss).collect()
+    }
+}

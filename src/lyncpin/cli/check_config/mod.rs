@@ -1,0 +1,167 @@
+//! `lyncpin check-config`: reports every fault of a configuration, its users and the files it names.
+
+pub(super) mod named_files;
+
+use std::io::{self, Write};
+use std::path::{Path, PathBuf};
+use std::process::ExitCode;
+
+use clap::Args;
+use lyncpin_presence as presence;
+use lyncpin_proto::config::{Checked, Config, LastGood, NO_NAME, Problem, Severity, load, reference, sort};
+use lyncpin_proto::text::plural::counted;
+use lyncpin_users::active_directory::{attribute_faults, filter_fault};
+use lyncpin_users::files::{DirectoryWatch, contacts, dial_plan, unknown_groups};
+use serde::Serialize;
+
+use super::installed::usual_config;
+
+#[derive(Debug, Args)]
+pub struct CheckConfig {
+    /// The configuration file [default: lyncpin.toml here, else the installed one].
+    pub file: Option<PathBuf>,
+    /// Report as one JSON object, for programs.
+    #[arg(long)]
+    pub json: bool,
+    /// Print every key with its meaning and default instead, as a file to start from.
+    #[arg(long, conflicts_with_all = ["file", "json"])]
+    pub reference: bool,
+}
+
+/// The result of the check of one configuration.
+#[derive(Clone, Debug, Serialize)]
+pub struct Report {
+    pub file: String,
+    pub faults: usize,
+    pub warnings: usize,
+    /// Number of links and users, if there is no fault.
+    pub links: Option<usize>,
+    pub users: Option<usize>,
+    pub problems: Vec<Problem>,
+}
+
+impl CheckConfig {
+    /// Returns exit status 0 if the file can be used, with or without warnings; otherwise 1.
+    pub fn run(&self, out: &mut impl Write, err: &mut impl Write) -> io::Result<ExitCode> {
+        if self.reference {
+            out.write_all(reference().as_bytes())?;
+            return Ok(ExitCode::SUCCESS);
+        }
+        let report = Report::strict(&self.file.clone().unwrap_or_else(usual_config));
+        match (self.json, report.is_good()) {
+            (true, _) => writeln!(out, "{}", serde_json::to_string_pretty(&report).map_err(io::Error::from)?)?,
+            (false, true) => out.write_all(report.to_string().as_bytes())?,
+            (false, false) => err.write_all(report.to_string().as_bytes())?,
+        }
+        Ok(if report.is_good() { ExitCode::SUCCESS } else { ExitCode::FAILURE })
+    }
+}
+
+impl Report {
+    /// Checks the file and everything that it names.
+    pub fn of_file(path: &Path) -> Self {
+        Self::read(path).0
+    }
+
+    /// Like `of_file`, with the faults that do not prevent a start. A node without a name must still start after an
+    /// upgrade, and one whose users file is held back starts with its copy.
+    fn strict(path: &Path) -> Self {
+        let (Self { file, links, users, mut problems, .. }, config, users_file) = Self::read(path);
+        for problem in problems.iter_mut().filter(|problem| problem.rule == NO_NAME) {
+            problem.severity = Severity::Fault;
+        }
+        problems.extend(users_file.and_then(|users_file| users_file.loss_fault(&LastGood::of(&config))));
+        let report = Self::new(file, problems);
+        if report.is_good() { Self { links, users, ..report } } else { report }
+    }
+
+    /// Like `of_file`, but also returns what was read, because many users take long to load. The user list is
+    /// `None` if it has faults.
+    pub fn read(path: &Path) -> (Self, Config, Option<DirectoryWatch>) {
+        Self::from_checked(path, load(path))
+    }
+
+    /// Builds the report like `read`, for a file that has been loaded.
+    pub(super) fn from_checked(path: &Path, checked: Checked) -> (Self, Config, Option<DirectoryWatch>) {
+        let mut problems = checked.problems;
+        let mut users_file = None;
+        if problems.iter().all(|problem| !matches!(problem.rule, "unreadable" | "syntax" | "too_long")) {
+            problems.extend(named_files::check(&checked.config));
+            // Do not report a fault of a `[[user]]` table a second time as a fault of the users.
+            let is_reported = |key: &str| {
+                problems.iter().any(|reported| reported.is_fault() && reported.file.is_none() && reported.key == key)
+            };
+            let more = match DirectoryWatch::open(&checked.config, &checked.lines) {
+                Ok((read, warnings)) => {
+                    users_file = Some(read);
+                    warnings
+                }
+                Err(faults) => faults,
+            };
+            let more: Vec<_> =
+                more.into_iter().filter(|problem| problem.file.is_some() || !is_reported(&problem.key)).collect();
+            problems.extend(more);
+            match dial_plan(&checked.config) {
+                Ok(plan) => {
+                    problems.extend(unknown_groups(&checked.config, &plan));
+                    problems.extend(contacts(&checked.config, &plan).map_or_else(|faults| faults, |read| read.warnings))
+                }
+                Err(faults) => problems.extend(faults),
+            }
+            let is_name_checked =
+                checked.config.is_witness() || problems.iter().any(|one| one.key == "sip.fqdn" && one.is_fault());
+            if !is_name_checked {
+                problems.extend(checked.config.sip.unreachable_name());
+            }
+            problems.extend(filter_fault(&checked.config));
+            problems.extend(attribute_faults(&checked.config));
+            problems.extend(presence::check(&checked.config.presence));
+            let users = users_file.as_ref().map(|users| users.current());
+            let pools = &checked.config.presence.pools;
+            problems.extend(users.and_then(|users| presence::domains_without_pool(&users, pools)));
+            for problem in problems.iter_mut().filter(|problem| problem.file.is_none()) {
+                problem.line = problem.line.or_else(|| checked.lines.of(&problem.key));
+            }
+        }
+        let mut report = Self::new(path.display().to_string(), problems);
+        if report.is_good() {
+            report.links = Some(checked.config.cti.len());
+            report.users = users_file.as_ref().map(|users_file| users_file.current().len());
+        }
+        (report, checked.config, users_file)
+    }
+
+    pub fn new(file: impl Into<String>, mut problems: Vec<Problem>) -> Self {
+        sort(&mut problems);
+        let faults = problems.iter().filter(|problem| problem.is_fault()).count();
+        let warnings = problems.len() - faults;
+        Self { file: file.into(), faults, warnings, links: None, users: None, problems }
+    }
+
+    pub fn is_good(&self) -> bool {
+        self.faults == 0
+    }
+}
+
+impl std::fmt::Display for Report {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "{}: ", self.file)?;
+        match self.faults {
+            0 => write!(
+                f,
+                "good ({}, {})",
+                counted(self.links.unwrap_or(0), "CTI link"),
+                counted(self.users.unwrap_or(0), "user")
+            )?,
+            faults => write!(f, "{}", counted(faults, "fault"))?,
+        }
+        match self.warnings {
+            0 => writeln!(f)?,
+            warnings => writeln!(f, ", {}", counted(warnings, "warning"))?,
+        }
+        for problem in &self.problems {
+            writeln!(f, "\n{problem}")?;
+        }
+        Ok(())
+    }
+}

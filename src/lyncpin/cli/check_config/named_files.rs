@@ -1,0 +1,369 @@
+//! Checks the files, folders and addresses that a configuration names, with the functions that a start uses.
+
+use std::error::Error;
+use std::io::ErrorKind;
+use std::net::{IpAddr, UdpSocket};
+use std::path::{Path, PathBuf};
+
+use lyncpin_admin as admin;
+use lyncpin_admin::EXPIRES_SOON_S;
+use lyncpin_cti::icws::{Accounts, AccountsError};
+use lyncpin_integrations::webhooks::machine::SigningKey;
+use lyncpin_node::clock::seconds_until;
+use lyncpin_node::store;
+use lyncpin_node::transport::{CertificateFacts, TlsError, TlsFiles, library_tls};
+use lyncpin_proto::config::{
+    ActiveDirectory, Config, Cti, ListenAddress, MailSecurity, Problem, SecretError, SecretSource,
+};
+use rustix::fs::{Access, access};
+
+use super::super::serve::chain;
+use crate::gateway;
+
+/// A missing file is a fault. A file that this user cannot read is a warning, because the service may run as
+/// another user.
+pub(super) fn check(config: &Config) -> Vec<Problem> {
+    let mut problems = certificates(config);
+    problems.extend(link_certificates(config));
+    problems.extend(authorities(
+        "active_directory.authorities",
+        config.active_directory.authorities.as_deref(),
+        "domain",
+    ));
+    problems.extend(authorities("mail.authorities", config.mail.authorities.as_deref(), "mail server"));
+    problems.extend(pool_certificates(config));
+    problems.extend(trunk_certificates(config));
+    problems.extend(authorities("teams.authorities", config.teams.authorities.as_deref(), "proxy"));
+    problems.extend(crate::cli::check_teams::certificate_problem(config));
+    problems.extend(config.webhooks.receivers.iter().enumerate().filter_map(|(n, receiver)| {
+        authorities(&format!("webhooks.receivers[{n}].authorities"), receiver.authorities.as_deref(), "receiver")
+    }));
+    problems.extend(authorities("mail.proxy_authorities", config.mail.proxy_authorities.as_deref(), "proxy"));
+    problems.extend(machine_authorities(config));
+    problems.extend(client_purpose(config));
+    problems.extend(secrets(config));
+    problems.extend(accounts(config));
+    problems.extend(data_dir(config));
+    if !problems.iter().any(Problem::is_fault) {
+        problems.extend(addresses(config));
+    }
+    problems
+}
+
+/// Certificate, key and authorities of one purpose, with their configuration keys.
+struct Certificates<'c> {
+    keys: [&'static str; 3],
+    paths: [&'c Option<PathBuf>; 3],
+    /// The DNS name that the certificate must have, in lower case.
+    name: Option<String>,
+}
+
+fn certificates(config: &Config) -> Vec<Problem> {
+    let sip = &config.sip.tls;
+    let voter = &config.cluster.tls;
+    let admin = &config.admin;
+    let node_name = format!("node-{}.lyncpin.internal", config.node.id);
+    let of_sip = Certificates {
+        keys: ["sip.tls.cert", "sip.tls.key", "sip.tls.ca"],
+        paths: [&sip.cert, &sip.key, &sip.ca],
+        name: Some(config.sip.fqdn.as_str().to_owned()),
+    };
+    let of_voter = Certificates {
+        keys: ["cluster.tls.cert", "cluster.tls.key", "cluster.tls.ca"],
+        paths: [&voter.cert, &voter.key, &voter.ca],
+        name: Some(node_name),
+    };
+    let of_admin = Certificates {
+        keys: ["admin.cert", "admin.key", ""],
+        paths: [&admin.cert, &admin.key, &admin.cert],
+        name: None,
+    };
+    let page = config.phone_page.listeners();
+    let of_page = Certificates {
+        keys: ["phone_page.cert", "phone_page.key", ""],
+        paths: [&page.cert, &page.key, &page.cert],
+        name: None,
+    };
+    let mut problems = of_sip.problems(|_| Ok(gateway::check_certificates(config)?));
+    problems.extend(of_voter.problems(|files| {
+        // The voters' own loader does not explain a wrong file format, so check the format first.
+        files.check()?;
+        Ok(store::cluster_node::certificates::check(&config.cluster)?)
+    }));
+    problems.extend(of_admin.problems(|_| Ok(admin::check_certificate(admin)?)));
+    problems.extend(of_page.problems(|_| Ok(admin::check_certificate(&page)?)));
+    problems
+}
+
+impl Certificates<'_> {
+    fn problems(&self, load: impl FnOnce(&TlsFiles) -> Result<(), Box<dyn Error>>) -> Vec<Problem> {
+        let named = self.keys.iter().zip(self.paths).filter(|(key, _)| !key.is_empty());
+        let unread = named.filter_map(|(key, path)| {
+            let path = path.as_ref()?;
+            std::fs::File::open(path).err().map(|error| unreadable((*key).to_owned(), path, error.kind()))
+        });
+        let unread: Vec<Problem> = unread.collect();
+        let [Some(certificate), Some(key), authorities] = self.paths else { return unread };
+        if !unread.is_empty() {
+            return unread;
+        }
+        let authorities = authorities.clone().unwrap_or_else(|| certificate.clone());
+        let files = TlsFiles { certificate: certificate.clone(), key: key.clone(), authorities };
+        match load(&files) {
+            Ok(()) => self.facts(certificate),
+            Err(error) => vec![self.unusable(&*error, &files)],
+        }
+    }
+
+    fn unusable(&self, error: &(dyn Error + 'static), files: &TlsFiles) -> Problem {
+        let tls_failure = tls_error(error);
+        let path = tls_failure.and_then(TlsError::path);
+        let at = self.paths.iter().position(|candidate| path.is_some() && candidate.as_deref() == path);
+        // An error without a file concerns certificate and key together.
+        let problem = Problem::fault("certificate_unusable", self.keys[at.unwrap_or(1)]);
+        let problem = problem.value(format!("{:?}", path.unwrap_or(&files.key).display().to_string()));
+        let hint = tls_failure.map_or("see docs/operate/certificates.md".to_owned(), |error| error.remedy(files));
+        problem.allowed(tls_failure.map_or_else(|| chain(error), TlsError::to_string)).remedy(hint)
+    }
+
+    /// Checks expiry and names of a certificate that can be loaded.
+    fn facts(&self, path: &Path) -> Vec<Problem> {
+        let Ok(facts) = CertificateFacts::of_file(path) else { return Vec::new() };
+        let warning = |rule| Problem::warning(rule, self.keys[0]).value(format!("{:?}", path.display().to_string()));
+        let left_s = seconds_until(facts.not_after_unix_s);
+        let mut problems = Vec::new();
+        if left_s < EXPIRES_SOON_S {
+            let when =
+                if left_s < 0 { "has expired".to_owned() } else { format!("expires in {} days", left_s / 86_400) };
+            problems.push(warning("certificate_expires").allowed(format!("the certificate {when}")).remedy("renew it"));
+        }
+        if let Some(name) = self.name.as_ref().filter(|name| !is_named(&facts.names, name)) {
+            let names = if facts.names.is_empty() { "no DNS name".to_owned() } else { facts.names.join(", ") };
+            let problem = warning("certificate_name").allowed(format!("it has {names}, and peers expect {name}"));
+            problems.push(problem.remedy(format!("ask for one with the DNS name {name} in its subjectAltName")));
+        }
+        problems
+    }
+}
+
+/// Finds the TLS error in a chain of errors.
+fn tls_error<'e>(error: &'e (dyn Error + 'static)) -> Option<&'e TlsError> {
+    error.downcast_ref().or_else(|| tls_error(error.source()?))
+}
+
+fn is_named(names: &[String], name: &str) -> bool {
+    let is_ip = name.parse::<IpAddr>().is_ok();
+    let above = name.split_once('.').map(|(_, above)| above);
+    is_ip || names.iter().any(|one| one == name || (above.is_some() && one.strip_prefix("*.") == above))
+}
+
+/// Checks the TLS files of CTI links.
+fn link_certificates(config: &Config) -> Vec<Problem> {
+    let check = |(n, link): (usize, &Cti)| match gateway::link_tls(link) {
+        Err(TlsError::Read { path, source }) => Some(unreadable(format!("cti[{n}].tls_ca"), &path, source.kind())),
+        Err(error) => {
+            let hint = match &error {
+                TlsError::Form { path, form } => form.remedy(path),
+                _ => "check that tls_ca, tls_cert and tls_key name PEM files that belong together".to_owned(),
+            };
+            let problem = Problem::fault("certificate", format!("cti[{n}].tls_ca")).allowed(error.to_string());
+            Some(problem.remedy(hint))
+        }
+        Ok(_) => None,
+    };
+    config.cti.iter().enumerate().filter_map(check).collect()
+}
+
+/// Checks the authorities for a server that the node connects to.
+fn authorities(key: &str, path: Option<&Path>, whose: &str) -> Option<Problem> {
+    let path = path?;
+    match library_tls(Some(path)).err()? {
+        TlsError::Read { path, source } => Some(unreadable(key.to_owned(), &path, source.kind())),
+        error => {
+            let problem = Problem::fault("certificate", key).value(format!("{:?}", path.display().to_string()));
+            let hint = format!("name a PEM file with the certificate of the {whose}'s authority");
+            Some(problem.allowed(chain(&error)).remedy(hint))
+        }
+    }
+}
+
+/// Checks that this machine trusts any authority, for each section that relies on that.
+fn machine_authorities(config: &Config) -> Vec<Problem> {
+    let Config { active_directory: domain, mail, teams, webhooks, .. } = config;
+    let has_mail_tls = mail.server.is_some() && mail.security != MailSecurity::Plain;
+    let mut users = vec![
+        ("active_directory.authorities".to_owned(), domain.is_used(), &domain.authorities),
+        ("mail.authorities".to_owned(), has_mail_tls, &mail.authorities),
+        ("teams.authorities".to_owned(), teams.is_on() && teams.sign_in_url.is_secure(), &teams.authorities),
+    ];
+    for (n, receiver) in webhooks.receivers.iter().enumerate() {
+        users.push((format!("webhooks.receivers[{n}].authorities"), receiver.url.is_secure(), &receiver.authorities));
+    }
+    users.retain(|(_, has_tls, file)| *has_tls && file.is_none());
+    if users.is_empty() || library_tls(None).is_ok() {
+        return Vec::new();
+    }
+    let fault = |(key, ..): (String, _, _)| {
+        let problem = Problem::fault("no_authorities", key).allowed("this machine trusts no authority");
+        problem.remedy("install the package ca-certificates, or name a PEM file here")
+    };
+    users.into_iter().map(fault).collect()
+}
+
+fn client_purpose(config: &Config) -> Option<Problem> {
+    let facts = CertificateFacts::of_file(config.sip.tls.cert.as_deref()?).ok()?;
+    let alert = gateway::client_purpose_alert(&facts).filter(|_| config.presence.uses_sip_certificate())?;
+    Some(Problem::warning("certificate_purpose", "sip.tls.cert").allowed(alert.says).remedy(alert.remedy))
+}
+
+/// Checks the certificates that Lync pools have of their own.
+fn pool_certificates(config: &Config) -> Vec<Problem> {
+    let problem = |(at, error): (usize, gateway::StartError)| {
+        let problem = Problem::fault("certificate_unusable", format!("presence.pools[{at}].cert"));
+        problem.allowed(chain(&error)).remedy("check that cert, key and ca name PEM files that belong together")
+    };
+    gateway::check_pool_certificates(config).into_iter().map(problem).collect()
+}
+
+/// Checks the certificates of the trunk, if it has its own.
+fn trunk_certificates(config: &Config) -> Option<Problem> {
+    let error = gateway::check_trunk_certificates(config).err()?;
+    config.trunk.cert.as_ref()?;
+    let problem = Problem::fault("certificate_unusable", "trunk.cert").allowed(chain(&error));
+    Some(problem.remedy("check that cert, key and ca name PEM files that belong together"))
+}
+
+fn secrets(config: &Config) -> Vec<Problem> {
+    let mut problems = Vec::new();
+    let links = config.cti.iter().enumerate();
+    let passwords = links.map(|(n, link)| (format!("cti[{n}].password"), link.password()));
+    let peers = config.trunk.peers.iter().enumerate();
+    let passwords = passwords.chain(peers.map(|(n, peer)| (format!("trunk.peers[{n}].password"), peer.password())));
+    let passwords = passwords.chain(config.webhooks.receivers.iter().enumerate().flat_map(|(n, receiver)| {
+        let secrets =
+            receiver.secrets().chain(receiver.proxy_keys().password().map(|source| ("proxy_password", source)));
+        secrets.map(move |(key, source)| (format!("webhooks.receivers[{n}].{key}"), Some(source)))
+    }));
+    let domain = Some(&config.active_directory).filter(|domain| domain.is_used()).and_then(ActiveDirectory::password);
+    let others = [
+        ("admin.secret".to_owned(), config.admin.secret()),
+        ("active_directory.password".to_owned(), domain),
+        ("mail.password".to_owned(), config.mail.password()),
+        ("teams.password".to_owned(), config.teams.password()),
+        ("mail.proxy_password".to_owned(), config.mail.proxy_keys().password()),
+        ("teams.proxy_password".to_owned(), config.teams.proxy_keys().password()),
+    ];
+    for (name, source) in passwords.chain(others) {
+        let Some(source) = source else { continue };
+        let key = match source {
+            SecretSource::File(_) => format!("{name}_file"),
+            SecretSource::Environment(_) => format!("{name}_env"),
+        };
+        problems.extend(match source.load() {
+            Ok(secret) if name.starts_with("webhooks.") && !name.ends_with("proxy_password") => {
+                SigningKey::from_secret(&secret).err().map(|error| {
+                    let problem = Problem::fault("secret_unfit", key).allowed(error.to_string());
+                    problem.remedy("generate one on the admin page, or with `echo whsec_$(openssl rand -base64 32)`")
+                })
+            }
+            Ok(secret) if secret.reveal().trim() != secret.reveal() => Some(
+                Problem::warning("secret_blank", key)
+                    .allowed("the secret begins or ends with a blank; `echo secret > file` on Windows leaves one")
+                    .remedy("remove it, unless it is meant"),
+            ),
+            Ok(secret) if name == "admin.secret" => admin::check_secret(secret).err().map(|error| {
+                let problem = Problem::fault("secret_unfit", key).allowed(chain(&error));
+                problem.remedy("make a hash with `lyncpin ctl hash`")
+            }),
+            Ok(_) => None,
+            Err(SecretError::File { path, source }) => Some(unreadable(key, &path, source.kind())),
+            Err(SecretError::Environment { name }) => Some(
+                Problem::warning("secret_unset", key)
+                    .value(format!("{name:?}"))
+                    .allowed("the environment variable is not set here")
+                    .remedy("set it where Lyncpin runs"),
+            ),
+            Err(wrong) => Some(
+                Problem::fault("secret_unfit", key)
+                    .allowed(wrong.to_string())
+                    .remedy("write the secret into the first line"),
+            ),
+        });
+    }
+    problems
+}
+
+/// Checks the files with the accounts of a contact centre's users.
+fn accounts(config: &Config) -> Vec<Problem> {
+    let check = |(n, link): (usize, &Cti)| {
+        let path = link.accounts_file.as_ref()?;
+        let key = format!("cti[{n}].accounts_file");
+        match Accounts::new(path.clone()).check().err()? {
+            AccountsError::File(error) => Some(unreadable(key, path, error.kind())),
+            error => {
+                let problem = Problem::fault("accounts_unusable", key).allowed(error.to_string());
+                Some(problem.remedy("correct that file; docs/phone-systems/genesys.md has an example"))
+            }
+        }
+    };
+    config.cti.iter().enumerate().filter_map(check).collect()
+}
+
+/// Checks the folder in which a node of a pair stores its records. The first start creates it.
+fn data_dir(config: &Config) -> Option<Problem> {
+    let folder = &config.node.data_dir;
+    if config.cluster.voter.is_empty() {
+        return None;
+    }
+    let there = folder.ancestors().find(|path| path.exists()).unwrap_or(Path::new("."));
+    let problem = |problem: Problem| problem.value(format!("{:?}", folder.display().to_string()));
+    if !there.is_dir() {
+        let fault = Problem::fault("data_dir", "node.data_dir").allowed(format!("{} is no folder", there.display()));
+        return Some(problem(fault).remedy("name a folder on a local disk"));
+    }
+    access(there, Access::WRITE_OK | Access::EXEC_OK).err().map(|error| {
+        let error = std::io::Error::from(error);
+        let warning = Problem::warning("data_dir", "node.data_dir");
+        let warning = warning.allowed(format!("this user cannot write to {}: {error}", there.display()));
+        problem(warning).remedy("give Lyncpin's user this permission")
+    })
+}
+
+/// Warns of listen addresses that do not belong to this machine. The check binds a UDP socket to any free
+/// port, so the configured port stays free.
+fn addresses(config: &Config) -> Vec<Problem> {
+    let listeners = |key: &'static str, listen: &[ListenAddress]| {
+        let named = listen.iter().enumerate().map(move |(n, address)| (format!("{key}[{n}]"), address.host.clone()));
+        named.collect::<Vec<_>>()
+    };
+    let voters = config.cluster.voter.iter().enumerate().filter(|(_, voter)| voter.id == config.node.id);
+    let local = voters.filter_map(|(n, voter)| {
+        let (host, _) = voter.address.rsplit_once(':')?;
+        Some((format!("cluster.voter[{n}].address"), host.trim_matches(['[', ']']).to_owned()))
+    });
+    let mut all = listeners("sip.listen", if config.is_witness() { &[] } else { &config.sip.listen });
+    all.extend(listeners("admin.listen", &config.admin.listen));
+    all.extend(local);
+    let elsewhere = all.into_iter().filter_map(|(key, host)| {
+        let address: IpAddr = host.parse().ok()?;
+        let error = UdpSocket::bind((address, 0)).err()?;
+        let problem = Problem::warning("not_this_machine", key).value(format!("{host:?}"));
+        let problem = problem.allowed(format!("this machine cannot listen there: {error}"));
+        Some(problem.remedy("right if the configuration is for another machine; else name an address of this one"))
+    });
+    elsewhere.collect()
+}
+
+pub(crate) fn unreadable(key: String, path: &Path, kind: ErrorKind) -> Problem {
+    let value = format!("{:?}", path.display().to_string());
+    match kind {
+        ErrorKind::NotFound => Problem::fault("unreadable", key)
+            .value(value)
+            .allowed("there is no such file")
+            .remedy("check the path; one that is not absolute starts at the configuration's folder"),
+        kind => Problem::warning("unreadable", key)
+            .value(value)
+            .allowed(format!("this user cannot read the file: {kind}"))
+            .remedy("give Lyncpin's user this permission"),
+    }
+}

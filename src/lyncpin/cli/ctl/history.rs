@@ -1,0 +1,78 @@
+//! `lyncpin ctl history`: what happened on all nodes.
+
+use std::io::Write;
+use std::time::Duration;
+
+use clap::Args;
+use lyncpin_admin::{HistoryEntryView, HistoryView};
+use lyncpin_node::clock::utc;
+use lyncpin_node::history::{Kind, now_ms};
+
+use super::{Call, Failed, escaped, print_json, read, table};
+use crate::cli::duration;
+
+/// List what happened on all nodes: refused sign-ins, sessions, calls, takeovers, changes by administrators.
+#[derive(Debug, Args)]
+pub struct History {
+    /// Only entries whose user, administrator or phone contains this text.
+    like: Option<String>,
+    /// Only these kinds, separated by commas.
+    #[arg(long, value_name = "KINDS", value_parser = kinds)]
+    kind: Option<String>,
+    /// Only entries since this time, e.g. 24h.
+    #[arg(long, value_name = "TIME", value_parser = duration::parse)]
+    since: Option<Duration>,
+    /// Maximum number of entries to list.
+    #[arg(long, default_value_t = 50)]
+    max: usize,
+    /// Print a table for a spreadsheet, with up to 100,000 entries.
+    #[arg(long, conflicts_with = "max")]
+    csv: bool,
+}
+
+#[derive(Debug, thiserror::Error)]
+#[error("there is no kind {name}; expected some of {}", Kind::ALL.map(Kind::name).join(","))]
+struct KindError {
+    name: String,
+}
+
+fn kinds(text: &str) -> Result<String, KindError> {
+    let all = Kind::ALL.map(Kind::name);
+    match text.split(',').find(|name| !all.contains(name)) {
+        Some(name) => Err(KindError { name: name.to_owned() }),
+        None => Ok(text.to_owned()),
+    }
+}
+
+impl History {
+    pub(super) fn run(&self, call: &Call, as_json: bool, out: &mut impl Write) -> Result<(), Failed> {
+        let since_ms = self.since.map_or(0, |since| now_ms().saturating_sub(since.as_millis() as u64));
+        let (like, kind) =
+            (escaped(self.like.as_deref().unwrap_or_default()), self.kind.as_deref().unwrap_or_default());
+        let query = format!("like={like}&kind={kind}&since_ms={since_ms}");
+        if self.csv {
+            return Ok(out.write_all(&call.bytes(&format!("/api/v1/history.csv?{query}"))?)?);
+        }
+        let found = call.get(&format!("/api/v1/history?{query}&max={}", self.max))?;
+        if as_json {
+            return print_json(out, &found);
+        }
+        let HistoryView { entries, has_more, missing } = read(found)?;
+        let row = |entry: &HistoryEntryView| {
+            let who = if entry.by.is_empty() { entry.user.trim_start_matches("sip:") } else { &entry.by };
+            // The text of a session's end already has its reason.
+            let reason = if entry.kind == Kind::Session { "" } else { &entry.reason };
+            let parts = [&entry.says, reason, &entry.name, &entry.number];
+            let parts: Vec<&str> = parts.into_iter().filter(|text| !text.is_empty()).collect();
+            vec![utc(entry.at_ms), entry.node.clone(), entry.kind.name().to_owned(), who.to_owned(), parts.join(", ")]
+        };
+        table(out, &["TIME (UTC)", "NODE", "KIND", "WHO", "WHAT"], &entries.iter().map(row).collect::<Vec<_>>())?;
+        if has_more {
+            writeln!(out, "\nThere is more: --max, or --csv for a spreadsheet")?;
+        }
+        for missing in missing {
+            writeln!(out, "\n{} is missing: {}", missing.node, missing.why)?;
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,344 @@
+//! `lyncpin ctl`: operates a running node or pair over its admin API.
+
+mod account;
+mod call;
+mod certificate;
+mod check;
+mod config;
+mod crm_token;
+mod history;
+mod recover;
+mod restore;
+mod setup;
+mod table;
+mod trace;
+
+use std::io::{self, Write};
+use std::path::PathBuf;
+use std::process::ExitCode;
+use std::time::Duration;
+
+use clap::{Args, Subcommand};
+use lyncpin_admin::{
+    ClusterView, Done, LinkView, LogLevelRequest, LogLevelView, NodeView, RefusalView, SessionView, Verdict,
+};
+use lyncpin_proto::config::write_private;
+use serde::Deserialize;
+use serde_json::{Value, json};
+
+use self::account::Account;
+pub(super) use self::call::{Call, Method, NodeOptions, escaped};
+use self::certificate::Certificate;
+use self::check::Check;
+use self::config::ConfigCommand;
+use self::crm_token::CrmToken;
+use self::history::History;
+use self::recover::Recover;
+use self::setup::NewJoinToken;
+pub(super) use self::setup::create_join_token;
+pub(super) use self::table::table;
+use self::trace::Trace;
+use super::duration;
+
+/// Operate a running node or pair: status, sessions, links, drain, switchover, backup.
+#[derive(Debug, Args)]
+#[command(after_help = EXAMPLES)]
+pub struct Ctl {
+    #[command(flatten)]
+    pub node: NodeOptions,
+    /// Report as JSON, for programs.
+    #[arg(long, global = true)]
+    pub json: bool,
+    #[command(subcommand)]
+    pub what: What,
+}
+
+const EXAMPLES: &str = "\
+Examples:
+  lyncpin ctl status                       roles of the nodes, and readiness for an upgrade
+  lyncpin ctl check                        whether all is well, as an exit status for monitoring
+  lyncpin ctl refusals                     who could not sign in, why, and what to do
+  lyncpin ctl sessions alice               where alice is served, and her calls
+  lyncpin ctl history alice --since 24h    what happened to her since yesterday
+  lyncpin ctl trace alice --pcap FILE      her SIP and CSTA messages, and a file for Wireshark
+  lyncpin ctl log-level debug --for 10m    log more for a while
+  lyncpin ctl drain                        before this node is stopped: moves its users
+  lyncpin ctl config apply site.toml       change the settings of both nodes
+  lyncpin ctl backup pair.bak              save settings, accounts, users and sessions
+  lyncpin ctl account add grace --role operator    asks for her password
+  lyncpin ctl --admin https://node1.contoso.com:8480 --ca ca.pem --token-file token status
+
+Without --admin and --config it asks the node that is installed here (with sudo: the token is in
+/etc/lyncpin), else http://127.0.0.1:8480.";
+
+#[derive(Debug, Subcommand)]
+pub enum What {
+    /// Show whether all is well, the nodes with roles, leases, versions, lag, and whether a switchover or an upgrade may begin.
+    Status,
+    Check(Check),
+    /// Send a test mail from this node to the recipients of alerts.
+    TestMail,
+    /// List the sessions of all nodes, optionally only those whose user, line or phone contains a text.
+    Sessions {
+        /// Part of a user, a line or a phone.
+        like: Option<String>,
+        /// Maximum number of sessions to list.
+        #[arg(long, default_value_t = 100)]
+        max: usize,
+    },
+    /// List the CTI links of this node.
+    Links,
+    /// List the users whose sign-in from Lync or the phone page was refused, each with reason and remedy.
+    Refusals,
+    /// Follow one user's SIP and CSTA live, numbers masked.
+    Trace(Trace),
+    History(History),
+    /// Before a stop of this node: move its users to the other node, accept no new ones, and fail health checks.
+    Drain,
+    /// Accept users again after a drain.
+    Undrain,
+    /// Move all users and the leadership to the other node; both nodes keep running.
+    Switchover,
+    /// Reload the users file and the certificates now.
+    Reload,
+    /// Show or change how much this node logs while it runs: debug, or for parts info,lyncpin::actor=debug.
+    LogLevel {
+        /// The new level. Without it, the present one is shown.
+        filter: Option<String>,
+        /// Return to the configured level after this time, e.g. 10m.
+        #[arg(long = "for", value_name = "TIME", value_parser = duration::parse, requires = "filter")]
+        length: Option<Duration>,
+        /// Return to the configured level now.
+        #[arg(long, conflicts_with = "filter")]
+        reset: bool,
+    },
+    /// Write accounts, users added by hand, chosen phones and sessions to a file.
+    Backup {
+        /// The file to write.
+        file: PathBuf,
+    },
+    /// Add the accounts, users and chosen phones of a backup. Existing ones are not changed.
+    Restore {
+        /// The backup to read.
+        file: PathBuf,
+        /// Also add those that were removed after the backup.
+        #[arg(long)]
+        also_removed: bool,
+    },
+    /// Print the command with which one machine joins the pair, or replaces a lost one.
+    JoinToken(NewJoinToken),
+    /// Print the HAProxy configuration for this pair.
+    Balancer,
+    /// Install or remove the certificate that browsers get from both pages.
+    #[command(subcommand)]
+    Certificate(Certificate),
+    /// Remove a voter permanently; `status` shows its id.
+    Remove {
+        /// The voter's id.
+        id: u64,
+    },
+    /// Enable the new version's features after all three voters were upgraded (irreversible).
+    RaiseFeatureLevel,
+    /// Show, compare, change or restore the site's settings.
+    #[command(subcommand)]
+    Config(ConfigCommand),
+    /// List, add, change or remove the accounts that may sign in to the admin page and API.
+    #[command(subcommand)]
+    Account(Account),
+    /// List, add or revoke the tokens with which a CRM dials or reads call events.
+    #[command(subcommand)]
+    CrmToken(CrmToken),
+    /// Print the Argon2 hash of a token from standard input, for [admin] secret_file.
+    Hash,
+    /// Continue alone on a stopped node after all other voters are lost permanently.
+    Recover(Recover),
+}
+
+impl Ctl {
+    /// Returns exit status 1 if the command failed, and prints the reason.
+    pub fn run(&self, out: &mut impl Write, err: &mut impl Write) -> io::Result<ExitCode> {
+        let outcome = match &self.what {
+            What::Recover(recover) => recover.run(self.json, out),
+            What::Check(check) => return check.run(&self.node, self.json, out),
+            What::Hash => hash(out),
+            what => self.execute(what, out),
+        };
+        exit_status(outcome, "ctl", self.json, out, err)
+    }
+
+    fn execute(&self, what: &What, out: &mut impl Write) -> Result<(), Failed> {
+        let call = Call::of(&self.node)?;
+        match what {
+            What::Status => {
+                let node = call.get("/api/v1/node")?;
+                let cluster = call.get_if_any("/api/v1/cluster")?;
+                let (own, pair) =
+                    (read::<NodeView>(node.clone())?, cluster.clone().map(read::<ClusterView>).transpose()?);
+                if self.json {
+                    let health = Verdict::new(&own, pair.as_ref());
+                    return print_json(out, &json!({ "node": node, "cluster": cluster, "health": health }));
+                }
+                table::status(out, &own, pair.as_ref())?;
+            }
+            What::Sessions { like, max } => {
+                let like = escaped(like.as_deref().unwrap_or_default());
+                let found = call.get(&format!("/api/v1/sessions?like={like}&max={max}"))?;
+                if self.json {
+                    return print_json(out, &found);
+                }
+                let Found { total, sessions } = read(found)?;
+                table::sessions(out, &sessions, total)?;
+            }
+            What::Links => {
+                let links = call.get("/api/v1/links")?;
+                if self.json {
+                    return print_json(out, &links);
+                }
+                table::links(out, &read::<Vec<LinkView>>(links)?)?;
+            }
+            What::Refusals => {
+                let refusals = call.get("/api/v1/refusals")?;
+                if self.json {
+                    return print_json(out, &refusals);
+                }
+                table::refusals(out, &read::<Vec<RefusalView>>(refusals)?)?;
+            }
+            What::Trace(trace) => trace.run(&call, self.json, out)?,
+            What::History(history) => history.run(&call, self.json, out)?,
+            What::Drain => self.act(&call, Method::Post, "/api/v1/drain", out)?,
+            What::Undrain => self.act(&call, Method::Delete, "/api/v1/drain", out)?,
+            What::Switchover => self.act(&call, Method::Post, "/api/v1/switchover", out)?,
+            What::TestMail => self.act(&call, Method::Post, "/api/v1/mail/test", out)?,
+            What::Reload => self.act(&call, Method::Post, "/api/v1/reload", out)?,
+            What::LogLevel { filter, length, reset } => {
+                let path = "/api/v1/log-level";
+                let level = if *reset || filter.is_some() {
+                    let request =
+                        LogLevelRequest { filter: filter.clone(), for_s: length.map(|length| length.as_secs()) };
+                    call.send(Method::Put, path, &serde_json::to_vec(&request).unwrap_or_default())?
+                } else {
+                    call.get(path)?
+                };
+                if self.json {
+                    return print_json(out, &level);
+                }
+                let LogLevelView { filter, configured, returns_in_s } = read(level)?;
+                writeln!(out, "{filter}")?;
+                if let Some(seconds) = returns_in_s {
+                    writeln!(out, "  {configured} again in {seconds} s")?;
+                } else if filter != configured {
+                    writeln!(out, "  until it is changed or the node restarts; configured: {configured}")?;
+                }
+            }
+            What::JoinToken(token) => token.run(&call, self.json, out)?,
+            What::Balancer => setup::print_balancer(&call, self.json, out)?,
+            What::Certificate(certificate) => certificate.run(self, &call, out)?,
+            What::Remove { id } => self.act(&call, Method::Delete, &format!("/api/v1/voters/{id}"), out)?,
+            What::RaiseFeatureLevel => self.act(&call, Method::Post, "/api/v1/feature-level", out)?,
+            What::Backup { file } => {
+                let bytes = call.bytes("/api/v1/backup")?;
+                write_private(file, &bytes).map_err(|error| Failed::Reason(format!("{}: {error}", file.display())))?;
+                let done = Done::new(format!("{} bytes in {}", bytes.len(), file.display()));
+                self.done(&done, out)?;
+            }
+            What::Restore { file, also_removed } => restore::run(&call, file, *also_removed, self.json, out)?,
+            What::Config(command) => command.run(self, &call, out)?,
+            What::CrmToken(token) => token.run(self, &call, out)?,
+            What::Account(account) => account.run(self, &call, out)?,
+            What::Check(_) | What::Hash | What::Recover(_) => {}
+        }
+        Ok(())
+    }
+
+    fn act(&self, call: &Call, method: Method, path: &str, out: &mut impl Write) -> Result<(), Failed> {
+        self.done(&read::<Done>(call.send(method, path, &[])?)?, out)
+    }
+
+    fn done(&self, done: &Done, out: &mut impl Write) -> Result<(), Failed> {
+        if self.json {
+            return print_json(out, &serde_json::to_value(done).unwrap_or_default());
+        }
+        writeln!(out, "{}", done.done)?;
+        if let Some(ms) = done.pause_max_ms {
+            writeln!(out, "  sessions moved   {}", done.moved)?;
+            writeln!(out, "  sessions stayed  {}", done.stayed)?;
+            writeln!(out, "  longest pause    {ms} ms")?;
+        }
+        match done.stayed {
+            0 => Ok(()),
+            _ => {
+                Err(Failed::Reason("some sessions were not moved; see the log of this node, then try again".to_owned()))
+            }
+        }
+    }
+}
+
+/// The exit status of a command; prints why it failed.
+pub(super) fn exit_status(
+    outcome: Result<(), Failed>,
+    command: &str,
+    as_json: bool,
+    out: &mut impl Write,
+    err: &mut impl Write,
+) -> io::Result<ExitCode> {
+    match outcome {
+        Ok(()) => Ok(ExitCode::SUCCESS),
+        Err(Failed::Output(error)) => Err(error),
+        Err(Failed::Reported) => Ok(ExitCode::FAILURE),
+        Err(Failed::Reason(reason)) => {
+            match as_json {
+                true => writeln!(out, "{}", json!({ "error": reason }))?,
+                false => writeln!(err, "lyncpin {command}: {reason}")?,
+            }
+            Ok(ExitCode::FAILURE)
+        }
+    }
+}
+
+#[derive(Deserialize)]
+struct Found {
+    total: usize,
+    sessions: Vec<SessionView>,
+}
+
+/// Why a command failed.
+#[derive(Debug)]
+pub(super) enum Failed {
+    Reason(String),
+    /// The output already contains the reason.
+    Reported,
+    Output(io::Error),
+}
+
+impl From<super::password::PasswordError> for Failed {
+    fn from(error: super::password::PasswordError) -> Self {
+        Self::Reason(error.to_string())
+    }
+}
+
+impl From<io::Error> for Failed {
+    fn from(error: io::Error) -> Self {
+        Self::Output(error)
+    }
+}
+
+pub(super) fn read<T: serde::de::DeserializeOwned>(value: Value) -> Result<T, Failed> {
+    serde_json::from_value(value).map_err(|error| {
+        Failed::Reason(format!("the node's response cannot be read; the node may have another version: {error}"))
+    })
+}
+
+pub(super) fn print_json(out: &mut impl Write, value: &Value) -> Result<(), Failed> {
+    Ok(writeln!(out, "{value:#}")?)
+}
+
+fn hash(out: &mut impl Write) -> Result<(), Failed> {
+    let mut token = String::new();
+    io::stdin().read_line(&mut token)?;
+    let token = token.trim_end_matches(['\r', '\n']);
+    if token.len() < 16 {
+        return Err(Failed::Reason("expected a token of 16 characters or more on standard input".to_owned()));
+    }
+    let hash = lyncpin_admin::hash_of(token).ok_or_else(|| Failed::Reason("there is no randomness".to_owned()))?;
+    Ok(writeln!(out, "{hash}")?)
+}

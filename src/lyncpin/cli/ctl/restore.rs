@@ -1,0 +1,34 @@
+//! `lyncpin ctl restore`: sends a backup to a node, and shows what came back.
+
+use std::fs::File;
+use std::io::Write;
+use std::path::Path;
+
+use lyncpin_admin::RestoredView;
+
+use super::{Call, Failed, print_json, read};
+
+pub(super) fn run(
+    call: &Call,
+    path: &Path,
+    also_removed: bool,
+    as_json: bool,
+    out: &mut impl Write,
+) -> Result<(), Failed> {
+    let failed = |error: &dyn std::fmt::Display| Failed::Reason(format!("{}: {error}", path.display()));
+    if path.is_dir() {
+        return Err(failed(&"this is a folder; name one of its files"));
+    }
+    let file = File::open(path).map_err(|error| failed(&error))?;
+    let answer =
+        call.upload(if also_removed { "/api/v1/restore?also_removed=true" } else { "/api/v1/restore" }, file)?;
+    let RestoredView { done, skipped, .. } = read(answer.clone())?;
+    if as_json {
+        print_json(out, &answer)?;
+    } else {
+        writeln!(out, "{}", done.done)?;
+        skipped.iter().try_for_each(|skipped| writeln!(out, "  skipped {}", skipped.says))?;
+        writeln!(out, "Sign-ins at the pages are not restored. The users file and Active Directory are read again.")?;
+    }
+    if skipped.iter().any(|skipped| skipped.is_problem) { Err(Failed::Reported) } else { Ok(()) }
+}

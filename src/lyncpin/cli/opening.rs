@@ -1,0 +1,60 @@
+//! Opens the admin API before the node starts, so that a node can report that it waits for the other voters.
+
+use std::sync::Arc;
+
+use lyncpin_admin::{AdminServer, StartError};
+use lyncpin_proto::config::{Config, LastGood};
+use lyncpin_site::phone_page::server::serve_phone_page;
+use lyncpin_site::setup::join_listener::serve_joins;
+use tracing::{info, warn};
+
+use super::notify;
+use crate::gateway::StartingBackend;
+use crate::gateway::api::API;
+
+/// Opens the admin API, then runs `begin`. Until it is done, the API and systemd report what the node waits for.
+pub async fn with_admin_api<T>(
+    config: &Config,
+    copies: Option<LastGood>,
+    begin: impl Future<Output = T>,
+) -> Result<(AdminServer, T), StartError> {
+    let starting = StartingBackend::of(config);
+    let admin = open_admin_api(config, copies, starting.clone()).await?;
+    Ok((admin, while_starting(&starting, begin).await))
+}
+
+pub async fn open_admin_api(
+    config: &Config,
+    copies: Option<LastGood>,
+    starting: Arc<StartingBackend>,
+) -> Result<AdminServer, StartError> {
+    let mut admin = AdminServer::start(&API, &config.admin, starting, copies.clone()).await?;
+    serve_phone_page(&mut admin, &config.phone_page, copies).await?;
+    if let Err(reason) = serve_joins(&admin, config).await {
+        tracing::error!(%reason, "no machine can join through this node; fix the cause and restart it");
+    }
+    for address in admin.addresses() {
+        info!(%address, "listening for operators");
+    }
+    for address in admin.phone_addresses() {
+        info!(%address, "listening for users of the phone page");
+    }
+    Ok(admin)
+}
+
+/// Runs `begin`. Until it is done, `starting` and systemd report what the node waits for.
+pub async fn while_starting<T>(starting: &StartingBackend, begin: impl Future<Output = T>) -> T {
+    let polling = starting.poll_voters(|waits| {
+        warn!("{waits}");
+        notify::status(waits);
+    });
+    let begun = tokio::select! {
+        begun = begin => begun,
+        begun = async {
+            tokio::join!(polling, notify::while_healthy(async || true));
+            std::future::pending().await
+        } => begun,
+    };
+    notify::status("started");
+    begun
+}

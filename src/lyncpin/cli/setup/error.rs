@@ -1,0 +1,82 @@
+//! Why a machine was not set up.
+
+use std::io;
+use std::net::{IpAddr, SocketAddr};
+use std::path::PathBuf;
+
+use lyncpin_site::pair_address::address_agent::AddressError;
+use lyncpin_site::setup::authority::CertificateError;
+use lyncpin_site::setup::token::MalformedToken;
+
+use crate::cli::ctl::Failed;
+
+#[derive(Debug, thiserror::Error)]
+pub(super) enum SetupError {
+    #[error("{} cannot be written: {source}. Install the package and use sudo, or name a folder with --dir", .folder.display())]
+    NotWritable { folder: PathBuf, source: io::Error },
+    #[error(
+        "this machine is set up already: {} exists. To begin again, see docs/operate/recovery.md#empty-a-machine",
+        .0.display()
+    )]
+    IsSetUp(PathBuf),
+    #[error("this machine's address cannot be determined: name it with --address")]
+    NoAddress,
+    #[error(
+        "this machine was set up with the address {former}. Run `lyncpin set-address {new}`, then repeat the command"
+    )]
+    OtherAddress { former: String, new: IpAddr },
+    #[error(
+        "this machine was not set up by `lyncpin init` or `lyncpin join`: see \
+         docs/operate/recovery.md#changing-an-address"
+    )]
+    NotSetUp,
+    #[error("this machine does not have the address {0}: assign it first, and check it with `ip address`")]
+    NotOwnAddress(IpAddr),
+    #[error("{0} is not the address of one machine")]
+    NotUnicast(IpAddr),
+    #[error("the other machines cannot reach {0}")]
+    Loopback(IpAddr),
+    #[error("two machines would have the address {0}. If the other one moves too, name both: node1=IP node2=IP")]
+    SharedAddress(IpAddr),
+    #[error("the pair has no machine {name:?}; `lyncpin ctl status` lists the names")]
+    UnknownMachine { name: String },
+    #[error("{name} is given two addresses; name the other machines, as in node2=IP")]
+    NamedTwice { name: String },
+    #[error("{0} is not in a private network: name the networks of the machines and of their users with --allow")]
+    NotAllowed(IpAddr),
+    #[error("cannot listen on {address}: {source}. Stop the program that has this port, or correct the address")]
+    Listen { address: SocketAddr, source: io::Error },
+    #[error("the phone page needs the ports 443 and 80: stop the program that has them, then repeat the command")]
+    PagePortsTaken,
+    #[error("the pair cannot have this address: {0}")]
+    PairAddress(#[from] AddressError),
+    #[error(transparent)]
+    Token(#[from] MalformedToken),
+    #[error("the machine at {0} does not belong to the token's pair; the token was not sent")]
+    Foreign(SocketAddr),
+    #[error(
+        "cannot reach the node at {node}: {source}. Check the firewall, both clocks, and that [admin] trusted_peers \
+         of that node includes this machine. Then repeat the command"
+    )]
+    Unreachable { node: SocketAddr, source: Box<ureq::Error> },
+    /// With the node's own text.
+    #[error("{reason}")]
+    Refused { reason: String },
+    #[error("the service does not start; see {log}, then repeat the command")]
+    NotStarted { log: String },
+    #[error(
+        "this machine does not vote yet; see {log}. All machines must reach each other on port 7400. \
+         Repeat the command to wait again"
+    )]
+    NotVoting { log: String },
+    #[error(transparent)]
+    Certificate(#[from] CertificateError),
+    #[error(transparent)]
+    Io(#[from] io::Error),
+}
+
+impl From<SetupError> for Failed {
+    fn from(error: SetupError) -> Self {
+        Self::Reason(error.to_string())
+    }
+}

@@ -1,0 +1,170 @@
+//! `lyncpin init`: sets up the first machine, as a cluster of one voter.
+
+use std::io::{self, Write};
+use std::net::{IpAddr, Ipv4Addr, SocketAddr, TcpListener};
+use std::process::ExitCode;
+
+use clap::Args;
+use lyncpin_admin::Role;
+use lyncpin_node::clock::now_ms;
+use lyncpin_node::transport::any_address;
+use lyncpin_proto::config::site::{Merged, SettingsFolder};
+use lyncpin_proto::config::{Host, Network, Pace, PairFile, PhonePage, WithoutQuorum};
+use lyncpin_site::accounts::routes::accounts::AccountView;
+use lyncpin_site::pair_address::address_agent;
+use lyncpin_site::pair_address::protocol::Placement;
+use lyncpin_site::setup::admission::SharedKeys;
+use lyncpin_site::setup::authority::Authority;
+use lyncpin_site::setup::token::MachineRole;
+use lyncpin_site::setup::{ADMIN_PORT, HTTP_PORT, HTTPS_PORT, PHONE_PAGE_PORT, SIP_PORT, page_url, random_bytes};
+use serde_json::{Map, Value, json};
+
+use super::error::SetupError;
+use super::installation::{Installation, MachineOptions};
+use super::machine_file::MachineFile;
+use super::service::Service;
+use crate::cli::ctl::{Call, Failed, Method, create_join_token, exit_status, read};
+
+const ADMINISTRATOR: &str = "admin";
+const ACCOUNTS: &str = "/api/v1/accounts";
+/// The authority is not renewed.
+const AUTHORITY_DAYS: u32 = 30 * 365;
+/// No network has this address (RFC 5737), so it selects the default route.
+const ELSEWHERE: IpAddr = IpAddr::V4(Ipv4Addr::new(203, 0, 113, 1));
+
+#[derive(Debug, Args)]
+pub struct Init {
+    /// The DNS name under which people and Lync will reach the pair. You can set it later, as sip.fqdn.
+    #[arg(long, value_name = "NAME")]
+    name: Option<Host>,
+    /// A free address in the network of both nodes, which follows the one that works. You can set it later, as pair_address.ip.
+    #[arg(long, value_name = "IP")]
+    pair_address: Option<IpAddr>,
+    /// A network that may open the pages and join, besides the private ones; may be repeated.
+    #[arg(long, value_name = "NETWORK")]
+    allow: Vec<Network>,
+    #[command(flatten)]
+    machine: MachineOptions,
+}
+
+impl Init {
+    pub(crate) fn run(&self, out: &mut impl Write, err: &mut impl Write) -> io::Result<ExitCode> {
+        exit_status(self.execute(out), "init", false, out, err)
+    }
+
+    fn execute(&self, out: &mut impl Write) -> Result<(), Failed> {
+        let installation = Installation::open(&self.machine, MachineRole::Node)?;
+        if installation.earlier_authority()?.is_none() {
+            self.write_files(&installation)?;
+        }
+        installation.check_address(&self.machine)?;
+        let service = Service::of(&installation);
+        if self.machine.no_start {
+            return service.print_how_to_start(out);
+        }
+        let call = service.start(out)?;
+        if !read::<Vec<AccountView>>(call.get(ACCOUNTS)?)?.is_empty() {
+            return Err(SetupError::IsSetUp(installation.config()).into());
+        }
+        welcome(&installation, &call, out)
+    }
+
+    fn write_files(&self, installation: &Installation) -> Result<(), SetupError> {
+        let address = self.machine.free_address(MachineRole::Node, ELSEWHERE)?;
+        let networks = [PhonePage::default().trusted_peers, self.allow.clone()].concat();
+        if !networks.iter().any(|network| network.contains(address)) {
+            return Err(SetupError::NotAllowed(address));
+        }
+        if let Some(pair_address) = self.pair_address {
+            address_agent::examine(Placement { address: pair_address, own: address, peer: None })?;
+        }
+        let shared = SharedKeys {
+            cluster: format!("pair-{}", readable_random::<5>()?),
+            pace: Pace::Default.keyword().to_owned(),
+            // With two machines, the loss of either one would otherwise stop the service.
+            without_quorum: WithoutQuorum::ServeAlone.keyword().to_owned(),
+            trusted_peers: networks.iter().map(ToString::to_string).collect(),
+        };
+        let authority = Authority::create(&shared.cluster, AUTHORITY_DAYS)?;
+        let credentials = &installation.credentials;
+        installation.begin(&authority.certificate, Some(&authority.key))?;
+        let certificate = credentials.certify_voter(1, &credentials.create_key()?.public_key_pem())?;
+        credentials.folder.write(PairFile::VoterCertificate, &certificate)?;
+        credentials.folder.keep_machines(&[])?;
+        let sections = self.first_settings(installation, address, &shared.trusted_peers);
+        SettingsFolder::of(&installation.data_dir).seed(sections, "lyncpin init", now_ms())?;
+        installation.complete(&MachineFile { role: MachineRole::Node, number: 1, address, shared })
+    }
+
+    /// SIP accepts no other machine until the administrator names the front ends.
+    fn first_settings(
+        &self,
+        installation: &Installation,
+        address: IpAddr,
+        trusted_peers: &[String],
+    ) -> Map<String, Value> {
+        let listen = |scheme: &str, port| [format!("{scheme}://{}", SocketAddr::new(any_address(address), port))];
+        let name =
+            self.name.as_ref().map_or_else(|| self.pair_address.unwrap_or(address).to_string(), ToString::to_string);
+        let sip = json!({ "fqdn": name, "listen": listen("tcp", SIP_PORT) });
+        let is_free = |port| TcpListener::bind((any_address(address), port)).is_ok();
+        let mut phone_page = if Service::of(installation).has_unit() && is_free(HTTPS_PORT) && is_free(HTTP_PORT) {
+            json!({ "listen": listen("tls", HTTPS_PORT), "redirect_port": HTTP_PORT })
+        } else {
+            json!({ "listen": listen("tls", PHONE_PAGE_PORT) })
+        };
+        phone_page["trusted_peers"] = json!(trusted_peers);
+        let sections = [("sip", sip), ("phone_page", phone_page), ("calls", json!({ "list": "full" }))];
+        let way_in = match (self.pair_address, &self.name) {
+            (Some(address), _) => Some(json!({ "ip": address })),
+            (None, Some(_)) => Some(json!({ "test_name": true })),
+            (None, None) => None,
+        };
+        let sections = sections.into_iter().chain(way_in.map(|section| ("pair_address", section)));
+        sections.map(|(name, section)| (name.to_owned(), section)).collect()
+    }
+}
+
+/// Creates the tokens and the first account, and prints them. The account is last: it marks the set-up as complete.
+fn welcome(installation: &Installation, call: &Call, out: &mut impl Write) -> Result<(), Failed> {
+    let node = create_join_token(call, MachineRole::Node, None)?.command;
+    let witness = create_join_token(call, MachineRole::Witness, None)?.command;
+    let password = (0..4).map(|_| readable_random::<5>()).collect::<io::Result<Vec<_>>>()?.join("-");
+    let account = json!({ "name": ADMINISTRATOR, "role": Role::Administrator, "password": password });
+    call.send(Method::Post, ACCOUNTS, account.to_string().as_bytes())?;
+    let config = Merged::load(&installation.config()).checked.config;
+    let machine = config.own_machine();
+    let own_host = machine.as_ref().map_or("localhost", |machine| machine.host());
+    let host = config.pair_address.ip.map_or_else(|| own_host.to_owned(), |address| address.to_string());
+    let page_port = config.phone_page.secure_listener().map_or(PHONE_PAGE_PORT, |listener| listener.port);
+    let [admin_page, phone_page] = [ADMIN_PORT, page_port].map(|port| page_url(&host, port));
+    let authority = installation.credentials.folder.path(PairFile::Authority);
+    Ok(writeln!(
+        out,
+        "Lyncpin is running. Open its admin page to connect your phone system:
+
+  Admin page   {admin_page}
+  Name         {ADMINISTRATOR}
+  Password     {password}
+  Phone page   {phone_page}
+
+Browsers warn until they trust {}.
+
+To survive the loss of a machine, install Lyncpin on two more. On the second node, run:
+
+  {node}
+
+On the witness:
+
+  {witness}
+
+Each command works once, within 24 hours. `lyncpin ctl join-token` creates new ones.",
+        authority.display()
+    )?)
+}
+
+/// Five random bits for each character. Characters that look alike are left out.
+fn readable_random<const N: usize>() -> io::Result<String> {
+    const ALPHABET: &[u8; 32] = b"abcdefghijkmnpqrstuvwxyz23456789";
+    Ok(random_bytes::<N>()?.iter().map(|byte| char::from(ALPHABET[usize::from(byte % 32)])).collect())
+}

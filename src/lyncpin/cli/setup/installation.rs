@@ -1,0 +1,173 @@
+//! The folders of this machine, and the files that a set-up writes there.
+
+use std::fs::{self, DirBuilder, Permissions};
+use std::io::{self, Write};
+use std::net::{IpAddr, SocketAddr, TcpListener};
+use std::os::unix::fs::{DirBuilderExt, MetadataExt, PermissionsExt, fchown};
+use std::path::{Path, PathBuf};
+
+use base64::Engine;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use clap::Args;
+use lyncpin_node::transport::source_address;
+use lyncpin_proto::config::{Machine, PairFile, PairFolder, load, write_private_with};
+use lyncpin_site::setup::credentials::{Credentials, page_names};
+use lyncpin_site::setup::token::MachineRole;
+use lyncpin_site::setup::{ADMIN_PORT, JOIN_PORT, PHONE_PAGE_PORT, SIP_PORT, VOTER_PORT, random_bytes};
+use rustix::fs::{Access, access};
+
+use super::error::SetupError;
+use super::machine_file::{ADMIN_TOKEN, MachineFile, ctl_address};
+use crate::cli::installed::{CONFIG_DIR, DATA_DIR, config_name, restore_ownership};
+
+/// One of these is in the data folder of a voter or a single node that has run.
+const STORES: [&str; 2] = ["identity.json", "site"];
+
+// No doc comment: it would become the help of each command that has these options.
+#[derive(Debug, Args)]
+pub(super) struct MachineOptions {
+    /// The fixed address at which the other machines reach this one [default: by the routing table].
+    #[arg(long, value_name = "IP")]
+    address: Option<IpAddr>,
+    /// Keep all files in this folder, and run without systemd. Needs neither the package nor root.
+    #[arg(long, value_name = "DIR")]
+    dir: Option<PathBuf>,
+    /// Only write the files. Start the service in your own way, then repeat the command without this option.
+    #[arg(long)]
+    pub no_start: bool,
+}
+
+impl MachineOptions {
+    /// This machine's address on the route to `peer`. Fails if a port of the role is taken there.
+    pub fn free_address(&self, role: MachineRole, peer: IpAddr) -> Result<IpAddr, SetupError> {
+        let address = self.address.or_else(|| source_address(peer).ok());
+        let address = address.filter(|address| !address.is_unspecified()).ok_or(SetupError::NoAddress)?;
+        let ports: &[u16] = match role {
+            MachineRole::Node => &[VOTER_PORT, ADMIN_PORT, JOIN_PORT, PHONE_PAGE_PORT, SIP_PORT],
+            MachineRole::Witness => &[VOTER_PORT, ADMIN_PORT],
+        };
+        for address in ports.iter().map(|port| SocketAddr::new(address, *port)).chain([ctl_address(address)]) {
+            TcpListener::bind(address).map_err(|source| SetupError::Listen { address, source })?;
+        }
+        Ok(address)
+    }
+}
+
+pub(super) struct Installation {
+    pub role: MachineRole,
+    pub config_dir: PathBuf,
+    pub data_dir: PathBuf,
+    pub is_package: bool,
+    pub credentials: Credentials,
+}
+
+impl Installation {
+    pub fn open(options: &MachineOptions, role: MachineRole) -> Result<Self, SetupError> {
+        Self::open_at(options.dir.as_deref(), role)
+    }
+
+    /// The complete set-up of this machine, whatever its role.
+    pub fn find(dir: Option<&Path>) -> Result<Self, SetupError> {
+        let config_dir = dir.unwrap_or(Path::new(CONFIG_DIR));
+        // A folder that this user may not read counts, so that the error names the missing permission.
+        let has_config = |role: &MachineRole| config_dir.join(config_name(*role)).try_exists().unwrap_or(true);
+        let installation =
+            Self::open_at(dir, MachineRole::ALL.into_iter().find(has_config).ok_or(SetupError::NotSetUp)?)?;
+        match installation.earlier_authority() {
+            Ok(Some(_)) => Ok(installation),
+            _ => Err(SetupError::NotSetUp),
+        }
+    }
+
+    fn open_at(dir: Option<&Path>, role: MachineRole) -> Result<Self, SetupError> {
+        let not_writable = |folder: &Path, source| SetupError::NotWritable { folder: folder.to_owned(), source };
+        let (config_dir, data_dir) = match dir {
+            None => (PathBuf::from(CONFIG_DIR), PathBuf::from(DATA_DIR)),
+            Some(dir) => {
+                let created = DirBuilder::new().recursive(true).mode(0o700).create(dir.join("data"));
+                let dir = created.and_then(|()| dir.canonicalize()).map_err(|error| not_writable(dir, error))?;
+                (dir.clone(), dir.join("data"))
+            }
+        };
+        for folder in [&config_dir, &data_dir] {
+            access(folder, Access::WRITE_OK).map_err(|error| not_writable(folder, error.into()))?;
+        }
+        let credentials = Credentials { folder: PairFolder::below(&data_dir) };
+        Ok(Self { role, config_dir, data_dir, is_package: dir.is_none(), credentials })
+    }
+
+    pub fn config(&self) -> PathBuf {
+        self.config_dir.join(config_name(self.role))
+    }
+
+    /// The authority of an earlier set-up for this role. `None`: a set-up may begin, because it would destroy nothing.
+    pub fn earlier_authority(&self) -> Result<Option<String>, SetupError> {
+        let authority = self.credentials.folder.read(PairFile::Authority).ok();
+        for config in self.present_configs() {
+            let is_generated = PairFolder::of(&load(&config).config).is_some();
+            match (is_generated, &authority) {
+                // Its data folder was lost or emptied.
+                (true, None) => {}
+                (true, Some(_)) if config == self.config() => return Ok(authority),
+                _ => return Err(SetupError::IsSetUp(config)),
+            }
+        }
+        let store = STORES.iter().map(|name| self.data_dir.join(name)).find(|path| path.exists());
+        store.map_or(Ok(None), |path| Err(SetupError::IsSetUp(path)))
+    }
+
+    /// The first step: keeps a former configuration as `.old`, and stores the authority. A witness has no `key`.
+    pub fn begin(&self, authority: &str, key: Option<&str>) -> io::Result<()> {
+        self.present_configs().try_for_each(|config| fs::rename(&config, config.with_extension("toml.old")))?;
+        self.credentials.folder.write(PairFile::Authority, authority)?;
+        key.map_or(Ok(()), |key| self.credentials.folder.write(PairFile::AuthorityKey, key))
+    }
+
+    /// The last step: after it, the service can start.
+    pub fn complete(&self, file: &MachineFile) -> Result<(), SetupError> {
+        let draft = self.config().with_extension("new");
+        self.write_for_service(&self.config_dir.join(ADMIN_TOKEN), &URL_SAFE_NO_PAD.encode(random_bytes::<32>()?))?;
+        self.write_for_service(&draft, &file.text(&self.data_dir))?;
+        if self.role == MachineRole::Node {
+            self.credentials.renew_page(&page_names(&load(&draft).config, &file.address.to_string()))?;
+        }
+        restore_ownership(&self.data_dir)?;
+        Ok(fs::rename(draft, self.config())?)
+    }
+
+    /// Refuses a repeated set-up that names another address: its files would stay as they are.
+    pub fn check_address(&self, options: &MachineOptions) -> Result<(), SetupError> {
+        match (load(&self.config()).config.own_machine(), options.address) {
+            (Some(own), Some(new)) if own.host().parse() != Ok(new) => {
+                Err(SetupError::OtherAddress { former: own.host().to_owned(), new })
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// Replaces the list of the machines and the configuration. A node's pages get a certificate for `names`.
+    pub fn change(&self, machines: &[Machine], names: &[String], config: &str) -> Result<(), SetupError> {
+        self.credentials.folder.keep_machines(machines)?;
+        if self.role == MachineRole::Node {
+            self.credentials.renew_page(names)?;
+        }
+        let list = self.credentials.folder.path(PairFile::Machines);
+        restore_ownership(list.parent().expect("the file is in the pair's folder"))?;
+        Ok(self.write_for_service(&self.config(), config)?)
+    }
+
+    fn present_configs(&self) -> impl Iterator<Item = PathBuf> {
+        MachineRole::ALL.into_iter().map(|role| self.config_dir.join(config_name(role))).filter(|path| path.exists())
+    }
+
+    /// The package's service can read the file, but cannot change it.
+    fn write_for_service(&self, path: &Path, text: &str) -> io::Result<()> {
+        write_private_with(path, |file| {
+            if self.is_package {
+                fchown(&*file, None, Some(fs::metadata(&self.data_dir)?.gid()))?;
+                file.set_permissions(Permissions::from_mode(0o640))?;
+            }
+            file.write_all(text.as_bytes())
+        })
+    }
+}

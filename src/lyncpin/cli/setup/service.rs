@@ -1,0 +1,140 @@
+//! Starts the service of a machine that was set up, and waits until it votes.
+
+use std::fs::{self, OpenOptions};
+use std::io::{self, Write};
+use std::os::unix::fs::{MetadataExt, OpenOptionsExt};
+use std::os::unix::process::CommandExt;
+use std::path::{Path, PathBuf};
+use std::process::{Child, Command, Stdio};
+use std::time::{Duration, Instant};
+
+use lyncpin_admin::NodeView;
+use lyncpin_proto::config::site::Merged;
+use lyncpin_site::setup::HTTPS_PORT;
+use lyncpin_site::setup::token::MachineRole;
+
+use super::error::SetupError;
+use super::installation::Installation;
+use super::machine_file::ADMIN_TOKEN;
+use crate::cli::ctl::{Call, Failed, NodeOptions, read};
+
+/// A new voter may need a whole snapshot.
+const VOTING_TIMEOUT: Duration = Duration::from_secs(120);
+const PAGE_SOCKET: &str = "lyncpin-page.socket";
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
+
+pub(super) struct Service<'a> {
+    installation: &'a Installation,
+    subcommand: &'static str,
+    /// `None`: it runs without systemd.
+    unit: Option<&'static str>,
+}
+
+impl<'a> Service<'a> {
+    pub fn of(installation: &'a Installation) -> Self {
+        let (subcommand, unit) = match installation.role {
+            MachineRole::Node => ("serve", "lyncpin"),
+            MachineRole::Witness => ("witness", "lyncpin-witness"),
+        };
+        let has_systemd = installation.is_package && Path::new("/run/systemd/system").exists();
+        Self { installation, subcommand, unit: has_systemd.then_some(unit) }
+    }
+
+    pub fn has_unit(&self) -> bool {
+        self.unit.is_some()
+    }
+
+    pub fn print_how_to_start(&self, out: &mut impl Write) -> Result<(), Failed> {
+        writeln!(out, "The files are written. Let your service manager run this, and restart it after every exit:")?;
+        Ok(writeln!(out, "\n  {}\n\nThen repeat this command without --no-start.", self.command_line())?)
+    }
+
+    /// Starts the service unless it runs. Returns its admin API when it votes and has finished starting.
+    pub fn start(&self, out: &mut impl Write) -> Result<Call, Failed> {
+        let (config, token_file) = (self.installation.config(), self.installation.config_dir.join(ADMIN_TOKEN));
+        let call =
+            Call::of(&NodeOptions { config: Some(config), token_file: Some(token_file), ..NodeOptions::default() })?;
+        let status = || call.get("/api/v1/node").and_then(read::<NodeView>).ok();
+        let mut child = self.launch(status().is_some(), out)?;
+        let started_at = Instant::now();
+        while !status().is_some_and(|node| has_joined(&node)) {
+            if child.as_mut().is_some_and(|child| !matches!(child.try_wait(), Ok(None))) {
+                return Err(SetupError::NotStarted { log: self.log() }.into());
+            }
+            if started_at.elapsed() > VOTING_TIMEOUT {
+                return Err(SetupError::NotVoting { log: self.log() }.into());
+            }
+            std::thread::sleep(POLL_INTERVAL);
+        }
+        Ok(call)
+    }
+
+    /// Does not wait for the start: that may need machines which have not moved yet.
+    pub fn restart(&self, out: &mut impl Write) -> Result<(), Failed> {
+        let Some(unit) = self.unit else {
+            return Ok(writeln!(out, "Stop the service, and start it again: {}", self.command_line())?);
+        };
+        if !Command::new("systemctl")
+            .args(["restart", "--no-block", unit])
+            .status()
+            .is_ok_and(|status| status.success())
+        {
+            return Err(SetupError::NotStarted { log: self.log() }.into());
+        }
+        Ok(writeln!(out, "The service restarts. `lyncpin ctl status` shows the address when the pair has stored it.")?)
+    }
+
+    fn launch(&self, is_running: bool, out: &mut impl Write) -> Result<Option<Child>, SetupError> {
+        match self.unit {
+            Some(unit) => {
+                let enable = |unit| Command::new("systemctl").args(["enable", "--quiet", "--now", unit]).status();
+                if self.needs_page_socket() && !is_running && !enable(PAGE_SOCKET)?.success() {
+                    return Err(SetupError::PagePortsTaken);
+                }
+                if enable(unit)?.success() { Ok(None) } else { Err(SetupError::NotStarted { log: self.log() }) }
+            }
+            None if is_running => Ok(None),
+            None => {
+                let child = self.spawn()?;
+                writeln!(out, "Started process {} without systemd. Its log is {}.", child.id(), self.log())?;
+                writeln!(out, "Nothing restarts it. To start it again: {}\n", self.command_line())?;
+                Ok(Some(child))
+            }
+        }
+    }
+
+    fn needs_page_socket(&self) -> bool {
+        let page = Merged::load(&self.installation.config()).checked.config.phone_page;
+        page.listen.iter().any(|listener| listener.port == HTTPS_PORT)
+    }
+
+    /// In a process group of its own, so that Ctrl-C in this terminal does not reach it.
+    fn spawn(&self) -> io::Result<Child> {
+        let log = OpenOptions::new().append(true).create(true).mode(0o600).open(self.log_file())?;
+        let mut command = Command::new(std::env::current_exe()?);
+        command.args([self.subcommand, "--config"]).arg(self.installation.config());
+        if self.installation.is_package {
+            let owner = fs::metadata(&self.installation.data_dir)?;
+            command.uid(owner.uid()).gid(owner.gid());
+        }
+        command.process_group(0).stdin(Stdio::null()).stdout(Stdio::null()).stderr(log).spawn()
+    }
+
+    fn command_line(&self) -> String {
+        format!("lyncpin {} --config {}", self.subcommand, self.installation.config().display())
+    }
+
+    fn log_file(&self) -> PathBuf {
+        let folder = if self.installation.is_package { Path::new("/var/log") } else { &self.installation.config_dir };
+        folder.join("lyncpin.log")
+    }
+
+    fn log(&self) -> String {
+        self.unit.map_or_else(|| self.log_file().display().to_string(), |unit| format!("`journalctl -u {unit}`"))
+    }
+}
+
+fn has_joined(node: &NodeView) -> bool {
+    let votes = node.voter.as_ref().is_some_and(|voter| voter.may_act && voter.voting.contains(&voter.id));
+    votes && node.service.as_ref().is_none_or(|service| !service.is_starting && !service.serves_alone)
+}

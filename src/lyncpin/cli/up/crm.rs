@@ -1,0 +1,107 @@
+//! A simulated CRM for `lyncpin up`: customers with links to dial them, and buttons that let things happen at Alice's phone.
+
+use std::io;
+use std::net::SocketAddr;
+use std::sync::Arc;
+
+use axum::Router;
+use axum::extract::{Path, State};
+use axum::http::StatusCode;
+use axum::response::Html;
+use axum::routing::{get, post};
+use lyncpin_lab::pbx::Request;
+use lyncpin_lab::pbx_control::PbxControl;
+use lyncpin_lab::ports::free_address;
+use lyncpin_node::runtime::spawn_task;
+use tokio::net::TcpListener;
+
+pub struct Customer {
+    name: &'static str,
+    company: &'static str,
+    pub number: &'static str,
+}
+
+pub const CUSTOMERS: [Customer; 3] = [
+    Customer { name: "Erin Ellis", company: "Fabrikam", number: "+12065550111" },
+    Customer { name: "Frank Förster", company: "Northwind Traders", number: "+12065550122" },
+    Customer { name: "Yuki Tanaka", company: "Tailspin Toys", number: "+12065550133" },
+];
+
+/// The contacts file, from which the pair takes the names of callers.
+pub fn contacts_csv() -> String {
+    let rows = CUSTOMERS.map(|Customer { name, company, number }| format!("{name},{company},{number}\n"));
+    format!("name,company,phone\n{}", rows.concat())
+}
+
+/// Its pages repeat no text of a request, so they escape nothing.
+struct Crm {
+    pbx: PbxControl,
+    phone_page: SocketAddr,
+    buttons: Vec<Button>,
+}
+
+struct Button {
+    id: &'static str,
+    label: &'static str,
+    request: Request,
+}
+
+/// Serves until the runtime ends, and returns its address. `phone`: Alice's.
+pub async fn start(pbx: PbxControl, phone: &str, phone_page: SocketAddr) -> io::Result<SocketAddr> {
+    let ring = Request::Ring { device: phone.into(), from: Some(CUSTOMERS[0].number.into()) };
+    let voicemail = |on| Request::Mwi { device: phone.into(), on };
+    let forward = |to| Request::Forward { device: phone.into(), to, forwarding_type: None };
+    let buttons = vec![
+        Button { id: "ring", label: "A customer calls", request: ring },
+        Button { id: "voicemail", label: "A voicemail arrives", request: voicemail(true) },
+        Button { id: "no-voicemail", label: "Alice listens to it", request: voicemail(false) },
+        Button { id: "forward", label: "Alice forwards her calls", request: forward(Some("+12065550199".into())) },
+        Button { id: "no-forward", label: "Alice ends the forwarding", request: forward(None) },
+    ];
+    let routes = Router::new()
+        .route("/", get(all_customers))
+        .route("/customers/{digits}", get(one_customer))
+        .route("/simulate/{button}", post(simulate))
+        .with_state(Arc::new(Crm { pbx, phone_page, buttons }));
+    let address = free_address()?;
+    spawn_task(axum::serve(TcpListener::bind(address).await?, routes).into_future());
+    Ok(address)
+}
+
+async fn all_customers(State(crm): State<Arc<Crm>>) -> Html<String> {
+    crm.page("Customers", &CUSTOMERS, "")
+}
+
+async fn one_customer(State(crm): State<Arc<Crm>>, Path(digits): Path<String>) -> Html<String> {
+    match CUSTOMERS.iter().find(|customer| customer.number[1..] == digits) {
+        Some(customer) => crm.page(customer.name, std::slice::from_ref(customer), ""),
+        None => crm.page("No customer has this number", &CUSTOMERS, ""),
+    }
+}
+
+async fn simulate(State(crm): State<Arc<Crm>>, Path(id): Path<String>) -> Result<Html<String>, StatusCode> {
+    let button = crm.buttons.iter().find(|button| button.id == id).ok_or(StatusCode::NOT_FOUND)?;
+    let result = match crm.pbx.ask(&button.request).await {
+        Ok(reply) if reply.is_ok() => format!("{}: see the phone page.", button.label),
+        Ok(_) => "The phone system has refused it. Is Alice's phone busy?".to_owned(),
+        Err(_) => "The phone system is down. Try again.".to_owned(),
+    };
+    Ok(crm.page("Customers", &CUSTOMERS, &result))
+}
+
+impl Crm {
+    fn page(&self, title: &str, customers: &[Customer], result: &str) -> Html<String> {
+        let row = |Customer { name, company, number }: &Customer| {
+            let (phone_page, digits) = (self.phone_page, &number[1..]);
+            format!(
+                r#"<tr><td>{name}<td>{company}<td><a href="tel:{number}">{number}</a>
+<td><a href="http://{phone_page}/#dial=%2B{digits}" target="phone">Call</a>"#
+            )
+        };
+        let button =
+            |Button { id, label, .. }: &Button| format!(r#"<button formaction="/simulate/{id}">{label}</button> "#);
+        let rows: String = customers.iter().map(row).collect();
+        let buttons: String = self.buttons.iter().map(button).collect();
+        Html(format!(include_str!("crm.html"), title = title, rows = rows, buttons = buttons, result = result))
+    }
+}

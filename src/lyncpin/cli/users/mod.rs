@@ -1,0 +1,245 @@
+//! `lyncpin users`: lists, adds, removes and imports users over a node's admin API.
+
+mod import;
+
+use std::io::{self, Write};
+use std::path::PathBuf;
+use std::process::ExitCode;
+
+use clap::{Args, Subcommand};
+use lyncpin_admin::ListedUserView;
+use lyncpin_proto::machine::user_list::Source;
+use lyncpin_users::files::workbook;
+use lyncpin_users::view::{EnteredUser, users_csv};
+use serde::Deserialize;
+use serde_json::Value;
+
+use self::import::Import;
+use super::ctl::{Call, Failed, Method, NodeOptions, escaped, exit_status, print_json, read, table};
+
+/// List, add, remove and import the users of a running node or pair.
+#[derive(Debug, Args)]
+#[command(after_help = EXAMPLES)]
+pub struct Users {
+    #[command(flatten)]
+    pub node: NodeOptions,
+    /// Report as JSON, for programs.
+    #[arg(long, global = true)]
+    pub json: bool,
+    #[command(subcommand)]
+    pub what: What,
+}
+
+const EXAMPLES: &str = "\
+Examples:
+  lyncpin users list ager                      users whose address, name, number or phone contains a text
+  lyncpin users list --csv > users.csv         all users, for a spreadsheet
+  lyncpin users import users.csv --dry-run     what a file would change, and its faulty rows
+  lyncpin users add alice@contoso.com 'tel:+14255550101;ext=5101' 5101 --name 'Alice Ager'
+  lyncpin users remove alice@contoso.com
+
+Users from the users file and from Active Directory are changed there. A user added by hand overrides them.";
+
+#[derive(Debug, Subcommand)]
+pub enum What {
+    /// List users, optionally only those whose address, name, number or phone contains a text.
+    List {
+        /// Part of an address, a name, a number or a phone.
+        like: Option<String>,
+        /// Maximum number of users to list.
+        #[arg(long, default_value_t = 100)]
+        max: usize,
+        /// Print all of them as CSV, which `import` reads again.
+        #[arg(long)]
+        csv: bool,
+    },
+    /// Add a user.
+    Add(Add),
+    /// Remove a user that was added by hand.
+    Remove {
+        /// The SIP address, or the id if the user has several entries.
+        who: String,
+    },
+    /// Add the users of a spreadsheet (Excel, LibreOffice, CSV), an export of Get-CsUser, or a file with [[user]].
+    Import {
+        /// The file to import.
+        file: PathBuf,
+        /// Only show what would change, and each faulty row.
+        #[arg(long)]
+        dry_run: bool,
+        /// Remove users that were added by hand or imported, and are not in the file.
+        #[arg(long)]
+        replace: bool,
+        /// Do so even if that removes more than half of them.
+        #[arg(long)]
+        accept_loss: bool,
+        /// The sheet of a workbook [default: the first visible one with users].
+        #[arg(long, value_name = "NAME")]
+        sheet: Option<String>,
+        /// Correct the guessed columns, by name or number: device=Extension,name=2,mail=
+        #[arg(long, value_name = "FIELD=COLUMN,...")]
+        columns: Option<String>,
+    },
+    /// Use this node's users file and contacts file although they have lost more than half of their people.
+    AcceptLoss,
+    /// Only an import starts it.
+    #[command(hide = true)]
+    ReadWorkbook {
+        #[arg(long)]
+        memory_mb: u64,
+        #[arg(long)]
+        sheet: Option<String>,
+    },
+}
+
+#[derive(Debug, Args)]
+pub struct Add {
+    /// The SIP address.
+    pub user: String,
+    /// The Line URI of the account: tel:+14255550101;ext=5101.
+    pub line: String,
+    /// The phone's name in the phone system: 5101, SEP001122334455.
+    pub device: String,
+    /// The person's name, for the phone book.
+    #[arg(long, default_value = "")]
+    pub name: String,
+    /// The department, for the phone book.
+    #[arg(long, default_value = "")]
+    pub department: String,
+    /// Partition of the line, if the phone system has the same number in several.
+    #[arg(long)]
+    pub partition: Option<String>,
+    /// Phone system of the phone, as in `system` of [[cti]].
+    #[arg(long)]
+    pub system: Option<String>,
+    /// The user may not sign in.
+    #[arg(long)]
+    pub unlicensed: bool,
+}
+
+#[derive(Deserialize)]
+struct Found {
+    total: usize,
+    users: Vec<ListedUserView>,
+}
+
+impl Users {
+    /// Returns exit status 1 if something was not done, and prints the reason.
+    pub fn run(&self, out: &mut impl Write, err: &mut impl Write) -> io::Result<ExitCode> {
+        exit_status(self.execute(out), "users", self.json, out, err)
+    }
+
+    fn execute(&self, out: &mut impl Write) -> Result<(), Failed> {
+        let call = || Call::of(&self.node);
+        match &self.what {
+            What::List { like, max, csv } => {
+                let like = escaped(like.as_deref().unwrap_or_default());
+                let max = if *csv { USERS_MAX } else { *max };
+                let found = call()?.get(&format!("/api/v1/users?like={like}&max={max}"))?;
+                match (csv, self.json) {
+                    (true, _) => Ok(out.write_all(users_csv(read::<Found>(found)?.users).as_bytes())?),
+                    (false, true) => print_json(out, &found),
+                    (false, false) => list(out, &read(found)?),
+                }
+            }
+            What::Add(add) => {
+                let body = serde_json::to_vec(&add.entered()).unwrap_or_default();
+                self.done(&call()?.send(Method::Post, "/api/v1/users", &body)?, out)
+            }
+            What::Remove { who } => {
+                let call = call()?;
+                let user = entered(&call, who)?;
+                let path = format!("/api/v1/users/{}?version={}", escaped(&user.id), user.version);
+                self.done(&call.send(Method::Delete, &path, &[])?, out)
+            }
+            &What::Import { ref file, dry_run, replace, accept_loss, ref sheet, ref columns } => Import {
+                file,
+                sheet: sheet.as_deref(),
+                columns: columns.as_deref(),
+                dry_run,
+                replace,
+                accept_loss,
+                json: self.json,
+            }
+            .run(&call()?, out),
+            What::AcceptLoss => self.done(&call()?.send(Method::Post, "/api/v1/reload?accept_loss=true", &[])?, out),
+            What::ReadWorkbook { memory_mb, sheet } => Ok(workbook::process::print(sheet.as_deref(), *memory_mb, out)?),
+        }
+    }
+
+    fn done(&self, done: &Value, out: &mut impl Write) -> Result<(), Failed> {
+        if self.json {
+            print_json(out, done)
+        } else {
+            Ok(writeln!(out, "{}", done["done"].as_str().unwrap_or_default())?)
+        }
+    }
+}
+
+/// The most that the API returns.
+const USERS_MAX: usize = 200_000;
+
+impl Add {
+    fn entered(&self) -> EnteredUser {
+        EnteredUser {
+            user: self.user.clone(),
+            line: self.line.clone(),
+            device: self.device.clone(),
+            partition: self.partition.clone(),
+            system: self.system.clone(),
+            is_licensed: !self.unlicensed,
+            name: self.name.clone(),
+            department: self.department.clone(),
+            ..EnteredUser::default()
+        }
+    }
+}
+
+/// The entered user with this address or id.
+fn entered(call: &Call, who: &str) -> Result<ListedUserView, Failed> {
+    let bare = |user: &str| user.trim_start_matches("sip:").to_lowercase();
+    let path = format!("/api/v1/users?like={}&source=entered&max={USERS_MAX}", escaped(&bare(who)));
+    let mut found = read::<Found>(call.get(&path)?)?.users;
+    found.retain(|user| bare(&user.user) == bare(who));
+    if found.is_empty()
+        && let Some(user) = call.get_if_any(&format!("/api/v1/users/{}", escaped(who)))?
+    {
+        found.push(read(user)?);
+    }
+    match found.len() {
+        0 => Err(Failed::Reason(format!(
+            "no user with the address {who} was added by hand; remove other users in the users file or in Active Directory"
+        ))),
+        1 => Ok(found.remove(0)),
+        _ => {
+            let ids: Vec<String> = found.iter().map(|user| format!("{} ({})", user.id, user.line)).collect();
+            Err(Failed::Reason(format!("{who} has several entries; name one by its id: {}", ids.join(", "))))
+        }
+    }
+}
+
+fn source(source: Source) -> &'static str {
+    match source {
+        Source::Entered => "added by hand",
+        Source::File => "users file",
+        Source::ActiveDirectory => "Active Directory",
+    }
+}
+
+fn list(out: &mut impl Write, found: &Found) -> Result<(), Failed> {
+    let row = |user: &ListedUserView| {
+        let address = user.user.trim_start_matches("sip:").to_owned();
+        let from = source(user.source).to_owned();
+        vec![address, user.name.clone(), user.line.clone(), user.device.clone(), from]
+    };
+    table(out, &["USER", "NAME", "LINE", "PHONE", "FROM"], &found.users.iter().map(row).collect::<Vec<_>>())?;
+    if found.users.len() < found.total {
+        writeln!(out, "\n{} of {} users; add a text to search for", found.users.len(), found.total)?;
+    }
+    for user in &found.users {
+        if let (Some(problem), Some(hint)) = (&user.problem, &user.remedy) {
+            writeln!(out, "\n{}: {problem}\n  -> {hint}", user.user.escape_debug())?;
+        }
+    }
+    Ok(())
+}

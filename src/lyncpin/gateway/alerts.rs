@@ -1,0 +1,132 @@
+//! The problems of a machine that belong to no feature.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, OnceLock};
+
+use lyncpin_admin::feature::Alerts;
+use lyncpin_admin::feature::alerts::file_alert;
+use lyncpin_admin::{TroubleSource, TroubleView};
+use lyncpin_node::store::cluster_node::ClusterNode;
+use lyncpin_node::transport::{CertificateFacts, ClientPurpose, KeptEngine};
+use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::config::Problem;
+use lyncpin_proto::text::plural::counted;
+use parking_lot::Mutex;
+
+#[derive(Default)]
+pub(super) struct MachineAlerts {
+    /// The alerts that tasks report, including the tasks of features.
+    pub reported: Arc<Alerts>,
+    /// CTI links whose password cannot be read, and the reason.
+    links: Mutex<BTreeMap<String, String>>,
+    /// Reports the problems of the admin API's own files.
+    admin: OnceLock<TroubleSource>,
+    /// TLS towards front ends; `None`: no certificate is configured.
+    sip: Option<Arc<KeptEngine>>,
+    /// Whether the certificate of `sip` is also used as a client certificate.
+    is_sip_client: bool,
+}
+
+impl MachineAlerts {
+    /// `sip`: one engine of `[sip.tls]`. All of them use the same files.
+    pub fn new(sip: Option<Arc<KeptEngine>>, is_sip_client: bool, pair: Option<&ClusterNode>) -> Self {
+        let alerts = Self { sip, is_sip_client, ..Self::default() };
+        alerts.reported.set(AlertName::VoterCertificate, pair.and_then(voter_certificate_alert));
+        alerts
+    }
+
+    /// Whether TLS towards front ends is refused until its files are fixed.
+    pub fn has_no_certificate(&self) -> bool {
+        self.sip.as_ref().is_some_and(|engine| engine.facts().is_none())
+    }
+
+    /// `None`: the password has been read.
+    pub fn set_link_error(&self, name: &str, reason: Option<String>) {
+        let mut links = self.links.lock();
+        match reason {
+            Some(reason) => links.insert(name.to_owned(), reason),
+            None => links.remove(name),
+        };
+    }
+
+    pub fn link_error(&self, name: &str) -> Option<String> {
+        self.links.lock().get(name).cloned()
+    }
+
+    pub fn set_admin_troubles(&self, source: TroubleSource) {
+        // Err: it is set once.
+        let _ = self.admin.set(source);
+    }
+
+    pub fn all(&self) -> Vec<TroubleView> {
+        let mut all = Vec::from_iter(self.sip_alert());
+        let as_client = self.sip.as_ref().filter(|_| self.is_sip_client).and_then(|engine| engine.facts());
+        all.extend(as_client.as_ref().and_then(client_purpose_alert));
+        all.extend(self.links.lock().iter().map(|(name, reason)| TroubleView {
+            what: AlertName::LinkPassword.into(),
+            says: format!("CTI link {name} stays down, because its password cannot be read: {reason}"),
+            remedy: "check that the service's user can read the file; the link comes up within seconds".to_owned(),
+        }));
+        all.extend(self.reported.all());
+        all.extend(self.admin.get().into_iter().flat_map(|source| source()));
+        all.extend(name_servers_alert());
+        all
+    }
+
+    fn sip_alert(&self) -> Option<TroubleView> {
+        let reason = self.sip.as_ref()?.trouble()?;
+        let state =
+            if self.has_no_certificate() { "TLS connections are refused" } else { "the last good ones stay in use" };
+        Some(TroubleView {
+            what: AlertName::SipCertificate.into(),
+            says: format!("the certificate files of [sip.tls] cannot be used, {state}: {reason}"),
+            remedy: "put a good certificate, its key and the authorities in place; they are loaded within seconds"
+                .to_owned(),
+        })
+    }
+}
+
+/// For the certificate of `[sip.tls]`, if presence uses it. `None`: it may authenticate a client.
+pub(crate) fn client_purpose_alert(facts: &CertificateFacts) -> Option<TroubleView> {
+    let is_restricted = facts.purposes.is_present && !facts.purposes.allow_client(ClientPurpose::ClientAuth);
+    is_restricted.then(|| TroubleView {
+        what: AlertName::CertificatePurpose.into(),
+        says: "the certificate of [sip.tls] does not allow client authentication, so a Lync pool may refuse presence"
+            .to_owned(),
+        remedy: "get one for server and client authentication from your company's authority".to_owned(),
+    })
+}
+
+fn name_servers_alert() -> Option<TroubleView> {
+    let names = lyncpin_cluster::dns::stale_names();
+    let named = match names.as_slice() {
+        [] => return None,
+        [one] => one.clone(),
+        [first, others @ ..] => format!("{first} and {}", counted(others.len(), "other name")),
+    };
+    Some(TroubleView {
+        what: AlertName::NameServers.into(),
+        says: format!("no name server answers for {named}; the last good addresses are in use"),
+        remedy: "check the servers in /etc/resolv.conf. Do not restart this machine until then: it would lose these \
+                 addresses"
+            .to_owned(),
+    })
+}
+
+/// Address-book rules that were not used at the start. They are read only then.
+pub(super) fn address_book_alert(problems: &[Problem]) -> Option<TroubleView> {
+    let message = "the address-book rules are rejected, the last good ones stay in use";
+    let remedy = format!("{}; then drain this node and restart it", problems.first()?.remedy);
+    Some(TroubleView { remedy, ..file_alert(AlertName::AddressBookRules, message, problems)? })
+}
+
+fn voter_certificate_alert(pair: &ClusterNode) -> Option<TroubleView> {
+    let reason = pair.certificate_trouble()?;
+    Some(TroubleView {
+        what: AlertName::VoterCertificate.into(),
+        says: format!(
+            "the certificate files of [cluster.tls] cannot be used, the last good ones stay in use: {reason}"
+        ),
+        remedy: "put a good certificate, its key and the authority in place, then run `lyncpin ctl reload`".to_owned(),
+    })
+}

@@ -1,0 +1,54 @@
+//! The routes and metrics of all features.
+
+use std::sync::OnceLock;
+
+use lyncpin_admin::Api;
+use lyncpin_admin::page::PageFiles;
+use lyncpin_integrations::mail;
+use lyncpin_integrations::teams;
+use lyncpin_integrations::webhooks;
+use lyncpin_presence as presence;
+use lyncpin_site::accounts;
+use lyncpin_site::backup;
+use lyncpin_site::page_certificate;
+use lyncpin_site::people;
+use lyncpin_site::phone_check;
+use lyncpin_site::phone_page;
+use lyncpin_site::settings;
+use lyncpin_site::setup;
+use lyncpin_site::sign_on;
+use lyncpin_trunk as trunk;
+use lyncpin_users as users;
+
+pub(crate) static API: Api = Api {
+    routes: &[
+        accounts::routes::declare,
+        sign_on::routes::declare,
+        people::routes::declare,
+        phone_page::site_tokens::declare,
+        setup::routes::declare,
+        page_certificate::routes::declare,
+        settings::routes::declare,
+        users::routes::declare,
+        phone_check::routes::declare,
+        backup::routes::declare,
+        mail::routes::declare,
+        webhooks::routes::declare,
+    ],
+    phone_router: phone_page::routes::router_for,
+    phone_paths: phone_page::routes::paths,
+    metrics: &[
+        users::metrics::LIST,
+        presence::metrics::LIST,
+        trunk::metrics::LIST,
+        teams::metrics::LIST,
+        webhooks::metrics::LIST,
+    ],
+    files: PageFiles(super::pages::file),
+    document: OnceLock::new(),
+};
+
+/// The names of all metrics.
+pub fn metric_names() -> impl Iterator<Item = &'static str> {
+    API.metrics().map(|metric| metric.name)
+}

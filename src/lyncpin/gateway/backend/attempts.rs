@@ -1,0 +1,27 @@
+//! Troubles that real users meet: all their recent calls or sign-ins have failed.
+
+use lyncpin_admin::TroubleView;
+use lyncpin_node::actor::node::Node;
+use lyncpin_node::actor::node::recent_attempts::Attempt;
+use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::machine::attempts::AllFailed;
+
+pub(super) fn alerts(node: &Node) -> impl Iterator<Item = TroubleView> {
+    const SEE_REFUSALS: &str = "`lyncpin ctl refusals` lists each reason with its remedy";
+    node.refusals.attempts.all_failed(node.clock.now()).into_iter().map(|(kind, AllFailed { people, last_cause })| {
+        let (what, attempts, remedy) = match kind {
+            Attempt::Call { link } => (
+                AlertName::CallsFail,
+                format!("calls over {link}"),
+                "test a phone with `lyncpin check-phones`, and check [dial_plan] and the phone system's log",
+            ),
+            Attempt::LyncSignIn => (AlertName::SignInsFail, "sign-ins from Lync".to_owned(), SEE_REFUSALS),
+            Attempt::PageSignIn => (AlertName::SignInsFail, "sign-ins to the phone page".to_owned(), SEE_REFUSALS),
+        };
+        TroubleView {
+            what: what.into(),
+            says: format!("all recent {attempts} have failed, for {people} people; the last reason: {last_cause}"),
+            remedy: format!("{remedy}. This ends with the next success, or after 5 minutes without a failure"),
+        }
+    })
+}

@@ -1,0 +1,363 @@
+//! The status of the cluster: the reports of all voters, and whether a switchover or an upgrade may begin.
+
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Weak;
+use std::time::{Duration, Instant};
+
+use lyncpin_admin::{
+    AdminCommand, Backend, ClusterView, Done, DrainedView, NodeView, NotDone, Readiness, Refusal, RefusalView, Revert,
+    SeenNode, ServiceView, TakeoverView, TroubleView, missing_links,
+};
+use lyncpin_node::actor::node::last_takeover::Takeover;
+use lyncpin_node::memory_limit::MemoryLimit;
+use lyncpin_node::store::cluster_node::{ClusterNode, FEATURE_LEVEL, StatusSource};
+use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::id::Moment;
+use lyncpin_users::alerts::{correct_refusal_advice, users_differ};
+use serde::{Deserialize, Serialize};
+
+use super::NodeBackend;
+use super::store_troubles::store_troubles;
+
+/// A voter further behind than this does not count as a spare.
+const LAG_MAX: u64 = 10_000;
+/// Refused sign-ins in one report to another node.
+const REFUSALS_MAX: usize = 64;
+
+pub(super) fn node_view(
+    name: &str,
+    started_at: Instant,
+    pair: Option<&ClusterNode>,
+    service: Option<ServiceView>,
+) -> NodeView {
+    NodeView {
+        name: name.to_owned(),
+        host: host_name(),
+        version: env!("CARGO_PKG_VERSION").to_owned(),
+        commit: Some(env!("LYNCPIN_COMMIT").to_owned()),
+        feature_level_max: FEATURE_LEVEL,
+        uptime_s: started_at.elapsed().as_secs(),
+        voter: pair.map(ClusterNode::status),
+        service,
+        troubles: Vec::new(),
+    }
+}
+
+fn host_name() -> Option<String> {
+    Some(std::fs::read_to_string("/proc/sys/kernel/hostname").ok()?.trim().to_owned())
+}
+
+pub(super) async fn cluster_view(pair: &ClusterNode, local_view: NodeView) -> ClusterView {
+    let (name, epoch) = pair.cluster();
+    let status = pair.status();
+    let mut statuses: BTreeMap<u64, Option<NodeView>> = pair
+        .peer_statuses()
+        .await
+        .into_iter()
+        .map(|(id, bytes)| (id, bytes.and_then(|bytes| serde_json::from_slice(&bytes).ok())))
+        .collect();
+    statuses.insert(status.id, Some(local_view));
+    let newest = statuses.values().flatten().filter_map(|node| node.voter.as_ref()?.last).max().unwrap_or_default();
+    let mut nodes: Vec<SeenNode> = status
+        .voters
+        .iter()
+        .map(|(id, voter)| {
+            let says = statuses.remove(id).flatten();
+            let applied = says.as_ref().and_then(|node| node.voter.as_ref()).and_then(|voter| voter.applied);
+            SeenNode {
+                id: *id,
+                name: voter.name.clone(),
+                role: voter.role.to_string(),
+                address: voter.address.clone(),
+                lag: says.is_some().then(|| newest.saturating_sub(applied.unwrap_or_default())),
+                says,
+            }
+        })
+        .collect();
+    // A voter that has lost its disk gets a new id. Sorted by name, it keeps its place.
+    nodes.sort_by(|one, other| one.name.cmp(&other.name));
+    let witness = nodes.iter().find(|node| node.role != "data").map(|node| node.name.as_str());
+    let mut alerts = store_troubles(&pair.store_problems(), witness);
+    let spare_failures = if alerts.is_empty() { spare_failures(&nodes, &status.voting) } else { 0 };
+    alerts.extend(users_differ(&nodes));
+    ClusterView {
+        name,
+        epoch,
+        feature_level: status.feature_level,
+        leader: status.leader,
+        ready_for_switchover: Readiness::of(against_switchover(&nodes)),
+        ready_for_upgrade: Readiness::of(against_upgrade(&nodes, &alerts, spare_failures)),
+        spare_failures,
+        drained: drained(&nodes),
+        troubles: alerts,
+        nodes,
+    }
+}
+
+/// The node that a drain has emptied, if another one serves.
+fn drained(nodes: &[SeenNode]) -> Option<DrainedView> {
+    let is_empty = |service: &ServiceView| service.is_draining && service.sessions == 0 && !service.is_stopping;
+    let of = |is_so: &dyn Fn(&ServiceView) -> bool| nodes.iter().find(|node| service(node).is_some_and(is_so));
+    let empty = of(&is_empty)?;
+    let serving = of(&|service| service.is_ready && !service.is_stopping)?;
+    Some(DrainedView { can_be_stopped: empty.name.clone(), served_by: serving.name.clone() })
+}
+
+/// The refused sign-ins of all nodes that answer, newest first.
+pub(super) async fn refusals(pair: &ClusterNode, local_view: NodeView, refusals: Vec<RefusalView>) -> Vec<RefusalView> {
+    let statuses: Vec<Vec<u8>> = pair.peer_statuses().await.into_values().flatten().collect();
+    let others = statuses.iter().filter_map(|bytes| serde_json::from_slice::<Additions>(bytes).ok());
+    let mut all = refusals;
+    all.extend(others.flat_map(|other| other.refusals));
+    all.sort_by_key(|refusal| Reverse(refusal.at_ms));
+    let nodes = statuses.iter().filter_map(|bytes| serde_json::from_slice::<NodeView>(bytes).ok());
+    let mut nodes: Vec<NodeView> = nodes.chain([local_view]).collect();
+    nodes.sort_by(|one, other| one.name.cmp(&other.name));
+    let services = nodes.iter().filter_map(|node| Some((node.name.as_str(), node.service.as_ref()?)));
+    correct_refusal_advice(&mut all, &services.collect::<Vec<_>>());
+    all
+}
+
+/// How many voters may fail before the majority is lost. A voter that is being added does not count yet.
+fn spare_failures(nodes: &[SeenNode], voting: &BTreeSet<u64>) -> usize {
+    let troubles = nodes.iter().flat_map(|node| &node.says).flat_map(|report| &report.troubles);
+    let out = troubles.filter_map(Revert::in_trouble).filter(|(revert, _)| revert.keeps_machine_out());
+    let out: BTreeSet<&str> = out.map(|(_, machine)| machine).collect();
+    let is_good = |node: &&SeenNode| {
+        voting.contains(&node.id) && node.lag.is_some_and(|lag| lag <= LAG_MAX) && !out.contains(node.name.as_str())
+    };
+    nodes.iter().filter(is_good).count().saturating_sub(voting.len() / 2 + 1)
+}
+
+fn service(node: &SeenNode) -> Option<&ServiceView> {
+    node.says.as_ref()?.service.as_ref()
+}
+
+fn against_switchover(nodes: &[SeenNode]) -> Vec<String> {
+    let mut reasons: Vec<String> = missing_links(nodes).into_iter().map(|missing| missing.says).collect();
+    let data: Vec<&SeenNode> = nodes.iter().filter(|node| node.role == "data").collect();
+    if data.len() < 2 {
+        reasons.push("there is one node only that serves users".to_owned());
+    }
+    for node in data {
+        match service(node) {
+            None => reasons.push(format!("{} does not answer", node.name)),
+            Some(service) => {
+                let local = service.not_ready.iter().map(|error| format!("{}: {error}", node.name));
+                reasons.extend(local);
+                if service.links > 0 && service.links_up == 0 && !service.is_starting {
+                    reasons.push(format!("{} has no CTI link that is up", node.name));
+                }
+            }
+        }
+        if let Some(lag) = node.lag.filter(|lag| *lag > LAG_MAX) {
+            reasons.push(format!("{} is {lag} entries behind", node.name));
+        }
+    }
+    reasons
+}
+
+/// Alerts that a restart of a node does not make worse, or that may be intended.
+const NO_OBSTACLES: &[AlertName] = &[
+    AlertName::Clock,
+    AlertName::CallsFail,
+    AlertName::SignInsFail,
+    AlertName::PhonesUnwatched,
+    AlertName::SettingsDiffer,
+    AlertName::SignOn,
+    AlertName::Teams,
+    AlertName::TeamsCertificate,
+    AlertName::Webhook,
+    AlertName::WebhookDropped,
+];
+
+fn against_upgrade(nodes: &[SeenNode], alerts: &[TroubleView], spare_failures: usize) -> Vec<String> {
+    let mut reasons = against_switchover(nodes);
+    for node in nodes {
+        let local = node.says.iter().flat_map(|status| &status.troubles);
+        let local = local.filter(|alert| NO_OBSTACLES.iter().all(|name| alert.what != *name));
+        reasons.extend(local.map(|alert| format!("{}: {}", node.name, alert.says)));
+    }
+    reasons.extend(alerts.iter().map(|alert| alert.says.clone()));
+    for node in nodes.iter().filter(|node| node.role != "data" && node.says.is_none()) {
+        reasons.push(format!("{} does not answer", node.label()));
+    }
+    // Two machines never have a spare voter. They rely on the other node to serve alone.
+    let may_serve_alone = |node: &SeenNode| service(node).is_some_and(|service| service.may_serve_alone);
+    if spare_failures == 0 && !(nodes.len() == 2 && nodes.iter().all(may_serve_alone)) {
+        reasons.push("no voter may be lost now: a node that is stopped for its upgrade would stop the pair".to_owned());
+    }
+    reasons
+}
+
+/// Whether a successor's CTI links suffice. A node with a trunk and no link that is up has only calls to lose, so its
+/// successor needs no link.
+fn links_suffice(cluster: &ClusterView, local: &str, successor: &ServiceView) -> bool {
+    let local = cluster.nodes.iter().find(|node| node.name == local).and_then(service);
+    successor.links_up > 0 || local.is_some_and(|local| local.trunk.is_some() && local.links_up == 0)
+}
+
+/// The node that can take this one's trunk calls. It may be unable to take users.
+pub(super) fn successor_for_calls(cluster: &ClusterView, local_name: &str) -> Option<String> {
+    let takes_calls = |node: &&SeenNode| {
+        let may_act = node.says.as_ref().and_then(|status| status.voter.as_ref()).is_some_and(|voter| voter.may_act);
+        let is_leaving = |service: &ServiceView| service.is_draining || service.is_stopping;
+        may_act && service(node).is_some_and(|service| service.trunk.is_some() && !is_leaving(service))
+    };
+    cluster.nodes.iter().filter(|node| node.name != local_name).find(takes_calls).map(|node| node.name.clone())
+}
+
+#[derive(Debug, thiserror::Error)]
+pub(super) enum NoSuccessorError {
+    #[error("there is no other node that serves users")]
+    NoOtherNode,
+    /// With one reason for each other node.
+    #[error("no other node can take the users: {}", reasons.join("; "))]
+    NotReady { reasons: Vec<String> },
+    #[error("no other node can take all users: {reason}")]
+    NotForAll { reason: String },
+}
+
+/// The node that can take this one's users.
+pub(super) fn successor(cluster: &ClusterView, local_name: &str) -> Result<String, NoSuccessorError> {
+    let has_links = |service: &ServiceView| links_suffice(cluster, local_name, service);
+    let others = || cluster.nodes.iter().filter(|node| node.role == "data" && node.name != local_name);
+    let is_ready = |node: &&SeenNode| {
+        service(node).is_some_and(|service| service.is_ready && !service.is_stopping && has_links(service))
+            && node.lag.is_some_and(|lag| lag <= LAG_MAX)
+    };
+    if let Some(successor) = others().find(is_ready) {
+        return Ok(successor.name.clone());
+    }
+    let reasons: Vec<String> = others()
+        .map(|node| match service(node) {
+            None => format!("{} does not answer", node.name),
+            Some(service) if service.is_stopping => format!("{} is being stopped", node.name),
+            Some(service) if service.is_draining => {
+                let name = &node.name;
+                format!("{name} is draining; end that first (`lyncpin ctl undrain` at {name}), or stop {name} instead")
+            }
+            Some(service) if !has_links(service) && !service.is_starting => {
+                format!("{} has no CTI link that is up", node.name)
+            }
+            Some(service) => format!("{} is not ready: {}", node.name, service.not_ready.join(", ")),
+        })
+        .collect();
+    Err(if reasons.is_empty() { NoSuccessorError::NoOtherNode } else { NoSuccessorError::NotReady { reasons } })
+}
+
+/// Whether a node that cannot take users now may take them in a moment: it answers, has a link to the PBX or is
+/// starting, and is not drained. A drain there ends by itself when this node stops.
+pub(super) fn may_have_successor_soon(cluster: &ClusterView, local_name: &str, is_stopping: bool) -> bool {
+    let others = cluster.nodes.iter().filter(|node| node.role == "data" && node.name != local_name);
+    let may_take = |service: &ServiceView| !service.is_stopping && (is_stopping || !service.is_draining);
+    let has_links_soon = |service: &ServiceView| links_suffice(cluster, local_name, service) || service.is_starting;
+    others.filter_map(service).any(|service| may_take(service) && has_links_soon(service))
+}
+
+pub(super) async fn backup(pair: &ClusterNode) -> Result<Vec<u8>, NotDone> {
+    pair.backup().await.map_err(NotDone::failed)
+}
+
+pub(super) async fn execute(pair: &ClusterNode, local_view: NodeView, command: AdminCommand) -> Result<Done, NotDone> {
+    match command {
+        AdminCommand::AddVoter { id, address, is_witness } => {
+            pair.add_voter(id, &address, is_witness).await.map_err(NotDone::failed)?;
+            Ok(Done::new(format!("voter {id} has caught up and votes")))
+        }
+        AdminCommand::RemoveVoter { id } => {
+            pair.remove_voter(id).await.map_err(NotDone::refused)?;
+            Ok(Done::new(format!("voter {id} is removed permanently")))
+        }
+        AdminCommand::RaiseFeatureLevel => {
+            let cluster = cluster_view(pair, local_view).await;
+            let silent: Vec<String> =
+                cluster.nodes.iter().filter(|node| node.says.is_none()).map(|node| node.name.clone()).collect();
+            if !silent.is_empty() {
+                return Err(Refusal::SilentVoters { names: silent }.into());
+            }
+            let common = cluster.nodes.iter().filter_map(|node| Some(node.says.as_ref()?.feature_level_max)).min();
+            let common = common.unwrap_or_default();
+            if pair.allows(common) {
+                return Ok(Done::new(format!("the cluster is at feature level {} already", cluster.feature_level)));
+            }
+            let level = pair.raise(common).await.map_err(NotDone::failed)?;
+            Ok(Done::new(format!("the cluster is at feature level {level}")))
+        }
+        AdminCommand::Restore { .. } => Err(Refusal::WitnessOwnsNoRecords.into()),
+        AdminCommand::Drain | AdminCommand::Undrain | AdminCommand::Switchover | AdminCommand::Reload => {
+            Err(Refusal::WitnessServesNoUsers.into())
+        }
+        AdminCommand::SaveUser { .. } | AdminCommand::RemoveUser { .. } | AdminCommand::ImportUsers { .. } => {
+            Err(Refusal::WitnessHasNoUserList.into())
+        }
+    }
+}
+
+/// The report of one node to another: its status, its refused sign-ins and its memory limit.
+#[derive(Serialize)]
+struct NodeStatus {
+    #[serde(flatten)]
+    node: NodeView,
+    refusals: Vec<RefusalView>,
+    memory_limit: Option<MemoryLimit>,
+}
+
+/// The parts of [`NodeStatus`] that older versions do not send.
+#[derive(Deserialize)]
+struct Additions {
+    #[serde(default)]
+    refusals: Vec<RefusalView>,
+    memory_limit: Option<MemoryLimit>,
+}
+
+/// The limits of the other voters that report one.
+pub(super) async fn memory_limits(pair: &ClusterNode) -> Vec<MemoryLimit> {
+    let statuses = pair.peer_statuses().await.into_values().flatten();
+    statuses.filter_map(|bytes| serde_json::from_slice::<Additions>(&bytes).ok()?.memory_limit).collect()
+}
+
+/// Reports the status of a node to the others while its backend exists.
+pub(crate) struct NodeStatusSource<D>(pub Weak<D>);
+
+impl<D: Backend> StatusSource for NodeStatusSource<D> {
+    fn status(&self) -> Vec<u8> {
+        let Some(backend) = self.0.upgrade() else { return Vec::new() };
+        let refusals = backend.refusals().into_iter().take(REFUSALS_MAX).collect();
+        let node = backend.node();
+        let memory_limit = MemoryLimit::own(&node.name, node.service.is_none());
+        // Err: never, every field can be written.
+        serde_json::to_vec(&NodeStatus { node, refusals, memory_limit }).unwrap_or_default()
+    }
+}
+
+impl NodeBackend {
+    /// Keeps the newest takeover that any node reports. The node that handed its sessions over may be stopped
+    /// next.
+    pub(super) fn remember_takeover(&self, cluster: &ClusterView) {
+        let reported =
+            cluster.nodes.iter().filter_map(|node| node.says.as_ref()?.service.as_ref()?.last_takeover.as_ref());
+        let local = self.node.last_takeover.last().map(|last| last.at.0);
+        if let Some(newest) = reported.max_by_key(|reported| reported.at_ms)
+            && local.is_none_or(|at| newest.at_ms > at)
+        {
+            let TakeoverView { at_ms, is_planned, from, to, moved, stayed, gap_ms } = newest.clone();
+            let at = Moment(at_ms);
+            let gap = Duration::from_millis(gap_ms);
+            self.node.last_takeover.was(Takeover { at, is_planned, from, to, moved, stayed, gap });
+        }
+    }
+}
+
+pub(super) fn takeover_view(last: Takeover) -> TakeoverView {
+    let Takeover { at, is_planned, from, to, moved, stayed, gap } = last;
+    TakeoverView { at_ms: at.0, is_planned, from, to, moved, stayed, gap_ms: ms(gap) }
+}
+
+pub(super) fn ms(took: Duration) -> u64 {
+    took.as_millis().try_into().unwrap_or(u64::MAX)
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,163 @@
+//! Collects the history of all nodes.
+
+use std::cmp::Reverse;
+use std::sync::Arc;
+
+use lyncpin_admin::feature::peers::{PeerRequest, RequestError, request_all};
+use lyncpin_admin::{HistoryEntryView, HistoryFiguresView, HistoryView, MissingNodeView, NodePointsView, TroubleView};
+use lyncpin_node::actor::node::Node;
+use lyncpin_node::clock::wall_ms;
+use lyncpin_node::history::{Entry, Kind, Query, Span};
+use lyncpin_node::runtime::spawn_blocking;
+use lyncpin_node::store::cluster_node::ClusterNode;
+use lyncpin_proto::alert_name::AlertName;
+
+use super::refusals::hint_of;
+
+/// Both nodes notice the loss of a third one within this time.
+const DUPLICATE_WINDOW_MS: u64 = 30_000;
+
+pub(super) fn alert(node: &Node) -> Option<TroubleView> {
+    node.history.trouble().map(|says| TroubleView {
+        what: AlertName::History.into(),
+        says,
+        remedy:
+            "make room on the disk of [node] data_dir, or let the service write there; the node retries automatically"
+                .to_owned(),
+    })
+}
+
+/// The node that a part belongs to, and the part.
+type Parts<T> = Vec<(String, Result<T, RequestError>)>;
+
+fn missing(node: String, error: &RequestError) -> MissingNodeView {
+    MissingNodeView { node, why: error.to_string() }
+}
+
+/// The selected entries of every node that answers, without the users' present names. `this_node`: set if it serves
+/// users.
+pub(super) async fn history(
+    pair: Option<&ClusterNode>,
+    this_node: Option<(&str, &Arc<Node>)>,
+    query: Query,
+) -> HistoryView {
+    let max = query.max;
+    // One more shows whether there are more.
+    let query = Query { max: max.saturating_add(1), ..query };
+    let others = async {
+        match pair {
+            Some(pair) => request_all(pair, &PeerRequest::History(query.clone())).await,
+            None => Vec::new(),
+        }
+    };
+    let here = async {
+        let (name, node) = this_node?;
+        let node = node.clone();
+        let query = query.clone();
+        let selected = spawn_blocking(move || node.history.select(&query)).await;
+        let selected = selected.unwrap_or_else(|error| Err(error.to_string()));
+        Some((name.to_owned(), selected.map_err(|error| RequestError::Failed(error.into()))))
+    };
+    let (mut parts, here): (Parts<Vec<Entry>>, _) = tokio::join!(others, here);
+    parts.extend(here);
+    merged(parts, max)
+}
+
+fn merged(parts: Parts<Vec<Entry>>, max: usize) -> HistoryView {
+    let mut view = HistoryView::default();
+    for (node, part) in parts {
+        match part {
+            Ok(entries) => view.entries.extend(entries.into_iter().map(|entry| entry_view(&node, entry))),
+            Err(error) => view.missing.push(missing(node, &error)),
+        }
+    }
+    view.entries.sort_by_key(|entry| Reverse(entry.at_ms));
+    remove_duplicates(&mut view.entries);
+    view.has_more = view.entries.len() > max;
+    view.entries.truncate(max);
+    view
+}
+
+/// Both nodes record that the witness was lost, or is back. It is shown once.
+fn remove_duplicates(entries: &mut Vec<HistoryEntryView>) {
+    let mut seen: Vec<(u64, String, String)> = Vec::new();
+    entries.retain(|entry| {
+        if entry.kind != Kind::Node {
+            return true;
+        }
+        let is_known = seen.iter().rev().take(8).any(|(at_ms, node, message)| {
+            *message == entry.says && *node != entry.node && at_ms.abs_diff(entry.at_ms) < DUPLICATE_WINDOW_MS
+        });
+        seen.push((entry.at_ms, entry.node.clone(), entry.says.clone()));
+        // "started" is about the node itself.
+        !is_known || !entry.says.contains(" answer")
+    });
+}
+
+fn entry_view(node: &str, entry: Entry) -> HistoryEntryView {
+    let Entry { at_ms, kind, is_problem, user, by, device, number, name, says, reason } = entry;
+    let remedy = if kind == Kind::Refusal { hint_of(&reason).to_owned() } else { String::new() };
+    HistoryEntryView {
+        at_ms,
+        node: node.to_owned(),
+        kind,
+        is_problem,
+        user,
+        user_name: String::new(),
+        by,
+        device,
+        number,
+        name,
+        says,
+        reason,
+        remedy,
+    }
+}
+
+/// The figures of every node that answers, for a graph that ends now.
+pub(super) async fn figures(
+    pair: Option<&ClusterNode>,
+    this_node: Option<(&str, &Arc<Node>)>,
+    span: Span,
+) -> HistoryFiguresView {
+    let now_ms = wall_ms();
+    let mut parts = match pair {
+        Some(pair) => request_all(pair, &PeerRequest::Points { span, now_ms }).await,
+        None => Vec::new(),
+    };
+    parts.extend(this_node.map(|(name, node)| (name.to_owned(), Ok(node.history.points(span, now_ms)))));
+    parts.sort_by(|one, other| one.0.cmp(&other.0));
+    let mut view = HistoryFiguresView { span, step_s: span.step_s(), nodes: Vec::new(), missing: Vec::new() };
+    for (node, part) in parts {
+        match part {
+            Ok(points) => view.nodes.push(NodePointsView { node, points }),
+            Err(error) => view.missing.push(missing(node, &error)),
+        }
+    }
+    view
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_parts_of_all_nodes_are_one_list_and_a_missing_one_is_named() {
+        let entry = |at_ms: u64, kind: Kind, message: &str| Entry { at_ms, ..Entry::new(kind, message) };
+        let one = vec![entry(9_000, Kind::Node, "node3 does not answer"), entry(5_000, Kind::Call, "called")];
+        let other = vec![entry(8_000, Kind::Node, "node3 does not answer"), entry(6_000, Kind::Call, "called")];
+        let silent = || ("node4".to_owned(), Err(RequestError::Failed("it does not answer".into())));
+        let parts = || vec![("node1".to_owned(), Ok(one.clone())), ("node2".to_owned(), Ok(other.clone())), silent()];
+        let all = merged(parts(), 3);
+        let found: Vec<(&str, u64)> = all.entries.iter().map(|entry| (entry.node.as_str(), entry.at_ms)).collect();
+        assert_eq!((found, all.has_more), (vec![("node1", 9_000), ("node2", 6_000), ("node1", 5_000)], false));
+        assert_eq!(all.missing, [MissingNodeView { node: "node4".into(), why: "it does not answer".into() }]);
+        assert!(merged(parts(), 2).has_more);
+    }
+
+    #[test]
+    fn a_refusal_has_its_remedy() {
+        let entry = Entry { reason: "line_unknown".into(), ..Entry::problem(Kind::Refusal, "refused") };
+        assert!(entry_view("node1", entry).remedy.contains("Line URI"));
+    }
+}

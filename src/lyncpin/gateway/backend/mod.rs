@@ -1,0 +1,406 @@
+//! The admin API's backends. This file has that of a running node; [`starting`] and [`witness`] have the others.
+
+pub(super) mod alone;
+mod attempts;
+mod clocks;
+pub(super) mod cluster_status;
+mod drain;
+mod history;
+pub(super) mod links;
+pub(super) mod peer_requests;
+mod refusals;
+mod reload;
+mod revert_troubles;
+mod session_summary;
+mod session_views;
+pub(super) mod starting;
+mod store_troubles;
+mod trace_target;
+pub(super) mod witness;
+
+use std::any::{Any, TypeId};
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::time::{Duration, Instant};
+
+use actix_rt::ArbiterHandle;
+use futures_util::future::{BoxFuture, join_all};
+use futures_util::stream;
+use lyncpin_admin::feature::certificates::Certificates;
+use lyncpin_admin::{
+    AccountStore, AdminCommand, Author, Backend, BackupParts, ClusterView, DirectoryColumn, DirectoryEntryView,
+    DomainCheck, Done, Figures, HistoryFiguresView, HistoryView, LinkTestView, LinkView, ListedUserView, NodeCommand,
+    NodeView, NotDone, NotReady, PhoneBackend, Refusal, RefusalView, RestoredView, ServiceView, SessionColumn,
+    SessionView, TraceRequest, TroubleSource, TroubleView, UserColumn, UserSourceView,
+};
+use lyncpin_integrations::mail::Mail;
+use lyncpin_node::actor::node::Node;
+use lyncpin_node::history::{Entry, Query, Span};
+use lyncpin_node::memory_limit::MemoryLimit;
+use lyncpin_node::store::Watch;
+use lyncpin_node::store::cluster_node::ClusterNode;
+use lyncpin_node::trace::Tracing;
+use lyncpin_node::transport::{TlsClient, are_short};
+use lyncpin_proto::config::Users;
+use lyncpin_proto::config::site::Merged;
+use lyncpin_proto::machine::person_id::Address;
+use lyncpin_proto::machine::sort_order::Order;
+use lyncpin_proto::machine::user_list::Source;
+use tokio::sync::oneshot;
+use tokio::time::timeout;
+
+use self::cluster_status::{cluster_view, ms, takeover_view};
+use self::drain::DrainState;
+use self::links::{LinkReport, centre_alerts};
+use self::peer_requests::execute_at;
+use self::refusals::NearestEntries;
+use self::trace_target::follow;
+use super::alerts::MachineAlerts;
+use super::features::Features;
+
+/// A session thread that does not answer within this time counts as hung.
+const PROBE: Duration = Duration::from_millis(500);
+
+pub struct NodeBackend {
+    pub(super) node: Arc<Node>,
+    pub(super) arbiters: Arc<[ArbiterHandle]>,
+    pub(super) features: Features,
+    /// Every TLS engine that loads its certificates from files.
+    pub(super) engines: Vec<Arc<dyn TlsClient>>,
+    pub(super) alerts: Arc<MachineAlerts>,
+    pub(super) certificates: Arc<Certificates>,
+    pub(super) name: String,
+    pub(super) started_at: Instant,
+    pub(super) may_serve_alone: bool,
+    pub(super) drain_state: Arc<DrainState>,
+    pub(super) nearest: Arc<NearestEntries>,
+    pub(super) link_report: parking_lot::Mutex<LinkReport>,
+}
+
+impl NodeBackend {
+    fn reasons(&self) -> Vec<NotReady> {
+        let node = &self.node;
+        let mut reasons = Vec::new();
+        if !node.may_act() {
+            reasons.push(NotReady::NoQuorum);
+        }
+        if node.serves_alone {
+            reasons.push(NotReady::ServesAlone);
+        }
+        if node.is_draining() {
+            reasons.push(NotReady::Draining);
+        }
+        if node.links.are_awaited(node.clock.now()) {
+            reasons.push(NotReady::WaitsForLinks);
+        }
+        if node.is_full() {
+            reasons.push(NotReady::Full { sessions_max: node.sessions_max });
+        }
+        if are_short() {
+            reasons.push(NotReady::NoFileDescriptor);
+        }
+        if self.alerts.has_no_certificate() && node.rules.load().via_transport == "TLS" {
+            reasons.push(NotReady::NoCertificate);
+        }
+        reasons
+    }
+
+    /// Whether every session thread accepts work and answers.
+    pub async fn threads_answer(&self) -> bool {
+        let pending = self.arbiters.iter().map(|arbiter| {
+            let (reply, receiver) = oneshot::channel();
+            let is_taken = arbiter.spawn_fn(move || {
+                // Err: the time-out has passed.
+                let _ = reply.send(());
+            });
+            async move { is_taken && matches!(timeout(PROBE, receiver).await, Ok(Ok(()))) }
+        });
+        join_all(pending).await.into_iter().all(|answers| answers)
+    }
+
+    /// Resolves when it is this node's turn to replace its gateway by one with these settings.
+    pub(crate) async fn next_settings(&self) -> Arc<Merged> {
+        self.features.settings.next_settings().await
+    }
+
+    fn pair(&self) -> Result<&ClusterNode, NotDone> {
+        Ok(self.node.pair.as_ref().ok_or(Refusal::NoPair)?)
+    }
+}
+
+impl Backend for NodeBackend {
+    fn node(&self) -> NodeView {
+        let node = &self.node;
+        let not_ready = NotReady::texts(&self.reasons());
+        let links_up = node.links.iter().filter(|link| link.is_up()).count();
+        let LinkReport { link_states, unlinked_systems } = self.link_report.lock().clone();
+        let mut service = ServiceView {
+            is_ready: not_ready.is_empty(),
+            not_ready,
+            is_draining: node.is_draining(),
+            is_stopping: self.drain_state.is_stopping(),
+            drain_ended: self.drain_state.ended(),
+            is_starting: false,
+            serves_alone: node.serves_alone,
+            may_serve_alone: self.may_serve_alone,
+            sessions: node.routes.sessions_count(),
+            calls: node.calls.count(),
+            flows: node.flows.count(),
+            links_up,
+            links: node.links.iter().count(),
+            links_down: node.links.iter().filter(|link| !link.is_up()).map(|link| link.name.clone()).collect(),
+            link_states,
+            unlinked_systems,
+            refused_phones: self.refused_phones(),
+            last_takeover: node.last_takeover.last().map(takeover_view),
+            ..ServiceView::default()
+        };
+        let mut alerts = self.alerts.all();
+        alerts.extend(alone::alert(node));
+        alerts.extend(node.pair.iter().flat_map(revert_troubles::revert_troubles));
+        alerts.extend(history::alert(node));
+        alerts.extend(self.certificates.expiries().into_iter().filter_map(TroubleView::for_expiry));
+        alerts.extend(node.pair.iter().flat_map(clocks::troubles));
+        alerts.extend(centre_alerts(node).chain(attempts::alerts(node)));
+        for feature in self.features.iter() {
+            feature.describe(&mut service);
+            alerts.extend(feature.alerts());
+        }
+        NodeView {
+            troubles: alerts,
+            ..cluster_status::node_view(&self.name, self.started_at, node.pair.as_ref(), Some(service))
+        }
+    }
+
+    fn set_admin_troubles(&self, source: TroubleSource) {
+        self.alerts.set_admin_troubles(source);
+    }
+
+    fn readiness(&self) -> BoxFuture<'_, Result<(), Vec<String>>> {
+        Box::pin(async move { NotReady::readiness(&self.not_ready().await) })
+    }
+
+    fn not_ready(&self) -> BoxFuture<'_, Vec<NotReady>> {
+        Box::pin(async move {
+            let mut reasons = self.reasons();
+            if !self.threads_answer().await {
+                reasons.push(NotReady::SilentThread);
+            }
+            reasons
+        })
+    }
+
+    fn cluster(&self) -> BoxFuture<'_, Option<ClusterView>> {
+        Box::pin(async move {
+            match &self.node.pair {
+                Some(pair) => {
+                    let cluster = cluster_view(pair, self.node()).await;
+                    self.remember_takeover(&cluster);
+                    Some(cluster)
+                }
+                None => None,
+            }
+        })
+    }
+
+    fn sessions(&self, like: &str, order: Option<Order<SessionColumn>>, max: usize) -> (Vec<SessionView>, usize) {
+        self.listed_sessions(like, order, max)
+    }
+
+    fn session(&self, id: &str) -> Option<SessionView> {
+        self.listed_session(id)
+    }
+
+    fn visit_users(&self, visit: &mut dyn FnMut(Source, lyncpin_proto::machine::user_list::ListedUser)) {
+        self.features.users.list.entries().for_each(|entry| visit(entry.source, entry.user));
+    }
+
+    fn person_id(&self, user: &str) -> Option<String> {
+        Some(self.features.people.register.address_record(&Address::of(user)).present_person()?.to_string())
+    }
+
+    fn unlinked_system(&self, system: &str) -> Option<lyncpin_proto::config::Problem> {
+        self.features.users.list.unlinked_system(system)
+    }
+
+    fn reload_with_loss(&self) -> BoxFuture<'_, Result<Done, NotDone>> {
+        Box::pin(async {
+            self.features.users.accept_loss().await?;
+            self.reload().await
+        })
+    }
+
+    fn users_config(&self) -> Users {
+        self.features.users.config.users.clone()
+    }
+
+    fn users(
+        &self,
+        like: &str,
+        source: Option<Source>,
+        order: Option<Order<UserColumn>>,
+        max: usize,
+    ) -> (Vec<ListedUserView>, usize) {
+        self.features.users.listed_users(like, source, order, max)
+    }
+
+    fn user(&self, id: &str) -> Option<ListedUserView> {
+        self.features.users.listed_user(id)
+    }
+
+    fn user_sources(&self) -> Vec<UserSourceView> {
+        self.features.users.sources()
+    }
+
+    fn directory(
+        &self,
+        search: &str,
+        order: Option<Order<DirectoryColumn>>,
+        limit: usize,
+    ) -> (Vec<DirectoryEntryView>, usize) {
+        self.features.users.phone_book_entries(search, order, limit)
+    }
+
+    fn accounts(&self) -> Result<&dyn AccountStore, NotDone> {
+        Ok(&*self.features.accounts.local)
+    }
+
+    fn domain(&self) -> Option<&dyn DomainCheck> {
+        Some(self.features.accounts.domain.as_deref().filter(|domain| domain.is_used())?)
+    }
+
+    fn phone(&self) -> Result<&dyn PhoneBackend, NotDone> {
+        Ok(self.features.phone_page.phones.as_deref().ok_or(Refusal::PhonePageOff)?)
+    }
+
+    fn watch(&self) -> Option<Watch> {
+        Some(self.node.records.store().watch())
+    }
+
+    fn links(&self) -> BoxFuture<'_, Vec<LinkView>> {
+        Box::pin(self.link_views())
+    }
+
+    fn refusals(&self) -> Vec<RefusalView> {
+        self.local_refusals()
+    }
+
+    fn refusals_everywhere(&self) -> BoxFuture<'_, Vec<RefusalView>> {
+        Box::pin(async {
+            let all = match &self.node.pair {
+                Some(pair) => cluster_status::refusals(pair, self.node(), self.refusals()).await,
+                None => self.refusals(),
+            };
+            self.with_nearest(all).await
+        })
+    }
+
+    fn history(&self, query: Query) -> BoxFuture<'_, HistoryView> {
+        Box::pin(async move {
+            let this_node = Some((self.name.as_str(), &self.node));
+            let mut found = history::history(self.node.pair.as_ref(), this_node, query).await;
+            let book = self.features.users.list.phone_book_at_hand();
+            for entry in &mut found.entries {
+                entry.user_name = book.name_of(&entry.user).unwrap_or_default().to_owned();
+            }
+            found
+        })
+    }
+
+    fn history_figures(&self, span: Span) -> BoxFuture<'_, HistoryFiguresView> {
+        Box::pin(history::figures(self.node.pair.as_ref(), Some((&self.name, &self.node)), span))
+    }
+
+    fn test_link(&self, link: String, phone: Option<String>) -> BoxFuture<'_, Result<LinkTestView, NotDone>> {
+        Box::pin(async move { self.features.phone_check.link_tests.run(&link, phone).await })
+    }
+
+    fn test_mail(&self) -> BoxFuture<'_, Result<Done, NotDone>> {
+        Box::pin(
+            async move { (self as &dyn Backend).feature::<Mail>().map_err(|_| Refusal::MailOff)?.mailer.test().await },
+        )
+    }
+
+    fn find_feature(&self, kind: TypeId) -> Result<Arc<dyn Any + Send + Sync>, NotDone> {
+        Ok(self.features.find(kind).ok_or(Refusal::FeatureOff)?)
+    }
+
+    fn record(&self, entry: Entry) {
+        self.node.history.record(entry);
+    }
+
+    fn execute_at(&self, node: String, command: NodeCommand, author: Author) -> BoxFuture<'_, Result<Done, NotDone>> {
+        Box::pin(async move {
+            if node == self.name {
+                self.execute_for(command, author, &self.name).await
+            } else {
+                execute_at(self.pair()?, &node, command, author).await
+            }
+        })
+    }
+
+    fn counters(&self) -> Vec<(&'static str, &'static str, u64)> {
+        self.node.counters.snapshot()
+    }
+
+    fn figures(&self) -> Figures {
+        let node = &self.node;
+        let counters = &node.counters;
+        let mut figures = Figures {
+            services: counters.services(),
+            events: counters.events.load(Ordering::Relaxed),
+            takeover_last_ms: node
+                .last_takeover
+                .last()
+                .filter(|last| !last.is_planned)
+                .map_or(0, |last| ms(last.gap).max(1)),
+            traces: node.tap.traces() as u64,
+            trace_lost: node.tap.lost(),
+            link_reconnects: node.links.iter().map(|link| (link.name.clone(), link.reconnects())).collect(),
+            certificates: self.certificates.expiries(),
+            ..Figures::default()
+        };
+        self.features.iter().for_each(|feature| feature.measure(&mut figures));
+        figures
+    }
+
+    fn memory_limits(&self) -> BoxFuture<'_, Option<Vec<MemoryLimit>>> {
+        Box::pin(async { Some(cluster_status::memory_limits(self.node.pair.as_ref()?).await) })
+    }
+
+    fn backup(&self) -> BoxFuture<'_, Result<Vec<u8>, NotDone>> {
+        Box::pin(self.features.backups.backup_file())
+    }
+
+    fn restore(&self, file: BackupParts, also_removed: bool) -> BoxFuture<'_, Result<RestoredView, NotDone>> {
+        Box::pin(self.features.backups.restore_file(file, also_removed, self.memory_limits()))
+    }
+
+    fn trace(&self, request: TraceRequest) -> Result<Tracing, NotDone> {
+        follow(&self.node, &self.name, &request)
+    }
+
+    fn execute(&self, command: AdminCommand) -> BoxFuture<'_, Result<Done, NotDone>> {
+        Box::pin(async move {
+            match command {
+                AdminCommand::Drain | AdminCommand::Undrain | AdminCommand::Switchover => {
+                    self.move_users(&command).await
+                }
+                AdminCommand::Reload => self.reload().await,
+                AdminCommand::SaveUser { user, expected } => {
+                    self.features.people.around(self.features.users.save_user(*user, expected)).await
+                }
+                AdminCommand::RemoveUser { id, expected } => {
+                    self.features.people.around(self.features.users.remove_user(id, expected)).await
+                }
+                AdminCommand::ImportUsers { users, replaces } => {
+                    self.features.people.around(self.features.users.import_users(users, replaces)).await
+                }
+                AdminCommand::Restore { bytes } => {
+                    Ok(self.restore(Box::pin(stream::iter([Ok(bytes.into())])), false).await?.done)
+                }
+                command => cluster_status::execute(self.pair()?, self.node(), command).await,
+            }
+        })
+    }
+}

@@ -1,0 +1,211 @@
+//! Refused sign-ins, each with its cause or the entry of the list that was probably meant.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use lyncpin_admin::{NearestView, PageRefusal, PhoneBackend, RefusalView};
+use lyncpin_node::actor::node::refusals::RefusedSignIn;
+use lyncpin_node::clock::now_ms;
+use lyncpin_node::runtime::spawn_blocking;
+use lyncpin_proto::machine::directory::{Directory, user_hash};
+use lyncpin_proto::machine::nearest::nearest;
+use lyncpin_proto::machine::refusal::Refusal;
+use lyncpin_proto::machine::user_list::Source;
+use lyncpin_users::UserList;
+use lyncpin_users::active_directory::LeftOutAccounts;
+use parking_lot::Mutex;
+
+use super::NodeBackend;
+
+/// Entries looked for at a time, because each reads the whole list. The next request looks for more.
+const SEARCHES_MAX: usize = 16;
+/// Results that are kept.
+const CACHED_MAX: usize = 1_024;
+
+/// The reason for an account that Active Directory has, but that is no user.
+const LEFT_OUT: &str = "left_out";
+
+/// The remedy for `bad_request`.
+const NO_SIGN_IN: &str = "the request is no sign-in for remote call control. If it is a chat, a call or a conference, \
+    the static route is too wide: give it a -MatchUri that only the gateway uses (docs/features/lync.md#2-the-route). \
+    Otherwise look at the client's product and version";
+
+pub(super) fn hint_of(reason: &str) -> &'static str {
+    let refusal = Refusal::ALL.into_iter().find(|refusal| refusal.name() == reason);
+    refusal.map_or(NO_SIGN_IN, Refusal::remedy)
+}
+
+/// Whether a change of the user list can fix this refusal.
+fn depends_on_list(refusal: &RefusalView) -> bool {
+    refusal.reason == PageRefusal::NoPhone.name()
+        || Refusal::OF_USER_LIST.iter().any(|one| one.name() == refusal.reason)
+}
+
+/// Compares refusals with the present list. A user may be listed by now, or left out because of their domain account.
+fn explain(refusals: &mut [RefusalView], user_list: &Directory, left_out: &[LeftOutAccounts]) {
+    let accounts = left_out.iter().flat_map(|group| group.named.iter().map(move |user| (user, group)));
+    let accounts: BTreeMap<u64, _> = accounts.filter_map(|(user, group)| Some((user_hash(user)?, group))).collect();
+    for refusal in refusals.iter_mut().filter(|refusal| depends_on_list(refusal)) {
+        if user_list.appearances_of(&refusal.user).next().is_some() {
+            let line = Some(refusal.line.as_str()).filter(|line| !line.is_empty());
+            refusal.is_fixed =
+                refusal.reason == PageRefusal::NoPhone.name() || user_list.appearance(&refusal.user, line).is_ok();
+        } else if let Some(group) = user_hash(&refusal.user).and_then(|user| accounts.get(&user)) {
+            refusal.reason = LEFT_OUT.to_owned();
+            refusal.cause = format!("in Active Directory, {}", group.why);
+            refusal.remedy.clone_from(&group.remedy);
+        }
+    }
+}
+
+/// A refusal at the phone page is fixed if the person has signed in there since.
+fn note_sign_ins(refusals: &mut [RefusalView], page: &dyn PhoneBackend) {
+    for refusal in refusals.iter_mut().filter(|refusal| PageRefusal::named(&refusal.reason).is_some()) {
+        let phone = page.load(&refusal.user).unwrap_or_default();
+        let has_signed_in = phone.sign_ins(now_ms()).any(|sign_in| sign_in.began_ms > refusal.at_ms);
+        refusal.is_fixed |= has_signed_in;
+    }
+}
+
+/// The result for each refused user and line, so that repeated requests cost nothing.
+#[derive(Default)]
+pub(crate) struct NearestEntries(Mutex<Cache>);
+
+#[derive(Default)]
+struct Cache {
+    /// The digest of the list that was searched.
+    list: u64,
+    found: BTreeMap<(String, String), Option<NearestView>>,
+}
+
+impl NearestEntries {
+    fn fill(&self, users: &UserList, refusals: &mut [RefusalView]) {
+        let in_use = users.in_use();
+        explain(refusals, &in_use.directory, &users.head(Source::ActiveDirectory).unwrap_or_default().left_out);
+        let book = users.phone_book_at_hand();
+        let mut cache = self.0.lock();
+        if cache.list != in_use.digest || cache.found.len() > CACHED_MAX {
+            *cache = Cache { list: in_use.digest, found: BTreeMap::new() };
+        }
+        let mut searches = 0;
+        // For an account that is left out, a similar entry would only mislead.
+        for refusal in refusals.iter_mut().filter(|refusal| refusal.reason != LEFT_OUT) {
+            let key = (refusal.user.clone(), refusal.line.clone());
+            if !cache.found.contains_key(&key) {
+                if searches == SEARCHES_MAX {
+                    continue;
+                }
+                searches += 1;
+                let row = nearest(&in_use.directory, &refusal.user, &refusal.line);
+                let entry = row.and_then(|row| in_use.directory.iter().nth(row));
+                let view = entry.map(|entry| NearestView {
+                    user: entry.sip.to_owned(),
+                    name: book.name_of(entry.sip).unwrap_or_default().to_owned(),
+                    line: entry.line.to_owned(),
+                    device: entry.device.to_owned(),
+                    source: in_use.source_of(&entry),
+                });
+                cache.found.insert(key.clone(), view);
+            }
+            let is_relevant = |entry: &NearestView| {
+                refusal.cause.is_empty()
+                    || depends_on_list(refusal)
+                    || user_hash(&entry.user) == user_hash(&refusal.user)
+            };
+            refusal.nearest = cache.found.get(&key).cloned().flatten().filter(is_relevant);
+        }
+    }
+}
+
+impl NodeBackend {
+    pub(super) fn local_refusals(&self) -> Vec<RefusalView> {
+        let view = |refused: RefusedSignIn| {
+            let of_page = PageRefusal::named(refused.reason);
+            RefusalView {
+                at_ms: refused.at.0,
+                node: self.name.clone(),
+                user: refused.user,
+                line: refused.line,
+                reason: refused.reason.to_owned(),
+                cause: of_page.map_or("", PageRefusal::cause).to_owned(),
+                remedy: of_page.map_or(hint_of(refused.reason), PageRefusal::remedy).to_owned(),
+                client: refused.agent,
+                ..RefusalView::default()
+            }
+        };
+        self.node.refusals.latest().into_iter().map(view).collect()
+    }
+
+    /// Searches on a thread that serves no session.
+    pub(super) async fn with_nearest(&self, refusals: Vec<RefusalView>) -> Vec<RefusalView> {
+        if refusals.is_empty() {
+            return refusals;
+        }
+        let entries: Arc<NearestEntries> = self.nearest.clone();
+        let users: Arc<UserList> = self.features.users.list.clone();
+        let mut filled = refusals.clone();
+        let page = self.features.phone_page.phones.clone();
+        let filling = spawn_blocking(move || {
+            entries.fill(&users, &mut filled);
+            if let Some(page) = page {
+                note_sign_ins(&mut filled, &*page);
+            }
+            filled
+        });
+        filling.await.unwrap_or(refusals)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use lyncpin_node::store::{MemoryStore, Records};
+    use lyncpin_proto::config::Config;
+    use lyncpin_proto::machine::user_list::{People, Person};
+    use lyncpin_users::FileRead;
+    use lyncpin_users::active_directory::{LeftOut, WhyLeftOut, by_reason};
+    use lyncpin_users::files::{Appearance, FileUsers};
+
+    use super::*;
+
+    fn refusal(user: String, line: &str) -> RefusalView {
+        let node = "node1".into();
+        let client = String::new();
+        let reason = "line_unknown".into();
+        let remedy = "give the line to a user here".into();
+        RefusalView { at_ms: 1, node, user, line: line.into(), reason, remedy, client, ..RefusalView::default() }
+    }
+
+    #[test]
+    fn a_disabled_account_is_named_and_a_listed_user_is_fixed() {
+        let user_list = Directory::new([Appearance::new("sip:anna@contoso.com", "tel:5110", "5110")]).unwrap();
+        let left_out = by_reason(&[LeftOut { user: "sip:Dave@contoso.com".into(), why: WhyLeftOut::AccountDisabled }]);
+        let mut refusals = [("dave", "tel:5111"), ("anna", "tel:5110"), ("anna", "tel:5111")]
+            .map(|(user, line)| refusal(format!("sip:{user}@contoso.com"), line));
+        explain(&mut refusals, &user_list, &left_out);
+        assert_eq!(
+            refusals.each_ref().map(|one| (one.cause.as_str(), one.is_fixed)),
+            [("in Active Directory, the account is disabled", false), ("", true), ("", false)]
+        );
+    }
+
+    #[tokio::test]
+    async fn the_entry_that_was_meant_is_named_with_its_source() {
+        let anna = Appearance::new("sip:anna@contoso.com", "tel:+498912345110", "5110");
+        let people = People::new(&[Person { name: "Anna Beck".into(), ..Person::default() }]);
+        let users = FileUsers { directory: Directory::new([anna]).unwrap().into(), people: people.into() };
+        let records = Records::join(Arc::new(MemoryStore::new()), "node1").await.unwrap();
+        let read = FileRead::AtStart { modified_ms: None };
+        let list = UserList::open(records, &Config::default(), "node1".to_owned(), false, users, read).await;
+        list.phone_book();
+        let entries = NearestEntries::default();
+        let mut refusals: Vec<RefusalView> =
+            (0..=SEARCHES_MAX).map(|n| refusal(format!("sip:x{n}@contoso.com"), "tel:+498912345101")).collect();
+        entries.fill(&list, &mut refusals);
+        let nearest = refusals[0].nearest.clone().unwrap();
+        assert_eq!((nearest.name.as_str(), nearest.line.as_str()), ("Anna Beck", "tel:+498912345110"));
+        assert_eq!(nearest.source, Source::File);
+        assert_eq!(refusals[SEARCHES_MAX].nearest, None, "a request looks for some only");
+        entries.fill(&list, &mut refusals);
+        assert_eq!(refusals[SEARCHES_MAX].nearest, Some(nearest));
+    }
+}

@@ -1,0 +1,41 @@
+//! Reloads users and certificates from their files, on `lyncpin ctl reload` or SIGHUP. Links then try refused
+//! passwords again, and presence ends its pauses.
+
+use lyncpin_admin::Failure;
+use lyncpin_admin::{Done, NotDone};
+use lyncpin_node::actor::node::link_status::LinkCheck;
+use lyncpin_node::runtime::spawn_blocking;
+use lyncpin_proto::alert_name::AlertName;
+
+use super::NodeBackend;
+
+impl NodeBackend {
+    pub(super) async fn reload(&self) -> Result<Done, NotDone> {
+        self.node.links.iter().for_each(|link| link.check_soon(LinkCheck::RetryPasswords));
+        self.features.presence.iter().for_each(|presence| presence.retry());
+        let certificates = self.reload_certificates().await;
+        let users = &self.features.users;
+        let files = users.reload().await?;
+        self.features.people.settle().await;
+        certificates?;
+        let files = if files.is_empty() { String::new() } else { files.join(", ") + " and " };
+        let newer = users.list.newer_file();
+        let newer = newer.map(|node| format!("; all nodes use the users file of {node}, which was changed last"));
+        let done = format!("{files}the certificates are reloaded{}", newer.unwrap_or_default());
+        Ok(Done::new(done + ". Other changes to the configuration file need a restart"))
+    }
+
+    async fn reload_certificates(&self) -> Result<(), NotDone> {
+        let engines = self.engines.clone();
+        let pair = self.node.pair.clone();
+        let reloading = spawn_blocking(move || {
+            let of_engines: Result<Vec<_>, _> = engines.iter().map(|engine| engine.reload()).collect();
+            (of_engines, pair.map_or(Ok(()), |pair| pair.reload_certificates()))
+        });
+        let (of_engines, between_voters) = reloading.await.map_err(NotDone::failed)?;
+        between_voters.map_err(Failure::VoterCertificates)?;
+        self.certificates.cluster_reloaded();
+        self.alerts.reported.set(AlertName::VoterCertificate, None);
+        of_engines.map(drop).map_err(|error| Failure::Certificates(error).into())
+    }
+}

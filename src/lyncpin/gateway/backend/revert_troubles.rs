@@ -1,0 +1,54 @@
+//! Describes the problems of machines that were reverted or replaced.
+
+use lyncpin_admin::NotReady;
+use lyncpin_admin::{Revert, TroubleView};
+use lyncpin_node::store::cluster_node::ClusterNode;
+use lyncpin_node::store::cluster_node::reverts::PeerProblem;
+
+const GUIDE: &str = "docs/operate/recovery.md#a-reverted-machine";
+const EMPTY_IT: &str = "To use it again, empty it and let it join: docs/operate/recovery.md#empty-a-machine";
+
+/// The reverts and replacements that this machine has noticed. Each text names its machine.
+pub(super) fn revert_troubles(pair: &ClusterNode) -> Vec<TroubleView> {
+    let own = pair.name();
+    if pair.is_replaced() {
+        return vec![Revert::Replaced.trouble(
+            &own,
+            NotReady::Replaced.to_string(),
+            format!("switch it off. {EMPTY_IT}"),
+        )];
+    }
+    let of_others = pair.peer_problems().into_iter().map(|problem| match problem {
+        PeerProblem::Older(voter) => Revert::OlderData.trouble(
+            &voter.name,
+            format!("{} has older data than it had", voter.name),
+            format!("it joins again by itself; stop no other machine until then. If it does not, see {GUIDE}"),
+        ),
+        PeerProblem::Rival(voter) => {
+            let (one, other) = if own < voter.name { (&own, &voter.name) } else { (&voter.name, &own) };
+            Revert::OtherData.trouble(
+                &voter.name,
+                format!("{one} and {other} have different data, because one of them was reverted to older data"),
+                format!("start all machines: two that agree continue, and the third joins them. Otherwise see {GUIDE}"),
+            )
+        }
+        PeerProblem::Returned(voter) => Revert::Returned.trouble(
+            &voter.name,
+            format!("the former {} at {} was replaced or removed, but is running", voter.name, voter.address),
+            format!("switch it off. {EMPTY_IT}"),
+        ),
+    });
+    let lost = pair.lost_backups().into_iter().map(|backup| {
+        let folder = backup.parent().unwrap_or(&backup).display();
+        Revert::LostChanges.trouble(
+            &own,
+            format!("{own} has saved changes that the pair has lost, because a machine was reverted to older data"),
+            format!(
+                "copy {} from {own} to a node, where `lyncpin ctl restore FILE` adds its missing users and accounts. \
+                 Then remove {folder} on {own}. See {GUIDE}",
+                backup.display()
+            ),
+        )
+    });
+    of_others.chain(lost).collect()
+}

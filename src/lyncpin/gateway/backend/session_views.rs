@@ -1,0 +1,112 @@
+//! Sessions as administrators see them: searched, sorted, and with names out of the phone book.
+
+use lyncpin_admin::{CallView, RefusedPhoneView, RefusedPhonesView, SessionColumn, SessionView};
+use lyncpin_node::actor::node::refused_phones::RefusedPhone;
+use lyncpin_node::actor::record;
+use lyncpin_node::store::Loaded;
+use lyncpin_node::trace::{masked, masked_head};
+use lyncpin_proto::id::SessionId;
+use lyncpin_proto::machine::call::Call;
+use lyncpin_proto::machine::phone_book::{PhoneBook, sort_key};
+use lyncpin_proto::machine::session::Session;
+use lyncpin_proto::machine::sort_order::Order;
+use lyncpin_users::files::is_generated;
+
+use super::NodeBackend;
+use super::session_summary::{SessionSummary, session_summaries};
+
+/// Refused phones that the status names. The others are counted.
+const NAMED_MAX: usize = 3;
+
+impl NodeBackend {
+    pub(super) fn refused_phones(&self) -> RefusedPhonesView {
+        let all = self.node.refused_phones.all();
+        let book = self.features.users.list.phone_book_at_hand();
+        let name_of = |user: &str| {
+            if is_generated(user) { book.name_of(user).unwrap_or(user).to_owned() } else { user.to_owned() }
+        };
+        let named = all.iter().take(NAMED_MAX).map(|phone| RefusedPhoneView {
+            user: name_of(&phone.user),
+            link: phone.link.clone(),
+            problem: phone.problem(),
+        });
+        RefusedPhonesView { count: all.len(), named: named.collect() }
+    }
+
+    pub(super) fn listed_sessions(
+        &self,
+        like: &str,
+        order: Option<Order<SessionColumn>>,
+        max: usize,
+    ) -> (Vec<SessionView>, usize) {
+        let like = like.to_ascii_lowercase();
+        let records = &self.node.records;
+        let book = self.features.users.list.phone_book_at_hand();
+        let place = |summary: &Loaded<SessionSummary>| {
+            order.map(|order| order.place(self.session_key(summary, order.column, &book)))
+        };
+        let alike = session_summaries(records).filter(|summary| summary.value.is_like(&like));
+        let mut found: Vec<_> =
+            alike.map(|summary| (place(&summary), summary.value.appearance.sip, summary.key)).collect();
+        let total = found.len();
+        found.sort();
+        // A session that has ended meanwhile is left out.
+        let displayed = found.iter().take(max).filter_map(|(_, _, key)| records.load::<Session>(key).ok().flatten());
+        (displayed.map(|loaded| self.session_view(&loaded, &book)).collect(), total)
+    }
+
+    pub(super) fn listed_session(&self, id: &str) -> Option<SessionView> {
+        let loaded = self.node.records.load::<Session>(&record::key(&SessionId::new(id)));
+        loaded.ok().flatten().map(|loaded| self.session_view(&loaded, &self.features.users.list.phone_book_at_hand()))
+    }
+
+    /// A session's value in a column, in the form in which it is compared.
+    fn session_key(&self, summary: &Loaded<SessionSummary>, column: SessionColumn, book: &PhoneBook) -> Option<String> {
+        let SessionSummary { appearance, link, calls, .. } = &summary.value;
+        match column {
+            SessionColumn::User => {
+                sort_key(book.name_of(&appearance.sip).unwrap_or(appearance.sip.trim_start_matches("sip:")))
+            }
+            SessionColumn::Device => sort_key(&appearance.device),
+            SessionColumn::Calls => (!calls.is_empty()).then(|| format!("{:06}", calls.len())),
+            SessionColumn::Node => sort_key(&self.node.records.node_of(summary.owner)?),
+            SessionColumn::Link => sort_key(link),
+        }
+    }
+
+    fn session_view(&self, loaded: &Loaded<Session>, book: &PhoneBook) -> SessionView {
+        let session = &loaded.value;
+        let owner = self.node.records.node_of(loaded.owner);
+        SessionView {
+            id: session.id.to_string(),
+            user: session.appearance.sip.clone(),
+            name: book.name_of(&session.appearance.sip).unwrap_or_default().to_owned(),
+            device: session.appearance.device.clone(),
+            line: session.line.clone(),
+            link: session.link.clone(),
+            node: owner.map_or_else(|| "no node".to_owned(), |node| node.to_string()),
+            client: session.client_name().to_owned(),
+            since_ms: Some(session.began.0).filter(|at| *at > 0),
+            is_out_of_service: session.is_out_of_service || session.is_unregistered,
+            problem: RefusedPhone::of(session).as_ref().map(RefusedPhone::problem),
+            monitors: session.monitors.len(),
+            calls: session.calls.0.iter().map(|(id, call)| call_view(session, id, call, book)).collect(),
+        }
+    }
+}
+
+fn call_view(session: &Session, id: &str, call: &Call, book: &PhoneBook) -> CallView {
+    let displayed = |party: &str| match party.strip_prefix("tel:") {
+        Some(_) => masked_head(party).split_off("tel:".len()),
+        None => masked(party),
+    };
+    // No other party has answered or is ringing yet.
+    let called = call.called.as_device().filter(|called| call.parties.is_empty() && *called != session.line);
+    let parties = || call.parties.keys().map(String::as_str).chain(called);
+    CallView {
+        state: format!("{:?}", call.local).to_lowercase(),
+        with: parties().map(displayed).collect(),
+        names: parties().map(|party| book.name_of(party).unwrap_or_default().to_owned()).collect(),
+        since_ms: session.calls_began.get(id).map(|at| at.0),
+    }
+}

@@ -1,0 +1,145 @@
+//! The admin API's backend of a starting node, which reports the voters it waits for.
+
+use std::any::{Any, TypeId};
+use std::sync::{Arc, OnceLock};
+use std::time::{Duration, Instant};
+
+use futures_util::future::{BoxFuture, join_all};
+use lyncpin_admin::{
+    AccountStore, AdminCommand, Backend, ClusterView, Done, LinkView, NodeView, NotDone, PhoneBackend, RefusalView,
+    ServiceView, SessionColumn, SessionView,
+};
+use lyncpin_admin::{Failure, MissingVoters, NotReady};
+use lyncpin_node::store::cluster_node::ClusterNode;
+use lyncpin_proto::config::{Cluster, Config};
+use lyncpin_proto::machine::sort_order::Order;
+use tokio::net::TcpStream;
+use tokio::sync::watch;
+use tokio::time::{sleep, timeout};
+
+use super::cluster_status::{NodeStatusSource, node_view};
+use super::revert_troubles::revert_troubles;
+
+/// Interval between two polls of the other voters. A normal start is complete before the first one.
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
+const PROBE_TIMEOUT: Duration = Duration::from_millis(500);
+
+/// Serves no user yet, and refuses all commands with the reason.
+pub struct StartingBackend {
+    name: String,
+    started_at: Instant,
+    /// The other voters and their addresses.
+    others: Vec<(u32, String)>,
+    waits: watch::Sender<NotReady>,
+    /// This node's voter, after it has started.
+    pair: OnceLock<ClusterNode>,
+}
+
+impl StartingBackend {
+    pub fn of(config: &Config) -> Arc<Self> {
+        // Err: the voter reports it when it starts.
+        let unlisted = config.unlisted_voters().unwrap_or_default();
+        let others = config.cluster.voter.iter().chain(&unlisted).filter(|voter| voter.id != config.node.id);
+        Arc::new(Self {
+            name: Cluster::voter_name(config.node.id),
+            started_at: Instant::now(),
+            others: others.map(|voter| (voter.id, voter.address.clone())).collect(),
+            waits: watch::Sender::new(NotReady::Starting),
+            pair: OnceLock::new(),
+        })
+    }
+
+    /// While this backend exists, other nodes see that this one is starting. A node that shuts down waits for it.
+    pub(crate) fn report_to(self: &Arc<Self>, pair: &ClusterNode) {
+        // Err: it is the same voter.
+        let _ = self.pair.set(pair.clone());
+        pair.set_status_source(Arc::new(NodeStatusSource(Arc::downgrade(self))));
+    }
+
+    /// Polls the other voters until dropped. Calls `on_change` when the node waits for something else.
+    pub async fn poll_voters(&self, on_change: impl Fn(&str)) {
+        loop {
+            sleep(POLL_INTERVAL).await;
+            let pending = self.others.iter().map(|(id, address)| async move {
+                let addresses = lyncpin_cluster::dns::lookup_with_port(address).await.unwrap_or_default();
+                let connected = timeout(PROBE_TIMEOUT, TcpStream::connect(addresses.as_slice())).await;
+                (!matches!(connected, Ok(Ok(_)))).then_some(*id)
+            });
+            let missing_ids: Vec<u32> = join_all(pending).await.into_iter().flatten().collect();
+            let is_replaced = self.pair.get().is_some_and(ClusterNode::is_replaced);
+            let waits = if is_replaced {
+                NotReady::Replaced
+            } else if missing_ids.is_empty() {
+                NotReady::Starting
+            } else {
+                NotReady::WaitsForVoters(MissingVoters { ids: missing_ids, voters: self.others.len() + 1 })
+            };
+            if *self.waits.borrow() != waits {
+                on_change(&waits.to_string());
+                self.waits.send_replace(waits);
+            }
+        }
+    }
+
+    fn not_yet<T>(&self) -> Result<T, NotDone> {
+        Err(match self.waits.borrow().clone() {
+            reason @ NotReady::Replaced => NotDone::failed(reason),
+            reason => Failure::NotStarted(reason).into(),
+        })
+    }
+}
+
+impl Backend for StartingBackend {
+    fn node(&self) -> NodeView {
+        let reason = self.waits.borrow().clone();
+        let waits_for = if let NotReady::WaitsForVoters(missing) = &reason { Some(missing.to_string()) } else { None };
+        let service =
+            ServiceView { not_ready: vec![reason.to_string()], waits_for, is_starting: true, ..ServiceView::default() };
+        let troubles = self.pair.get().map(revert_troubles).unwrap_or_default();
+        NodeView { troubles, ..node_view(&self.name, self.started_at, self.pair.get(), Some(service)) }
+    }
+
+    fn readiness(&self) -> BoxFuture<'_, Result<(), Vec<String>>> {
+        Box::pin(async { Err(vec![self.waits.borrow().to_string()]) })
+    }
+
+    fn cluster(&self) -> BoxFuture<'_, Option<ClusterView>> {
+        Box::pin(async { None })
+    }
+
+    fn sessions(&self, _: &str, _: Option<Order<SessionColumn>>, _: usize) -> (Vec<SessionView>, usize) {
+        (Vec::new(), 0)
+    }
+
+    fn accounts(&self) -> Result<&dyn AccountStore, NotDone> {
+        self.not_yet()
+    }
+
+    fn find_feature(&self, _: TypeId) -> Result<Arc<dyn Any + Send + Sync>, NotDone> {
+        self.not_yet()
+    }
+
+    fn phone(&self) -> Result<&dyn PhoneBackend, NotDone> {
+        self.not_yet()
+    }
+
+    fn links(&self) -> BoxFuture<'_, Vec<LinkView>> {
+        Box::pin(async { Vec::new() })
+    }
+
+    fn refusals(&self) -> Vec<RefusalView> {
+        Vec::new()
+    }
+
+    fn counters(&self) -> Vec<(&'static str, &'static str, u64)> {
+        Vec::new()
+    }
+
+    fn backup(&self) -> BoxFuture<'_, Result<Vec<u8>, NotDone>> {
+        Box::pin(async { self.not_yet() })
+    }
+
+    fn execute(&self, _: AdminCommand) -> BoxFuture<'_, Result<Done, NotDone>> {
+        Box::pin(async { self.not_yet() })
+    }
+}

@@ -1,0 +1,105 @@
+//! Describes the reasons why a machine cannot store.
+
+use std::io::ErrorKind;
+use std::path::Path;
+
+use lyncpin_admin::TroubleView;
+use lyncpin_node::disk_space::require_space;
+use lyncpin_node::store::cluster_node::health::StoreProblem;
+use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::text::plural::listed;
+
+/// One trouble for each machine's own problem, and one for each kind of lost packets.
+pub(super) fn store_troubles(problems: &[StoreProblem], witness: Option<&str>) -> Vec<TroubleView> {
+    let trouble = |spares_nodes: bool, says: String, remedy: &str| {
+        let what = if spares_nodes { AlertName::WitnessCannotStore } else { AlertName::CannotStore };
+        TroubleView { what: what.into(), says, remedy: remedy.to_owned() }
+    };
+    let is_witness = |name: &str| Some(name) == witness;
+    let mut troubles = Vec::new();
+    let mut ways = Vec::new();
+    let mut cuts = Vec::new();
+    let mut spares_nodes = true;
+    for problem in problems {
+        let (name, reason, remedy) = match problem {
+            StoreProblem::DiskHangs(name) => (name, "its disk hangs", "check the disk of its data folder: `iostat -x`"),
+            StoreProblem::DiskFails(name) => (name, "its disk fails or is full", "check `df` and `dmesg` there"),
+            StoreProblem::Stalled(name) => (name, "they wait for seconds", "check the disks, and the network to it"),
+            StoreProblem::LargePacketsLost { from, to } => {
+                spares_nodes &= is_witness(from) || is_witness(to);
+                ways.push(format!("from {from} to {to}"));
+                continue;
+            }
+            StoreProblem::AllPacketsLost { from, to } => {
+                cuts.push(format!("from {from} to {to}"));
+                continue;
+            }
+        };
+        troubles.push(trouble(is_witness(name), format!("{name} cannot store changes: {reason}"), remedy));
+    }
+    if !ways.is_empty() {
+        let remedy =
+            "correct the MTU of the machines and of the network between them; test it with `ping -M do -s 1472`";
+        troubles.push(trouble(spares_nodes, format!("large packets are lost {}", listed(&ways)), remedy));
+    }
+    if !cuts.is_empty() {
+        troubles.push(TroubleView {
+            what: AlertName::VotersApart.into(),
+            says: format!("there is no connection {}", listed(&cuts)),
+            remedy: "check the firewall, the routes and the MTU between them. Stop no machine until then".to_owned(),
+        });
+    }
+    troubles
+}
+
+/// For a witness. A node's history warns of a full disk.
+pub(super) fn full_disk(data_dir: &Path) -> Option<TroubleView> {
+    let error = require_space(data_dir, 0).err()?;
+    (error.kind() == ErrorKind::StorageFull).then(|| TroubleView {
+        what: AlertName::DiskFull.into(),
+        says: format!("{error} in {}", data_dir.display()),
+        remedy: "free some space there. With a full disk, this machine stops and cannot start".to_owned(),
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn worded(problems: &[StoreProblem]) -> Vec<String> {
+        let troubles = store_troubles(problems, Some("node3"));
+        troubles.iter().map(|trouble| format!("{}: {}", trouble.what, trouble.says)).collect()
+    }
+
+    #[test]
+    fn two_machines_without_a_connection_are_named() {
+        let apart = StoreProblem::AllPacketsLost { from: "node2".into(), to: "node3".into() };
+        assert_eq!(worded(&[apart]), ["voters_apart: there is no connection from node2 to node3"]);
+    }
+
+    #[test]
+    fn a_disk_without_free_space_is_named() {
+        // No block of /proc is ever free.
+        assert_eq!(full_disk(Path::new("/proc")).unwrap().says, "less than 64 MB are free in /proc");
+        assert_eq!(full_disk(&std::env::temp_dir()), None);
+    }
+
+    #[test]
+    fn a_problem_of_the_witness_alone_has_another_name() {
+        let lost = |from: &str, to: &str| StoreProblem::LargePacketsLost { from: from.into(), to: to.into() };
+        assert_eq!(
+            worded(&[lost("node1", "node2"), lost("node1", "node3"), StoreProblem::DiskHangs("node3".into())]),
+            [
+                "witness_cannot_store: node3 cannot store changes: its disk hangs",
+                "cannot_store: large packets are lost from node1 to node2 and from node1 to node3"
+            ]
+        );
+        assert_eq!(
+            worded(&[StoreProblem::DiskFails("node2".into()), lost("node3", "node1")]),
+            [
+                "cannot_store: node2 cannot store changes: its disk fails or is full",
+                "witness_cannot_store: large packets are lost from node3 to node1"
+            ]
+        );
+    }
+}

@@ -1,0 +1,162 @@
+//! The admin API's backend of a witness.
+
+use std::convert::Infallible;
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use futures_util::future::BoxFuture;
+use lyncpin_admin::feature::certificates::Certificates;
+use lyncpin_admin::{
+    AdminCommand, Author, Backend, ClusterView, Done, Figures, HistoryFiguresView, HistoryView, LinkView, NodeCommand,
+    NodeView, NotDone, RefusalView, SessionColumn, SessionView, TroubleSource, TroubleView,
+};
+use lyncpin_admin::{Failure, NotReady};
+use lyncpin_node::history::{Query, Span};
+use lyncpin_node::runtime::spawn_blocking;
+use lyncpin_node::store::cluster_node::ClusterNode;
+use lyncpin_node::store::peers::Peers;
+use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::config::Config;
+use lyncpin_proto::machine::sort_order::Order;
+use lyncpin_site::pair_address::name_test::NameTest;
+use lyncpin_site::setup::renewal::Renewal;
+
+use super::cluster_status::{self, NodeStatusSource, cluster_view, node_view};
+use super::history;
+use super::peer_requests::execute_at;
+use super::revert_troubles::revert_troubles;
+use super::store_troubles::full_disk;
+use crate::gateway::alerts::MachineAlerts;
+
+/// After its start, a witness without a quorum still counts as ready for this long.
+const STARTING: Duration = Duration::from_secs(2);
+
+/// A witness votes and serves no users.
+pub struct WitnessBackend {
+    pair: ClusterNode,
+    certificates: Arc<Certificates>,
+    alerts: MachineAlerts,
+    /// `None`: the administrator provides the certificates.
+    renewal: Option<Renewal>,
+    name_test: Arc<NameTest>,
+    data_dir: PathBuf,
+    started_at: Instant,
+}
+
+impl WitnessBackend {
+    /// Creates the witness's backend, which also reports its status to the other nodes.
+    pub fn of(pair: ClusterNode, config: &Config) -> Arc<Self> {
+        let certificates = Arc::new(Certificates::new(config, None));
+        let alerts = MachineAlerts::new(None, false, Some(&pair));
+        let renewal = Renewal::new(config, Some(&pair), &certificates);
+        let data_dir = config.node.data_dir.clone();
+        let name_test = Arc::new(NameTest::new(config, pair.clone()));
+        let backend =
+            Arc::new(Self { pair, certificates, alerts, renewal, name_test, data_dir, started_at: Instant::now() });
+        backend.pair.set_status_source(Arc::new(NodeStatusSource(Arc::downgrade(&backend))));
+        backend
+    }
+
+    /// The tasks of a witness beside its vote.
+    pub(crate) async fn run(&self) -> Infallible {
+        tokio::select! {
+            never = self.renew() => never,
+            never = self.name_test.follow_nodes() => never,
+            never = self.name_test.clone().run() => never,
+        }
+    }
+
+    /// Renews the certificate of `lyncpin join` whenever it is due.
+    async fn renew(&self) -> Infallible {
+        match self.renewal.clone() {
+            Some(renewal) => renewal.run().await,
+            None => std::future::pending().await,
+        }
+    }
+
+    async fn reload(&self) -> Result<Done, NotDone> {
+        let pair = self.pair.clone();
+        let reloading = spawn_blocking(move || pair.reload_certificates());
+        let reloaded = reloading.await.map_err(NotDone::failed)?;
+        reloaded.map_err(Failure::VoterCertificates)?;
+        self.certificates.cluster_reloaded();
+        self.alerts.reported.set(AlertName::VoterCertificate, None);
+        Ok(Done::new("the certificates are reloaded. Other changes to the configuration file need a restart"))
+    }
+}
+
+impl Backend for WitnessBackend {
+    fn node(&self) -> NodeView {
+        let mut alerts = self.alerts.all();
+        alerts.extend(self.renewal.iter().filter_map(Renewal::alert));
+        alerts.extend(self.name_test.alert());
+        alerts.extend(revert_troubles(&self.pair));
+        alerts.extend(full_disk(&self.data_dir));
+        alerts.extend(self.certificates.expiries().into_iter().filter_map(TroubleView::for_expiry));
+        alerts.extend(super::clocks::troubles(&self.pair));
+        NodeView { troubles: alerts, ..node_view(&self.pair.name(), self.started_at, Some(&self.pair), None) }
+    }
+
+    fn set_admin_troubles(&self, source: TroubleSource) {
+        self.alerts.set_admin_troubles(source);
+    }
+
+    fn readiness(&self) -> BoxFuture<'_, Result<(), Vec<String>>> {
+        let is_ready = self.pair.may_act() || self.started_at.elapsed() < STARTING;
+        Box::pin(async move { if is_ready { Ok(()) } else { NotReady::readiness(&[NotReady::NoLeader]) } })
+    }
+
+    fn cluster(&self) -> BoxFuture<'_, Option<ClusterView>> {
+        Box::pin(async move { Some(cluster_view(&self.pair, self.node()).await) })
+    }
+
+    fn sessions(&self, _: &str, _: Option<Order<SessionColumn>>, _: usize) -> (Vec<SessionView>, usize) {
+        (Vec::new(), 0)
+    }
+
+    fn links(&self) -> BoxFuture<'_, Vec<LinkView>> {
+        Box::pin(async { Vec::new() })
+    }
+
+    fn refusals(&self) -> Vec<RefusalView> {
+        Vec::new()
+    }
+
+    fn refusals_everywhere(&self) -> BoxFuture<'_, Vec<RefusalView>> {
+        Box::pin(cluster_status::refusals(&self.pair, self.node(), Vec::new()))
+    }
+
+    fn history(&self, query: Query) -> BoxFuture<'_, HistoryView> {
+        Box::pin(history::history(Some(&self.pair), None, query))
+    }
+
+    fn history_figures(&self, span: Span) -> BoxFuture<'_, HistoryFiguresView> {
+        Box::pin(history::figures(Some(&self.pair), None, span))
+    }
+
+    fn execute_at(&self, node: String, command: NodeCommand, author: Author) -> BoxFuture<'_, Result<Done, NotDone>> {
+        Box::pin(async move { execute_at(&self.pair, &node, command, author).await })
+    }
+
+    fn counters(&self) -> Vec<(&'static str, &'static str, u64)> {
+        Vec::new()
+    }
+
+    fn figures(&self) -> Figures {
+        Figures { certificates: self.certificates.expiries(), ..Figures::default() }
+    }
+
+    fn backup(&self) -> BoxFuture<'_, Result<Vec<u8>, NotDone>> {
+        Box::pin(cluster_status::backup(&self.pair))
+    }
+
+    fn execute(&self, command: AdminCommand) -> BoxFuture<'_, Result<Done, NotDone>> {
+        Box::pin(async move {
+            match command {
+                AdminCommand::Reload => self.reload().await,
+                command => cluster_status::execute(&self.pair, self.node(), command).await,
+            }
+        })
+    }
+}

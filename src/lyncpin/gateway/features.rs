@@ -1,0 +1,136 @@
+//! The list of features. A new one is added here, and its routes and metrics in [`super::api`].
+
+use std::any::{Any, TypeId};
+use std::sync::Arc;
+
+use lyncpin_admin::feature::{Context, Feature};
+use lyncpin_integrations::mail::Mail;
+use lyncpin_integrations::teams::Teams;
+use lyncpin_integrations::watches::WatchedCalls;
+use lyncpin_integrations::webhooks::Webhooks;
+use lyncpin_node::transport::PreferredCertificate;
+use lyncpin_presence::LyncPresences;
+use lyncpin_presence::feature::Presence;
+use lyncpin_site::accounts::Accounts;
+use lyncpin_site::backup::Backups;
+use lyncpin_site::page_certificate::PageCertificate;
+use lyncpin_site::pair_address::PairAddress;
+use lyncpin_site::people::People;
+use lyncpin_site::phone_check::PhoneCheck;
+use lyncpin_site::phone_page::{InnerFrontEnd, PhoneChoices};
+use lyncpin_site::settings::{NodeSettings, Settings};
+use lyncpin_site::setup::feature::Setup;
+use lyncpin_site::sign_on::SignOn;
+use lyncpin_trunk::feature::{Listeners, Trunk};
+use lyncpin_trunk::machine::AnsweredInLync;
+use lyncpin_users::UserList;
+use lyncpin_users::feature::Users;
+use lyncpin_users::files::DirectoryWatch;
+
+/// The parts of features that must exist before the node does.
+pub(super) struct Prepared<'a> {
+    pub user_list: Arc<UserList>,
+    pub users_file: Arc<DirectoryWatch>,
+    pub inner_front_end: InnerFrontEnd,
+    pub trunk_listeners: Option<&'a Listeners>,
+    /// `None`: the node has no configuration file.
+    pub settings: Option<Arc<NodeSettings>>,
+    pub page_certificate: PreferredCertificate,
+    pub may_serve_alone: bool,
+}
+
+/// The running features. Those with a field of their own take part in a stop, a drain or a method of `Backend`.
+pub(super) struct Features {
+    all: Vec<Arc<dyn Feature>>,
+    pub users: Arc<Users>,
+    pub accounts: Arc<Accounts>,
+    pub people: Arc<People>,
+    pub phone_check: Arc<PhoneCheck>,
+    pub setup: Arc<Setup>,
+    pub settings: Arc<Settings>,
+    pub phone_page: Arc<PhoneChoices>,
+    pub backups: Arc<Backups>,
+    pub pair_address: Option<Arc<PairAddress>>,
+    pub presence: Option<Arc<Presence>>,
+    pub trunk: Option<Arc<Trunk>>,
+}
+
+impl Features {
+    pub fn new(context: &Context<'_>, prepared: Prepared<'_>) -> Self {
+        let Prepared {
+            user_list,
+            users_file,
+            inner_front_end,
+            trunk_listeners,
+            settings,
+            page_certificate,
+            may_serve_alone,
+        } = prepared;
+        let mut all = List::default();
+        let presences = LyncPresences::default();
+        let users =
+            all.add(Users::new(context, user_list, users_file, Box::new(move |records| presences.all(records))));
+        let accounts = all.add(Accounts::new(context, &users.list));
+        let people = all.add(People::new(context, &users.list, &accounts));
+        let phone_check = all.add(PhoneCheck::new(context, &users.list));
+        let setup = all.add(Setup::new(context));
+        let pair_address = all.add_if_on(PairAddress::new(context));
+        let settings = all.add(Settings::new(context, settings, &users.list, &phone_check, pair_address.clone()));
+        let phone_page = all.add(PhoneChoices::new(context, &users, &accounts, &people, inner_front_end));
+        let certificate = all.add(PageCertificate::new(context, page_certificate));
+        let backups = all.add(Backups::new(context, &users, &accounts, &people, &settings, certificate));
+        let presence = all.add_if_on(Presence::new(context));
+        let phones = phone_page.phones.clone();
+        let on_answer = move |link: &str, call: &AnsweredInLync, within_ms| {
+            if let Some(phones) = &phones {
+                phones.answered_in_lync(link, &call.called, &call.caller, within_ms);
+            }
+        };
+        let trunk =
+            all.add_if_on(trunk_listeners.map(|listeners| Trunk::new(context, listeners, on_answer, may_serve_alone)));
+        all.add(WatchedCalls::new(context));
+        all.add(Webhooks::new(context));
+        all.add_if_on(SignOn::new(context));
+        all.add_if_on(Teams::new(context));
+        all.add_if_on(Mail::new(context));
+        Self {
+            all: all.0,
+            users,
+            accounts,
+            people,
+            phone_check,
+            setup,
+            settings,
+            phone_page,
+            backups,
+            pair_address,
+            presence,
+            trunk,
+        }
+    }
+
+    pub fn iter(&self) -> impl Iterator<Item = &Arc<dyn Feature>> {
+        self.all.iter()
+    }
+
+    /// `None`: the feature is off.
+    pub fn find(&self, kind: TypeId) -> Option<Arc<dyn Any + Send + Sync>> {
+        let mut all = self.all.iter().map(|feature| feature.clone() as Arc<dyn Any + Send + Sync>);
+        all.find(|feature| (**feature).type_id() == kind)
+    }
+}
+
+#[derive(Default)]
+struct List(Vec<Arc<dyn Feature>>);
+
+impl List {
+    fn add<F: Feature>(&mut self, feature: F) -> Arc<F> {
+        let feature = Arc::new(feature);
+        self.0.push(feature.clone());
+        feature
+    }
+
+    fn add_if_on<F: Feature>(&mut self, feature: Option<F>) -> Option<Arc<F>> {
+        feature.map(|feature| self.add(feature))
+    }
+}

@@ -1,0 +1,120 @@
+//! A node's place in its pair. It lasts as long as the process, while a gateway lasts as long as one mode and
+//! one configuration.
+
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::Instant;
+
+use lyncpin_admin::feature::start_error::StartError;
+use lyncpin_node::actor::alone::Modes;
+use lyncpin_node::actor::node::Node;
+use lyncpin_node::calls::UnwrittenCalls;
+use lyncpin_node::clock::Clock;
+use lyncpin_node::store::cluster_node::ClusterNode;
+use lyncpin_node::store::lone_store::LoneStore;
+use lyncpin_node::store::voter::LocalVoter;
+use lyncpin_node::store::{FencedStore, MemoryStore, Records};
+use lyncpin_node::transport::PreferredCertificate;
+use lyncpin_proto::config::{Cluster, Config, WithoutQuorum};
+use lyncpin_proto::id::Moment;
+use lyncpin_proto::machine::alone::Mode;
+use lyncpin_site::settings::NodeSettings;
+use lyncpin_trunk::records::CALL_READER;
+
+use super::backend::starting::StartingBackend;
+
+pub(crate) struct Membership {
+    without_quorum: WithoutQuorum,
+    started_at: Instant,
+    /// `None`: this is a single node, or its voter has not started.
+    modes: Option<Modes<ClusterNode>>,
+    /// Reports to the other nodes until a gateway does.
+    starting: Option<Arc<StartingBackend>>,
+    /// Answers the admin API while no gateway runs.
+    pub admin_backend: Option<Arc<StartingBackend>>,
+    /// The records of a single node.
+    lone_store: Option<Arc<dyn FencedStore>>,
+    /// `None`: the node has no configuration file.
+    pub settings: Option<Arc<NodeSettings>>,
+    /// The pages' certificate. Their listeners outlast a gateway.
+    pub page_certificate: PreferredCertificate,
+    /// The trunk's listeners and connections, between the gateways of two modes.
+    pub(super) trunk: Option<lyncpin_trunk::feature::Listeners>,
+    /// The unwritten calls of the latest gateway.
+    pub(super) unwritten_calls: Arc<UnwrittenCalls>,
+}
+
+impl Membership {
+    pub fn new(without_quorum: WithoutQuorum) -> Self {
+        Self {
+            without_quorum,
+            started_at: Instant::now(),
+            modes: None,
+            starting: None,
+            admin_backend: None,
+            lone_store: None,
+            settings: None,
+            page_certificate: PreferredCertificate::default(),
+            trunk: None,
+            unwritten_calls: Arc::default(),
+        }
+    }
+
+    pub fn pair(&self) -> Option<&ClusterNode> {
+        self.modes.as_ref().map(Modes::voter)
+    }
+
+    pub(super) fn may_serve_alone(&self) -> bool {
+        self.modes.is_some() && self.without_quorum == WithoutQuorum::ServeAlone
+    }
+
+    pub(super) fn started_at(&self) -> Instant {
+        self.started_at
+    }
+
+    /// Joins with a new incarnation. Waits until a quorum accepts it, or until the node may serve alone. `site_file`:
+    /// where a single node keeps entered users and accounts; `None`: in memory.
+    pub(super) async fn join(
+        &mut self,
+        config: &Config,
+        site_file: Option<PathBuf>,
+    ) -> Result<(Mode, Records), StartError> {
+        if config.cluster.voter.is_empty() {
+            let store = self.lone_store.get_or_insert_with(|| match site_file {
+                Some(path) => Arc::new(LoneStore::open(&path)),
+                None => Arc::new(MemoryStore::new()),
+            });
+            return Ok((Mode::Paired, Records::join(store.clone(), &Cluster::voter_name(config.node.id)).await?));
+        }
+        let modes = match &mut self.modes {
+            Some(modes) => modes,
+            none => {
+                none.insert(Modes::new(ClusterNode::start(config).await?, Clock::starting_at(Moment(0)), CALL_READER))
+            }
+        };
+        self.starting.insert(StartingBackend::of(config)).report_to(modes.voter());
+        if modes.voter().is_replaced() {
+            // It keeps running, so that its status states the reason.
+            if let Some(admin_backend) = &self.admin_backend {
+                admin_backend.report_to(modes.voter());
+            }
+            return std::future::pending().await;
+        }
+        Ok(match self.without_quorum {
+            WithoutQuorum::Stop => {
+                let records = modes.voter().join().await?;
+                modes.voter().set_time(&records).await;
+                (Mode::Paired, records)
+            }
+            WithoutQuorum::ServeAlone => modes.begin().await?,
+        })
+    }
+
+    /// Resolves when the gateway of `node` must make way for one in the other mode.
+    pub async fn until_mode_changes(&mut self, node: &Arc<Node>) {
+        match (&mut self.modes, self.without_quorum) {
+            (Some(modes), WithoutQuorum::ServeAlone) => modes.serve(node).await,
+            _ => std::future::pending().await,
+        }
+    }
+}

@@ -1,0 +1,104 @@
+//! Moves the sessions of a phone system that this node has lost to a node that reaches it.
+//! [`machine::handover`](lyncpin_proto::machine::handover) decides, and the [`switchover`] moves them.
+
+use std::convert::Infallible;
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use lyncpin_proto::machine::handover::{Handover, System};
+use tokio::sync::Notify;
+use tokio::time::sleep;
+use tracing::warn;
+
+use super::{reports, switchover};
+use crate::actor::node::Node;
+use crate::actor::node::link_status::LinkCheck;
+
+/// Interval between two checks of the links, and between two requests for reports.
+const CHECK_INTERVAL: Duration = Duration::from_millis(200);
+/// Pause after the successor has refused sessions.
+const RETRY_DELAY: Duration = Duration::from_secs(1);
+
+/// Runs until it is dropped, and can be restarted at any time. From this call on, the node is not ready without its
+/// links.
+pub fn run(node: Arc<Node>) -> impl Future<Output = Infallible> {
+    node.links.begin_handover(node.clock.now());
+    async move {
+        let reported = Notify::new();
+        // Side by side: a long switchover must notice that its successor has lost the phone system, too.
+        tokio::select! {
+            biased;
+            never = poll_reports(&node, &reported) => never,
+            never = hand_over_always(&node, &reported) => never,
+        }
+    }
+}
+
+fn decide<T>(node: &Node, decide: impl FnOnce(&mut Handover) -> T) -> Option<T> {
+    node.links.handover(node.clock.now(), decide)
+}
+
+async fn poll_reports(node: &Node, reported: &Notify) -> Infallible {
+    loop {
+        let requested_at = node.clock.now();
+        let is_needed = decide(node, |handover| handover.needs_reports(requested_at)) == Some(true);
+        let reports = if is_needed { reports::of_others(node).await } else { Vec::new() };
+        for system in decide(node, |handover| handover.set_reports(requested_at, reports)).unwrap_or_default() {
+            node.links.of_system(&system).for_each(|link| link.check_soon(LinkCheck::Retry));
+        }
+        if is_needed {
+            reported.notify_one();
+        }
+        sleep(CHECK_INTERVAL).await;
+    }
+}
+
+async fn hand_over_always(node: &Arc<Node>, reported: &Notify) -> Infallible {
+    loop {
+        reported.notified().await;
+        for system in node.links.systems() {
+            hand_over(node, system).await;
+        }
+    }
+}
+
+async fn hand_over(node: &Arc<Node>, system: &System) {
+    let successor_now = || {
+        let successor = decide(node, |handover| handover.successor(system).map(str::to_owned));
+        successor.flatten().filter(|_| node.may_act())
+    };
+    let sessions = || node.routes.ids_of(system.as_deref());
+    let (Some(peers), Some(successor)) = (&node.peers, successor_now()) else { return };
+    if sessions().is_empty() {
+        return;
+    }
+    warn!(
+        system = name(system),
+        heir = successor,
+        "no CTI link reaches this phone system: its sessions are handed over"
+    );
+    join_all(node.links.of_system(system).map(|link| link.check(LinkCheck::CloseIfSilent))).await;
+    let is_wanted = || successor_now().as_ref() == Some(&successor);
+    let all = switchover::hand_over_some(node, &successor, sessions, is_wanted).await;
+    if all.moved > 0 {
+        all.record(node, peers.own_name(), &successor);
+    }
+    if all.stayed > 0 {
+        sleep(RETRY_DELAY).await;
+    }
+}
+
+/// Why this node must take users: another node would hand the sessions of a phone system over to it.
+pub async fn needed_for(node: &Node) -> Option<String> {
+    let others = reports::of_others(node).await;
+    let local_report = reports::local_report(node);
+    others.iter().find_map(|(other, report)| {
+        let system = report.yielded_to(&local_report).next()?;
+        Some(format!("{other} has no CTI link to the phone system \"{}\"", name(system)))
+    })
+}
+
+fn name(system: &System) -> &str {
+    system.as_deref().unwrap_or("default")
+}

@@ -1,0 +1,146 @@
+//! Reads from the records of sessions which monitors they need, and how urgently.
+
+use std::collections::{BTreeMap, HashMap};
+use std::sync::Arc;
+
+use lyncpin_proto::id::SessionId;
+use lyncpin_proto::machine::directory::Appearance;
+use lyncpin_proto::machine::session::Session;
+use parking_lot::Mutex;
+use serde::Deserialize;
+use serde::de::IgnoredAny;
+
+use crate::actor::node::Node;
+use crate::actor::record;
+use crate::store::{Body, Record, Unreadable, part_of};
+
+/// The part of a session's record that shows which monitor it needs, and how urgently.
+#[derive(Deserialize)]
+pub(super) struct Outline {
+    pub link: String,
+    pub appearance: Appearance,
+    monitors: Vec<IgnoredAny>,
+    calls: BTreeMap<String, IgnoredAny>,
+    asked: Vec<IgnoredAny>,
+    waiting: Vec<IgnoredAny>,
+}
+
+/// The phone that a session monitors.
+pub(super) struct Phone {
+    pub session: SessionId,
+    /// The position of its link.
+    pub link: usize,
+    pub device: Arc<str>,
+}
+
+impl Outline {
+    pub(super) fn needs_monitor(&self) -> bool {
+        !self.monitors.is_empty()
+    }
+
+    /// Whether the session has neither a call nor an open request.
+    fn is_idle(&self) -> bool {
+        self.calls.is_empty() && self.asked.is_empty() && self.waiting.is_empty()
+    }
+
+    /// `None`: the session needs no monitor, or its link is not configured here.
+    pub(super) fn phone(&self, node: &Node, session: &SessionId) -> Option<Phone> {
+        let link = node.links.iter().position(|link| link.name == self.link).filter(|_| self.needs_monitor())?;
+        Some(Phone { session: session.clone(), link, device: node.rules.load().device_id(&self.appearance).into() })
+    }
+}
+
+/// The facts about a session that a takeover needs before it starts.
+pub(super) struct Summary {
+    pub is_idle: bool,
+    pub phone: Option<Phone>,
+}
+
+/// The sessions of the other node by their keys, if this node has standby monitors. A takeover then need not decode
+/// their records, which would take the processor from the first calls.
+#[derive(Default)]
+pub(super) struct Summaries(HashMap<Arc<str>, (Body, Summary)>);
+
+/// It stays locked for long, so lock it only on threads that may block.
+pub(super) type SharedSummaries = Arc<Mutex<Summaries>>;
+
+impl Summaries {
+    /// Removes the summary of this record, or decodes the record if it has changed since. The bodies are compared,
+    /// because a takeover changes every version.
+    pub(super) fn take(
+        &mut self,
+        stored: &Record,
+        phone_of: impl FnOnce(&Outline) -> Option<Phone>,
+    ) -> Result<Summary, Unreadable> {
+        if let Some((_, summary)) = self.0.remove(&stored.key).filter(|(body, _)| *body == stored.body) {
+            return Ok(summary);
+        }
+        let outline = part_of::<Session, Outline>(stored)?;
+        Ok(Summary { is_idle: outline.is_idle(), phone: phone_of(&outline) })
+    }
+
+    pub(super) fn read_other_node(&mut self, node: &Node) {
+        let mut all = HashMap::with_capacity(self.0.len());
+        for stored in node.records.store().scan(record::PREFIX) {
+            if stored.owner == node.records.incarnation() {
+                continue;
+            }
+            // Err: its owner, or the takeover, logs the reason.
+            if let Ok(summary) = self.take(&stored, |outline| outline.phone(node, &record::id_of(&stored.key)?)) {
+                all.insert(stored.key, (stored.body, summary));
+            }
+        }
+        self.0 = all;
+    }
+
+    pub(super) fn phones(&self) -> impl Iterator<Item = &Phone> {
+        self.0.values().filter_map(|(_, summary)| summary.phone.as_ref())
+    }
+}
+
+#[cfg(test)]
+pub(super) mod tests {
+    use serde::Serialize;
+    use serde_json::{Value, json};
+
+    use super::*;
+    use crate::store::{Claims, MemoryStore, RecordBody, Records};
+
+    /// The part of a session's record that is read here.
+    #[derive(Serialize, Deserialize)]
+    #[serde(transparent)]
+    pub struct PartialRecord(Value);
+
+    impl RecordBody for PartialRecord {
+        const KIND: u8 = Session::KIND;
+    }
+
+    impl PartialRecord {
+        pub fn new(calls: Value, asked: Value, waiting: Value) -> Self {
+            let appearance = json!({ "sip": "", "line": "", "device": "5101", "partition": null, "licensed": true });
+            Self(json!({
+                "link": "cm1", "appearance": appearance, "monitors": [], "calls": calls, "asked": asked, "waiting": waiting,
+            }))
+        }
+    }
+
+    #[tokio::test]
+    async fn a_summary_outlasts_a_new_version_but_not_a_new_body() {
+        let records = Records::join(Arc::new(MemoryStore::new()), "a").await.unwrap();
+        let key = record::key(&SessionId::new("1"));
+        let idle = PartialRecord::new(json!({}), json!([]), json!([]));
+        let version = records.commit(&key, 0, Claims::default(), &idle).await.unwrap();
+        let stored = records.store().read(&key).unwrap();
+        let known = || {
+            let summary = Summary { is_idle: true, phone: None };
+            Summaries(HashMap::from([(stored.key.clone(), (stored.body.clone(), summary))]))
+        };
+
+        let taken_over = Record { version: version + 1, ..stored.clone() };
+        assert!(known().take(&taken_over, |_| panic!("the record is decoded again")).unwrap().is_idle);
+
+        let talking = PartialRecord::new(json!({ "c1": {} }), json!([]), json!([]));
+        records.commit(&key, version, Claims::default(), &talking).await.unwrap();
+        assert!(!known().take(&records.store().read(&key).unwrap(), |_| None).unwrap().is_idle);
+    }
+}

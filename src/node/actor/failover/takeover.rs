@@ -1,0 +1,396 @@
+//! Starts the sessions and trunk calls that this node owns and does not run: inherited from a failed node, or stopped
+//! while there was no quorum. Those in which people talk start first. [Lookouts](super::lookouts) monitor the phones of
+//! idle sessions meanwhile, and a call makes such a session start at once.
+
+use std::collections::BTreeMap;
+use std::convert::Infallible;
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures_util::StreamExt;
+use futures_util::stream::FuturesUnordered;
+use lyncpin_proto::id::{CALL_PREFIX, SessionId};
+use lyncpin_proto::machine::input::Retire;
+use tokio::time::Instant;
+use tracing::{info, warn};
+
+use super::lookouts;
+use super::summaries::{Outline, Phone, SharedSummaries, Summaries};
+use crate::actor::messages::{Lease, Purpose, SessionNotice};
+use crate::actor::node::Node;
+use crate::actor::node::call_service::CallReader;
+use crate::actor::node::last_takeover::Takeover;
+use crate::actor::node::takeovers::Lost;
+use crate::actor::{record, router};
+use crate::runtime;
+use crate::store::peers::Peers;
+use crate::store::{Incarnation, Notice, Records, Watch, Watched};
+
+/// Sessions that start together. The next ones follow when these are served. So a session that starts at once,
+/// because its user has sent a request, never waits behind more than these.
+const AT_ONCE: usize = 16;
+/// Time-out for one group of [`AT_ONCE`] sessions. A session that cannot be served, or a busy machine, must not
+/// delay the next group.
+const GROUP_TIMEOUT: Duration = Duration::from_millis(50);
+/// Idle sessions leave the processor and the links to the lookouts for this long at most.
+const LOOKOUTS_TIMEOUT: Duration = Duration::from_secs(5);
+/// With standby monitors there is no lookout to wait for. Then more idle sessions than this would take the processor
+/// from the phone pages, which sign in again in the first moment. So they wait for [`PAGES_FIRST`].
+const MANY_IDLE: usize = 1_000;
+const PAGES_FIRST: Duration = Duration::from_millis(300);
+/// After this time a session counts as unable to start. The log already contains the reason.
+const START_TIMEOUT: Duration = Duration::from_secs(30);
+/// Interval between two checks of the lease.
+const LEASE_CHECK_MS: u64 = 20;
+
+/// Why [`run`] has returned.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Stopped {
+    /// The other node has taken the sessions over: the process must exit.
+    Fenced,
+    StoreClosed,
+}
+
+/// Handles the cluster's decisions about this node's sessions, and starts those that it inherits. Can be restarted at
+/// any time, together with [`take_over_soon`]. `notices` may begin before this node has joined.
+pub async fn run(node: &Arc<Node>, peers: &dyn Peers, notices: Watch) -> Stopped {
+    let summaries = SharedSummaries::default();
+    // Every choice in this file is biased, so that the simulator can repeat a run.
+    tokio::select! {
+        biased;
+        never = take_over_always(node, peers, &summaries) => match never {},
+        stopped = follow_cluster(node, peers, notices) => stopped,
+        never = lookouts::keep_as_standby(node, &summaries) => match never {},
+    }
+}
+
+/// Requests the start of every session that this node owns and no actor serves. Returns at once: the caller
+/// must handle the cluster's next notice, and a user's request must not wait for the sessions before it.
+pub fn take_over_soon(node: &Node) {
+    node.takeovers.request();
+}
+
+/// Starts sessions whenever [`take_over_soon`] requests it, one run at a time. Parallel runs would start too many
+/// sessions together and count each session twice.
+async fn take_over_always(node: &Arc<Node>, peers: &dyn Peers, summaries: &SharedSummaries) -> Infallible {
+    let mut served = FuturesUnordered::new();
+    loop {
+        tokio::select! {
+            biased;
+            Some(()) = served.next() => {}
+            () = node.takeovers.requested() => {
+                let lost = node.takeovers.take_lost();
+                let unserved: Arc<[SessionId]> = take_over_with(node, summaries.clone()).await.into();
+                served.extend(lost.into_iter().map(|lost| record_when_served(node, peers, lost, unserved.clone())));
+            }
+        }
+    }
+}
+
+/// Returns the sessions that it has started.
+pub async fn take_over(node: &Arc<Node>) -> Vec<SessionId> {
+    take_over_with(node, SharedSummaries::default()).await
+}
+
+async fn take_over_with(node: &Arc<Node>, summaries: SharedSummaries) -> Vec<SessionId> {
+    let _in_progress = node.takeovers.in_progress.lock().await;
+    let started_at = Instant::now();
+    let unserved = tokio::select! {
+        biased;
+        never = start_woken(node) => match never {},
+        started = start_in_turn(node, summaries) => started,
+    };
+    let took = started_at.elapsed();
+    let sessions = unserved.iter().filter(|id| id.call().is_none()).count();
+    if sessions > 0 {
+        info!(sessions, took_ms = took.as_millis(), "sessions taken over");
+        node.counters.add("session", "taken_over", sessions as u64);
+    }
+    if unserved.len() > sessions {
+        info!(calls = unserved.len() - sessions, "calls of the trunk taken over");
+    }
+    unserved
+}
+
+/// Starts the sessions whose phones have a call, ahead of their turn.
+async fn start_woken(node: &Arc<Node>) -> Infallible {
+    loop {
+        let mut woken = node.takeovers.woken(AT_ONCE, |id| is_own(node, id)).await;
+        woken.retain(|id| is_unserved(node, id));
+        start_all(node, &woken).await;
+    }
+}
+
+/// Returns the sessions that it has started.
+async fn start_in_turn(node: &Arc<Node>, summaries: SharedSummaries) -> Vec<SessionId> {
+    // On another thread, because this one also serves requests of users.
+    let looking = node.clone();
+    let Unserved { urgent, idle, phones } = runtime::run_blocking(move || {
+        let calls = looking.trunk().map(|trunk| trunk.record_reader());
+        let is_served = |id: &SessionId| looking.routes_of(id).is_served(id);
+        let summaries = &mut summaries.lock();
+        unserved(&looking.records, summaries, calls, is_served, |id, outline| outline.phone(&looking, id))
+    })
+    .await;
+    let mut answered = lookouts::request(node, Purpose::Takeover, phones.iter());
+    let pages_until = Instant::now() + PAGES_FIRST;
+    let starting = async {
+        start_all(node, &urgent).await;
+        let _ = tokio::time::timeout(LOOKOUTS_TIMEOUT, answered.recv()).await;
+        if idle.len() > MANY_IDLE {
+            tokio::time::sleep_until(pages_until).await;
+        }
+        start_all(node, &idle).await;
+    };
+    tokio::select! {
+        biased;
+        () = starting => [urgent.as_slice(), &idle].concat(),
+        never = renew_lookouts(node, phones) => match never {},
+    }
+}
+
+async fn renew_lookouts(node: &Arc<Node>, mut phones: Vec<Phone>) -> Infallible {
+    loop {
+        tokio::time::sleep(lookouts::RENEWAL).await;
+        let node = node.clone();
+        phones = runtime::run_blocking(move || {
+            phones.retain(|phone| is_unserved(&node, &phone.session));
+            lookouts::request(&node, Purpose::Takeover, phones.iter());
+            phones
+        })
+        .await;
+    }
+}
+
+async fn start_all(node: &Arc<Node>, ids: &[SessionId]) {
+    for some in ids.chunks(AT_ONCE) {
+        // Meanwhile a request or a call may have started a session, and a drain may have moved it.
+        some.iter().filter(|id| is_unserved(node, id)).for_each(|id| router::start(node, id));
+        until_served(node, some, GROUP_TIMEOUT).await;
+    }
+}
+
+fn is_own(node: &Node, id: &SessionId) -> bool {
+    node.records.owner_of(&record::key(id)) == Some(node.records.incarnation())
+}
+
+fn is_unserved(node: &Node, id: &SessionId) -> bool {
+    is_own(node, id) && !node.routes_of(id).is_served(id)
+}
+
+/// Records how long the users of a failed node were without service.
+async fn record_when_served(node: &Node, peers: &dyn Peers, lost: Lost, unserved: Arc<[SessionId]>) {
+    until_served(node, &unserved, START_TIMEOUT).await;
+    node.record_takeover(Takeover {
+        at: node.clock.now(),
+        is_planned: false,
+        from: lost.name,
+        to: peers.own_name(),
+        moved: lost.moved,
+        stayed: 0,
+        gap: lost.last_contact.elapsed(),
+    });
+}
+
+/// Sessions and calls that this node owns and no actor serves, in the order of their keys.
+#[derive(Default)]
+struct Unserved {
+    urgent: Vec<SessionId>,
+    idle: Vec<SessionId>,
+    /// The phones of the idle sessions.
+    phones: Vec<Phone>,
+}
+
+/// `calls`: `None` at a node without a trunk, which leaves the calls to the other one.
+fn unserved(
+    records: &Records,
+    summaries: &mut Summaries,
+    calls: Option<CallReader>,
+    is_served: impl Fn(&SessionId) -> bool,
+    phone_of: impl Fn(&SessionId, &Outline) -> Option<Phone>,
+) -> Unserved {
+    let mut unserved = Unserved::default();
+    for stored in [CALL_PREFIX, record::PREFIX].into_iter().flat_map(|prefix| records.store().scan(prefix)) {
+        // Decoding takes most of the time. After a start or a short loss of the lease, few records need it.
+        if stored.owner != records.incarnation() {
+            continue;
+        }
+        let Some(id) = record::id_of(&stored.key).filter(|id| !is_served(id)) else { continue };
+        let is_idle = match (id.call(), calls) {
+            (None, _) => summaries.take(&stored, |outline| phone_of(&id, outline)).map(|summary| {
+                unserved.phones.extend(summary.phone.filter(|_| summary.is_idle));
+                summary.is_idle
+            }),
+            (Some(_), Some(calls)) => (calls.has_ended)(&stored),
+            (Some(_), None) => continue,
+        };
+        match is_idle {
+            Ok(true) => unserved.idle.push(id),
+            Ok(false) => unserved.urgent.push(id),
+            Err(error) => {
+                warn!(key = %error.key, reason = %error, "a session or call cannot be read and is not served")
+            }
+        }
+    }
+    unserved
+}
+
+/// Waits until each of these sessions runs here, or belongs to another node.
+async fn until_served(node: &Node, ids: &[SessionId], within: Duration) {
+    let this_node = node.records.incarnation();
+    let started_at = Instant::now();
+    for id in ids {
+        let is_so =
+            || node.routes_of(id).session(id).is_some() || node.records.owner_of(&record::key(id)) != Some(this_node);
+        if !node.routes.until(within.saturating_sub(started_at.elapsed()), is_so).await {
+            return;
+        }
+    }
+}
+
+/// Handles the store's notices and the changes of the lease.
+async fn follow_cluster(node: &Arc<Node>, peers: &dyn Peers, mut notices: Watch) -> Stopped {
+    let this_node = node.records.incarnation();
+    let name = peers.own_name();
+    let store = node.records.store();
+    let is_member = || store.members().iter().any(|member| member.incarnation == this_node);
+    if !is_member() {
+        return Stopped::Fenced;
+    }
+    // A fenced node is no longer a member when the notice arrives, so names are kept here.
+    let mut names: BTreeMap<Incarnation, Arc<str>> =
+        store.members().into_iter().map(|member| (member.incarnation, member.node)).collect();
+    for flow in node.far_flows.keep_only(|name| names.values().any(|member| **member == *name), &node.flows) {
+        router::flow_closed(node, flow, true);
+    }
+    let mut lease_check = tokio::time::interval(Duration::from_millis(LEASE_CHECK_MS));
+    let mut had_lease = None;
+    loop {
+        #[cfg(feature = "mutants")]
+        planted::panic_if_planted();
+        let watched = tokio::select! {
+            biased;
+            _ = lease_check.tick() => {
+                check_lease(node, &mut had_lease);
+                continue;
+            }
+            watched = notices.next() => watched,
+        };
+        match watched {
+            None => return Stopped::StoreClosed,
+            Some(Watched::Notice(notice)) if notice.ends(this_node, &name) => return Stopped::Fenced,
+            Some(Watched::Notice(Notice::Fenced { incarnation, successor, moved })) => {
+                router::moved_all(node);
+                if successor == this_node {
+                    let name = names.remove(&incarnation).map(|name| name.to_string());
+                    let last_contact = peers.last_contact(incarnation).unwrap_or_else(Instant::now);
+                    inherit(node, Lost { name, last_contact, moved: moved as usize });
+                }
+            }
+            Some(Watched::Notice(Notice::Replaced) | Watched::Missed(_)) if !is_member() => return Stopped::Fenced,
+            Some(Watched::Notice(Notice::Replaced) | Watched::Missed(_)) => {
+                router::moved_all(node);
+                take_over_soon(node);
+            }
+            Some(Watched::Notice(Notice::Taken { key, .. } | Notice::Deleted { key, .. })) => {
+                if let Some(id) = record::id_of(&key) {
+                    // A node that rejoins removes the records of the sessions that its own supersede.
+                    if let Some(session) = node.routes.session(&id)
+                        && node.records.owner_of(&key).is_none()
+                    {
+                        session.notify(SessionNotice::End(Retire::Superseded));
+                    }
+                    router::moved(node, &id);
+                }
+            }
+            Some(Watched::Notice(Notice::Joined { node, incarnation, .. })) => {
+                names.retain(|_, name| *name != node);
+                names.insert(incarnation, node);
+            }
+            Some(_) => {}
+        }
+    }
+}
+
+/// This node is the successor of a fenced one.
+fn inherit(node: &Node, lost: Lost) {
+    for flow in lost.name.iter().flat_map(|name| node.far_flows.lost(name, &node.flows)) {
+        router::flow_closed(node, flow, true);
+    }
+    if lost.moved > 0 {
+        node.counters.count("takeover", "begun");
+        node.takeovers.add_lost(lost);
+        take_over_soon(node);
+    }
+}
+
+/// Notifies the links if the lease was gained or lost since the last check.
+fn check_lease(node: &Node, had_lease: &mut Option<bool>) {
+    let has_lease = node.may_act();
+    node.takeovers.outages.lock().observe(has_lease, node.clock.now());
+    let before = had_lease.replace(has_lease);
+    if before == Some(has_lease) {
+        return;
+    }
+    for link in node.links.iter().filter_map(|entry| entry.mail()) {
+        link.lease.do_send(if has_lease { Lease::Found } else { Lease::Over });
+    }
+    if has_lease && before.is_none() {
+        return;
+    }
+    node.counters.count("quorum", if has_lease { "found" } else { "lost" });
+    node.record_quorum(has_lease);
+    if has_lease {
+        info!("the quorum is back");
+        // Sessions whose commit failed have stopped. Their records are intact.
+        take_over_soon(node);
+    } else {
+        warn!("no quorum: this node does not act, and answers SIP with 503");
+    }
+}
+
+/// Panics on purpose, to test that the task is restarted.
+#[cfg(feature = "mutants")]
+pub mod planted {
+    use std::cell::Cell;
+
+    thread_local! {
+        /// Number of panics still to come on this thread.
+        pub static PANICS: Cell<u32> = const { Cell::new(0) };
+    }
+
+    pub(super) fn panic_if_planted() {
+        let left = PANICS.get();
+        PANICS.set(left.saturating_sub(1));
+        assert!(left == 0, "planted");
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+    use crate::actor::failover::summaries::tests::PartialRecord;
+    use crate::store::{Claims, MemoryStore};
+
+    #[tokio::test]
+    async fn sessions_with_calls_or_open_requests_are_taken_over_first() {
+        let records = Records::join(Arc::new(MemoryStore::new()), "a").await.unwrap();
+        for (id, calls, asked, waiting) in [
+            ("1", json!({}), json!([]), json!([])),
+            ("2", json!({ "c1": {} }), json!([]), json!([])),
+            ("3", json!({}), json!([]), json!([])),
+            ("4", json!({}), json!([{}]), json!([])),
+            ("5", json!({}), json!([]), json!([{}])),
+            ("served", json!({ "c2": {} }), json!([]), json!([])),
+        ] {
+            let body = PartialRecord::new(calls, asked, waiting);
+            records.commit(&record::key(&SessionId::new(id)), 0, Claims::default(), &body).await.unwrap();
+        }
+        let is_served = |id: &SessionId| id.as_str() == "served";
+        let Unserved { urgent, idle, .. } = unserved(&records, &mut Summaries::default(), None, is_served, |_, _| None);
+        assert_eq!(urgent, ["2", "4", "5"].map(SessionId::new));
+        assert_eq!(idle, ["1", "3"].map(SessionId::new));
+    }
+}

@@ -1,0 +1,63 @@
+//! Runs one SIP connection, accepted or opened by this node, until it closes.
+
+use std::net::SocketAddr;
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+
+use lyncpin_proto::machine::input::FlowId;
+use tracing::{debug, warn};
+
+use crate::actor::flow::{self, FlowEnd, WRITE_TIMEOUT_MS};
+use crate::actor::node::Node;
+use crate::actor::node::flows::FlowHandle;
+use crate::actor::router;
+use crate::actor::router::relay;
+use crate::transport::{Patient, Stream};
+
+/// The kernel's time-out for a slow peer. The flow's own one comes first.
+const KERNEL_TIMEOUT: Duration = Duration::from_millis(WRITE_TIMEOUT_MS + 5_000);
+
+/// Runs an accepted connection on this thread until it closes.
+pub async fn accept(node: Arc<Node>, stream: Stream, peer: SocketAddr, secure: bool) {
+    let handle = node.flows.open(stream.local_address(), peer, secure);
+    // Not by address, because a socket for IPv6 spells that of an IPv4 peer differently.
+    if node.serves_alone && stream.remote_address().is_some_and(|remote| remote.port() != peer.port()) {
+        node.flows.set_balanced(handle.id);
+    }
+    run_connection(node, stream, handle).await;
+}
+
+pub(super) async fn run_connection(node: Arc<Node>, stream: Stream, handle: FlowHandle) {
+    /// Notifies the sessions that this flow has closed, even after a panic.
+    struct CloseGuard<'a>(&'a Arc<Node>, FlowId);
+    impl Drop for CloseGuard<'_> {
+        fn drop(&mut self) {
+            relay::flow_closed(self.0, self.1, true);
+        }
+    }
+    debug!(peer = %handle.peer, flow = handle.id.0, "flow opened");
+    let carried = CloseGuard(&node, handle.id);
+    let mut stream = Patient::new(stream.behind(node.sip_gate()), KERNEL_TIMEOUT);
+    let end = flow::run(&mut stream, &handle, node.flow_options, &node.tap, |message| {
+        let counter = if message.method().is_some() { &node.counters.requests } else { &node.counters.responses };
+        counter.fetch_add(1, Ordering::Relaxed);
+        router::receive(&node, handle.id, message);
+    })
+    .await;
+    relay::flow_closed(&node, handle.id, end.is_broken());
+    drop(carried);
+    let peer = handle.peer;
+    match end {
+        FlowEnd::TooSlow => {
+            warn!(%peer, "connection closed: too much was queued for it, because its peer reads too slowly")
+        }
+        FlowEnd::WriteTimeout => {
+            warn!(%peer, "connection closed: its peer has read nothing for {} s", WRITE_TIMEOUT_MS / 1000)
+        }
+        _ if stream.has_timed_out() => warn!(%peer, "connection closed: its peer is unreachable, or accepts nothing"),
+        _ => {}
+    }
+    node.counters.count("flow_end", end.name());
+    debug!(peer = %handle.peer, flow = handle.id.0, reason = end.name(), "flow closed");
+}

@@ -1,0 +1,79 @@
+//! Faults of a link that is up. The node's status shows them.
+
+use lyncpin_cti::LinkFailed;
+use lyncpin_cti::centre::CentreFault;
+use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::csta::Outcome;
+use lyncpin_proto::id::Moment;
+use lyncpin_proto::machine::session::SILENCE_RETRY_MS;
+
+use super::LinkActor;
+
+const STANDBY_REMEDY: &str = "allow two monitors for each phone at the phone system, or turn `standby_monitors` off; \
+    the node tries again every five minutes";
+const UNANSWERED_REMEDY: &str = "check the load of the phone system, or raise the link's `request_timeout_ms`";
+
+#[derive(Debug, Default)]
+pub(super) struct Faults {
+    of_driver: Vec<CentreFault>,
+    /// Each ends at its time, unless it is reported again.
+    of_link: Vec<(CentreFault, Moment)>,
+}
+
+impl LinkActor {
+    pub(super) fn set_driver_faults(&mut self, faults: Vec<CentreFault>) {
+        self.faults.of_driver = faults;
+        self.publish_faults();
+    }
+
+    pub(super) fn report_standby_refusal(&mut self, result: &Result<Outcome, LinkFailed>, until: Moment) {
+        let what = match result {
+            Ok(Outcome::Failed(failure)) => format!("refused a standby monitor ({failure})"),
+            _ => "not answered the request for a standby monitor".to_owned(),
+        };
+        let text = format!("the phone system has {what}, so some calls would be shown late after a takeover");
+        self.report_fault(
+            CentreFault { name: AlertName::StandbyMonitors.as_str(), text, remedy: STANDBY_REMEDY },
+            until,
+        );
+    }
+
+    /// A phone system can answer heartbeats at once, and every session's MonitorStart too late.
+    pub(super) fn judge_monitor_start(&mut self, result: &Result<Outcome, LinkFailed>, now: Moment) {
+        let name = AlertName::MonitorsUnanswered.as_str();
+        match result {
+            Err(LinkFailed::TimedOut) => {
+                let text = "the phone system does not start monitors in time, so users see no calls".to_owned();
+                // By then the session's next attempt has ended.
+                let until = now.after_ms(2 * (SILENCE_RETRY_MS + self.config.request_timeout_ms));
+                self.report_fault(CentreFault { name, text, remedy: UNANSWERED_REMEDY }, until);
+            }
+            // A refusal and a lost link have findings of their own.
+            Ok(_) | Err(LinkFailed::Lost) => self.end_faults(|fault, _| fault.name == name),
+            Err(LinkFailed::NotSent) => {}
+        }
+    }
+
+    fn report_fault(&mut self, fault: CentreFault, until: Moment) {
+        if let Some((_, ends_at)) = self.faults.of_link.iter_mut().find(|(known, _)| known.name == fault.name) {
+            *ends_at = until;
+            return;
+        }
+        tracing::warn!(link = %self.config.name, "{}", fault.text);
+        self.faults.of_link.push((fault, until));
+        self.publish_faults();
+    }
+
+    pub(super) fn end_faults(&mut self, has_ended: impl Fn(&CentreFault, Moment) -> bool) {
+        let before = self.faults.of_link.len();
+        self.faults.of_link.retain(|(fault, ends_at)| !has_ended(fault, *ends_at));
+        if self.faults.of_link.len() < before {
+            self.publish_faults();
+        }
+    }
+
+    pub(super) fn publish_faults(&self) {
+        let Faults { of_driver, of_link } = &self.faults;
+        (self.on_faults)(of_driver.iter().chain(of_link.iter().map(|(fault, _)| fault)).cloned().collect());
+    }
+}

@@ -1,0 +1,390 @@
+//! The actor of one CTI link: runs its connection and serves its sessions. It decides nothing by itself.
+//!
+//! [`machine::link`](lyncpin_proto::machine::link) decides what the link does, [`machine::recovery`](lyncpin_proto::machine::recovery)
+//! which session recovers next, and a [`Driver`] encodes and decodes the bytes. Start the actor on an arbiter or in a
+//! local set. Sessions bind to it with [`Bind`](crate::actor::messages::Bind). After a restart it has no sessions: its
+//! owner must make them bind again.
+
+mod connection;
+pub mod connector;
+mod faults;
+pub mod features;
+mod handlers;
+mod in_pair;
+mod inbox;
+mod lookouts;
+mod outputs;
+mod password;
+pub mod phone_probe;
+mod registration;
+mod services;
+mod sessions;
+mod timers;
+mod trace;
+mod whole_calls;
+
+#[cfg(test)]
+mod tests;
+
+use std::collections::{BTreeMap, BTreeSet, HashSet, VecDeque};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+
+use actix::prelude::*;
+use lyncpin_cti::centre::{CentreFault, CentreReport};
+use lyncpin_cti::{Connector, Driver, LinkFailed};
+use lyncpin_proto::config::{Cti, Secret};
+use lyncpin_proto::csta::{Event, EventBody};
+use lyncpin_proto::id::{Moment, SessionId};
+use lyncpin_proto::machine::link::{Effect, Input, Link, LinkRequest, LinkState, LinkTiming, Ticket, Trouble};
+use lyncpin_proto::machine::recovery::Recovery;
+use lyncpin_proto::machine::whole_call::CallNews;
+use tokio::sync::watch;
+
+use self::connection::Connection;
+use self::faults::Faults;
+use self::inbox::Delivery;
+use self::lookouts::Lookouts;
+use self::outputs::OnPhones;
+use self::services::{OnSent, Owner, Pending};
+use self::sessions::Sessions;
+use crate::actor::messages::FromLink;
+use crate::actor::node::gates::QueuedCommands;
+use crate::actor::node::links::LinkEntry;
+use crate::clock::Clock;
+use crate::trace::Tap;
+
+/// Messages that the link's mailbox holds. A service that it refuses counts as not sent.
+const MAILBOX_MAX: usize = 4_096;
+/// Delay before a full session mailbox is tried again.
+const FLUSH_MS: u64 = 20;
+
+/// The actor of one link.
+pub struct LinkActor {
+    config: Cti,
+    connector: Arc<dyn Connector>,
+    driver: Box<dyn Driver>,
+    /// The password in use. `None`: the link does not read it again.
+    password: Option<Secret>,
+    machine: Link,
+    clock: Clock,
+    chance: u64,
+    connection: Option<Connection>,
+    sessions: Sessions,
+    lookouts: Lookouts,
+    recovery: Recovery,
+    asks: BTreeMap<Ticket, Pending>,
+    last_request_id: u64,
+    /// Monitors that no session needs any more. At most as many as the PBX runs for this link.
+    to_stop: VecDeque<Arc<str>>,
+    stops_open: usize,
+    /// MonitorStarts that have timed out, oldest first. The phone system may still grant them.
+    late_monitors: VecDeque<Ticket>,
+    stuck: BTreeSet<SessionId>,
+    flush_armed: bool,
+    wake: Option<(Moment, SpawnHandle)>,
+    state: watch::Sender<LinkState>,
+    stray_events: u64,
+    missed_events: u64,
+    times_up: Arc<AtomicU64>,
+    tap: Arc<Tap>,
+    may_act: Arc<dyn Fn() -> bool + Send + Sync>,
+    queued: QueuedCommands,
+    /// Texts of decoding errors, each logged once.
+    unreadable: HashSet<Box<str>>,
+    last_unreadable: Option<Box<str>>,
+    on_unreadable: Arc<dyn Fn() + Send + Sync>,
+    on_centre: Arc<dyn Fn(CentreReport) + Send + Sync>,
+    faults: Faults,
+    on_faults: Box<dyn Fn(Vec<CentreFault>) + Send>,
+    on_phones: OnPhones,
+    on_calls: Box<dyn Fn(CallNews) + Send>,
+    on_sent: OnSent,
+    on_status_ids: Box<dyn Fn(Vec<String>) + Send>,
+    /// Called if a lookout's phone has a call.
+    wake_session: Box<dyn Fn(&SessionId) + Send>,
+    /// Advice for the phone system's administrator. The link works without it.
+    advice: Option<&'static str>,
+    /// The link's entry in the registry, if its node has peers.
+    in_pair: Option<Arc<LinkEntry>>,
+}
+
+impl LinkActor {
+    pub fn new(config: Cti, driver: Box<dyn Driver>, connector: Arc<dyn Connector>) -> Self {
+        Self {
+            machine: Link::new(LinkTiming::of(&config)),
+            recovery: Recovery::new(config.recovery_window, recovery_guard_ms(&config)),
+            config,
+            connector,
+            driver,
+            password: None,
+            clock: Clock::start(),
+            chance: seed(),
+            connection: None,
+            sessions: Sessions::default(),
+            lookouts: Lookouts::default(),
+            asks: BTreeMap::new(),
+            last_request_id: 0,
+            to_stop: VecDeque::new(),
+            stops_open: 0,
+            late_monitors: VecDeque::new(),
+            stuck: BTreeSet::new(),
+            flush_armed: false,
+            wake: None,
+            state: watch::Sender::new(LinkState::Down),
+            stray_events: 0,
+            missed_events: 0,
+            times_up: Arc::default(),
+            tap: Arc::new(Tap::new(0, None)),
+            may_act: Arc::new(|| true),
+            queued: QueuedCommands::default(),
+            unreadable: HashSet::new(),
+            last_unreadable: None,
+            on_unreadable: Arc::new(|| {}),
+            on_centre: Arc::new(|_| {}),
+            faults: Faults::default(),
+            on_faults: Box::new(drop),
+            on_calls: Box::new(drop),
+            on_phones: Arc::new(|_, _| {}),
+            on_sent: Box::new(|_, _| {}),
+            on_status_ids: Box::new(drop),
+            wake_session: Box::new(|_| {}),
+            advice: None,
+            in_pair: None,
+        }
+    }
+
+    /// Counts in `times_up` how often the link comes up.
+    pub fn counting(self, times_up: Arc<AtomicU64>) -> Self {
+        Self { times_up, ..self }
+    }
+
+    /// `on_unreadable` is called for everything from the phone system that cannot be decoded.
+    pub fn on_unreadable(self, on_unreadable: Arc<dyn Fn() + Send + Sync>) -> Self {
+        Self { on_unreadable, ..self }
+    }
+
+    /// Checked before each service of a session is sent. While the service waited here, or the process was
+    /// frozen, another node may have taken the session over.
+    pub fn while_it_may(self, may_act: Arc<dyn Fn() -> bool + Send + Sync>) -> Self {
+        Self { may_act, ..self }
+    }
+
+    /// Lets the gate of its streams check the lease again, when the bytes leave.
+    #[doc(hidden)]
+    pub fn reporting(self, queued: QueuedCommands) -> Self {
+        Self { queued, ..self }
+    }
+
+    /// Copies the messages of sessions to `tap`.
+    pub fn tapped(self, tap: Arc<Tap>) -> Self {
+        Self { tap, ..self }
+    }
+
+    /// The state and its changes. Call this before the actor starts. A closed watch means that the actor has
+    /// ended.
+    pub fn watch_state(&self) -> watch::Receiver<LinkState> {
+        self.state.subscribe()
+    }
+
+    fn step(&mut self, input: Input, ctx: &mut Context<Self>) {
+        self.decide(input, ctx);
+        self.after_step(ctx);
+    }
+
+    /// Like `step`, but the caller must call `after_step` at the end.
+    fn decide(&mut self, input: Input, ctx: &mut Context<Self>) {
+        let mut todo = VecDeque::from([input]);
+        while let Some(input) = todo.pop_front() {
+            let now = self.clock.now();
+            let jitter = self.jitter();
+            for effect in self.machine.step(input, now, jitter) {
+                todo.extend(self.execute(effect, now, ctx));
+            }
+        }
+    }
+
+    /// Executes an effect. Returns the inputs that result for the machine.
+    fn execute(&mut self, effect: Effect, now: Moment, ctx: &mut Context<Self>) -> Vec<Input> {
+        match effect {
+            Effect::Connect { generation } => {
+                tracing::debug!(link = %self.config.name, generation, "connecting");
+                self.renew_password();
+                let connecting = self.connector.connect(&self.config.address);
+                self.connection = Some(Connection::open(generation, connecting, ctx.address().downgrade()));
+            }
+            Effect::Disconnect { generation } => {
+                if self.connection.as_ref().is_some_and(|connection| connection.generation == generation) {
+                    self.connection = None;
+                }
+            }
+            Effect::LinkRequest(request) => {
+                if request == LinkRequest::Login {
+                    self.driver.connected();
+                }
+                return self.send_own(request, now);
+            }
+            Effect::Send { ticket } => return self.send(ticket, now),
+            Effect::Settle { ticket, result } => self.settle(ticket, result, now),
+            Effect::Report(event) => self.report(event),
+            Effect::Up { generation, resumed } => self.come_up(generation, resumed, now),
+            Effect::EventsLost => {
+                self.lookouts.lose_events();
+                self.recover_all(now);
+            }
+            Effect::Waiting { trouble: error } => {
+                tracing::warn!(link = %self.config.name, trouble = %error, "logged in, but the link cannot serve yet");
+            }
+            Effect::Down { trouble: error } => {
+                self.go_down(&error);
+                self.begin_rest(ctx);
+            }
+        }
+        Vec::new()
+    }
+
+    /// If a request cannot be written, no answer follows. The machine's deadlines handle that.
+    fn send_own(&mut self, request: LinkRequest, now: Moment) -> Vec<Input> {
+        if self.connection.as_ref().and_then(Connection::room).is_none() {
+            return Vec::new();
+        }
+        match self.driver.send_own(request, now) {
+            Ok(outputs) => outputs.into_iter().filter_map(|output| self.handle_output(output)).collect(),
+            Err(error) => {
+                tracing::warn!(link = %self.config.name, say = ?request, unsayable = %error, "request of the link not sent");
+                Vec::new()
+            }
+        }
+    }
+
+    fn report(&mut self, event: Event) {
+        if event.body == EventBody::MonitorStopped {
+            self.to_stop.retain(|stopped| **stopped != *event.xref);
+        }
+        let Some(session) = self.sessions.routed(&event.xref).cloned() else {
+            let is_stray = !self.on_lookout_event(event);
+            self.stray_events += u64::from(is_stray);
+            return;
+        };
+        trace::reported(&self.tap, &self.config.name, &session, &event);
+        if event.body == EventBody::MonitorStopped {
+            self.sessions.unroute(&event.xref);
+        }
+        // A session that waits for its recovery takes a snapshot then.
+        if self.sessions.of_mut(&session).is_some_and(|bound| bound.is_notified_up) {
+            self.deliver(&session, FromLink::Event(event));
+        }
+    }
+
+    fn come_up(&mut self, generation: u64, resumed: bool, now: Moment) {
+        tracing::info!(link = %self.config.name, generation, resumed, sessions = self.sessions.len(), "link up");
+        self.times_up.fetch_add(1, Ordering::Relaxed);
+        self.sessions.begin_generation(resumed);
+        if !resumed {
+            self.to_stop.clear();
+        }
+        self.recover_all(now);
+    }
+
+    fn recover_all(&mut self, now: Moment) {
+        for (session, bound) in self.sessions.all_mut() {
+            self.recovery.wait(session.clone(), bound.has_calls);
+        }
+        self.admit(now);
+    }
+
+    /// Lets sessions recover while the window has room.
+    fn admit(&mut self, now: Moment) {
+        while let Some(session) = self.recovery.admit(now) {
+            let generation = self.machine.generation();
+            let Some(bound) = self.sessions.of_mut(&session) else { continue };
+            let message = if bound.is_notified_up { FromLink::Missed } else { FromLink::Up { generation } };
+            bound.is_notified_up = true;
+            self.deliver(&session, message);
+        }
+    }
+
+    fn go_down(&mut self, failure: &Trouble) {
+        match failure {
+            Trouble::Drained => tracing::info!(link = %self.config.name, "link drained"),
+            Trouble::LoginRefused(refusal) => {
+                tracing::error!(link = %self.config.name, trouble = %failure, "link down: {}", refusal.remedy());
+            }
+            _ => tracing::warn!(link = %self.config.name, trouble = %failure, "link down"),
+        }
+        self.recovery.clear();
+        for ticket in std::mem::take(&mut self.late_monitors) {
+            self.driver.abandon(ticket, self.clock.now());
+        }
+        self.to_stop.extend(self.lookouts.clear());
+        let notified: Vec<_> = self
+            .sessions
+            .all_mut()
+            .filter_map(|(session, bound)| std::mem::take(&mut bound.is_notified_up).then(|| session.clone()))
+            .collect();
+        for session in notified {
+            self.deliver(&session, FromLink::Down);
+        }
+    }
+
+    fn deliver(&mut self, session: &SessionId, message: FromLink) {
+        let Some(bound) = self.sessions.of_mut(session) else { return };
+        let is_event = matches!(message, FromLink::Event(_));
+        bound.is_known_idle &= matches!(message, FromLink::Settled { .. });
+        match bound.inbox.deliver(message) {
+            Delivery::Done => {}
+            Delivery::Stuck => {
+                self.missed_events += u64::from(is_event);
+                if !self.stuck.contains(session) {
+                    self.stuck.insert(session.clone());
+                }
+            }
+            // No actor recovers there until the next bind.
+            Delivery::Gone => self.recovery.leave(session),
+        }
+    }
+
+    fn arrived(&mut self, generation: u64, bytes: &[u8], ctx: &mut Context<Self>) {
+        if !self.machine.is_current(generation) {
+            return;
+        }
+        let outputs = self.driver.received(bytes, self.clock.now());
+        self.driven(outputs, ctx);
+        self.stop_monitors(ctx);
+        self.start_lookouts(ctx);
+        self.after_step(ctx);
+    }
+}
+
+/// Time-out for a session's recovery, after which the next one is admitted: one monitor and one snapshot, each
+/// with its full time-out.
+fn recovery_guard_ms(link: &Cti) -> u64 {
+    link.request_timeout_ms.saturating_mul(2)
+}
+
+fn seed() -> u64 {
+    crate::runtime::random().unwrap_or(0).max(1)
+}
+
+impl Actor for LinkActor {
+    type Context = Context<Self>;
+
+    fn started(&mut self, ctx: &mut Self::Context) {
+        ctx.set_mailbox_capacity(MAILBOX_MAX);
+        // Removes those of the link's former actor, whose settings may have differed.
+        self.publish_faults();
+        self.step(Input::Start, ctx);
+    }
+
+    /// Settles all pending services, so that no session waits for an answer.
+    fn stopped(&mut self, _: &mut Self::Context) {
+        self.connection = None;
+        for (_, pending) in std::mem::take(&mut self.asks) {
+            if let Owner::Session { session, ask } = pending.owner {
+                let result = Err(if pending.service.is_some() { LinkFailed::NotSent } else { LinkFailed::Lost });
+                self.deliver(&session, FromLink::Settled { ask, result });
+            }
+        }
+        self.go_down(&Trouble::Drained);
+    }
+}

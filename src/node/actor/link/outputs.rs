@@ -1,0 +1,129 @@
+//! Executes the outputs of the driver.
+
+use std::sync::Arc;
+
+use actix::prelude::*;
+use lyncpin_cti::centre::CentreReport;
+use lyncpin_cti::{LinkBroken, Output};
+use lyncpin_proto::machine::link::{Input, Received, Ticket, Trouble};
+use lyncpin_proto::machine::phone_book::NamedPhone;
+
+use super::{Connection, LinkActor, Owner};
+use crate::actor::messages::FromLink;
+
+/// Error texts remembered, so that each is logged once. If there are more, no further one is logged.
+const UNREADABLE_KINDS_MAX: usize = 100;
+
+/// Receives the phones that the phone system names, and whether it names no others.
+pub(super) type OnPhones = Arc<dyn Fn(Vec<NamedPhone>, bool) + Send + Sync>;
+
+impl LinkActor {
+    /// `on_centre` is called for each report about people's statuses.
+    pub fn on_centre(self, on_centre: Arc<dyn Fn(CentreReport) + Send + Sync>) -> Self {
+        Self { on_centre, ..self }
+    }
+
+    pub fn on_phones(self, on_phones: OnPhones) -> Self {
+        Self { on_phones, ..self }
+    }
+
+    /// Handles the driver's outputs for received bytes or for its timer. Each output is finished before the
+    /// next one begins. The caller must call `after_step` at the end: one piece may hold fifty events.
+    pub(super) fn driven(&mut self, outputs: Result<Vec<Output>, LinkBroken>, ctx: &mut Context<Self>) {
+        for warning in self.driver.take_warnings() {
+            let masked: Vec<String> = warning.split_whitespace().map(crate::trace::masked).collect();
+            tracing::warn!(link = %self.config.name, "{}", masked.join(" "));
+        }
+        if let Some(faults) = self.driver.take_changed_faults() {
+            self.set_driver_faults(faults);
+        }
+        if let Some(ids) = self.driver.take_status_ids() {
+            (self.on_status_ids)(ids);
+        }
+        self.driver.take_call_news().into_iter().for_each(&self.on_calls);
+        match outputs {
+            Ok(outputs) => {
+                for output in outputs {
+                    if let Some(input) = self.handle_output(output) {
+                        self.decide(input, ctx);
+                    }
+                }
+            }
+            Err(broken) => {
+                tracing::warn!(link = %self.config.name, %broken, "the PBX cannot be understood");
+                let generation = self.machine.generation();
+                self.decide(Input::Closed { generation, trouble: Trouble::ProtocolViolated }, ctx);
+            }
+        }
+    }
+
+    /// Writes bytes at once. Returns the input for the machine, if there is one.
+    pub(super) fn handle_output(&mut self, output: Output) -> Option<Input> {
+        let generation = self.machine.generation();
+        let is_written = match output {
+            Output::Received(received) => {
+                match &received {
+                    Received::Unreadable { what, .. } => self.not_understood(&what.why),
+                    Received::Answer { ticket, outcome } => self.stop_if_late(*ticket, outcome),
+                    _ => {}
+                }
+                return Some(Input::Received { generation, received });
+            }
+            Output::Write(bytes) => self.write(bytes),
+            Output::WriteFor { ticket, bytes } => !self.may_serve(ticket) || self.write(bytes),
+            Output::WriteToAct(bytes) => !self.may_command() || self.write(bytes),
+            Output::Phones { phones, is_all } => {
+                (self.on_phones)(phones, is_all);
+                return None;
+            }
+            Output::Advise(advice) => {
+                tracing::warn!(link = %self.config.name, "{advice}");
+                self.advice = Some(advice);
+                return None;
+            }
+            Output::Centre(news) => {
+                (self.on_centre)(news);
+                return None;
+            }
+            Output::EventUnreadable { xref, what } => {
+                self.not_understood(&what.why);
+                if let Some(session) = xref.and_then(|xref| self.sessions.routed(&xref).cloned()) {
+                    self.deliver(&session, FromLink::Missed);
+                }
+                return Some(Input::Received { generation, received: Received::Unreadable { ticket: None, what } });
+            }
+        };
+        (!is_written).then_some(Input::Closed { generation, trouble: Trouble::PbxNotReading })
+    }
+
+    /// Services of sessions are sent to the phone system only while this node may act. The link's own services
+    /// are always sent.
+    pub(super) fn may_serve(&self, ticket: Ticket) -> bool {
+        let is_of_session = self.asks.get(&ticket).is_some_and(|ask| matches!(ask.owner, Owner::Session { .. }));
+        !is_of_session || self.may_command()
+    }
+
+    /// Whether a command may be queued now. If so, the link's bytes need the lease from now on.
+    pub(super) fn may_command(&self) -> bool {
+        let may_act = (self.may_act)();
+        if may_act {
+            self.queued.set(true);
+        }
+        may_act
+    }
+
+    fn write(&self, bytes: Vec<u8>) -> bool {
+        let room = self.connection.as_ref().and_then(Connection::room);
+        room.map(|room| room.send(bytes)).is_some()
+    }
+
+    /// Counts everything that cannot be decoded, and logs each kind once.
+    fn not_understood(&mut self, reason: &str) {
+        (self.on_unreadable)();
+        self.lookouts.lose_events();
+        if self.unreadable.len() < UNREADABLE_KINDS_MAX && self.unreadable.insert(reason.into()) {
+            tracing::warn!(link = %self.config.name, why = reason, "the PBX sent something that cannot be read; logged once");
+        }
+        self.last_unreadable = Some(reason.into());
+    }
+}

@@ -1,0 +1,120 @@
+//! Connects a link's actor to its node: the registry, the sessions, the lease and the counters.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use actix::{Actor, Addr};
+use lyncpin_cti::centre::CentreAsk;
+use lyncpin_proto::machine::link::LinkState;
+use tokio::sync::watch;
+use tokio::time::{Instant, sleep_until, timeout};
+
+use super::LinkActor;
+use super::features::FeatureProbe;
+use crate::actor::messages::AskCentre;
+use crate::actor::node::Node;
+use crate::actor::node::link_status::AskStatus;
+use crate::actor::node::links::{LinkEntry, LookoutMail};
+use crate::actor::node::recent_attempts::Attempt;
+use crate::actor::tasks::has_panicked;
+use crate::runtime::spawn_local;
+
+const REASON_TIMEOUT: Duration = Duration::from_millis(200);
+
+impl LinkActor {
+    /// Runs this link as `entry` of a node. `start` starts the actor. The sessions of a former actor bind to this one.
+    pub fn start_in(mut self, node: &Arc<Node>, entry: Arc<LinkEntry>, start: impl FnOnce(Self) -> Addr<Self>) {
+        let may_act = {
+            let node = node.clone();
+            Arc::new(move || node.may_act())
+        };
+        let on_unreadable = {
+            let node = node.clone();
+            Arc::new(move || node.counters.count("cti", "unreadable"))
+        };
+        let on_centre = {
+            let (node, system) = (node.clone(), entry.system.as_deref().map(Arc::from));
+            Arc::new(move |news| node.centre.put(system.clone(), news))
+        };
+        let on_faults = {
+            let (centre_state, name) = (node.centre.clone(), entry.name.clone());
+            Box::new(move |faults| centre_state.set_faults(&name, faults))
+        };
+        if node.call_feed.follows(&entry.system) {
+            self.driver.follow_all_calls();
+        }
+        self.on_calls = Box::new({
+            let node = node.clone();
+            let entry = entry.clone();
+            move |news| super::whole_calls::deliver(&node, &entry, news)
+        });
+        self.wake_session = Box::new({
+            let node = node.clone();
+            move |session| node.takeovers.wake(session)
+        });
+        let has_standby_monitors = self.config.has_standby_monitors();
+        entry.set_features_by_phone(self.config.has_features_by_phone());
+        let leave_after = Some(Duration::from_secs(self.config.leave_after_s.into())).filter(|after| !after.is_zero());
+        let link = Self { clock: node.clock, in_pair: node.peers.is_some().then(|| entry.clone()), on_faults, ..self };
+        let link = link.counting(entry.times_up()).tapped(node.tap.clone());
+        let link = link.while_it_may(may_act).on_unreadable(on_unreadable).on_centre(on_centre);
+        let (centre_state, system) = (node.centre.clone(), entry.system.as_deref().map(Arc::from));
+        let link = Self { on_status_ids: Box::new(move |ids| centre_state.put_statuses(system.clone(), ids)), ..link };
+        let state = link.watch_state();
+        let addr = start(link);
+        let link_handle = Arc::new(Self::mail(&addr));
+        entry.register(link_handle.clone());
+        entry.register_lookouts(LookoutMail { recipient: addr.clone().recipient(), has_standby_monitors });
+        entry.register_checks(addr.recipient());
+        if node.centre.is_read {
+            // Ignores the mailbox's bound: sent once per run of the link.
+            link_handle.centre.do_send(AskCentre(CentreAsk::Follow));
+        }
+        FeatureProbe::new(entry.clone(), link_handle).start();
+        node.routes.bind_again(&entry.name);
+        let node = node.clone();
+        spawn_local(async move {
+            has_panicked("state of a link", follow(&node, &entry, state, leave_after)).await;
+            entry.set_up(false);
+        });
+    }
+}
+
+/// Publishes whether the link is up. Each time that it has been down for `leave_after`, its sessions move to
+/// another link of their phone system, if one is up.
+async fn follow(node: &Node, entry: &LinkEntry, mut state: watch::Receiver<LinkState>, leave_after: Option<Duration>) {
+    let leave_at = || leave_after.map(|after| Instant::now() + after);
+    let mut given_up_at = leave_at();
+    loop {
+        let is_up = *state.borrow_and_update() == LinkState::Up;
+        if entry.is_up() != is_up {
+            entry.set_up(is_up);
+            node.refusals.attempts.clear(&Attempt::Call { link: entry.name.clone() });
+            node.counters.count("link", if is_up { "up" } else { "down" });
+            given_up_at = leave_at();
+            let cause = if is_up { None } else { reason(entry).await };
+            node.record_link(&entry.name, is_up, cause);
+        }
+        let is_down_too_long = async {
+            match given_up_at.filter(|_| !is_up) {
+                Some(at) => sleep_until(at).await,
+                None => std::future::pending().await,
+            }
+        };
+        tokio::select! {
+            biased;
+            changed = state.changed() => if changed.is_err() { return },
+            () = is_down_too_long => {
+                entry.give_up();
+                node.routes.leave_link(&entry.name);
+                given_up_at = leave_at();
+            }
+        }
+    }
+}
+
+/// Why the link is down. `None`: the cause is unknown.
+async fn reason(entry: &LinkEntry) -> Option<String> {
+    let link_handle = entry.mail()?;
+    timeout(REASON_TIMEOUT, link_handle.status.send(AskStatus)).await.ok()?.ok()?.last_error
+}

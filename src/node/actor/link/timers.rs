@@ -1,0 +1,80 @@
+//! Publishes a link's state and arms its timers after each step. Also draws random delays.
+
+use std::time::Duration;
+
+use actix::prelude::*;
+use lyncpin_proto::id::Moment;
+use lyncpin_proto::machine::link::{Input, Jitter};
+
+use super::inbox::Delivery;
+use super::{FLUSH_MS, LinkActor};
+
+impl LinkActor {
+    /// Publishes the link's state and arms its timers.
+    pub(super) fn after_step(&mut self, ctx: &mut Context<Self>) {
+        self.publish_contact(ctx);
+        let state = self.machine.state();
+        self.state.send_if_modified(|current| std::mem::replace(current, state) != state);
+        self.arm_flush(ctx);
+        self.arm_wake(ctx);
+    }
+
+    pub(super) fn wake(&mut self, ctx: &mut Context<Self>) {
+        self.wake = None;
+        let now = self.clock.now();
+        for session in self.recovery.expire(now) {
+            tracing::debug!(link = %self.config.name, %session, "a session has not recovered in time");
+        }
+        self.admit(now);
+        self.end_faults(|_, ends_at| ends_at <= now);
+        self.to_stop.extend(self.lookouts.expire(now, |session| self.sessions.is_bound(session)));
+        self.step(Input::Tick, ctx);
+        if self.driver_deadline().is_some_and(|deadline| deadline <= now) {
+            let outputs = self.driver.tick(now);
+            self.driven(outputs, ctx);
+        }
+        self.stop_monitors(ctx);
+        self.start_lookouts(ctx);
+        self.after_step(ctx);
+    }
+
+    /// Without a connection a driver has no deadline.
+    fn driver_deadline(&self) -> Option<Moment> {
+        self.driver.deadline().filter(|_| self.machine.is_current(self.machine.generation()))
+    }
+
+    /// A timer that fires too early costs one turn. Moving it with every message would cost more.
+    fn arm_wake(&mut self, ctx: &mut Context<Self>) {
+        let all = [self.machine.deadline(), self.recovery.deadline(), self.lookouts.deadline(), self.driver_deadline()];
+        let Some(deadline) = all.into_iter().flatten().min() else { return };
+        match self.wake {
+            Some((armed, _)) if armed <= deadline => return,
+            Some((_, timer)) => drop(ctx.cancel_future(timer)),
+            None => {}
+        }
+        let wait = Duration::from_millis(deadline.ms_from(self.clock.now()));
+        self.wake = Some((deadline, ctx.run_later(wait, Self::wake)));
+    }
+
+    fn arm_flush(&mut self, ctx: &mut Context<Self>) {
+        if self.flush_armed || self.stuck.is_empty() {
+            return;
+        }
+        self.flush_armed = true;
+        ctx.run_later(Duration::from_millis(FLUSH_MS), |link, ctx| {
+            link.flush_armed = false;
+            let Self { stuck, sessions, .. } = link;
+            stuck
+                .retain(|session| sessions.of_mut(session).is_some_and(|bound| bound.inbox.flush() == Delivery::Stuck));
+            link.arm_flush(ctx);
+        });
+    }
+
+    /// xorshift64. Only spreads reconnections.
+    pub(super) fn jitter(&mut self) -> Jitter {
+        self.chance ^= self.chance << 13;
+        self.chance ^= self.chance >> 7;
+        self.chance ^= self.chance << 17;
+        Jitter::from_random(self.chance)
+    }
+}

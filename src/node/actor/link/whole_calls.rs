@@ -1,0 +1,192 @@
+//! Passes a driver's whole calls on to the journals: it finds the users of each phone, and translates the numbers.
+
+use std::sync::Arc;
+
+use lyncpin_proto::machine::api_token::TokenScope;
+use lyncpin_proto::machine::call_journal::result::CallResult;
+use lyncpin_proto::machine::call_journal::{OpenCall, PartyChange, PhoneCall, Source, Whole};
+use lyncpin_proto::machine::directory::Appearance;
+use lyncpin_proto::machine::number::Numbers;
+use lyncpin_proto::machine::personal_phone::{PersonalPhone, own_phones};
+use lyncpin_proto::machine::transaction::fingerprint;
+use lyncpin_proto::machine::whole_call::{CallChange, CallNews, End, Part, Party, WholeCall};
+use tracing::warn;
+
+use crate::actor::node::Node;
+use crate::actor::node::links::LinkEntry;
+use crate::actor::personal_phone::{choice, key, users_of_phone};
+
+pub(super) fn deliver(node: &Node, link: &LinkEntry, news: CallNews) {
+    let feed = &node.call_feed;
+    match news {
+        CallNews::Listed => feed.link_has_listed(&link.name, &link.system),
+        CallNews::FrontDesk(desk) => link.front_desk.store(Arc::new(desk)),
+        CallNews::Changed(change) => {
+            if feed.is_written_by_links(&link.system) {
+                let rules = node.rules.load();
+                Entries { node, numbers: rules.numbers(&link.name), link, call: &change.call }.enter(&change);
+            }
+            feed.link_has_call(&link.name, &change.call.id, change.call.end.is_none().then_some(change.legs));
+        }
+    }
+}
+
+/// Makes the entries of one whole call.
+struct Entries<'a> {
+    node: &'a Node,
+    link: &'a LinkEntry,
+    numbers: Numbers<'a>,
+    call: &'a WholeCall,
+}
+
+impl Entries<'_> {
+    fn enter(&self, change: &CallChange) {
+        let passed_by = if change.is_decided { self.called_phone() } else { None };
+        for (part, has_not_rung) in
+            change.parts.iter().map(|part| (part, false)).chain(passed_by.iter().map(|part| (part, true)))
+        {
+            if let Some((phone, users)) = self.owners(&part.device) {
+                let call = PhoneCall { users, line: phone.line.clone(), has_not_rung, ..self.of_part(part) };
+                self.merge(Some(&phone), call);
+            }
+        }
+        if !change.is_new {
+            return;
+        }
+        let devices = self.call.devices.iter().chain(passed_by.iter().map(|part| &part.device));
+        let users = devices.filter_map(|device| self.owners(device)).flat_map(|(_, users)| users).collect();
+        let joined = if self.call.joined.is_empty() { String::new() } else { self.hash("key", &self.call.joined) };
+        let whole = Whole { users, joined };
+        if self.node.call_feed.watches_all || !whole.users.is_empty() {
+            self.merge(None, PhoneCall { whole: Some(whole), ..self.of_whole() });
+        }
+    }
+
+    fn merge(&self, phone: Option<&Appearance>, call: PhoneCall) {
+        let source = Some(Source { system: self.link.system.clone(), is_partial: self.call.is_partial });
+        if !self.node.call_feed.merge(phone, OpenCall { pbx_id: call.leg.clone(), call, source, ..OpenCall::default() })
+        {
+            warn!(link = %self.link.name, "a call may be missing in its phone's journal: the store is too slow");
+        }
+    }
+
+    /// The part of the phone whose number was called, if it has not rung: it forwards its calls, or is not to be
+    /// disturbed.
+    fn called_phone(&self) -> Option<Part> {
+        let call = self.call;
+        let device = self.numbers.directory.device_of_number(&self.shown(&call.called), self.numbers.system)?;
+        if call.is_partial || !call.joined.is_empty() || call.devices.contains(device) {
+            return None;
+        }
+        let (at, result, answered_by) = match (&call.answer, &call.end) {
+            (Some(answer), _) => (answer.at, CallResult::AnsweredElsewhere, answer.by.clone()),
+            (None, end) => (end.as_ref()?.at, CallResult::Missed, String::new()),
+        };
+        let id = format!("{} for {device}", call.id);
+        Some(Part {
+            leg: id.clone(),
+            id,
+            device: device.to_owned(),
+            other: call.caller.clone(),
+            started_at: call.started_at,
+            answered_by,
+            end: Some(End { at, result, failure: None }),
+            ..Part::default()
+        })
+    }
+
+    /// A phone and the users who get its calls. `None`: it is an outside line, or its calls are not recorded.
+    fn owners(&self, device: &str) -> Option<(Appearance, Vec<String>)> {
+        let Self { node, numbers, .. } = self;
+        let phone =
+            numbers.directory.entries_of_device(device, numbers.system).map(Appearance::from).find(|phone| {
+                let own = own_phones(numbers.directory, &phone.sip, choice(&node.records, &phone.sip).as_ref());
+                own.iter().any(|own| own.phone_hash() == phone.phone_hash())
+            })?;
+        let uses_page = |user: &&String| {
+            let record = node.records.load::<PersonalPhone>(&key(user)).ok().flatten();
+            record.is_some_and(|record| {
+                let has_reader = record.value.tokens.all.iter().any(|token| token.scope == TokenScope::Events);
+                record.value.sign_ins(node.clock.now().0).next().is_some()
+                    || (has_reader && !node.call_feed.watches_all)
+            })
+        };
+        let all = users_of_phone(node, &phone);
+        let at_page: Vec<String> = all.iter().filter(uses_page).cloned().collect();
+        let users = if at_page.is_empty() && node.call_feed.watches_all { all } else { at_page };
+        (!users.is_empty()).then_some((phone, users))
+    }
+
+    fn of_part(&self, part: &Part) -> PhoneCall {
+        // Colleagues need not know the mobile number to which a call was forwarded.
+        let answered_by = if self.is_phone(&part.answered_by) { self.shown(&part.answered_by) } else { String::new() };
+        PhoneCall {
+            id: self.hash("part", &part.id),
+            leg: part.leg.clone(),
+            is_outgoing: part.is_outgoing,
+            started_ms: part.started_at.0,
+            answered_ms: part.answered_at.map(|at| at.0),
+            answered_by,
+            ..self.entry(&part.other, part.changes, part.end.as_ref())
+        }
+    }
+
+    fn of_whole(&self) -> PhoneCall {
+        let call = self.call;
+        let is_outgoing = self.is_phone(&call.origin);
+        let caller =
+            if is_outgoing { &Party { number: call.origin.clone(), ..call.caller.clone() } } else { &call.caller };
+        let entry = self.entry(caller, call.changes, call.end.as_ref());
+        let result = match entry.result {
+            Some(CallResult::Missed) if is_outgoing => Some(CallResult::NoAnswer),
+            // The caller has heard a busy tone, but the company has missed the call.
+            Some(CallResult::Failed) if !is_outgoing => Some(CallResult::Missed),
+            result => result,
+        };
+        PhoneCall {
+            id: entry.key.clone(),
+            leg: call.id.clone(),
+            is_outgoing,
+            started_ms: call.started_at.0,
+            answered_ms: call.answer.as_ref().map(|answer| answer.at.0),
+            answered_by: call.answer.as_ref().map(|answer| self.shown(&answer.by)).unwrap_or_default(),
+            result,
+            ..entry
+        }
+    }
+
+    /// The members that a part and a whole call have in common.
+    fn entry(&self, party: &Party, changes: u32, end: Option<&End>) -> PhoneCall {
+        let number = self.shown(&party.number);
+        let in_phone_book = (self.node.name_of)(&number);
+        PhoneCall {
+            key: self.hash("key", &self.call.id),
+            pbx_id: self.call.id.clone(),
+            called: self.shown(&self.call.called),
+            group: self.call.group.clone(),
+            name: if in_phone_book.is_empty() { party.name.clone() } else { in_phone_book },
+            number,
+            change: (changes > 0).then(|| PartyChange { count: changes, at_ms: self.node.clock.now().0 }),
+            is_estimated: self.call.is_partial,
+            ended_ms: end.map(|end| end.at.0),
+            result: end.map(|end| end.result),
+            failure: end.and_then(|end| end.failure),
+            has_failed: end.is_some_and(|end| end.result == CallResult::Failed),
+            ..PhoneCall::default()
+        }
+    }
+
+    fn is_phone(&self, device: &str) -> bool {
+        self.numbers.directory.line_of_device(device, self.numbers.system).is_some()
+    }
+
+    fn shown(&self, number: &str) -> String {
+        if number.is_empty() { String::new() } else { self.numbers.shown(number) }
+    }
+
+    /// Two phone systems may have the same id, and a call has the id of its first part.
+    fn hash(&self, kind: &str, id: &str) -> String {
+        let system = self.link.system.as_deref().unwrap_or_default();
+        format!("{:016x}", fingerprint(format!("{id}\n{system}\n{kind}").as_bytes()))
+    }
+}

@@ -1,0 +1,157 @@
+//! Messages to and between session actors and link actors.
+
+use std::convert::Infallible;
+use std::sync::Arc;
+
+use actix::{Message, MessageResponse, Recipient};
+use lyncpin_cti::centre::CentreAsk;
+use lyncpin_cti::{LinkFailed, ServiceId};
+use lyncpin_proto::csta::{Event, Outcome, Service};
+use lyncpin_proto::id::SessionId;
+use lyncpin_proto::machine::input::{FlowId, Retire};
+use tokio::sync::mpsc;
+
+/// Session → link: bind this session to the link. If the link is down, it answers [`FromLink::Down`] at once.
+/// If it is up, it answers [`FromLink::Up`] as soon as the recovery window has room. A second `Bind` of the
+/// same session replaces the first (restart, takeover).
+#[derive(Message)]
+#[rtype(result = "()")]
+pub struct Bind {
+    pub session: SessionId,
+    pub inbox: Recipient<FromLink>,
+    /// It has a call, or an open command that may have begun one. Such sessions are recovered first.
+    pub has_calls: bool,
+}
+
+/// Session → link: remove the session. The link sends MonitorStop for its monitors and drops the results of its
+/// pending services.
+#[derive(Message)]
+#[rtype(result = "()")]
+pub struct Unbind {
+    pub session: SessionId,
+}
+
+/// Node → link: start the monitor of a session that is about to come from another node.
+#[derive(Message)]
+#[rtype(result = "()")]
+pub struct Prepare {
+    pub session: SessionId,
+    pub device: String,
+    /// Dropped when the phone system has answered, or if it is not asked.
+    pub pending: mpsc::Sender<Infallible>,
+}
+
+/// Node → link: monitor these phones for sessions that do not run here. Must be repeated every few seconds.
+#[derive(Message)]
+#[rtype(result = "()")]
+pub(crate) struct LookOut {
+    pub purpose: Purpose,
+    /// Each session with its device.
+    pub phones: Vec<(SessionId, Arc<str>)>,
+    /// Dropped when the phone system has answered for all of them.
+    pub pending: mpsc::Sender<Infallible>,
+}
+
+/// Why a phone is monitored before its session runs here.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Purpose {
+    /// The other node is about to hand the session over.
+    Switchover,
+    /// The session runs at no node, and waits for its turn.
+    Takeover,
+    /// The other node may fail.
+    Standby,
+}
+
+/// Session → link: the session's first call has begun, or its last one has ended.
+#[derive(Message)]
+#[rtype(result = "()")]
+pub struct HasCalls {
+    pub session: SessionId,
+    pub has_calls: bool,
+}
+
+/// Session → link: the recovery after an `Up` or `Missed` is done or has failed: monitors restarted, snapshot
+/// taken. The link then lets the next session recover.
+#[derive(Message)]
+#[rtype(result = "()")]
+pub struct Recovered {
+    pub session: SessionId,
+}
+
+/// Session → link: send this service to the PBX. A bound session always receives exactly one
+/// [`FromLink::Settled`], at the latest after `deadline_ms` or the link's `request_timeout_ms`, whichever is
+/// shorter.
+#[derive(Message)]
+#[rtype(result = "()")]
+pub struct Invoke {
+    pub session: SessionId,
+    pub ask: ServiceId,
+    pub service: Service,
+    pub deadline_ms: u64,
+}
+
+/// Node → link: a request about the statuses of people at a contact centre. Lost if the link is down.
+#[derive(Message)]
+#[rtype(result = "()")]
+pub struct AskCentre(pub CentreAsk);
+
+/// Node → link: the node has gained or lost its lease. Without a lease another node may take over.
+#[derive(Message)]
+#[rtype(result = "()")]
+pub enum Lease {
+    Found,
+    Over,
+}
+
+/// Link → session, in the order in which the PBX sent them.
+#[derive(Clone, Debug, PartialEq, Message)]
+#[rtype(result = "()")]
+pub enum FromLink {
+    /// The link is up in this generation: restart the monitors, take a snapshot, reconcile, then send
+    /// [`Recovered`]. Only a limited number of sessions recover at a time, those with live calls first.
+    Up { generation: u64 },
+    /// The link is down. Pending services have already been settled as failed.
+    Down,
+    /// The result of a service. If a MonitorStart succeeds, the link routes all later messages with its
+    /// cross-reference id to this session.
+    Settled { ask: ServiceId, result: Result<Outcome, LinkFailed> },
+    /// An event of one of this session's monitors. `xref` is assigned by the PBX and valid in this generation.
+    Event(Event),
+    /// Events for this session were dropped because its mailbox was full: take a snapshot and reconcile.
+    Missed,
+}
+
+/// Node → session. These ignore the mailbox's bound, because each is sent once per occasion.
+#[derive(Clone, Debug, Message)]
+#[rtype(result = "()")]
+pub enum SessionNotice {
+    /// Ends the session from outside.
+    End(Retire),
+    /// This link has a new actor.
+    BindAgain { link: Arc<str> },
+    /// This link has been down for too long: its sessions move to another one of their phone system.
+    LeaveLink { link: Arc<str> },
+    /// The record of a phone page's user has changed, by its key; `None`: any of them. Perhaps another phone was chosen.
+    PhoneChosen { key: Option<Arc<str>> },
+    /// The flow has closed. `is_broken`: the far side did not close it, so the last messages may be lost.
+    FlowClosed { flow: FlowId, is_broken: bool },
+}
+
+/// Node → session: stop here, because another node continues the session.
+#[derive(Message)]
+#[rtype(result = "StopOutcome")]
+pub struct StopForSwitchover {
+    /// Stop even if the PBX has not answered a service.
+    pub at_once: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, MessageResponse)]
+pub enum StopOutcome {
+    /// The session has stopped. `version`: of its record.
+    At { version: u64 },
+    /// The PBX has not answered a service, or a commit is pending.
+    Busy,
+    /// The session has ended.
+    Gone,
+}

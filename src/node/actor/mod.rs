@@ -1,0 +1,31 @@
+//! Actors that execute the decisions of the state machines. They contain no rules of their own.
+//!
+//! The modules follow the way of a request: [`flow`] reads it from a connection, [`router`] routes it to its
+//! session or signs a user in, [`session`] steps the session's machine, commits the [`record`] and sends the
+//! answer, [`link`] sends services to the phone system. [`failover`] moves sessions to another node, and
+//! [`peers`] handles that node's messages.
+//!
+//! An import may only point to a lower layer; `tests/tidy/` checks it.
+
+// layer 0
+pub mod messages;
+pub mod tasks;
+// layer 1
+pub mod node;
+// layer 2
+pub mod personal_phone;
+// layer 3
+pub mod history_entries;
+pub mod link;
+pub mod record;
+// layer 4
+pub mod router;
+// layer 5
+pub mod flow;
+// layer 6
+pub mod failover;
+pub mod session;
+pub mod worker_threads;
+// layer 7
+pub mod alone;
+pub mod peers;

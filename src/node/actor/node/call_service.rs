@@ -1,0 +1,67 @@
+//! Calls of the trunk are routed, relayed, taken over and switched over by the same code as sessions. This is all that
+//! differs.
+
+use std::sync::Arc;
+
+use futures_util::future::BoxFuture;
+use lyncpin_proto::id::SessionId;
+use lyncpin_proto::machine::input::FlowId;
+use lyncpin_proto::machine::routing::{NotRouted, Sequence};
+use lyncpin_proto::sip::Message;
+
+use crate::store::{Record, Records, Unreadable};
+
+/// Begins every message between the trunks of two nodes.
+pub const BEGIN: &[u8] = b"{\"trunk\":";
+
+/// The kinds of supervised dialogs. Each has its own routes and its own supervisor.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Family {
+    Sessions,
+    Calls,
+}
+
+impl Family {
+    pub const ALL: [Self; 2] = [Self::Sessions, Self::Calls];
+
+    pub fn of(id: &SessionId) -> Self {
+        if id.call().is_some() { Self::Calls } else { Self::Sessions }
+    }
+
+    /// The group of its counters for switchovers.
+    pub fn switchover_counters(self) -> &'static str {
+        match self {
+            Self::Sessions => "handover",
+            Self::Calls => "trunk_handover",
+        }
+    }
+}
+
+/// Reads the records of calls, whose type only the trunk has.
+#[derive(Clone, Copy)]
+pub struct CallReader {
+    pub has_ended: fn(&Record) -> Result<bool, Unreadable>,
+    /// Whether a node that begins to serve alone continues this call.
+    pub continues_alone: fn(&Record) -> bool,
+    /// The record's body with all its times later by these milliseconds. `None`: it cannot be read.
+    pub move_times: fn(&Records, &Record, i64) -> Option<Vec<u8>>,
+}
+
+/// The trunk of a node, as the router and the failover need it.
+pub trait CallService: Send + Sync {
+    fn record_reader(&self) -> CallReader;
+    /// Starts the actor of a call that this node owns. Has no effect if it runs.
+    fn start(&self, call: &SessionId);
+    /// Whether this is an open flow of this node's trunk.
+    fn is_open(&self, flow: FlowId) -> bool;
+    /// Finds the call of a message, and routes it there.
+    fn route(self: Arc<Self>, sequence: Sequence, flow: FlowId, message: Box<Message>);
+    /// Answers a message that has not reached its call.
+    fn not_routed(self: Arc<Self>, flow: FlowId, message: Box<Message>, reason: NotRouted);
+    /// Answers a message of another node's trunk. `Err`: it cannot be read.
+    fn answer(self: Arc<Self>, peer_message: Vec<u8>) -> BoxFuture<'static, Result<Vec<u8>, serde_json::Error>>;
+    /// The message to another node that relays `text` to the call there.
+    fn relay_message(&self, call: &SessionId, flow: FlowId, text: &[u8]) -> Vec<u8>;
+    /// The message to another node that offers it a call that has stopped here.
+    fn offer_message(&self, call: &SessionId, version: u64) -> Vec<u8>;
+}

@@ -1,0 +1,122 @@
+//! The gate of each way out of this node, and what may pass it without a lease.
+//!
+//! | way out | without a lease |
+//! |---|---|
+//! | front ends, phone page, trunk | 503, 400, 100, OPTIONS and keep-alives: a load balancer must learn of the lost quorum |
+//! | phone system | the link's log-in and heartbeats: its monitors must outlast an election |
+//! | Lync pool, other node | nothing |
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+use futures_util::future::BoxFuture;
+
+use super::Node;
+use crate::transport::{Gate, LeaseState, Withheld};
+
+/// First lines of the SIP messages that depend on no record.
+const STATELESS: [&[u8]; 4] = [b"SIP/2.0 503 ", b"SIP/2.0 400 ", b"SIP/2.0 100 ", b"OPTIONS "];
+/// A message to another node waits this long for the lease: for one election.
+const PEER_HOLD_MAX: Duration = Duration::from_millis(500);
+
+/// Why a message to another node has no reply.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum PeerSendError {
+    /// Definite: nothing was sent.
+    #[error("this node is alone")]
+    NoPeers,
+    /// Definite: nothing was sent.
+    #[error(transparent)]
+    Withheld(#[from] Withheld),
+    /// Unsettled: the message may have arrived.
+    #[error(transparent)]
+    Transport(Box<dyn std::error::Error + Send + Sync>),
+}
+
+impl Node {
+    /// Lets nothing pass without a lease.
+    #[doc(hidden)]
+    pub fn gate(self: &Arc<Self>) -> Gate {
+        let node = self.clone();
+        Gate::new(move || match node.may_act() {
+            true => LeaseState::Valid,
+            false if node.records.node_of(node.records.incarnation()).is_some() => LeaseState::Expired,
+            false => LeaseState::Fenced,
+        })
+    }
+
+    #[doc(hidden)]
+    pub fn sip_gate(self: &Arc<Self>) -> Gate {
+        self.gate().except(is_stateless)
+    }
+
+    /// Sends a message of a session or of the trunk to another node, and returns its reply.
+    pub(crate) fn send_to_peer(
+        self: &Arc<Self>,
+        to: &str,
+        message: Vec<u8>,
+    ) -> BoxFuture<'static, Result<Vec<u8>, PeerSendError>> {
+        let (node, to) = (self.clone(), to.to_owned());
+        Box::pin(async move {
+            let peers = node.peers.as_ref().ok_or(PeerSendError::NoPeers)?;
+            node.gate().pass_within(PEER_HOLD_MAX).await?;
+            peers.send(&to, message).await.map_err(|reason| PeerSendError::Transport(reason.into()))
+        })
+    }
+
+    /// Resolves when the node of this name is fenced, or at once if it has not joined.
+    pub(crate) async fn fenced(&self, name: &str) {
+        self.routes.until(Duration::MAX, || !self.is_member(name)).await;
+    }
+
+    /// Whether the node of this name runs as an incarnation that is not fenced, in this node's copy of the records.
+    pub(crate) fn is_member(&self, name: &str) -> bool {
+        self.records.store().members().iter().any(|member| *member.node == *name)
+    }
+}
+
+/// Whether these bytes are only keep-alives and complete [`STATELESS`] messages without a body.
+fn is_stateless(mut bytes: &[u8]) -> bool {
+    loop {
+        bytes = bytes.trim_ascii_start();
+        if !STATELESS.iter().any(|start| bytes.starts_with(start)) {
+            return bytes.is_empty();
+        }
+        let Some(head) = memchr::memmem::find(bytes, b"\r\n\r\n") else { return false };
+        bytes = &bytes[head + 4..];
+    }
+}
+
+/// Whether a link may have queued a command. Its streams cannot tell from the bytes: each driver has its own format.
+/// Clones share the flag.
+#[derive(Clone, Debug, Default)]
+pub struct QueuedCommands(Arc<AtomicBool>);
+
+impl QueuedCommands {
+    /// While a command may be queued, all bytes of the link need the lease.
+    pub fn gate(&self, gate: Gate) -> Gate {
+        let queued = self.clone();
+        gate.except(move |_| !queued.0.load(Ordering::Relaxed))
+    }
+
+    pub fn set(&self, may_be_queued: bool) {
+        self.0.store(may_be_queued, Ordering::Relaxed);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_complete_messages_that_depend_on_no_record_pass_without_a_lease() {
+        let refusal = "SIP/2.0 503 Service Unavailable\r\nContent-Length: 0\r\n\r\n";
+        let answer = "SIP/2.0 200 OK\r\nContent-Length: 0\r\n\r\n";
+        let passes = |parts: &[&str]| is_stateless(parts.concat().as_bytes());
+        assert!(passes(&["\r\n"]) && passes(&[refusal, "\r\n", refusal]));
+        assert!(passes(&["OPTIONS sip:peer SIP/2.0\r\nContent-Length: 0\r\n\r\n"]));
+        assert!(!passes(&[answer]) && !passes(&[refusal, answer]) && !passes(&[answer, refusal]));
+        assert!(!passes(&[&refusal[..20]]) && !passes(&[refusal, "<body/>"]));
+    }
+}

@@ -1,0 +1,160 @@
+//! Front ends to which no connection leads, and the messages that wait for one.
+
+use std::collections::{BTreeMap, HashMap};
+use std::time::Duration;
+
+use actix::{Message, Recipient};
+use bytes::Bytes;
+use lyncpin_proto::id::SessionId;
+use lyncpin_proto::machine::effect::NextHop;
+use lyncpin_proto::machine::input::FlowId;
+use parking_lot::{Mutex, MutexGuard};
+use tokio::time::Instant;
+
+/// Messages that can wait for one connection to be opened.
+const WAITING_MAX: usize = 4_096;
+/// After a failed attempt, a front end is not tried again for this long, even if many sessions need it.
+const RETRY_AFTER_MS: u64 = 1_000;
+
+/// Notifies a session about its message or about a connection.
+#[derive(Clone, Debug, PartialEq, Eq, Message)]
+#[rtype(result = "()")]
+pub enum DeliveryStatus {
+    /// Sent over this flow. `cseq` as in [`Wanted`].
+    Sent { cseq: Option<u32>, message: Bytes, flow: FlowId },
+    /// Not sent. [`DeliveryStatus::Reachable`] follows when a connection is open.
+    Undelivered { cseq: Option<u32>, message: Bytes },
+    /// A request to this hop would now be delivered.
+    Reachable,
+}
+
+/// A message of a session, and the address for its result.
+pub struct Wanted {
+    pub session: SessionId,
+    /// The CSeq of our request. `None`: the message is an answer.
+    pub cseq: Option<u32>,
+    pub message: Bytes,
+    pub inbox: Recipient<DeliveryStatus>,
+    /// The session has another hop to try.
+    pub has_next: bool,
+}
+
+/// Hops to which no flow leads.
+#[derive(Default)]
+pub struct Hops(Mutex<HashMap<NextHop, Connecting>>);
+
+/// A hop to which no flow leads.
+#[derive(Default)]
+struct Connecting {
+    /// The messages that wait while a connection is being opened. `None`: none is being opened.
+    opening: Option<Vec<Wanted>>,
+    /// No new attempt before this time.
+    retry_at: Option<Instant>,
+    /// Sessions whose message could not be sent.
+    unserved: BTreeMap<SessionId, Recipient<DeliveryStatus>>,
+}
+
+impl Hops {
+    fn lock(&self) -> MutexGuard<'_, HashMap<NextHop, Connecting>> {
+        self.0.lock()
+    }
+
+    /// Queues a message until a connection is open. `Ok(true)`: the caller must open one. `Err`: no connection
+    /// is opened now, and the message is returned.
+    pub fn wait(&self, hop: &NextHop, wanted: Wanted) -> Result<bool, Wanted> {
+        let mut hops = self.lock();
+        let connecting = hops.entry(hop.clone()).or_default();
+        match &mut connecting.opening {
+            Some(waiting) if waiting.len() < WAITING_MAX => waiting.push(wanted),
+            Some(_) => return Err(wanted),
+            None if connecting.retry_at.is_some_and(|until| Instant::now() < until) => return Err(wanted),
+            None => {
+                connecting.opening = Some(vec![wanted]);
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
+    /// Ends an attempt to open a connection. Returns the messages that waited for it.
+    pub fn opened(&self, hop: &NextHop, is_open: bool) -> Vec<Wanted> {
+        let mut hops = self.lock();
+        let Some(connecting) = hops.get_mut(hop) else { return Vec::new() };
+        connecting.retry_at = (!is_open).then(|| Instant::now() + Duration::from_millis(RETRY_AFTER_MS));
+        connecting.opening.take().unwrap_or_default()
+    }
+
+    /// No node can send this session's message to the hop. [`Hops::served`] returns its inbox when the hop is
+    /// reachable.
+    pub fn unserved(&self, hop: &NextHop, session: SessionId, inbox: Recipient<DeliveryStatus>) {
+        self.lock().entry(hop.clone()).or_default().unserved.insert(session, inbox);
+    }
+
+    /// The hop is reachable. Returns the sessions to notify.
+    pub fn served(&self, hop: &NextHop) -> Vec<Recipient<DeliveryStatus>> {
+        let mut hops = self.lock();
+        let Some(connecting) = hops.get_mut(hop) else { return Vec::new() };
+        let unserved = std::mem::take(&mut connecting.unserved).into_values().collect();
+        if connecting.opening.is_none() {
+            hops.remove(hop);
+        }
+        unserved
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use actix::{Actor, Addr, Context, Handler};
+
+    use super::*;
+
+    struct Receiver;
+
+    impl Actor for Receiver {
+        type Context = Context<Self>;
+    }
+
+    impl Handler<DeliveryStatus> for Receiver {
+        type Result = ();
+
+        fn handle(&mut self, _: DeliveryStatus, _: &mut Self::Context) {}
+    }
+
+    fn wanted(receiver: &Addr<Receiver>, n: u32) -> Wanted {
+        let session = SessionId::new(format!("{n:016x}"));
+        let (message, inbox) = (Bytes::from_static(b"INFO"), receiver.clone().recipient());
+        Wanted { session, cseq: Some(n), message, inbox, has_next: false }
+    }
+
+    #[actix_rt::test]
+    async fn one_connection_is_opened_for_all_and_none_for_a_while_after_it_failed() {
+        tokio::time::pause();
+        let hops = Hops::default();
+        let receiver = Receiver.start();
+        let hop = NextHop { host: "fe01.contoso.com".to_owned(), port: 5061, secure: true };
+        assert!(hops.wait(&hop, wanted(&receiver, 1)).is_ok_and(|is_first| is_first));
+        assert!(hops.wait(&hop, wanted(&receiver, 2)).is_ok_and(|is_first| !is_first));
+        let failed = hops.opened(&hop, false);
+        assert_eq!(failed.iter().filter_map(|wanted| wanted.cseq).collect::<Vec<_>>(), [1, 2]);
+        assert!(
+            hops.wait(&hop, wanted(&receiver, 3)).is_err_and(|wanted| wanted.cseq == Some(3)),
+            "it was tried a moment ago"
+        );
+        tokio::time::advance(Duration::from_millis(RETRY_AFTER_MS)).await;
+        assert!(hops.wait(&hop, wanted(&receiver, 4)).is_ok_and(|is_first| is_first));
+    }
+
+    #[actix_rt::test]
+    async fn unserved_sessions_are_notified_once() {
+        let hops = Hops::default();
+        let receiver = Receiver.start();
+        let hop = NextHop { host: "fe01.contoso.com".to_owned(), port: 5061, secure: true };
+        for n in [1, 2, 2] {
+            let Wanted { session, inbox, .. } = wanted(&receiver, n);
+            hops.unserved(&hop, session, inbox);
+        }
+        assert_eq!(hops.served(&hop).len(), 2);
+        assert!(hops.served(&hop).is_empty());
+        assert!(hops.lock().is_empty(), "a hop that can be reached needs no memory");
+    }
+}

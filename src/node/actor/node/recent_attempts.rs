@@ -1,0 +1,43 @@
+//! The results of users' recent calls and sign-ins at this node, for the verdict.
+
+use std::collections::BTreeMap;
+
+use lyncpin_proto::id::Moment;
+use lyncpin_proto::machine::attempts::{AllFailed, Attempts, Repeats};
+use parking_lot::Mutex;
+
+/// The beginning of the `User-Agent` of the phone page's own sessions. They are no sign-ins from Lync.
+pub(crate) const PAGE_AGENT: &str = "Lyncpin-phone-page/";
+
+/// Each kind is judged alone, so that one that works does not hide one that fails.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Attempt {
+    Call { link: String },
+    LyncSignIn,
+    PageSignIn,
+}
+
+#[derive(Default)]
+pub struct RecentAttempts(Mutex<BTreeMap<Attempt, Attempts>>);
+
+impl RecentAttempts {
+    pub fn succeeded(&self, kind: &Attempt, person: &str) {
+        if let Some(attempts) = self.0.lock().get_mut(kind) {
+            attempts.succeeded(&person.to_lowercase());
+        }
+    }
+
+    pub fn failed(&self, kind: Attempt, person: &str, cause: &str, repeats: Repeats, now: Moment) {
+        self.0.lock().entry(kind).or_default().failed(&person.to_lowercase(), cause, repeats, now);
+    }
+
+    /// The cause of the failures has ended.
+    pub fn clear(&self, kind: &Attempt) {
+        self.0.lock().remove(kind);
+    }
+
+    pub fn all_failed(&self, now: Moment) -> Vec<(Attempt, AllFailed)> {
+        let all = self.0.lock();
+        all.iter().filter_map(|(kind, attempts)| Some((kind.clone(), attempts.all_failed(now)?))).collect()
+    }
+}

@@ -1,0 +1,94 @@
+//! The latest refused sign-ins. They show an administrator why a user cannot sign in.
+
+use std::collections::VecDeque;
+
+use lyncpin_proto::csta::{Payload, Service, decode};
+use lyncpin_proto::id::Moment;
+use lyncpin_proto::sip::Message;
+use parking_lot::Mutex;
+
+use super::recent_attempts::RecentAttempts;
+
+const RETAINED_MAX: usize = 256;
+/// Limit for a text that a client has sent.
+const TEXT_BYTES_MAX: usize = 256;
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct RefusedSignIn {
+    pub at: Moment,
+    pub user: String,
+    /// The line as the client sent it. Empty: the client sent none.
+    pub line: String,
+    /// A stable name, e.g. `line_unknown`.
+    pub reason: &'static str,
+    /// The client's `User-Agent`.
+    pub agent: String,
+}
+
+#[derive(Default)]
+pub struct Refusals {
+    retained: Mutex<VecDeque<RefusedSignIn>>,
+    #[doc(hidden)]
+    pub attempts: RecentAttempts,
+}
+
+impl Refusals {
+    /// `invite`: the refused request.
+    pub fn add(&self, at: Moment, user: &str, reason: &'static str, invite: &Message) {
+        let agent = cut(invite.headers.get("User-Agent").unwrap_or_default());
+        self.push(RefusedSignIn { at, user: cut(user), line: cut(&line_of(invite)), reason, agent });
+    }
+
+    /// A refusal at the phone page. It replaces an equal one, so that guessed passwords displace no other user.
+    #[doc(hidden)]
+    pub fn add_of_page(&self, at: Moment, user: &str, reason: &'static str, agent: &str) {
+        let user = cut(user);
+        self.retained.lock().retain(|refused| refused.user != user || refused.reason != reason);
+        self.push(RefusedSignIn { at, user, line: String::new(), reason, agent: agent.to_owned() });
+    }
+
+    fn push(&self, refused: RefusedSignIn) {
+        let mut retained = self.retained.lock();
+        retained.truncate(RETAINED_MAX - 1);
+        retained.push_front(refused);
+    }
+
+    /// Newest first.
+    pub fn latest(&self) -> Vec<RefusedSignIn> {
+        self.retained.lock().iter().cloned().collect()
+    }
+}
+
+pub(crate) fn cut(text: &str) -> String {
+    text.chars().take(TEXT_BYTES_MAX / 4).collect()
+}
+
+/// The line that a client requests. Empty: none.
+pub fn line_of(invite: &Message) -> String {
+    match decode(&invite.body).map(|document| document.payload) {
+        Ok(Payload::Service(Service::RequestSystemStatus { line: Some(line) })) => line,
+        _ => String::new(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_newest_come_first_and_the_oldest_are_forgotten() {
+        let refusals = Refusals::default();
+        let body = "<RequestSystemStatus xmlns=\"http://www.ecma-international.org/standards/ecma-323/csta/ed3\"><extensions>\
+                    <privateData><private><lcs:line xmlns:lcs=\"http://schemas.microsoft.com/Lcs/2005/04/RCCExtension\">\
+                    tel:+14255550199;ext=199</lcs:line></private></privateData></extensions></RequestSystemStatus>";
+        let invite = format!("INVITE sip:rccgw@localhost SIP/2.0\r\nContent-Length: {}\r\n\r\n{body}", body.len());
+        let invite = Message::parse(&invite.into()).unwrap();
+        for n in 0..1_000_u64 {
+            refusals.add(Moment(n), &"x".repeat(10_000), "line_unknown", &invite);
+        }
+        let latest = refusals.latest();
+        assert_eq!((latest.len(), latest[0].at), (RETAINED_MAX, Moment(999)));
+        assert!(latest[0].user.len() <= TEXT_BYTES_MAX);
+        assert_eq!(latest[0].line, "tel:+14255550199;ext=199");
+    }
+}

@@ -1,0 +1,149 @@
+//! Handles the messages of the other nodes: SIP for sessions and calls here, sign-ins, and what is handed over.
+
+use std::net::SocketAddr;
+use std::sync::{Arc, Weak};
+
+use bytes::Bytes;
+use futures_util::FutureExt;
+use futures_util::future::BoxFuture;
+use lyncpin_proto::id::SessionId;
+use lyncpin_proto::machine::deadline;
+use lyncpin_proto::machine::effect::NextHop;
+use lyncpin_proto::machine::input::{FlowId, Retire};
+use lyncpin_proto::machine::routing::is_out_of_dialog;
+use lyncpin_proto::sip::Message;
+
+use crate::actor::failover::{reports, successor};
+use crate::actor::messages::SessionNotice;
+use crate::actor::node::flows::FlowHandle;
+use crate::actor::node::{Node, call_service};
+use crate::actor::record;
+use crate::actor::router::relay::{self, Offer, PeerMessage, PeerReply};
+use crate::actor::router::{self, sign_in};
+use crate::actor::tasks::{self, has_panicked};
+use crate::store::peers::PeerHandler;
+
+/// Flows of other nodes that sessions here can use.
+const REMOTE_FLOWS_MAX: usize = 50_000;
+
+/// Handles the messages of the other nodes.
+pub struct PeerReceiver(pub Weak<Node>);
+
+impl PeerHandler for PeerReceiver {
+    fn handle(&self, from: String, peer_message: Vec<u8>) -> BoxFuture<'static, Result<Vec<u8>, String>> {
+        let node = self.0.upgrade();
+        Box::pin(async move {
+            let node = node.ok_or("this node has stopped")?;
+            if peer_message.starts_with(reports::BEGIN) {
+                return reports::answer(&node, &peer_message).map_err(|reason| reason.to_string());
+            }
+            if peer_message.starts_with(call_service::BEGIN) {
+                let trunk = node.trunk().ok_or("this node has no trunk")?;
+                return if node.is_member(&from) {
+                    trunk.answer(peer_message).await.map_err(|error| error.to_string())
+                } else {
+                    Err("the sender was fenced".into())
+                };
+            }
+            let (peer_message, text) = PeerMessage::read(&peer_message)?;
+            let answer = match peer_message {
+                // It was sent before the fence, or after a freeze between the check of the lease and the write.
+                _ if !node.is_member(&from) => PeerReply::NotNow,
+                PeerMessage::Message { flow, peer, secure } => take(&node, from, flow, peer, secure, &text),
+                PeerMessage::Outgoing { flow } => {
+                    let flow = FlowId(flow);
+                    let now = node.clock.now();
+                    let is_wanted = Message::parse(&text).is_ok_and(|answer| {
+                        node.far_flows.forget_sign_in(flow, &answer);
+                        node.routes.may_answer(now, flow, &answer)
+                    });
+                    match !is_wanted || node.flows.send(flow, text) {
+                        true => PeerReply::Taken,
+                        false => PeerReply::NotMine,
+                    }
+                }
+                PeerMessage::ToHop { host, port, secure } => {
+                    let flow = node.flows.to_hop(&NextHop { host, port, secure });
+                    match flow.is_some_and(|flow| node.flows.send(flow, text)) {
+                        true => PeerReply::Taken,
+                        false => PeerReply::NotMine,
+                    }
+                }
+                PeerMessage::SignIn { .. } if node.takes_no_more_users() || !node.may_act() => PeerReply::NotNow,
+                PeerMessage::SignIn { flow, peer, secure } => match remote_flow(&node, from, flow, peer, secure) {
+                    Some(local_flow) => sign_in::take_sign_in(&node, &local_flow, &text),
+                    None => PeerReply::NotNow,
+                },
+                PeerMessage::Closed { flow, is_broken } => {
+                    let remote = node.far_flows.lock().remove(&(from, flow));
+                    if let Some(handle) = remote.filter(|handle| node.flows.closed(handle.id)) {
+                        router::flow_closed(&node, handle.id, is_broken);
+                    }
+                    PeerReply::Taken
+                }
+                PeerMessage::Prepare { sessions } => successor::prepare(&node, sessions).await,
+                PeerMessage::Take { session, version } => successor::take(&node, &[Offer { session, version }]).await,
+                PeerMessage::TakeAll { offers } => successor::take(&node, &offers).await,
+                PeerMessage::Supersede { endpoint, by, began: started_at } => {
+                    if let Some(older) = node.routes.older_at_endpoint(&endpoint, &by, started_at) {
+                        older.notify(SessionNotice::End(Retire::Superseded));
+                    }
+                    PeerReply::Taken
+                }
+            };
+            serde_json::to_vec(&answer).map_err(|reason| reason.to_string())
+        })
+    }
+}
+
+fn take(node: &Arc<Node>, from: String, flow: u64, peer: SocketAddr, secure: bool, text: &Bytes) -> PeerReply {
+    let Ok(mut message) = Message::parse(text) else { return PeerReply::NotMine };
+    deadline::from_other_node(&mut message, node.clock.now());
+    if is_out_of_dialog(&message) && message.method() == Some("CANCEL") {
+        let local_flow = remote_flow(node, from, flow, peer, secure);
+        return match local_flow.is_some_and(|local_flow| sign_in::cancel_here(node, &local_flow, message)) {
+            true => PeerReply::Taken,
+            false => PeerReply::NotMine,
+        };
+    }
+    let is_ours = |id: &SessionId| node.records.owner_of(&record::key(id)) == Some(node.records.incarnation());
+    if !node.routes.session_of(&message).is_some_and(|id| is_ours(&id)) {
+        return PeerReply::NotMine;
+    }
+    node.counters.count("relay", "taken");
+    let Some(local_flow) = remote_flow(node, from, flow, peer, secure) else { return PeerReply::NotMine };
+    node.tap.received(|| local_flow.ends(), &message);
+    router::receive(node, local_flow.id, Box::new(message));
+    PeerReply::Taken
+}
+
+/// The flow of this node that represents a flow of another node.
+fn remote_flow(node: &Arc<Node>, from: String, flow: u64, peer: SocketAddr, secure: bool) -> Option<FlowHandle> {
+    let mut flows = node.far_flows.lock();
+    if let Some(handle) = flows.get(&(from.clone(), flow)) {
+        return Some(handle.clone());
+    }
+    if flows.len() >= REMOTE_FLOWS_MAX {
+        return None;
+    }
+    let handle = node.flows.open(None, peer, secure);
+    flows.insert((from.clone(), flow), handle.clone());
+    drop(flows);
+    let (node, carried) = (node.clone(), handle.clone());
+    tasks::spawn("flow of another node", async move {
+        let encode = |bytes: &Bytes| {
+            node.tap.sent(|| carried.ends(), bytes);
+            PeerMessage::Outgoing { flow }.with(bytes)
+        };
+        has_panicked("flow of another node", relay::forward_queue(&node, &from, &carried, encode).map(drop)).await;
+        if carried.outgoing.is_cut() {
+            tracing::warn!(peer = %carried.peer, node = from, "messages dropped: the node with this connection is too slow");
+        }
+        node.far_flows.lock().remove(&(from, flow));
+        if node.flows.closed(carried.id) {
+            // The message that the other node did not accept is lost.
+            router::flow_closed(&node, carried.id, true);
+        }
+    });
+    Some(handle)
+}

@@ -1,0 +1,105 @@
+//! The records of people who use the phone page. Every node changes them, and follows the phone that a user has chosen.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use lyncpin_proto::machine::directory::{Appearance, address_of_record};
+use lyncpin_proto::machine::personal_phone::{Choice, PersonalPhone, own_phones};
+use tokio::time::sleep;
+use tracing::warn;
+
+use crate::actor::node::Node;
+use crate::runtime::spawn_task;
+use crate::store::kinds::RecordType;
+use crate::store::{Notice, RecordBody, Records, Watched};
+
+/// Sessions of a lost node start here within this time. A choice that their node has missed applies to them then.
+const INHERITED_AFTER: Duration = Duration::from_secs(5);
+
+/// Users of a shared phone to whom its calls are credited.
+const SHARERS_MAX: usize = 16;
+
+impl RecordBody for PersonalPhone {
+    const KIND: u8 = RecordType::PersonalPhone as u8;
+    const KEYS: &'static [&'static str] = &["/id"];
+}
+
+/// Prefix of the keys.
+pub const PREFIX: &str = RecordType::PersonalPhone.prefix();
+
+/// The key for a SIP address, in any of its spellings.
+pub fn key(sip: &str) -> String {
+    let (user, host) = address_of_record(sip).unwrap_or_default();
+    format!("{PREFIX}{}@{}", user.to_lowercase(), host.to_lowercase())
+}
+
+/// The phone that this user has chosen. `None`: no phone, or the record cannot be read.
+pub fn choice(records: &Records, sip: &str) -> Option<Choice> {
+    match records.load::<PersonalPhone>(&key(sip)) {
+        Ok(loaded) => loaded?.value.chosen,
+        Err(error) => {
+            warn!(user = sip, reason = %error, "the chosen phone cannot be read; the user's usual one is used");
+            None
+        }
+    }
+}
+
+/// The user of this entry, and all who share the phone.
+pub(crate) fn users_of_phone(node: &Node, phone: &Appearance) -> Vec<String> {
+    let rules = node.rules.load();
+    let mut users = vec![phone.sip.clone()];
+    for entry in rules.directory.entries_of_device(&phone.device, phone.system.as_deref()) {
+        let own = || own_phones(&rules.directory, entry.sip, choice(&node.records, entry.sip).as_ref());
+        let is_new = users.len() < SHARERS_MAX && users.iter().all(|user| user != entry.sip);
+        if is_new && own().iter().any(|own| own.phone_hash() == phone.phone_hash()) {
+            users.push(entry.sip.to_owned());
+        }
+    }
+    users
+}
+
+/// The phones that users have chosen, each with the key of the user's record.
+pub fn choices(records: &Records) -> impl Iterator<Item = (String, Choice)> {
+    let people = records.load_partial::<PersonalPhone, PersonalPhone>(PREFIX).flatten();
+    people.filter_map(|person| Some((person.key.to_string(), person.value.chosen?)))
+}
+
+/// Moves the sessions of this node to the phones that their users choose, at whichever node. Ends with the store.
+/// `on_change` is called with the key of each changed record; `None`: any of them.
+pub async fn follow_choices(node: &Arc<Node>, on_change: impl Fn(Option<&str>)) {
+    let mut watch = node.records.store().watch();
+    while let Some(watched) = watch.next().await {
+        match watched {
+            Watched::Notice(Notice::Put { key, .. } | Notice::Deleted { key, .. }) => {
+                if key.starts_with(PREFIX) {
+                    node.routes.phone_chosen(Some(&key));
+                    on_change(Some(&key));
+                }
+            }
+            Watched::Notice(Notice::Fenced { .. }) => {
+                let node = node.clone();
+                spawn_task(async move {
+                    sleep(INHERITED_AFTER).await;
+                    node.routes.phone_chosen(None);
+                });
+            }
+            Watched::Notice(Notice::Replaced) | Watched::Missed(_) => {
+                node.routes.phone_chosen(None);
+                on_change(None);
+            }
+            Watched::Notice(_) => {}
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_address_has_one_key() {
+        for sip in ["sip:Alice@Contoso.com", "alice@contoso.com:5061", "SIP:alice@CONTOSO.com;gruu"] {
+            assert_eq!(key(sip), "site/phones/alice@contoso.com");
+        }
+    }
+}

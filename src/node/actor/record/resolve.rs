@@ -1,0 +1,24 @@
+//! Finds out whether an unacknowledged commit of a session succeeded.
+
+use std::sync::Arc;
+
+use lyncpin_proto::id::SessionId;
+use lyncpin_proto::machine::session::Session;
+
+use crate::actor::node::Node;
+pub use crate::store::settle::Expected;
+use crate::store::{Incarnation, Loaded};
+
+impl Expected {
+    /// The version of a session's record, if it is in this state and belongs to `this_node`.
+    #[deprecated(note = "use `is_committed`")]
+    pub fn met_by(&self, found: Option<&Loaded<Session>>, this_node: Incarnation) -> Option<u64> {
+        self.version_of(found, this_node)
+    }
+}
+
+/// Waits until the state of the record is known and this node may act. Returns the record's version if it is as
+/// expected: the effects may then be executed.
+pub async fn is_committed(node: Arc<Node>, id: SessionId, expected: Expected) -> Option<u64> {
+    node.records.settle::<Session>(&super::key(&id), &expected, || node.may_act()).await
+}

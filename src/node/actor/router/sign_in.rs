@@ -1,0 +1,275 @@
+//! Signs users in: commits the record with its claims, then starts the session here or relays the sign-in to
+//! another node.
+
+use std::sync::Arc;
+
+use bytes::Bytes;
+use lyncpin_proto::id::SessionId;
+use lyncpin_proto::machine::attempts::Repeats;
+use lyncpin_proto::machine::effect::Effect;
+use lyncpin_proto::machine::input::FlowId;
+use lyncpin_proto::machine::out_of_dialog::{Outside, SESSIONS_ONLY, outside};
+use lyncpin_proto::machine::refusal::{Refusal, TryLater};
+use lyncpin_proto::machine::routing::Accepted;
+use lyncpin_proto::machine::session::{Context, Session};
+use lyncpin_proto::machine::sign_in::{SignIn, refuse, sign_in_as_chosen};
+use lyncpin_proto::machine::transaction::{OpenRequest, invite_key};
+use lyncpin_proto::sip::{Message, reason_of};
+use tracing::{info, warn};
+
+use crate::actor::node::Node;
+use crate::actor::node::flows::FlowHandle;
+use crate::actor::node::recent_attempts::{Attempt, PAGE_AGENT};
+use crate::actor::node::refusals::{cut, line_of};
+use crate::actor::personal_phone::choice;
+use crate::actor::record;
+use crate::actor::record::resolve::{self, Expected};
+use crate::actor::router;
+use crate::actor::router::relay;
+use crate::actor::tasks::{self, has_panicked};
+use crate::runtime;
+use crate::store::{CommitRefused, Refusal as StoreRefusal};
+use crate::trace::{masked, masked_head};
+
+/// Handles a sign-in: decides, commits the record with its claims, then starts the session.
+pub(super) fn arrive(node: &Arc<Node>, flow: &FlowHandle, invite: Box<Message>, open: OpenRequest) {
+    sign_in(node, flow, invite, open, true);
+}
+
+/// `may_relay`: whether a node with a better link to the user's phone system gets the sign-in. It is relayed for
+/// this reason only once.
+fn sign_in(node: &Arc<Node>, flow: &FlowHandle, invite: Box<Message>, open: OpenRequest, may_relay: bool) {
+    let cx_rules = node.rules.load();
+    let cx = Context { rules: &cx_rules, now: node.clock.now() };
+    if node.takes_no_more_users() {
+        return match node.peers.is_some() {
+            true => bring_elsewhere(node, flow, invite, open),
+            false => refuse_input(node, flow, &open),
+        };
+    }
+    let Some(id) = fresh_id() else {
+        flow.outgoing.push(TryLater::NotCommitted.response(cx.rules, &open).to_bytes());
+        return;
+    };
+    let link_of = |system: Option<&str>| node.links.pick(system).map(|entry| entry.name.clone());
+    let choice_of = |user: &str| choice(&node.records, user);
+    match sign_in_as_chosen(cx, id.clone(), flow.id, &invite, &open, choice_of, link_of) {
+        SignIn::Refused { response, refusal, user } => {
+            refused(node, refusal, &user, &invite);
+            flow.outgoing.push(response.to_bytes());
+        }
+        SignIn::Welcome { session, effects } => {
+            if may_relay && let Some(other) = node_with_better_link(node, &session) {
+                return bring_to_link(node, other, flow, invite, open);
+            }
+            let key = record::key(&session.id);
+            node.routes.sign_ins(|sign_ins| sign_ins.begin(session.id.clone(), invite_key(&invite)));
+            let commit = node.records.commit(&key, 0, record::claims(&session), &*session);
+            let (node, flow) = (node.clone(), flow.clone());
+            match commit.now() {
+                Ok(done) => arrived(&node, &flow, &session, effects, (&open, invite), done),
+                Err(commit) => {
+                    tasks::spawn("sign-in", async move {
+                        let signing_in = async {
+                            let mut done = commit.await;
+                            if done.as_ref().is_err_and(|error| !error.is_definite()) {
+                                let expected = Expected::written(&session);
+                                if let Some(version) = resolve::is_committed(node.clone(), id.clone(), expected).await {
+                                    done = Ok(version);
+                                }
+                            }
+                            arrived(&node, &flow, &session, effects, (&open, invite), done);
+                        };
+                        if has_panicked("sign-in", signing_in).await {
+                            // If the session exists, a retransmitted INVITE finds it.
+                            node.routes.sign_ins(|sign_ins| sign_ins.remove(&id));
+                        }
+                    });
+                }
+            }
+        }
+    }
+}
+
+fn node_with_better_link(node: &Node, session: &Session) -> Option<String> {
+    let (system, now) = (&session.appearance.system, node.clock.now());
+    node.links.handover(now, |handover| handover.node_for_sign_in(system, now).map(str::to_owned))?
+}
+
+/// If the other node does not accept the sign-in, the session begins here and is handed over later. If both commit
+/// it, the claim on its dialog refuses the second one.
+fn bring_to_link(node: &Arc<Node>, other: String, flow: &FlowHandle, invite: Box<Message>, open: OpenRequest) {
+    let (node, flow) = (node.clone(), flow.clone());
+    tasks::spawn("sign-in at the node with a link", async move {
+        if !relay::bring_sign_in(&node, &other, flow.id, &invite).await {
+            sign_in(&node, &flow, invite, open, false);
+        }
+    });
+}
+
+/// This node accepts no more users. Another node signs the user in, and the front end keeps its connection.
+fn bring_elsewhere(node: &Arc<Node>, flow: &FlowHandle, invite: Box<Message>, open: OpenRequest) {
+    let (node, flow) = (node.clone(), flow.clone());
+    tasks::spawn("sign-in at the other node", async move {
+        if let Some(peers) = node.peers.clone() {
+            for other in peers.other_data_nodes() {
+                if relay::bring_sign_in(&node, &other, flow.id, &invite).await {
+                    return;
+                }
+            }
+        }
+        refuse_input(&node, &flow, &open);
+    });
+}
+
+fn refuse_input(node: &Node, flow: &FlowHandle, open: &OpenRequest) {
+    node.counters.count("sign_in_refused", if node.is_draining() { "draining" } else { "full" });
+    flow.outgoing.push(TryLater::NoMoreUsers.response(&node.rules.load(), open).to_bytes());
+}
+
+/// A CANCEL is answered where its INVITE is, which can be another node (RFC 3261 §9.2).
+pub(super) fn cancel(node: &Arc<Node>, flow: &FlowHandle, request: Box<Message>, open: &OpenRequest) {
+    if cancel_here(node, flow, (*request).clone()) {
+        return;
+    }
+    let unknown = open.response_481(&node.rules.load()).to_bytes();
+    let Some(peers) = node.peers.clone() else {
+        flow.outgoing.push(unknown);
+        return;
+    };
+    let (node, flow) = (node.clone(), flow.clone());
+    tasks::spawn("CANCEL at the other nodes", async move {
+        for other in peers.other_data_nodes() {
+            if relay::relay_to(&node, &other, flow.id, &request.to_bytes()).await {
+                return;
+            }
+        }
+        flow.outgoing.push(unknown);
+    });
+}
+
+/// False: the INVITE is not at this node.
+pub(in crate::actor) fn cancel_here(node: &Arc<Node>, flow: &FlowHandle, request: Message) -> bool {
+    if let Some(id) = invite_key(&request).and_then(|key| node.routes.sign_ins(|sign_ins| sign_ins.cancel(key))) {
+        if let Ok(open) = OpenRequest::of(flow.id, &request) {
+            // The To tag is that of the answer to the INVITE.
+            let mut response = open.response(200, reason_of(200), Some(id.as_str()));
+            response.headers.push("Server", &node.rules.load().product);
+            flow.outgoing.push(response.to_bytes());
+        }
+        return true;
+    }
+    // The INVITE has already been answered. Its session handles the CANCEL.
+    let session = node.routes.session_of(&request);
+    session.is_some_and(|session| {
+        router::send_to(node, &session, flow.id, Box::new(request));
+        true
+    })
+}
+
+/// Answers a cancelled INVITE (RFC 3261 §9.2) whose session was committed meanwhile, and removes the record.
+pub(in crate::actor) fn end_cancelled(node: &Arc<Node>, flow: FlowId, session: &Session, version: u64) {
+    if let Some(unconfirmed) = &session.unconfirmed {
+        let mut response = unconfirmed.open.response(487, reason_of(487), Some(session.id.as_str()));
+        response.headers.push("Server", &node.rules.load().product);
+        node.flows.send(flow, response.to_bytes());
+    }
+    info!(session = %session.id, user = %session.appearance.sip, "sign-in cancelled by the client");
+    node.counters.count("sign_in_refused", "cancelled");
+    record::forget(node, session, version);
+}
+
+/// Handles a sign-in like [`arrive`], for an INVITE that another node has relayed. `flow` represents that node's flow.
+pub(in crate::actor) fn take_sign_in(node: &Arc<Node>, flow: &FlowHandle, text: &Bytes) -> relay::PeerReply {
+    let Ok(invite) = Message::parse(text) else { return relay::PeerReply::NotMine };
+    let Outside::SignIn(open) = outside(&node.rules.load(), flow.id, &invite, SESSIONS_ONLY) else {
+        return relay::PeerReply::NotMine;
+    };
+    let invite = Box::new(invite);
+    match node.routes.session_of(&invite) {
+        Some(session) => router::send_to(node, &session, flow.id, invite),
+        None => sign_in(node, flow, invite, open, false),
+    }
+    relay::PeerReply::Taken
+}
+
+fn arrived(
+    node: &Arc<Node>,
+    flow: &FlowHandle,
+    session: &Session,
+    effects: Vec<Effect>,
+    (open, invite): (&OpenRequest, Box<Message>),
+    done: Result<u64, CommitRefused>,
+) {
+    let rules = node.rules.load();
+    let cx = Context { rules: &rules, now: node.clock.now() };
+    if done.is_err() {
+        node.routes.sign_ins(|sign_ins| sign_ins.remove(&session.id));
+    }
+    match done {
+        Ok(version) => {
+            let Some(sessions) = node.sessions.get() else { return };
+            let accepted = Accepted { flow: flow.id, first: effects };
+            node.routes.sign_ins(|sign_ins| sign_ins.committed(&session.id, accepted));
+            if let Err(problem) = sessions.start(session.id.clone()) {
+                warn!(user = %session.appearance.sip, reason = %problem, "sign-in not started");
+                node.routes.sign_ins(|sign_ins| sign_ins.remove(&session.id));
+                record::forget(node, session, version);
+                flow.outgoing.push(TryLater::NoMoreUsers.response(cx.rules, open).to_bytes());
+                return;
+            }
+            info!(
+                session = %session.id, user = %session.appearance.sip, device = %masked(&session.appearance.device),
+                link = %session.link, profile = session.profile.name(), "session opened"
+            );
+            node.counters.count("sign_in", session.profile.name());
+            node.record_sign_in(session);
+            if !session.dialog.user_agent.starts_with(PAGE_AGENT) {
+                node.refusals.attempts.succeeded(&Attempt::LyncSignIn, &session.appearance.sip);
+            }
+        }
+        Err(CommitRefused::Refused(StoreRefusal::Claimed { claim, .. })) if claim.starts_with("station/") => {
+            let user = session.appearance.sip.clone();
+            let refusal = Refusal::StationInUseByAnotherUser;
+            node.counters.count("sign_in_refused", refusal.name());
+            node.refusals.add(node.clock.now(), &user, refusal.name(), &invite);
+            node.record_refusal(&user, refusal.name(), &invite);
+            let device = masked(&session.appearance.device);
+            warn!(user = %user, device, reason = refusal.name(), "sign-in refused");
+            if let SignIn::Refused { response, .. } = refuse(cx, open, refusal, user) {
+                flow.outgoing.push(response.to_bytes());
+            }
+        }
+        // A copy of this INVITE was committed first, on another flow or at another node. This copy gets the
+        // recorded answer.
+        Err(CommitRefused::Refused(StoreRefusal::Claimed { holder_key, .. })) => {
+            if let Some(id) = holder_key.strip_prefix("session/") {
+                router::send_to(node, &SessionId::new(id), flow.id, invite);
+            }
+        }
+        Err(other) => {
+            warn!(user = %session.appearance.sip, reason = %other, "sign-in not committed");
+            flow.outgoing.push(TryLater::NotCommitted.response(cx.rules, open).to_bytes());
+        }
+    }
+}
+
+fn refused(node: &Node, refusal: Option<Refusal>, user: &str, invite: &Message) {
+    let name = refusal.map_or("bad_request", Refusal::name);
+    node.counters.count("sign_in_refused", name);
+    let agent = invite.headers.get("User-Agent").unwrap_or_default();
+    node.refusals.add(node.clock.now(), user, name, invite);
+    node.record_refusal(user, name, invite);
+    let repeats = if node.routes.sessions_count() == 0 { Repeats::Count } else { Repeats::Ignore };
+    if !agent.starts_with(PAGE_AGENT) {
+        node.refusals.attempts.failed(Attempt::LyncSignIn, &cut(user), name, repeats, node.clock.now());
+    }
+    let line = masked_head(&line_of(invite));
+    warn!(user, line, reason = name, agent, "sign-in refused");
+}
+
+/// 64 random bits, unique across nodes and restarts. `None`: the kernel provides no random numbers.
+fn fresh_id() -> Option<SessionId> {
+    let bits = runtime::random()?;
+    Some(SessionId::new(format!("{bits:016x}")))
+}

@@ -1,0 +1,153 @@
+//! The messages a session actor handles.
+
+use actix::{ActorContext, Context, Handler, ResponseFuture};
+use lyncpin_proto::machine::input::{FlowId, Input};
+use lyncpin_proto::machine::session::Asked;
+use tokio::sync::oneshot;
+use tracing::info;
+
+use super::SessionActor;
+use super::mail::Mail;
+use crate::actor::messages::{FromLink, SessionNotice, StopForSwitchover, StopOutcome, Unbind};
+use crate::actor::node::hops::DeliveryStatus;
+use crate::actor::node::session_handle::Inbound;
+use crate::actor::router;
+use crate::supervision::child::Order;
+
+impl Handler<SessionNotice> for SessionActor {
+    type Result = ();
+
+    fn handle(&mut self, notice: SessionNotice, ctx: &mut Self::Context) {
+        self.receive(Mail::Notice(notice), ctx);
+    }
+}
+
+impl SessionActor {
+    pub(super) fn on_notice(&mut self, notice: SessionNotice, ctx: &mut Context<Self>) {
+        match notice {
+            SessionNotice::End(reason) => self.step(Input::Retire { why: reason }, ctx),
+            SessionNotice::BindAgain { link } if *link == *self.session.link => self.bind(ctx),
+            SessionNotice::LeaveLink { link } if *link == *self.session.link => self.leave_link(ctx),
+            SessionNotice::BindAgain { .. } | SessionNotice::LeaveLink { .. } => {}
+            SessionNotice::PhoneChosen { key } => self.phone_chosen(key.as_deref(), ctx),
+            SessionNotice::FlowClosed { flow, is_broken } => self.flow_closed(flow, is_broken, ctx),
+        }
+    }
+
+    fn leave_link(&mut self, ctx: &mut Context<Self>) {
+        let system = self.session.appearance.system.as_deref();
+        let Some(other) = self.node.links.instead_of(&self.session.link, system) else { return };
+        info!(session = %self.session.id, was = %self.session.link, link = %other.name, "the session moves to another link of its phone system");
+        if let Some(link) = &self.link {
+            // Ignores the mailbox's bound: sent once per session.
+            link.unbind.do_send(Unbind { session: self.session.id.clone() });
+        }
+        // The record gets the new name when that link starts the monitor.
+        self.session.move_to(other.name.clone());
+        self.bind(ctx);
+    }
+}
+
+impl Handler<Inbound> for SessionActor {
+    type Result = ();
+
+    fn handle(&mut self, inbound: Inbound, ctx: &mut Self::Context) {
+        self.receive(Mail::Sip(inbound), ctx);
+    }
+}
+
+impl SessionActor {
+    pub(super) fn on_sip(&mut self, mut inbound: Inbound, ctx: &mut Context<Self>) {
+        let Some(mut message) = inbound.message.take() else { return };
+        self.node.takeovers.outages.lock().expire(&mut message);
+        let is_request = message.method().is_some();
+        // If the message has waited for a restart of this session, its flow may have closed meanwhile.
+        let flow = match inbound.flow == self.last_flows.received() {
+            true => inbound.flow,
+            false => self.node.flows.if_open(inbound.flow),
+        };
+        if !self.session.dialog.owns(&message) {
+            if is_request {
+                router::answer_481(&self.node, flow, &message);
+            }
+            return;
+        }
+        if is_request && flow != FlowId::GONE {
+            // Requests only: an answer may arrive over a connection that the dialog no longer uses.
+            self.received_over(flow);
+        }
+        let next_attempt = self.session.dialog.is_given_up_by(&message).then(|| message.clone());
+        let input = if is_request { Input::Request { flow, message } } else { Input::Response { message } };
+        self.step(input, ctx);
+        if let Some(invite) = next_attempt {
+            // The INVITE has ended this session. Now it begins another one.
+            router::send_to(&self.node, &self.session.id, flow, invite);
+        }
+    }
+}
+
+impl Handler<DeliveryStatus> for SessionActor {
+    type Result = ();
+
+    fn handle(&mut self, status: DeliveryStatus, ctx: &mut Self::Context) {
+        self.receive(Mail::Delivery(status), ctx);
+    }
+}
+
+impl Handler<StopForSwitchover> for SessionActor {
+    type Result = ResponseFuture<StopOutcome>;
+
+    fn handle(&mut self, stop: StopForSwitchover, ctx: &mut Self::Context) -> Self::Result {
+        let (reply, outcome) = oneshot::channel();
+        self.receive(Mail::Switchover(stop, reply), ctx);
+        // Err: the actor has exited.
+        Box::pin(async { outcome.await.unwrap_or(StopOutcome::Gone) })
+    }
+}
+
+impl SessionActor {
+    pub(super) fn stop_for_switchover(&mut self, at_once: bool, ctx: &mut Context<Self>) -> StopOutcome {
+        let owes = |pending: &Asked| !pending.is_unsettled;
+        if !at_once && self.session.asked.iter().any(owes) {
+            return StopOutcome::Busy;
+        }
+        self.is_over = true;
+        self.node.routes.leave(&self.session);
+        if let Some(link) = &self.link {
+            // Ignores the mailbox's bound: sent once per session. The PBX's monitor must not outlive the
+            // session here.
+            link.unbind.do_send(Unbind { session: self.session.id.clone() });
+        }
+        ctx.stop();
+        StopOutcome::At { version: self.version }
+    }
+}
+
+impl Handler<FromLink> for SessionActor {
+    type Result = ();
+
+    fn handle(&mut self, message: FromLink, ctx: &mut Self::Context) {
+        let input = match message {
+            FromLink::Up { .. } => {
+                let features = self.node.links.by_name(&self.session.link).and_then(|entry| entry.features());
+                Input::LinkUp { features }
+            }
+            FromLink::Down => Input::LinkDown,
+            FromLink::Settled { ask, result } => Input::Settled { ask, result },
+            FromLink::Event(event) => Input::PbxEvent { event },
+            FromLink::Missed => Input::Missed,
+        };
+        self.receive(Mail::FromLink(input), ctx);
+    }
+}
+
+impl Handler<Order> for SessionActor {
+    type Result = ();
+
+    fn handle(&mut self, order: Order, ctx: &mut Self::Context) {
+        match order {
+            Order::Stop => self.receive(Mail::Stop, ctx),
+            Order::Probe(_) => {}
+        }
+    }
+}

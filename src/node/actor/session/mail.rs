@@ -1,0 +1,142 @@
+//! The order of a session's work. The mailbox is read before a commit starts, so that the inputs that have arrived
+//! share it: see [`Batch`]. During a commit the mailbox waits.
+
+use std::collections::VecDeque;
+use std::time::Duration;
+
+use actix::{ActorContext, ActorFutureExt, AsyncContext, Context, fut};
+use lyncpin_proto::id::Moment;
+use lyncpin_proto::machine::input::Input;
+use lyncpin_proto::machine::session::Batch;
+use tokio::sync::oneshot;
+
+use super::SessionActor;
+use crate::actor::messages::{SessionNotice, StopForSwitchover, StopOutcome};
+use crate::actor::node::hops::DeliveryStatus;
+use crate::actor::node::session_handle::Inbound;
+
+/// Messages read from the mailbox and not yet handled. Further ones stay there.
+const READ_AHEAD_MAX: usize = 32;
+/// An idle watch has no deadline.
+const TIMER_MAX_MS: u64 = 24 * 3_600_000;
+
+/// A message of the mailbox, or the timer.
+pub(super) enum Mail {
+    Sip(Inbound),
+    FromLink(Input),
+    Notice(SessionNotice),
+    Delivery(DeliveryStatus),
+    /// The timer has fired at this time. It follows the messages that had arrived: one of them may be the answer that
+    /// it waits for.
+    Timer(Moment),
+    Switchover(StopForSwitchover, oneshot::Sender<StopOutcome>),
+    Stop,
+}
+
+impl Mail {
+    fn may_join_batch(&self) -> bool {
+        match self {
+            Self::Sip(_) => true,
+            Self::FromLink(input) => Batch::accepts(input),
+            Self::Notice(_) | Self::Delivery(_) | Self::Timer(_) | Self::Switchover(..) | Self::Stop => false,
+        }
+    }
+}
+
+impl SessionActor {
+    pub(super) fn receive(&mut self, mail: Mail, ctx: &mut Context<Self>) {
+        self.mail.push_back(mail);
+        self.work_after_mailbox(ctx);
+    }
+
+    /// actix polls a spawned future when the mailbox is empty.
+    pub(super) fn work_after_mailbox(&mut self, ctx: &mut Context<Self>) {
+        if self.mail.len() >= READ_AHEAD_MAX {
+            self.work(ctx);
+        } else if !std::mem::replace(&mut self.is_work_spawned, true) {
+            ctx.spawn(fut::wrap_future::<_, Self>(std::future::ready(())).map(|(), this, ctx| {
+                this.is_work_spawned = false;
+                this.work(ctx);
+            }));
+        }
+    }
+
+    /// Continues until nothing waits, or a commit is in progress.
+    pub(super) fn work(&mut self, ctx: &mut Context<Self>) {
+        while !self.is_over && !self.is_committing {
+            if self.must_commit() {
+                self.commit(ctx);
+            } else if let Some(input) = self.inputs.pop_front() {
+                self.step(input, ctx);
+            } else if let Some(mail) = self.mail.pop_front() {
+                self.handle_mail(mail, ctx);
+            } else {
+                // A queue that was used once would keep its memory, 800 bytes per session.
+                (self.inputs, self.mail) = (VecDeque::new(), VecDeque::new());
+                self.supervised.child.end_input();
+                return self.arm(ctx);
+            }
+        }
+    }
+
+    fn must_commit(&self) -> bool {
+        let Some(due) = self.batch.due() else { return false };
+        !self.inputs.is_empty() || self.mail.front().map_or_else(|| due <= self.now(), |next| !next.may_join_batch())
+    }
+
+    fn handle_mail(&mut self, mail: Mail, ctx: &mut Context<Self>) {
+        match mail {
+            Mail::Sip(inbound) => self.on_sip(inbound, ctx),
+            Mail::FromLink(input) => self.step(input, ctx),
+            Mail::Notice(notice) => self.on_notice(notice, ctx),
+            Mail::Delivery(status) => self.on_delivery(status, ctx),
+            Mail::Timer(fired_at) => {
+                self.check_link();
+                if self.has_left_flow(fired_at) {
+                    self.step(Input::FlowLost, ctx);
+                } else if self.deadline() <= fired_at {
+                    self.step(Input::Tick, ctx);
+                }
+            }
+            Mail::Switchover(stop, reply) => {
+                // Err: the switchover was dropped. It starts the session again.
+                let _ = reply.send(self.stop_for_switchover(stop.at_once, ctx));
+            }
+            Mail::Stop => {
+                self.is_over = true;
+                ctx.stop();
+            }
+        }
+    }
+
+    fn deadline(&self) -> Moment {
+        self.session.deadline().after_ms(self.send_delay_ms)
+    }
+
+    /// One timer per session, for the earliest deadline. If it fires too early, it is only armed again.
+    pub(super) fn arm(&mut self, ctx: &mut Context<Self>) {
+        if self.is_over || self.mail.iter().any(|mail| matches!(mail, Mail::Timer(_))) {
+            return;
+        }
+        let deadline =
+            [self.batch.due(), self.answers.deadline()].into_iter().flatten().fold(self.deadline(), Ord::min);
+        match self.timer {
+            Some((armed, _)) if armed <= deadline => return,
+            Some((_, handle)) => {
+                ctx.cancel_future(handle);
+            }
+            None => {}
+        }
+        let delay = Duration::from_millis(deadline.ms_from(self.now()).clamp(1, TIMER_MAX_MS));
+        let handle = ctx.run_later(delay, |this, ctx| {
+            this.timer = None;
+            let now = this.now();
+            this.answers.forget_old(now);
+            if this.deadline() <= now {
+                this.mail.push_back(Mail::Timer(now));
+            }
+            this.work(ctx);
+        });
+        self.timer = Some((deadline, handle));
+    }
+}

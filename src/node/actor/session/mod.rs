@@ -1,0 +1,366 @@
+//! The session actor: steps the session's machine, commits its record, then executes the effects. Its state is
+//! a cache of the record: a restart drops the state, reads the record and resumes.
+
+mod answers;
+mod call_log;
+mod chosen;
+mod counts;
+mod handlers;
+mod mail;
+mod start;
+pub mod supervisor;
+
+use std::collections::VecDeque;
+use std::sync::Arc;
+
+use actix::{Actor, ActorContext, ActorFutureExt, Addr, AsyncContext, Context, SpawnHandle, WrapFuture};
+use lyncpin_cluster::mutant::{Mutant, mutant};
+use lyncpin_cti::LinkFailed;
+use lyncpin_proto::id::Moment;
+use lyncpin_proto::machine::directory::Appearance;
+use lyncpin_proto::machine::effect::{Effect, EndReason};
+use lyncpin_proto::machine::input::{FlowId, Input};
+use lyncpin_proto::machine::session::{Batch, OpenQuestions, Session};
+use lyncpin_proto::sip;
+use tracing::{error, info};
+
+use self::answers::Answers;
+use self::call_log::CallLog;
+use self::mail::Mail;
+use crate::actor::messages::{Bind, HasCalls, Invoke, Recovered, Unbind};
+use crate::actor::node::Node;
+use crate::actor::node::links::LinkMail;
+use crate::actor::node::live_calls::CallsOfOne;
+use crate::actor::node::refused_phones::RefusedPhone;
+#[doc(hidden)]
+pub use crate::actor::node::session_handle::MAILBOX_MAX;
+use crate::actor::node::session_handle::{LastFlows, SessionMail};
+use crate::actor::record::resolve::Expected;
+use crate::actor::{record, router};
+use crate::history::Figure;
+use crate::store::CommitRefused;
+use crate::supervision::child::ChildHandle;
+
+const SEND_DELAY_MAX_MS: u64 = 2_000;
+
+/// Given to the actor by its supervisor.
+pub struct Supervised {
+    pub child: ChildHandle,
+    /// Fingerprints of inputs that have crashed this session three times.
+    pub parked: Arc<[u64]>,
+}
+
+/// One session on this node.
+pub struct SessionActor {
+    node: Arc<Node>,
+    session: Session,
+    /// Version of the record this state is a cache of.
+    version: u64,
+    last_flows: LastFlows,
+    answers: Answers,
+    link: Option<Arc<LinkMail>>,
+    timer: Option<(Moment, SpawnHandle)>,
+    /// Duration of the last commit that sent a request. Timers are this much later: the wait for the client's answer
+    /// was measured from before the commit.
+    send_delay_ms: u64,
+    /// Duration of the last commit.
+    commit_ms: u64,
+    /// Inputs that effects have caused. They precede the mail.
+    inputs: VecDeque<Input>,
+    mail: VecDeque<Mail>,
+    is_work_spawned: bool,
+    /// The steps that are not yet being committed.
+    batch: Batch,
+    /// Needed in addition to `ctx.wait`, which does not hold back a timer that is due in the same turn as a
+    /// message.
+    is_committing: bool,
+    /// The request of the last step, until its effects are executed. If its commit fails, the request is routed again.
+    at_work: Option<(FlowId, Box<sip::Message>)>,
+    /// Routed again if this actor exits.
+    open_questions: OpenQuestions,
+    /// Effects to execute before the first input: the 200 after a sign-in, or the result of `resume` after a
+    /// restart.
+    first: Vec<Effect>,
+    supervised: Supervised,
+    is_over: bool,
+    /// This session's calls in the node's count.
+    calls: CallsOfOne,
+    call_log: CallLog,
+    /// This session's entry in the node's list.
+    refused_phone: Option<Arc<RefusedPhone>>,
+}
+
+impl Drop for SessionActor {
+    fn drop(&mut self) {
+        self.node.calls.replace(&mut self.calls, std::iter::empty());
+        // If a record is being written, it shows whether the request was handled. A question is in no record.
+        let is_in_no_record = !self.session.is_to_be_recorded() || self.session.is_to_be_confirmed();
+        let confirming = self.at_work.take_if(|_| self.is_committing && is_in_no_record);
+        for (flow, request) in self.open_questions.take().chain(confirming) {
+            router::returned(&self.node, self.node.routes.next_sequence(), flow, request);
+        }
+    }
+}
+
+impl SessionActor {
+    /// For a session just committed, or loaded from its record.
+    pub fn new(
+        node: Arc<Node>,
+        session: Session,
+        version: u64,
+        last_flows: LastFlows,
+        first: Vec<Effect>,
+        supervised: Supervised,
+    ) -> Self {
+        let refused_phone = RefusedPhone::of(&session).map(|phone| node.refused_phones.add(phone));
+        Self {
+            node,
+            session,
+            version,
+            last_flows,
+            answers: Answers::default(),
+            link: None,
+            timer: None,
+            send_delay_ms: 0,
+            commit_ms: 0,
+            inputs: VecDeque::new(),
+            mail: VecDeque::new(),
+            is_work_spawned: false,
+            batch: Batch::default(),
+            is_committing: false,
+            at_work: None,
+            open_questions: OpenQuestions::default(),
+            first,
+            supervised,
+            is_over: false,
+            calls: CallsOfOne::default(),
+            call_log: CallLog::default(),
+            refused_phone,
+        }
+    }
+
+    pub fn mail(addr: &Addr<Self>) -> SessionMail {
+        SessionMail {
+            inbound: addr.clone().recipient(),
+            notices: addr.clone().recipient(),
+            stop_for_switchover: addr.clone().recipient(),
+        }
+    }
+
+    fn now(&self) -> Moment {
+        self.node.clock.now()
+    }
+
+    /// Adds a step to the batch, and commits that if no further step may follow.
+    fn step(&mut self, input: Input, ctx: &mut Context<Self>) {
+        let print = input.fingerprint();
+        if self.supervised.parked.contains(&print) {
+            return self.refuse_input(&input);
+        }
+        self.supervised.child.begin_input(print);
+        self.at_work = match &input {
+            Input::Request { flow, message } => Some((*flow, message.clone())),
+            _ => None,
+        };
+        self.count(&input);
+        let is_timeout = matches!(input, Input::Tick | Input::Settled { result: Err(_), .. });
+        let link = is_timeout.then(|| self.node.links.by_name(&self.session.link)).flatten();
+        let is_silent = link.is_some_and(|link| link.misses_heartbeat(self.now()));
+        self.session.set_link_silent(is_silent);
+        let rules = self.node.rules.load();
+        let cx = lyncpin_proto::machine::session::Context { rules: &rules, now: self.now() };
+        self.batch.step(&mut self.session, cx, input, self.commit_ms);
+        if self.batch.is_closed() {
+            self.commit(ctx);
+        }
+    }
+
+    /// Answers an input that has crashed this session three times with an error.
+    fn refuse_input(&mut self, input: &Input) {
+        self.node.counters.count("session", "input_parked");
+        error!(
+            session = %self.session.id,
+            "an input that crashed this session three times is refused; please report it with the record lines before the crash"
+        );
+        match input {
+            Input::Request { flow, message } => router::answer_500(&self.node, *flow, message),
+            // A snapshot replaces the lost event.
+            Input::PbxEvent { .. } => self.inputs.push_back(Input::Missed),
+            _ => {}
+        }
+    }
+
+    /// Commits the record and executes the batch's effects. If that takes time, it continues under `ctx.wait`.
+    fn commit(&mut self, ctx: &mut Context<Self>) {
+        let mut batch = std::mem::take(&mut self.batch);
+        if self.session.needs_lease_only() && self.node.may_act() {
+            return self.execute_all(self.version, batch, ctx);
+        }
+        let commit = record::write(&self.node.records, &self.session, self.version, &batch.effects);
+        if mutant(Mutant::AnswerBeforeCommit) {
+            batch.effects.drain(..).for_each(|effect| self.execute(effect, ctx));
+        }
+        match commit.now() {
+            Ok(done) => self.committed(done, batch, ctx),
+            Err(commit) => {
+                self.is_committing = true;
+                let started_at = self.now();
+                ctx.wait(commit.into_actor(self).map(move |done, this, ctx| {
+                    this.commit_ms = this.now().ms_from(started_at);
+                    if batch.effects.iter().any(|effect| matches!(effect, Effect::Send { .. })) {
+                        this.send_delay_ms = this.commit_ms.min(SEND_DELAY_MAX_MS);
+                    }
+                    this.committed(done, batch, ctx);
+                    this.go_on(ctx);
+                }));
+            }
+        }
+    }
+
+    fn committed(&mut self, done: Result<u64, CommitRefused>, batch: Batch, ctx: &mut Context<Self>) {
+        let reason = match done {
+            Ok(version) if self.node.may_act() => return self.execute_all(version, batch, ctx),
+            // For example, the process was frozen during the commit.
+            Ok(_) => "the lease has run out".to_owned(),
+            Err(refused) => refused.to_string(),
+        };
+        let expected = match batch.effects.iter().any(|effect| matches!(effect, Effect::End(_))) {
+            true => Expected::Removed,
+            false if self.session.is_to_be_recorded() => Expected::written(&self.session),
+            false => Expected::Unchanged(self.version),
+        };
+        self.is_committing = true;
+        let found = record::resolve::is_committed(self.node.clone(), self.session.id.clone(), expected);
+        ctx.wait(found.into_actor(self).map(move |found, this, ctx| {
+            match found {
+                Some(version) => this.execute_all(version, batch, ctx),
+                None => this.stop_here(&reason, ctx),
+            }
+            this.go_on(ctx);
+        }));
+    }
+
+    fn go_on(&mut self, ctx: &mut Context<Self>) {
+        if !self.is_committing {
+            self.arm(ctx);
+            self.work_after_mailbox(ctx);
+        }
+    }
+
+    fn execute_all(&mut self, version: u64, mut batch: Batch, ctx: &mut Context<Self>) {
+        self.is_committing = false;
+        self.version = version;
+        self.open_questions.update(&self.session, self.at_work.take());
+        self.follow_refusal();
+        let begun = self.count_calls(&mut batch);
+        if begun > 0 {
+            self.node.history.count(Figure::Call, begun);
+        }
+        for effect in batch.effects {
+            self.execute(effect, ctx);
+        }
+        self.supervised.child.end_input();
+    }
+
+    /// Another node owns the record, or the record is not the intended one. No effect may be executed without
+    /// its record.
+    fn stop_here(&mut self, reason: &str, ctx: &mut Context<Self>) {
+        info!(session = %self.session.id, reason, version = self.version, "record not committed; the session stops here");
+        self.node.counters.count("session", "not_committed");
+        self.is_over = true;
+        self.node.routes.rest(&self.session, self.last_flows.received());
+        router::resume(self.node.clone(), self.session.id.clone(), self.at_work.take());
+        ctx.stop();
+    }
+
+    fn execute(&mut self, effect: Effect, ctx: &mut Context<Self>) {
+        match effect {
+            Effect::Respond { flow, message, others } => self.respond(flow, &message, &others, ctx),
+            Effect::Send { message, next_hop } => self.send(message, next_hop, ctx),
+            Effect::Invoke { ask, service, deadline } => {
+                let session = self.session.id.clone();
+                let is_late = deadline <= self.now();
+                let invoke = Invoke { session, ask, service, deadline_ms: deadline.ms_from(self.now()) };
+                let is_taken = !is_late && self.link.as_ref().is_some_and(|link| link.invoke.try_send(invoke).is_ok());
+                if !is_taken {
+                    self.inputs.push_back(Input::Settled { ask, result: Err(LinkFailed::NotSent) });
+                }
+            }
+            Effect::Recovered => {
+                if let Some(link) = &self.link {
+                    // Lost if the link's mailbox is full: the link's guard timer then lets the next session
+                    // recover.
+                    let _ = link.recovered.try_send(Recovered { session: self.session.id.clone() });
+                }
+            }
+            Effect::HasCalls(has_calls) => {
+                if let Some(link) = &self.link {
+                    let _ = link.has_calls.try_send(HasCalls { session: self.session.id.clone(), has_calls });
+                }
+            }
+            Effect::PhoneChanged { former: previous, former_link } => self.phone_changed(&previous, &former_link, ctx),
+            Effect::Note(note) => self.note(&note),
+            Effect::End(reason) => self.end(reason, ctx),
+        }
+    }
+
+    fn bind(&mut self, ctx: &mut Context<Self>) {
+        self.link = self.node.links.by_name(&self.session.link).and_then(|entry| entry.mail());
+        match &self.link {
+            // Ignores the mailbox's bound: sent once per start of either actor. Without it the session would
+            // receive nothing from its link.
+            Some(link) => link.bind.do_send(Bind {
+                session: self.session.id.clone(),
+                inbox: ctx.address().recipient(),
+                has_calls: !self.session.calls.is_empty() || !self.session.asked.is_empty(),
+            }),
+            // This link is no longer configured.
+            None => self.inputs.push_back(Input::LinkDown),
+        }
+    }
+
+    fn end(&mut self, reason: EndReason, ctx: &mut Context<Self>) {
+        if !self.session.is_watch() {
+            info!(session = %self.session.id, user = %self.session.appearance.sip, reason = reason.name(), "session closed");
+            self.node.counters.count("session_end", reason.name());
+            self.node.record_session_end(&self.session, reason);
+        }
+        if reason != EndReason::Superseded {
+            self.call_log.end(&self.node, &self.session);
+        }
+        self.is_over = true;
+        self.open_questions = OpenQuestions::default();
+        self.node.routes.leave(&self.session);
+        if let Some(link) = &self.link {
+            // Ignores the mailbox's bound: sent once per session. The PBX's monitor must not outlive the
+            // session.
+            link.unbind.do_send(Unbind { session: self.session.id.clone() });
+        }
+        ctx.stop();
+    }
+
+    fn check_link(&mut self) {
+        if self.node.links.by_name(&self.session.link).is_some_and(|entry| entry.is_up()) {
+            let rules = self.node.rules.load();
+            self.session.awaits_its_turn(lyncpin_proto::machine::session::Context { rules: &rules, now: self.now() });
+        }
+    }
+}
+
+impl Actor for SessionActor {
+    type Context = Context<Self>;
+
+    fn started(&mut self, ctx: &mut Self::Context) {
+        ctx.set_mailbox_capacity(MAILBOX_MAX);
+        let Appearance { sip, device, .. } = &self.session.appearance;
+        self.node.tap.meets(&self.session.id, sip, device);
+        // These calls began earlier, perhaps at another node.
+        let _ = self.count_calls(&mut Batch::default());
+        self.bind(ctx);
+        for effect in std::mem::take(&mut self.first) {
+            self.execute(effect, ctx);
+        }
+        self.work(ctx);
+        router::moved(&self.node, &self.session.id);
+    }
+}

@@ -1,0 +1,86 @@
+//! Starts a session's actor from its record, and ends sessions that cannot run.
+
+use std::sync::Arc;
+
+use actix::AsyncContext;
+use lyncpin_proto::id::SessionId;
+use lyncpin_proto::machine::input::Retire;
+use lyncpin_proto::machine::routing::SignInResult;
+use lyncpin_proto::machine::session::{Context, Session};
+use tracing::{error, info};
+
+use super::{SessionActor, Supervised};
+use crate::actor::messages::{SessionNotice, Unbind};
+use crate::actor::node::Node;
+use crate::actor::node::routes::{Entered, endpoint_key};
+use crate::actor::record;
+use crate::actor::router::{relay, sign_in};
+use crate::supervision::child::Starter;
+
+/// Starts a session on this thread: the first time after its sign-in, later from its record alone.
+pub fn start(node: &Arc<Node>, id: &SessionId, starter: Starter) {
+    let loaded = match node.records.load::<Session>(&record::key(id)) {
+        Ok(Some(loaded)) if loaded.owner == node.records.incarnation() => loaded,
+        Ok(_) => {
+            node.routes.sign_ins(|sign_ins| sign_ins.remove(id));
+            return starter.ignore();
+        }
+        // The starter is dropped, which counts as a failed start.
+        Err(problem) => {
+            node.routes.sign_ins(|sign_ins| sign_ins.remove(id));
+            return error!(session = %id, reason = %problem, "the session cannot be read");
+        }
+    };
+    let accepted = match node.routes.sign_ins(|sign_ins| sign_ins.result(id)) {
+        Some(SignInResult::Cancelled(flow)) => {
+            sign_in::end_cancelled(node, flow, &loaded.value, loaded.version);
+            node.routes.sign_ins(|sign_ins| sign_ins.remove(id));
+            return starter.ignore();
+        }
+        Some(SignInResult::Accepted(accepted)) => Some(accepted),
+        None => None,
+    };
+    let parked = starter.parked().clone();
+    let (mut session, version, node) = (loaded.value, loaded.version, node.clone());
+    session.begin_as_recorded();
+    if let Some(other) = node.links.instead_of(&session.link, session.appearance.system.as_deref()) {
+        info!(session = %id, was = %session.link, link = %other.name, "the session moves to another link of its phone system");
+        session.move_to(other.name.clone());
+    }
+    session.is_offered(node.links.by_name(&session.link).and_then(|entry| entry.features()));
+    session.set_features_by_phone(node.links.by_name(&session.link).is_some_and(|entry| entry.has_features_by_phone()));
+    starter.actor(move |ctx, child| {
+        let Entered { last_flows, superseded } =
+            node.routes.enter(&session, SessionActor::mail(&ctx.address()), accepted.is_some());
+        if let Some(older) = superseded {
+            // `older` can be this session, if this node inherited it together with its successor.
+            older.notify(SessionNotice::End(Retire::Superseded));
+        }
+        let first = match accepted {
+            Some(accepted) => {
+                last_flows.set(accepted.flow);
+                if let Some(endpoint) = endpoint_key(&session).filter(|_| node.peers.is_some()) {
+                    relay::supersede_elsewhere(&node, endpoint, session.id.clone(), session.began);
+                }
+                accepted.first
+            }
+            None => {
+                let rules = node.rules.load();
+                session.resume(Context { rules: &rules, now: node.clock.now() })
+            }
+        };
+        SessionActor::new(node, session, version, last_flows, first, Supervised { child, parked })
+    });
+}
+
+/// Ends a session that cannot be kept running. Its client receives 481 and signs in again.
+pub fn give_up(node: &Arc<Node>, id: &SessionId) {
+    node.routes.remove(id);
+    if let Ok(Some(loaded)) = node.records.load::<Session>(&record::key(id)) {
+        node.routes.leave(&loaded.value);
+        if let Some(link) = node.links.by_name(&loaded.value.link).and_then(|entry| entry.mail()) {
+            link.unbind.do_send(Unbind { session: id.clone() });
+        }
+        record::forget(node, &loaded.value, loaded.version);
+    }
+}

@@ -1,0 +1,283 @@
+//! The journals as one node reads them: who is in a call, recent calls, and the events between two versions.
+
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::sync::{Arc, OnceLock};
+
+use lyncpin_proto::config::{CallRecords, Config};
+use lyncpin_proto::id::Moment;
+use lyncpin_proto::machine::call_journal::{Journal, OpenCall, RECENT_MAX};
+use lyncpin_proto::machine::directory::user_hash;
+use lyncpin_proto::machine::person_id::{Address, PersonId};
+use parking_lot::Mutex;
+use serde::Deserialize;
+use tokio::sync::broadcast;
+
+use super::links::{Links, are_others_seated};
+use super::privacy::Privacy;
+use super::writer::Queue;
+use super::{CallEvent, JOURNALS, PhoneCall};
+use crate::clock::Clock;
+use crate::runtime;
+use crate::store::changes::Changed;
+use crate::store::{Records, part_of};
+
+/// Events that a subscriber may be behind.
+const UNREAD_MAX: usize = 4_096;
+
+/// Returns the person who has an address now.
+pub(crate) type PersonAt = Box<dyn Fn(&Address) -> Option<PersonId> + Send + Sync>;
+
+/// A node's access to the calls of all phones.
+pub struct CallFeed {
+    pub(super) records: Records,
+    pub(super) clock: Clock,
+    pub(super) privacy: Privacy,
+    pub(super) has_outbox: bool,
+    pub(super) queue: Arc<Queue>,
+    pub(super) links: Links,
+    /// `[calls] watch`.
+    pub(crate) watches_all: bool,
+    /// Set by the register of people, before the first call is written.
+    #[doc(hidden)]
+    pub person_at: OnceLock<PersonAt>,
+    index: Mutex<Index>,
+    events: broadcast::Sender<Arc<CallEvent>>,
+}
+
+#[derive(Default)]
+struct Index {
+    /// By the key of the journal.
+    phones: BTreeMap<Arc<str>, JournalSummary>,
+    /// The journals that name a user, by [`user_hash`].
+    users: HashMap<u64, Vec<Arc<str>>>,
+}
+
+/// A journal without its recent calls.
+#[derive(Clone, Default, Deserialize)]
+struct JournalSummary {
+    #[serde(skip)]
+    version: u64,
+    users: Vec<String>,
+    ended: u64,
+    open: Vec<OpenCall>,
+    #[serde(default)]
+    finished: Vec<OpenCall>,
+}
+
+impl JournalSummary {
+    fn user_hashes(&self) -> BTreeSet<u64> {
+        self.open
+            .iter()
+            .flat_map(|open| &open.call.users)
+            .chain(&self.users)
+            .filter_map(|user| user_hash(user))
+            .collect()
+    }
+
+    fn talking(&self) -> impl Iterator<Item = &String> {
+        self.open.iter().filter(|open| open.call.answered_ms.is_some()).flat_map(|open| &open.call.users)
+    }
+
+    fn call(&self, id: &str) -> Option<&PhoneCall> {
+        self.open.iter().map(|open| &open.call).find(|call| call.id == id)
+    }
+}
+
+impl Index {
+    /// Returns the previous outline. `None`: the journal is deleted.
+    fn replace(&mut self, key: &Arc<str>, outline: Option<JournalSummary>) -> JournalSummary {
+        let previous = self.phones.remove(key).unwrap_or_default();
+        for user in previous.user_hashes() {
+            let mut keys = self.users.remove(&user).unwrap_or_default();
+            keys.retain(|other| other != key);
+            self.users.extend((!keys.is_empty()).then_some((user, keys)));
+        }
+        if let Some(outline) = outline {
+            outline.user_hashes().into_iter().for_each(|user| self.users.entry(user).or_default().push(key.clone()));
+            self.phones.insert(key.clone(), outline);
+        }
+        previous
+    }
+
+    fn keys_of(&self, user: Option<u64>) -> &[Arc<str>] {
+        user.and_then(|user| self.users.get(&user)).map_or(&[], Vec::as_slice)
+    }
+}
+
+impl CallFeed {
+    /// A feed that has read no journal yet.
+    #[doc(hidden)]
+    pub fn new(records: Records, clock: Clock, config: &Config) -> Arc<Self> {
+        let privacy = Privacy::from_config(config);
+        let has_outbox = config.has_webhooks();
+        let events = broadcast::Sender::new(UNREAD_MAX);
+        let links = Links::new(config, are_others_seated(&records));
+        Arc::new(Self {
+            records,
+            clock,
+            privacy,
+            has_outbox,
+            queue: Arc::default(),
+            links,
+            watches_all: config.calls.watch,
+            person_at: OnceLock::new(),
+            index: Mutex::default(),
+            events,
+        })
+    }
+
+    /// The events of all phones, from now on.
+    #[doc(hidden)]
+    pub fn subscribe(&self) -> broadcast::Receiver<Arc<CallEvent>> {
+        self.events.subscribe()
+    }
+
+    /// Whether this user has an answered call.
+    #[doc(hidden)]
+    pub fn is_in_call(&self, user: &str) -> bool {
+        let index = self.index.lock();
+        let user = user_hash(user);
+        let phones = index.keys_of(user).iter().filter_map(|key| index.phones.get(key));
+        phones.flat_map(JournalSummary::talking).any(|other| user_hash(other) == user)
+    }
+
+    #[doc(hidden)]
+    pub fn users_in_call(&self) -> Vec<String> {
+        let users: BTreeSet<String> =
+            self.index.lock().phones.values().flat_map(JournalSummary::talking).cloned().collect();
+        users.into_iter().collect()
+    }
+
+    /// The users whom any journal names.
+    #[doc(hidden)]
+    pub fn users(&self) -> Vec<String> {
+        let index = self.index.lock();
+        let of_open = index.phones.values().flat_map(|phone| &phone.open).flat_map(|open| &open.call.users);
+        of_open.chain(index.phones.values().flat_map(|phone| &phone.users)).cloned().collect()
+    }
+
+    #[doc(hidden)]
+    pub fn users_count(&self) -> usize {
+        self.index.lock().users.len()
+    }
+
+    /// The calls that a user's phones have now.
+    #[doc(hidden)]
+    pub fn open_of(&self, user: &str) -> Vec<PhoneCall> {
+        let index = self.index.lock();
+        let user = user_hash(user);
+        let phones = index.keys_of(user).iter().filter_map(|key| index.phones.get(key));
+        let calls = phones.flat_map(|phone| &phone.open).map(|open| &open.call);
+        calls.filter(|call| call.users.iter().any(|other| user_hash(other) == user)).cloned().collect()
+    }
+
+    /// A user's ended calls, newest first.
+    #[doc(hidden)]
+    pub fn recent(&self, user: &str) -> Vec<PhoneCall> {
+        let user = user_hash(user);
+        let now = self.clock.now();
+        let keys = self.index.lock().keys_of(user).to_vec();
+        let journals = keys.iter().filter_map(|key| part_of::<Journal, Journal>(&self.records.store().read(key)?).ok());
+        let mut calls: Vec<PhoneCall> = journals.flat_map(|journal| journal.recent).collect();
+        calls
+            .retain_mut(|call| call.users.iter().any(|other| user_hash(other) == user) && self.privacy.keep(call, now));
+        calls.sort_by_key(|call| Reverse(call.started_ms));
+        calls.truncate(RECENT_MAX);
+        calls
+    }
+
+    /// The detail of [`Self::recent`].
+    #[doc(hidden)]
+    pub fn list(&self) -> CallRecords {
+        self.privacy.list
+    }
+
+    /// Each with the key of its journal.
+    pub(super) fn open_calls(&self) -> Vec<(Arc<str>, OpenCall)> {
+        let index = self.index.lock();
+        index.phones.iter().flat_map(|(key, phone)| phone.open.iter().map(|open| (key.clone(), open.clone()))).collect()
+    }
+
+    /// The keys of the journals with finished calls that are no longer needed.
+    pub(super) fn outdated(&self, now: Moment) -> Vec<Arc<str>> {
+        let index = self.index.lock();
+        let is_outdated = |phone: &JournalSummary| phone.finished.iter().any(|call| call.is_outdated(now));
+        index.phones.iter().filter(|(_, phone)| is_outdated(phone)).map(|(key, _)| key.clone()).collect()
+    }
+
+    /// Reads the journals that have changed.
+    #[doc(hidden)]
+    pub async fn read_all(self: &Arc<Self>) {
+        let feed = self.clone();
+        let reading = runtime::run_blocking(move || {
+            let mut keys: BTreeSet<Arc<str>> = feed.index.lock().phones.keys().cloned().collect();
+            keys.extend(feed.records.store().scan(JOURNALS).into_iter().map(|record| record.key));
+            keys.iter().for_each(|key| feed.read(key));
+        });
+        reading.await;
+    }
+
+    /// Follows the journals until the store is closed.
+    #[doc(hidden)]
+    pub async fn follow(self: &Arc<Self>) {
+        let mut changes = self.records.follow(JOURNALS);
+        self.read_all().await;
+        while let Some(changed) = changes.next().await {
+            match changed {
+                Changed::Put(key) | Changed::Deleted(key) => self.read(&key),
+                Changed::All => self.read_all().await,
+            }
+        }
+    }
+
+    fn read(&self, key: &Arc<str>) {
+        let record = self.records.store().read(key);
+        if record.as_ref().map(|record| record.version) == self.index.lock().phones.get(key).map(|known| known.version)
+        {
+            return;
+        }
+        let outline = record.as_ref().and_then(|record| {
+            Some(JournalSummary { version: record.version, ..part_of::<Journal, JournalSummary>(record).ok()? })
+        });
+        let before = self.index.lock().replace(key, outline.clone());
+        let now = outline.unwrap_or_default();
+        if self.events.receiver_count() == 0 {
+            return;
+        }
+        let count = now.ended.saturating_sub(before.ended) as usize;
+        let journal =
+            if count > 0 { record.and_then(|record| part_of::<Journal, Journal>(&record).ok()) } else { None };
+        let mut recent = journal.unwrap_or_default().recent;
+        let ended = recent.split_off(recent.len().saturating_sub(count));
+        for event in events_between(&before, &now, ended, self.clock.now().0) {
+            // Err: the last subscriber has just left.
+            let _ = self.events.send(Arc::new(event));
+        }
+    }
+}
+
+/// `ended`: the calls that were added to the list in between. The site's privacy may have masked or deleted them.
+fn events_between(
+    before: &JournalSummary,
+    now: &JournalSummary,
+    mut ended: Vec<PhoneCall>,
+    now_ms: u64,
+) -> Vec<CallEvent> {
+    for gone in before.open.iter().map(|open| &open.call).filter(|call| now.call(&call.id).is_none()) {
+        match ended.iter_mut().find(|call| call.id == gone.id) {
+            Some(call) => {
+                call.number = gone.number.clone();
+                call.name = gone.name.clone();
+            }
+            None => ended.push(PhoneCall { ended_ms: Some(now_ms), ..gone.clone() }),
+        }
+    }
+    let is_new = |finished: &&OpenCall| before.finished.iter().all(|known| known.call.id != finished.call.id);
+    for OpenCall { call, .. } in now.finished.iter().filter(is_new) {
+        ended.retain(|other| other.id != call.id);
+        ended.push(call.clone());
+    }
+    let calls = ended.iter().chain(now.open.iter().map(|open| &open.call));
+    calls.flat_map(|call| call.events_since(before.call(&call.id))).collect()
+}

@@ -1,0 +1,56 @@
+//! The replicated stream of call events for each phone. It feeds recent calls, webhooks, tokens' streams and Teams.
+//!
+//! ```text
+//!  session ─────report──┬──▶ writer ──one commit──▶ the phone's journal ──▶ feed, on every node
+//!  link ──whole calls───┘                      └──▶ outbox ──▶ webhooks
+//! ```
+//!
+//! `machine::call_journal` decides.
+
+mod feed;
+mod links;
+mod payload;
+mod privacy;
+mod upkeep;
+mod writer;
+
+use lyncpin_proto::machine::call_journal::Journal;
+pub use lyncpin_proto::machine::call_journal::{CallEvent, PhoneCall, Stage};
+use serde::{Deserialize, Serialize};
+
+pub use self::feed::CallFeed;
+pub use self::payload::payload;
+pub(crate) use self::privacy::anonymous;
+pub use self::writer::Queue as UnwrittenCalls;
+use crate::store::RecordBody;
+use crate::store::kinds::RecordType;
+
+/// Prefix of the keys of [`QueuedEvent`]. They sort by time, and the events of one call by stage.
+pub const OUTBOX: &str = RecordType::QueuedEvent.prefix();
+const JOURNALS: &str = RecordType::CallJournal.prefix();
+
+impl RecordBody for Journal {
+    const KIND: u8 = RecordType::CallJournal as u8;
+    const KEYS: &'static [&'static str] = &["/id", "/call/id"];
+    const DICTIONARY: &'static [u8] = br#""line":"tel:+","is_outgoing":false,"number":"tel:+","started_ms":1"#;
+}
+
+/// An event that waits for the receivers of webhooks.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct QueuedEvent {
+    pub event: CallEvent,
+    /// The receivers that no longer need it.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub done: Vec<String>,
+}
+
+impl RecordBody for QueuedEvent {
+    const KIND: u8 = RecordType::QueuedEvent as u8;
+    const DICTIONARY: &'static [u8] = br#"{"event":{"stage":"ended","call":{"id":"","users":["sip:"],"line":"tel:+","is_outgoing":false,"number":"tel:+","name":"","started_ms":1,"answered_ms":1,"ended_ms":1"#;
+}
+
+impl QueuedEvent {
+    pub fn key(&self) -> String {
+        format!("{OUTBOX}{:015}-{}-{}", self.event.at_ms(), self.event.stage as u8, self.event.id())
+    }
+}

@@ -1,0 +1,99 @@
+//! Ends calls that no session or link follows any more, and deletes old ones. One node does it, but each
+//! node looks at its own links.
+
+use std::collections::BTreeMap;
+use std::convert::Infallible;
+use std::sync::Arc;
+use std::time::Duration;
+
+use lyncpin_proto::id::{Moment, SessionId};
+use lyncpin_proto::machine::call_journal::Journal;
+use tokio::time::sleep;
+
+use super::writer::{AT_ONCE, KeyedUpdate, Update};
+use super::{CallFeed, JOURNALS};
+use crate::runtime;
+use crate::store::{Records, job};
+
+const CHECK_EVERY: Duration = Duration::from_secs(4);
+/// Time for another session to find a call at the phone system.
+const ABANDONED_AFTER_MS: u64 = 7_500;
+const TIDY_EVERY_MS: u64 = 3_600_000;
+
+/// Whether the record of a session has the call with this id.
+type HasCall = fn(&Records, &SessionId, &str) -> bool;
+
+#[derive(Default)]
+struct Upkeep {
+    /// Since when no session has had a call, by its id.
+    unseen: BTreeMap<String, Moment>,
+    tidy_at: Moment,
+}
+
+impl CallFeed {
+    #[doc(hidden)]
+    pub async fn keep_up(self: &Arc<Self>, has_call: HasCall) -> Infallible {
+        let mut upkeep = Upkeep::default();
+        loop {
+            sleep(CHECK_EVERY).await;
+            let is_worker =
+                job::worker(&self.records).is_some_and(|worker| worker.incarnation == self.records.incarnation());
+            let feed = self.clone();
+            let looking = runtime::run_blocking(move || {
+                let mut updates = upkeep.abandoned(&feed, is_worker.then_some(has_call));
+                if is_worker {
+                    updates.extend(feed.outdated(feed.clock.now()).into_iter().map(|key| (key, Update::Tidy)));
+                    updates.extend(upkeep.untidy(&feed));
+                }
+                (upkeep, updates)
+            });
+            let (next, updates) = looking.await;
+            upkeep = next;
+            for some in updates.chunks(AT_ONCE) {
+                self.write(some).await;
+            }
+        }
+    }
+}
+
+impl Upkeep {
+    /// `has_call`: `None` if another node looks at the sessions.
+    fn abandoned(&mut self, feed: &CallFeed, has_call: Option<HasCall>) -> Vec<KeyedUpdate> {
+        let now = feed.clock.now();
+        let unseen = std::mem::take(&mut self.unseen);
+        let mut updates = Vec::new();
+        for (key, open) in feed.open_calls() {
+            let is_gone = match (&open.source, has_call) {
+                (Some(source), _) => feed.links.show_end_of(&open, source),
+                (None, Some(has_call)) => {
+                    !open.seen_by.iter().any(|(session, call)| has_call(&feed.records, session, call))
+                }
+                (None, None) => false,
+            };
+            if !is_gone {
+                continue;
+            }
+            let since = unseen.get(&open.call.id).copied().unwrap_or(now);
+            self.unseen.insert(open.call.id.clone(), since);
+            if now.ms_from(since) >= ABANDONED_AFTER_MS {
+                updates.push((key, Update::Abandoned(open, since)));
+            }
+        }
+        updates
+    }
+
+    fn untidy(&mut self, feed: &CallFeed) -> Vec<KeyedUpdate> {
+        let now = feed.clock.now();
+        if now < self.tidy_at {
+            return Vec::new();
+        }
+        self.tidy_at = now.after_ms(TIDY_EVERY_MS);
+        let is_untidy = |journal: &Journal| {
+            let mut tidy = journal.clone();
+            tidy.tidy(&|call| feed.privacy.keep(call, now));
+            tidy != *journal || tidy.recent.is_empty()
+        };
+        let journals = feed.records.load_partial::<Journal, Journal>(JOURNALS).flatten();
+        journals.filter(|journal| is_untidy(&journal.value)).map(|journal| (journal.key, Update::Tidy)).collect()
+    }
+}

@@ -1,0 +1,40 @@
+//! A client for Remote Call Control over SIP: that of the phone page, and for tests, the lab and chaos, where it is as
+//! strict as a real one.
+//!
+//! [`FrontEnd`] has the connections, [`RccUser`] is one signed-in line, and [`CallView`] is its view of the
+//! calls. Each fault of a gateway becomes a [`Violation`]. A user has no task of its own: the connection's
+//! task answers and applies events. So 20,000 users fit in one process.
+
+mod call_view;
+mod classify;
+mod core;
+mod dialog;
+#[cfg(test)]
+mod fake;
+mod flow;
+mod front_end;
+mod history;
+mod ids;
+mod incoming;
+mod options;
+mod product;
+mod redial;
+mod reply;
+mod services;
+#[cfg(test)]
+mod tests;
+mod user;
+mod user_state;
+mod violation;
+
+pub use call_view::{Call, CallView, Missed, Party, Phase, Surprise};
+pub use dialog::is_for_now;
+pub use flow::FlowEnd;
+pub use front_end::{ConnectError, FLOWS_MAX, FlowId, FrontEnd};
+pub use history::{Entry, History, Operation, OperationResult, RecentHistory, StreamedHistory, What};
+pub use options::{Direction, EventAnswer, FrontEndOptions, Io, Secure, Spread, Tap, UserOptions};
+pub use product::{Product, RefreshMethod};
+pub use reply::{Reply, Unanswered};
+pub use user::{RccUser, Refreshed, SignInError, SignedIn};
+pub use user_state::VIOLATIONS_MAX;
+pub use violation::Violation;

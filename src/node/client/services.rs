@@ -1,0 +1,147 @@
+//! One method for each service. A call is given by its call id. The device is always the user's own line, as
+//! in real clients.
+
+use lyncpin_proto::csta::{ConnectionId, Service};
+
+use super::{RccUser, Reply, Unanswered};
+
+type Answered = Result<Reply, Unanswered>;
+
+impl RccUser {
+    fn local_connection(&self, call: &str) -> ConnectionId {
+        ConnectionId::new(call, self.line())
+    }
+
+    /// The desk phone places the call at once (`doNotPrompt`).
+    pub async fn make_call(&self, to: &str) -> Answered {
+        self.invoke(Service::MakeCall {
+            calling: self.line(),
+            called: to.to_owned(),
+            auto_originate: Some("doNotPrompt".to_owned()),
+            correlator: None,
+        })
+        .await
+    }
+
+    pub async fn answer(&self, call: &str) -> Answered {
+        self.invoke(Service::AnswerCall { call: self.local_connection(call) }).await
+    }
+
+    /// ClearConnection: this user leaves the call.
+    pub async fn hang_up(&self, call: &str) -> Answered {
+        self.invoke(Service::ClearConnection { connection: self.local_connection(call), reason: None }).await
+    }
+
+    /// ClearCall: all parties leave the call.
+    pub async fn clear_call(&self, call: &str) -> Answered {
+        self.invoke(Service::ClearCall { call: self.local_connection(call) }).await
+    }
+
+    pub async fn hold(&self, call: &str) -> Answered {
+        self.invoke(Service::HoldCall { call: self.local_connection(call) }).await
+    }
+
+    pub async fn retrieve(&self, call: &str) -> Answered {
+        self.invoke(Service::RetrieveCall { call: self.local_connection(call) }).await
+    }
+
+    /// Swaps the two calls.
+    pub async fn alternate(&self, held: &str, active: &str) -> Answered {
+        self.invoke(Service::AlternateCall { held: self.local_connection(held), active: self.local_connection(active) })
+            .await
+    }
+
+    /// Ends the active call and goes back to the held one.
+    pub async fn reconnect(&self, active: &str, held: &str) -> Answered {
+        self.invoke(Service::ReconnectCall { active: self.local_connection(active), held: self.local_connection(held) })
+            .await
+    }
+
+    pub async fn consult(&self, call: &str, to: &str) -> Answered {
+        self.invoke(Service::ConsultationCall {
+            existing: self.local_connection(call),
+            consulted: to.to_owned(),
+            correlator: None,
+        })
+        .await
+    }
+
+    pub async fn transfer(&self, held: &str, active: &str) -> Answered {
+        self.invoke(Service::TransferCall { held: self.local_connection(held), active: self.local_connection(active) })
+            .await
+    }
+
+    pub async fn blind_transfer(&self, call: &str, to: &str) -> Answered {
+        self.invoke(Service::SingleStepTransferCall { active: self.local_connection(call), to: to.to_owned() }).await
+    }
+
+    /// Sends a ringing call elsewhere.
+    pub async fn deflect(&self, call: &str, to: &str) -> Answered {
+        self.invoke(Service::DeflectCall { call: self.local_connection(call), to: to.to_owned() }).await
+    }
+
+    pub async fn conference(&self, held: &str, active: &str) -> Answered {
+        self.invoke(Service::ConferenceCall {
+            held: self.local_connection(held),
+            active: self.local_connection(active),
+        })
+        .await
+    }
+
+    /// SingleStepConferenceCall.
+    pub async fn join(&self, call: &str, device: &str) -> Answered {
+        self.invoke(Service::SingleStepConferenceCall {
+            active: self.local_connection(call),
+            join: device.to_owned(),
+            participation: None,
+        })
+        .await
+    }
+
+    pub async fn send_digits(&self, call: &str, characters: &str) -> Answered {
+        self.invoke(Service::GenerateDigits {
+            connection: self.local_connection(call),
+            characters: characters.to_owned(),
+        })
+        .await
+    }
+
+    /// `forwardImmediate`; `None` switches it off.
+    pub async fn forward(&self, to: Option<&str>) -> Answered {
+        self.invoke(Service::SetForwarding {
+            device: self.line(),
+            forwarding_type: "forwardImmediate".to_owned(),
+            activate: to.is_some(),
+            to: to.map(str::to_owned),
+        })
+        .await
+    }
+
+    pub async fn forwarding(&self) -> Answered {
+        self.invoke(Service::GetForwarding { device: self.line() }).await
+    }
+
+    pub async fn set_do_not_disturb(&self, on: bool) -> Answered {
+        self.invoke(Service::SetDoNotDisturb { device: self.line(), on }).await
+    }
+
+    pub async fn do_not_disturb(&self) -> Answered {
+        self.invoke(Service::GetDoNotDisturb { device: self.line() }).await
+    }
+
+    pub async fn snapshot_device(&self) -> Answered {
+        self.invoke(Service::SnapshotDevice { device: self.line() }).await
+    }
+
+    pub async fn snapshot_call(&self, call: &str) -> Answered {
+        self.invoke(Service::SnapshotCall { call: self.local_connection(call) }).await
+    }
+
+    pub async fn set_message_waiting(&self, on: bool) -> Answered {
+        self.invoke(Service::SetMessageWaitingIndicator { device: self.line(), on }).await
+    }
+
+    pub async fn message_waiting(&self) -> Answered {
+        self.invoke(Service::GetMessageWaitingIndicator { device: self.line() }).await
+    }
+}

@@ -1,0 +1,305 @@
+//! Records entries and figures without waiting for the disk, and reads them.
+
+use std::collections::VecDeque;
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use lyncpin_proto::config::{self, CallRecords};
+use parking_lot::{Condvar, Mutex, MutexGuard};
+
+use super::entry::{Entry, Kind, Query};
+use super::figures::{Figures, Point, Slot, Span};
+use super::figures_file;
+use super::log::{self, Limits, Segment};
+use super::repeats::Repeats;
+use crate::clock::wall_ms;
+
+/// Below the folder of the history.
+const METRICS_FOLDER: &str = "figures";
+/// Entries that can wait for the disk. Then the oldest ones are lost.
+const WAITING_MAX: usize = 16_384;
+/// Entries that are written together.
+const BATCH_MAX: usize = 256;
+/// An entry is written at once, and those that follow together after this time. So a killed process loses little.
+const WRITE_DELAY: Duration = Duration::from_millis(100);
+/// Interval between two writes of figures, and after a failed write.
+const WRITE_EVERY: Duration = Duration::from_secs(1);
+/// Interval between two checks for files that are too old.
+const PRUNE_EVERY: Duration = Duration::from_secs(3600);
+/// Without a sample for this time, the node did not run.
+const SAMPLE_MS_MAX: u64 = 15_000;
+/// Time-out for the last write.
+const CLOSE_TIMEOUT: Duration = Duration::from_secs(1);
+
+/// Something that is counted for the graphs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Figure {
+    Call,
+    Refusal,
+    Takeover,
+    Switchover,
+}
+
+/// The history of this node.
+pub struct History {
+    shared: Arc<Shared>,
+    calls: CallRecords,
+}
+
+struct Shared {
+    /// `None`: everything stays in memory.
+    folder: Option<PathBuf>,
+    limits: Limits,
+    inner: Mutex<Inner>,
+    /// Wakes the writer for a new entry and for the last write, and then the caller that waits for the last write.
+    wake: Condvar,
+}
+
+#[derive(Default)]
+struct Inner {
+    /// Oldest first. The first `being_written` of them are being written now.
+    waiting: VecDeque<Arc<Entry>>,
+    being_written: usize,
+    lost: u64,
+    segments: Vec<Segment>,
+    figures: Figures,
+    sampled_ms: u64,
+    repeats: Repeats,
+    /// Why the last write failed.
+    last_error: Option<String>,
+    is_closed: bool,
+    is_written: bool,
+}
+
+impl Shared {
+    fn lock(&self) -> MutexGuard<'_, Inner> {
+        self.inner.lock()
+    }
+}
+
+impl History {
+    /// `folder`: does not have to exist. `None`: the latest entries stay in memory, as for a demo.
+    pub fn open(config: &config::History, folder: Option<PathBuf>) -> Self {
+        let limits = Limits { days_max: config.days_max.into(), bytes_max: config.bytes_max as u64 };
+        let folder = folder.filter(|_| limits.days_max > 0);
+        let mut inner = Inner { is_closed: limits.days_max == 0, ..Inner::default() };
+        if let Some(folder) = &folder {
+            let read = log::segments(folder).map(|segments| inner.segments = segments);
+            let read = read.and_then(|()| figures_file::read(&folder.join(METRICS_FOLDER)));
+            match read {
+                Ok(figures) => inner.figures = figures,
+                Err(error) => inner.last_error = Some(error.to_string()),
+            }
+        }
+        let shared = Arc::new(Shared { folder, limits, inner: Mutex::new(inner), wake: Condvar::new() });
+        if let Some(folder) = shared.folder.clone() {
+            let writer = Writer { shared: shared.clone(), folder, pruned: None, metrics_written_at: None };
+            let begun = std::thread::Builder::new().name("history".into()).spawn(move || writer.run());
+            if let Err(error) = begun {
+                shared.lock().last_error = Some(format!("its thread cannot be started: {error}"));
+            }
+        }
+        Self { shared, calls: config.calls }
+    }
+
+    /// The detail in which calls may be recorded.
+    pub fn calls(&self) -> CallRecords {
+        self.calls
+    }
+
+    /// Returns at once, whatever the disk does.
+    pub fn record(&self, mut entry: Entry) {
+        entry.at_ms = wall_ms();
+        let mut inner = self.shared.lock();
+        if inner.is_closed || inner.repeats.has(&entry) {
+            return;
+        }
+        if inner.waiting.len() >= WAITING_MAX {
+            inner.waiting.pop_front();
+            inner.being_written = inner.being_written.saturating_sub(1);
+            inner.lost += 1;
+        }
+        inner.waiting.push_back(Arc::new(entry));
+        if inner.waiting.len() == 1 {
+            self.shared.wake.notify_all();
+        }
+    }
+
+    pub fn count(&self, figure: Figure, number: usize) {
+        let mut slot = Slot::default();
+        let counted = match figure {
+            Figure::Call => &mut slot.calls,
+            Figure::Refusal => &mut slot.refusals,
+            Figure::Takeover => &mut slot.takeovers,
+            Figure::Switchover => &mut slot.switchovers,
+        };
+        *counted = number as u64;
+        self.shared.lock().figures.count(wall_ms(), &slot);
+    }
+
+    /// The present number of sessions. Called every few seconds.
+    pub fn sample(&self, sessions: usize) {
+        let (now_ms, mut inner) = (wall_ms(), self.shared.lock());
+        let from_ms = std::mem::replace(&mut inner.sampled_ms, now_ms);
+        // The clock may have been set back, or the machine was suspended.
+        if from_ms > 0 && from_ms < now_ms {
+            inner.figures.sample(from_ms.max(now_ms.saturating_sub(SAMPLE_MS_MAX)), now_ms, sessions);
+        }
+    }
+
+    /// The selected entries, newest first. Reads files, so call it on a thread that may wait. `Err`: a file cannot
+    /// be read.
+    pub fn select(&self, query: &Query) -> Result<Vec<Entry>, String> {
+        let (waiting, segments): (Vec<Arc<Entry>>, _) = {
+            let inner = self.shared.lock();
+            (inner.waiting.iter().cloned().collect(), inner.segments.clone())
+        };
+        let fitting = waiting.iter().rev().filter(|entry| query.fits(entry)).take(query.max);
+        let mut found: Vec<Entry> = fitting.map(|entry| (**entry).clone()).collect();
+        let selected = log::select(&segments, query, &mut found);
+        selected.map(|()| found).map_err(|error| format!("its history cannot be read: {error}"))
+    }
+
+    /// The points of a graph that ends at `now_ms`, oldest first.
+    pub fn points(&self, span: Span, now_ms: u64) -> Vec<Point> {
+        self.shared.lock().figures.points(span, now_ms)
+    }
+
+    /// Why entries are not written. They stay in memory as long as there is room.
+    pub fn trouble(&self) -> Option<String> {
+        let inner = self.shared.lock();
+        let reason = inner.last_error.as_ref()?;
+        let lost = if inner.lost > 0 { format!(", lost: {}", inner.lost) } else { String::new() };
+        Some(format!(
+            "the history cannot be written: {reason}; entries that wait in memory: {}{lost}",
+            inner.waiting.len()
+        ))
+    }
+
+    /// Whether entries are not written yet.
+    #[cfg(test)]
+    pub(super) fn is_waiting(&self) -> bool {
+        !self.shared.lock().waiting.is_empty()
+    }
+
+    /// Records that the node stops, and writes what waits. Later entries are ignored: they only show how the parts
+    /// stop. May wait for the disk, but not longer than a second.
+    pub fn close(&self) {
+        self.record(Entry::new(Kind::Node, "stopped"));
+        let mut inner = self.shared.lock();
+        inner.is_closed = true;
+        self.shared.wake.notify_all();
+        if self.shared.folder.is_some() {
+            let is_open = |inner: &mut Inner| !inner.is_written;
+            self.shared.wake.wait_while_for(&mut inner, is_open, CLOSE_TIMEOUT);
+        }
+    }
+}
+
+impl Drop for History {
+    fn drop(&mut self) {
+        self.shared.lock().is_closed = true;
+        self.shared.wake.notify_all();
+    }
+}
+
+/// The thread that writes the files.
+struct Writer {
+    shared: Arc<Shared>,
+    folder: PathBuf,
+    pruned: Option<Instant>,
+    metrics_written_at: Option<Instant>,
+}
+
+impl Writer {
+    fn run(mut self) {
+        loop {
+            let is_idle = |inner: &mut Inner| !inner.is_closed && inner.waiting.is_empty();
+            self.wait(WRITE_EVERY, is_idle);
+            let is_closed = self.shared.lock().is_closed;
+            while self.write() {}
+            if is_closed {
+                self.shared.lock().is_written = true;
+                self.shared.wake.notify_all();
+                return;
+            }
+            let has_failed = self.shared.lock().last_error.is_some();
+            self.wait(if has_failed { WRITE_EVERY } else { WRITE_DELAY }, |inner| !inner.is_closed);
+        }
+    }
+
+    /// Waits while this is true, but no longer than `most`.
+    fn wait(&self, most: Duration, is_so: impl FnMut(&mut Inner) -> bool) {
+        self.shared.wake.wait_while_for(&mut self.shared.lock(), is_so, most);
+    }
+
+    /// True: more entries wait.
+    fn write(&mut self) -> bool {
+        let (entries, mut segments) = {
+            let mut inner = self.shared.lock();
+            inner.being_written = inner.waiting.len().min(BATCH_MAX);
+            let entries: Vec<Arc<Entry>> = inner.waiting.iter().take(BATCH_MAX).cloned().collect();
+            (entries, inner.segments.clone())
+        };
+        let is_due = self.pruned.is_none_or(|at| at.elapsed() >= PRUNE_EVERY);
+        let written = match entries.last() {
+            Some(newest) => {
+                let mut lines = Vec::new();
+                for entry in &entries {
+                    // Err: never, every field can be written.
+                    let _ = serde_json::to_writer(&mut lines, entry);
+                    lines.push(b'\n');
+                }
+                log::append(&self.folder, &mut segments, self.shared.limits, newest.at_ms, &lines)
+            }
+            None if is_due => log::prune(&mut segments, self.shared.limits, wall_ms(), 0),
+            None => Ok(()),
+        };
+        if is_due {
+            self.pruned = Some(Instant::now());
+        }
+        let (slots, changed) = {
+            let mut inner = self.shared.lock();
+            inner.segments = segments;
+            if written.is_ok() {
+                let done = std::mem::take(&mut inner.being_written);
+                inner.waiting.drain(..done);
+            }
+            let are_figures_due =
+                inner.is_closed || self.metrics_written_at.is_none_or(|at| at.elapsed() >= WRITE_EVERY);
+            let changed = if are_figures_due { std::mem::take(&mut inner.figures.changed) } else { Default::default() };
+            (if changed.is_empty() { Vec::new() } else { inner.figures.slots.clone() }, changed)
+        };
+        let kept = match changed.is_empty() {
+            true => Ok(()),
+            false => {
+                self.metrics_written_at = Some(Instant::now());
+                figures_file::write(&self.folder.join(METRICS_FOLDER), &slots, changed.iter().copied())
+            }
+        };
+        let mut inner = self.shared.lock();
+        if kept.is_err() {
+            inner.figures.changed.extend(changed);
+        }
+        let had_error = inner.last_error.is_some();
+        // Without something to write, an earlier problem may still exist.
+        if !entries.is_empty() || !slots.is_empty() || !had_error {
+            inner.last_error = written.and(kept).err().map(|cause| cause.to_string());
+        }
+        let (failure, lost, has_more) = (inner.last_error.clone(), inner.lost, !inner.waiting.is_empty());
+        if failure.is_none() {
+            inner.lost = 0;
+        }
+        drop(inner);
+        let is_done = failure.is_none();
+        match failure {
+            Some(cause) if !had_error => {
+                tracing::error!(folder = %self.folder.display(), reason = %cause, "the history cannot be written: make room, or let the service write there");
+            }
+            None if had_error => tracing::info!(lost, "the history is written again"),
+            _ => {}
+        }
+        is_done && has_more
+    }
+}

@@ -1,0 +1,40 @@
+//! Follows the records whose keys have one prefix.
+
+use std::sync::Arc;
+
+use super::{Notice, Records, Watch, Watched};
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Changed {
+    Put(Arc<str>),
+    Deleted(Arc<str>),
+    /// Any record may have changed: a snapshot has replaced them, or the reader was too slow. Read them all again.
+    All,
+}
+
+pub struct Changes {
+    notices: Watch,
+    prefix: &'static str,
+}
+
+impl Records {
+    /// The changes from now on. Call it before the first scan, so that none is missed.
+    #[doc(hidden)]
+    pub fn follow(&self, prefix: &'static str) -> Changes {
+        Changes { notices: self.store().watch(), prefix }
+    }
+}
+
+impl Changes {
+    /// `None`: the store is closed. No change is lost if the future is dropped.
+    pub async fn next(&mut self) -> Option<Changed> {
+        loop {
+            return Some(match self.notices.next().await? {
+                Watched::Notice(Notice::Put { key, .. }) if key.starts_with(self.prefix) => Changed::Put(key),
+                Watched::Notice(Notice::Deleted { key, .. }) if key.starts_with(self.prefix) => Changed::Deleted(key),
+                Watched::Notice(Notice::Replaced) | Watched::Missed(_) => Changed::All,
+                Watched::Notice(_) => continue,
+            });
+        }
+    }
+}

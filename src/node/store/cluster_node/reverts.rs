@@ -1,0 +1,27 @@
+//! The voter's findings about stores that went back in time, and about replaced machines.
+
+use std::path::PathBuf;
+
+use lyncpin_cluster::standings::Fate;
+pub use lyncpin_cluster::standings::PeerProblem;
+
+use super::ClusterNode;
+
+impl ClusterNode {
+    /// Whether the pair has replaced or removed this machine. It must serve no user then.
+    #[doc(hidden)]
+    pub fn is_replaced(&self) -> bool {
+        self.0.node.replica().fate() == Some(Fate::Replaced)
+    }
+
+    #[doc(hidden)]
+    pub fn peer_problems(&self) -> Vec<PeerProblem> {
+        self.0.node.replica().peer_problems()
+    }
+
+    /// Backups with changes that the pair has lost, and that only this machine had.
+    #[doc(hidden)]
+    pub fn lost_backups(&self) -> Vec<PathBuf> {
+        self.0.node.lost_backups()
+    }
+}

@@ -1,0 +1,91 @@
+//! All kinds of records. Each has the type byte of its envelope, and the text with which its keys begin.
+//!
+//! Both are stored, so neither ever changes, and the byte of a removed kind is not used again. The compiler refuses a
+//! byte that occurs twice.
+
+use lyncpin_proto::config::site::Version;
+use lyncpin_proto::machine::api_token::Tokens;
+
+use super::RecordBody;
+
+macro_rules! kinds {
+    ($($kind:ident = $byte:literal at $prefix:expr,)*) => {
+        #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+        #[repr(u8)]
+        pub enum RecordType {
+            $($kind = $byte,)*
+        }
+
+        impl RecordType {
+            #[cfg(test)]
+            const ALL: &[Self] = &[$(Self::$kind,)*];
+
+            /// The whole key, if there is only one record of this kind.
+            pub const fn prefix(self) -> &'static str {
+                match self {
+                    $(Self::$kind => $prefix,)*
+                }
+            }
+        }
+    };
+}
+
+kinds! {
+    Session = 1 at "session/",
+    Accounts = 10 at "site/accounts/all",
+    EnteredUser = 20 at "site/users/entered/",
+    UserBucket = 21 at "site/users/",
+    UserSource = 22 at "site/users/",
+    ContactBucket = 23 at "site/users/",
+    PersonalPhone = 30 at "site/phones/",
+    AddressRecord = 31 at "site/people/",
+    PresencePerson = 40 at "site/presence/people/",
+    PresenceSeat = 41 at "site/presence/node",
+    TrunkCall = 42 at lyncpin_proto::id::CALL_PREFIX,
+    TrunkSeat = 43 at "site/trunk/",
+    Removal = 60 at "site/removed/",
+    StoreMark = 61 at "site/backup/store",
+    SavedKeys = 62 at "site/backup/keys",
+    SettingsVersion = 70 at "site/settings/version/",
+    SettingsTurn = 71 at "site/settings/turn",
+    JoinTokens = 72 at "site/join/tokens",
+    PageCertificate = 73 at "site/pages/certificate",
+    MailSeat = 76 at "site/mail/nodes/",
+    MailLedger = 77 at "site/mail/reported",
+    CallJournal = 80 at "site/calls/phones/",
+    QueuedEvent = 81 at "site/calls/outbox/",
+    CallFollowerSeat = 82 at "site/calls/followers/",
+    SiteTokens = 83 at "site/tokens/all",
+    DialKeys = 84 at "site/dialled/",
+    AddressSeat = 85 at "site/address/holders/",
+    WebhookSeat = 87 at "site/calls/senders/",
+    WebhookReceiver = 88 at "site/calls/receivers/",
+    TeamsSeat = 90 at "site/calls/teams/nodes/",
+    TeamsMark = 91 at "site/calls/teams/marks/",
+    TeamsPause = 92 at "site/calls/teams/pause",
+}
+
+impl RecordBody for Tokens {
+    const KIND: u8 = RecordType::SiteTokens as u8;
+    const KEYS: &'static [&'static str] = &["/id"];
+}
+
+impl RecordBody for Version {
+    const KIND: u8 = RecordType::SettingsVersion as u8;
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The user list reads all its kinds in one scan, and tells them apart by the rest of the key.
+    #[test]
+    fn a_scan_for_one_kind_finds_no_other_one() {
+        let are_users = |kinds: [&RecordType; 2]| kinds.iter().all(|kind| kind.prefix().starts_with("site/users/"));
+        for one in RecordType::ALL {
+            for other in RecordType::ALL.iter().filter(|other| *other != one && !are_users([one, other])) {
+                assert!(!other.prefix().starts_with(one.prefix()), "{one:?} and {other:?}");
+            }
+        }
+    }
+}

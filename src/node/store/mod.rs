@@ -1,0 +1,350 @@
+//! Typed records in the cluster's store. Only this module uses both the machines' state and the cluster crate.
+
+pub mod backup;
+pub mod changes;
+pub mod cluster_node;
+pub mod contents;
+pub(crate) mod detached_store;
+pub mod job;
+pub mod kinds;
+pub mod lone_store;
+#[doc(hidden)]
+pub mod pair_clock;
+mod parts;
+pub mod peers;
+pub mod removals;
+pub mod rewrite;
+pub mod settle;
+pub mod site;
+pub mod voter;
+
+use std::collections::BTreeMap;
+use std::future::Future;
+use std::pin::Pin;
+use std::sync::Arc;
+use std::task::{Context, Poll};
+
+pub(crate) use lyncpin_cluster::Body;
+use lyncpin_cluster::compression::{COMPRESSED_SINCE, compress, expand};
+use lyncpin_cluster::envelope;
+pub(crate) use lyncpin_cluster::replica::PROPOSAL_MS;
+pub use lyncpin_cluster::{
+    Change, Claims, Command, CommitError, EnvelopeError, FencedStore, Incarnation, Member, MemoryStore, Notice,
+    Pending, Record, Refusal, Reply, Unknown, Watch, Watched,
+};
+use parking_lot::{Mutex, MutexGuard};
+pub use parts::Parts;
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+
+/// A type that can be a record's body. `KIND` is the type byte of its envelope. `kinds.rs` lists them.
+pub trait RecordBody: Serialize + DeserializeOwned {
+    const KIND: u8;
+    /// JSON pointers to the fields that identify an element of a list and never change. If a newer release
+    /// wrote unknown fields into an element, they are restored to the same element.
+    const KEYS: &'static [&'static str] = &[];
+    /// Text that most records of this type contain. If there is one, they are compressed. It must never change.
+    const DICTIONARY: &'static [u8] = &[];
+}
+
+/// The records as one incarnation of this node writes them. Cloning is cheap.
+#[derive(Clone)]
+pub struct Records(Arc<Shared>);
+
+struct Shared {
+    store: Arc<dyn FencedStore>,
+    incarnation: Incarnation,
+    /// Fields that newer releases wrote into records that this node has loaded. Empty while all nodes run one
+    /// release.
+    unknown: Mutex<BTreeMap<Arc<str>, Unknown>>,
+}
+
+/// A record as it was read.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Loaded<T> {
+    pub key: Arc<str>,
+    pub value: T,
+    /// The next commit of this record must expect this version.
+    pub version: u64,
+    pub owner: Incarnation,
+    pub claims: Claims,
+}
+
+/// A record whose body cannot be decoded. It stays unchanged, and the administrator sees its key.
+#[derive(Debug, thiserror::Error)]
+#[error("record {key} cannot be read")]
+pub struct Unreadable {
+    pub key: Arc<str>,
+    #[source]
+    pub why: EnvelopeError,
+}
+
+/// Why a change was not made, or may not have been made.
+#[derive(Debug, thiserror::Error)]
+pub enum CommitRefused {
+    /// The store's rules forbid the change. Nothing changed.
+    #[error(transparent)]
+    Refused(#[from] Refusal),
+    /// The store neither confirmed nor refused the change: see [`CommitError::is_definite`].
+    #[error(transparent)]
+    Failed(#[from] CommitError),
+    /// The value cannot be serialized to JSON. Nothing changed. This is a bug in the value's type.
+    #[error("the record cannot be written")]
+    Unwritable(#[source] EnvelopeError),
+}
+
+impl CommitRefused {
+    /// Whether the change was certainly not made. If that is uncertain: `catch_up`, load, decide again.
+    pub fn is_definite(&self) -> bool {
+        match self {
+            Self::Refused(_) | Self::Unwritable(_) => true,
+            Self::Failed(error) => error.is_definite(),
+        }
+    }
+}
+
+impl Records {
+    /// Begins a new incarnation of this node. The former one is fenced, and its records belong to the new one.
+    pub async fn join(store: Arc<dyn FencedStore>, node: &str) -> Result<Self, CommitRefused> {
+        match store.propose(Command::Join { node: node.into() }).await? {
+            Reply::Joined { incarnation, .. } => {
+                Ok(Self(Arc::new(Shared { store, incarnation, unknown: Mutex::default() })))
+            }
+            other => Err(unexpected(other)),
+        }
+    }
+
+    pub fn incarnation(&self) -> Incarnation {
+        self.0.incarnation
+    }
+
+    pub fn store(&self) -> &Arc<dyn FencedStore> {
+        &self.0.store
+    }
+
+    /// Creates (`expected` 0) or replaces a record of this node. Returns its new version. The value is
+    /// serialized before this returns, so the future borrows nothing. An unchanged record is not written again
+    /// and keeps its version.
+    pub fn commit<T: RecordBody>(&self, key: &str, expected: u64, claims: Claims, value: &T) -> Commit {
+        self.commit_unless_known(key, expected, claims, value).unwrap_or_else(|| Commit::known(expected))
+    }
+
+    /// Commits a record like [`Records::commit`], before an effect that does not change the record. If nothing is
+    /// written, the store confirms that this node still owns the record. Otherwise a node that has not noticed that it
+    /// was fenced would continue.
+    pub fn commit_to_act<T: RecordBody>(&self, key: &str, expected: u64, claims: Claims, value: &T) -> Commit {
+        self.commit_unless_known(key, expected, claims, value).unwrap_or_else(|| self.confirm(key, expected))
+    }
+
+    fn commit_unless_known<T: RecordBody>(
+        &self,
+        key: &str,
+        expected: u64,
+        claims: Claims,
+        value: &T,
+    ) -> Option<Commit> {
+        match self.body_of(key, value) {
+            Ok(body) if self.is_known(key, expected, &claims, &body) => None,
+            Ok(body) => {
+                let body = body.into();
+                Some(self.propose(Change::Put { writer: self.0.incarnation, key: key.into(), expected, claims, body }))
+            }
+            Err(error) => Some(Commit(Err(Some(CommitRefused::Unwritable(error))))),
+        }
+    }
+
+    fn body_of<T: RecordBody>(&self, key: &str, value: &T) -> Result<Vec<u8>, EnvelopeError> {
+        // Copied, so that other threads do not wait for this one while it writes.
+        let unknown = self.unknown().get(key).cloned().unwrap_or_default();
+        let body = envelope::encode(T::KIND, value, &unknown)?;
+        let is_compressed = !T::DICTIONARY.is_empty() && self.0.store.feature_level() >= COMPRESSED_SINCE;
+        Ok(if is_compressed { compress(body, T::DICTIONARY) } else { body })
+    }
+
+    /// Confirms that this node still owns a record of this version, before an effect without a change. A leader does
+    /// this without a message, any other node asks it.
+    pub fn confirm(&self, key: &str, version: u64) -> Commit {
+        let pending = match self.0.store.confirm().now() {
+            Ok(Ok(())) => return Commit::known(version),
+            Ok(Err(error)) => return Commit(Ok(Pending::ready(Err(error)))),
+            Err(pending) => pending,
+        };
+        let records = self.clone();
+        let key = key.to_owned();
+        Commit(Ok(Pending::waiting(async move {
+            pending.await?;
+            let refusal = match records.0.store.read(&key) {
+                Some(record) if record.owner != records.incarnation() => Refusal::NotOwner { owner: record.owner },
+                Some(record) if record.version == version => return Ok(Reply::Applied { versions: vec![version] }),
+                other => Refusal::Stale { version: other.map_or(0, |record| record.version) },
+            };
+            Ok(Reply::Refused { change: 0, refusal })
+        })))
+    }
+
+    /// Whether this node's copy already has exactly this content. Then a quorum has it, too.
+    fn is_known(&self, key: &str, expected: u64, claims: &Claims, body: &[u8]) -> bool {
+        self.0.store.read(key).is_some_and(|record| {
+            record.version == expected
+                && record.owner == self.0.incarnation
+                && *record.body == *body
+                && record.claims == *claims
+        })
+    }
+
+    /// Removes a record of this node and its claims.
+    pub fn remove(&self, key: &str, expected: u64) -> Commit {
+        self.unknown().remove(key);
+        self.propose(Change::Delete { writer: self.0.incarnation, key: key.into(), expected })
+    }
+
+    /// Makes this node the owner of one record. Returns its new version. Load the record after that.
+    pub fn take(&self, key: &str, expected: u64) -> Commit {
+        self.propose(Change::Take { writer: self.0.incarnation, key: key.into(), expected })
+    }
+
+    /// Takes records like [`Records::take`]: all of these keys and versions, or none.
+    pub async fn take_all(&self, records: impl Iterator<Item = (String, u64)>) -> Result<Vec<u64>, CommitRefused> {
+        let take =
+            |(key, expected): (String, u64)| Change::Take { writer: self.0.incarnation, key: key.into(), expected };
+        self.apply(records.map(take).collect()).await
+    }
+
+    /// Fences another incarnation permanently. This one inherits its records. Returns their number.
+    pub async fn fence(&self, dead: Incarnation) -> Result<u64, CommitRefused> {
+        let command = Command::Fence { incarnation: dead, successor: self.0.incarnation };
+        match self.0.store.propose(command).await? {
+            Reply::Fenced { moved } => Ok(moved),
+            other => Err(unexpected(other)),
+        }
+    }
+
+    /// A record as this node has it, regardless of its owner.
+    pub fn load<T: RecordBody>(&self, key: &str) -> Result<Option<Loaded<T>>, Unreadable> {
+        self.0.store.read(key).map(|record| self.open(record)).transpose()
+    }
+
+    /// Every record with this prefix, in key order, regardless of its owner. An unreadable record does not hide the
+    /// others.
+    pub fn load_all<T: RecordBody>(&self, prefix: &str) -> impl Iterator<Item = Result<Loaded<T>, Unreadable>> {
+        self.0.store.scan(prefix).into_iter().map(|record| self.open(record))
+    }
+
+    /// Loads every record with this prefix like `load_all`, but reads only those members of `T` that `G` names: faster
+    /// for a scan of many records.
+    pub fn load_partial<T: RecordBody, G: DeserializeOwned>(
+        &self,
+        prefix: &str,
+    ) -> impl Iterator<Item = Result<Loaded<G>, Unreadable>> {
+        self.0.store.scan(prefix).into_iter().map(|record| {
+            let value = part_of::<T, G>(&record)?;
+            let Record { key, owner, version, claims, .. } = record;
+            Ok(Loaded { key, value, version, owner, claims })
+        })
+    }
+
+    /// The owner of a record, in this node's copy.
+    pub fn owner_of(&self, key: &str) -> Option<Incarnation> {
+        self.0.store.read(key).map(|record| record.owner)
+    }
+
+    /// The node that runs as this incarnation.
+    pub fn node_of(&self, incarnation: Incarnation) -> Option<Arc<str>> {
+        self.0.store.members().into_iter().find(|member| member.incarnation == incarnation).map(|member| member.node)
+    }
+
+    fn open<T: RecordBody>(&self, record: Record) -> Result<Loaded<T>, Unreadable> {
+        let Record { key, owner, version, claims, body } = record;
+        match expand(&body, T::DICTIONARY).and_then(|body| envelope::decode::<T>(T::KIND, T::KEYS, &body)) {
+            Ok((value, unknown)) => {
+                if unknown.is_empty() {
+                    self.unknown().remove(&key);
+                } else {
+                    self.unknown().insert(key.clone(), unknown);
+                }
+                Ok(Loaded { key, value, version, owner, claims })
+            }
+            Err(error) => Err(Unreadable { key, why: error }),
+        }
+    }
+
+    #[doc(hidden)]
+    pub fn propose(&self, change: Change) -> Commit {
+        Commit(Ok(self.0.store.propose(Command::Batch { changes: vec![change] })))
+    }
+
+    async fn apply(&self, changes: Vec<Change>) -> Result<Vec<u64>, CommitRefused> {
+        match self.store().propose(Command::Batch { changes }).await? {
+            Reply::Applied { versions } => Ok(versions),
+            other => Err(unexpected(other)),
+        }
+    }
+
+    fn unknown(&self) -> MutexGuard<'_, BTreeMap<Arc<str>, Unknown>> {
+        // Each lock covers one operation on the map, so a panic leaves the map intact.
+        self.0.unknown.lock()
+    }
+}
+
+/// Reads only those members of `T` that `G` names.
+pub fn part_of<T: RecordBody, G: DeserializeOwned>(record: &Record) -> Result<G, Unreadable> {
+    let part = expand(&record.body, T::DICTIONARY).and_then(|body| envelope::decode_partial(T::KIND, &body));
+    part.map_err(|error| Unreadable { key: record.key.clone(), why: error })
+}
+
+/// A change in progress. Resolves to the record's new version. Dropping it does not cancel the change.
+#[must_use = "a change whose outcome is ignored may have been refused"]
+pub struct Commit(Result<Pending<Reply>, Option<CommitRefused>>);
+
+impl Commit {
+    /// The record already has this version and the intended content.
+    fn known(version: u64) -> Self {
+        Self(Ok(Pending::ready(Ok(Reply::Applied { versions: vec![version] }))))
+    }
+
+    /// The outcome, if the store already has it, as a store on one node always does. Otherwise the change in
+    /// progress.
+    pub fn now(self) -> Result<Result<u64, CommitRefused>, Self> {
+        match self.0 {
+            Ok(pending) => match pending.now() {
+                Ok(reply) => Ok(reply.map_err(CommitRefused::from).and_then(version_of)),
+                Err(pending) => Err(Self(Ok(pending))),
+            },
+            Err(refused) => Ok(Err(refused.expect("a future is not polled after it is ready"))),
+        }
+    }
+}
+
+impl Future for Commit {
+    type Output = Result<u64, CommitRefused>;
+
+    fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Self::Output> {
+        match &mut self.0 {
+            Ok(pending) => Pin::new(pending).poll(cx).map(|reply| version_of(reply?)),
+            Err(refused) => Poll::Ready(Err(refused.take().expect("a future is not polled after it is ready"))),
+        }
+    }
+}
+
+/// The new version of the only record in a change.
+fn version_of(reply: Reply) -> Result<u64, CommitRefused> {
+    match reply {
+        Reply::Applied { versions } if versions.len() == 1 => Ok(versions[0]),
+        other => Err(unexpected(other)),
+    }
+}
+
+/// The error for an unexpected reply: a refusal, or the reply to another command, which no store sends.
+fn unexpected(reply: Reply) -> CommitRefused {
+    match reply {
+        Reply::Refused { refusal, .. } => refusal.into(),
+        Reply::Joined { .. }
+        | Reply::Fenced { .. }
+        | Reply::Applied { .. }
+        | Reply::Raised { .. }
+        | Reply::Group { .. } => CommitError::Lost.into(),
+    }
+}
+
+#[cfg(test)]
+mod tests;

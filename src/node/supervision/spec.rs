@@ -1,0 +1,104 @@
+//! How to start, restart and stop one child.
+
+use std::error::Error;
+use std::future::Future;
+use std::pin::Pin;
+
+use super::child::{Exit, Starter};
+
+/// When a child is restarted after it has ended by itself.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Restart {
+    Permanent,
+    /// Only after an abnormal exit.
+    Transient,
+    /// Never, not even with its siblings.
+    Temporary,
+}
+
+/// Why a child did not start.
+#[derive(Debug, thiserror::Error)]
+pub enum StartFailed {
+    #[error("its factory refused")]
+    Because(#[source] Box<dyn Error + Send + Sync>),
+    #[error("its factory panicked")]
+    Panicked,
+    #[error("its factory was not done in time")]
+    TimedOut,
+}
+
+impl StartFailed {
+    pub fn because(error: impl Into<Box<dyn Error + Send + Sync>>) -> Self {
+        Self::Because(error.into())
+    }
+}
+
+pub(super) type Starting = Pin<Box<dyn Future<Output = Result<(), StartFailed>>>>;
+
+/// The specification of a named child.
+pub struct ChildSpec {
+    pub(super) id: &'static str,
+    pub(super) restart: Restart,
+    pub(super) start_timeout_ms: u64,
+    pub(super) stop_timeout_ms: u64,
+    pub(super) probe_every_ms: Option<u64>,
+    pub(super) factory: Box<dyn FnMut(Starter) -> Starting>,
+}
+
+impl ChildSpec {
+    /// A permanent child. The factory starts it by a function of [`Starter`] and returns when the child is ready. It is
+    /// called again for every restart.
+    pub fn new<F, S>(id: &'static str, mut factory: F) -> Self
+    where
+        F: FnMut(Starter) -> S + 'static,
+        S: Future<Output = Result<(), StartFailed>> + 'static,
+    {
+        Self {
+            id,
+            restart: Restart::Permanent,
+            start_timeout_ms: 30_000,
+            stop_timeout_ms: 5_000,
+            probe_every_ms: None,
+            factory: Box::new(move |starter| Box::pin(factory(starter))),
+        }
+    }
+
+    /// A permanent child that runs `work` on a clone of `state`. The work is dropped when the child is stopped.
+    #[doc(hidden)]
+    pub fn task<S, W>(id: &'static str, state: S, work: impl Fn(S) -> W + 'static) -> Self
+    where
+        S: Clone + 'static,
+        W: Future + 'static,
+    {
+        Self::new(id, move |starter| {
+            let work = work(state.clone());
+            starter.local_task(|mut stop, _| async move {
+                tokio::select! {
+                    () = stop.stopped() => {}
+                    _ = work => {}
+                }
+                Exit::Normal
+            });
+            std::future::ready(Ok(()))
+        })
+    }
+
+    pub fn restart(self, restart: Restart) -> Self {
+        Self { restart, ..self }
+    }
+
+    pub fn start_timeout_ms(self, start_timeout_ms: u64) -> Self {
+        Self { start_timeout_ms, ..self }
+    }
+
+    /// If the child does not stop in time, it is killed.
+    pub fn stop_timeout_ms(self, stop_timeout_ms: u64) -> Self {
+        Self { stop_timeout_ms, ..self }
+    }
+
+    /// The child's mailbox is probed this often; if one is unanswered when the next is due, the child hangs. Longer
+    /// than the child's longest `ctx.wait`.
+    pub fn probe_every_ms(self, probe_every_ms: u64) -> Self {
+        Self { probe_every_ms: Some(probe_every_ms), ..self }
+    }
+}

@@ -1,0 +1,221 @@
+//! Receives each message from the actors and copies it to traces and the collector.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
+use std::time::Duration;
+
+use bytes::Bytes;
+use lyncpin_proto::id::SessionId;
+use lyncpin_proto::sip::Message;
+use parking_lot::{Mutex, MutexGuard};
+use tokio::sync::mpsc;
+use tokio::time::{Instant, timeout_at};
+
+use super::hep::Collector;
+use super::line::{Line, Way, What};
+use super::mask::{masked_message, masked_xml};
+use super::{Ends, Filter};
+use crate::clock::since_epoch;
+
+/// Lines that can wait for one reader. Further ones are dropped and counted.
+pub const TRACE_LINES_MAX: usize = 1_024;
+
+/// The limit of running traces is reached.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{traces_max} traces run already; end one, or raise traces_max in [trace]")]
+pub struct TooMany {
+    pub traces_max: usize,
+}
+
+/// The traces and the collector of one node.
+#[derive(Debug)]
+pub struct Tap {
+    /// Number of traces and collectors. While it is 0, nothing else is checked.
+    listeners: AtomicUsize,
+    traces: Mutex<Vec<Arc<Trace>>>,
+    traces_max: usize,
+    collector: Option<Collector>,
+    lost: AtomicU64,
+}
+
+#[derive(Debug)]
+struct Trace {
+    whom: Filter,
+    shows_numbers: bool,
+    lines: mpsc::Sender<(u64, Line)>,
+    /// Lines dropped since the last one that was accepted.
+    lost: AtomicU64,
+}
+
+impl Tap {
+    pub fn new(traces_max: usize, collector: Option<Collector>) -> Self {
+        let listeners = AtomicUsize::new(usize::from(collector.is_some()));
+        Self { listeners, traces: Mutex::default(), traces_max, collector, lost: AtomicU64::new(0) }
+    }
+
+    pub fn is_open(&self) -> bool {
+        self.listeners.load(Ordering::Relaxed) != 0
+    }
+
+    /// Number of running traces.
+    pub fn traces(&self) -> usize {
+        self.lock().len()
+    }
+
+    /// Lines and copies that were dropped because a reader was too slow.
+    pub fn lost(&self) -> u64 {
+        self.lost.load(Ordering::Relaxed) + self.collector.as_ref().map_or(0, Collector::lost)
+    }
+
+    /// Traces `whom` for `length`, or until the result is dropped. `first` is the first line.
+    pub fn begin(
+        self: &Arc<Self>,
+        whom: Filter,
+        first: What,
+        shows_numbers: bool,
+        length: Duration,
+    ) -> Result<Tracing, TooMany> {
+        let (lines, taken) = mpsc::channel(TRACE_LINES_MAX);
+        let trace = Arc::new(Trace { whom, shows_numbers, lines, lost: AtomicU64::new(0) });
+        let mut traces = self.lock();
+        if traces.len() >= self.traces_max {
+            return Err(TooMany { traces_max: self.traces_max });
+        }
+        traces.push(trace.clone());
+        self.listeners.fetch_add(1, Ordering::Relaxed);
+        drop(traces);
+        let until = Instant::now() + length;
+        let next = Some(Line { at_us: now_us(), what: first });
+        Ok(Tracing { tap: self.clone(), trace, taken, next, until, is_over: false })
+    }
+
+    /// A SIP message was received.
+    pub fn received(&self, ends: impl FnOnce() -> Ends, message: &Message) {
+        if self.is_open() {
+            self.sip(Way::In, &ends(), message, &message.to_bytes());
+        }
+    }
+
+    /// A SIP message is sent. Other data, such as the answer to a ping, is ignored.
+    pub fn sent(&self, ends: impl FnOnce() -> Ends, bytes: &Bytes) {
+        if self.is_open()
+            && let Ok(message) = Message::parse(bytes)
+        {
+            self.sip(Way::Out, &ends(), &message, bytes);
+        }
+    }
+
+    fn sip(&self, direction: Way, ends: &Ends, message: &Message, bytes: &Bytes) {
+        let at_us = now_us();
+        if let Some(collector) = &self.collector {
+            collector.copy(at_us, direction, ends, message, bytes);
+        }
+        for trace in self.all() {
+            if trace.whom.is_in(message) {
+                let text = String::from_utf8_lossy(bytes);
+                let text = if trace.shows_numbers { text.into_owned() } else { masked_message(&text) };
+                self.send_line(&trace, Line { at_us, what: What::of_sip(direction, ends, message, text) });
+            }
+        }
+    }
+
+    /// A session has started here. If it belongs to a trace, its messages on the link are traced, too.
+    pub fn meets(&self, session: &SessionId, user: &str, device: &str) {
+        if self.is_open() {
+            for trace in self.all() {
+                if trace.whom.has(user, device) {
+                    trace.whom.meet(session.clone());
+                }
+            }
+        }
+    }
+
+    /// A link sends a CSTA message for a session, or has received one. `what`: its name and its XML.
+    pub fn cti(&self, direction: Way, link: &str, session: &SessionId, what: impl FnOnce() -> (String, Vec<u8>)) {
+        if !self.is_open() {
+            return;
+        }
+        let theirs: Vec<_> = self.all().into_iter().filter(|trace| trace.whom.has_session(session)).collect();
+        if theirs.is_empty() {
+            return;
+        }
+        let (at_us, (summary, xml)) = (now_us(), what());
+        for trace in theirs {
+            let text = String::from_utf8_lossy(&xml);
+            let text = if trace.shows_numbers { text.into_owned() } else { masked_xml(&text) };
+            let what = What::Cti { way: direction, link: link.to_owned(), summary: summary.clone(), text };
+            self.send_line(&trace, Line { at_us, what });
+        }
+    }
+
+    fn send_line(&self, trace: &Trace, line: Line) {
+        let lost = trace.lost.swap(0, Ordering::Relaxed);
+        if trace.lines.try_send((lost, line)).is_err() {
+            trace.lost.fetch_add(lost + 1, Ordering::Relaxed);
+            self.lost.fetch_add(1, Ordering::Relaxed);
+        }
+    }
+
+    /// A copy of the short list, so that no line is sent under the lock.
+    fn all(&self) -> Vec<Arc<Trace>> {
+        self.lock().clone()
+    }
+
+    fn lock(&self) -> MutexGuard<'_, Vec<Arc<Trace>>> {
+        self.traces.lock()
+    }
+}
+
+/// A running trace. It ends when this is dropped.
+#[derive(Debug)]
+pub struct Tracing {
+    tap: Arc<Tap>,
+    trace: Arc<Trace>,
+    taken: mpsc::Receiver<(u64, Line)>,
+    /// The line that follows the number of lost lines.
+    next: Option<Line>,
+    until: Instant,
+    is_over: bool,
+}
+
+impl Tracing {
+    /// Returns the lines in order, [`What::Ended`] last, and then `None`.
+    pub async fn next(&mut self) -> Option<Line> {
+        if let Some(line) = self.next.take() {
+            return Some(line);
+        }
+        if self.is_over {
+            return None;
+        }
+        match timeout_at(self.until, self.taken.recv()).await {
+            Ok(Some((0, line))) => Some(line),
+            Ok(Some((count, line))) => {
+                let lost = Line { at_us: line.at_us, what: What::Lost { count } };
+                self.next = Some(line);
+                Some(lost)
+            }
+            Ok(None) | Err(_) => {
+                self.is_over = true;
+                let ended = Line { at_us: now_us(), what: What::Ended { why: "its time is over".to_owned() } };
+                match self.trace.lost.swap(0, Ordering::Relaxed) {
+                    0 => Some(ended),
+                    count => {
+                        self.next = Some(ended);
+                        Some(Line { at_us: now_us(), what: What::Lost { count } })
+                    }
+                }
+            }
+        }
+    }
+}
+
+impl Drop for Tracing {
+    fn drop(&mut self) {
+        self.tap.lock().retain(|trace| !Arc::ptr_eq(trace, &self.trace));
+        self.tap.listeners.fetch_sub(1, Ordering::Relaxed);
+    }
+}
+
+pub(super) fn now_us() -> u64 {
+    u64::try_from(since_epoch().as_micros()).unwrap_or(u64::MAX)
+}

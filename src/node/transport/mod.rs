@@ -1,0 +1,73 @@
+//! Byte streams: listening, connecting, TLS, and the check of peers. Only `flow`, the loop that runs a connection,
+//! contains SIP.
+//!
+//! The way of an incoming connection: `listen` accepts it → its address is checked against the allow-list →
+//! behind a load balancer, `proxy` reads the client's address → `tls` does the handshake and checks the
+//! certificate → an [`Accepted`] is returned. All steps before the last have one common deadline and need a
+//! bounded number of tasks. A connection that fails is counted under a [`Refused`] name, and none of its bytes
+//! reach the application.
+//!
+//! There are two TLS engines behind one trait: rustls, and OpenSSL (feature `legacy-tls`), because front ends
+//! on Windows Server 2012 R2 offer no cipher suite that rustls supports.
+
+mod certificate;
+mod client_tls;
+mod connect;
+mod descriptors;
+mod file_form;
+pub mod flow;
+mod gate;
+mod http;
+mod inherited;
+mod kept;
+#[cfg(feature = "legacy-tls")]
+mod legacy;
+mod listen;
+mod own_address;
+mod peer;
+mod preferred;
+mod proxy;
+mod refused;
+mod rustls_engine;
+mod signing_key;
+mod slot;
+mod slow_peer;
+mod srv;
+mod stream;
+mod tls;
+mod trust;
+mod verifier;
+mod weak;
+
+#[cfg(test)]
+mod tests;
+
+pub use certificate::{CertificateFacts, ClientPurpose};
+pub use client_tls::{ClientTls, ClientTlsOptions};
+pub use connect::{ConnectOptions, Connector};
+pub use descriptors::{OpenFiles, RESERVE_MAX, are_short, raise_limit};
+pub use file_form::FileForm;
+pub use gate::Gate;
+pub(crate) use gate::{LeaseState, Withheld};
+pub use http::{HttpClient, HttpError, HttpResponse, is_about_certificate};
+pub use inherited::take_inherited_sockets;
+pub use kept::{Copies, KeptEngine, chain};
+#[cfg(feature = "legacy-tls")]
+pub use legacy::LegacyEngine;
+pub use listen::{Accepted, ListenOptions, Listener};
+pub use lyncpin_proto::config::Network;
+pub use own_address::{DISCARD_PORT, any_address, is_own_address, source_address};
+pub use peer::{BadName, NamePattern, Peer};
+pub use preferred::{PreferredCertificate, ServerCertificate};
+pub use proxy::{Announced, read_header as read_proxy_header};
+pub use refused::{Counters, Refused};
+pub use rustls_engine::RustlsEngine;
+pub(crate) use signing_key::SigningKey;
+pub(crate) use slow_peer::Patient;
+pub use srv::lookup_srv;
+pub use stream::{Stream, poll_read_with, read_with};
+pub use tls::{
+    ClientCertificates, Reloaded, Secured, TlsClient, TlsEngine, TlsError, TlsFiles, TlsOptions, TlsRefused,
+    TlsVersion, watch,
+};
+pub use trust::{Trust, library_tls};

@@ -1,0 +1,39 @@
+//! Checks the keys of the front desk, which stand in `[[cti]]` and in `[phone_page]`.
+
+use super::Config;
+use super::problem::Problem;
+
+const QUEUES_MAX: usize = 32;
+/// In `callers_shown_to`.
+pub const EVERYONE: &str = "all";
+
+pub(super) fn check(config: &Config, found: &mut Vec<Problem>) {
+    for (n, link) in config.cti.iter().enumerate() {
+        let codes = [
+            ("pickup_code", &link.pickup_code),
+            ("mailbox_code", &link.mailbox_code),
+            ("own_mailbox_number", &link.own_mailbox_number),
+            ("park_number", &link.park_number),
+            ("queue_log_in_code", &link.queue_log_in_code),
+            ("queue_pause_code", &link.queue_pause_code),
+        ];
+        for (key, _) in codes.iter().filter(|(_, code)| code.as_deref().is_some_and(|code| !is_dialable(code))) {
+            let problem = Problem::fault("form", format!("cti[{n}].{key}")).allowed("it has only digits, * and #");
+            found.push(problem.remedy("enter what a person dials at the phone"));
+        }
+        let is_name = |name: &String| !name.is_empty() && !name.contains(char::is_control);
+        if link.queues.len() > QUEUES_MAX || !link.queues.iter().all(is_name) {
+            let problem = Problem::fault("form", format!("cti[{n}].queues"));
+            let problem = problem.allowed(format!("at most {QUEUES_MAX} names, each on one line"));
+            found.push(problem.remedy("enter names that `queue show` lists in Asterisk"));
+        }
+    }
+    if !config.phone_page.callers_shown_to.iter().all(|user| user == EVERYONE || user.contains('@')) {
+        let problem = Problem::fault("form", "phone_page.callers_shown_to").allowed("SIP addresses, or \"all\"");
+        found.push(problem.remedy("enter one such as \"alice@contoso.com\""));
+    }
+}
+
+pub fn is_dialable(text: &str) -> bool {
+    !text.is_empty() && text.chars().all(|key| key.is_ascii_digit() || "*#".contains(key))
+}

@@ -1,0 +1,67 @@
+//! `[pair_address]`: one address for both nodes, and the test of the pair's name.
+
+use std::net::IpAddr;
+
+use super::Config;
+use super::problem::Problem;
+use super::reader::settings;
+
+settings! {
+    /// The address at which people and Lync reach whichever node works. docs/install/address.md describes it.
+    pub struct PairAddress {
+        /// A free address in the network of both nodes: "192.0.2.20". Without one, the pair needs a balancer.
+        ip: Option<IpAddr> = None;
+        /// Whether each node tests that sip.fqdn leads to the pair. Default: yes with `ip`. Without it, a pair of
+        /// `lyncpin init` reports only a name that has worked before.
+        test_name: Option<bool> = None;
+    }
+}
+
+/// Whether machines can share it: it belongs to one machine at a time, and others can reach it.
+pub fn is_shareable(address: IpAddr) -> bool {
+    let is_special = match address {
+        IpAddr::V4(address) => address.is_broadcast() || address.is_link_local(),
+        IpAddr::V6(address) => address.is_unicast_link_local() || address.to_ipv4_mapped().is_some(),
+    };
+    !(is_special || address.is_unspecified() || address.is_multicast() || address.is_loopback())
+}
+
+pub(super) fn check(config: &Config, found: &mut Vec<Problem>) {
+    let Some(ip) = config.pair_address.ip else { return };
+    let fault = |rule| Problem::fault(rule, "pair_address.ip").value(format!("\"{ip}\""));
+    if !is_shareable(ip) {
+        let problem = fault("form").allowed("other machines cannot reach a node at such an address");
+        found.push(problem.remedy("enter a free address in the network of the nodes"));
+    } else if config.cluster.voter.is_empty() {
+        let problem =
+            fault("no_pair").allowed("a single node without [[cluster.voter]] has no second one to share it with");
+        found.push(problem.remedy("leave it out, and use the node's own address"));
+    }
+    for (section, listeners) in
+        [("sip", &config.sip.listen), ("phone_page", &config.phone_page.listen), ("trunk", &config.trunk.listen)]
+    {
+        let is_everywhere = |host: IpAddr| host.is_unspecified() && (host.is_ipv6() || ip.is_ipv4());
+        let mut outward = listeners.iter().filter(|listener| !listener.is_loopback()).peekable();
+        if outward.peek().is_some() && !outward.any(|listener| listener.host.parse().is_ok_and(is_everywhere)) {
+            let any = if ip.is_ipv4() { "0.0.0.0" } else { "[::]" };
+            let problem = Problem::warning("not_at_pair_address", format!("{section}.listen"));
+            let problem = problem.allowed(format!("it does not answer at the pair's address {ip}"));
+            found.push(problem.remedy(format!("listen on {any}")));
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn each_problem_names_its_key() {
+        let rules = |text: &str| -> Vec<String> {
+            let mut found = Vec::new();
+            super::check(&crate::config::examine(text).config, &mut found);
+            found.iter().map(|problem| format!("{} {}", problem.rule, problem.key)).collect()
+        };
+        assert_eq!(rules("[pair_address]\nip = '224.0.0.18'"), ["form pair_address.ip"]);
+        let text = "[pair_address]\nip = 'fd00::20'\n[sip]\nlisten = ['tcp://0.0.0.0:5065']";
+        assert_eq!(rules(text), ["no_pair pair_address.ip", "not_at_pair_address sip.listen"]);
+    }
+}

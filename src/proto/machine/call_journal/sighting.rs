@@ -1,0 +1,78 @@
+//! One session's view of its calls: direction, other party, and when they were answered.
+
+use std::collections::BTreeMap;
+
+use crate::csta::LocalState;
+use crate::id::Moment;
+use crate::machine::call::{Call, Calls};
+
+/// A call that has not ended.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Sighting {
+    /// In this session.
+    pub id: String,
+    pub started_at: Moment,
+    pub answered: Option<Moment>,
+    /// The other party; of several the first.
+    pub with: String,
+    pub is_outgoing: bool,
+    pub has_failed: bool,
+}
+
+impl Sighting {
+    fn new(id: &str, call: &Call, local_devices: [&str; 2], started_at: Moment) -> Self {
+        let is_outgoing = match call.calling.as_device() {
+            Some(caller) => local_devices.contains(&caller),
+            None => call.local != LocalState::Alerting,
+        };
+        Self { id: id.to_owned(), started_at, is_outgoing, ..Self::default() }
+    }
+
+    fn update(&mut self, call: &Call, now: Moment) {
+        let talks = |state: &LocalState| matches!(state, LocalState::Connected | LocalState::Hold);
+        // An anonymous caller is not among the parties.
+        let other_talks = !self.is_outgoing || call.parties.values().any(talks);
+        if self.answered.is_none() && talks(&call.local) && other_talks {
+            self.answered = Some(now);
+        }
+        self.has_failed |= call.parties.values().chain([&call.local]).any(|state| *state == LocalState::Fail);
+        let called = call.called.as_device().filter(|_| self.is_outgoing && self.with.is_empty());
+        // In a conference, the party stays the same.
+        if !call.parties.contains_key(&self.with)
+            && let Some(with) = call.parties.keys().next().map(String::as_str).or(called)
+        {
+            self.with = with.to_owned();
+        }
+    }
+
+    /// The handset is lifted, and nothing is dialled yet.
+    pub fn is_only_off_hook(&self) -> bool {
+        self.is_outgoing && self.with.is_empty() && self.answered.is_none()
+    }
+}
+
+/// After a takeover or a restart they are found again in the session's record.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Sightings(pub Vec<Sighting>);
+
+impl Sightings {
+    /// Returns the calls that have ended. `local_devices`: the names of the user's phone.
+    pub fn update(
+        &mut self,
+        calls: &Calls,
+        started_at: &BTreeMap<String, Moment>,
+        local_devices: [&str; 2],
+        now: Moment,
+    ) -> Vec<Sighting> {
+        for (id, call) in &calls.0 {
+            let at = self.0.iter().position(|seen| seen.id == *id).unwrap_or_else(|| {
+                self.0.push(Sighting::new(id, call, local_devices, started_at.get(id).copied().unwrap_or(now)));
+                self.0.len() - 1
+            });
+            self.0[at].update(call, now);
+        }
+        let ended = self.0.extract_if(.., |seen| !calls.contains(&seen.id)).collect();
+        self.0.shrink_to_fit();
+        ended
+    }
+}

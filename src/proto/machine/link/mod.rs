@@ -1,0 +1,380 @@
+//! State machine of one CTI link: connect, log in, wait until the PBX is in service, serve, detect a loss, reconnect.
+
+mod contact;
+mod heartbeat;
+mod io;
+mod keep_alive;
+mod login;
+mod open;
+mod rest;
+mod silence;
+
+#[cfg(test)]
+mod tests;
+
+pub use contact::Contact;
+pub use heartbeat::{Beat, Heartbeat};
+pub use io::{
+    Effect, Input, Jitter, LinkRequest, LinkState, LinkTiming, LoginRefusal, Received, SystemStatus, Ticket, Trouble,
+    Unreadable,
+};
+use lyncpin_cluster::backoff::Backoff;
+pub use open::OpenAsks;
+pub use rest::{Rest, is_about_password};
+pub use silence::ServiceKind;
+
+use self::keep_alive::KeepAlive;
+use self::silence::Silence;
+use super::service_request::LinkFailed;
+use crate::csta::{Failure, Outcome};
+use crate::id::Moment;
+
+/// One CTI link.
+///
+/// ```text
+///            next try          Connected           Granted            status usable
+///   Down ─────────────▶ Connecting ───▶ Authenticating ───▶ Syncing ───────────────▶ Up
+///    ▲ ▲                    │                 │                │                     │ Drain
+///    │ └────────────────────┴─────────────────┴────────────────┴──── any trouble ────┤
+///    │                                                                               ▼
+///    └─────────────── open services settled and logged out, or time-out ──────── Draining
+/// ```
+///
+/// Each connection is one generation. Input of an earlier generation is dropped, because a PBX that was frozen
+/// answers late. Nothing is queued: a service is sent at once or refused as `NotSent`.
+#[derive(Debug)]
+pub struct Link {
+    timing: LinkTiming,
+    state: State,
+    generation: u64,
+    /// Attempts to connect since the link was last up for `backoff_max_ms`. The back-off grows with them.
+    tries: u32,
+    has_password: bool,
+    rest: Rest,
+    last_trouble: Option<Trouble>,
+    rtt_ms: Option<u64>,
+    open: OpenAsks,
+    quirks: Quirks,
+    silence: Silence,
+}
+
+/// The observed behaviour of the phone system. It is kept when the link reconnects, so that each detection
+/// costs time only once.
+#[derive(Clone, Copy, Debug, Default)]
+struct Quirks {
+    /// It serves without an application session: it reported its status and did not answer the log-in.
+    ignores_login: bool,
+    /// Whether it answers RequestSystemStatus; `None`: not known yet.
+    answers_status: Option<bool>,
+    /// It has answered a heartbeat, so a missing answer is a failure.
+    answers_heartbeat: bool,
+}
+
+#[derive(Debug)]
+enum State {
+    /// `None`: no attempt to connect.
+    Down {
+        next_try: Option<Moment>,
+    },
+    Connecting {
+        until: Moment,
+    },
+    Authenticating {
+        until: Moment,
+        /// The system has reported that it is in service, before any answer to the log-in.
+        is_in_service: bool,
+    },
+    /// The session is granted, and the status is not known yet.
+    Syncing {
+        keep_alive: KeepAlive,
+        next_question: Moment,
+        /// At this time the link serves without a status, or reports why it waits. `None`: it has reported that.
+        until: Option<Moment>,
+        /// The phone system has reported that it is out of service.
+        is_out_of_service: bool,
+        resumed: bool,
+    },
+    Up {
+        keep_alive: KeepAlive,
+        since: Moment,
+    },
+    Draining {
+        keep_alive: KeepAlive,
+        until: Moment,
+        is_logging_out: bool,
+    },
+}
+
+impl Link {
+    pub fn new(timing: LinkTiming) -> Self {
+        Self {
+            timing,
+            state: State::Down { next_try: None },
+            generation: 0,
+            tries: 0,
+            has_password: false,
+            rest: Rest::ALONE,
+            last_trouble: None,
+            rtt_ms: None,
+            open: OpenAsks::default(),
+            quirks: Quirks::default(),
+            silence: Silence::default(),
+        }
+    }
+
+    pub fn state(&self) -> LinkState {
+        match self.state {
+            State::Down { .. } => LinkState::Down,
+            State::Connecting { .. } => LinkState::Connecting,
+            State::Authenticating { .. } => LinkState::Authenticating,
+            State::Syncing { .. } => LinkState::Syncing,
+            State::Up { .. } => LinkState::Up,
+            State::Draining { .. } => LinkState::Draining,
+        }
+    }
+
+    /// Number of the present connection, from 1; 0 before the first.
+    pub fn generation(&self) -> u64 {
+        self.generation
+    }
+
+    /// Whether input from this connection is still valid.
+    pub fn is_current(&self, generation: u64) -> bool {
+        generation == self.generation && !matches!(self.state, State::Down { .. } | State::Connecting { .. })
+    }
+
+    pub fn last_trouble(&self) -> Option<&Trouble> {
+        self.last_trouble.as_ref()
+    }
+
+    pub fn next_try(&self) -> Option<Moment> {
+        match self.state {
+            State::Down { next_try } => next_try,
+            _ => None,
+        }
+    }
+
+    pub fn outstanding(&self) -> usize {
+        self.open.len()
+    }
+
+    pub fn heartbeat_rtt_ms(&self) -> Option<u64> {
+        self.rtt_ms
+    }
+
+    /// When `step` must be called with `Tick`.
+    pub fn deadline(&self) -> Option<Moment> {
+        let of_state = match &self.state {
+            State::Down { next_try } => *next_try,
+            State::Connecting { until } | State::Authenticating { until, .. } => Some(*until),
+            State::Syncing { keep_alive, next_question, until, .. } => {
+                [Some(keep_alive.deadline()), Some(*next_question), *until].into_iter().flatten().min()
+            }
+            State::Up { keep_alive, .. } => Some(keep_alive.deadline()),
+            State::Draining { keep_alive, until, .. } => Some(keep_alive.deadline().min(*until)),
+        };
+        [of_state, self.open.deadline()].into_iter().flatten().min()
+    }
+
+    /// Accepts every input in every state. The effects must be carried out in order.
+    pub fn step(&mut self, input: Input, now: Moment, jitter: Jitter) -> Vec<Effect> {
+        match input {
+            Input::Start => self.start(now),
+            Input::Drain => self.drain(now, jitter),
+            Input::Connected { generation } => self.connected(generation, now),
+            Input::Closed { generation, trouble: error } => {
+                if generation == self.generation && !matches!(self.state, State::Down { .. }) {
+                    self.lose(error, now, jitter)
+                } else {
+                    Vec::new()
+                }
+            }
+            Input::Received { generation, received } if self.is_current(generation) => {
+                self.received(received, now, jitter)
+            }
+            Input::Received { .. } => Vec::new(),
+            Input::Ask { ticket, kind, timeout_ms } => self.ask(ticket, kind, timeout_ms, now),
+            Input::NotTaken { ticket } => self.settle(ticket, Err(LinkFailed::NotSent), now),
+            Input::Tick => self.tick(now, jitter),
+        }
+    }
+
+    fn start(&mut self, now: Moment) -> Vec<Effect> {
+        match &mut self.state {
+            // Also during a back-off or a rest: the sender of `Start` has seen a change.
+            State::Down { .. } => {
+                self.tries = 0;
+                self.connect(now)
+            }
+            // Started again while draining: the connection is kept, unless the logout has been sent.
+            State::Draining { is_logging_out: false, .. } => {
+                let old = std::mem::replace(&mut self.state, State::Down { next_try: None });
+                if let State::Draining { keep_alive, .. } = old {
+                    self.state = State::Up { keep_alive, since: now };
+                }
+                Vec::new()
+            }
+            _ => Vec::new(),
+        }
+    }
+
+    fn drain(&mut self, now: Moment, jitter: Jitter) -> Vec<Effect> {
+        let old = std::mem::replace(&mut self.state, State::Down { next_try: None });
+        match old {
+            // Also during a back-off.
+            State::Down { .. } => Vec::new(),
+            State::Up { keep_alive, .. } => {
+                let until = now.after_ms(self.timing.request_timeout_ms);
+                self.state = State::Draining { keep_alive, until, is_logging_out: false };
+                self.log_out_when_idle(now)
+            }
+            State::Draining { .. } => {
+                self.state = old;
+                Vec::new()
+            }
+            State::Connecting { .. } | State::Authenticating { .. } | State::Syncing { .. } => {
+                self.state = old;
+                let effects = self.lose(Trouble::Drained, now, jitter);
+                self.state = State::Down { next_try: None };
+                effects
+            }
+        }
+    }
+
+    fn connect(&mut self, now: Moment) -> Vec<Effect> {
+        self.generation += 1;
+        self.silence.new_generation();
+        self.state = State::Connecting { until: now.after_ms(self.timing.connect_timeout_ms.max(1)) };
+        vec![Effect::Connect { generation: self.generation }]
+    }
+
+    /// Takes the link down from any state: settles open services, reports the reason, begins the back-off.
+    fn lose(&mut self, error: Trouble, now: Moment, jitter: Jitter) -> Vec<Effect> {
+        let mut effects = vec![Effect::Disconnect { generation: self.generation }];
+        for ticket in self.open.take_all() {
+            effects.push(Effect::Settle { ticket, result: Err(LinkFailed::Lost) });
+        }
+        if matches!((&self.state, &error), (State::Syncing { .. }, Trouble::HeartbeatMissed)) {
+            // After an update, the system may no longer answer RequestSystemStatus.
+            self.quirks.answers_status = None;
+        }
+        // Only `backoff_max_ms` of service reset the back-off, so a link that flaps is not tried at full speed.
+        if let State::Up { since, .. } = self.state
+            && now.ms_from(since) >= self.timing.backoff_max_ms
+        {
+            self.tries = 0;
+        }
+        let wanted = !matches!(self.state, State::Draining { .. });
+        let pause_ms =
+            if self.may_lock_account(&error) { self.rest.refused() } else { jitter.spread(self.backoff_ms()) };
+        let next_try = wanted.then(|| now.after_ms(pause_ms));
+        self.tries = self.tries.saturating_add(1);
+        self.state = State::Down { next_try };
+        self.last_trouble = Some(error.clone());
+        self.rtt_ms = None;
+        effects.push(Effect::Down { trouble: error });
+        effects
+    }
+
+    /// Doubles with each attempt, up to `backoff_max_ms`. Jitter then shortens it.
+    fn backoff_ms(&self) -> u64 {
+        let (first_ms, ceiling_ms) = (self.timing.backoff_min_ms.max(1), self.timing.backoff_max_ms.max(1));
+        Backoff { first_ms, ceiling_ms }.delay_ms(self.tries.saturating_add(1))
+    }
+
+    fn received(&mut self, received: Received, now: Moment, jitter: Jitter) -> Vec<Effect> {
+        let is_alive = !matches!(&received, Received::Unreadable { what, .. } if !what.is_well_formed);
+        if let Some(keep_alive) = self.keep_alive_mut().filter(|_| is_alive) {
+            keep_alive.received(now);
+        }
+        match received {
+            Received::Granted { duration_ms, resumed } => self.granted(duration_ms, resumed, now),
+            Received::LoginRefused(refusal) if matches!(self.state, State::Authenticating { .. }) => {
+                self.lose(Trouble::LoginRefused(refusal), now, jitter)
+            }
+            Received::TimerReset { duration_ms } => {
+                self.heartbeat_answered(now);
+                if let Some(keep_alive) = self.keep_alive_mut() {
+                    keep_alive.granted(duration_ms, now);
+                }
+                Vec::new()
+            }
+            Received::TimerRefused => self.lose(Trouble::SessionNotProlonged, now, jitter),
+            Received::Terminated => self.lose(Trouble::SessionTerminated, now, jitter),
+            Received::LoggedOut if matches!(self.state, State::Draining { is_logging_out: true, .. }) => {
+                self.lose(Trouble::Drained, now, jitter)
+            }
+            Received::Status(status) => {
+                self.heartbeat_answered(now);
+                self.quirks.answers_status = Some(true);
+                self.status(status, now, jitter)
+            }
+            Received::StatusReport { invoke, status } => {
+                let mut effects = vec![Effect::LinkRequest(LinkRequest::AnswerStatus { invoke })];
+                effects.extend(self.status(status, now, jitter));
+                effects
+            }
+            Received::Answer { ticket, outcome } => self.settle(ticket, Ok(outcome), now),
+            Received::Unreadable { ticket: None, .. } => Vec::new(),
+            Received::Unreadable { ticket: Some(ticket), .. } => {
+                // A question changes nothing, so it counts as refused. A command may have been carried out.
+                let is_command = self.open.kind(ticket) == Some(ServiceKind::Command);
+                let refused = Outcome::Failed(Failure::service_not_supported());
+                self.settle(ticket, if is_command { Err(LinkFailed::TimedOut) } else { Ok(refused) }, now)
+            }
+            Received::Event(event) if matches!(self.state, State::Up { .. } | State::Draining { .. }) => {
+                vec![Effect::Report(event)]
+            }
+            Received::Noise => {
+                self.silence.maybe_late();
+                Vec::new()
+            }
+            Received::LoginRefused(_) | Received::LoggedOut | Received::Event(_) => Vec::new(),
+        }
+    }
+
+    fn ask(&mut self, ticket: Ticket, kind: ServiceKind, timeout_ms: u64, now: Moment) -> Vec<Effect> {
+        let takes = matches!(self.state, State::Up { .. }) && self.open.len() < self.timing.outstanding_max;
+        if !takes {
+            return vec![Effect::Settle { ticket, result: Err(LinkFailed::NotSent) }];
+        }
+        if kind == ServiceKind::CallSnapshot && self.silence.is_final() {
+            let result = Ok(Outcome::Failed(Failure::service_not_supported()));
+            return vec![Effect::Settle { ticket, result }];
+        }
+        let timeout_ms = timeout_ms.min(self.timing.request_timeout_ms).max(1);
+        self.open.put(ticket, kind, now.after_ms(timeout_ms));
+        vec![Effect::Send { ticket }]
+    }
+
+    /// Settles a ticket that is still open. Any other was settled before.
+    fn settle(&mut self, ticket: Ticket, result: Result<Outcome, LinkFailed>, now: Moment) -> Vec<Effect> {
+        let Some(kind) = self.open.take(ticket) else { return Vec::new() };
+        if kind == ServiceKind::CallSnapshot && result.is_ok() {
+            self.silence.broken();
+        }
+        let mut effects = vec![Effect::Settle { ticket, result }];
+        effects.extend(self.log_out_when_idle(now));
+        effects
+    }
+
+    fn log_out_when_idle(&mut self, now: Moment) -> Vec<Effect> {
+        match &mut self.state {
+            State::Draining { is_logging_out, until, .. } if !*is_logging_out && self.open.is_empty() => {
+                *is_logging_out = true;
+                *until = now.after_ms(self.timing.request_timeout_ms);
+                vec![Effect::LinkRequest(LinkRequest::Logout)]
+            }
+            _ => Vec::new(),
+        }
+    }
+
+    fn keep_alive_mut(&mut self) -> Option<&mut KeepAlive> {
+        match &mut self.state {
+            State::Syncing { keep_alive, .. } | State::Up { keep_alive, .. } | State::Draining { keep_alive, .. } => {
+                Some(keep_alive)
+            }
+            State::Down { .. } | State::Connecting { .. } | State::Authenticating { .. } => None,
+        }
+    }
+}

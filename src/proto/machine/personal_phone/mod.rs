@@ -1,0 +1,426 @@
+//! The record of a person who uses the phone page: the chosen phone, missed calls, favourites, sign-ins and tokens.
+
+pub mod call_marks;
+mod holders;
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use self::call_marks::CallMarks;
+use self::holders::Holders;
+use super::api_token::Tokens;
+use super::appearance::{Appearance, AppearanceRef, split_phone};
+use super::directory::Directory;
+use super::person_id::PersonId;
+
+/// Missed calls in the record. Of more, the oldest are removed.
+pub const MISSED_MAX: usize = 50;
+/// Places where a person is signed in. If there are more, the one that was unused for the longest time ends.
+const SIGN_INS_MAX: usize = 8;
+/// Dismissed calls in the record. Of more, the oldest are removed.
+const DISMISSED_MAX: usize = 8;
+/// The other node reports a dismissed call as missed within this time. Later, its id may belong to another call.
+const DISMISS_TIMEOUT_MS: u64 = 10 * 60_000;
+/// Ids of commands that dial. A copy of a command arrives within seconds.
+const DIALLED_MAX: usize = 8;
+const CONSULTATIONS_MAX: usize = 4;
+const FAVOURITES_MAX: usize = 40;
+
+/// A sign-in ends after this time without a request.
+const IDLE_MAX_MS: u64 = 3 * 24 * 3_600_000;
+/// It ends after this time in any case.
+const SIGN_IN_MAX_MS: u64 = 30 * 24 * 3_600_000;
+/// The time of the last request is stored this often at most: each time is a commit.
+const USE_STORED_EVERY_MS: u64 = 2 * 3_600_000;
+
+/// Times are in milliseconds since 1970.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PersonalPhone {
+    /// The person to whom this record belongs. `None`: an older version has written it, for the present holder of its
+    /// address.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[doc(hidden)]
+    pub person: Option<PersonId>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub chosen: Option<Choice>,
+    /// Newest first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub missed: Vec<MissedCall>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    sign_ins: Vec<PhoneSignIn>,
+    /// The last call that was answered in Lync while this phone may have rung.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    elsewhere: Option<AnsweredElsewhere>,
+    /// Newest first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    dismissed: Vec<DismissedCall>,
+    /// Ids of the last commands that dial, newest first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    dialled: Vec<String>,
+    #[serde(default, skip_serializing_if = "Holders::is_empty")]
+    holders: Holders,
+    /// SIP addresses and numbers, in the order in which they were added.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[doc(hidden)]
+    pub favourites: Vec<String>,
+    /// The people whom those addresses mean.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    favourite_people: BTreeMap<String, PersonId>,
+    #[serde(default, skip_serializing_if = "CallMarks::is_empty")]
+    #[doc(hidden)]
+    pub marks: CallMarks,
+    #[serde(default, skip_serializing_if = "Tokens::is_empty")]
+    #[doc(hidden)]
+    pub tokens: Tokens,
+    /// The last consultations, newest first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[doc(hidden)]
+    pub consultations: Vec<Consultation>,
+}
+
+/// A call that the person has made to ask about a held one.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Consultation {
+    pub id: String,
+    pub held: String,
+}
+
+/// The line appearance that its user has chosen to control.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct Choice {
+    pub line: String,
+    pub device: String,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub partition: Option<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub system: Option<String>,
+}
+
+impl Choice {
+    pub fn of(appearance: &Appearance) -> Self {
+        let Appearance { line, device, partition, system, .. } = appearance.clone();
+        Self { line, device, partition, system }
+    }
+
+    /// Whether it is this entry, or this entry at one of the phones with its number.
+    pub fn is(&self, entry: AppearanceRef<'_>) -> bool {
+        self.line == entry.line
+            && (self.device == entry.device || split_phone(&self.device).0 == entry.device)
+            && self.partition.as_deref() == entry.partition
+            && self.system.as_deref() == entry.system
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct MissedCall {
+    /// The call's id, by which two nodes recognise the same call.
+    pub id: String,
+    /// `tel:+14255550102`. Empty: not known.
+    pub number: String,
+    pub at_ms: u64,
+    #[serde(default)]
+    pub is_seen: bool,
+}
+
+/// A call that was answered in Lync. The phone that rang for it too has not missed it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct AnsweredElsewhere {
+    /// The caller, as in [`MissedCall`].
+    pub number: String,
+    pub at_ms: u64,
+    /// The phone stops ringing within this time.
+    pub within_ms: u64,
+}
+
+impl AnsweredElsewhere {
+    fn is(&self, missed: &MissedCall) -> bool {
+        let is_caller = self.number == missed.number || self.number.is_empty() || missed.number.is_empty();
+        is_caller && self.at_ms.abs_diff(missed.at_ms) <= self.within_ms
+    }
+}
+
+/// A ringing call that the person has declined or sent elsewhere on the page: it is not missed.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DismissedCall {
+    /// The call's id, as in [`MissedCall`].
+    pub id: String,
+    pub at_ms: u64,
+}
+
+impl DismissedCall {
+    fn is(&self, missed: &MissedCall) -> bool {
+        self.id == missed.id && self.at_ms.abs_diff(missed.at_ms) <= DISMISS_TIMEOUT_MS
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PhoneSignIn {
+    /// The hash of its token.
+    pub id: String,
+    pub account: PhoneAccount,
+    #[doc(hidden)]
+    pub began_ms: u64,
+    used_ms: u64,
+    /// When the password of its domain account was set. A later one ends the sign-in.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[doc(hidden)]
+    pub password_set_ms: Option<u64>,
+    /// While its person changes the password here: `account` with the new one. The accounts are another record, and
+    /// the sign-in must be valid before and after that one changes.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[doc(hidden)]
+    pub next_account: Option<PhoneAccount>,
+}
+
+/// The account with which a person has signed in.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum PhoneAccount {
+    /// An account of Active Directory, by its objectGUID.
+    Domain(String),
+    /// An account of the gateway. `password`: a hash that changes with its password, which ends the sign-in.
+    Local { name: String, password: String },
+    /// The person's account at the provider of single sign-on.
+    Provider,
+}
+
+impl PhoneAccount {
+    /// The objectGUID, if it is a domain account.
+    #[doc(hidden)]
+    pub fn domain(&self) -> Option<&str> {
+        match self {
+            Self::Domain(id) => Some(id),
+            Self::Local { .. } | Self::Provider => None,
+        }
+    }
+}
+
+impl PhoneSignIn {
+    pub fn new(id: String, account: PhoneAccount, now_ms: u64) -> Self {
+        Self { id, account, began_ms: now_ms, used_ms: now_ms, password_set_ms: None, next_account: None }
+    }
+
+    fn is_valid(&self, now_ms: u64) -> bool {
+        now_ms.saturating_sub(self.used_ms) < IDLE_MAX_MS && now_ms.saturating_sub(self.began_ms) < SIGN_IN_MAX_MS
+    }
+
+    /// Whether the time of a request now must be stored.
+    pub fn is_use_due(&self, now_ms: u64) -> bool {
+        now_ms.saturating_sub(self.used_ms) >= USE_STORED_EVERY_MS
+    }
+}
+
+impl PersonalPhone {
+    pub fn sign_in(&self, id: &str, now_ms: u64) -> Option<&PhoneSignIn> {
+        self.sign_ins.iter().find(|sign_in| sign_in.id == id && sign_in.is_valid(now_ms))
+    }
+
+    /// The valid sign-ins.
+    pub fn sign_ins(&self, now_ms: u64) -> impl Iterator<Item = &PhoneSignIn> {
+        self.sign_ins.iter().filter(move |sign_in| sign_in.is_valid(now_ms))
+    }
+
+    pub fn begin(&mut self, sign_in: PhoneSignIn) {
+        let now_ms = sign_in.began_ms;
+        if std::mem::take(&mut self.marks.is_of_former_holder) {
+            self.marks.cleared_ms = now_ms;
+        }
+        self.sign_ins.retain(|other| other.is_valid(now_ms));
+        while self.sign_ins.len() >= SIGN_INS_MAX {
+            let longest_unused = self.sign_ins.iter().enumerate().min_by_key(|(_, other)| other.used_ms);
+            let Some((at, _)) = longest_unused else { break };
+            self.sign_ins.remove(at);
+        }
+        self.sign_ins.push(sign_in);
+    }
+
+    pub fn use_sign_in(&mut self, id: &str, now_ms: u64) {
+        self.change_sign_in(id, |sign_in| sign_in.used_ms = now_ms);
+    }
+
+    #[doc(hidden)]
+    pub fn change_sign_in(&mut self, id: &str, change: impl FnOnce(&mut PhoneSignIn)) {
+        if let Some(sign_in) = self.sign_ins.iter_mut().find(|sign_in| sign_in.id == id) {
+            change(sign_in);
+        }
+    }
+
+    /// Ends the sign-ins for which this is true.
+    pub fn end(&mut self, is_meant: impl Fn(&PhoneSignIn) -> bool) {
+        self.sign_ins.retain(|sign_in| !is_meant(sign_in));
+    }
+
+    #[doc(hidden)]
+    pub fn add_consultation(&mut self, consultation: Consultation) {
+        self.consultations.insert(0, consultation);
+        self.consultations.truncate(CONSULTATIONS_MAX);
+    }
+
+    /// Both nodes may report the same call.
+    pub fn add_missed(&mut self, call: MissedCall) {
+        let is_known = self.missed.iter().any(|existing| existing.id == call.id && existing.number == call.number);
+        let is_dismissed = self.dismissed.iter().any(|dismissed| dismissed.is(&call));
+        if is_known || is_dismissed || self.elsewhere.as_ref().is_some_and(|answered| answered.is(&call)) {
+            return;
+        }
+        self.missed.insert(0, call);
+        self.missed.truncate(MISSED_MAX);
+    }
+
+    /// The phone may report the call as missed before this, or after it.
+    pub fn answer_elsewhere(&mut self, answered: AnsweredElsewhere) {
+        self.missed.retain(|call| !answered.is(call));
+        self.elsewhere = Some(answered);
+    }
+
+    /// The other node, which has not seen the action on the page, may report the call as missed before this, or
+    /// after it.
+    pub fn dismiss(&mut self, call: DismissedCall) {
+        self.missed.retain(|missed| !call.is(missed));
+        self.dismissed.insert(0, call);
+        self.dismissed.truncate(DISMISSED_MAX);
+    }
+
+    /// False: a copy of the command with this id has begun to dial already.
+    #[doc(hidden)]
+    pub fn begin_dialling(&mut self, id: &str) -> bool {
+        let is_first = self.dialled.iter().all(|existing| existing != id);
+        if is_first {
+            self.dialled.insert(0, id.to_owned());
+            self.dialled.truncate(DIALLED_MAX);
+        }
+        is_first
+    }
+
+    /// Has no effect if the list is full.
+    #[doc(hidden)]
+    pub fn add_favourite(&mut self, favourite: &str) {
+        if self.favourites.len() < FAVOURITES_MAX && self.favourites.iter().all(|other| other != favourite) {
+            self.favourites.push(favourite.to_owned());
+        }
+    }
+
+    pub fn see_missed(&mut self) {
+        self.missed.iter_mut().for_each(|call| call.is_seen = true);
+    }
+}
+
+/// The phones whose calls are a user's own: the chosen one, or else one for each line.
+pub fn own_phones(users: &Directory, user: &str, chosen: Option<&Choice>) -> Vec<Appearance> {
+    if let Some(phone) = chosen.and_then(|chosen| users.entry_of(user, chosen)) {
+        return vec![phone];
+    }
+    let mut phones: Vec<Appearance> = Vec::new();
+    for entry in users.appearances_of(user).filter(|entry| entry.licensed) {
+        if phones.iter().all(|phone| phone.line != entry.line) {
+            phones.push(entry.into());
+        }
+    }
+    phones
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const DAY: u64 = 24 * 3_600_000;
+
+    fn begin(phone: &mut PersonalPhone, id: &str, now_ms: u64) {
+        phone.begin(PhoneSignIn::new(id.to_owned(), PhoneAccount::Domain("a".to_owned()), now_ms));
+    }
+
+    #[test]
+    fn a_choice_adds_a_phone_to_an_entry_and_nothing_else() {
+        let entry = Appearance::new("sip:alice@contoso.com", "tel:+14255550101;ext=5101", "5101");
+        for (device, is_it) in [
+            ("5101", true),
+            ("5101;phone=CSF.alice_2", true),
+            ("5102;phone=SEP1", false),
+            ("5101;device=SEP1", false),
+            ("5101;phone=SEP1;partition=South", false),
+            ("5101;partition=South;phone=SEP1", false),
+            ("5101;phone=*", false),
+            ("5101;phone=", false),
+        ] {
+            let choice = Choice { device: device.to_owned(), ..Choice::of(&entry) };
+            assert_eq!(choice.is(entry.borrowed()), is_it, "{device}");
+        }
+    }
+
+    #[test]
+    fn a_sign_in_ends_when_it_is_not_used_and_after_a_month_in_any_case() {
+        let mut phone = PersonalPhone::default();
+        begin(&mut phone, "1", DAY);
+        assert!(phone.sign_in("1", 4 * DAY - 1).is_some() && phone.sign_in("1", 4 * DAY).is_none());
+        for day in 2..31 {
+            phone.use_sign_in("1", day * DAY);
+            assert!(phone.sign_in("1", day * DAY).is_some(), "{day}");
+        }
+        assert!(phone.sign_in("1", 31 * DAY).is_none());
+    }
+
+    #[test]
+    fn sign_ins_and_missed_calls_are_bounded_and_one_call_is_missed_once() {
+        let mut phone = PersonalPhone::default();
+        for n in 0..20 {
+            begin(&mut phone, &n.to_string(), n);
+        }
+        assert_eq!(phone.sign_ins(20).count(), SIGN_INS_MAX);
+        assert!(phone.sign_in("11", 20).is_none() && phone.sign_in("12", 20).is_some());
+        for n in 0..100 {
+            let call = MissedCall { id: n.to_string(), number: "tel:5102".into(), at_ms: n, is_seen: false };
+            phone.add_missed(call.clone());
+            phone.add_missed(call);
+        }
+        assert_eq!((phone.missed.len(), phone.missed[0].at_ms, phone.missed[1].at_ms), (MISSED_MAX, 99, 98));
+    }
+
+    #[test]
+    fn a_call_that_was_answered_in_lync_is_not_missed_whichever_is_reported_first() {
+        let missed = |id: &str, number: &str, at_ms| {
+            let (id, number) = (id.to_owned(), number.to_owned());
+            MissedCall { id, number, at_ms, is_seen: false }
+        };
+        let answered = AnsweredElsewhere { number: "tel:5102".into(), at_ms: 10_000, within_ms: 2_500 };
+        let calls = [
+            ("it", missed("1", "tel:5102", 12_500), true),
+            ("it, from an unknown caller", missed("2", "", 9_000), true),
+            ("too late", missed("3", "tel:5102", 12_501), false),
+            ("another caller", missed("4", "tel:5103", 10_000), false),
+        ];
+        for (what, call, is_it) in calls {
+            let mut phone = PersonalPhone::default();
+            phone.add_missed(call.clone());
+            phone.answer_elsewhere(answered.clone());
+            assert_eq!(phone.missed.is_empty(), is_it, "{what}");
+            phone.missed.clear();
+            phone.add_missed(call);
+            assert_eq!(phone.missed.is_empty(), is_it, "{what}, reported afterwards");
+        }
+    }
+
+    #[test]
+    fn a_call_that_was_dismissed_on_the_page_is_not_missed_whichever_node_reports_first() {
+        let dismissed = |id: &str| DismissedCall { id: id.to_owned(), at_ms: DAY };
+        for (what, id, at_ms, is_it) in [
+            ("it", "1", DAY + 20, true),
+            ("it, by a clock that is behind", "1", DAY - 2_000, true),
+            ("another call", "2", DAY + 20, false),
+            ("a later call with the same id", "1", DAY + DISMISS_TIMEOUT_MS + 1, false),
+        ] {
+            let call = MissedCall { id: id.to_owned(), number: "tel:5102".into(), at_ms, is_seen: false };
+            let mut phone = PersonalPhone::default();
+            phone.add_missed(call.clone());
+            phone.dismiss(dismissed("1"));
+            assert_eq!(phone.missed.is_empty(), is_it, "{what}");
+            phone.missed.clear();
+            phone.add_missed(call);
+            assert_eq!(phone.missed.is_empty(), is_it, "{what}, reported afterwards");
+        }
+        let mut phone = PersonalPhone::default();
+        (0..20).for_each(|n| phone.dismiss(dismissed(&n.to_string())));
+        assert_eq!((phone.dismissed.len(), phone.dismissed[0].id.as_str()), (DISMISSED_MAX, "19"));
+    }
+}

@@ -1,0 +1,101 @@
+//! Keep-alive: an INFO without body at intervals, which shows both sides that the other one still has the
+//! dialog. It is the only request of ours for which no record is written: for ten thousand idle sessions, each node
+//! would write more than two gigabytes a minute. After a restart, the session skips the CSeq numbers that may
+//! have been used since, which RFC 3261 §12.2.2 allows.
+
+use super::{Context, Session};
+use crate::id::Moment;
+use crate::machine::effect::{Effect, NextHop};
+use crate::machine::input::Input;
+use crate::machine::outbox::{InFlight, Lane, Outgoing};
+use crate::machine::rules::Rules;
+use crate::sip::Message;
+
+/// After this many keep-alives without a record, the next one is recorded. Session refreshes write the record
+/// every few minutes anyway.
+pub const UNRECORDED_MAX: u32 = 100;
+
+impl Session {
+    /// Whether the record must be written before the effects of the last step are carried out.
+    pub fn is_to_be_recorded(&self) -> bool {
+        self.is_to_be_recorded
+    }
+
+    /// Whether this node must first confirm that it owns the session, also if no record is written. Otherwise a node
+    /// that has not noticed that it was fenced would answer from an old state.
+    pub fn is_to_be_confirmed(&self) -> bool {
+        self.is_to_be_confirmed
+    }
+
+    /// Whether the node's lease is enough to carry out the effects of the last step.
+    pub fn needs_lease_only(&self) -> bool {
+        !self.is_to_be_recorded && !self.is_to_be_confirmed
+    }
+
+    /// The BYE of a node that has only a copy of the record. Its CSeq lies above every number that the owner may have
+    /// used, also after a takeover that the copy has missed.
+    #[doc(hidden)]
+    pub fn bye_from_copy(&mut self, rules: &Rules) -> (Message, NextHop) {
+        self.dialog.local_cseq = self.dialog.local_cseq.saturating_add(100 * UNRECORDED_MAX);
+        self.dialog.request("BYE", rules, None, true)
+    }
+
+    pub(super) fn start_keepalive(&mut self, cx: Context<'_>) {
+        self.keepalive_at = interval_ms(cx.rules).map(|interval| cx.now.after_ms(interval));
+    }
+
+    pub(super) fn tick_keepalive(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
+        if self.keepalive_at.is_none_or(|at| cx.now < at) {
+            return;
+        }
+        self.start_keepalive(cx);
+        self.forget_arrived(cx, effects);
+        if !self.outbox.waiting.contains(&Outgoing::KeepAlive) {
+            self.outbox.push(Outgoing::KeepAlive);
+        }
+    }
+
+    /// Decides before a step whether it must be recorded. A keep-alive of an idle session, or its answer,
+    /// changes nothing that a restarted session needs.
+    pub(super) fn judge(&mut self, now: Moment, input: &Input) {
+        let is_forgettable = self.outbox.is_quiet()
+            && match (input, &self.outbox.lane) {
+                (Input::Tick, Lane::Idle) => self.unrecorded < UNRECORDED_MAX && now < self.deadline_of_others(),
+                (Input::Response { message }, Lane::InFlight(InFlight { cseq, outgoing: Outgoing::KeepAlive, .. })) => {
+                    let is_its = message.headers.cseq().is_ok_and(|answered| answered.number == *cseq);
+                    let is_good = message.status().is_some_and(|status| (200..300).contains(&status));
+                    // The first answer is recorded: it shows that this client answers.
+                    is_its && is_good && self.outbox.is_answering
+                }
+                _ => false,
+            };
+        self.is_to_be_recorded = !is_forgettable;
+        self.is_to_be_confirmed = false;
+        if is_forgettable && matches!(input, Input::Tick) {
+            self.unrecorded += 1;
+        }
+    }
+
+    /// After a restart or a takeover: continues after the numbers that keep-alives may have used, at the same
+    /// interval.
+    pub(super) fn resume_keepalive(&mut self, cx: Context<'_>) {
+        let Some(at) = self.keepalive_at else { return };
+        if matches!(&self.outbox.lane, Lane::InFlight(InFlight { outgoing: Outgoing::KeepAlive, .. })) {
+            self.outbox.lane = Lane::Idle;
+        }
+        if self.outbox.lane == Lane::Idle && !self.outbox.is_numbered {
+            self.dialog.local_cseq = self.dialog.local_cseq.saturating_add(UNRECORDED_MAX);
+        }
+        // The next keep-alive must be recorded, so that these numbers are not used twice.
+        self.unrecorded = UNRECORDED_MAX;
+        self.keepalive_at = interval_ms(cx.rules).map(|interval| {
+            let late_ms = cx.now.ms_from(at);
+            at.after_ms(late_ms.div_ceil(interval) * interval)
+        });
+    }
+}
+
+/// `None`: switched off.
+fn interval_ms(rules: &Rules) -> Option<u64> {
+    (rules.keepalive_s > 0).then(|| u64::from(rules.keepalive_s) * 1000)
+}

@@ -1,0 +1,372 @@
+//! One session: a dialog that controls one line appearance. [`Session`] is all of its state, and
+//! [`Session::step`] changes it.
+//!
+//! ```text
+//!   INVITE ──▶ signed in ──MonitorStart──▶ monitored ──BYE, 481, expiry──▶ over
+//!                              │   ▲
+//!                    link down ▼   │ link up: monitor again, snapshot, reconcile
+//!                          out of service
+//! ```
+//!
+//! The session actor calls [`Session::step`], commits the record if [`Session::is_to_be_recorded`], and then
+//! carries out the effects in order. It calls `step` with [`Input::Tick`] when [`Session::deadline`] passes.
+//! After a restart or a takeover, it calls [`Session::resume`], which decides from the record alone. Questions are not
+//! in the record: see [`OpenQuestions`].
+
+mod batch;
+mod features;
+mod hops;
+mod keepalive;
+mod pbx;
+#[cfg(feature = "mutants")]
+mod planted_bugs;
+mod question;
+mod refresh;
+mod report;
+mod request;
+mod service;
+mod settle;
+mod snapshot;
+mod unchanged;
+mod watch;
+
+use std::collections::{BTreeMap, VecDeque};
+
+use serde::{Deserialize, Serialize};
+
+#[doc(hidden)]
+pub use self::batch::Batch;
+pub use self::keepalive::UNRECORDED_MAX;
+pub use self::pbx::{Pbx, SILENCE_RETRY_MS};
+pub use self::question::OpenQuestions;
+use self::question::Questions;
+pub(super) use self::request::{interval_too_short, record_routes, unknown_extension, warning};
+use super::call::Calls;
+use super::dialog::Dialog;
+use super::directory::Appearance;
+use super::effect::{Effect, EndReason};
+use super::input::{Input, Retire};
+use super::outbox::Outbox;
+use super::profile::Profile;
+use super::rules::Rules;
+use super::transaction::{AnsweredRing, OpenRequest};
+use crate::csta::{ConnectionId, Failure, Service};
+use crate::id::{Moment, SessionId};
+use crate::machine::service_request::ServiceId;
+
+/// Monitors one dialog may hold.
+pub const MONITORS_MAX: usize = 8;
+
+/// The record of a session. Members that a newer release has added are preserved when this one writes it.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Session {
+    pub id: SessionId,
+    pub appearance: Appearance,
+    /// The line URI byte for byte as the client writes it: the client compares strings.
+    pub line: String,
+    pub profile: Profile,
+    /// Name of the session's CTI link.
+    pub link: String,
+    pub dialog: Dialog,
+    /// When the user signed in: of two sessions of one endpoint the later one stays.
+    #[serde(default)]
+    pub began: Moment,
+    pub monitors: Vec<Monitor>,
+    /// The calls that the PBX reports, with the client's ids and device names.
+    pub calls: Calls,
+    /// When each call began, for the admin API.
+    #[serde(default)]
+    pub calls_began: BTreeMap<String, Moment>,
+    /// The calls as the client sees them, from the events that it was sent.
+    #[serde(rename = "shown")]
+    pub reported_calls: Calls,
+    /// Client call id → PBX call id, where they differ.
+    #[serde(rename = "natives")]
+    pub pbx_call_ids: BTreeMap<String, String>,
+    #[serde(serialize_with = "question::recorded")]
+    pub asked: Vec<Asked>,
+    /// Requests that wait for the link to be usable.
+    #[serde(serialize_with = "question::recorded")]
+    pub waiting: Vec<Waiting>,
+    pub answered: AnsweredRing,
+    pub outbox: Outbox,
+    pub unconfirmed: Option<Box<Unconfirmed>>,
+    pub keepalive_at: Option<Moment>,
+    /// The client was sent OutOfService, and not yet BackInService.
+    pub is_out_of_service: bool,
+    /// Whether do not disturb is on, as the phone system has reported it since the user signed in.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_do_not_disturb: bool,
+    /// Whether all calls are forwarded, as the phone system has reported it since the user signed in.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    is_forwarded: bool,
+    /// The phone system has reported that the phone itself is out of service.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    #[doc(hidden)]
+    pub is_unregistered: bool,
+    /// Why the phone system has refused the last MonitorStart, for the admin API.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[doc(hidden)]
+    pub monitor_refusal: Option<Box<Failure>>,
+    next_ask: u64,
+    next_xref: u32,
+    /// Keep-alives since the record was written.
+    #[serde(skip)]
+    unrecorded: u32,
+    /// The record has everything that a later owner needs. False after a move to another link, for example.
+    #[serde(skip)]
+    is_written: bool,
+    #[serde(skip)]
+    is_to_be_recorded: bool,
+    #[serde(skip)]
+    is_to_be_confirmed: bool,
+    #[serde(skip)]
+    questions: Questions,
+    #[serde(skip)]
+    pub pbx: Pbx,
+}
+
+/// A monitor as the client sees it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Monitor {
+    pub xref: String,
+    /// Events are written in the namespace of MonitorStart.
+    pub namespace: String,
+}
+
+/// A client's service that was sent to the PBX and has no outcome yet. A command is recorded before it is sent, and is
+/// never sent again, so it is carried out at most once.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Asked {
+    pub ask: ServiceId,
+    pub open: OpenRequest,
+    pub namespace: String,
+    /// With the PBX's ids and device names.
+    pub service: Service,
+    /// The INFO is answered by this time in any case.
+    pub answer_by: Moment,
+    /// The link was lost or the PBX did not answer. Only a snapshot shows whether the service was carried out.
+    pub is_unsettled: bool,
+    /// The call in a snapshot that this command has begun.
+    pub found: Option<ConnectionId>,
+    /// When a snapshot first did not show that the command was carried out.
+    #[serde(default)]
+    pub missed_at: Option<Moment>,
+}
+
+/// A client's service that was received while the link was not ready.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Waiting {
+    pub open: OpenRequest,
+    pub namespace: String,
+    pub service: Service,
+    pub until: Moment,
+}
+
+/// The 200 to the INVITE, repeated until it is confirmed (RFC 3261 §13.3.1.4).
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Unconfirmed {
+    pub open: OpenRequest,
+    pub record_routes: Vec<String>,
+    pub body: String,
+    pub repeat_at: Moment,
+    pub interval_ms: u64,
+    pub give_up_at: Moment,
+}
+
+/// Read-only inputs of a step, besides the record.
+#[derive(Clone, Copy)]
+pub struct Context<'a> {
+    pub rules: &'a Rules,
+    pub now: Moment,
+}
+
+impl Session {
+    /// A session just signed in; see [`super::sign_in`].
+    pub(super) fn new(
+        id: SessionId,
+        appearance: Appearance,
+        line: String,
+        profile: Profile,
+        link: String,
+        dialog: Dialog,
+    ) -> Self {
+        Self {
+            id,
+            appearance,
+            line,
+            profile,
+            link,
+            dialog,
+            began: Moment::default(),
+            monitors: Vec::new(),
+            calls: Calls::default(),
+            calls_began: BTreeMap::new(),
+            reported_calls: Calls::default(),
+            pbx_call_ids: BTreeMap::new(),
+            asked: Vec::new(),
+            waiting: Vec::new(),
+            answered: AnsweredRing::default(),
+            outbox: Outbox::new(profile.answers_events()),
+            unconfirmed: None,
+            keepalive_at: None,
+            is_out_of_service: false,
+            is_do_not_disturb: false,
+            is_forwarded: false,
+            is_unregistered: false,
+            monitor_refusal: None,
+            next_ask: 1,
+            next_xref: 1,
+            unrecorded: 0,
+            is_written: false,
+            is_to_be_recorded: true,
+            is_to_be_confirmed: false,
+            questions: Questions::default(),
+            pbx: Pbx::default(),
+        }
+    }
+
+    /// Handles one input. Every input is accepted in every state, and no data causes a panic.
+    pub fn step(&mut self, cx: Context<'_>, input: Input) -> Vec<Effect> {
+        let mut effects = Vec::new();
+        let had_calls = !self.calls.is_empty();
+        self.judge(cx.now, &input);
+        let phone = self.phone_before(&input);
+        match input {
+            Input::Request { flow, message } => self.on_request(cx, flow, &message, &mut effects),
+            Input::Response { message } => self.on_response(cx, &message, &mut effects),
+            Input::Undeliverable { cseq } => self.on_undeliverable(cx, cseq, &mut effects),
+            Input::Reachable => {
+                self.client_is_reachable();
+                self.pump(cx, &mut effects);
+            }
+            Input::FlowLost => self.on_flow_lost(cx, &mut effects),
+            Input::LinkUp { features } => self.on_link_up(cx, features, &mut effects),
+            Input::LinkDown => self.on_link_down(cx, &mut effects),
+            Input::Settled { ask, result } => self.on_settled(cx, ask, result, &mut effects),
+            Input::PbxEvent { event } => self.on_pbx_event(cx, event, &mut effects),
+            Input::Missed => self.on_missed(cx, &mut effects),
+            Input::Chosen { appearance, link } => self.on_chosen(cx, *appearance, link, &mut effects),
+            Input::Tick => self.on_tick(cx, &mut effects),
+            Input::Retire { why: Retire::Superseded } => effects.push(Effect::End(EndReason::Superseded)),
+            Input::Retire { why: Retire::Closed } => self.bye(cx, EndReason::Closed, &mut effects),
+        }
+        self.note_calls(cx.now);
+        if had_calls == self.calls.is_empty() {
+            effects.push(Effect::HasCalls(!had_calls));
+        }
+        if let Some(end) = effects.iter().position(|effect| matches!(effect, Effect::End(_))) {
+            effects.truncate(end + 1);
+        }
+        self.shrink();
+        if let Some(before) = phone {
+            self.judge_unchanged(&before, &effects);
+        }
+        if self.is_to_be_recorded {
+            self.is_written = true;
+            self.unrecorded = 0;
+        }
+        effects
+    }
+
+    fn note_calls(&mut self, now: Moment) {
+        let Self { calls, calls_began, .. } = self;
+        calls_began.retain(|call, _| calls.contains(call));
+        for call in calls.0.keys() {
+            if !calls_began.contains_key(call) {
+                calls_began.insert(call.clone(), now);
+            }
+        }
+    }
+
+    /// Frees the unused capacity of an idle session: four open requests take more memory than everything else in it.
+    fn shrink(&mut self) {
+        if self.asked.is_empty() {
+            self.asked = Vec::new();
+        }
+        if self.waiting.is_empty() {
+            self.waiting = Vec::new();
+        }
+        if self.outbox.waiting.is_empty() {
+            self.outbox.waiting = VecDeque::new();
+        }
+        self.monitors.shrink_to_fit();
+        self.answered.shrink();
+        self.questions.answered.shrink();
+    }
+
+    /// When to call `step` with `Tick` at the latest.
+    pub fn deadline(&self) -> Moment {
+        let others = self.deadline_of_others();
+        self.keepalive_at.map_or(others, |at| at.min(others))
+    }
+
+    /// The deadline without the keep-alive.
+    fn deadline_of_others(&self) -> Moment {
+        let mut first = self.expires_at();
+        let mut consider = |moment: Moment| first = first.min(moment);
+        self.outbox.deadline().map(&mut consider);
+        self.asked.iter().for_each(|pending| consider(pending.answer_by));
+        self.waiting.iter().for_each(|waiting| consider(waiting.until));
+        if let Some(unconfirmed) = &self.unconfirmed {
+            consider(unconfirmed.repeat_at.min(unconfirmed.give_up_at));
+        }
+        self.pbx.deadline().map(&mut consider);
+        self.refresh_deadline().map(&mut consider);
+        first
+    }
+
+    /// Continues after a restart or a takeover, from the record alone. Requests without a response are sent
+    /// again, byte for byte, as retransmissions. Open services wait for a snapshot. The session actor then
+    /// binds to the link, and [`Input::LinkUp`] starts the monitor again.
+    pub fn resume(&mut self, cx: Context<'_>) -> Vec<Effect> {
+        let mut effects = Vec::new();
+        if self.is_watch() {
+            return effects;
+        }
+        self.judge_resume();
+        for pending in &mut self.asked {
+            pending.is_unsettled = true;
+        }
+        self.pbx.inherited = self.calls.0.keys().cloned().collect();
+        self.resume_keepalive(cx);
+        #[cfg(feature = "mutants")]
+        self.plant_bugs(cx, &mut effects);
+        self.on_flow_lost(cx, &mut effects);
+        effects
+    }
+
+    fn on_tick(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
+        if cx.now >= self.expires_at() {
+            self.bye(cx, EndReason::Expired, effects);
+            return;
+        }
+        self.tick_unconfirmed(cx, effects);
+        self.tick_pending(cx, effects);
+        self.tick_waiting(cx, effects);
+        self.tick_pbx(cx, effects);
+        self.tick_outbox(cx, effects);
+        self.tick_keepalive(cx, effects);
+        self.pump(cx, effects);
+        self.tick_refresh(cx, effects);
+    }
+
+    /// Ends the dialog from our side (RFC 3261 §15.1.1), best effort.
+    fn bye(&mut self, cx: Context<'_>, reason: EndReason, effects: &mut Vec<Effect>) {
+        self.give_up_number();
+        let (message, next_hop) = self.dialog.request("BYE", cx.rules, None, true);
+        effects.push(Effect::Send { message, next_hop });
+        effects.push(Effect::End(reason));
+    }
+
+    /// Id of a client's service. A call that the service begins carries this id as correlator data. The next id is in
+    /// the record, so a question gets one of the session's own ids.
+    fn next_ask(&mut self, cx: Context<'_>, open: &OpenRequest) -> ServiceId {
+        if open.is_question {
+            return self.pbx.next_ask(cx.now);
+        }
+        let ask = ServiceId(self.next_ask);
+        self.next_ask += 1;
+        ask
+    }
+}

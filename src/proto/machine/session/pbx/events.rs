@@ -1,0 +1,270 @@
+//! Events of the PBX's monitor. They are translated for the client, and held back until the answer that names
+//! their call.
+
+use super::super::{Asked, Context, Session};
+use super::{EARLY_MAX, Pbx, Sync, View};
+use crate::csta::{ConnectionId, DeviceRef, Event, EventBody, LocalState, Service};
+use crate::machine::call::CALLS_MAX;
+use crate::machine::call_journal::Ending;
+use crate::machine::device::is_same_device;
+use crate::machine::effect::Effect;
+
+/// The journal reads them after the next commit.
+const ENDINGS_MAX: usize = 4;
+
+/// An event received while a snapshot was pending.
+#[derive(Clone, Debug, PartialEq)]
+pub(super) struct Since {
+    pub event: EventBody,
+    /// The client was sent this event. If not, the snapshot must explain it.
+    pub is_reported: bool,
+}
+
+/// An event that waits for the answer to a MakeCall.
+#[derive(Clone, Debug, PartialEq)]
+pub(super) struct Early {
+    pub event: EventBody,
+    /// A snapshot has ended since. It may include this event, and the previous owner may have reported it.
+    pub is_before_snapshot: bool,
+}
+
+impl Pbx {
+    /// Drops the events of a monitor that no longer exists.
+    pub(super) fn forget_events(&mut self) {
+        self.early.clear();
+        self.since.clear();
+        self.ended.clear();
+        self.has_hidden = false;
+    }
+
+    /// The session reports the end of this call. The PBX's own event may still follow.
+    pub(in crate::machine::session) fn on_call_end(&mut self, call: &str) {
+        self.ended.truncate(CALLS_MAX - 1);
+        self.ended.push_front(call.to_owned());
+    }
+
+    pub(in crate::machine::session) fn has_early(&self) -> bool {
+        !self.early.is_empty()
+    }
+
+    /// Whether events of this call wait for the answer that names it.
+    pub(in crate::machine::session) fn awaits_call(&self, call: &str) -> bool {
+        self.early.iter().any(|early| early.event.call() == Some(call))
+    }
+}
+
+impl Session {
+    /// The first ending of a call counts: its failure comes before its clearing.
+    pub(in crate::machine::session) fn note_ending(&mut self, call: &str, ending: Ending) {
+        if self.feeds_journal() && self.ending_of(call).is_none() {
+            self.pbx.endings.truncate(ENDINGS_MAX - 1);
+            self.pbx.endings.push_front((call.to_owned(), ending));
+        }
+    }
+
+    /// Phone systems use their ids again.
+    pub(in crate::machine::session) fn forget_ending(&mut self, call: &str) {
+        self.pbx.endings.retain(|(ended, _)| ended != call);
+    }
+
+    #[doc(hidden)]
+    pub fn ending_of(&self, call: &str) -> Option<&Ending> {
+        self.pbx.endings.iter().find(|(ended, _)| ended == call).map(|(_, ending)| ending)
+    }
+
+    pub(in crate::machine::session) fn on_pbx_event(
+        &mut self,
+        cx: Context<'_>,
+        event: Event,
+        effects: &mut Vec<Effect>,
+    ) {
+        if self.pbx.xref.as_deref() != Some(event.xref.as_str()) {
+            return;
+        }
+        if event.body == EventBody::MonitorStopped {
+            self.pbx.xref = None;
+            self.start_sync(cx, effects);
+            return;
+        }
+        let body = self.translate(cx, event.body);
+        if self.is_early(&body) {
+            if self.pbx.early.len() < EARLY_MAX {
+                self.pbx.early.push_back(Early { event: body, is_before_snapshot: false });
+            } else {
+                self.on_missed(cx, effects);
+            }
+            self.settle_by_events(cx, effects);
+            return self.replay_early(cx, effects);
+        }
+        self.report_now(cx, body, effects);
+        self.pump(cx, effects);
+    }
+
+    /// Reports an event at once, even while a snapshot is pending: the event is applied to that snapshot later.
+    /// Only an event that does not follow from the client's view waits for the snapshot.
+    fn report_now(&mut self, cx: Context<'_>, event: EventBody, effects: &mut Vec<Effect>) {
+        if matches!(self.pbx.view, View::Syncing(_)) {
+            let is_reported = self.follows(&event) && !self.is_reported_by_former_owner(&event);
+            if self.pbx.since.len() < EARLY_MAX {
+                self.pbx.since.push_back(Since { event: event.clone(), is_reported });
+            } else {
+                self.pbx.again = true;
+            }
+            if !is_reported {
+                return;
+            }
+        }
+        if !self.is_second_end(&event) {
+            self.report(cx, event, effects);
+        }
+    }
+
+    fn is_second_end(&self, event: &EventBody) -> bool {
+        let has_ended = |call: &str| !self.calls.contains(call) && self.pbx.ended.iter().any(|ended| ended == call);
+        matches!(event, EventBody::ConnectionCleared { .. } | EventBody::CallCleared { .. })
+            && event.call().is_some_and(has_ended)
+    }
+
+    /// During a switchover both nodes monitor the phone, and the new owner may receive its copy of an event later. Such
+    /// a copy precedes the answer to SnapshotDevice.
+    fn is_reported_by_former_owner(&self, event: &EventBody) -> bool {
+        let is_stateless = matches!(
+            event,
+            EventBody::Bridged { .. }
+                | EventBody::CallInformation { .. }
+                | EventBody::DigitsDialed { .. }
+                | EventBody::DigitsGenerated { .. }
+        );
+        matches!(self.pbx.view, View::Syncing(Sync::Snapshot(_)))
+            && self.pbx.inherited.iter().any(|call| event.call() == Some(call.as_str()))
+            && !is_stateless
+            && !self.changes_calls(event)
+    }
+
+    pub(super) fn changes_calls(&self, event: &EventBody) -> bool {
+        let mut after = self.calls.clone();
+        after.apply(&self.line, event);
+        after != self.calls
+    }
+
+    /// Whether an event follows from the client's view of its call. After a gap it may not: the client would be
+    /// sent Retrieved for a call that was never held.
+    fn follows(&self, event: &EventBody) -> bool {
+        let Some(id) = event.call() else { return true };
+        let Some(call) = self.calls.0.get(id) else {
+            return matches!(
+                event,
+                EventBody::ServiceInitiated { .. }
+                    | EventBody::Originated { .. }
+                    | EventBody::Offered { .. }
+                    | EventBody::Delivered { .. }
+                    | EventBody::Established { .. }
+                    | EventBody::Failed { .. }
+                    | EventBody::Queued { .. }
+            );
+        };
+        let is_local = |connection: &ConnectionId| connection.device == self.line;
+        let is_answered = call.parties.values().any(|state| *state == LocalState::Connected);
+        match event {
+            EventBody::ServiceInitiated { .. } | EventBody::Originated { .. } => call.local == LocalState::Initiated,
+            EventBody::Offered { connection, .. } | EventBody::Delivered { connection, .. } if is_local(connection) => {
+                matches!(call.local, LocalState::Initiated | LocalState::Alerting)
+            }
+            // Its Originated was lost. The client may know this call only from the answer to MakeCall.
+            EventBody::NetworkReached { .. } if call.local == LocalState::Initiated => false,
+            EventBody::Offered { .. } | EventBody::Delivered { .. } | EventBody::NetworkReached { .. } => !is_answered,
+            EventBody::Held { connection, .. } if is_local(connection) => call.local == LocalState::Connected,
+            EventBody::Retrieved { connection, .. } if is_local(connection) => call.local == LocalState::Hold,
+            _ => true,
+        }
+    }
+
+    /// Whether an event must wait, because its call may belong to a MakeCall without an answer. The client gets
+    /// the call's id with that answer. If the answer was lost, a snapshot settles it.
+    pub(super) fn is_early(&self, event: &EventBody) -> bool {
+        let rings_here = matches!(
+            event,
+            EventBody::Delivered { connection, .. } | EventBody::Offered { connection, .. }
+                if connection.device == self.line
+        );
+        let is_unknown = event.call().is_some_and(|call| !self.calls.contains(call));
+        is_unknown && !rings_here && self.is_placing_call()
+    }
+
+    /// The call that this service has begun, if events of it are waiting.
+    pub(in crate::machine::session) fn reported_call(&self, cx: Context<'_>, pending: &Asked) -> Option<String> {
+        let is_make_call = matches!(pending.service, Service::MakeCall { .. });
+        let is_its = |event: &EventBody| match event {
+            EventBody::ServiceInitiated { cause, .. } => is_make_call && cause == "makeCall",
+            EventBody::Originated { calling, called, .. }
+            | EventBody::NetworkReached { calling, called, .. }
+            | EventBody::Delivered { calling, called, .. }
+            | EventBody::Established { calling, called, .. }
+            | EventBody::Failed { calling, called, .. } => self.is_call_of(cx, pending, None, (calling, called)),
+            _ => false,
+        };
+        let event =
+            self.pbx.early.iter().map(|early| &early.event).find(|event| self.is_early(event) && is_its(event))?;
+        event.call().map(str::to_owned)
+    }
+
+    /// Reports the events that no longer have to wait for the answer to a MakeCall.
+    pub(in crate::machine::session) fn replay_early(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
+        for early in std::mem::take(&mut self.pbx.early) {
+            if self.is_early(&early.event) {
+                self.pbx.early.push_back(early);
+            } else if early.is_before_snapshot && self.pbx.view == View::Up && !self.follows(&early.event) {
+                self.replay(cx, early.event, effects);
+            } else {
+                self.report_now(cx, early.event, effects);
+            }
+        }
+        if !self.is_placing_call() && std::mem::take(&mut self.pbx.has_hidden) {
+            self.on_missed(cx, effects);
+        }
+        if !self.monitors.is_empty() {
+            self.serve_waiting(cx, effects);
+        }
+        self.pump(cx, effects);
+    }
+
+    /// Translates an event for the client: its line for the monitored device, tel URIs for the others, and the
+    /// client's call ids.
+    fn translate(&mut self, cx: Context<'_>, mut event: EventBody) -> EventBody {
+        let mut connections = Vec::new();
+        event.for_each_connection_mut(|connection| connections.push(connection.clone()));
+        let calls: Vec<String> = connections.iter().map(|connection| self.client_call(&connection.call)).collect();
+        let mut calls = calls.into_iter();
+        let this = &*self;
+        event.for_each_connection_mut(|connection| {
+            let call = calls.next().unwrap_or_default();
+            let device =
+                if connection.device.is_empty() { String::new() } else { this.show_text(cx, &connection.device) };
+            *connection = ConnectionId::new(call, device);
+        });
+        event.for_each_device_mut(|device| *device = this.show_device(cx, std::mem::take(device)));
+        event.for_each_device_text_mut(|text| *text = this.show_text(cx, text));
+        event.name_connection_after_its_device();
+        event
+    }
+
+    pub(in crate::machine::session) fn show_device(&self, cx: Context<'_>, device: DeviceRef) -> DeviceRef {
+        match device {
+            DeviceRef::Device(name) => match self.show_text(cx, &name) {
+                // `N<>`: a name without content.
+                nothing if nothing.is_empty() => DeviceRef::NotKnown,
+                presented => DeviceRef::Device(presented),
+            },
+            other => other,
+        }
+    }
+
+    /// Whether the device is this session's phone.
+    pub(super) fn is_own_device(&self, device: &str) -> bool {
+        is_same_device(device, &self.appearance.device_in_partition())
+    }
+
+    pub(in crate::machine::session) fn show_text(&self, cx: Context<'_>, device: &str) -> String {
+        if self.is_own_device(device) { self.line.clone() } else { cx.rules.numbers(&self.link).shown(device) }
+    }
+}

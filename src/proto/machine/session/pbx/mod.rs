@@ -1,0 +1,452 @@
+//! The PBX's side of a session: its monitor, its snapshot, its events.
+//!
+//! ```text
+//!   Unknown ──LinkUp──▶ Up ◀─────────────────────────────┐
+//!      │                │ monitor wanted                 │ snapshot known: reconcile, Recovered
+//!      │ LinkDown       ▼                                │
+//!      ▼           Syncing: MonitorStart ▶ SnapshotDevice ▶ SnapshotCall × n: what it listed, else our last calls
+//!     Down ◀─LinkDown── (from anywhere); LinkUp ▶ Syncing
+//! ```
+//!
+//! None of this is in the record: it belongs to one link generation, and is requested again after a takeover.
+
+mod chosen;
+mod coverage;
+mod events;
+mod out_of_service;
+mod snapshot;
+
+use std::collections::{BTreeSet, VecDeque};
+use std::sync::Arc;
+
+use lyncpin_cluster::backoff::Backoff;
+use lyncpin_cluster::mutant::{Mutant, mutant};
+
+pub(super) use self::coverage::Coverage;
+use self::events::{Early, Since};
+use super::{Context, MONITORS_MAX, Session};
+use crate::csta::{CallInSnapshot, Failure, Features, MonitorObject, Outcome, Service};
+use crate::id::Moment;
+use crate::machine::call::Calls;
+use crate::machine::call_journal::Ending;
+use crate::machine::effect::{Effect, Note};
+use crate::machine::reconcile::reconcile;
+use crate::machine::service_request::{LinkFailed, ServiceId};
+
+/// Most events kept while a snapshot is pending, or while a MakeCall has no answer yet.
+pub const EARLY_MAX: usize = 64;
+/// A refused monitor or snapshot is tried again after this time.
+pub const SNAPSHOT_RETRY_MS: u64 = 30_000;
+/// Retry times if the PBX is only busy, as it may be after a takeover. A phone rings unseen until the next attempt.
+const BUSY_RETRY: Backoff = Backoff { first_ms: 1_000, ceiling_ms: SNAPSHOT_RETRY_MS };
+/// Retry time if the PBX did not answer. Until it does, the client's view may be wrong, and open commands are
+/// unsettled.
+pub const SILENCE_RETRY_MS: u64 = 2_000;
+
+/// When a link has come up again, its sessions recover a few at a time. A session that still waits this long
+/// after the loss reports it to its client.
+const TURN_TIMEOUT_MS: u64 = 20_000;
+
+/// See the diagram above.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct Pbx {
+    view: View,
+    /// The PBX's cross-reference id, of this generation.
+    xref: Option<String>,
+    features: Option<Arc<Features>>,
+    pub(super) has_features_by_phone: bool,
+    /// Events of calls whose MakeCall has no answer yet.
+    early: VecDeque<Early>,
+    /// Events received since the pending snapshot was requested.
+    since: VecDeque<Since>,
+    /// A call in the last snapshot is hidden from the client, because an unanswered MakeCall may have begun it.
+    has_hidden: bool,
+    /// The last synchronisation has ended with a complete snapshot.
+    has_snapshot: bool,
+    /// Calls that began while a snapshot was pending.
+    begun: Vec<String>,
+    /// The pending MonitorStop.
+    stopping: Option<ServiceId>,
+    /// Request another snapshot after the pending one.
+    pub(super) again: bool,
+    retry_at: Option<Moment>,
+    /// Refusals of a busy PBX since the last snapshot that showed all calls.
+    busy_refusals: u8,
+    /// The present synchronisation has granted the client's first monitor.
+    is_first_sync: bool,
+    /// Open commands that were sent over the present link and have timed out.
+    pub(super) timed_out: Vec<ServiceId>,
+    /// The PBX answers no heartbeats either. So its silence shows nothing about a call.
+    pub(super) is_link_silent: bool,
+    /// The calls in the record that this session has resumed, until its first synchronisation ends.
+    pub(super) inherited: Vec<String>,
+    /// The last calls whose end the session has reported without an event of the PBX.
+    ended: VecDeque<String>,
+    /// How the last calls have ended, newest first. Only for the journal.
+    endings: VecDeque<(String, Ending)>,
+    last_service_id: u64,
+}
+
+#[derive(Clone, Debug, Default, PartialEq)]
+enum View {
+    /// Bound to the link, whose state is not known yet.
+    #[default]
+    Unknown,
+    Down {
+        since: Moment,
+    },
+    Up,
+    Syncing(Sync),
+}
+
+#[derive(Clone, Debug, PartialEq)]
+enum Sync {
+    Monitor(ServiceId),
+    Snapshot(ServiceId),
+    Calls { open: Vec<(ServiceId, CallInSnapshot)>, snapshot: Snapshot },
+}
+
+/// The calls of a snapshot, as far as received.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(super) struct Snapshot {
+    pub calls: Calls,
+    /// There is, or may be, an unknown call that belongs to no known command. A MakeCall without an answer may
+    /// have begun it.
+    pub has_strangers: bool,
+    /// The PBX does not list the calls of a device, so it was asked for each known call.
+    pub is_from_memory: bool,
+    /// Calls without a usable answer. They stay as they were, and no command on them can be settled.
+    pub unverified: BTreeSet<String>,
+    /// The PBX did not answer for one of these. The request is repeated.
+    pub is_silent: bool,
+}
+
+/// The lowest id of the services that are sent without a record. Commands of the client have lower ids.
+const UNRECORDED_IDS_START: u64 = 1 << 63;
+
+impl Pbx {
+    /// Id of a service that does not change the record, so that it needs no write: one of the session's own, or a
+    /// question of the client. The id contains the time: a late answer from before a restart does not match.
+    pub(super) fn next_ask(&mut self, now: Moment) -> ServiceId {
+        self.last_service_id = (self.last_service_id + 1).max(UNRECORDED_IDS_START | (now.0 << 8));
+        ServiceId(self.last_service_id)
+    }
+
+    pub(super) fn is_down(&self) -> bool {
+        matches!(self.view, View::Down { .. })
+    }
+
+    pub(super) fn is_down_longer_than(&self, ms: u64, now: Moment) -> bool {
+        matches!(self.view, View::Down { since } if since.after_ms(ms) <= now)
+    }
+
+    /// Whether services can be sent to the PBX. A pending snapshot does not delay them: it may never arrive,
+    /// and the PBX has its calls.
+    pub(super) fn is_ready(&self) -> bool {
+        matches!(self.view, View::Up | View::Syncing(_))
+    }
+
+    pub(super) fn is_monitored(&self) -> bool {
+        self.xref.is_some()
+    }
+
+    pub(super) fn features(&self) -> Option<&Features> {
+        self.features.as_deref()
+    }
+
+    pub(super) fn is_ours(&self, ask: ServiceId) -> bool {
+        self.stopping == Some(ask)
+            || match &self.view {
+                View::Syncing(Sync::Monitor(existing) | Sync::Snapshot(existing)) => *existing == ask,
+                View::Syncing(Sync::Calls { open, .. }) => open.iter().any(|(existing, _)| *existing == ask),
+                _ => false,
+            }
+    }
+
+    pub(super) fn deadline(&self) -> Option<Moment> {
+        self.retry_at
+    }
+
+    /// When to repeat a monitor or a snapshot that has failed. `None`: the PBX did not answer.
+    fn retry_after(&mut self, answer: Option<&Outcome>, now: Moment) -> Moment {
+        match answer {
+            Some(Outcome::Failed(failure)) if failure.means_busy() => {
+                self.busy_refusals = self.busy_refusals.saturating_add(1);
+                now.after_ms(BUSY_RETRY.delay_ms(self.busy_refusals.into()))
+            }
+            Some(_) => now.after_ms(SNAPSHOT_RETRY_MS),
+            None => now.after_ms(SILENCE_RETRY_MS),
+        }
+    }
+
+    /// Requests the next snapshot at this time at the latest.
+    pub(super) fn request_snapshot_by(&mut self, at: Moment) {
+        self.retry_at = Some(self.retry_at.map_or(at, |set| set.min(at)));
+    }
+}
+
+impl Session {
+    /// The features that the PBX has reported earlier. The client may request them before this session receives
+    /// `LinkUp`.
+    pub fn is_offered(&mut self, features: Option<Arc<Features>>) {
+        self.pbx.features = features;
+    }
+
+    /// The link is up again, and this session still waits for its recovery. Its client is not notified of a loss
+    /// that is over: reports to thousands of clients would delay the other sessions.
+    pub fn awaits_its_turn(&mut self, cx: Context<'_>) {
+        if let View::Down { since } = self.pbx.view
+            && since.after_ms(TURN_TIMEOUT_MS) > cx.now
+            && self.pbx.retry_at.is_some()
+        {
+            self.pbx.retry_at = Some(cx.now.after_ms(cx.rules.out_of_service_after_ms));
+        }
+    }
+
+    pub(super) fn on_link_up(&mut self, cx: Context<'_>, features: Option<Arc<Features>>, effects: &mut Vec<Effect>) {
+        self.pbx.features = features;
+        self.pbx.xref = None;
+        self.pbx.stopping = None;
+        self.pbx.forget_events();
+        self.pbx.again = false;
+        self.pbx.view = View::Up;
+        self.fail_pending(cx, effects);
+        if self.monitors.is_empty() && !self.waiting.iter().any(|w| matches!(w.service, Service::MonitorStart { .. })) {
+            self.pbx.retry_at = None;
+            self.settle_without_snapshot(cx, effects);
+            effects.push(Effect::Recovered);
+            self.back_in_service(cx, effects);
+            self.serve_waiting(cx, effects);
+        } else {
+            self.start_sync(cx, effects);
+        }
+        self.pump(cx, effects);
+    }
+
+    /// Calls are kept, not cleared, because they continue at the PBX.
+    pub(super) fn on_link_down(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
+        if !self.pbx.is_down() {
+            self.pbx.view = View::Down { since: cx.now };
+        }
+        self.pbx.xref = None;
+        self.pbx.forget_events();
+        self.fail_pending(cx, effects);
+        self.pbx.retry_at = (!self.is_out_of_service).then(|| cx.now.after_ms(cx.rules.out_of_service_after_ms));
+        self.serve_waiting(cx, effects);
+        self.pump(cx, effects);
+    }
+
+    /// Events were lost, or a command has no answer: requests a snapshot.
+    pub(super) fn on_missed(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
+        match &self.pbx.view {
+            View::Up if self.pbx.is_monitored() => self.request_snapshot(cx, effects),
+            View::Up => {
+                // The link may be silent, and the command never sent. The next attempt or the next node settles it.
+                let is_retry_soon = self.pbx.retry_at.is_some_and(|at| at <= cx.now.after_ms(SILENCE_RETRY_MS));
+                if !is_retry_soon {
+                    self.settle_without_snapshot(cx, effects);
+                }
+                effects.push(Effect::Recovered);
+            }
+            View::Syncing(_) => self.pbx.again = true,
+            View::Unknown | View::Down { .. } => {}
+        }
+    }
+
+    pub(super) fn sync_if_needed(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
+        if self.pbx.view == View::Up && !self.pbx.is_monitored() {
+            self.start_sync(cx, effects);
+        }
+    }
+
+    fn start_sync(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
+        if mutant(Mutant::MonitorNotRemade) && !self.monitors.is_empty() {
+            return self.sync_done(cx, effects);
+        }
+        self.pbx.retry_at = None;
+        let object = MonitorObject::Device(cx.rules.device_id(&self.appearance));
+        let ask = self.invoke(cx, Service::MonitorStart { object, line: None }, effects);
+        self.pbx.view = View::Syncing(Sync::Monitor(ask));
+        self.pbx.has_snapshot = false;
+    }
+
+    fn request_snapshot(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
+        let ask = self.invoke(cx, Service::SnapshotDevice { device: cx.rules.device_id(&self.appearance) }, effects);
+        self.pbx.view = View::Syncing(Sync::Snapshot(ask));
+        self.pbx.has_snapshot = false;
+        self.pbx.begun.clear();
+        self.pbx.since.clear();
+        self.pbx.retry_at = None;
+    }
+
+    fn invoke(&mut self, cx: Context<'_>, service: Service, effects: &mut Vec<Effect>) -> ServiceId {
+        let ask = self.pbx.next_ask(cx.now);
+        effects.push(Effect::Invoke { ask, service, deadline: cx.now.after_ms(cx.rules.request_timeout_ms) });
+        ask
+    }
+
+    pub(super) fn stop_pbx_monitor(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
+        // Also without a link: the client gets its calls from this monitor only.
+        self.calls = Calls::default();
+        self.reported_calls = Calls::default();
+        self.pbx_call_ids.clear();
+        self.pbx.forget_events();
+        self.is_out_of_service = false;
+        let Some(xref) = self.pbx.xref.take() else { return };
+        let ask = self.invoke(cx, Service::MonitorStop { xref }, effects);
+        self.pbx.stopping = Some(ask);
+        if matches!(self.pbx.view, View::Syncing(_)) {
+            self.settle_without_snapshot(cx, effects);
+            self.sync_done(cx, effects);
+        }
+    }
+
+    pub(super) fn on_internal_settled(
+        &mut self,
+        cx: Context<'_>,
+        ask: ServiceId,
+        result: Result<Outcome, LinkFailed>,
+        effects: &mut Vec<Effect>,
+    ) {
+        if self.pbx.stopping == Some(ask) {
+            self.pbx.stopping = None;
+            return;
+        }
+        match (std::mem::take(&mut self.pbx.view), result) {
+            // `LinkDown` follows.
+            (view, Err(LinkFailed::Lost)) => self.pbx.view = view,
+            (View::Syncing(Sync::Monitor(_)), Ok(Outcome::MonitorStart { xref, .. })) => {
+                self.pbx.xref = Some(xref);
+                self.monitor_refusal = None;
+                self.grant_waiting_monitors(cx, effects);
+                self.request_snapshot(cx, effects);
+                if self.monitors.is_empty() {
+                    // The client's request has timed out, or the client has stopped its monitor in the meantime.
+                    self.stop_pbx_monitor(cx, effects);
+                }
+                self.serve_waiting(cx, effects);
+            }
+            (View::Syncing(Sync::Monitor(_)), refused) => {
+                let is_silent = refused.is_err();
+                let failure = match &refused {
+                    Ok(Outcome::Failed(failure)) => {
+                        self.monitor_refusal = Some(Box::new(failure.clone()));
+                        failure.clone()
+                    }
+                    _ => Failure::resource_out_of_service(),
+                };
+                self.refuse_waiting_monitors(cx, &failure, effects);
+                effects.push(Effect::Note(Note::MonitorFailed));
+                if !self.monitors.is_empty() {
+                    self.pbx.retry_at = Some(self.pbx.retry_after(refused.as_ref().ok(), cx.now));
+                }
+                if !is_silent || self.monitors.is_empty() {
+                    self.settle_without_snapshot(cx, effects);
+                }
+                self.sync_done(cx, effects);
+            }
+            (View::Syncing(Sync::Snapshot(_)), Ok(Outcome::SnapshotDevice { calls, service_xref: None })) => {
+                self.request_calls(cx, calls, effects);
+            }
+            (View::Syncing(Sync::Snapshot(_)), failed) => {
+                effects.push(Effect::Note(Note::SnapshotFailed));
+                match failed {
+                    // Unsettled commands stay open until the next snapshot or their own time-out. Events do not
+                    // wait for them.
+                    Err(_) => {
+                        self.pbx.retry_at = Some(cx.now.after_ms(SILENCE_RETRY_MS));
+                        self.settle_in_silence(cx, effects);
+                    }
+                    // A repetition does not help if the PBX lacks the service or would answer in parts.
+                    Ok(Outcome::SnapshotDevice { .. }) => return self.request_known_calls(cx, effects),
+                    Ok(Outcome::Failed(failure)) if failure == Failure::service_not_supported() => {
+                        return self.request_known_calls(cx, effects);
+                    }
+                    Ok(refusal) => {
+                        self.pbx.retry_at = Some(self.pbx.retry_after(Some(&refusal), cx.now));
+                        self.settle_without_snapshot(cx, effects);
+                    }
+                }
+                self.sync_done(cx, effects);
+            }
+            (View::Syncing(Sync::Calls { mut open, mut snapshot }), result) => {
+                if let Some(at) = open.iter().position(|(existing, _)| *existing == ask) {
+                    let (_, call) = open.remove(at);
+                    if result.is_err() {
+                        self.pbx.retry_at = Some(cx.now.after_ms(SILENCE_RETRY_MS));
+                    }
+                    self.take_snapshot(cx, &call, result.ok(), &mut snapshot);
+                }
+                if open.is_empty() {
+                    self.on_snapshot_complete(cx, snapshot, effects);
+                } else {
+                    self.pbx.view = View::Syncing(Sync::Calls { open, snapshot });
+                }
+            }
+            (view, _) => self.pbx.view = view,
+        }
+    }
+
+    fn sync_done(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
+        self.pbx.view = View::Up;
+        self.pbx.again = false;
+        self.pbx.inherited = Vec::new();
+        self.replay_synced(cx, effects);
+        effects.push(Effect::Recovered);
+        if self.pbx.is_monitored() {
+            self.back_in_service(cx, effects);
+        }
+        self.serve_waiting(cx, effects);
+    }
+
+    fn grant_waiting_monitors(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
+        self.pbx.is_first_sync = self.monitors.is_empty();
+        for waiting in self.take_waiting_monitors() {
+            if self.monitors.len() < MONITORS_MAX {
+                self.grant_monitor(cx, &waiting.open, waiting.namespace, effects);
+            } else {
+                let failure = Outcome::Failed(Failure::object_monitor_limit_exceeded());
+                self.answer_service(cx, &waiting.open, &waiting.namespace, failure, effects);
+            }
+        }
+    }
+
+    fn refuse_waiting_monitors(&mut self, cx: Context<'_>, failure: &Failure, effects: &mut Vec<Effect>) {
+        for waiting in self.take_waiting_monitors() {
+            self.answer_service(cx, &waiting.open, &waiting.namespace, Outcome::Failed(failure.clone()), effects);
+        }
+    }
+
+    fn take_waiting_monitors(&mut self) -> Vec<super::Waiting> {
+        self.waiting.extract_if(.., |waiting| matches!(waiting.service, Service::MonitorStart { .. })).collect()
+    }
+
+    /// Queues the first events of a new monitor. They follow the answer with its cross-reference id.
+    pub(super) fn monitor_granted(&mut self, cx: Context<'_>, xref: &str, effects: &mut Vec<Effect>) {
+        if cx.rules.switches(&self.dialog.user_agent).catch_up_events {
+            for event in reconcile(&self.line, &Calls::default(), &self.calls.clone()) {
+                self.enqueue_for(xref, event, effects);
+            }
+        } else if self.monitors.len() == 1 {
+            self.reported_calls = self.calls.clone();
+        }
+        if self.pbx.is_down() && self.is_out_of_service {
+            self.enqueue_for(xref, self.out_of_service_event(), effects);
+        } else if self.pbx.is_down() {
+            self.out_of_service(cx, effects);
+        }
+    }
+
+    pub(super) fn tick_pbx(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
+        if self.pbx.retry_at.is_none_or(|at| cx.now < at) {
+            return;
+        }
+        self.pbx.retry_at = None;
+        match self.pbx.view {
+            View::Down { .. } => self.out_of_service(cx, effects),
+            View::Up if self.pbx.is_monitored() => self.request_snapshot(cx, effects),
+            View::Up if !self.monitors.is_empty() => self.start_sync(cx, effects),
+            _ => {}
+        }
+    }
+}

@@ -1,0 +1,359 @@
+//! Settles commands whose answer was lost: the PBX's state shows whether they were carried out. They are never
+//! sent again.
+
+use lyncpin_cluster::mutant::{Mutant, mutant};
+
+use super::pbx::Snapshot;
+use super::service::is_about_no_call;
+use super::{Asked, Context, Session};
+use crate::csta::{ConnectionId, DeviceRef, Failure, LocalState, Outcome, Service};
+use crate::machine::call::Call;
+use crate::machine::effect::{Effect, Note};
+use crate::machine::reconcile::cleared;
+use crate::machine::service_request::ServiceId;
+use crate::sip::reason_of;
+
+/// How long a command may still be on its way to the PBX, or unread in its socket, after the link was lost.
+const IN_FLIGHT_MS: u64 = 1_000;
+
+/// The result of a command, as the PBX's state shows it.
+#[derive(Clone, Debug, PartialEq)]
+enum Verdict {
+    Done(Outcome),
+    NotDone,
+    /// The state looks the same either way.
+    Undecided,
+}
+
+impl Verdict {
+    fn label(&self) -> &'static str {
+        match self {
+            Self::Done(_) => "done",
+            Self::NotDone => "not done",
+            Self::Undecided => "cannot tell",
+        }
+    }
+}
+
+/// Whether the service is about a call that exists.
+fn names_call(service: &Service) -> bool {
+    let mut names_call = false;
+    service.clone().for_each_connection_mut(|_| names_call = true);
+    names_call
+}
+
+impl Asked {
+    /// The number that the service dials, if it begins a call.
+    fn number(&self) -> Option<&str> {
+        match &self.service {
+            Service::MakeCall { called: number, .. } | Service::ConsultationCall { consulted: number, .. } => {
+                Some(number)
+            }
+            _ => None,
+        }
+    }
+
+    /// The correlator data of the call that the service begins.
+    fn correlator(&self) -> Option<&str> {
+        match &self.service {
+            Service::MakeCall { correlator, .. } | Service::ConsultationCall { correlator, .. } => {
+                correlator.as_deref()
+            }
+            _ => None,
+        }
+    }
+}
+
+impl Session {
+    /// Before a step: whether the link is up, but its heartbeats are not answered.
+    #[doc(hidden)]
+    pub fn set_link_silent(&mut self, is_silent: bool) {
+        self.pbx.is_link_silent = is_silent;
+    }
+
+    /// Whether a MakeCall or ConsultationCall has no answer yet. The client does not have the id of its call then.
+    pub(super) fn is_placing_call(&self) -> bool {
+        self.asked.iter().any(|pending| pending.number().is_some())
+    }
+
+    /// Finds the MakeCall or ConsultationCall that has begun a call of the snapshot: by correlator data, or by
+    /// calling device and dialled number. This includes commands whose answer is still expected, because the
+    /// client must receive that answer before any event of the call.
+    pub(super) fn settle_by_intent(
+        &mut self,
+        cx: Context<'_>,
+        correlator: Option<&str>,
+        call: &Call,
+        connection: &ConnectionId,
+    ) -> bool {
+        // A call that the client has already can only match by correlator data.
+        let is_new = !self.calls.contains(&self.name_of(&connection.call));
+        let is_its = |pending: &Asked| {
+            (correlator.is_some() || (is_new && pending.found.is_none()))
+                && self.is_call_of(cx, pending, correlator, (&call.calling, &call.called))
+        };
+        let Some(at) = self.asked.iter().position(is_its) else { return false };
+        self.asked[at].found = Some(connection.clone());
+        true
+    }
+
+    /// Whether this service has begun the call: by correlator data, or, if the PBX does not report them, by
+    /// calling and called device.
+    pub(super) fn is_call_of(
+        &self,
+        cx: Context<'_>,
+        pending: &Asked,
+        correlator: Option<&str>,
+        (calling, called): (&DeviceRef, &DeviceRef),
+    ) -> bool {
+        if mutant(Mutant::IntentIgnored) {
+            return false;
+        }
+        if let Some(correlator) = correlator {
+            return pending.correlator().is_some_and(|expected| expected.eq_ignore_ascii_case(correlator));
+        }
+        let is_dialled = |number: &str| called.as_device() == Some(self.show_text(cx, number).as_str());
+        calling.as_device() == Some(self.line.as_str()) && pending.number().is_some_and(is_dialled)
+    }
+
+    /// Answers a MakeCall that the PBX leaves unanswered, as soon as the PBX has reported its call.
+    pub(super) fn settle_by_events(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
+        let placed = |this: &Self| {
+            let mut unsettled = this.asked.iter().enumerate().filter(|(_, pending)| pending.is_unsettled);
+            unsettled.find_map(|(at, pending)| Some((at, this.reported_call(cx, pending)?)))
+        };
+        while let Some((at, call)) = placed(self) {
+            let pending = self.asked.remove(at);
+            let begun = ConnectionId::new(self.native_call(&call), cx.rules.device_id(&self.appearance));
+            let outcome = match pending.service {
+                Service::ConsultationCall { .. } => Outcome::ConsultationCall { initiated: begun },
+                _ => Outcome::MakeCall { calling: begun },
+            };
+            effects.push(Effect::Note(Note::Settled { service: pending.service.name(), verdict: "done" }));
+            self.answer_pending(cx, &pending, outcome, effects);
+        }
+    }
+
+    /// Answers every unsettled command from the snapshot.
+    pub(super) fn settle(&mut self, cx: Context<'_>, snapshot: &mut Snapshot, effects: &mut Vec<Effect>) {
+        let is_due = |pending: &mut Asked| pending.is_unsettled || pending.found.is_some();
+        let unsettled: Vec<Asked> = self.asked.extract_if(.., is_due).collect();
+        for mut pending in unsettled {
+            if pending.found.is_none() && self.is_unverified(&pending, snapshot) {
+                self.settle_unverified(cx, pending, snapshot, effects);
+                continue;
+            }
+            let verdict = self.verdict(&pending, snapshot);
+            if verdict == Verdict::NotDone && self.may_be_in_flight(cx, &mut pending) {
+                self.asked.push(pending);
+                continue;
+            }
+            let (service, label) = (pending.service.name(), verdict.label());
+            effects.push(Effect::Note(Note::Settled { service, verdict: label }));
+            match verdict {
+                Verdict::Done(outcome) => self.answer_pending(cx, &pending, outcome, effects),
+                Verdict::NotDone => {
+                    let failure = Outcome::Failed(Failure::resource_out_of_service());
+                    self.answer_service(cx, &pending.open, &pending.namespace, failure, effects);
+                }
+                Verdict::Undecided => self.answer_504(cx, &pending, effects),
+            }
+        }
+    }
+
+    /// The PBX has received this command, unless the whole link is silent, and has not answered it.
+    pub(super) fn note_timed_out(&mut self, ask: ServiceId) {
+        self.pbx.timed_out.retain(|earlier| self.asked.iter().any(|pending| pending.ask == *earlier));
+        self.pbx.timed_out.push(ask);
+    }
+
+    /// Settles a command on a PBX that cannot list calls and reports nothing about this one.
+    ///
+    /// Some systems ignore every request for a call that has ended, and the client could never remove it. So a call counts
+    /// as cleared if the PBX has ignored the command, but has answered the SnapshotDevice that followed on the same link.
+    fn settle_unverified(
+        &mut self,
+        cx: Context<'_>,
+        mut pending: Asked,
+        snapshot: &mut Snapshot,
+        effects: &mut Vec<Effect>,
+    ) {
+        let is_ignored = self.pbx.timed_out.contains(&pending.ask);
+        let cleared = if is_ignored { self.cleared_unseen(&pending) } else { None };
+        match cleared {
+            // The pending snapshot may be older than the command. Another one follows.
+            Some(_) if pending.missed_at.is_none() && (snapshot.is_silent || self.pbx.again) => {
+                pending.missed_at = Some(cx.now);
+                self.asked.push(pending);
+            }
+            Some(call) => {
+                snapshot.calls.0.remove(&call);
+                self.end_call(cx, &pending, &call, effects);
+            }
+            None if snapshot.is_silent => self.asked.push(pending),
+            None => self.answer_504(cx, &pending, effects),
+        }
+    }
+
+    /// The call that this command was to clear, if the client still has it. `None` while the whole link is silent: the
+    /// command may not have reached the PBX.
+    fn cleared_unseen(&self, pending: &Asked) -> Option<String> {
+        let (Service::ClearConnection { connection, .. } | Service::ClearCall { call: connection }) = &pending.service
+        else {
+            return None;
+        };
+        let call = self.name_of(&connection.call);
+        (!self.pbx.is_link_silent && !self.monitors.is_empty() && self.calls.contains(&call)).then_some(call)
+    }
+
+    /// Answers that the call is cleared, then reports its end.
+    fn end_call(&mut self, cx: Context<'_>, pending: &Asked, call: &str, effects: &mut Vec<Effect>) {
+        let outcome = match pending.service {
+            Service::ClearCall { .. } => Outcome::ClearCall,
+            _ => Outcome::ClearConnection,
+        };
+        effects.push(Effect::Note(Note::Settled { service: pending.service.name(), verdict: "done" }));
+        self.answer_service(cx, &pending.open, &pending.namespace, outcome, effects);
+        self.pbx.on_call_end(call);
+        let event = cleared(call, &self.line, &self.line, LocalState::Null);
+        self.report(cx, event, effects);
+    }
+
+    /// The PBX has answered that it has no such call.
+    pub(super) fn on_no_such_call(
+        &mut self,
+        cx: Context<'_>,
+        pending: &Asked,
+        failure: Failure,
+        effects: &mut Vec<Effect>,
+    ) {
+        match self.cleared_unseen(pending) {
+            Some(call) => self.end_call(cx, pending, &call, effects),
+            None => self.answer_service(cx, &pending.open, &pending.namespace, Outcome::Failed(failure), effects),
+        }
+        if names_call(&pending.service) {
+            // The PBX may have lost other calls too.
+            self.on_missed(cx, effects);
+        }
+    }
+
+    /// A PBX carries out the commands it has received, even if their sender has failed. If the first snapshot
+    /// does not show the result, another one is requested.
+    fn may_be_in_flight(&mut self, cx: Context<'_>, pending: &mut Asked) -> bool {
+        let missed_at = *pending.missed_at.get_or_insert(cx.now);
+        let again_at = missed_at.after_ms(IN_FLIGHT_MS);
+        let is_soon = pending.service.changes_world() && cx.now < again_at;
+        if is_soon {
+            self.pbx.request_snapshot_by(again_at);
+        }
+        is_soon
+    }
+
+    /// The link was lost or replaced, so open services get no answer. Commands wait for a snapshot. Questions
+    /// that concern no call are sent to the new link; all others fail.
+    pub(super) fn fail_pending(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
+        self.asked.iter_mut().for_each(|pending| pending.is_unsettled = true);
+        self.pbx.timed_out = Vec::new();
+        let questions: Vec<Asked> = self.asked.extract_if(.., |pending| !pending.service.changes_world()).collect();
+        for mut pending in questions {
+            if self.pbx.is_ready() && is_about_no_call(&pending.service) {
+                pending.ask = self.next_ask(cx, &pending.open);
+                pending.is_unsettled = false;
+                let deadline = cx.now.after_ms(cx.rules.request_timeout_ms);
+                effects.push(Effect::Invoke { ask: pending.ask, service: pending.service.clone(), deadline });
+                self.asked.push(pending);
+            } else {
+                let failure = Outcome::Failed(Failure::resource_out_of_service());
+                self.answer_pending(cx, &pending, failure, effects);
+            }
+        }
+    }
+
+    /// No snapshot is available: the response reports the result of the command as unknown.
+    pub(super) fn settle_without_snapshot(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
+        let unsettled: Vec<Asked> = self.asked.extract_if(.., |pending| pending.is_unsettled).collect();
+        for pending in unsettled {
+            self.answer_504(cx, &pending, effects);
+        }
+    }
+
+    /// The PBX did not answer a snapshot, which will be requested again. A MakeCall that holds back events no longer
+    /// waits for it.
+    pub(super) fn settle_in_silence(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
+        if !self.pbx.has_early() {
+            return;
+        }
+        let is_placing = |pending: &mut Asked| pending.is_unsettled && pending.number().is_some();
+        for pending in self.asked.extract_if(.., is_placing).collect::<Vec<_>>() {
+            self.answer_504(cx, &pending, effects);
+        }
+    }
+
+    /// Answers that the result is not known. A CSTA failure would mean that the command was not carried out.
+    fn answer_504(&mut self, cx: Context<'_>, pending: &Asked, effects: &mut Vec<Effect>) {
+        let response = self.dialog.answer(&pending.open, 504, reason_of(504), cx.rules, None);
+        self.respond(&pending.open, response, effects);
+    }
+
+    pub(super) fn tick_pending(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
+        let due: Vec<Asked> = self.asked.extract_if(.., |pending| cx.now >= pending.answer_by).collect();
+        for pending in &due {
+            self.answer_504(cx, pending, effects);
+        }
+        if !due.is_empty() {
+            self.replay_early(cx, effects);
+        }
+    }
+
+    /// Whether the command concerns a call that the snapshot could not verify.
+    fn is_unverified(&self, pending: &Asked, snapshot: &Snapshot) -> bool {
+        let mut is_unverified = false;
+        pending.service.clone().for_each_connection_mut(|connection| {
+            is_unverified |= snapshot.unverified.iter().any(|call| self.native_call(call) == connection.call);
+        });
+        is_unverified
+    }
+
+    fn verdict(&self, pending: &Asked, snapshot: &Snapshot) -> Verdict {
+        let find = |connection: &ConnectionId| snapshot.calls.0.get(&self.name_of(&connection.call));
+        let when = |holds: bool, outcome: Outcome| if holds { Verdict::Done(outcome) } else { Verdict::NotDone };
+        let is = |call: Option<&Call>, state: LocalState| call.is_some_and(|call| call.local == state);
+        match &pending.service {
+            Service::MakeCall { .. } => match &pending.found {
+                Some(calling) => Verdict::Done(Outcome::MakeCall { calling: calling.clone() }),
+                None if snapshot.has_strangers => Verdict::Undecided,
+                None => Verdict::NotDone,
+            },
+            Service::ConsultationCall { .. } => match &pending.found {
+                Some(initiated) => Verdict::Done(Outcome::ConsultationCall { initiated: initiated.clone() }),
+                None if snapshot.has_strangers => Verdict::Undecided,
+                None => Verdict::NotDone,
+            },
+            Service::AnswerCall { call } => when(is(find(call), LocalState::Connected), Outcome::AnswerCall),
+            Service::ClearConnection { connection, .. } => when(find(connection).is_none(), Outcome::ClearConnection),
+            Service::ClearCall { call } => when(find(call).is_none(), Outcome::ClearCall),
+            Service::HoldCall { call } => when(is(find(call), LocalState::Hold), Outcome::HoldCall),
+            Service::RetrieveCall { call } => when(is(find(call), LocalState::Connected), Outcome::RetrieveCall),
+            Service::AlternateCall { held, .. } => when(is(find(held), LocalState::Connected), Outcome::AlternateCall),
+            Service::ReconnectCall { active, held } => {
+                when(find(active).is_none() && is(find(held), LocalState::Connected), Outcome::ReconnectCall)
+            }
+            Service::DeflectCall { call, .. } => when(find(call).is_none(), Outcome::DeflectCall),
+            Service::TransferCall { held, active } => {
+                let gone = find(held).is_none() && find(active).is_none();
+                when(gone, Outcome::TransferCall { transferred: active.clone(), connections: Vec::new() })
+            }
+            Service::SingleStepTransferCall { active, .. } => {
+                let outcome = Outcome::SingleStepTransferCall { transferred: active.clone(), connections: Vec::new() };
+                when(find(active).is_none(), outcome)
+            }
+            Service::ConferenceCall { held, active } => match (find(held), find(active)) {
+                (Some(_), Some(_)) => Verdict::NotDone,
+                _ => Verdict::Undecided,
+            },
+            // A question changed nothing; the client may ask again.
+            service if !service.changes_world() => Verdict::NotDone,
+            _ => Verdict::Undecided,
+        }
+    }
+}

@@ -1,0 +1,67 @@
+//! A watch is a session without a client. It only follows the calls of a phone, and moves between nodes like any session.
+
+use super::{Monitor, Session};
+use crate::id::{Moment, SessionId, WATCH_PREFIX};
+use crate::machine::dialog::Dialog;
+use crate::machine::directory::Appearance;
+use crate::machine::profile::{Profile, is_phone_page};
+use crate::machine::transaction::RemoteCSeq;
+
+const USER_AGENT: &str = "Lyncpin-watch";
+/// No host has this name (RFC 6761).
+const TARGET: &str = "sip:watch.phone-page.invalid";
+
+impl Session {
+    /// `random`: makes its id unique.
+    #[doc(hidden)]
+    pub fn watch(random: u64, appearance: Appearance, link: String, now: Moment) -> Self {
+        let id = SessionId::new(format!("{WATCH_PREFIX}{random:016x}"));
+        let dialog = Dialog {
+            call_id: id.to_string(),
+            local_tag: id.to_string(),
+            remote_tag: String::new(),
+            local: format!("<{TARGET}>"),
+            remote: format!("<{TARGET}>"),
+            epid: None,
+            target: TARGET.to_owned(),
+            routes: Vec::new(),
+            local_cseq: 0,
+            remote_cseq: RemoteCSeq::starting_at(0),
+            session_expires_s: None,
+            timer_supported: false,
+            // A watch ignores this. So only an older release, which has no watches, ends it.
+            expires_at: now,
+            user_agent: USER_AGENT.to_owned(),
+            invite_branch: None,
+            began_cseq: 0,
+            refresh: None,
+        };
+        let (line, profile) = (appearance.line.clone(), Profile::of_user_agent(USER_AGENT));
+        let monitors = vec![Monitor { xref: String::new(), namespace: String::new() }];
+        Self { began: now, monitors, ..Self::new(id, appearance, line, profile, link, dialog) }
+    }
+
+    #[doc(hidden)]
+    pub fn is_watch(&self) -> bool {
+        self.id.is_watch()
+    }
+
+    /// The kind of its client, as administrators see it.
+    #[doc(hidden)]
+    pub fn client_name(&self) -> &str {
+        if self.is_watch() {
+            return "watch";
+        }
+        if is_phone_page(&self.dialog.user_agent) { "phone_page" } else { self.profile.name() }
+    }
+
+    /// Whether its calls are entered in the phone's journal.
+    #[doc(hidden)]
+    pub fn feeds_journal(&self) -> bool {
+        self.is_watch() || is_phone_page(&self.dialog.user_agent)
+    }
+
+    pub(super) fn expires_at(&self) -> Moment {
+        if self.is_watch() { Moment(u64::MAX) } else { self.dialog.expires_at }
+    }
+}

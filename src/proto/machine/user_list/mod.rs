@@ -1,0 +1,99 @@
+//! Users as their sources have them, before they are merged into one list.
+
+pub mod merge;
+
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use super::appearance::Appearance;
+use super::text_rows::TextRows;
+
+/// Where an entry comes from. If several sources have the same user, the first one of this list counts.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+#[schema(as = UserSource)]
+pub enum Source {
+    /// An administrator entered it on the page, through the API or by an import.
+    Entered,
+    /// `[[user]]` and `[users] file`.
+    File,
+    ActiveDirectory,
+}
+
+/// One user's right to one line on one device, and the person behind it.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct ListedUser {
+    /// Identifies the entry in its source: the objectGUID in Active Directory. It does not change when the user
+    /// gets another name or number.
+    pub id: String,
+    pub appearance: Appearance,
+    #[serde(default)]
+    pub person: Person,
+}
+
+impl ListedUser {
+    /// The name, or else the address.
+    #[doc(hidden)]
+    pub fn label(&self) -> &str {
+        if self.person.name.is_empty() { &self.appearance.sip } else { &self.person.name }
+    }
+
+    /// The warning for another user who gets this user's phone.
+    #[doc(hidden)]
+    pub fn shares_phone(&self) -> String {
+        format!("{} has this phone too, and only one person can be signed in at a phone", self.label())
+    }
+}
+
+/// Longest field of a person.
+pub const PERSON_CHARS_MAX: usize = 128;
+
+/// A person in the phone book. Every field may be empty.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct Person {
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub name: String,
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub department: String,
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub title: String,
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub mail: String,
+}
+
+impl Person {
+    pub fn texts(&self) -> [&str; 4] {
+        [&self.name, &self.department, &self.title, &self.mail]
+    }
+
+    /// Reads a person from [`Person::texts`].
+    pub fn of_texts<'t>(texts: &mut impl Iterator<Item = &'t str>) -> Self {
+        let mut next = || texts.next().unwrap_or_default().to_owned();
+        Self { name: next(), department: next(), title: next(), mail: next() }
+    }
+}
+
+/// The people behind the entries of a users file, in the same order. Takes no memory if the file has no names.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct People(TextRows);
+
+impl People {
+    pub fn new<'p>(people: impl IntoIterator<Item = &'p Person>) -> Self {
+        let (mut rows, mut is_any_known) = (TextRows::default(), false);
+        for person in people {
+            is_any_known |= *person != Person::default();
+            rows.push(person.texts());
+        }
+        rows.shrink_to_fit();
+        if is_any_known { Self(rows) } else { Self::default() }
+    }
+
+    /// The texts of one person. `None`: nothing is known.
+    pub fn texts(&self, row: usize) -> Option<impl Iterator<Item = &str>> {
+        self.0.fields(row).any(|text| !text.is_empty()).then(|| self.0.fields(row))
+    }
+
+    pub fn get(&self, row: usize) -> Person {
+        Person::of_texts(&mut self.0.fields(row))
+    }
+}

@@ -1,0 +1,132 @@
+//! A driver's reports about all calls of its phone system, without monitors. Numbers are as that system writes them.
+//!
+//! A whole call runs from the first dial to the last hang-up, through groups, queues, transfers and conferences. Each
+//! phone or outside line in it has a part. The links of both nodes report the same calls under the same ids.
+
+use std::collections::BTreeSet;
+
+use serde::{Deserialize, Serialize};
+
+use super::call_journal::result::{CallFailure, CallResult};
+use crate::id::Moment;
+
+#[derive(Clone, Debug, PartialEq)]
+pub enum CallNews {
+    /// The link has read which calls exist. Each of them is reported next.
+    Listed,
+    Changed(Box<CallChange>),
+    FrontDesk(FrontDesk),
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub struct CallChange {
+    #[doc(hidden)]
+    pub call: WholeCall,
+    /// The parts that have changed. One that has ended is reported only once.
+    #[doc(hidden)]
+    pub parts: Vec<Part>,
+    /// The legs of all parts that have not ended.
+    #[doc(hidden)]
+    pub legs: Vec<String>,
+    /// `call` differs from its last report.
+    #[doc(hidden)]
+    pub is_new: bool,
+    /// It has just been answered, or has ended without an answer.
+    #[doc(hidden)]
+    pub is_decided: bool,
+}
+
+/// Both are empty if they are withheld or not known.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Party {
+    pub number: String,
+    pub name: String,
+}
+
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct WholeCall {
+    /// The phone system's own id, which its call records have.
+    pub id: String,
+    /// The call began before the link came up.
+    pub is_partial: bool,
+    pub started_at: Moment,
+    /// The phone or outside line that has begun it.
+    pub origin: String,
+    pub caller: Party,
+    /// How often `caller` was corrected.
+    pub changes: u32,
+    pub called: String,
+    /// The queue's name, or the group's number.
+    pub group: String,
+    /// All that have or had a part.
+    pub devices: BTreeSet<String>,
+    /// The first answer by a person.
+    pub answer: Option<Answer>,
+    pub end: Option<End>,
+    /// The id of the call in which it continues.
+    pub joined: String,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub struct Answer {
+    pub at: Moment,
+    /// A device, or the number that was passed to an outside line. Empty: a conference room.
+    pub by: String,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub struct End {
+    pub at: Moment,
+    pub result: CallResult,
+    pub failure: Option<CallFailure>,
+}
+
+/// One phone's share in a call. If a queue rings it several times, that is one part.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct Part {
+    /// Its first leg.
+    pub id: String,
+    /// The id under which a monitor of the device has the call now.
+    pub leg: String,
+    pub device: String,
+    pub is_outgoing: bool,
+    pub other: Party,
+    /// How often `other`, the direction or the whole call has changed.
+    pub changes: u32,
+    pub started_at: Moment,
+    pub answered_at: Option<Moment>,
+    /// The phone that has answered instead of this one, if any, in the form of [`Answer::by`].
+    pub answered_by: String,
+    pub end: Option<End>,
+}
+
+/// The callers who wait for a person.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct FrontDesk {
+    /// Each with the number that retrieves it.
+    #[doc(hidden)]
+    pub parked: Vec<(String, WaitingCaller)>,
+    #[doc(hidden)]
+    pub queues: Vec<Queue>,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct WaitingCaller {
+    pub party: Party,
+    pub since: Moment,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct Queue {
+    pub name: String,
+    /// The next one first.
+    pub callers: Vec<WaitingCaller>,
+    pub members: Vec<QueueMember>,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct QueueMember {
+    /// A device or an extension.
+    pub phone: String,
+    pub is_paused: bool,
+}

@@ -1,0 +1,4 @@
+//! Text that people and spreadsheets read.
+
+pub mod csv_cell;
+pub mod plural;

@@ -1,0 +1,125 @@
+//! Domain accounts that sign in to the admin page and API: their groups give them a role.
+
+use std::collections::BTreeMap;
+use std::convert::Infallible;
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures_util::future::BoxFuture;
+use lyncpin_admin::{
+    AccountBook, AccountStore, DomainCheck, DomainRefusal, DomainRole, DomainSignIn, FoundAccount, NotDone, Role,
+};
+use lyncpin_node::clock::now_ms;
+use lyncpin_proto::config::{Config, Secret};
+use lyncpin_users::UserList;
+use lyncpin_users::active_directory::{DomainAccount, NotSignedIn, Person};
+use tokio::time::sleep;
+use tracing::{info, warn};
+
+use super::domain_sign_ins::{Check, DomainSignIns, Review};
+use super::records::SiteAccounts;
+
+pub struct DomainGroups {
+    pub sign_ins: Arc<DomainSignIns>,
+    /// Each group with its role.
+    roles: Vec<(String, Role)>,
+    groups: Vec<String>,
+}
+
+impl DomainGroups {
+    /// `None`: there is no Active Directory.
+    pub fn from_config(config: &Config, accounts: Arc<SiteAccounts>) -> Option<Arc<Self>> {
+        let settings = &config.active_directory;
+        let groups = [
+            (&settings.viewer_group, Role::Viewer),
+            (&settings.operator_group, Role::Operator),
+            (&settings.administrator_group, Role::Administrator),
+        ];
+        let roles: Vec<_> = groups.into_iter().filter_map(|(group, role)| Some((group.clone()?, role))).collect();
+        let groups = roles.iter().map(|(group, _)| group.clone()).collect();
+        Some(Arc::new(Self { sign_ins: DomainSignIns::from_config(config, accounts)?, roles, groups }))
+    }
+
+    /// Whether any group has a role.
+    pub fn is_used(&self) -> bool {
+        !self.roles.is_empty()
+    }
+
+    /// The highest of its groups' roles.
+    fn role(&self, account: &DomainAccount) -> Option<Role> {
+        self.roles.iter().filter(|(group, _)| account.groups.contains(group)).map(|(_, role)| *role).max()
+    }
+}
+
+impl DomainCheck for DomainGroups {
+    fn find(&self, name: String) -> BoxFuture<'_, Option<FoundAccount>> {
+        Box::pin(async move { self.sign_ins.find(&name).await })
+    }
+
+    fn check(&self, name: String, password: Secret) -> BoxFuture<'_, Result<DomainSignIn, DomainRefusal>> {
+        let admit = |Person { account, .. }: &Person| {
+            let role = self.role(account).ok_or_else(|| NotSignedIn::NoGroup { account: account.name.clone() })?;
+            Ok(DomainSignIn { name: account.name.clone(), domain: DomainRole { account: account.id.clone(), role } })
+        };
+        Box::pin(async move { self.sign_ins.sign_in_if((&name, &password), &self.groups, admit, |_| {}).await })
+    }
+
+    fn is_down(&self) -> bool {
+        self.sign_ins.is_down()
+    }
+}
+
+/// Ends the sign-ins of people who have left their group, and changes the role of those in another one. The node that
+/// reads Active Directory does so for all.
+pub(super) async fn follow_groups(
+    domain: Option<&DomainGroups>,
+    list: &UserList,
+    accounts: &SiteAccounts,
+    period: Duration,
+) -> Infallible {
+    loop {
+        if !list.reads_active_directory() {
+            domain.iter().for_each(|domain| domain.sign_ins.forget_groups());
+        } else if let Err(error) = check_again(domain, accounts).await {
+            warn!(reason = %error, "sign-ins with domain accounts cannot be updated yet");
+        }
+        if let Some(domain) = domain {
+            domain.sign_ins.look_up_unreadable().await;
+        }
+        sleep(period).await;
+    }
+}
+
+async fn check_again(domain: Option<&DomainGroups>, accounts: &SiteAccounts) -> Result<(), NotDone> {
+    let book = accounts.load()?;
+    let ids: Vec<String> = book.domain_accounts(now_ms()).into_iter().map(str::to_owned).collect();
+    // Apart from each other: a disabled account is signed out even if the search for its groups fails.
+    let review = async |check, groups: &[String]| match domain {
+        Some(domain) => domain.sign_ins.review(check, &ids, groups, !ids.is_empty()).await,
+        None => Review::without_domain(),
+    };
+    let of_accounts = review(Check::AdminAccounts, &[]).await;
+    let of_groups = review(Check::AdminGroups, domain.map_or(&[], |domain| &domain.groups)).await;
+    // By the id of the sign-in, so that one that begins meanwhile is checked the next time. `None`: it ends.
+    let mut changes = BTreeMap::new();
+    for (sign_in, DomainRole { account, role: previous }) in book.domain_sign_ins(now_ms()) {
+        let role = match of_groups.person(account) {
+            Some(person) => domain.and_then(|domain| domain.role(&person.account)),
+            None => Some(*previous),
+        };
+        let keeps = |review: &Review| review.keeps(account, sign_in.began_ms, sign_in.password_set_ms);
+        let role = if role.is_some() && keeps(&of_accounts) && keeps(&of_groups) { role } else { None };
+        if role != Some(*previous) {
+            info!(operator = sign_in.name, role = role.map_or("none", Role::name), "the role of a sign-in changes");
+            changes.insert(sign_in.id.clone(), role);
+        }
+    }
+    if changes.is_empty() {
+        return Ok(());
+    }
+    let change = move |book: &mut AccountBook| {
+        book.change_domain_sign_ins(&changes);
+        Ok(())
+    };
+    accounts.change(Box::new(change)).await
+}

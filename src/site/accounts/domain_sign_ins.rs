@@ -1,0 +1,279 @@
+//! Domain accounts at both pages: whether a sign-in may continue, and the troubles that keep it from being checked.
+//!
+//! A fact that cannot be read keeps no sign-in alive. If no domain controller answers, sign-ins continue for
+//! `sign_in_grace_s`. The start of that time is stored, so a restart or a takeover does not extend it.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use lyncpin_admin::{AccountBook, AccountStore, DomainRefusal, FoundAccount, TroubleView};
+use lyncpin_node::clock::now_ms;
+use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::config::{Config, Secret};
+use lyncpin_users::active_directory::poll::tls;
+use lyncpin_users::active_directory::{Cause, DomainAccounts, NotSignedIn, Person, Refusal, Standing};
+use parking_lot::{Mutex, MutexGuard};
+use tracing::warn;
+
+use super::records::SiteAccounts;
+
+/// Accounts with unreadable attributes that the status remembers.
+const UNREADABLE_MAX: usize = 16;
+
+pub struct DomainSignIns {
+    pub accounts: DomainAccounts,
+    book: Arc<SiteAccounts>,
+    grace_ms: u64,
+    has_phone_page: bool,
+    is_down: AtomicBool,
+    faults: Mutex<Faults>,
+}
+
+#[derive(Default)]
+struct Faults {
+    lost_groups: Vec<Cause>,
+    /// By objectGUID, with the account's name. They are looked up until they can be read.
+    unreadable: BTreeMap<String, (String, Standing)>,
+}
+
+/// A look-up that is repeated. Each has its own time of grace, so one that succeeds does not cover for one that fails.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Check {
+    AdminAccounts,
+    AdminGroups,
+    PhoneAccounts,
+}
+
+impl Check {
+    /// Its name in the store.
+    fn name(self) -> &'static str {
+        match self {
+            Self::AdminAccounts => "admin_accounts",
+            Self::AdminGroups => "admin_groups",
+            Self::PhoneAccounts => "phone_accounts",
+        }
+    }
+}
+
+/// The result of one look-up of the accounts that are signed in.
+pub struct Review {
+    /// By objectGUID. Err: since when no domain controller answers.
+    people: Result<BTreeMap<String, Person>, u64>,
+    now_ms: u64,
+    grace_ms: u64,
+}
+
+impl Review {
+    /// For a node without Active Directory: no domain account exists.
+    pub fn without_domain() -> Self {
+        Self { people: Ok(BTreeMap::new()), now_ms: now_ms(), grace_ms: 0 }
+    }
+
+    pub fn is_answered(&self) -> bool {
+        self.people.is_ok()
+    }
+
+    /// `None`: it is deleted, or there was no answer.
+    pub fn person(&self, id: &str) -> Option<&Person> {
+        self.people.as_ref().ok()?.get(id)
+    }
+
+    /// Whether a sign-in continues. `password_set_ms`: the account's at the sign-in; older versions did not store it.
+    pub fn keeps(&self, id: &str, began_ms: u64, password_set_ms: Option<u64>) -> bool {
+        let is_in_grace = |checked_ms: u64| self.now_ms.saturating_sub(checked_ms) < self.grace_ms;
+        let person = match &self.people {
+            Ok(people) => people.get(id),
+            Err(since_ms) => return is_in_grace(began_ms.max(*since_ms)),
+        };
+        let Some(person) = person else { return false };
+        // An earlier time is that of a domain controller which does not have the new password yet.
+        let is_new_password = match (person.password_set_ms, password_set_ms) {
+            (Some(0), then) => then != Some(0),
+            (Some(set_ms), then) => set_ms > then.unwrap_or(began_ms),
+            (None, _) => false,
+        };
+        match person.standing {
+            Standing::Enabled => !is_new_password,
+            Standing::PartlyKnown => !is_new_password && is_in_grace(began_ms),
+            Standing::Disabled | Standing::Expired | Standing::Hidden(_) => false,
+        }
+    }
+}
+
+impl DomainSignIns {
+    /// `None`: there is no Active Directory.
+    pub fn from_config(config: &Config, book: Arc<SiteAccounts>) -> Option<Arc<Self>> {
+        let settings = &config.active_directory;
+        settings.is_used().then(|| {
+            let accounts = DomainAccounts::new(settings.clone(), tls(config));
+            let grace_ms = u64::from(settings.sign_in_grace_s) * 1_000;
+            let has_phone_page = config.phone_page.is_on();
+            Arc::new(Self {
+                accounts,
+                book,
+                grace_ms,
+                has_phone_page,
+                is_down: Default::default(),
+                faults: Default::default(),
+            })
+        })
+    }
+
+    fn faults(&self) -> MutexGuard<'_, Faults> {
+        self.faults.lock()
+    }
+
+    /// Whether the last question had no answer.
+    pub fn is_down(&self) -> bool {
+        self.is_down.load(Ordering::Relaxed)
+    }
+
+    /// `None`: there is no such account, or no answer.
+    pub async fn find(&self, name: &str) -> Option<FoundAccount> {
+        let Person { account, password_set_ms, .. } = self.accounts.find(name).await.ok()??;
+        Some(FoundAccount { id: account.id, password_set_ms })
+    }
+
+    /// See [`DomainAccounts::sign_in_if`]. `on_refusal` gets the reason before it becomes a text.
+    pub async fn sign_in_if<T>(
+        &self,
+        (name, password): (&str, &Secret),
+        groups: &[String],
+        admit: impl FnOnce(&Person) -> Result<T, Refusal>,
+        on_refusal: impl FnOnce(&Refusal),
+    ) -> Result<T, DomainRefusal> {
+        let checked = self.accounts.sign_in_if(name, password, groups, admit).await;
+        let is_down = matches!(checked, Err(Refusal::NotSignedIn(NotSignedIn::Down(_))));
+        self.is_down.store(is_down, Ordering::Relaxed);
+        if let Err(Refusal::Hidden { id, account, attribute }) = &checked {
+            self.faults().note(id, account, Standing::Hidden(attribute));
+        }
+        checked.inspect_err(on_refusal).map_err(|error| DomainRefusal { reason: error.to_string(), is_down })
+    }
+
+    /// Looks these accounts up, with their membership in `groups`. `is_anybody_signed_in`: a failure starts the time of
+    /// grace.
+    pub async fn review(&self, check: Check, ids: &[String], groups: &[String], is_anybody_signed_in: bool) -> Review {
+        let stored_ms = self.unchecked_since_ms(check);
+        let is_needed = !ids.is_empty() || !groups.is_empty() || stored_ms.is_some();
+        let people = if is_needed { self.look_up(ids, groups).await } else { Some(BTreeMap::new()) };
+        let now_ms = now_ms();
+        let people = people.ok_or(stored_ms.unwrap_or(now_ms));
+        let since_ms = people.as_ref().err().copied();
+        if since_ms != stored_ms && (is_anybody_signed_in || since_ms.is_none()) {
+            let change = move |book: &mut AccountBook| {
+                book.unchecked_since_ms.remove(check.name());
+                book.unchecked_since_ms.extend(since_ms.map(|since_ms| (check.name().to_owned(), since_ms)));
+                Ok(())
+            };
+            // Err: there is no quorum. The next review tries again.
+            let _ = self.book.change(Box::new(change)).await;
+        }
+        Review { people, now_ms, grace_ms: self.grace_ms }
+    }
+
+    /// The accounts by id. Notes their faults. `None`: there is no answer.
+    async fn look_up(&self, ids: &[String], groups: &[String]) -> Option<BTreeMap<String, Person>> {
+        let answer = self.accounts.look_up(ids, groups).await;
+        self.is_down.store(answer.is_err(), Ordering::Relaxed);
+        let answer = answer.inspect_err(|error| warn!(reason = %error, "domain accounts cannot be checked")).ok()?;
+        let mut faults = self.faults();
+        if !groups.is_empty() {
+            faults.lost_groups = answer.lost_groups;
+        }
+        for id in ids {
+            faults.unreadable.remove(id);
+        }
+        for Person { account, standing, .. } in &answer.people {
+            faults.note(&account.id, &account.name, *standing);
+        }
+        Some(answer.people.into_iter().map(|person| (person.account.id.clone(), person)).collect())
+    }
+
+    fn unchecked_since_ms(&self, check: Check) -> Option<u64> {
+        self.book.load().ok()?.unchecked_since_ms.get(check.name()).copied()
+    }
+
+    /// Ends the troubles of accounts that can be read again. They have no sign-in, so no review has them.
+    pub async fn look_up_unreadable(&self) {
+        let ids: Vec<String> = self.faults().unreadable.keys().cloned().collect();
+        if !ids.is_empty() {
+            self.look_up(&ids, &[]).await;
+        }
+    }
+
+    /// Another node looks for the groups now.
+    pub fn forget_groups(&self) {
+        self.faults().lost_groups.clear();
+    }
+
+    pub fn alerts(&self) -> Vec<TroubleView> {
+        let alert =
+            |says: String, hint: &str| TroubleView { what: AlertName::DomainSignIns.into(), says, remedy: hint.into() };
+        let faults = self.faults();
+        let lost = |cause: &Cause| alert(format!("a group gives its members no role: {cause}"), cause.remedy());
+        let unreadable = faults.unreadable.values().next().map(|(account, standing)| match standing {
+            Standing::Hidden(attribute) => alert(
+                format!("{account} cannot sign in, because the gateway's account may not read its {attribute}"),
+                "let the account in [active_directory] user read the account restrictions of all users",
+            ),
+            _ => alert(
+                format!(
+                    "sign-ins such as that of {account} end after sign_in_grace_s: a global catalogue has neither \
+                     accountExpires nor pwdLastSet"
+                ),
+                "with one domain, remove the port 3268 or 3269 from servers; else add both attributes to the global \
+                 catalogue",
+            ),
+        });
+        let checks = [Check::AdminAccounts, Check::AdminGroups].into_iter();
+        let checks = checks.chain(self.has_phone_page.then_some(Check::PhoneAccounts));
+        let unchecked = checks.filter_map(|check| self.unchecked_since_ms(check)).min().map(|since_ms| {
+            let effect = match (since_ms + self.grace_ms).saturating_sub(now_ms()).div_ceil(60_000) {
+                0 => "they have ended".to_owned(),
+                minutes => format!("they end in {minutes} min"),
+            };
+            alert(
+                format!("sign-ins with domain accounts cannot be checked, because Active Directory does not answer; {effect}"),
+                "check the domain controllers; accounts of the gateway and the token still work",
+            )
+        });
+        faults.lost_groups.iter().map(lost).chain(unreadable).chain(unchecked).collect()
+    }
+}
+
+impl Faults {
+    fn note(&mut self, id: &str, account: &str, standing: Standing) {
+        let is_unreadable = matches!(standing, Standing::Hidden(_) | Standing::PartlyKnown);
+        if is_unreadable && self.unreadable.len() < UNREADABLE_MAX {
+            self.unreadable.insert(id.to_owned(), (account.to_owned(), standing));
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use lyncpin_node::store::{MemoryStore, Records};
+
+    use super::*;
+
+    #[tokio::test]
+    async fn a_check_that_fails_keeps_its_own_time_of_grace() {
+        let book = Arc::new(SiteAccounts::new(Records::join(Arc::new(MemoryStore::new()), "node1").await.unwrap()));
+        // Without a password, every look-up fails before it connects.
+        let config = lyncpin_proto::config::examine("[active_directory]\nservers = [\"ldaps://127.0.0.1:1\"]").config;
+        let domain = DomainSignIns::from_config(&config, book.clone()).unwrap();
+        let began_ms = now_ms() - domain.grace_ms;
+        let long_ago = move |book: &mut AccountBook| {
+            book.unchecked_since_ms.insert(Check::AdminGroups.name().to_owned(), began_ms);
+            Ok(())
+        };
+        book.change(Box::new(long_ago)).await.unwrap();
+        let ids = ["id".to_owned()];
+        assert!(domain.review(Check::PhoneAccounts, &[], &[], false).await.is_answered());
+        assert!(domain.review(Check::AdminAccounts, &ids, &[], true).await.keeps("id", began_ms, None));
+        let groups = domain.review(Check::AdminGroups, &ids, &[], true).await;
+        assert!(!groups.keeps("id", began_ms, None) && groups.keeps("id", now_ms(), None));
+    }
+}

@@ -1,0 +1,77 @@
+//! The accounts of the admin page and the phone page: those of the gateway, and those of Active Directory.
+//! [`routes`] signs people in to the admin page and manages accounts.
+
+mod domain_groups;
+mod domain_probe;
+pub(crate) mod domain_sign_ins;
+pub(crate) mod phone_holders;
+pub mod records;
+pub mod routes;
+
+use std::convert::Infallible;
+use std::sync::Arc;
+use std::time::Duration;
+
+use lyncpin_admin::Backend;
+use lyncpin_admin::TroubleView;
+use lyncpin_admin::feature::{Context, Feature};
+use lyncpin_node::supervision::spec::ChildSpec;
+use lyncpin_users::UserList;
+
+use self::domain_groups::{DomainGroups, follow_groups};
+use self::domain_probe::DomainProbe;
+use self::records::SiteAccounts;
+
+/// Sign-ins are compared with Active Directory at least this often.
+const REVIEW_INTERVAL_S_MAX: u32 = 60;
+
+pub struct Accounts {
+    pub local: Arc<SiteAccounts>,
+    /// `None`: there is no Active Directory.
+    pub domain: Option<Arc<DomainGroups>>,
+    pub review_interval: Duration,
+    /// False: people sign in only through the provider of single sign-on.
+    pub accepts_passwords: bool,
+    /// `None`: domain accounts sign in to neither page.
+    probe: Option<DomainProbe>,
+    users: Arc<UserList>,
+}
+
+impl Feature for Accounts {
+    fn children(self: Arc<Self>) -> Vec<ChildSpec> {
+        let probe = self.probe.clone().map(DomainProbe::child);
+        [ChildSpec::task("domain_groups", self, Self::review)].into_iter().chain(probe).collect()
+    }
+
+    fn alerts(&self) -> Vec<TroubleView> {
+        self.domain.iter().flat_map(|domain| domain.sign_ins.alerts()).collect()
+    }
+}
+
+impl Accounts {
+    pub fn new(context: &Context<'_>, users: &Arc<UserList>) -> Self {
+        let Context { config, node, alerts, .. } = *context;
+        let local = Arc::new(SiteAccounts::new(node.records.clone()).sign_ins_only(node.serves_alone));
+        let domain = DomainGroups::from_config(config, local.clone());
+        let poll_s = config.active_directory.poll_s;
+        let used = domain.as_ref().filter(|domain| domain.is_used() || config.phone_page.is_on());
+        let probe = used.map(|domain| DomainProbe {
+            sign_ins: domain.sign_ins.clone(),
+            node: node.clone(),
+            users: users.clone(),
+            alerts: alerts.clone(),
+            poll_s,
+        });
+        let review_interval = Duration::from_secs(poll_s.min(REVIEW_INTERVAL_S_MAX).into());
+        let accepts_passwords = config.sign_on.accepts_passwords();
+        Self { local, domain, review_interval, accepts_passwords, probe, users: users.clone() }
+    }
+
+    async fn review(self: Arc<Self>) -> Infallible {
+        follow_groups(self.domain.as_deref(), &self.users, &self.local, self.review_interval).await
+    }
+}
+
+pub(crate) fn accepts_passwords(node: &dyn Backend) -> bool {
+    node.feature::<Accounts>().ok().is_none_or(|accounts| accounts.accepts_passwords)
+}

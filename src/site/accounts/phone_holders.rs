@@ -1,0 +1,125 @@
+//! Ties the sign-ins of a person's record to their accounts. An address alone proves nothing: it can pass to another
+//! person.
+
+use lyncpin_admin::auth::identity::hashed_token;
+use lyncpin_admin::backend::account_book::{Account, AccountBook};
+use lyncpin_admin::backend::phone::PhoneBackend;
+use lyncpin_admin::backend::{Backend, NotDone};
+use lyncpin_proto::machine::api_token::{ApiToken, TokenHolder};
+use lyncpin_proto::machine::directory::user_hash;
+use lyncpin_proto::machine::personal_phone::{PersonalPhone, PhoneAccount, PhoneSignIn};
+use tracing::warn;
+
+/// Changes with the account's password.
+pub(crate) fn local_account(account: &Account) -> PhoneAccount {
+    PhoneAccount::Local { name: account.name.clone(), password: hashed_token(&account.password) }
+}
+
+/// The account of the gateway with this name, if it names this user.
+fn account_naming<'b>(book: &'b AccountBook, name: &str, user: &str) -> Option<&'b Account> {
+    book.account(name)
+        .filter(|account| account.user.as_deref().is_some_and(|candidate| user_hash(candidate) == user_hash(user)))
+}
+
+/// False: this account of the gateway was given the phone of a domain account, which no longer has the address.
+pub(crate) fn is_with_its_person(backend: &dyn PhoneBackend, user: &str, phone: &PersonalPhone, name: &str) -> bool {
+    phone.person_of_local(name).is_none_or(|person| backend.is_address_of(user, person))
+}
+
+/// Whether the account of a sign-in in `phone`, the record of `user`, still has this address and this password.
+///
+/// It asks no domain controller. The sign-in of a domain account that has changed there is removed from the record.
+pub(crate) fn may_control(
+    backend: &dyn PhoneBackend,
+    book: &AccountBook,
+    user: &str,
+    phone: &PersonalPhone,
+    sign_in: &PhoneSignIn,
+) -> bool {
+    is_current(book, user, &sign_in.account, sign_in.next_account.as_ref())
+        && has_address(backend, user, phone, &sign_in.account)
+}
+
+/// Whether a token in `phone`, the record of `user`, may still be used. [`may_control`] checks a sign-in.
+pub(crate) fn may_use(
+    backend: &dyn PhoneBackend,
+    book: &AccountBook,
+    user: &str,
+    phone: &PersonalPhone,
+    token: &ApiToken,
+) -> bool {
+    let is_active = |holder: &TokenHolder| !holder.is_suspended && has_address(backend, user, phone, &holder.account);
+    !has_ended(book, user, token) && token.holder.as_ref().is_some_and(is_active)
+}
+
+/// Whether a person's token has ended with its account of the gateway, or with that account's password.
+pub(crate) fn has_ended(book: &AccountBook, user: &str, token: &ApiToken) -> bool {
+    token.holder.as_ref().is_none_or(|holder| !is_current(book, user, &holder.account, holder.next_account.as_ref()))
+}
+
+fn is_current(book: &AccountBook, user: &str, account: &PhoneAccount, next: Option<&PhoneAccount>) -> bool {
+    let PhoneAccount::Local { name, .. } = account else { return true };
+    account_naming(book, name, user).map(local_account).is_some_and(|now| *account == now || next == Some(&now))
+}
+
+fn has_address(backend: &dyn PhoneBackend, user: &str, phone: &PersonalPhone, account: &PhoneAccount) -> bool {
+    match account {
+        PhoneAccount::Domain(id) => backend.is_address_of(user, id),
+        PhoneAccount::Local { name, .. } => is_with_its_person(backend, user, phone, name),
+        PhoneAccount::Provider => true,
+    }
+}
+
+/// Adds a sign-in to the record of `user`, whose former holders leave it first. `person`: the domain account that the
+/// user list has at this address.
+pub(crate) fn begin(
+    phone: &mut PersonalPhone,
+    book: &AccountBook,
+    user: &str,
+    sign_in: PhoneSignIn,
+    person: Option<&str>,
+) {
+    let previous = phone.local_holders().filter(|name| account_naming(book, name, user).is_none());
+    for name in previous.map(str::to_owned).collect::<Vec<_>>() {
+        phone.release_local(&name);
+    }
+    match &sign_in.account {
+        PhoneAccount::Domain(id) => phone.hold_for_domain(id),
+        PhoneAccount::Local { name, .. } => phone.hold_for_local(name, person),
+        PhoneAccount::Provider => {}
+    }
+    phone.begin(sign_in);
+}
+
+/// When an account of the gateway leaves the record of its user.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Release {
+    Always,
+    /// If the record names it.
+    IfHolder,
+    /// If the address has passed to another domain account.
+    IfMoved,
+}
+
+/// Removes an account of the gateway from the record of its user: its sign-ins, and with the last account the chosen
+/// phone and the missed calls. If that fails, the next sign-in at the address does it.
+pub(crate) async fn release_local(node: &dyn Backend, account: &Account, when: Release) {
+    // Err: the phone page is off.
+    let (Some(user), Ok(backend)) = (&account.user, node.phone()) else { return };
+    let releasing = async {
+        let phone = backend.load(user)?;
+        let name = account.name.clone();
+        let is_due = match when {
+            Release::Always => true,
+            Release::IfHolder => phone.local_holders().any(|holder| holder == name),
+            Release::IfMoved => !is_with_its_person(backend, user, &phone, &name),
+        };
+        if is_due {
+            backend.change(user.clone(), Box::new(move |phone| phone.release_local(&name))).await?;
+        }
+        Ok::<_, NotDone>(())
+    };
+    if let Err(error) = releasing.await {
+        warn!(user, reason = %error, "the missed calls of a former account cannot be removed yet");
+    }
+}

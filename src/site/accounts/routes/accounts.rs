@@ -1,0 +1,254 @@
+//! `/api/v1/accounts`: who may sign in, and with which role.
+
+use axum::Json;
+use axum::extract::{Path, State};
+use axum::response::{IntoResponse, Response};
+use lyncpin_admin::Failure;
+use lyncpin_admin::PhoneError;
+use lyncpin_admin::auth::password::hash_of;
+use lyncpin_admin::backend::account_book::{Account, AccountBook, AccountRefusal, account_name};
+use lyncpin_admin::backend::{Backend, NotDone};
+use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
+use lyncpin_admin::http::response::answer;
+use lyncpin_admin::routes::audit::Audit;
+use lyncpin_admin::routes::responses::{Executed, Failed, Refused};
+use lyncpin_admin::routes::state::{AdminState, Shared};
+use lyncpin_admin::routes::table::RouteTable;
+use lyncpin_admin::view::Done;
+use lyncpin_admin::view::phone_problem::PhoneProblem;
+use lyncpin_admin::view::role::Role;
+use lyncpin_node::clock::now_ms;
+use lyncpin_node::runtime::spawn_blocking;
+use lyncpin_proto::machine::directory::{address_of_record, user_hash};
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+use utoipa_axum::routes;
+
+use crate::accounts::phone_holders::{Release, release_local};
+
+const PASSWORD_CHARS_MIN: usize = 12;
+const PASSWORD_BYTES_MAX: usize = 1_024;
+
+pub(super) fn declare(table: &mut RouteTable<AdminState>) {
+    table.add(routes!(list), Role::Administrator, Audit::None);
+    table.add(routes!(add), Role::Administrator, Audit::DetailedChange("added an account"));
+    table.add(routes!(change), Role::Administrator, Audit::DetailedChange("changed the account"));
+    table.add(routes!(remove), Role::Administrator, Audit::DetailedChange("removed the account"));
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct AccountView {
+    pub name: String,
+    pub role: Role,
+    /// How often this account is signed in now.
+    pub sign_ins: usize,
+    /// The SIP address of the person whose phone it controls on the phone page.
+    #[schema(required)]
+    pub user: Option<String>,
+}
+
+/// A request to add an account.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct NewAccount {
+    #[schema(max_length = 64)]
+    pub name: String,
+    pub role: Role,
+    #[schema(min_length = 12)]
+    pub password: String,
+    /// SIP address of the person whose phone it controls on the phone page.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub user: Option<String>,
+}
+
+impl RequestBody for NewAccount {
+    const EXAMPLE: &str = r#"{"name": "grace", "role": "viewer", "password": "..."}, with the role user, viewer, operator or administrator"#;
+}
+
+/// A request to change an account. What is missing stays as it is.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct AccountChange {
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Role)]
+    pub role: Option<Role>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false, min_length = 12)]
+    pub password: Option<String>,
+    /// Empty: the account controls no phone any more.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub user: Option<String>,
+}
+
+impl RequestBody for AccountChange {
+    const EXAMPLE: &str = r#"{"role": "operator"} or {"password": "..."}"#;
+}
+
+/// `None`: the text is empty.
+pub(crate) fn phone_user(text: &str) -> Result<Option<String>, NotDone> {
+    if text.trim().is_empty() {
+        return Ok(None);
+    }
+    let reason = || NotDone::refused(AccountRefusal::BadAddress { text: text.to_owned() });
+    let (user, host) = address_of_record(text).ok_or_else(reason)?;
+    Ok(Some(format!("sip:{user}@{host}")))
+}
+
+fn check_user(account: &Account) -> Result<(), NotDone> {
+    if account.role == Role::User && account.user.is_none() {
+        return Err(NotDone::refused(AccountRefusal::NoAddress));
+    }
+    Ok(())
+}
+
+/// A warning if the user list lacks this user. It is no fault: the user may be added later.
+async fn unknown_user(state: &AdminState, user: Option<String>) -> Option<String> {
+    let user = user?;
+    let key = user_hash(&user);
+    let is_listed = move |backend: &dyn Backend| {
+        let mut is_listed = false;
+        backend.visit_users(&mut |_, entry| is_listed |= user_hash(&entry.appearance.sip) == key);
+        is_listed
+    };
+    let is_listed = state.scans.run(state.backend(), is_listed).await.ok()?;
+    (!is_listed).then(|| {
+        format!(". Warning: {user} is not in the user list, so the account has no phone. Correct or add that user")
+    })
+}
+
+/// Off the thread that answers health checks, because it is slow on purpose.
+pub(crate) async fn hashed(password: String) -> Result<String, PhoneError> {
+    if password.chars().count() < PASSWORD_CHARS_MIN || password.len() > PASSWORD_BYTES_MAX {
+        let limits = format!("{PASSWORD_CHARS_MIN} characters, and at most {PASSWORD_BYTES_MAX} bytes");
+        return Err(PhoneProblem::WeakPassword.because(NotDone::Refused(PhoneProblem::WeakPassword.text_with(&limits))));
+    }
+    let hashing = spawn_blocking(move || hash_of(&password)).await;
+    hashing.ok().flatten().ok_or_else(|| NotDone::failed(Failure::NoRandomness).into())
+}
+
+/// The accounts that may sign in, sorted by name.
+#[utoipa::path(
+    get, path = "/api/v1/accounts", operation_id = "accounts", tag = "Account",
+    responses((status = 200, body = Vec<AccountView>, description = "Every account."), Refused, Failed),
+)]
+async fn list(State(state): Shared) -> Response {
+    let loaded = match state.backend().accounts().and_then(|store| store.load()) {
+        Ok(book) => book,
+        Err(error) => return answer(Err(error)),
+    };
+    let now_ms = now_ms();
+    let view = |account: &Account| AccountView {
+        name: account.name.clone(),
+        role: account.role,
+        sign_ins: loaded.sign_ins_of(&account.name, now_ms),
+        user: account.user.clone(),
+    };
+    Json(loaded.accounts().iter().map(view).collect::<Vec<_>>()).into_response()
+}
+
+/// Add an account.
+#[utoipa::path(
+    post, path = "/api/v1/accounts", operation_id = "addAccount", tag = "Account",
+    request_body(
+        content = NewAccount,
+        example = json!({"name": "ada", "role": "administrator", "password": "a long password"}),
+    ),
+    responses(Executed, Refused, Failed),
+)]
+async fn add(State(state): Shared, JsonBody(new): JsonBody<NewAccount>) -> Response {
+    let added = async {
+        let backend = state.backend();
+        let store = backend.accounts()?;
+        let NewAccount { name, role, password, user } = new;
+        let name = account_name(&name)?;
+        let user = phone_user(&user.unwrap_or_default())?;
+        let account = Account { name: name.clone(), role, password: hashed(password).await?, user };
+        check_user(&account)?;
+        let added = account.clone();
+        store.change(Box::new(move |book| book.add(account.clone()))).await?;
+        // A former account of this name may have been removed at a node of an older version.
+        release_local(&*backend, &added, Release::IfHolder).await;
+        let warning = unknown_user(&state, added.user).await.unwrap_or_default();
+        Ok::<_, PhoneError>(Done::new(format!("{name} may sign in as {role}{warning}")))
+    };
+    answer(added.await)
+}
+
+/// Change the role or the password of an account. A new password ends its sign-ins.
+#[utoipa::path(
+    put, path = "/api/v1/accounts/{name}", operation_id = "changeAccount", tag = "Account",
+    params(("name" = String, Path, example = "grace")),
+    request_body(content = AccountChange, example = json!({"role": "operator"})),
+    responses(Executed, Refused, Failed),
+)]
+async fn change(
+    State(state): Shared,
+    Path(name): Path<String>,
+    JsonBody(AccountChange { role, password, user }): JsonBody<AccountChange>,
+) -> Response {
+    let changed = async {
+        let backend = state.backend();
+        let store = backend.accounts()?;
+        let name = account_name(&name)?;
+        let details: Vec<String> = [
+            role.map(|role| format!("{name} is {role}")),
+            password.as_ref().map(|_| format!("{name} has a new password and must sign in again")),
+            user.as_ref().map(|user| {
+                if user.is_empty() {
+                    format!("{name} controls no phone")
+                } else {
+                    format!("{name} controls the phone of {user}")
+                }
+            }),
+        ]
+        .into_iter()
+        .flatten()
+        .collect();
+        let password = match password {
+            Some(password) => Some(hashed(password).await?),
+            None => None,
+        };
+        let user = user.as_deref().map(phone_user).transpose()?;
+        let warning = unknown_user(&state, user.clone().flatten()).await.unwrap_or_default();
+        let keeps_administrator = !state.authenticator.has_secret();
+        // Also with the same address: the account then takes the phone of the person who has that address now.
+        let previous = store.load()?.account(&name).cloned().zip(user.clone());
+        let change = move |book: &mut AccountBook| {
+            book.change(&name, role, password.clone(), keeps_administrator)?;
+            user.clone().map_or(Ok(()), |user| book.change_user(&name, user))?;
+            book.account(&name).map_or(Ok(()), check_user)
+        };
+        store.change(Box::new(change)).await?;
+        if let Some((previous, user)) = previous {
+            release_local(&*backend, &previous, if user == previous.user { Release::IfMoved } else { Release::Always })
+                .await;
+        }
+        Ok::<_, PhoneError>(Done::new(details.join("; ") + warning.as_str()))
+    };
+    answer(changed.await)
+}
+
+/// Remove an account and end its sign-ins.
+#[utoipa::path(
+    delete, path = "/api/v1/accounts/{name}", operation_id = "removeAccount", tag = "Account",
+    params(("name" = String, Path, example = "linus")),
+    responses(Executed, Refused, Failed),
+)]
+async fn remove(State(state): Shared, Path(name): Path<String>) -> Response {
+    let removed = async {
+        let name = account_name(&name)?;
+        let keeps_administrator = !state.authenticator.has_secret();
+        let details = format!("{name} is removed and signed out");
+        let backend = state.backend();
+        let store = backend.accounts()?;
+        let previous = store.load()?.account(&name).cloned();
+        store.change(Box::new(move |book| book.remove(&name, keeps_administrator))).await?;
+        if let Some(previous) = previous {
+            release_local(&*backend, &previous, Release::Always).await;
+        }
+        Ok::<_, NotDone>(Done::new(details))
+    };
+    answer(removed.await)
+}

@@ -1,0 +1,227 @@
+//! `POST /api/v1/people`: adds a person's entry and their account for the phone page in one request.
+//!
+//! These are two records. Both are checked before the first one is written, and a refused account removes the new entry
+//! again. If the node fails between them, the same request completes the person.
+
+use axum::extract::State;
+use axum::http::StatusCode;
+use axum::response::{IntoResponse, Response};
+use axum::{Extension, Json};
+use lyncpin_admin::auth::identity::Identity;
+use lyncpin_admin::backend::account_book::AccountRefusal;
+use lyncpin_admin::backend::account_book::{Account, AccountBook, account_name};
+use lyncpin_admin::backend::{AdminCommand, Backend, NotDone};
+use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
+use lyncpin_admin::http::response::{AuditDetail, AuditTarget, answer, problem};
+use lyncpin_admin::routes::audit::Audit;
+use lyncpin_admin::routes::responses::{Failed, Refused};
+use lyncpin_admin::routes::state::{AdminState, Shared};
+use lyncpin_admin::routes::table::RouteTable;
+use lyncpin_admin::view::role::Role;
+use lyncpin_proto::machine::directory::user_hash;
+use lyncpin_proto::machine::user_list::ListedUser;
+use lyncpin_users::files::{Appearance, complete_line, generated_address};
+use lyncpin_users::routes::list::{Invalid, dial_plan, entered, field_problems, listed, unfit};
+use lyncpin_users::view::{EnteredUser, FieldProblemView};
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+use utoipa_axum::routes;
+
+use super::accounts::{hashed, phone_user};
+use crate::accounts::phone_holders::{Release, release_local};
+
+pub(super) fn declare(table: &mut RouteTable<AdminState>) {
+    table.add(routes!(add), Role::Operator, Audit::DetailedChange("added a person"));
+}
+
+/// Only `device`, and `name` or `user`, are required.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct NewPerson {
+    #[serde(default)]
+    name: String,
+    /// The extension, or the phone's name in the phone system.
+    device: String,
+    system: Option<String>,
+    /// Creates an account for the phone page. This needs the role administrator.
+    #[serde(default)]
+    password: String,
+    /// The name of that account. Empty: the extension.
+    #[serde(default)]
+    account: String,
+    /// The SIP address in Lync, or the log-on name in the domain. Empty: the node generates an address.
+    #[serde(default)]
+    user: String,
+    /// The Line URI in Lync, or the phone's number. Empty: the extension.
+    #[serde(default)]
+    line: String,
+    partition: Option<String>,
+    #[serde(default)]
+    department: String,
+    #[serde(default)]
+    title: String,
+    #[serde(default)]
+    mail: String,
+}
+
+impl RequestBody for NewPerson {
+    const EXAMPLE: &str = r#"{"name": "Erin Ager", "device": "5105", "password": "..."}"#;
+}
+
+#[derive(Serialize, ToSchema)]
+struct AddedPerson {
+    /// Of the entry in the user list.
+    id: String,
+    done: String,
+    warnings: Vec<String>,
+}
+
+/// Add a person, with an account for the phone page if there is a password. The request can be repeated.
+#[utoipa::path(
+    post, path = "/api/v1/people", operation_id = "addPerson", tag = "Act",
+    request_body(content = NewPerson, example = json!({"name": "Erin Ager", "device": "5105"})),
+    responses(
+        (status = 200, body = AddedPerson, description = "The person was added."),
+        Refused,
+        (status = 422, body = Invalid, description = "A field is wrong. Nothing was changed."),
+        Failed,
+    ),
+)]
+async fn add(
+    State(state): Shared,
+    Extension(identity): Extension<Identity>,
+    JsonBody(new): JsonBody<NewPerson>,
+) -> Response {
+    let NewPerson { name, device, system, password, account, user, line, partition, department, title, mail } = new;
+    if !password.is_empty() && identity.role < Role::Administrator {
+        return problem(StatusCode::FORBIDDEN, "a password creates an account; this requires the role administrator");
+    }
+    let backend = state.backend();
+    let entry = EnteredUser { user, line, device, partition, system, is_licensed: true, name, department, title, mail };
+    let adding = async {
+        let user = checked_user(&*backend, entry)?;
+        let account = if password.is_empty() {
+            None
+        } else {
+            Some(checked_account(&*backend, &user.appearance, &account, password).await?)
+        };
+        let target = AuditTarget(user.appearance.sip.clone());
+        Ok::<_, NotAdded>((target, store(&state, user, account).await?))
+    };
+    match adding.await {
+        Ok((target, added)) => {
+            (Extension(target), Extension(AuditDetail(added.done.clone())), Json(added)).into_response()
+        }
+        Err(NotAdded::Invalid(fields)) => unfit(fields),
+        Err(NotAdded::NotDone(error)) => answer(Err(error)),
+    }
+}
+
+enum NotAdded {
+    Invalid(Vec<FieldProblemView>),
+    NotDone(NotDone),
+}
+
+impl From<NotDone> for NotAdded {
+    fn from(error: NotDone) -> Self {
+        Self::NotDone(error)
+    }
+}
+
+fn field_problem(field: &str, message: impl Into<String>, hint: &str) -> FieldProblemView {
+    FieldProblemView { field: field.to_owned(), says: message.into(), remedy: hint.to_owned() }
+}
+
+/// Turns a refusal into a fault of this field.
+fn at_field(field: &'static str, hint: &'static str) -> impl Fn(NotDone) -> NotAdded {
+    move |error| match error {
+        NotDone::Refused(message) => NotAdded::Invalid(vec![field_problem(field, message, hint)]),
+        error => error.into(),
+    }
+}
+
+fn checked_user(backend: &dyn Backend, entry: EnteredUser) -> Result<ListedUser, NotAdded> {
+    let mut user = listed(String::new(), entry);
+    let mut faults = Vec::new();
+    if user.appearance.sip.is_empty() {
+        if user.person.name.is_empty() {
+            faults.push(field_problem("name", "the name is missing", "enter that of the person or the room"));
+        }
+        user.appearance.sip = generated_address(&user.person.name, &user.appearance);
+    }
+    complete_line(&mut user.appearance, &dial_plan(backend));
+    faults.extend(field_problems(&user, backend));
+    // The missing phone may give the line too.
+    if user.appearance.device.is_empty() && user.appearance.line.is_empty() {
+        faults.retain(|fault| fault.field != "line");
+    }
+    if faults.is_empty() { Ok(user) } else { Err(NotAdded::Invalid(faults)) }
+}
+
+async fn checked_account(
+    backend: &dyn Backend,
+    entry: &Appearance,
+    name: &str,
+    password: String,
+) -> Result<Account, NotAdded> {
+    let name = if name.trim().is_empty() { entry.device.as_str() } else { name };
+    let name = account_name(name).map_err(at_field("account", "enter another name"))?;
+    let password =
+        hashed(password).await.map_err(|error| error.reason).map_err(at_field("password", "enter another one"))?;
+    let account = Account { name, role: Role::User, password, user: phone_user(&entry.sip)? };
+    let mut trial = AccountBook::clone(&*backend.accounts()?.load()?);
+    put(&mut trial, &account).map_err(at_field("account", "or add this person with another name or no password"))?;
+    Ok(account)
+}
+
+/// A repeated request finds the account of the same person, and only sets its password.
+fn put(book: &mut AccountBook, new: &Account) -> Result<(), NotDone> {
+    if book.account(&new.name).is_some_and(|existing| existing.role == new.role && existing.user == new.user) {
+        book.change(&new.name, None, Some(new.password.clone()), false)
+    } else {
+        book.add(new.clone())
+    }
+}
+
+async fn store(state: &AdminState, user: ListedUser, account: Option<Account>) -> Result<AddedPerson, NotDone> {
+    let backend = state.backend();
+    let appearance = user.appearance.clone();
+    let mut done = format!("{} was added", user.label());
+    let mut warnings = Vec::from_iter(shared_phone(state, &appearance).await);
+    let is_new = entered(state, appearance.clone()).await.is_none();
+    backend.execute(AdminCommand::SaveUser { user: Box::new(user), expected: 0 }).await?;
+    let (id, version) = entered(state, appearance).await.map(|saved| (saved.id, saved.version)).unwrap_or_default();
+    let Some(account) = account else { return Ok(AddedPerson { id, done, warnings }) };
+    let incomplete = |error: NotDone| NotDone::failed(AccountRefusal::Incomplete(error));
+    let new = account.clone();
+    match backend.accounts()?.change(Box::new(move |book| put(book, &new))).await {
+        Ok(()) => release_local(&*backend, &account, Release::IfHolder).await,
+        // Another administrator has taken the name since the check.
+        Err(refusal @ NotDone::Refused(_)) => {
+            if is_new {
+                backend.execute(AdminCommand::RemoveUser { id, expected: version }).await.map_err(incomplete)?;
+            }
+            return Err(refusal);
+        }
+        Err(error) => return Err(incomplete(error)),
+    }
+    done.push_str(&format!(", and signs in to the phone page as {}", account.name));
+    warnings.extend(backend.phone().err().map(|off| off.to_string()));
+    Ok(AddedPerson { id, done, warnings })
+}
+
+/// A warning if another user has this phone.
+async fn shared_phone(state: &AdminState, entry: &Appearance) -> Option<String> {
+    let phone = entry.phone_hash();
+    let user = user_hash(&entry.sip);
+    let find = move |backend: &dyn Backend| {
+        let mut warning = None;
+        backend.visit_users(&mut |_, other| {
+            if other.appearance.phone_hash() == phone && user_hash(&other.appearance.sip) != user {
+                warning = Some(other.shares_phone());
+            }
+        });
+        warning
+    };
+    state.scans.run(state.backend(), find).await.ok()?
+}

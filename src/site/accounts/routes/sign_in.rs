@@ -1,0 +1,251 @@
+//! `/api/v1/sign-in` and `/api/v1/me`: signing in with name and password.
+
+use std::net::IpAddr;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use axum::extract::{ConnectInfo, State};
+use axum::http::StatusCode;
+use axum::response::{IntoResponse, Response};
+use axum::{Extension, Json};
+use lyncpin_admin::Failure;
+use lyncpin_admin::auth::guesses::{Guesser, Page, locked_out};
+use lyncpin_admin::auth::identity::{Identity, new_token, unauthorized};
+use lyncpin_admin::auth::password::Verdict;
+use lyncpin_admin::backend::NotDone;
+use lyncpin_admin::backend::account_book::AccountRefusal;
+use lyncpin_admin::backend::account_book::{Account, AccountBook, SignIn, account_name};
+use lyncpin_admin::backend::domain_check::{DomainCheck, DomainRefusal, DomainSignIn};
+use lyncpin_admin::http::Caller;
+use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
+use lyncpin_admin::http::response::{answer, problem};
+use lyncpin_admin::routes::audit::Audit;
+use lyncpin_admin::routes::responses::{Failed, Refused};
+use lyncpin_admin::routes::state::{AdminState, Shared};
+use lyncpin_admin::routes::table::{Access, RouteTable};
+use lyncpin_admin::view::role::Role;
+use lyncpin_admin::view::{Done, schema};
+use lyncpin_admin::{PhoneError, PhoneProblem};
+use lyncpin_node::clock::now_ms;
+use lyncpin_node::logging::AUDIT;
+use lyncpin_node::runtime::spawn_task;
+use lyncpin_proto::config::Secret;
+use serde::{Deserialize, Serialize};
+use tracing::info;
+use utoipa::ToSchema;
+use utoipa_axum::routes;
+
+use crate::accounts::accepts_passwords;
+
+/// With domain accounts, a refusal is answered after this time: an unknown name would be answered sooner than a wrong
+/// password.
+pub(crate) const REFUSED_AFTER: Duration = Duration::from_secs(1);
+
+pub(super) fn declare(table: &mut RouteTable<AdminState>) {
+    table.add(routes!(sign_in), Access::SignIn, Audit::None);
+    table.add(routes!(sign_out), Role::Viewer, Audit::None);
+    table.add(routes!(me), Role::Viewer, Audit::None);
+}
+
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct Credentials {
+    pub name: String,
+    pub password: String,
+}
+
+impl RequestBody for Credentials {
+    const EXAMPLE: &str = r#"{"name": "grace", "password": "..."}"#;
+}
+
+/// A new sign-in.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct SignedInView {
+    /// Sent as `Authorization: Bearer` with each request, to any node.
+    pub token: String,
+    pub name: String,
+    pub role: Role,
+}
+
+/// Who sent this request.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct MeView {
+    /// The account, or the value of the header lyncpin-operator.
+    pub name: String,
+    pub role: Role,
+    /// `password`, `domain`, `provider`, `token`, or `nothing`: no token is configured, and the request comes from this machine.
+    #[schema(schema_with = schema::proof)]
+    pub proof: String,
+}
+
+/// The result of checking a name and its password.
+enum Checked {
+    Account(Account),
+    /// With the time at which its password was set.
+    Domain(DomainSignIn, Option<u64>),
+    /// `reason`: for the log. `is_down`: no domain controller has checked the password.
+    Refused {
+        reason: String,
+        is_down: bool,
+    },
+    LockedOut,
+}
+
+/// Checks a name and its password. A local account comes before a domain account of the same name, so that it also
+/// signs in while the domain is down.
+async fn check(state: Arc<AdminState>, from: IpAddr, typed: String, password: String) -> Result<Checked, NotDone> {
+    let by = Guesser { from, page: Page::Admin };
+    let book = state.backend().accounts()?.load()?;
+    // A name that no account can have is an unknown one.
+    let account = account_name(&typed).ok().and_then(|name| book.account(&name).cloned());
+    if account.is_none()
+        && let Some(domain) = state.backend().domain()
+    {
+        return Ok(check_domain(&state, domain, by, typed, Secret::new(password)).await);
+    }
+    let refused = |reason: String| Checked::Refused { reason, is_down: false };
+    Ok(match (state.slot().guesses.check_local(by, &typed, account.as_ref(), password).await, account) {
+        (Verdict::Granted, Some(account)) if account.role == Role::User => {
+            refused(format!("{} may only use the phone page", account.name))
+        }
+        (Verdict::Granted, Some(account)) => Checked::Account(account),
+        (Verdict::LockedOut, _) => Checked::LockedOut,
+        // Unknown names are not logged: people type their password there by mistake.
+        (_, Some(account)) => refused(format!("{}: the password is wrong", account.name)),
+        (_, None) => refused("there is no such account".to_owned()),
+    })
+}
+
+async fn check_domain(
+    state: &AdminState,
+    domain: &dyn DomainCheck,
+    by: Guesser,
+    name: String,
+    password: Secret,
+) -> Checked {
+    let find = domain.find(name.clone());
+    let check = domain.check(name.clone(), password);
+    match state.slot().guesses.check_domain(by, &name, find, check).await {
+        Some((found, Ok(signed_in))) => Checked::Domain(signed_in, found.and_then(|found| found.password_set_ms)),
+        Some((_, Err(DomainRefusal { reason, is_down }))) => Checked::Refused { reason, is_down },
+        None => Checked::LockedOut,
+    }
+}
+
+/// Checks a password in a task of its own. If the client disconnects, the next guess must still wait for this one.
+pub(crate) async fn run_detached<T: Send + 'static>(
+    check: impl Future<Output = Result<T, impl Into<PhoneError> + Send + 'static>> + Send + 'static,
+) -> Result<T, PhoneError> {
+    spawn_task(check).await.map_err(|_| PhoneProblem::Internal.failed())?.map_err(Into::into)
+}
+
+/// Sign in with name and password, of an account here or in Active Directory.
+#[utoipa::path(
+    post, path = "/api/v1/sign-in", operation_id = "signIn", tag = "Account",
+    request_body(content = Credentials, example = json!({"name": "grace", "password": "correct horse battery"})),
+    responses(
+        (status = 200, body = SignedInView, description = "The token for further requests to any node of the pair."),
+        Refused,
+        Failed,
+    ),
+)]
+async fn sign_in(
+    State(state): Shared,
+    ConnectInfo(Caller(from)): ConnectInfo<Caller>,
+    JsonBody(Credentials { name, password }): JsonBody<Credentials>,
+) -> Response {
+    if !accepts_passwords(&*state.backend()) {
+        return answer(Err(NotDone::refused(AccountRefusal::PasswordsOff)));
+    }
+    let started_at = Instant::now();
+    let checked = match run_detached(check(state.clone(), from.ip(), name, password)).await {
+        Ok(checked) => checked,
+        Err(error) => return answer(Err(error)),
+    };
+    let begun = match checked {
+        Checked::Account(account) => begin(&state, account).await,
+        Checked::Domain(signed_in, password_set_ms) => begin_domain(&state, signed_in, password_set_ms).await,
+        Checked::LockedOut => {
+            info!(peer = %from, "locked out of the admin API for a minute: too many wrong passwords");
+            return locked_out();
+        }
+        Checked::Refused { reason, is_down } => {
+            info!(target: AUDIT, reason, peer = %from, "audit: a sign-in was refused");
+            return refused(&state, started_at, is_down).await;
+        }
+    };
+    match begun {
+        Ok(view) => {
+            info!(target: AUDIT, operator = view.name, role = %view.role, peer = %from, "audit: an operator signed in");
+            Json(view).into_response()
+        }
+        Err(error) => answer(Err(error)),
+    }
+}
+
+/// Refuses a sign-in with the same answer after the same time, whichever account it was and whether there is one.
+/// `is_down`: this password was not checked, even if the domain has answered another question since.
+async fn refused(state: &AdminState, started_at: Instant, is_down: bool) -> Response {
+    let backend = state.backend();
+    let Some(domain) = backend.domain() else { return unauthorized("name or password is wrong") };
+    tokio::time::sleep_until((started_at + REFUSED_AFTER).into()).await;
+    unauthorized(if is_down || domain.is_down() {
+        "domain accounts cannot sign in now, because Active Directory does not answer; with an account of the \
+             gateway, name or password is wrong"
+    } else {
+        "name or password is wrong"
+    })
+}
+
+async fn begin(state: &AdminState, account: Account) -> Result<SignedInView, NotDone> {
+    let (token, id) = fresh_token()?;
+    let Account { name, role, .. } = account.clone();
+    let sign_in = SignIn::new(id, name.clone(), now_ms());
+    let backend = state.backend();
+    let store = backend.accounts()?;
+    store.change(Box::new(move |book| book.begin_sign_in(sign_in.clone(), &account))).await?;
+    Ok(SignedInView { token, name, role })
+}
+
+async fn begin_domain(
+    state: &AdminState,
+    DomainSignIn { name, domain }: DomainSignIn,
+    password_set_ms: Option<u64>,
+) -> Result<SignedInView, NotDone> {
+    let (token, id) = fresh_token()?;
+    let role = domain.role;
+    let mut sign_in = SignIn::of_domain(id, name.clone(), domain, now_ms());
+    sign_in.password_set_ms = password_set_ms;
+    let begin = move |book: &mut AccountBook| {
+        book.begin_domain_sign_in(sign_in.clone());
+        Ok(())
+    };
+    state.backend().accounts()?.change(Box::new(begin)).await?;
+    Ok(SignedInView { token, name, role })
+}
+
+fn fresh_token() -> Result<(String, String), NotDone> {
+    new_token().ok_or_else(|| NotDone::failed(Failure::NoRandomness))
+}
+
+/// End the sign-in that this request uses.
+#[utoipa::path(
+    delete, path = "/api/v1/sign-in", operation_id = "signOut", tag = "Account",
+    responses((status = 200, body = Done, description = "It has ended."), Refused, Failed),
+)]
+async fn sign_out(State(state): Shared, Extension(identity): Extension<Identity>) -> Response {
+    let Some(id) = identity.proof.sign_in().map(str::to_owned) else {
+        return problem(StatusCode::CONFLICT, "this request was not signed in with name and password");
+    };
+    let ended = async { state.backend().accounts()?.change(Box::new(move |book| book.end_sign_in(&id))).await };
+    answer(ended.await.map(|()| Done::new("signed out")))
+}
+
+/// The sender of this request, and its role.
+#[utoipa::path(
+    get, path = "/api/v1/me", operation_id = "me", tag = "Account",
+    responses((status = 200, body = MeView, description = "The account or the token."), Failed),
+)]
+async fn me(Extension(Identity { name, role, proof }): Extension<Identity>) -> Response {
+    Json(MeView { name, role, proof: proof.name().to_owned() }).into_response()
+}

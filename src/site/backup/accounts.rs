@@ -1,0 +1,90 @@
+//! Adds the accounts of a backup to those that are here, by name and without their sign-ins.
+
+use std::sync::Arc;
+
+use lyncpin_admin::Role;
+use lyncpin_admin::backend::account_book::Account;
+use lyncpin_admin::{AccountBook, AccountStore, NotDone};
+use lyncpin_proto::machine::person_id::{Address, PersonId};
+use lyncpin_proto::machine::restore::{Skip, Tally};
+use parking_lot::Mutex;
+
+use super::interrupted;
+use super::people::SavedPeople;
+use crate::accounts::records::{SiteAccounts, further_key, right_of};
+
+/// Accounts in one change. They are sorted by their record, so a change has few records.
+const BATCH: usize = 2_048;
+
+/// An account of the backup, as far as it can be judged without the present ones.
+struct Saved {
+    account: Account,
+    person: Option<PersonId>,
+    objection: Option<Skip>,
+}
+
+/// `also_removed`: an account whose person was removed comes back, unless another person has the address now.
+pub(super) async fn restore(
+    accounts: &SiteAccounts,
+    book: &AccountBook,
+    people: &SavedPeople,
+    is_removed: impl Fn(&str) -> bool,
+    also_removed: bool,
+) -> Result<Tally, NotDone> {
+    let judge = |account: &Account| {
+        let address = account.user.as_deref().map(Address::of);
+        let person = book.person_of(&account.name).cloned().or_else(|| Some(people.person_at(address.as_ref()?)));
+        let objection = is_removed(&right_of(account)).then_some(Skip::Removed);
+        let mut saved = Saved { account: account.clone(), person, objection };
+        let (Some(address), Some(person)) = (address, &saved.person) else { return saved };
+        let without_person = match people.address_of(person) {
+            None if also_removed && people.returns_to(&address) => return Saved { person: None, ..saved },
+            Some(present) if present != address || !people.is_left_out(&address) => return saved,
+            None if !people.is_left_out(&address) => Skip::Removed,
+            _ => Skip::NoPerson,
+        };
+        if account.role == Role::User {
+            saved.objection.get_or_insert(without_person);
+        } else {
+            // An account of the admin page returns without its phone.
+            saved.account.user = None;
+        }
+        Saved { person: None, ..saved }
+    };
+    let mut saved: Vec<Saved> = book.accounts().iter().map(judge).collect();
+    if saved.len() > BATCH {
+        saved.sort_by_cached_key(|saved| further_key(&saved.account.name));
+    }
+    let mut tally = Tally::default();
+    while !saved.is_empty() {
+        let some: Vec<Saved> = saved.drain(..saved.len().min(BATCH)).collect();
+        // The change may be repeated. Its last outcome counts.
+        let outcome = Arc::new(Mutex::new(Tally::default()));
+        let latest = outcome.clone();
+        let change = move |book: &mut AccountBook| {
+            *latest.lock() = merge(book, &some, tally.clone());
+            Ok(())
+        };
+        accounts.change(Box::new(change)).await.map_err(interrupted)?;
+        tally = outcome.lock().clone();
+    }
+    Ok(tally)
+}
+
+fn merge(book: &mut AccountBook, saved: &[Saved], mut tally: Tally) -> Tally {
+    for Saved { account, person, objection } in saved {
+        let added = match book.account(&account.name) {
+            Some(present) if present == account => Err(Skip::Present),
+            Some(_) => Err(Skip::Changed),
+            None => objection.map_or_else(|| book.add(account.clone()).map_err(|_| Skip::Limit), Err),
+        };
+        match added {
+            Ok(()) => {
+                person.iter().for_each(|person| book.name_person(&account.name, person.clone()));
+                tally.restored += 1;
+            }
+            Err(reason) => tally.skip(reason, &account.name),
+        }
+    }
+    tally
+}

@@ -1,0 +1,127 @@
+//! Reads a backup as it arrives, and keeps only the records that a restore can use.
+
+use std::io;
+
+use futures_util::TryStreamExt;
+use lyncpin_admin::BackupParts;
+use lyncpin_node::actor::{personal_phone, record};
+use lyncpin_node::store::backup::{Reader, bytes_of};
+use lyncpin_node::store::{Record, removals};
+use lyncpin_proto::machine::alone::RecordKind;
+use lyncpin_proto::machine::restore::{Skip, Tally};
+use lyncpin_users::UserList;
+
+use super::store_mark;
+use crate::accounts;
+use crate::page_certificate;
+use crate::people::register;
+use crate::phone_page::{dialling, tokens};
+use crate::settings::versions;
+use crate::setup::issued_tokens;
+
+/// Memory for accounts, entered users and choices. 200,000 entered users need about 100 MiB.
+const SITE_BYTES_MAX: usize = 192 * 1024 * 1024;
+/// Memory for sessions and calls. Further ones are skipped: their clients sign in again.
+const DIALOGS_BYTES_MAX: usize = 64 * 1024 * 1024;
+/// State that the nodes build again by themselves, idempotency keys, join tokens, and past calls.
+const REBUILT: [&str; 9] = [
+    dialling::PREFIX,
+    issued_tokens::KEY,
+    "site/address/",
+    "site/calls/",
+    "site/mail/",
+    super::recovery_key::KEY,
+    "site/presence/",
+    "site/settings/turn",
+    "site/trunk/",
+];
+
+#[derive(Debug, thiserror::Error)]
+pub(super) enum ReadError {
+    #[error("the upload was cut off, or is too long: {0}")]
+    Upload(io::Error),
+    #[error("the file is {0}. Use another backup")]
+    Damaged(io::Error),
+    #[error("the accounts, entered users and choices in the file exceed {} MiB", SITE_BYTES_MAX >> 20)]
+    TooLarge,
+}
+
+#[derive(Default)]
+pub(super) struct Contents {
+    pub accounts: Vec<Record>,
+    pub people: Vec<Record>,
+    pub certificate: Option<Record>,
+    pub tokens: Option<Record>,
+    pub users: Vec<Record>,
+    pub choices: Vec<Record>,
+    pub removals: Vec<Record>,
+    pub mark: Option<Record>,
+    /// The newest version.
+    pub settings: Option<Record>,
+    pub dialogs: Dialogs,
+    /// Records of a kind that this version does not have.
+    pub others: Tally,
+    site_bytes: usize,
+}
+
+/// Sessions, and calls of the trunk.
+#[derive(Default)]
+pub(super) struct Dialogs {
+    pub records: Vec<Record>,
+    /// The dialogs for which there was no room.
+    pub tally: Tally,
+    bytes: usize,
+}
+
+impl Contents {
+    pub async fn read(mut file: BackupParts) -> Result<Self, ReadError> {
+        let mut reader = Reader::default();
+        let mut contents = Self::default();
+        while let Some(part) = file.try_next().await.map_err(ReadError::Upload)? {
+            reader.push(&part).map_err(ReadError::Damaged)?;
+            reader.take_records().into_iter().try_for_each(|record| contents.add(record))?;
+        }
+        reader.finish().map_err(ReadError::Damaged)?;
+        Ok(contents)
+    }
+
+    fn add(&mut self, record: Record) -> Result<(), ReadError> {
+        let key = record.key.clone();
+        let bytes = bytes_of(&record);
+        match &*key {
+            page_certificate::KEY => self.certificate = Some(record),
+            tokens::KEY => self.tokens = Some(record),
+            store_mark::KEY => self.mark = Some(record),
+            key if key.starts_with(versions::PREFIX) => {
+                self.settings = self.settings.take().filter(|newer| *newer.key > *key).or(Some(record));
+            }
+            key if key.starts_with(accounts::records::KEY) => self.accounts.push(record),
+            key if key.starts_with(register::PREFIX) => self.people.push(record),
+            key if UserList::is_entered(key) => self.users.push(record),
+            key if key.starts_with(personal_phone::PREFIX) => self.choices.push(record),
+            key if key.starts_with(removals::PREFIX) => self.removals.push(record),
+            key if key.starts_with(record::WATCHES) => return Ok(()),
+            key => {
+                match RecordKind::of(key) {
+                    RecordKind::Session | RecordKind::Call => self.dialogs.add(record, bytes),
+                    RecordKind::Imported => {}
+                    _ if REBUILT.iter().any(|prefix| key.starts_with(prefix)) => {}
+                    _ => self.others.skip(Skip::Unreadable, key),
+                }
+                return Ok(());
+            }
+        }
+        self.site_bytes += bytes;
+        if self.site_bytes > SITE_BYTES_MAX { Err(ReadError::TooLarge) } else { Ok(()) }
+    }
+}
+
+impl Dialogs {
+    fn add(&mut self, record: Record, bytes: usize) {
+        if self.bytes + bytes > DIALOGS_BYTES_MAX {
+            return self.tally.skip(Skip::Ended, &record.key);
+        }
+        self.bytes += bytes;
+        self.records.push(record);
+    }
+}

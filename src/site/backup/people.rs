@@ -1,0 +1,106 @@
+//! Restores the register of people. It comes first, because accounts and records name its ids.
+
+use std::collections::BTreeMap;
+use std::convert::Infallible;
+use std::sync::Arc;
+
+use lyncpin_node::store::site::{Edit, EditError};
+use lyncpin_node::store::{Record, part_of};
+use lyncpin_proto::machine::person_id::{Address, PersonId};
+
+use crate::people::machine::{AddressRecord, State};
+use crate::people::register::{Register, key};
+
+/// Records in one change.
+const BATCH: usize = 256;
+
+/// The register as the backup has it.
+pub(super) struct SavedPeople {
+    register: Register,
+    address_records: BTreeMap<Arc<str>, AddressRecord>,
+    /// For each address with an entry in the backup: whether that person is in the list after the restore.
+    returning: BTreeMap<Address, bool>,
+}
+
+impl SavedPeople {
+    /// `named`: the addresses that the backup's other records name. Backups of older versions have no register.
+    pub fn new(
+        register: Register,
+        saved: &[Record],
+        named: impl Iterator<Item = Address>,
+        returning: BTreeMap<Address, bool>,
+    ) -> Self {
+        let mut address_records: BTreeMap<Arc<str>, AddressRecord> = saved
+            .iter()
+            .filter_map(|record| Some((record.key.clone(), part_of::<AddressRecord, AddressRecord>(record).ok()?)))
+            .collect();
+        for address in named {
+            address_records.entry(key(&address)).or_insert_with(|| AddressRecord::first(address, State::Restored));
+        }
+        Self { register, address_records, returning }
+    }
+
+    /// The person who had this address at the time of the backup.
+    pub fn person_at(&self, address: &Address) -> PersonId {
+        let saved = self.address_records.get(&key(address)).cloned();
+        saved.unwrap_or_else(|| AddressRecord::first(address.clone(), State::Restored)).holder.id
+    }
+
+    /// `None`: the person has been removed since.
+    pub fn address_of(&self, person: &PersonId) -> Option<Address> {
+        self.register.address_of(person)
+    }
+
+    /// Whether the backup's person of this address stays out of the list. Their belongings must stay out too, because a
+    /// new site cannot tell that person from the one who has the address now, or gets it later.
+    pub fn is_left_out(&self, address: &Address) -> bool {
+        self.returning.get(address) == Some(&false)
+    }
+
+    /// Whether the restore enters the backup's person at an address that is free.
+    pub fn returns_to(&self, address: &Address) -> bool {
+        self.returning.get(address) == Some(&true)
+            && self.register.address_record(address).holder.state == State::Vacant
+    }
+
+    /// Removals and renames at this site stay. An invitation is not restored, because it may have been used since.
+    pub async fn restore(&self) -> Result<(), EditError<Infallible>> {
+        let decide = |key: &str, present: Option<&AddressRecord>| {
+            let mut address_record = self.address_records[key].clone();
+            match present {
+                _ if self.is_left_out(&address_record.address) => return Ok(Edit::Keep),
+                Some(present) if !present.is_first() && self.returns_to(&present.address) => {
+                    return Ok(rebound(present, &address_record));
+                }
+                Some(present) if !present.is_first() => return Ok(Edit::Keep),
+                Some(present) if address_record.is_first() && !lacks_binding(present, &address_record) => {
+                    return Ok(Edit::Keep);
+                }
+                _ => {}
+            }
+            address_record.holder.invitation = None;
+            if matches!(address_record.holder.state, State::Listed | State::Unchecked) {
+                address_record.holder.state = State::Restored;
+            }
+            Ok(Edit::Put(address_record))
+        };
+        for some in Vec::from_iter(self.address_records.keys().cloned()).chunks(BATCH) {
+            self.register.0.edit_all(some, decide).await?;
+        }
+        Ok(())
+    }
+}
+
+/// A removal has barred the person's account at the provider. It is theirs again when the removal is undone.
+fn rebound(present: &AddressRecord, saved: &AddressRecord) -> Edit<AddressRecord> {
+    let is_barred = |subject: &&String| present.barred_subjects.contains(subject);
+    let Some(subject) = saved.holder.subject.as_ref().filter(is_barred) else { return Edit::Keep };
+    let mut address_record = present.clone();
+    address_record.barred_subjects.retain(|barred| barred != subject);
+    address_record.holder.subject = Some(subject.clone());
+    Edit::Put(address_record)
+}
+
+fn lacks_binding(present: &AddressRecord, saved: &AddressRecord) -> bool {
+    present.holder.subject.is_none() && saved.holder.subject.is_some()
+}

@@ -1,0 +1,88 @@
+//! `GET /api/v1/backup` and `POST /api/v1/restore`.
+
+use std::io;
+
+use axum::body::{Body, HttpBody};
+use axum::extract::{Query, State};
+use axum::http::{StatusCode, header};
+use axum::response::{IntoResponse, Response};
+use axum::{Extension, Json};
+use futures_util::{StreamExt, TryStreamExt};
+use lyncpin_admin::http::response::{AuditDetail, Problem, answer, problem};
+use lyncpin_admin::routes::audit::Audit;
+use lyncpin_admin::routes::responses::{Failed, Refused};
+use lyncpin_admin::routes::state::{AdminState, Shared};
+use lyncpin_admin::routes::table::RouteTable;
+use lyncpin_admin::view::backup::RestoredView;
+use lyncpin_admin::view::role::Role;
+use serde::Deserialize;
+use utoipa::IntoParams;
+use utoipa_axum::routes;
+
+/// Limit for a file that is read in parts.
+const FILE_BYTES_MAX: u64 = 1024 * 1024 * 1024;
+
+pub fn declare(table: &mut RouteTable<AdminState>) {
+    table.add(
+        routes!(download),
+        Role::Administrator,
+        Audit::Download("downloaded a backup, which has the hashes of passwords"),
+    );
+    super::recovery_key::declare(table);
+    table.add(routes!(restore), Role::Administrator, Audit::DetailedChange("restored a backup"));
+}
+
+/// All records, as they are at one moment.
+#[utoipa::path(
+    get, path = "/api/v1/backup", operation_id = "backup", tag = "Look",
+    responses(
+        (
+            status = 200,
+            body = serde_json::Value,
+            content_type = "application/octet-stream",
+            description = "A file for restore.",
+        ),
+        Refused,
+        Failed,
+    ),
+)]
+async fn download(State(state): Shared) -> Response {
+    match state.backend().backup().await {
+        Ok(bytes) => ([(header::CONTENT_TYPE, "application/octet-stream")], bytes).into_response(),
+        Err(error) => answer(Err(error)),
+    }
+}
+
+#[derive(Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+struct RestoreOptions {
+    /// Also restore accounts and entered users that were removed after the backup.
+    #[serde(default)]
+    #[param(default = false)]
+    also_removed: bool,
+}
+
+/// Add the accounts, entered users, chosen phones and sessions of a backup that are missing here.
+#[utoipa::path(
+    post, path = "/api/v1/restore", operation_id = "restore", tag = "Act",
+    params(RestoreOptions),
+    request_body(content = serde_json::Value, content_type = "application/octet-stream"),
+    responses(
+        (status = 200, body = RestoredView, description = "It was done."),
+        Refused,
+        (status = 413, body = Problem, description = "The file is too long."),
+        Failed,
+    ),
+)]
+async fn restore(State(state): Shared, Query(options): Query<RestoreOptions>, body: Body) -> Response {
+    if body.size_hint().lower() > FILE_BYTES_MAX {
+        let reason = format!("nothing was restored: a backup has at most {} MiB; check the file", FILE_BYTES_MAX >> 20);
+        return problem(StatusCode::PAYLOAD_TOO_LARGE, reason);
+    }
+    let limited = Body::new(http_body_util::Limited::new(body, FILE_BYTES_MAX as usize));
+    let parts = limited.into_data_stream().map_err(io::Error::other).boxed();
+    match state.backend().restore(parts, options.also_removed).await {
+        Ok(restored) => (Extension(AuditDetail(restored.done.done.clone())), Json(restored)).into_response(),
+        Err(reason) => answer(Err(reason)),
+    }
+}

@@ -1,0 +1,100 @@
+//! Restores the sessions of Lync clients and the calls of the trunk, so that they continue as after a takeover.
+
+use std::collections::HashSet;
+use std::sync::Arc;
+
+use futures_util::future::join_all;
+use lyncpin_admin::NotDone;
+use lyncpin_node::actor::failover::takeover::take_over_soon;
+use lyncpin_node::actor::node::Node;
+use lyncpin_node::actor::record;
+use lyncpin_node::store::{Change, Commit, CommitRefused, Record, Refusal, part_of};
+use lyncpin_proto::machine::personal_phone::Choice;
+use lyncpin_proto::machine::restore::{Skip, Tally};
+use lyncpin_proto::machine::session::Session;
+use lyncpin_proto::machine::transaction::fingerprint;
+
+use super::contents::Dialogs;
+use super::{interrupted, store_mark};
+
+/// Changes in progress at once. They share entries of the log.
+const AT_ONCE: usize = 256;
+
+/// Call it when the restored users are in the list. `mark`: that of the backup's store.
+pub(super) async fn restore(node: &Arc<Node>, saved: Dialogs, mark: Option<Record>) -> Result<Tally, NotDone> {
+    let Dialogs { records: saved, mut tally, .. } = saved;
+    let backup =
+        saved.iter().fold(0_u64, |hash, one| hash.rotate_left(7) ^ fingerprint(one.key.as_bytes()) ^ one.version);
+    // A single node takes no sessions over, not even its own after a restart.
+    let have_ended = node.pair.is_none() || store_mark::has_had(&node.records, mark.as_ref(), backup);
+    let signed_in = signed_in_since(node, &saved);
+    for some in saved.chunks(AT_ONCE) {
+        let mut commits = Vec::new();
+        for saved in some {
+            if saved.key.starts_with(record::PREFIX) {
+                let Ok(session) = part_of::<Session, Session>(saved) else {
+                    tally.skip(Skip::Unreadable, &saved.key);
+                    continue;
+                };
+                match objection(node, &session, have_ended, &signed_in) {
+                    Some(reason) => tally.skip(reason, &session.appearance.sip),
+                    None => commits.push((Some(session.appearance.sip.clone()), write_session(node, &session))),
+                }
+            } else if !have_ended {
+                commits.push((None, write_call(node, saved)));
+            }
+        }
+        let outcomes = join_all(commits.into_iter().map(|(user, commit)| async { (user, commit.await) })).await;
+        for (user, outcome) in outcomes {
+            match (user, outcome) {
+                (_, Err(reason @ (CommitRefused::Failed(_) | CommitRefused::Refused(Refusal::Fenced { .. })))) => {
+                    take_over_soon(node);
+                    return Err(interrupted(reason));
+                }
+                (None, _) => {}
+                (Some(_), Ok(_)) => tally.restored += 1,
+                (Some(user), Err(CommitRefused::Refused(Refusal::Claimed { .. }))) => {
+                    tally.skip(Skip::PhoneTaken, &user)
+                }
+                (Some(user), Err(_)) => tally.skip(Skip::Ended, &user),
+            }
+        }
+    }
+    // Their users receive call events without a new request.
+    take_over_soon(node);
+    if !have_ended && !saved.is_empty() {
+        store_mark::note_restored(&node.records, Some(backup)).await.map_err(interrupted)?;
+    }
+    Ok(tally)
+}
+
+/// The users of the sessions that are here and not in the backup, as the holders of their claims on stations.
+fn signed_in_since(node: &Node, saved: &[Record]) -> HashSet<Arc<str>> {
+    let saved: HashSet<&str> = saved.iter().map(|record| &*record.key).collect();
+    let present = node.records.store().scan(record::PREFIX);
+    let new = present.iter().filter(|record| !saved.contains(&*record.key));
+    new.flat_map(|record| record.claims.iter().map(|claim| claim.holder.clone())).collect()
+}
+
+fn objection(node: &Node, session: &Session, have_ended: bool, signed_in: &HashSet<Arc<str>>) -> Option<Skip> {
+    let user = &session.appearance.sip;
+    let phone = Choice::of(&session.appearance);
+    let objections = [
+        (node.records.owner_of(&record::key(&session.id)).is_some(), Skip::Present),
+        (signed_in.contains(&*user.to_ascii_lowercase()), Skip::SignedIn),
+        // The phone page's session would hold the phone for a person who is no longer signed in.
+        (have_ended || session.client_name() == "phone_page", Skip::Ended),
+        (node.rules.load().directory.entry_of(user, &phone).is_none(), Skip::NoRight),
+    ];
+    objections.into_iter().find(|(applies, _)| *applies).map(|(_, reason)| reason)
+}
+
+/// In the form that the feature level of this pair allows.
+fn write_session(node: &Node, session: &Session) -> Commit {
+    node.records.commit(&record::key(&session.id), 0, record::claims(session), session)
+}
+
+fn write_call(node: &Node, saved: &Record) -> Commit {
+    let Record { key, claims, body, .. } = saved.clone();
+    node.records.propose(Change::Put { writer: node.records.incarnation(), key, expected: 0, claims, body })
+}

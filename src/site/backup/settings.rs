@@ -1,0 +1,117 @@
+//! Restores the site's settings.
+//!
+//! The backup's settings always become a version. The version in use gets each of its sections, except those that an
+//! administrator has changed at this site.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use lyncpin_admin::NotDone;
+use lyncpin_node::clock::now_ms;
+use lyncpin_node::store::{Record, Records};
+use lyncpin_proto::config::site::{ConfigFile, Merged, SECTIONS, Version, is_within, set};
+use lyncpin_proto::machine::restore::{Skip, Tally};
+
+use super::RestoreRefusal;
+use crate::settings::{NodeSettings, versions};
+
+#[derive(Default)]
+pub(super) struct Restored {
+    pub versions: Tally,
+    /// The sections that were left out.
+    pub sections: Tally,
+    /// The secrets that must be entered again.
+    pub secrets: Tally,
+    /// The number of the version that has the backup's settings, unchanged.
+    pub saved_as: u64,
+}
+
+/// `saved`: the newest version in the backup.
+pub(super) async fn restore(
+    records: &Records,
+    settings: Option<&NodeSettings>,
+    saved: Option<Record>,
+) -> Result<Restored, NotDone> {
+    let mut restored = Restored::default();
+    let Some(record) = saved else { return Ok(restored) };
+    let (Some(saved), Some(settings)) = (versions::decode(&record), settings) else {
+        restored.versions.skip(Skip::Unreadable, &record.key);
+        return Ok(restored);
+    };
+    let stored = versions::all(records);
+    let present = stored.last().cloned().unwrap_or_default();
+    let name = format!("version {}", saved.number);
+    if present.sections == saved.sections {
+        restored.versions.skip(Skip::Present, &name);
+        return Ok(restored);
+    }
+    let version = Version { at_ms: now_ms(), is_rollback: false, restored_from_ms: Some(saved.at_ms), ..saved.clone() };
+    let whole = Version { number: present.number + 1, comment: format!("{name} of a backup"), ..version.clone() };
+    let draft = Version { number: whole.number, comment: format!("restored {name} from a backup"), ..version };
+    let mut kept = own_sections(&stored, saved.at_ms);
+    let (mut next, secrets) = merge(&draft, &present, &mut kept, &settings.in_use().file);
+    secrets.iter().for_each(|key| restored.secrets.skip(Skip::NoKey, key));
+    for section in kept.into_iter().filter(|section| present.sections.get(*section) != saved.sections.get(*section)) {
+        restored.sections.skip(Skip::Changed, section);
+    }
+    let is_changed = next.sections != present.sections;
+    restored.versions.restored = usize::from(is_changed);
+    let existing = stored.iter().rfind(|version| version.sections == saved.sections);
+    restored.saved_as = existing.map_or(whole.number, |version| version.number);
+    let new = if existing.is_none() && next.sections != saved.sections {
+        next.number += 1;
+        vec![whole, next]
+    } else {
+        Vec::from_iter(is_changed.then_some(next))
+    };
+    if !versions::append_all(records, &new).await? {
+        return Err(NotDone::failed(RestoreRefusal::SettingsChanged));
+    }
+    Ok(restored)
+}
+
+/// The sections that were changed here by anything else than `lyncpin init`, or an earlier restore of the same settings.
+fn own_sections(stored: &[Version], saved_ms: u64) -> BTreeSet<&'static str> {
+    let is_own = |name: &&str| {
+        let is_changed = |pair: &[Version]| {
+            pair[1].restored_from_ms != Some(saved_ms) && pair[0].sections.get(*name) != pair[1].sections.get(*name)
+        };
+        // `init` writes the first version, without a phone system.
+        let was_set_up = |first: &Version| {
+            first.number > 1
+                || (first.sections.contains_key("cti")
+                    && first.sections.contains_key(*name)
+                    && first.restored_from_ms != Some(saved_ms))
+        };
+        stored.first().is_some_and(was_set_up) || stored.windows(2).any(is_changed)
+    };
+    SECTIONS.into_iter().filter(is_own).collect()
+}
+
+/// The saved version with the `kept` sections of the present one, and the keys of the secrets that it has lost. A saved
+/// section with which this site could not start is added to `kept`.
+fn merge(
+    saved: &Version,
+    present: &Version,
+    kept: &mut BTreeSet<&'static str>,
+    file: &Arc<ConfigFile>,
+) -> (Version, Vec<String>) {
+    loop {
+        let mut next = saved.clone();
+        next.files.extend(present.files.clone());
+        for name in &*kept {
+            set(&mut next.sections, name, present.sections.get(*name).cloned());
+        }
+        let secrets = next.replace_unreadable(&file.settings_folder());
+        let Merged { version, checked, .. } = Merged::of(file.clone(), next);
+        if !checked.has_faults() || kept.len() == SECTIONS.len() {
+            return (version, secrets);
+        }
+        let is_faulty =
+            |name: &&str| checked.problems.iter().any(|problem| problem.is_fault() && is_within(&problem.key, name));
+        match SECTIONS.into_iter().filter(is_faulty).find(|name| !kept.contains(name)) {
+            Some(name) => kept.extend([name]),
+            None => kept.extend(SECTIONS),
+        }
+    }
+}

@@ -1,0 +1,49 @@
+//! Restores the tokens of programs. A token that was revoked after the backup never comes back.
+
+use std::convert::Infallible;
+
+use lyncpin_node::store::site::{Edit, EditError};
+use lyncpin_node::store::{Record, Records, part_of};
+use lyncpin_proto::machine::api_token::{TokenRefusal, Tokens};
+use lyncpin_proto::machine::restore::{Skip, Tally};
+
+use crate::phone_page::tokens::KEY;
+
+/// Whether this right was removed after the backup.
+pub(super) type IsRevoked = dyn Fn(&str) -> bool + Sync;
+
+/// Restores those of the site.
+pub(super) async fn restore(
+    records: &Records,
+    saved: Option<Record>,
+    is_revoked: &IsRevoked,
+) -> Result<Tally, EditError<Infallible>> {
+    let mut tally = Tally::default();
+    match saved.map(|record| part_of::<Tokens, Tokens>(&record)) {
+        None => {}
+        Some(Err(_)) => tally.skip(Skip::Unreadable, KEY),
+        Some(Ok(saved)) => {
+            let decide = |present: Option<&Tokens>| {
+                let mut tokens = present.cloned().unwrap_or_default();
+                tally = merge(&mut tokens, &saved, is_revoked);
+                Ok(Edit::Put(tokens))
+            };
+            records.edit(KEY, decide).await?;
+        }
+    }
+    Ok(tally)
+}
+
+pub(super) fn merge(tokens: &mut Tokens, saved: &Tokens, is_revoked: &IsRevoked) -> Tally {
+    let mut tally = Tally::default();
+    for token in saved.all.iter().filter(|token| !is_revoked(&token.right())) {
+        let is_present = tokens.find(&token.id).is_some();
+        match tokens.add(token) {
+            Ok(()) if is_present => tally.skip(Skip::Present, &token.name),
+            Ok(()) => tally.restored += 1,
+            Err(TokenRefusal::Limit) => tally.skip(Skip::Limit, &token.name),
+            Err(TokenRefusal::Name | TokenRefusal::NameTaken) => tally.skip(Skip::Changed, &token.name),
+        }
+    }
+    tally
+}

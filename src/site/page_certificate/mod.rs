@@ -1,0 +1,227 @@
+//! One certificate for both pages of the whole pair, such as certbot renews.
+//!
+//! It is a record of its own and no setting, because a new version of the settings closes every connection. Its key is
+//! encrypted like theirs, so the witness cannot read it. Clients that ask for another name, or for an address, still get
+//! the node's own certificate.
+
+pub mod routes;
+
+use std::convert::Infallible;
+use std::sync::Arc;
+use std::time::Duration;
+
+use lyncpin_admin::feature::{Alerts, Context, Feature};
+use lyncpin_admin::{Done, Figures, NotDone, Refusal, TroubleView};
+use lyncpin_node::clock::{seconds_until, utc};
+use lyncpin_node::runtime::run_blocking;
+use lyncpin_node::store::kinds::RecordType;
+use lyncpin_node::store::site::Edit;
+use lyncpin_node::store::{Record, part_of};
+use lyncpin_node::store::{RecordBody, Records, Unreadable};
+use lyncpin_node::supervision::spec::ChildSpec;
+use lyncpin_node::transport::{PreferredCertificate, ServerCertificate, TlsError, chain};
+use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::config::site::{SealedSecret, SettingsFolder};
+use lyncpin_proto::config::{Config, Host, PairFile, PairFolder};
+use lyncpin_proto::machine::restore::{Skip, Tally};
+use serde::{Deserialize, Serialize};
+use tokio::time::sleep;
+
+pub(crate) const KEY: &str = RecordType::PageCertificate.prefix();
+/// The label of its expiry in the metrics.
+const USE: &str = "pages";
+/// A certificate of 45 days is renewed with 15 left. So with less than this, a renewal has failed.
+const RENEWAL_OVERDUE_S: i64 = 10 * 86_400;
+/// The key may still be on its way from the other node.
+const RETRY_DELAY: Duration = Duration::from_secs(1);
+
+/// Why a request for a certificate is not carried out.
+#[derive(Debug, thiserror::Error)]
+enum CertificateRefusal {
+    #[error("nothing was changed: {}", chain(.0))]
+    Unreadable(TlsError),
+    #[error("nothing was changed: the certificate is for {names}, but the pair's name (sip.fqdn) is {pair_name}")]
+    OtherName { names: String, pair_name: Host },
+    #[error("nothing was changed: the certificate has expired")]
+    Expired,
+    #[error("nothing was changed: the certificate does not allow server authentication")]
+    NotForServers,
+    #[error("nothing was changed: this node has no [node] data_dir")]
+    NoDataDir,
+    #[error("this node was set up by files, so it has no authority of its own")]
+    NoAuthority,
+    #[error("the key cannot be encrypted: {0}")]
+    NotSealed(std::io::Error),
+}
+
+/// Why the stored certificate cannot be shown.
+#[derive(Debug, thiserror::Error)]
+enum ShowError {
+    #[error("{0}")]
+    Record(Unreadable),
+    #[error("this node cannot decrypt its key")]
+    Sealed,
+    #[error("{}", chain(.0))]
+    Tls(TlsError),
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+struct Stored {
+    /// PEM.
+    chain: String,
+    key: SealedSecret,
+}
+
+impl RecordBody for Stored {
+    const KIND: u8 = RecordType::PageCertificate as u8;
+}
+
+pub struct PageCertificate {
+    shown: PreferredCertificate,
+    records: Records,
+    serves_alone: bool,
+    /// `None`: the node writes no files.
+    keys: Option<SettingsFolder>,
+    /// `None`: the pair has no authority of its own.
+    pair_folder: Option<PairFolder>,
+    pair_name: Host,
+    alerts: Arc<Alerts>,
+}
+
+impl Feature for PageCertificate {
+    fn children(self: Arc<Self>) -> Vec<ChildSpec> {
+        vec![ChildSpec::task("page certificate", self, Self::follow)]
+    }
+
+    fn alerts(&self) -> Vec<TroubleView> {
+        let Some(left_s) = self.left_s().filter(|left_s| *left_s < RENEWAL_OVERDUE_S) else { return Vec::new() };
+        let (what, when) = if left_s < 0 {
+            (AlertName::CertificateExpired, "has expired")
+        } else {
+            (AlertName::CertificateExpires, "expires soon")
+        };
+        vec![TroubleView {
+            what: what.into(),
+            says: format!("the installed certificate of the pages {when}"),
+            remedy: "renew it, and run `lyncpin ctl certificate install`; with certbot, read its log".to_owned(),
+        }]
+    }
+
+    fn measure(&self, figures: &mut Figures) {
+        figures.certificates.extend(self.left_s().map(|left_s| (USE, left_s)));
+    }
+}
+
+impl PageCertificate {
+    pub fn new(context: &Context<'_>, shown: PreferredCertificate) -> Self {
+        let config: &Config = context.config;
+        Self {
+            shown,
+            records: context.node.records.clone(),
+            serves_alone: context.node.serves_alone,
+            keys: context.data_dir().map(SettingsFolder::of),
+            pair_folder: PairFolder::of(config),
+            pair_name: config.sip.fqdn.clone(),
+            alerts: context.alerts.clone(),
+        }
+    }
+
+    /// Both are PEM. This node shows the certificate when this returns, and the other one a moment later.
+    async fn install(&self, chain_pem: String, key_pem: String) -> Result<Done, NotDone> {
+        let certificate = ServerCertificate::from_pem(chain_pem.as_bytes(), key_pem.as_bytes());
+        let certificate = certificate.map_err(|error| NotDone::refused(CertificateRefusal::Unreadable(error)))?;
+        let facts = &certificate.facts;
+        let names = if facts.names.is_empty() { "no name".to_owned() } else { facts.names.join(", ") };
+        if !certificate.covers(self.pair_name.as_str()) {
+            let pair_name = self.pair_name.clone();
+            return Err(NotDone::refused(CertificateRefusal::OtherName { names, pair_name }));
+        }
+        if seconds_until(facts.not_after_unix_s) < 0 {
+            return Err(NotDone::refused(CertificateRefusal::Expired));
+        }
+        if facts.purposes.is_present && !facts.purposes.server_auth {
+            return Err(NotDone::refused(CertificateRefusal::NotForServers));
+        }
+        let keys = self.keys.clone().ok_or_else(|| NotDone::refused(CertificateRefusal::NoDataDir))?;
+        let key = run_blocking(move || keys.seal(key_pem.into_bytes())).await;
+        let key = key.map_err(|error| NotDone::failed(CertificateRefusal::NotSealed(error)))?;
+        self.store(Edit::Put(Stored { chain: certificate.chain_pem(), key })).await?;
+        let until = utc(facts.not_after_unix_s.unsigned_abs() * 1_000);
+        Ok(Done::new(format!("both pages now use the certificate for {names}, which is valid until {until} UTC")))
+    }
+
+    async fn remove(&self) -> Result<Done, NotDone> {
+        self.store(Edit::Remove).await?;
+        Ok(Done::new("both pages now use their own certificates"))
+    }
+
+    async fn store(&self, edit: Edit<Stored>) -> Result<(), NotDone> {
+        if self.serves_alone {
+            return Err(Refusal::ServesAlone.into());
+        }
+        let stored = self.records.edit(KEY, |_| Ok::<_, Infallible>(edit.clone())).await;
+        stored.map_err(NotDone::failed)?;
+        self.show_stored().await.map_err(NotDone::failed)
+    }
+
+    /// Installs the certificate of a backup, unless this site has one or the saved one has expired.
+    pub async fn restore(&self, record: &Record) -> Result<Tally, NotDone> {
+        let saved = part_of::<Stored, Stored>(record).map_err(NotDone::failed)?;
+        let key = self.keys.as_ref().and_then(|keys| keys.open(&saved.key));
+        let certificate = key.map(|key| ServerCertificate::from_pem(saved.chain.as_bytes(), &key));
+        let mut tally = Tally::default();
+        match certificate {
+            _ if self.records.store().read(KEY).is_some() => {}
+            None => tally.skip(Skip::NoKey, "of the pages"),
+            Some(Ok(certificate)) if seconds_until(certificate.facts.not_after_unix_s) > 0 => {
+                self.store(Edit::Put(saved)).await?;
+                tally.restored += 1;
+            }
+            Some(_) => tally.skip(Skip::Expired, "of the pages"),
+        }
+        Ok(tally)
+    }
+
+    /// The certificate of the pair's own authority, as PEM.
+    fn authority(&self) -> Result<String, NotDone> {
+        let folder = self.pair_folder.as_ref().ok_or_else(|| NotDone::refused(CertificateRefusal::NoAuthority))?;
+        folder.read(PairFile::Authority).map_err(NotDone::failed)
+    }
+
+    fn left_s(&self) -> Option<i64> {
+        Some(seconds_until(self.shown.current()?.facts.not_after_unix_s))
+    }
+
+    async fn follow(self: Arc<Self>) {
+        let mut changes = self.records.follow(KEY);
+        loop {
+            let failure = self.show_stored().await.err();
+            let has_failed = failure.is_some();
+            let alert = failure.map(|reason| TroubleView {
+                what: AlertName::PageCertificate.into(),
+                says: format!("the installed certificate of the pages cannot be used: {reason}"),
+                remedy: "start the other node, or run `lyncpin ctl certificate install` again".to_owned(),
+            });
+            self.alerts.set(AlertName::PageCertificate, alert);
+            if has_failed {
+                sleep(RETRY_DELAY).await;
+            } else if changes.next().await.is_none() {
+                return std::future::pending().await;
+            }
+        }
+    }
+
+    /// After a failure, the former certificate stays in use.
+    async fn show_stored(&self) -> Result<(), ShowError> {
+        let Some(stored) = self.records.load::<Stored>(KEY).map_err(ShowError::Record)? else {
+            self.shown.set(None);
+            return Ok(());
+        };
+        let Stored { chain: chain_pem, key } = stored.value;
+        let keys = self.keys.clone();
+        let key = run_blocking(move || keys?.open(&key)).await.ok_or(ShowError::Sealed)?;
+        let certificate = ServerCertificate::from_pem(chain_pem.as_bytes(), &key).map_err(ShowError::Tls)?;
+        self.shown.set(Some(certificate));
+        Ok(())
+    }
+}

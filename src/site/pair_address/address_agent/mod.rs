@@ -1,0 +1,206 @@
+//! The process that may change the machine's network. It carries out the orders of its node, and supervises keepalived.
+
+mod keepalived;
+mod network;
+
+use std::io;
+use std::net::IpAddr;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::{Duration, Instant};
+
+use lyncpin_node::runtime::spawn_blocking;
+use lyncpin_node::transport::is_own_address;
+use parking_lot::Mutex;
+use tokio::net::UnixListener;
+use tokio::task::JoinSet;
+use tracing::{error, info, warn};
+
+use self::keepalived::{Instance, Keepalived};
+pub use self::network::{AddressError, examine};
+use super::protocol::{AgentLink, Order, Placement, Rank, Request};
+
+const STEP_INTERVAL: Duration = Duration::from_millis(25);
+/// A node that sends no order for this long is frozen.
+const FROZEN_AFTER: Duration = Duration::from_secs(1);
+/// After this time without an order, the address is released: it may have been removed from the settings.
+const ABANDONED_AFTER: Duration = Duration::from_secs(10);
+/// A node that was ready this recently still announces the address. An election takes less.
+const READY_FOR: Duration = Duration::from_secs(2);
+const RETRY_DELAY: Duration = Duration::from_secs(3);
+const CONNECTIONS_MAX: usize = 16;
+
+/// The state that the connections and the agent's thread share.
+#[derive(Default)]
+struct Shared {
+    latest: Mutex<Option<(Order, Instant)>>,
+    problem: Mutex<Option<String>>,
+    is_stopping: AtomicBool,
+}
+
+/// Serves until `stop` resolves, and then releases the address. `folder` gets the files of keepalived.
+pub async fn run(listener: UnixListener, folder: &Path, stop: impl Future<Output = ()>) -> io::Result<()> {
+    let shared = Arc::<Shared>::default();
+    let agent = Agent::new(folder, shared.clone());
+    let mut keeping = spawn_blocking(move || agent.run());
+    let accepted = tokio::select! {
+        error = accept(listener, &shared) => Err(error),
+        () = stop => Ok(()),
+        panicked = &mut keeping => return Ok(panicked?),
+    };
+    shared.is_stopping.store(true, Ordering::Relaxed);
+    keeping.await?;
+    accepted
+}
+
+async fn accept(listener: UnixListener, shared: &Arc<Shared>) -> io::Error {
+    let mut connections = JoinSet::new();
+    loop {
+        tokio::select! {
+            accepted = listener.accept(), if connections.len() < CONNECTIONS_MAX => match accepted {
+                Ok((stream, _)) => drop(connections.spawn(answer(AgentLink::new(stream), shared.clone()))),
+                Err(error) => return error,
+            },
+            Some(_) = connections.join_next() => {}
+        }
+    }
+}
+
+/// The end of a connection that has sent orders shows at once that the node's process has ended.
+async fn answer(mut link: AgentLink, shared: Arc<Shared>) {
+    let mut ordered_at = None;
+    while let Ok(request) = link.read().await {
+        let problem = match request {
+            Request::Hold(order) => {
+                *shared.latest.lock() = Some((order, *ordered_at.insert(Instant::now())));
+                shared.problem.lock().clone()
+            }
+            Request::Examine(placement) => match spawn_blocking(move || examine(placement)).await {
+                Ok(examined) => examined.err().map(|error| error.to_string()),
+                Err(panic) => Some(panic.to_string()),
+            },
+        };
+        if link.write(&problem).await.is_err() {
+            break;
+        }
+    }
+    if let Some((order, _)) = shared.latest.lock().as_mut().filter(|(_, at)| Some(*at) == ordered_at) {
+        order.rank = Rank::Absent;
+    }
+}
+
+struct Agent {
+    folder: PathBuf,
+    shared: Arc<Shared>,
+    running: Option<Keepalived>,
+    /// The address that this machine had at the last step.
+    held: Option<IpAddr>,
+    was_quiet: bool,
+    ready_at: Option<Instant>,
+    /// The placement that could not be started, and when.
+    failed: Option<(Placement, Instant)>,
+}
+
+impl Agent {
+    fn new(folder: &Path, shared: Arc<Shared>) -> Self {
+        Self {
+            folder: folder.to_owned(),
+            shared,
+            running: None,
+            held: None,
+            was_quiet: false,
+            ready_at: None,
+            failed: None,
+        }
+    }
+
+    fn run(mut self) {
+        keepalived::stop_orphan(&self.folder);
+        while !self.shared.is_stopping.load(Ordering::Relaxed) {
+            let latest = *self.shared.latest.lock();
+            let order = latest.and_then(|(order, at)| in_force(order, at.elapsed()));
+            if let Err(error) = self.step(order) {
+                self.running = None;
+                self.failed = order.map(|order| (order.placement, Instant::now()));
+                self.report(Some(error.to_string()));
+            }
+            self.reset_connections_after_a_move(order.is_some_and(|order| order.is_quiet));
+            std::thread::sleep(STEP_INTERVAL);
+        }
+        self.running = None;
+        self.reset_connections_after_a_move(false);
+    }
+
+    fn step(&mut self, order: Option<Order>) -> Result<(), AddressError> {
+        let place = |placement: Placement| (placement.address, placement.own);
+        self.running
+            .take_if(|running| order.map(|order| place(order.placement)) != Some(place(running.instance().placement)));
+        let Some(Order { placement, rank, is_quiet }) = order else { return Ok(()) };
+        if rank == Rank::Ready {
+            self.ready_at = Some(Instant::now());
+        }
+        let is_announcing = !is_quiet && self.ready_at.is_some_and(|at| at.elapsed() < READY_FOR);
+        // A reload without the node's own address crashes keepalived 2.2.7, or leaves it in its fault state permanently.
+        network::check_own_address(placement.own)?;
+        if let Some(running) = &mut self.running {
+            let instance = Instance { placement, is_announcing, ..running.instance().clone() };
+            return running.update(instance, rank);
+        }
+        if self.failed.is_some_and(|(failed, at)| failed == placement && at.elapsed() < RETRY_DELAY) {
+            return Ok(());
+        }
+        let interface = network::prepare(placement)?;
+        info!("keepalived starts for {} on {interface}", placement.address);
+        self.running = Some(Keepalived::start(&self.folder, Instance { placement, interface, is_announcing }, rank)?);
+        self.report(None);
+        Ok(())
+    }
+
+    fn report(&self, problem: Option<String>) {
+        let former = std::mem::replace(&mut *self.shared.problem.lock(), problem.clone());
+        if let Some(problem) = problem.filter(|problem| Some(problem) != former.as_ref()) {
+            error!("this machine cannot take the pair's address: {problem}");
+        }
+    }
+
+    /// A client that only reads would otherwise wait on its connection to this machine, and the node would write to it.
+    /// Clients have also moved if the other node has taken the address while this one keeps it.
+    fn reset_connections_after_a_move(&mut self, is_quiet: bool) {
+        let is_displaced = is_quiet && !self.was_quiet;
+        self.was_quiet = is_quiet;
+        if let Some(address) = self.held.take_if(|address| is_displaced || !is_own_address(*address))
+            && let Err(error) = network::reset_connections(address)
+        {
+            warn!(reason = %error, "connections to {address} were not reset; their clients notice the move later");
+        }
+        let address = self.running.as_ref().map(|running| running.instance().placement.address);
+        self.held = self.held.or(address.filter(|address| is_own_address(*address)));
+    }
+}
+
+/// The meaning of an order that has this age. `None`: the address is released.
+fn in_force(order: Order, age: Duration) -> Option<Order> {
+    if age > ABANDONED_AFTER {
+        None
+    } else if age > FROZEN_AFTER {
+        Some(Order { rank: Rank::Absent, ..order })
+    } else {
+        Some(order)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_silent_node_loses_its_rank_and_later_the_address() {
+        let placement = Placement { address: [10, 0, 0, 20].into(), own: [10, 0, 0, 1].into(), peer: None };
+        let rank = |ms| {
+            in_force(Order { placement, rank: Rank::Ready, is_quiet: false }, Duration::from_millis(ms))
+                .map(|one| one.rank)
+        };
+        assert_eq!([900, 1_100, 10_100].map(rank), [Some(Rank::Ready), Some(Rank::Absent), None]);
+    }
+}

@@ -1,0 +1,303 @@
+//! Asks and changes the machine's network, with the programs of iproute2. Everything here blocks.
+
+use std::io;
+use std::net::{IpAddr, SocketAddr, UdpSocket};
+use std::process::{Command, ExitStatus, Stdio};
+use std::time::{Duration, Instant};
+
+use lyncpin_node::transport::DISCARD_PORT;
+use lyncpin_proto::config::is_shareable;
+use serde::Deserialize;
+use serde::de::DeserializeOwned;
+use socket2::{Domain, Socket, Type};
+
+use super::keepalived;
+use crate::pair_address::protocol::Placement;
+
+/// Debian does not have the folders of system programs in every user's `PATH`.
+const PATH: &str = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
+/// The kernel asks for an address twice in this time.
+const PROBE_TIME: Duration = Duration::from_millis(1_200);
+const PROBE_POLL: Duration = Duration::from_millis(50);
+
+#[derive(Debug, thiserror::Error)]
+pub enum AddressError {
+    #[error("{0} is not an address that two machines can share")]
+    NotShareable(IpAddr),
+    #[error("{0} is already the address of a node")]
+    OfNode(IpAddr),
+    #[error("no network interface of this machine has the node's address {0}")]
+    NoInterface(IpAddr),
+    #[error("the interface {0} is no Ethernet, so an address cannot move in its network; use a balancer")]
+    NoEthernet(String),
+    #[error("{address} is not an address for a machine in this node's network, {own}/{prefix}")]
+    OtherNetwork { address: IpAddr, own: IpAddr, prefix: u32 },
+    #[error("the other node, {0}, is in another network, so an address cannot move between the nodes; use a balancer")]
+    PeerElsewhere(IpAddr),
+    #[error(
+        "{address} is in use: the machine {mac} answers for it. A cloud may answer for every address; use a balancer there"
+    )]
+    InUse { address: IpAddr, mac: String },
+    #[error(
+        "the network filters {address}: this machine reaches {partner} from its own address, but not from that one. \
+         Permit the address for both nodes, or use a balancer"
+    )]
+    Filtered { address: IpAddr, partner: IpAddr },
+    #[error("{0} is missing: run `apt-get install keepalived iproute2`")]
+    NotInstalled(&'static str),
+    #[error("`{line}` has failed: {output}")]
+    Command { line: String, output: String },
+    #[error("keepalived has ended ({0}); `journalctl -u lyncpin-address` has the reason")]
+    Ended(ExitStatus),
+    #[error(transparent)]
+    Io(#[from] io::Error),
+}
+
+/// An entry of `ip -json address`.
+#[derive(Deserialize)]
+struct Interface {
+    ifname: String,
+    flags: Vec<String>,
+    addr_info: Vec<Assigned>,
+}
+
+#[derive(Deserialize)]
+struct Assigned {
+    local: IpAddr,
+    prefixlen: u32,
+}
+
+/// An entry of `ip -json neighbour`.
+#[derive(Deserialize)]
+struct Neighbour {
+    dst: IpAddr,
+    lladdr: Option<String>,
+}
+
+/// An entry of `ip -json route`.
+#[derive(Deserialize)]
+struct Route {
+    gateway: Option<IpAddr>,
+}
+
+/// Whether a pair can begin to use the address.
+pub fn examine(placement: Placement) -> Result<(), AddressError> {
+    let Placement { address, own, peer } = placement;
+    let (interface, is_assigned) = survey(placement)?;
+    if is_assigned {
+        return Err(AddressError::OfNode(address));
+    }
+    if let Some(mac) = mac_of(address, own, &interface)? {
+        return Err(AddressError::InUse { address, mac });
+    }
+    // A probe that fails from the machine's own address proves nothing.
+    let passes = |probe: &dyn Fn(IpAddr) -> Result<bool, AddressError>| {
+        Ok::<_, AddressError>(!probe(own)? || with_address(address, &interface, || probe(address))?)
+    };
+    let filtered = |partner| Err(AddressError::Filtered { address, partner });
+    if let Some(partner) = peer {
+        return if passes(&|source| Ok(answers(partner, source)?))? { Ok(()) } else { filtered(partner) };
+    }
+    let (routers, neighbours) = (routers(own, &interface)?, neighbours(own, &interface)?);
+    let Some(&partner) = routers.first().or(neighbours.first()) else { return Ok(()) };
+    // Many routers drop every connection, but all machines answer for their MAC address. The other node is not asked for
+    // that, because the vote must not wait for the answer. A neighbour's firewall may permit only the nodes' addresses.
+    let takes_connections = !routers.is_empty() && partner.is_ipv4();
+    let is_passed = (!takes_connections || passes(&|source| Ok(answers(partner, source)?))?)
+        && passes(&|source| Ok(mac_of(partner, source, &interface)?.is_some()))?;
+    if is_passed { Ok(()) } else { filtered(partner) }
+}
+
+/// The default routers of this interface, in the family of `own`.
+fn routers(own: IpAddr, interface: &str) -> Result<Vec<IpAddr>, AddressError> {
+    let routes: Vec<Route> = read(&format!("{} route show default dev {interface}", family(own)))?;
+    Ok(routes.into_iter().filter_map(|route| route.gateway).collect())
+}
+
+/// The machines in this network that have lately exchanged packets with this one, such as the administrator's.
+fn neighbours(own: IpAddr, interface: &str) -> Result<Vec<IpAddr>, AddressError> {
+    let neighbours: Vec<Neighbour> = read(&format!("{} neighbour show dev {interface}", family(own)))?;
+    Ok(neighbours.into_iter().filter(|neighbour| neighbour.lladdr.is_some()).map(|neighbour| neighbour.dst).collect())
+}
+
+fn family(address: IpAddr) -> &'static str {
+    if address.is_ipv4() { "-4" } else { "-6" }
+}
+
+/// Whether the machine `peer` accepts or refuses a connection from the local address `source`.
+fn answers(peer: IpAddr, source: IpAddr) -> io::Result<bool> {
+    let source = SocketAddr::new(source, 0);
+    let socket = Socket::new(Domain::for_address(source), Type::STREAM, None)?;
+    socket.bind(&source.into())?;
+    let connected = socket.connect_timeout(&SocketAddr::new(peer, DISCARD_PORT).into(), PROBE_TIME);
+    Ok(connected.err().is_none_or(|error| error.kind() == io::ErrorKind::ConnectionRefused))
+}
+
+/// The interface has the address while `work` runs. If this process dies meanwhile, the address expires after 2 s.
+fn with_address<T>(
+    address: IpAddr,
+    interface: &str,
+    work: impl FnOnce() -> Result<T, AddressError>,
+) -> Result<T, AddressError> {
+    let no_wait = if address.is_ipv4() { "" } else { "nodad" };
+    let assigned = format!("{address}/{} dev {interface}", bits(address).1);
+    run("ip", &format!("address replace {assigned} valid_lft 2 preferred_lft 0 {no_wait}"))?;
+    let result = work();
+    run("ip", &format!("address delete {assigned}"))?;
+    result
+}
+
+/// `Err`: the address is missing, or is an IPv6 address whose test for duplicates still runs.
+pub(super) fn check_own_address(own: IpAddr) -> Result<(), AddressError> {
+    match UdpSocket::bind((own, 0)) {
+        Err(error) if error.kind() == io::ErrorKind::AddrNotAvailable => Err(AddressError::NoInterface(own)),
+        _ => Ok(()),
+    }
+}
+
+/// Checks an address like [`examine`], but either node may have it already. Returns the name of the interface.
+pub(super) fn prepare(placement: Placement) -> Result<String, AddressError> {
+    let Placement { address, own, peer } = placement;
+    let (interface, is_assigned) = survey(placement)?;
+    // keepalived removes an address that an earlier process has left.
+    if !is_assigned && let Some(mac) = mac_of(address, own, &interface)? {
+        let of_peer = peer.map(|peer| mac_of(peer, own, &interface)).transpose()?.flatten();
+        if of_peer.as_ref() != Some(&mac) {
+            return Err(AddressError::InUse { address, mac });
+        }
+    }
+    Ok(interface)
+}
+
+/// The name of the interface, and whether the machine has the address.
+fn survey(placement: Placement) -> Result<(String, bool), AddressError> {
+    let interfaces: Vec<Interface> = read("address show")?;
+    let interface = interface_for(placement, &interfaces)?.to_owned();
+    run(keepalived::PROGRAM, "--version")?;
+    Ok((interface, interfaces.iter().flat_map(|one| &one.addr_info).any(|one| one.local == placement.address)))
+}
+
+fn interface_for(Placement { address, own, peer }: Placement, interfaces: &[Interface]) -> Result<&str, AddressError> {
+    if !is_shareable(address) {
+        return Err(AddressError::NotShareable(address));
+    }
+    // The pair's address always has the longest prefix. With any other, it belongs to the machine.
+    let is_machines = |one: &Assigned| one.local == address && one.prefixlen < bits(address).1;
+    if address == own || Some(address) == peer || interfaces.iter().flat_map(|one| &one.addr_info).any(is_machines) {
+        return Err(AddressError::OfNode(address));
+    }
+    let with_own = |interface: &Interface| Some(interface.addr_info.iter().find(|one| one.local == own)?.prefixlen);
+    let found = interfaces.iter().find_map(|interface| Some((interface, with_own(interface)?)));
+    let (interface, prefix) = found.ok_or(AddressError::NoInterface(own))?;
+    let has_flag = |flag: &str| interface.flags.iter().any(|one| one == flag);
+    if !has_flag("BROADCAST") || has_flag("NOARP") {
+        return Err(AddressError::NoEthernet(interface.ifname.clone()));
+    }
+    let (own_bits, width) = bits(own);
+    let host_mask = u128::MAX.checked_shr(128 - width + prefix).unwrap_or(0);
+    let is_near = |other: IpAddr| other.is_ipv4() == own.is_ipv4() && (bits(other).0 ^ own_bits) & !host_mask == 0;
+    if !is_near(address) || [0, host_mask].contains(&(bits(address).0 & host_mask)) {
+        return Err(AddressError::OtherNetwork { address, own, prefix });
+    }
+    match peer {
+        Some(peer) if !is_near(peer) => Err(AddressError::PeerElsewhere(peer)),
+        _ => Ok(&interface.ifname),
+    }
+}
+
+/// An address as a number, and its width.
+fn bits(address: IpAddr) -> (u128, u32) {
+    match address {
+        IpAddr::V4(address) => (address.to_bits().into(), 32),
+        IpAddr::V6(address) => (address.to_bits(), 128),
+    }
+}
+
+/// The MAC address that answers for `address` now. An empty datagram makes the kernel ask, by ARP or its IPv6
+/// counterpart, which no firewall of that machine drops.
+fn mac_of(address: IpAddr, own: IpAddr, interface: &str) -> Result<Option<String>, AddressError> {
+    run("ip", &format!("neighbour flush to {address} dev {interface}"))?;
+    let host = match address {
+        // The usual address of an IPv6 router.
+        IpAddr::V6(address) if address.is_unicast_link_local() => format!("{address}%{interface}"),
+        _ => address.to_string(),
+    };
+    UdpSocket::bind((own, 0))?.send_to(&[], (host, DISCARD_PORT))?;
+    let started_at = Instant::now();
+    loop {
+        std::thread::sleep(PROBE_POLL);
+        let neighbours: Vec<Neighbour> = read(&format!("neighbour show to {address} dev {interface}"))?;
+        let mac = neighbours.into_iter().find_map(|neighbour| neighbour.lladdr);
+        if mac.is_some() || started_at.elapsed() > PROBE_TIME {
+            return Ok(mac);
+        }
+    }
+}
+
+/// Resets the TCP connections to an address that this machine has just lost. The kernel sends a reset only from an own
+/// address, so the machine has it again for that moment.
+pub(super) fn reset_connections(address: IpAddr) -> Result<(), AddressError> {
+    let filter = if address.is_ipv4() { address.to_string() } else { format!("[{address}]") };
+    with_address(address, "lo", || run("ss", &format!("--kill --tcp --numeric state connected src {filter}"))).map(drop)
+}
+
+pub(super) fn program(name: &str) -> Command {
+    let mut command = Command::new(name);
+    command.env_clear().env("PATH", PATH).stdin(Stdio::null());
+    command
+}
+
+fn read<T: DeserializeOwned>(arguments: &str) -> Result<T, AddressError> {
+    Ok(serde_json::from_slice(&run("ip", &format!("-json {arguments}"))?).map_err(io::Error::from)?)
+}
+
+/// `arguments`: separated by spaces. Addresses and the names of interfaces have none.
+fn run(name: &'static str, arguments: &str) -> Result<Vec<u8>, AddressError> {
+    let output = program(name).args(arguments.split_whitespace()).output().map_err(|error| match error.kind() {
+        io::ErrorKind::NotFound => AddressError::NotInstalled(name),
+        _ => error.into(),
+    })?;
+    if output.status.success() {
+        Ok(output.stdout)
+    } else {
+        let output = String::from_utf8_lossy(&output.stderr).trim().to_owned();
+        Err(AddressError::Command { line: format!("{name} {arguments}"), output })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const INTERFACES: &str = r#"[
+        {"ifname": "eth0", "flags": ["BROADCAST", "UP"], "addr_info": [
+            {"local": "10.0.0.1", "prefixlen": 24}, {"local": "10.0.0.7", "prefixlen": 24},
+            {"local": "10.0.0.20", "prefixlen": 32}, {"local": "fd00::1", "prefixlen": 64}]},
+        {"ifname": "ens4", "flags": ["BROADCAST", "UP"], "addr_info": [{"local": "10.2.0.1", "prefixlen": 32}]},
+        {"ifname": "wg0", "flags": ["POINTOPOINT", "NOARP"], "addr_info": [{"local": "10.9.0.1", "prefixlen": 24}]}
+    ]"#;
+
+    #[test]
+    fn an_address_must_be_for_a_machine_in_the_network_of_both_nodes() {
+        let interfaces: Vec<Interface> = serde_json::from_str(INTERFACES).unwrap();
+        for (address, own, peer, expected) in [
+            ("10.0.0.20", "10.0.0.1", "10.0.0.2", "eth0"),
+            ("fd00::20", "fd00::1", "fd00::2", "eth0"),
+            ("10.0.0.2", "10.0.0.1", "10.0.0.2", "already the address of a node"),
+            ("10.0.0.7", "10.0.0.1", "10.0.0.2", "already the address of a node"),
+            ("10.0.0.255", "10.0.0.1", "10.0.0.2", "not an address for a machine"),
+            ("10.0.1.20", "10.0.0.1", "10.0.0.2", "not an address for a machine"),
+            ("fd00::20", "10.0.0.1", "10.0.0.2", "not an address for a machine"),
+            ("10.2.0.20", "10.2.0.1", "10.2.0.2", "not an address for a machine"),
+            ("10.0.0.21", "10.0.0.1", "10.0.1.2", "is in another network"),
+            ("10.9.0.20", "10.9.0.1", "10.9.0.2", "wg0 is no Ethernet"),
+            ("10.0.0.21", "10.0.0.3", "10.0.0.2", "no network interface"),
+            ("127.0.0.2", "10.0.0.1", "10.0.0.2", "not an address that two machines can share"),
+        ] {
+            let placement =
+                Placement { address: address.parse().unwrap(), own: own.parse().unwrap(), peer: peer.parse().ok() };
+            let found = interface_for(placement, &interfaces).map_or_else(|error| error.to_string(), str::to_owned);
+            assert!(found.contains(expected), "{placement:?}: {found}");
+        }
+    }
+}

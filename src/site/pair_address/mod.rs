@@ -1,0 +1,256 @@
+//! The way in: one address that follows the node that can serve, and the test of the pair's name.
+//!
+//! ```text
+//!   node, no privilege          agent, may change the network          the other machine
+//!     Order, every 200 ms  ──▶  rank file ──▶ keepalived  ◀── VRRP ──▶  keepalived
+//!     its problem, if any  ◀──  checks the address; resets connections after a move
+//! ```
+//!
+//! The address is no fence. Only the lease decides who acts, so two holders cost time, but never a second call.
+
+pub mod address_agent;
+pub mod name_test;
+pub mod protocol;
+
+use std::convert::Infallible;
+use std::io;
+use std::net::IpAddr;
+use std::path::PathBuf;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Weak};
+use std::time::Duration;
+
+use lyncpin_admin::NotReady;
+use lyncpin_admin::feature::{Context, Feature};
+use lyncpin_admin::view::WayInView;
+use lyncpin_admin::{Backend, ServiceView, TroubleView, health_checks};
+use lyncpin_cluster::dns;
+use lyncpin_node::actor::node::Node;
+use lyncpin_node::store::cluster_node::ClusterNode;
+use lyncpin_node::store::job::Roster;
+use lyncpin_node::store::kinds::RecordType;
+use lyncpin_node::supervision::spec::ChildSpec;
+use lyncpin_node::transport::is_own_address;
+use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::config::{Config, Machine};
+use parking_lot::Mutex;
+use tokio::time::{Instant, sleep};
+use tracing::info;
+
+use self::name_test::NameTest;
+use self::protocol::{AgentLink, ORDER_INTERVAL, Order, Placement, Rank, Request};
+
+/// A seat for each node that has the address.
+const HOLDERS: Roster<{ RecordType::AddressSeat as u8 }> = Roster { prefix: RecordType::AddressSeat.prefix() };
+/// The other node needs less than a second to take the address.
+const RELEASE_TIMEOUT: Duration = Duration::from_secs(3);
+/// An agent that restarts is no problem.
+const AGENT_MISSING_AFTER: Duration = Duration::from_secs(2);
+
+/// Why this machine cannot take the address.
+#[derive(Debug, thiserror::Error)]
+pub enum AgentError {
+    #[error("lyncpin-address.service does not answer at {}: {error}", socket.display())]
+    Silent { socket: PathBuf, error: io::Error },
+    #[error("{problem}")]
+    Reported { problem: String },
+}
+
+pub struct PairAddress {
+    /// `None`: the pair has no address of its own.
+    address: Option<IpAddr>,
+    number: u32,
+    socket: PathBuf,
+    node: Arc<Node>,
+    pair: ClusterNode,
+    backend: Weak<dyn Backend>,
+    name_test: Arc<NameTest>,
+    /// Why this node could not take the address.
+    problem: Mutex<Option<AgentError>>,
+    /// `None`: this node does not have the address.
+    held_since: Mutex<Option<Instant>>,
+    /// See [`Order::is_quiet`].
+    is_quiet: AtomicBool,
+    /// A drain is in progress, so the other node must have the address.
+    is_yielding: AtomicBool,
+}
+
+/// While it exists, the node leaves the address to the other one.
+pub struct Yielded<'a>(&'a PairAddress);
+
+impl Yielded<'_> {
+    pub fn has_moved(&self) -> bool {
+        !self.0.address.is_some_and(is_own_address)
+    }
+}
+
+impl Drop for Yielded<'_> {
+    fn drop(&mut self) {
+        self.0.is_yielding.store(false, Ordering::Relaxed);
+    }
+}
+
+impl Feature for PairAddress {
+    fn children(self: Arc<Self>) -> Vec<ChildSpec> {
+        let mut children = vec![ChildSpec::task("name test", self.name_test.clone(), NameTest::run)];
+        if let Some(address) = self.address {
+            children.push(ChildSpec::task("holders of the address", self.clone(), Self::follow_holders));
+            children.push(ChildSpec::task("pair address", self, move |this| this.send_orders(address)));
+        }
+        children
+    }
+
+    fn alerts(&self) -> Vec<TroubleView> {
+        let own = self.problem.lock().as_ref().map(|problem| TroubleView {
+            what: AlertName::PairAddress.into(),
+            says: format!("it cannot take the pair's address: {problem}"),
+            remedy: "see docs/install/address.md#if-it-fails".to_owned(),
+        });
+        own.into_iter().chain(self.name_test.alert()).collect()
+    }
+
+    fn describe(&self, service: &mut ServiceView) {
+        let ms = |time: Duration| u64::try_from(time.as_millis()).unwrap_or(u64::MAX);
+        let checks = health_checks::seen();
+        service.tested_urls = self.name_test.urls();
+        service.way_in = (self.address.is_some() || self.name_test.works()).then(|| WayInView {
+            address: self.address.map(|address| address.to_string()),
+            held_for_ms: self.held_since.lock().map(|since| ms(since.elapsed())),
+            unchecked_for_ms: ms(checks.none_for),
+            check_interval_ms: checks.interval.map(ms),
+        });
+    }
+}
+
+impl PairAddress {
+    /// `None`: this is a single node.
+    pub fn new(context: &Context<'_>) -> Option<Self> {
+        let config: &Config = context.config;
+        let pair = context.voter?.clone();
+        Some(Self {
+            address: config.pair_address.ip,
+            number: config.node.id,
+            socket: config.node.address_socket.clone(),
+            node: context.node.clone(),
+            name_test: Arc::new(NameTest::new(config, pair.clone())),
+            pair,
+            backend: context.backend.clone(),
+            problem: Mutex::default(),
+            held_since: Mutex::default(),
+            is_quiet: AtomicBool::new(false),
+            is_yielding: AtomicBool::new(false),
+        })
+    }
+
+    /// Whether the pair could begin to use this address.
+    pub async fn examine(&self, address: IpAddr) -> Result<(), AgentError> {
+        let request = Request::Examine(self.placement(address).await);
+        let answer = async { AgentLink::open(&self.socket).await?.ask(&request).await };
+        match answer.await {
+            Ok(None) => Ok(()),
+            Ok(Some(problem)) => Err(AgentError::Reported { problem }),
+            Err(error) => Err(self.silent(error)),
+        }
+    }
+
+    fn silent(&self, error: io::Error) -> AgentError {
+        AgentError::Silent { socket: self.socket.clone(), error }
+    }
+
+    /// The first step of a drain: waits until the other node has taken the address, or should have.
+    pub async fn yield_address(&self) -> Yielded<'_> {
+        self.is_yielding.store(true, Ordering::Relaxed);
+        let yielded = Yielded(self);
+        let started_at = Instant::now();
+        while !yielded.has_moved() && started_at.elapsed() < RELEASE_TIMEOUT {
+            sleep(Duration::from_millis(20)).await;
+        }
+        yielded
+    }
+
+    async fn send_orders(self: Arc<Self>, address: IpAddr) -> Infallible {
+        let mut link = None;
+        let mut answered_at = Instant::now();
+        loop {
+            let order = Request::Hold(Order {
+                placement: self.placement(address).await,
+                rank: self.rank().await,
+                is_quiet: self.is_quiet.load(Ordering::Relaxed),
+            });
+            let answer = async {
+                let link = match &mut link {
+                    Some(link) => link,
+                    None => link.insert(AgentLink::open(&self.socket).await?),
+                };
+                link.ask(&order).await
+            };
+            match answer.await {
+                Ok(problem) => {
+                    answered_at = Instant::now();
+                    *self.problem.lock() = problem.map(|problem| AgentError::Reported { problem });
+                }
+                Err(error) => {
+                    link = None;
+                    if answered_at.elapsed() > AGENT_MISSING_AFTER {
+                        *self.problem.lock() = Some(self.silent(error));
+                    }
+                }
+            }
+            self.note_holding(address);
+            sleep(ORDER_INTERVAL).await;
+        }
+    }
+
+    /// If a network blocks VRRP, both nodes take the address. Clients already follow the later one, so it alone
+    /// continues to announce it.
+    async fn follow_holders(self: Arc<Self>) -> Infallible {
+        let records = &self.node.records;
+        let mut was_only_holder = false;
+        loop {
+            let is_held = self.held_since.lock().is_some();
+            HOLDERS.stand(records, is_held).await;
+            let has_other =
+                HOLDERS.candidates(records).iter().any(|holder| holder.incarnation != records.incarnation());
+            was_only_holder = is_held && (was_only_holder || !has_other);
+            self.is_quiet.store(was_only_holder && has_other, Ordering::Relaxed);
+            sleep(ORDER_INTERVAL).await;
+        }
+    }
+
+    fn note_holding(&self, address: IpAddr) {
+        let is_held = is_own_address(address);
+        let mut held_since = self.held_since.lock();
+        if is_held != held_since.is_some() {
+            info!("this node has {} the pair's address {address}", if is_held { "taken" } else { "released" });
+            *held_since = is_held.then(Instant::now);
+        }
+    }
+
+    /// Follows the health check of a balancer.
+    async fn rank(&self) -> Rank {
+        let is_yielding = self.is_yielding.load(Ordering::Relaxed);
+        let Some(backend) = self.backend.upgrade().filter(|_| !is_yielding) else { return Rank::NotReady };
+        let reasons = backend.not_ready().await;
+        let is_first = || other_node(&self.pair, self.number).is_none_or(|other| self.number < other.number);
+        match reasons.as_slice() {
+            [] => Rank::Ready,
+            [NotReady::ServesAlone] if is_first() => Rank::AloneAndFirst,
+            [NotReady::ServesAlone] => Rank::Alone,
+            _ => Rank::NotReady,
+        }
+    }
+
+    async fn placement(&self, address: IpAddr) -> Placement {
+        let found = match other_node(&self.pair, self.number) {
+            Some(other) => dns::lookup_with_port(&other.address).await.unwrap_or_default(),
+            None => Vec::new(),
+        };
+        let own = self.pair.own_address();
+        let peer = found.iter().map(|peer| peer.ip()).min_by_key(|peer| peer.is_ipv4() != own.is_ipv4());
+        Placement { address, own, peer }
+    }
+}
+
+fn other_node(pair: &ClusterNode, own_number: u32) -> Option<Machine> {
+    pair.machines().into_iter().find(|machine| !machine.is_witness && machine.number != own_number)
+}

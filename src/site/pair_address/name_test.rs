@@ -1,0 +1,164 @@
+//! Tests regularly that the pair's address and name lead to a page, as they must for a browser.
+//!
+//! The witness has no settings of the site, so it tests the URLs of the nodes. It may be in a network that is not meant
+//! to reach them, and therefore reports only a URL that has worked before.
+
+use std::convert::Infallible;
+use std::net::IpAddr;
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use hyper::Method;
+use lyncpin_admin::{NodeView, TroubleView};
+use lyncpin_node::store::cluster_node::ClusterNode;
+use lyncpin_node::transport::{HttpClient, Trust};
+use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::config::{Config, HttpUrl, PairFile, PairFolder};
+use parking_lot::Mutex;
+use tokio::time::{Instant, sleep};
+
+use super::other_node;
+
+const INTERVAL: Duration = Duration::from_secs(1);
+const TIMEOUT: Duration = Duration::from_secs(2);
+/// Longer than the address or a balancer needs to leave a failed node.
+const FAILS_AFTER: Duration = Duration::from_secs(5);
+/// Between two requests of the witness for the nodes' URLs.
+const FOLLOW_INTERVAL: Duration = Duration::from_secs(3);
+
+pub struct NameTest {
+    /// The address first, because it is the cause if both fail.
+    targets: Mutex<Vec<Arc<Target>>>,
+    is_witness: bool,
+    http: HttpClient,
+    pair: ClusterNode,
+    number: u32,
+}
+
+struct Target {
+    url: HttpUrl,
+    is_address: bool,
+    state: Mutex<State>,
+}
+
+struct State {
+    /// A failure is reported only if this is set.
+    must_work: bool,
+    worked_at: Instant,
+    /// The last failure since then.
+    failure: Option<String>,
+    has_worked: bool,
+}
+
+impl Target {
+    fn new(url: &str, is_address: bool, must_work: bool) -> Option<Arc<Self>> {
+        let state = State { must_work, worked_at: Instant::now(), failure: None, has_worked: false };
+        Some(Arc::new(Self { url: url.parse().ok()?, is_address, state: Mutex::new(state) }))
+    }
+}
+
+impl NameTest {
+    pub fn new(config: &Config, pair: ClusterNode) -> Self {
+        let address = config.pair_address.ip;
+        let folder = PairFolder::of(config);
+        let page = config.phone_page.listeners();
+        let mut listeners =
+            [&page, &config.admin].into_iter().flat_map(|server| server.listen.iter().map(move |one| (server, one)));
+        let found = listeners.find(|(_, listener)| listener.security.is_secure());
+        let target = |host: String, is_address, must_work| {
+            let host = if host.contains(':') { format!("[{host}]") } else { host };
+            Target::new(&format!("https://{host}:{}/livez", found?.1.port), is_address, must_work)
+        };
+        let mut targets = Vec::from_iter(address.and_then(|address| target(address.to_string(), true, true)));
+        let name = config.sip.fqdn.as_str();
+        let must_work = config.pair_address.test_name.or(address.map(|_| true));
+        let is_address = address.is_some() && name.parse::<IpAddr>().ok() == address;
+        if must_work.unwrap_or(folder.is_some()) && !is_address && name != "localhost" {
+            targets.extend(target(name.to_owned(), false, must_work.is_some()));
+        }
+        let own_certificate = found.and_then(|(server, _)| server.cert.clone());
+        let authority = folder.map(|folder| folder.path(PairFile::Authority)).or(own_certificate);
+        let http = HttpClient::new(Trust::file_or_machine(authority.as_deref()), None, TIMEOUT);
+        Self { targets: Mutex::new(targets), is_witness: config.is_witness(), http, pair, number: config.node.id }
+    }
+
+    pub async fn run(self: Arc<Self>) -> Infallible {
+        loop {
+            let targets = self.targets.lock().clone();
+            join_all(targets.iter().map(|target| self.test(target))).await;
+            sleep(INTERVAL).await;
+        }
+    }
+
+    /// At the witness: replaces the targets with those of the first node that serves.
+    pub async fn follow_nodes(&self) -> Infallible {
+        loop {
+            let statuses = self.pair.peer_statuses().await.into_values().flatten();
+            let mut services = statuses.filter_map(|status| serde_json::from_slice::<NodeView>(&status).ok()?.service);
+            if let Some(service) = services.find(|service| service.is_ready) {
+                let mut targets = self.targets.lock();
+                let known = |url: &String| targets.iter().find(|target| target.url.to_string() == *url).cloned();
+                let target = |url| known(url).or_else(|| Target::new(url, false, false));
+                *targets = service.tested_urls.iter().filter_map(target).collect();
+            }
+            sleep(FOLLOW_INTERVAL).await;
+        }
+    }
+
+    pub fn urls(&self) -> Vec<String> {
+        self.targets.lock().iter().map(|target| target.url.to_string()).collect()
+    }
+
+    /// Whether the name leads to a page now.
+    pub fn works(&self) -> bool {
+        self.targets.lock().iter().filter(|target| !target.is_address).any(|target| {
+            let state = target.state.lock();
+            state.has_worked && state.failure.is_none()
+        })
+    }
+
+    pub fn alert(&self) -> Option<TroubleView> {
+        self.targets.lock().iter().find_map(|target| {
+            let state = target.state.lock();
+            let failure = state.failure.as_ref().filter(|_| state.must_work && state.worked_at.elapsed() > FAILS_AFTER)?;
+            let remedy = if self.is_witness {
+                "if the nodes report no fault, check the routers, firewalls and DNS between the witness and the pair; if \
+                 the witness is no longer meant to reach the pages, restart it"
+            } else if target.is_address {
+                "check that a node has the address, and that the network lets it move: docs/install/address.md#if-it-fails"
+            } else {
+                "check the name in DNS, and the balancer if there is one; if only the nodes cannot use the name, \
+                 set test_name = false in [pair_address]"
+            };
+            let says = format!("{} does not lead to the pair: {failure}", target.url.origin());
+            Some(TroubleView { what: AlertName::WayIn.into(), says, remedy: remedy.to_owned() })
+        })
+    }
+
+    async fn test(&self, target: &Target) {
+        if !target.is_address && !self.has_shared_name(target.url.host()) {
+            target.state.lock().worked_at = Instant::now();
+            return;
+        }
+        // An open connection would hide that the name has changed, or that new connections are refused.
+        let failure = match self.http.send(Method::GET, &target.url, &[("connection", "close")], Vec::new()).await {
+            Ok(response) if response.status == 200 => None,
+            Ok(response) => Some(format!("another server answers, with the status {}", response.status)),
+            // Browsers may trust an authority that this machine does not have.
+            Err(error) if error.is_about_certificate() => None,
+            Err(error) => Some(error.to_string()),
+        };
+        let mut state = target.state.lock();
+        match failure {
+            None => *state = State { must_work: true, worked_at: Instant::now(), failure: None, has_worked: true },
+            failure => state.failure = failure,
+        }
+    }
+
+    /// The first node is used by its own address until the second one has joined.
+    fn has_shared_name(&self, name: &str) -> bool {
+        other_node(&self.pair, self.number).is_some()
+            && self.pair.machines().iter().all(|machine| machine.host() != name)
+    }
+}

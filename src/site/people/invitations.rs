@@ -1,0 +1,169 @@
+//! Links with which people choose their own password. Each works once, and only its hash is stored.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::convert::Infallible;
+
+use lyncpin_admin::auth::identity::{hashed_token, token_naming, user_of_token};
+use lyncpin_admin::backend::account_book::{Account, account_name};
+use lyncpin_admin::{AccountBook, AccountStore, Failure, NotDone, PhoneError, PhoneProblem, Refusal, Role};
+use lyncpin_node::clock::now_ms;
+use lyncpin_node::runtime::run_blocking;
+use lyncpin_node::store::site::EditError;
+use lyncpin_proto::machine::person_id::Address;
+use lyncpin_proto::machine::user_list::{ListedUser, Source};
+use lyncpin_users::files::is_generated;
+use serde::Serialize;
+use utoipa::ToSchema;
+
+use super::People;
+use super::machine::{AddressRecord, Invitation};
+
+const TOKEN_PREFIX: &str = "lyncpin-invitation-";
+const VALID_MS: u64 = 7 * 24 * 3_600_000;
+/// Invitations in one commit.
+const BATCH: usize = 256;
+
+#[derive(Serialize, ToSchema)]
+pub(super) struct InvitationView {
+    /// The person's SIP address.
+    pub user: String,
+    pub name: String,
+    pub mail: String,
+    pub device: String,
+    /// It is shown only once.
+    pub link: String,
+    pub expires_ms: u64,
+}
+
+impl People {
+    /// `user`: `None` for all people who have neither an account here nor one in Active Directory. A person's earlier
+    /// link stops working.
+    pub(super) async fn invite(&self, user: Option<String>) -> Result<Vec<InvitationView>, NotDone> {
+        let page = self.page_url.as_ref().ok_or(Refusal::PhonePageOff)?;
+        if self.serves_alone {
+            return Err(Refusal::ServesAlone.into());
+        }
+        self.catch_up().await?;
+        let invited = self.invited(user.as_deref().map(Address::of)).await?;
+        let book = self.accounts.load()?;
+        let password = user.as_deref().and_then(|user| password_mark(&book, &Address::of(user)));
+        if let Some(who) = user.filter(|_| invited.is_empty()) {
+            return Err(Refusal::UnknownUser { who }.into());
+        }
+        let expires_ms = now_ms() + VALID_MS;
+        let mut ids = BTreeMap::new();
+        let mut views = Vec::new();
+        for (address, ListedUser { appearance, person, .. }) in invited {
+            let token = token_naming(TOKEN_PREFIX, address.as_str()).ok_or(Failure::NoRandomness)?;
+            ids.insert(address, hashed_token(&token));
+            let link = format!("{page}#invitation={token}");
+            views.push(InvitationView {
+                user: appearance.sip,
+                name: person.name,
+                mail: person.mail,
+                device: appearance.device,
+                link,
+                expires_ms,
+            });
+        }
+        let store = |address_record: &mut AddressRecord| {
+            let id = ids[&address_record.address].clone();
+            address_record.holder.invitation = Some(Invitation { id, expires_ms, password: password.clone() });
+            Ok::<_, Infallible>(())
+        };
+        for some in Vec::from_iter(ids.keys().cloned()).chunks(BATCH) {
+            self.register.edit(some, store).await.map_err(NotDone::failed)?;
+        }
+        self.request_review();
+        Ok(views)
+    }
+
+    async fn invited(&self, only: Option<Address>) -> Result<BTreeMap<Address, ListedUser>, NotDone> {
+        let book = self.accounts.load()?;
+        let list = self.list.clone();
+        Ok(run_blocking(move || {
+            let mut have_account: BTreeSet<Address> =
+                book.accounts().iter().flat_map(|one| &one.user).map(|user| Address::of(user)).collect();
+            let mut invited = BTreeMap::new();
+            for entry in list.entries() {
+                let address = Address::of(&entry.user.appearance.sip);
+                if entry.source == Source::ActiveDirectory {
+                    have_account.insert(address.clone());
+                }
+                if only.as_ref().is_none_or(|only| *only == address) {
+                    invited.entry(address).or_insert(entry.user);
+                }
+            }
+            invited.retain(|address, _| only.is_some() || !have_account.contains(address));
+            invited
+        })
+        .await)
+    }
+
+    /// The invitation of the person at this address, if it can still be used.
+    pub(super) fn invitation_at(&self, address: &Address) -> Option<Invitation> {
+        let invitation = self.register.address_record(address).holder.invitation?;
+        let book = self.accounts.load().ok()?;
+        (now_ms() < invitation.expires_ms && invitation.password == password_mark(&book, address)).then_some(invitation)
+    }
+
+    /// The address of the person whom this token invites now.
+    pub fn invitee(&self, token: &str) -> Result<Address, PhoneError> {
+        let id = hashed_token(token);
+        let is_invited = |address: &Address| self.invitation_at(address).is_some_and(|invitation| invitation.id == id);
+        let found = user_of_token(TOKEN_PREFIX, token)
+            .and_then(|user| self.register.places(&Address::of(&user)).find(is_invited));
+        found.ok_or_else(|| PhoneProblem::InvitationInvalid.refused())
+    }
+
+    /// Uses an invitation up, and gives the person's account this hash of a password. Returns the account's name.
+    pub async fn accept(&self, token: &str, password: String) -> Result<String, PhoneError> {
+        if self.serves_alone {
+            return Err(PhoneProblem::TryAgain.failed());
+        }
+        self.catch_up().await?;
+        let address = self.invitee(token)?;
+        let device =
+            self.list.in_use().directory.appearances_of(address.as_str()).next().map(|entry| entry.device.to_owned());
+        let device = device.ok_or_else(|| PhoneProblem::NoPhone.refused())?;
+        let id = hashed_token(token);
+        let use_up = |address_record: &mut AddressRecord| {
+            let used = address_record.holder.invitation.take_if(|invitation| invitation.id == id);
+            used.map(drop).ok_or_else(|| PhoneProblem::InvitationInvalid.refused())
+        };
+        self.register.edit(std::slice::from_ref(&address), use_up).await.map_err(|error| match error {
+            EditError::Rejected(refusal) => refusal,
+            error => NotDone::failed(error).into(),
+        })?;
+        let user = address.clone();
+        let set_password = move |book: &mut AccountBook| match own_account(book, &user) {
+            Some(name) => book.change(&name, None, Some(password.clone()), false),
+            None => {
+                let name = free_name(book, &user, &device);
+                book.add(Account { name, role: Role::User, password: password.clone(), user: Some(user.sip()) })
+            }
+        };
+        self.accounts.change(Box::new(set_password)).await?;
+        own_account(&*self.accounts.load()?, &address).ok_or_else(|| PhoneProblem::NoPhone.refused())
+    }
+}
+
+/// An invitation never sets the password of an account that may use the admin page.
+fn own_account(book: &AccountBook, address: &Address) -> Option<String> {
+    let is_own = |account: &&Account| {
+        account.role == Role::User && account.user.as_deref().map(Address::of).as_ref() == Some(address)
+    };
+    book.accounts().iter().find(is_own).map(|account| account.name.clone())
+}
+
+fn password_mark(book: &AccountBook, address: &Address) -> Option<String> {
+    Some(hashed_token(&book.account(&own_account(book, address)?)?.password))
+}
+
+/// The person's address, or else the extension.
+fn free_name(book: &AccountBook, address: &Address, device: &str) -> String {
+    let of_address = account_name(address.as_str()).ok().filter(|name| !is_generated(name));
+    let wanted = of_address.or_else(|| account_name(device).ok()).unwrap_or_else(|| "phone".to_owned());
+    let numbered = (2..=u32::MAX).map(|n| format!("{wanted}-{n}"));
+    [wanted.clone()].into_iter().chain(numbered).find(|name| book.account(name).is_none()).unwrap_or_default()
+}

@@ -1,0 +1,210 @@
+//! The register of people: which person has each SIP address, and since when.
+//!
+//! Sessions, journals and older nodes find a person by address, but an address can pass to another person. So accounts,
+//! calls and the records of the phone page name a [`PersonId`](lyncpin_proto::machine::person_id::PersonId), and the register decides
+//! whether that person still has the address. It has a record only for a person with something to lose.
+//!
+//! `machine` decides, `review` carries that out, and `routes` shows and ends a person's access, and invites people.
+
+pub(crate) mod invitations;
+pub(crate) mod machine;
+pub(crate) mod register;
+mod review;
+pub mod routes;
+
+use std::convert::Infallible;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Weak};
+use std::time::{Duration, Instant};
+
+use lyncpin_admin::feature::{Context, Feature};
+use lyncpin_admin::{AccountBook, AccountStore, NotDone};
+use lyncpin_node::calls::CallFeed;
+use lyncpin_node::clock::Clock;
+use lyncpin_node::supervision::spec::ChildSpec;
+use lyncpin_users::{InUse, UserList};
+use tokio::time::{sleep, timeout_at};
+use tracing::{debug, warn};
+
+use self::register::Register;
+use crate::accounts::Accounts;
+use crate::accounts::records::SiteAccounts;
+
+const CHECK_INTERVAL: Duration = Duration::from_millis(250);
+/// The pause after a review is this many times as long as the review.
+const PAUSE_FACTOR: u32 = 10;
+/// The factor for the pause after a review if further people have only had their first call, which at a large site
+/// happens all day.
+const CALLERS_PAUSE_FACTOR: u32 = 200;
+const SETTLE_TIMEOUT: Duration = Duration::from_secs(2);
+const SETTLE_RETRY: Duration = Duration::from_millis(20);
+const PAUSE_MAX: Duration = Duration::from_secs(30);
+/// Reviews in a row, while the other node reviews too or a source of the list is being written.
+const ATTEMPTS_MAX: usize = 4;
+
+pub struct People {
+    pub register: Register,
+    list: Arc<UserList>,
+    accounts: Arc<SiteAccounts>,
+    calls: Arc<CallFeed>,
+    clock: Clock,
+    /// A node that serves alone only reads the register.
+    serves_alone: bool,
+    /// The address of the phone page. `None`: it is off.
+    page_url: Option<String>,
+    notices: AtomicU64,
+    /// The inputs of the last complete review. Locked during a review.
+    reviewed: tokio::sync::Mutex<Inputs>,
+    newest: parking_lot::Mutex<NewestList>,
+}
+
+struct NewestList {
+    list: Weak<InUse>,
+    /// Until then, requests wait for its review.
+    awaited_until: Instant,
+}
+
+/// A review is due when one of these has changed.
+#[derive(Default)]
+struct Inputs {
+    list: Weak<InUse>,
+    book: Weak<AccountBook>,
+    callers: usize,
+    notices: u64,
+    /// The data of people who have left expires.
+    hour: u64,
+}
+
+impl Inputs {
+    fn is_same(&self, other: &Self) -> bool {
+        self.differs_at_most_in_callers(other) && self.callers == other.callers
+    }
+
+    fn differs_at_most_in_callers(&self, other: &Self) -> bool {
+        self.list.ptr_eq(&other.list)
+            && self.book.ptr_eq(&other.book)
+            && (self.notices, self.hour) == (other.notices, other.hour)
+    }
+}
+
+impl Feature for People {
+    fn children(self: Arc<Self>) -> Vec<ChildSpec> {
+        vec![ChildSpec::task("people", self, Self::follow)]
+    }
+}
+
+impl People {
+    pub fn new(context: &Context<'_>, list: &Arc<UserList>, accounts: &Accounts) -> Self {
+        let Context { config, node, .. } = *context;
+        let register = Register(node.records.clone());
+        let for_calls = register.clone();
+        node.call_feed
+            .person_at
+            .get_or_init(|| Box::new(move |address| for_calls.address_record(address).present_person()));
+        Self {
+            register,
+            list: list.clone(),
+            accounts: accounts.local.clone(),
+            calls: node.call_feed.clone(),
+            clock: node.clock,
+            serves_alone: node.serves_alone,
+            page_url: config.phone_page.url(config.sip.fqdn.as_str()),
+            notices: AtomicU64::new(0),
+            reviewed: tokio::sync::Mutex::default(),
+            newest: NewestList { list: Arc::downgrade(&list.in_use()), awaited_until: Instant::now() }.into(),
+        }
+    }
+
+    /// Requests a review, because another person may now have an account or calls.
+    pub fn request_review(&self) {
+        self.notices.fetch_add(1, Ordering::Relaxed);
+    }
+
+    /// Carries out a change of the user list. When it returns, the people whom it has removed have lost their access.
+    pub async fn around<T>(&self, change: impl Future<Output = Result<T, NotDone>>) -> Result<T, NotDone> {
+        // Otherwise a removal that is not noted yet could be hidden by this change.
+        self.review().await?;
+        let changed = change.await;
+        self.request_review();
+        if let Err(error) = self.review().await {
+            warn!(reason = %error, "the accounts and records of changed people are updated later");
+        }
+        changed
+    }
+
+    /// Call it before a sign-in, because the address may just have passed to this person.
+    pub async fn catch_up(&self) -> Result<(), NotDone> {
+        if self.is_current().await { Ok(()) } else { self.review().await }
+    }
+
+    /// Call it before a sign-in or token is accepted, because its address may just have passed to another person. Each
+    /// new list delays requests at most for [`SETTLE_TIMEOUT`], so a source that stays incomplete does not stop the page.
+    pub async fn settle(&self) {
+        let list = Arc::downgrade(&self.list.in_use());
+        let until = {
+            let mut newest = self.newest.lock();
+            if !newest.list.ptr_eq(&list) {
+                *newest = NewestList { list: list.clone(), awaited_until: Instant::now() + SETTLE_TIMEOUT };
+            }
+            newest.awaited_until
+        };
+        if until <= Instant::now() {
+            return;
+        }
+        let reviewing = async {
+            while self.catch_up().await.is_ok() && !self.is_current().await {
+                sleep(SETTLE_RETRY).await;
+            }
+        };
+        // Err: the regular review repeats it.
+        let _ = timeout_at(until.into(), reviewing).await;
+    }
+
+    async fn is_current(&self) -> bool {
+        self.reviewed.lock().await.list.ptr_eq(&Arc::downgrade(&self.list.in_use()))
+    }
+
+    fn inputs(&self) -> Result<Inputs, NotDone> {
+        Ok(Inputs {
+            list: Arc::downgrade(&self.list.in_use()),
+            book: Arc::downgrade(&self.accounts.load()?),
+            callers: self.calls.users_count(),
+            notices: self.notices.load(Ordering::Relaxed),
+            hour: self.clock.now().0 / 3_600_000,
+        })
+    }
+
+    async fn review(&self) -> Result<(), NotDone> {
+        let mut reviewed = self.reviewed.lock().await;
+        for _ in 0..ATTEMPTS_MAX {
+            let inputs = self.inputs()?;
+            if self.serves_alone || inputs.is_same(&reviewed) || self.compare().await? {
+                *reviewed = inputs;
+                break;
+            }
+        }
+        Ok(())
+    }
+
+    async fn is_urgent(&self) -> bool {
+        let reviewed = self.reviewed.lock().await;
+        self.inputs().is_ok_and(|inputs| !inputs.differs_at_most_in_callers(&reviewed))
+    }
+
+    async fn follow(self: Arc<Self>) -> Infallible {
+        loop {
+            let started_at = Instant::now();
+            let took = match self.review().await {
+                Ok(()) => started_at.elapsed(),
+                Err(error) => {
+                    debug!(reason = %error, "the register of people cannot be updated yet");
+                    Duration::ZERO
+                }
+            };
+            sleep((took * PAUSE_FACTOR).clamp(CHECK_INTERVAL, PAUSE_MAX)).await;
+            while started_at.elapsed() < (took * CALLERS_PAUSE_FACTOR).min(PAUSE_MAX) && !self.is_urgent().await {
+                sleep(CHECK_INTERVAL).await;
+            }
+        }
+    }
+}

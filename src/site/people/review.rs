@@ -1,0 +1,299 @@
+//! Brings the register up to date with the user list, and then the accounts and records that name its people.
+//!
+//! Each step can be repeated, and both nodes may do it at once. Data that names no person belongs to the present holder
+//! of its address, because older versions write it so. Therefore it is given that holder's id before the holder leaves.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::convert::Infallible;
+use std::sync::Arc;
+
+use lyncpin_admin::{AccountBook, AccountStore, NotDone};
+use lyncpin_node::actor::personal_phone;
+use lyncpin_node::runtime::run_blocking;
+use lyncpin_node::store::site::{Edit, EditError};
+use lyncpin_proto::machine::person_id::{Address, PersonId};
+use lyncpin_proto::machine::personal_phone::PersonalPhone;
+use lyncpin_proto::machine::user_list::{ListedUser, Source};
+use lyncpin_users::{ListedEntry, UserList};
+use tracing::info;
+
+use super::People;
+use super::machine::{AddressRecord, FileRow, Listing, Marks, State, place_accounts};
+use super::register::{Register, key};
+
+/// Records, or accounts, in one commit.
+const BATCH: usize = 64;
+
+type AddressRecords = BTreeMap<Address, AddressRecord>;
+
+#[derive(Debug, thiserror::Error)]
+#[error("the other node has changed the register of people meanwhile")]
+struct Outdated;
+
+/// The addresses at which a person has something to lose.
+struct Survey {
+    /// With the address records that have no record yet.
+    address_records: AddressRecords,
+    stored: BTreeSet<Address>,
+}
+
+fn phone_records(register: &Register) -> impl Iterator<Item = (Address, PersonalPhone)> {
+    let all = register.0.load_all::<PersonalPhone>(personal_phone::PREFIX).flatten();
+    all.map(|stored| (Address::of(stored.key.trim_start_matches(personal_phone::PREFIX)), stored.value))
+}
+
+fn row_of(user: &ListedUser) -> FileRow {
+    FileRow { name: user.person.name.clone(), device: user.appearance.device.clone() }
+}
+
+impl Survey {
+    fn new(register: &Register, book: &AccountBook, callers: &[String]) -> Self {
+        let mut address_records: AddressRecords =
+            register.all().map(|address_record| (address_record.address.clone(), address_record)).collect();
+        let stored = address_records.keys().cloned().collect();
+        let mut add = |address: Address, state, domain: Option<&str>| {
+            address_records.entry(address.clone()).or_insert_with(|| {
+                let mut address_record = AddressRecord::first(address, state);
+                address_record.holder.marks.domain = domain.map(str::to_owned);
+                address_record
+            });
+        };
+        let mut named: Vec<Address> =
+            book.accounts().iter().flat_map(|one| &one.user).map(|user| Address::of(user)).collect();
+        for (address, phone) in phone_records(register) {
+            add(address, State::Unchecked, phone.domain_holder());
+            named.extend(phone.favourite_addresses().map(|(_, address)| address));
+        }
+        for user in callers {
+            add(Address::of(user), State::Unchecked, None);
+        }
+        // An account may be added before its person.
+        for address in named {
+            add(address, State::Vacant, None);
+        }
+        Self { address_records, stored }
+    }
+
+    /// Adds the addresses to which people have moved, and returns what the list has at all of them.
+    fn read_list(&mut self, list: &UserList) -> BTreeMap<Address, Marks> {
+        let marks = self.address_records.values().map(|address_record| &address_record.holder.marks);
+        let rows: BTreeSet<&FileRow> = marks.clone().filter_map(Marks::named_row).collect();
+        let ids: BTreeSet<&String> = marks.flat_map(|marks| marks.entries.iter().chain(&marks.domain)).collect();
+        let identified = list.entries().filter(|entry| match entry.source {
+            Source::File => rows.contains(&row_of(&entry.user)),
+            Source::Entered | Source::ActiveDirectory => ids.contains(&entry.user.id),
+        });
+        let present: Vec<Address> = identified.map(|entry| Address::of(&entry.user.appearance.sip)).collect();
+        for address in present {
+            self.address_records.entry(address.clone()).or_insert_with(|| AddressRecord::first(address, State::Vacant));
+        }
+        let mut listed: BTreeMap<Address, Marks> = BTreeMap::new();
+        let mut accounts = BTreeMap::new();
+        for ListedEntry { source, user, .. } in list.entries() {
+            let address = Address::of(&user.appearance.sip);
+            if !self.address_records.contains_key(&address) {
+                continue;
+            }
+            let marks = listed.entry(address.clone()).or_default();
+            match source {
+                Source::Entered => marks.entries.push(user.id),
+                Source::ActiveDirectory => _ = accounts.insert(user.id, address),
+                Source::File => {
+                    let rows = marks.in_file.take().into_iter().chain([row_of(&user)]);
+                    marks.in_file = rows.min_by(|one, other| one.device.cmp(&other.device));
+                }
+            }
+        }
+        place_accounts(&accounts, &self.address_records, &mut listed);
+        listed
+    }
+}
+
+/// Divides the changed addresses into commits, and keeps linked ones together.
+fn commits(changed: impl Iterator<Item = Address>, linked: Vec<(Address, Address)>) -> Vec<Vec<Address>> {
+    let mut parents: BTreeMap<Address, Address> = BTreeMap::new();
+    let root = |parents: &BTreeMap<Address, Address>, address: &Address| {
+        std::iter::successors(Some(address), |one| parents.get(*one)).last().unwrap_or(address).clone()
+    };
+    for (one, other) in linked {
+        let [one, other] = [one, other].map(|address| root(&parents, &address));
+        if one != other {
+            parents.insert(one, other);
+        }
+    }
+    let mut groups: BTreeMap<Address, Vec<Address>> = BTreeMap::new();
+    for address in changed {
+        groups.entry(root(&parents, &address)).or_default().push(address);
+    }
+    let mut commits: Vec<Vec<Address>> = Vec::new();
+    for group in groups.into_values() {
+        match commits.last_mut() {
+            Some(last) if last.len() < BATCH => last.extend(group),
+            _ => commits.push(group),
+        }
+    }
+    commits
+}
+
+impl People {
+    /// False: a source of the list is being written, so nothing was compared.
+    pub(super) async fn compare(&self) -> Result<bool, NotDone> {
+        self.register.0.store().catch_up().await.map_err(NotDone::failed)?;
+        let register = self.register.clone();
+        let book = self.accounts.load()?;
+        let callers = self.calls.users();
+        // The register is read before the list. So the list is never older than a change that the other node has noted.
+        let mut survey = run_blocking(move || Survey::new(&register, &book, &callers)).await;
+        if survey.address_records.is_empty() {
+            return Ok(true);
+        }
+        let list = self.list.clone();
+        let now_ms = self.clock.now().0;
+        let decided = run_blocking(move || {
+            let was_whole = list.is_whole();
+            let listed = survey.read_list(&list);
+            let mut next = survey.address_records.clone();
+            let linked = Listing::new(&listed).review(&mut next, now_ms);
+            next.retain(|address, address_record| survey.address_records[address] != *address_record);
+            (was_whole && list.is_whole()).then_some((survey, next, linked))
+        });
+        let Some((survey, next, linked)) = decided.await else { return Ok(false) };
+        self.name_people(&survey.address_records, &next).await?;
+        let has_left = |address: &&Address| {
+            next[*address].holder.left_ms.is_some() && survey.address_records[*address].holder.left_ms.is_none()
+        };
+        self.end_sign_ins_and_tokens(&Vec::from_iter(next.keys().filter(has_left).cloned())).await?;
+        for addresses in commits(next.keys().cloned(), linked) {
+            let by_key: BTreeMap<Arc<str>, Address> = addresses.into_iter().map(|one| (key(&one), one)).collect();
+            let decide = |key: &str, stored: Option<&AddressRecord>| {
+                let address = &by_key[key];
+                let read = survey.address_records.get(address).filter(|_| survey.stored.contains(address));
+                if stored == read { Ok(Edit::Put(next[address].clone())) } else { Err(Outdated) }
+            };
+            match self.register.0.edit_all(&Vec::from_iter(by_key.keys().cloned()), decide).await {
+                Ok(()) => {}
+                Err(EditError::Rejected(Outdated)) => return Ok(false),
+                Err(error) => return Err(NotDone::failed(error)),
+            }
+        }
+        self.move_accounts().await?;
+        self.move_records().await?;
+        Ok(true)
+    }
+
+    /// Gives accounts the ids of their people. Records get them if a holder is about to leave.
+    async fn name_people(&self, before: &AddressRecords, next: &AddressRecords) -> Result<(), NotDone> {
+        let book = self.accounts.load()?;
+        let unnamed = book.accounts().iter().filter(|account| book.person_of(&account.name).is_none());
+        let named = unnamed.filter_map(|account| {
+            let holder = &before.get(&Address::of(account.user.as_ref()?))?.holder;
+            matches!(holder.state, State::Listed | State::Unchecked).then(|| (account.clone(), holder.id.clone()))
+        });
+        self.change_accounts(named.collect(), |book, (account, person)| {
+            if book.account(&account.name).is_some_and(|present| present.user == account.user) {
+                book.name_person(&account.name, person.clone());
+            }
+        })
+        .await?;
+
+        let is_leaving = |(address, address_record): &(&Address, &AddressRecord)| {
+            before[*address].holder.state != State::Vacant && before[*address].holder.id != address_record.holder.id
+        };
+        let leaving: BTreeSet<Address> = next.iter().filter(is_leaving).map(|(address, _)| address.clone()).collect();
+        if leaving.is_empty() {
+            return Ok(());
+        }
+        let register = self.register.clone();
+        let concerned = run_blocking(move || {
+            let is_concerned = |(address, phone): &(Address, PersonalPhone)| {
+                leaving.contains(address) || phone.favourite_addresses().any(|(_, other)| leaving.contains(&other))
+            };
+            phone_records(&register).filter(is_concerned).map(|(address, _)| address).collect::<Vec<_>>()
+        });
+        let person_at = |address: &Address| before.get(address).map(|address_record| address_record.holder.id.clone());
+        self.change_records(&concerned.await, |address, phone| phone.name_people(address, person_at)).await
+    }
+
+    async fn move_accounts(&self) -> Result<(), NotDone> {
+        let register = self.register.clone();
+        let book = self.accounts.load()?;
+        let moves = run_blocking(move || {
+            let moves = book.accounts().iter().filter_map(|account| {
+                let person = book.person_of(&account.name)?;
+                let address = register.address_of(person);
+                let has_moved = address != account.user.as_deref().map(Address::of);
+                has_moved.then(|| (account.name.clone(), person.clone(), address))
+            });
+            moves.collect::<Vec<(String, PersonId, Option<Address>)>>()
+        })
+        .await;
+        for (account, ..) in moves.iter().filter(|(.., address)| address.is_none()) {
+            info!(account, "the person of this account was removed, so it no longer signs in to the phone page");
+        }
+        self.change_accounts(moves, |book, (name, person, address)| book.follow_person(name, person, address.as_ref()))
+            .await
+    }
+
+    /// Moves each record to its person's address, or removes it. Favourites follow their people.
+    async fn move_records(&self) -> Result<(), NotDone> {
+        let register = self.register.clone();
+        let (arrivals, outdated) = run_blocking(move || {
+            let mut arrivals = BTreeMap::new();
+            let mut outdated = Vec::new();
+            for (address, phone) in phone_records(&register) {
+                let mut current = register.own_record(&address, phone.clone());
+                current.follow_favourites(|person| register.address_of(person));
+                if current != phone {
+                    outdated.push(address.clone());
+                }
+                let home = phone.person.as_ref().and_then(|person| register.address_of(person));
+                arrivals.extend(home.filter(|home| *home != address).map(|home| (home, phone)));
+            }
+            (arrivals, outdated)
+        })
+        .await;
+        // The arrivals come first, so an interruption loses no record.
+        let others = outdated.into_iter().filter(|address| !arrivals.contains_key(address));
+        let addresses: Vec<Address> = arrivals.keys().cloned().chain(others).collect();
+        self.change_records(&addresses, |address, phone| {
+            match arrivals.get(address) {
+                Some(arrival) if arrival.person != phone.person => *phone = arrival.clone(),
+                _ => *phone = self.register.own_record(address, std::mem::take(phone)),
+            }
+            phone.follow_favourites(|person| self.register.address_of(person));
+        })
+        .await
+    }
+
+    async fn change_accounts<T: Clone + Send + Sync + 'static>(
+        &self,
+        changes: Vec<T>,
+        apply: fn(&mut AccountBook, &T),
+    ) -> Result<(), NotDone> {
+        for some in changes.chunks(BATCH).map(<[T]>::to_vec).collect::<Vec<_>>() {
+            let change = move |book: &mut AccountBook| {
+                some.iter().for_each(|one| apply(book, one));
+                Ok(())
+            };
+            self.accounts.change(Box::new(change)).await?;
+        }
+        Ok(())
+    }
+
+    pub(super) async fn change_records(
+        &self,
+        addresses: &[Address],
+        change: impl Fn(&Address, &mut PersonalPhone) + Sync,
+    ) -> Result<(), NotDone> {
+        for some in addresses.chunks(BATCH) {
+            let keys: Vec<Arc<str>> = some.iter().map(|address| personal_phone::key(address.as_str()).into()).collect();
+            let decide = |key: &str, stored: Option<&PersonalPhone>| {
+                let mut phone = stored.cloned().unwrap_or_default();
+                change(&Address::of(key.trim_start_matches(personal_phone::PREFIX)), &mut phone);
+                Ok::<_, Infallible>(if phone == PersonalPhone::default() { Edit::Remove } else { Edit::Put(phone) })
+            };
+            self.register.0.edit_all(&keys, decide).await.map_err(NotDone::failed)?;
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,283 @@
+//! Tests a phone system over one link, with the same driver and actor as a serving node.
+
+use std::collections::VecDeque;
+use std::sync::Arc;
+use std::time::Duration;
+
+use actix::{Actor, Addr, Context, Handler};
+pub use lyncpin_admin::Trouble;
+use lyncpin_cti::icws::Refusal;
+use lyncpin_cti::{Driver, LinkFailed, ServiceId, driver};
+use lyncpin_node::actor::link::LinkActor;
+use lyncpin_node::actor::link::connector::link_connector;
+use lyncpin_node::actor::messages::{Bind, FromLink, Invoke, Recovered, Unbind};
+use lyncpin_node::actor::node::link_status::{AskStatus, DrainLink};
+use lyncpin_proto::config::{Cti, Secret};
+use lyncpin_proto::csta::{Event, Failure, Features, MonitorObject, Outcome, Service};
+use lyncpin_proto::id::SessionId;
+use lyncpin_proto::machine::phone_book::NamedPhone;
+use tokio::sync::mpsc;
+use tokio::time::{Instant, sleep, timeout};
+
+/// Extra time after the login: the phone system may still be starting, or the driver may still be identifying
+/// it.
+const SETTLE_TIMEOUT: Duration = Duration::from_secs(8);
+/// Interval between two checks of the link's status.
+const POLL_INTERVAL: Duration = Duration::from_millis(5);
+/// Answers and events that can wait to be read. A test of a phone causes only a few.
+const INBOX_MAX: usize = 1_024;
+/// Time-out for a clean logout.
+const LOGOUT_TIMEOUT: Duration = Duration::from_secs(1);
+
+pub struct Conversation {
+    link: Addr<LinkActor>,
+    session: SessionId,
+    from_link: mpsc::Receiver<FromLink>,
+    events: VecDeque<Event>,
+    phones: mpsc::Receiver<Vec<NamedPhone>>,
+    requests_sent: u64,
+    request_timeout: Duration,
+    /// Advice for the phone system's administrator. The link works without it.
+    pub advice: Option<&'static str>,
+}
+
+/// Why a service was not executed.
+#[derive(Clone, Debug, PartialEq)]
+pub enum NotDone {
+    Refused(Failure),
+    Failed(LinkFailed),
+}
+
+struct Inbox(mpsc::Sender<FromLink>);
+
+impl Actor for Inbox {
+    type Context = Context<Self>;
+}
+
+impl Handler<FromLink> for Inbox {
+    type Result = ();
+
+    fn handle(&mut self, message: FromLink, _: &mut Self::Context) {
+        // Err: the conversation has ended, or its queue is full.
+        let _ = self.0.try_send(message);
+    }
+}
+
+impl Conversation {
+    /// Connects and logs in once. Returns the first error.
+    pub async fn begin(config: &Cti) -> Result<Self, Trouble> {
+        Self::begin_with(config, |password| driver(config, password)).await
+    }
+
+    /// Like `begin`, with a driver that is made from the password.
+    pub(super) async fn begin_with(
+        config: &Cti,
+        driver: impl FnOnce(&Secret) -> Box<dyn Driver>,
+    ) -> Result<Self, Trouble> {
+        let password = match config.password().map(|source| source.load()).transpose() {
+            Ok(password) => password.unwrap_or_else(|| Secret::new("")),
+            Err(error) => {
+                return Err(Trouble::new(
+                    format!("the password cannot be read: {error}"),
+                    "correct password_file or password_env",
+                ));
+            }
+        };
+        let (phones_sender, phones) = mpsc::channel(1);
+        let on_phones = Arc::new(move |phones: Vec<NamedPhone>, is_all: bool| {
+            if is_all {
+                // Err: an earlier list is unread.
+                let _ = phones_sender.try_send(phones);
+            }
+        });
+        let link =
+            LinkActor::new(config.clone(), driver(&password), link_connector(config)).on_phones(on_phones).start();
+        let time_max = Duration::from_millis(config.connect_timeout_ms + config.request_timeout_ms) + SETTLE_TIMEOUT;
+        let started_at = Instant::now();
+        let advice = loop {
+            let Ok(status) = link.send(AskStatus).await else {
+                return Err(Trouble::new("the link ended by itself", "please report this"));
+            };
+            if status.state == "up" {
+                break status.advice;
+            }
+            let is_over = started_at.elapsed() > time_max || (status.state == "down" && status.last_error.is_some());
+            if is_over || status.generation > 1 {
+                let cause =
+                    status.last_error.unwrap_or_else(|| "the phone system does not finish the log-in".to_owned());
+                return Err(Trouble::new(cause, status.remedy.unwrap_or("look at the phone system's log")));
+            }
+            sleep(POLL_INTERVAL).await;
+        };
+        let (inbox_sender, from_link) = mpsc::channel(INBOX_MAX);
+        let session = SessionId::new("check-phones");
+        link.do_send(Bind {
+            session: session.clone(),
+            inbox: Inbox(inbox_sender).start().recipient(),
+            has_calls: false,
+        });
+        link.do_send(Recovered { session: session.clone() });
+        let request_timeout = Duration::from_millis(config.request_timeout_ms);
+        Ok(Self {
+            link,
+            session,
+            from_link,
+            events: VecDeque::new(),
+            phones,
+            requests_sent: 0,
+            request_timeout,
+            advice,
+        })
+    }
+
+    /// The features that the phone system reports. `None`: it reports none.
+    pub async fn features(&mut self) -> Option<Features> {
+        self.features_of(None).await
+    }
+
+    /// The features that the phone system reports, for one phone if `line` names one. `None`: it reports none.
+    pub(super) async fn features_of(&mut self, line: Option<String>) -> Option<Features> {
+        match self.ask(Service::GetCstaFeatures { line }).await {
+            Ok(Outcome::GetCstaFeatures { features }) => Some(features),
+            _ => None,
+        }
+    }
+
+    /// Waits until the driver has listed all phones. Not every driver does.
+    pub(super) async fn phones(&mut self, time_max: Duration) -> Option<Vec<NamedPhone>> {
+        timeout(time_max, self.phones.recv()).await.ok()?
+    }
+
+    pub async fn monitor(&mut self, device: &str) -> Result<String, NotDone> {
+        let service = Service::MonitorStart { object: MonitorObject::Device(device.to_owned()), line: None };
+        match self.ask(service).await? {
+            Outcome::MonitorStart { xref, .. } => Ok(xref),
+            _ => Err(NotDone::Refused(Failure::Unspecified)),
+        }
+    }
+
+    /// Sends a service to the phone system and waits for the result.
+    pub async fn ask(&mut self, service: Service) -> Result<Outcome, NotDone> {
+        self.requests_sent += 1;
+        let ask = ServiceId(self.requests_sent);
+        let deadline_ms = self.request_timeout.as_millis() as u64;
+        self.link.do_send(Invoke { session: self.session.clone(), ask, service, deadline_ms });
+        // The link answers each in time, but events may have filled the queue.
+        let time_max = self.request_timeout + SETTLE_TIMEOUT;
+        loop {
+            let message = match timeout(time_max, self.from_link.recv()).await {
+                Ok(Some(message)) => message,
+                Ok(None) => return Err(NotDone::Failed(LinkFailed::Lost)),
+                Err(_) => return Err(NotDone::Failed(LinkFailed::TimedOut)),
+            };
+            match message {
+                FromLink::Settled { ask: settled, result } if settled == ask => {
+                    return match result {
+                        Ok(Outcome::Failed(failure)) => Err(NotDone::Refused(failure)),
+                        Ok(outcome) => Ok(outcome),
+                        Err(reason) => Err(NotDone::Failed(reason)),
+                    };
+                }
+                FromLink::Event(event) => self.events.push_back(event),
+                FromLink::Up { .. } | FromLink::Down | FromLink::Settled { .. } | FromLink::Missed => {}
+            }
+        }
+    }
+
+    /// Returns the next event that `select` accepts, including events that have already arrived. Events before it
+    /// are dropped.
+    pub async fn event<T>(&mut self, time_max: Duration, select: impl Fn(&Event) -> Option<T>) -> Option<T> {
+        let selecting = async {
+            loop {
+                while let Some(event) = self.events.pop_front() {
+                    if let Some(found) = select(&event) {
+                        return Some(found);
+                    }
+                }
+                match self.from_link.recv().await? {
+                    FromLink::Event(event) => self.events.push_back(event),
+                    FromLink::Down => return None,
+                    FromLink::Up { .. } | FromLink::Settled { .. } | FromLink::Missed => {}
+                }
+            }
+        };
+        timeout(time_max, selecting).await.ok().flatten()
+    }
+
+    /// Stops the monitors and logs out.
+    pub async fn end(self) {
+        self.link.do_send(Unbind { session: self.session.clone() });
+        let ending = async {
+            while self.link.send(AskStatus).await.is_ok_and(|status| status.monitors + status.outstanding > 0) {
+                sleep(POLL_INTERVAL).await;
+            }
+            self.link.do_send(DrainLink);
+            while self.link.send(AskStatus).await.is_ok_and(|status| status.state != "down") {
+                sleep(POLL_INTERVAL).await;
+            }
+        };
+        // Err: time-out. The phone system ends the session by itself.
+        let _ = timeout(LOGOUT_TIMEOUT, ending).await;
+    }
+}
+
+impl NotDone {
+    /// The cause and its remedy, for the report.
+    pub fn trouble(&self, phone: &str) -> Trouble {
+        let failure = match self {
+            Self::Failed(error) => {
+                return Trouble::new(
+                    error.to_string(),
+                    "check whether the phone system is overloaded, or raise request_timeout_ms",
+                );
+            }
+            Self::Refused(failure) => failure,
+        };
+        let cause = format!("the phone system refuses: {failure}");
+        let value = failure.value().unwrap_or_default();
+        let specific = Refusal::named(value).and_then(|refusal| refusal.advice().split_once("; "));
+        if let Some((cause, hint)) = specific {
+            return Trouble::new(cause, hint);
+        }
+        let hint = match value {
+            "invalidDeviceID" | "invalidMonitorObject" | "objectNotKnown" | "invalidCallingDeviceID" => {
+                format!("it has no phone {phone}, or not for this user: compare the name with the phone system's list")
+            }
+            "invalidCalledDeviceID" => "its dial plan has no such number, or not for this phone".to_owned(),
+            "requestIncompatibleWithDevice" => {
+                "the phone does not obey: allow remote control, auto-answer and call waiting in its settings".to_owned()
+            }
+            _ if value.starts_with("privilegeViolation") || value.starts_with("security") => {
+                "give the link's user the right to control this phone".to_owned()
+            }
+            _ if value.contains("OutOfService") => "connect the phone, and check whether it is registered".to_owned(),
+            _ if value.contains("LimitExceeded") => {
+                "its licences or monitors are used up: end other applications, or add licences".to_owned()
+            }
+            "serviceNotSupported" => {
+                "the phone system does not have this function, or it is switched off there".to_owned()
+            }
+            _ => "see the phone system's log for the reason".to_owned(),
+        };
+        Trouble::new(cause, hint)
+    }
+
+    pub fn is_not_supported(&self) -> bool {
+        *self == Self::Refused(Failure::service_not_supported())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_refusal_of_a_contact_centre_has_its_own_remedy() {
+        let trouble = NotDone::Refused(Refusal::NoClientLicense.failure()).trouble("5101");
+        let expected = Trouble::new(
+            "Cs_NoClientLicense: a user has no client licence",
+            "assign Client Access to the user or to the station in Interaction Administrator",
+        );
+        assert_eq!(trouble, expected);
+    }
+}

@@ -1,0 +1,160 @@
+//! Tests phones over one link, with the same driver as a serving node: for `lyncpin check-phones` and the admin page.
+//! [`routes`] also lists the extensions of a phone system, and places a first call.
+
+mod asterisk;
+pub mod conversation;
+mod function;
+mod phone_systems;
+pub mod routes;
+mod trial;
+mod view;
+
+use std::sync::Arc;
+use std::time::Instant;
+
+use lyncpin_admin::Refusal;
+use lyncpin_admin::backend::released::{PhoneSystemsMethod, Returns};
+use lyncpin_admin::feature::{Context, Feature};
+use lyncpin_admin::{self as admin, LinkTestView, PhoneTestView};
+use lyncpin_node::actor::node::Node;
+use lyncpin_node::actor::worker_threads::block_on;
+use lyncpin_proto::config::{Config, Cti};
+use lyncpin_proto::machine::number::NumberError;
+use lyncpin_users::UserList;
+use tokio::sync::{Semaphore, oneshot};
+
+use self::asterisk::Findings;
+pub use self::function::ANSWER;
+use self::function::functions;
+
+/// An administrator's requests to the phone systems. Each uses a connection of its own.
+pub struct PhoneCheck {
+    #[doc(hidden)]
+    pub link_tests: LinkTests,
+    pub(crate) node: Arc<Node>,
+    pub(crate) users: Arc<UserList>,
+}
+
+impl Feature for PhoneCheck {}
+
+impl Returns<PhoneCheck> for PhoneSystemsMethod {}
+
+impl PhoneCheck {
+    fn running(backend: &dyn admin::Backend) -> Result<Arc<Self>, admin::NotDone> {
+        backend.feature().map_err(|_| admin::NotDone::refused(TestRefusal::NoPhoneSystems))
+    }
+
+    #[doc(hidden)]
+    pub fn new(context: &Context<'_>, users: &Arc<UserList>) -> Self {
+        Self { link_tests: LinkTests::from_config(context.config), node: context.node.clone(), users: users.clone() }
+    }
+}
+
+/// Logs in, and lists what users can do with each phone. `ring_from`: also calls the phones from this one.
+pub async fn check_link(
+    link: &Cti,
+    system: Option<String>,
+    phones: impl Iterator<Item = &String>,
+    ring_from: Option<&str>,
+) -> LinkTestView {
+    let mut found = LinkTestView {
+        link: link.name.clone(),
+        system,
+        address: link.address_shown(),
+        logged_in_ms: None,
+        trouble: None,
+        advice: None,
+        phones: Vec::new(),
+    };
+    let started_at = Instant::now();
+    let (mut conversation, mut findings) = match Findings::begin(link).await {
+        Ok(begun) => begun,
+        Err(problem) => return LinkTestView { trouble: Some(problem), ..found },
+    };
+    found.logged_in_ms = Some(started_at.elapsed().as_millis() as u64);
+    found.trouble = findings.link_trouble().await;
+    let mut offered = conversation.features().await;
+    for phone in phones {
+        if link.has_features_by_phone() {
+            offered = conversation.features_of(Some(phone.clone())).await;
+        }
+        let mut functions = functions(&mut conversation, phone, offered.as_ref()).await;
+        findings.add_phone_findings(&mut functions);
+        if let Some(caller) =
+            ring_from.filter(|caller| caller != phone && functions.iter().all(|one| one.is_possible()))
+        {
+            trial::run(&mut conversation, caller, phone, &mut functions).await;
+        }
+        found.phones.push(PhoneTestView { phone: phone.clone(), functions });
+    }
+    found.advice = findings.advice(conversation.advice);
+    conversation.end().await;
+    found
+}
+
+/// Tests for the admin page, one at a time: each takes a login of the phone system.
+pub struct LinkTests {
+    links: Vec<(Cti, Option<String>)>,
+    permit: Arc<Semaphore>,
+}
+
+impl LinkTests {
+    pub fn from_config(config: &Config) -> Self {
+        let links = config.cti.iter().map(|link| (link.clone(), config.system_of(link))).collect();
+        Self { links, permit: Arc::new(Semaphore::new(1)) }
+    }
+
+    /// For other links, with the same limit of one test at a time.
+    pub fn with_links_of(&self, config: &Config) -> Self {
+        Self { permit: self.permit.clone(), ..Self::from_config(config) }
+    }
+
+    pub async fn run(&self, link: &str, phone: Option<String>) -> Result<LinkTestView, admin::NotDone> {
+        let (config, system) = self.link(link)?;
+        self.exclusively(move || async move { check_link(&config, system, phone.iter(), None).await }).await
+    }
+
+    /// The settings of a link, and its phone system.
+    pub fn link(&self, name: &str) -> Result<(Cti, Option<String>), admin::NotDone> {
+        let found = self.links.iter().find(|(config, _)| config.name == name).cloned();
+        found.ok_or_else(|| Refusal::NoSuchLink { link: name.to_owned() }.into())
+    }
+
+    /// Runs a conversation with a phone system, unless another one is running.
+    pub async fn exclusively<T: Send + 'static, F: Future<Output = T>>(
+        &self,
+        converse: impl FnOnce() -> F + Send + 'static,
+    ) -> Result<T, admin::NotDone> {
+        let busy = |_| admin::NotDone::refused(TestRefusal::Busy);
+        let permit = self.permit.clone().try_acquire_owned().map_err(busy)?;
+        let (reply, receiver) = oneshot::channel();
+        // On a thread of its own: the threads of the users have other work.
+        let test = move || {
+            let result = block_on(converse());
+            // Before the reply, which the next test may follow at once.
+            drop(permit);
+            // Err: the administrator no longer waits.
+            let _ = reply.send(result);
+        };
+        let begun = std::thread::Builder::new().name("link-test".into()).spawn(test);
+        begun.map_err(|reason| admin::NotDone::failed(TestRefusal::NoThread(reason)))?;
+        receiver.await.map_err(|_| admin::NotDone::failed(TestRefusal::Panicked))
+    }
+}
+
+/// Why a test is not carried out.
+#[derive(Debug, thiserror::Error)]
+enum TestRefusal {
+    #[error("this machine has no phone systems, or is still starting")]
+    NoPhoneSystems,
+    #[error("another test is running; try again in a moment")]
+    Busy,
+    #[error("the number {0}")]
+    BadNumber(NumberError),
+    #[error("{}; {}", .0.cause, .0.remedy)]
+    AtPhoneSystem(admin::Trouble),
+    #[error("the test cannot be started: {0}")]
+    NoThread(std::io::Error),
+    #[error("the test failed internally; please report the panic in the log")]
+    Panicked,
+}

@@ -1,0 +1,105 @@
+//! An administrator's requests to a phone system: its extensions, and a first call.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use lyncpin_admin::{Done, NotDone, Trouble};
+use lyncpin_cti::asterisk::{self, AsteriskDriver};
+use lyncpin_cti::icws;
+use lyncpin_node::runtime::spawn_blocking;
+use lyncpin_proto::config::Cti;
+use lyncpin_proto::csta::Service;
+use lyncpin_proto::machine::phone_book::NamedPhone;
+
+use super::conversation::{self, Conversation};
+use super::view::{ExtensionView, PhoneSystemView};
+use super::{PhoneCheck, TestRefusal};
+
+/// Asterisk needs one request for each phone.
+const LISTING_TIMEOUT: Duration = Duration::from_secs(45);
+const IMPORT_INSTEAD: &str = "export its extensions as a table, and import that file";
+
+impl PhoneCheck {
+    /// The default one first.
+    pub fn list(&self) -> Vec<PhoneSystemView> {
+        let rules = self.node.rules.load();
+        let mut systems: BTreeMap<Option<String>, Vec<String>> = BTreeMap::new();
+        for link in self.node.links.iter() {
+            systems.entry(rules.systems.get(&link.name).cloned()).or_default().push(link.name.clone());
+        }
+        systems.into_iter().map(|(system, links)| PhoneSystemView { system, links }).collect()
+    }
+
+    /// The phones that the phone system has now, in the order of their numbers.
+    pub async fn extensions(&self, link: String) -> Result<Vec<ExtensionView>, NotDone> {
+        let (link, system) = self.link_tests.link(&link)?;
+        let mut phones = self.link_tests.exclusively(move || list_phones(link)).await?.map_err(refused)?;
+        phones.sort_by(|one, other| (one.number.len(), &one.number).cmp(&(other.number.len(), &other.number)));
+        // The names of people who were just added are not in the phone book yet.
+        let users = self.users.clone();
+        let book = spawn_blocking(move || users.phone_book()).await;
+        let in_use = self.users.in_use();
+        let book = book.unwrap_or_else(|_| self.users.phone_book_at_hand());
+        let view = |NamedPhone { device, name, number }| {
+            let user = in_use.directory.entries_of_device(&device, system.as_deref()).next();
+            let used_by = user.map(|user| book.name_of(user.sip).unwrap_or(user.sip).to_owned());
+            ExtensionView { device, number, name, used_by }
+        };
+        Ok(phones.into_iter().map(view).collect())
+    }
+
+    /// Lets a phone call a number, which is translated as a user's is.
+    pub async fn call(&self, link: String, phone: String, number: String) -> Result<Done, NotDone> {
+        let (link, _) = self.link_tests.link(&link)?;
+        let number = self.node.rules.load().numbers(&link.name).dialled(&number);
+        let number = number.map_err(|error| NotDone::refused(TestRefusal::BadNumber(error)))?;
+        self.link_tests.exclusively(move || place_call(link, phone, number)).await?.map_err(refused)?;
+        Ok(Done::new("the call was placed. If the calling phone rings first, pick it up"))
+    }
+}
+
+fn refused(trouble: Trouble) -> NotDone {
+    NotDone::refused(TestRefusal::AtPhoneSystem(trouble))
+}
+
+async fn list_phones(link: Cti) -> Result<Vec<NamedPhone>, Trouble> {
+    let mut conversation = if link.address.system == asterisk::SYSTEM {
+        Conversation::begin_with(&link, |password| Box::new(AsteriskDriver::new(&link, password).listing())).await?
+    } else if link.address.system == icws::SYSTEM {
+        Conversation::begin(&link).await?
+    } else {
+        let cause = format!("{} cannot list its extensions: only Asterisk and Genesys PureConnect can", link.name);
+        return Err(Trouble::new(cause, IMPORT_INSTEAD));
+    };
+    let phones = conversation.phones(LISTING_TIMEOUT).await;
+    conversation.end().await;
+    let cause = match phones {
+        Some(phones) if !phones.is_empty() => return Ok(phones),
+        Some(_) => format!("{} lists no extensions", link.name),
+        None => format!("{} has not listed its extensions within {} s", link.name, LISTING_TIMEOUT.as_secs()),
+    };
+    Err(Trouble::new(
+        cause,
+        format!("check the rights of the link's user (docs/phone-systems/overview.md), or {IMPORT_INSTEAD}"),
+    ))
+}
+
+async fn place_call(link: Cti, phone: String, called: String) -> Result<(), Trouble> {
+    let mut conversation = Conversation::begin(&link).await?;
+    let placing = async {
+        // As a client does: some phone systems accept commands only for a monitored phone.
+        conversation.monitor(&phone).await.map_err(|error| error.trouble(&phone))?;
+        let calling = phone.clone();
+        let auto_originate = Some("doNotPrompt".to_owned());
+        match conversation.ask(Service::MakeCall { calling, called, auto_originate, correlator: None }).await {
+            Ok(_) => Ok(()),
+            Err(conversation::NotDone::Failed(error)) => {
+                Err(Trouble::new(error.to_string(), "the call may have been placed, so look at the phone first"))
+            }
+            Err(refusal) => Err(refusal.trouble(&phone)),
+        }
+    };
+    let placed = placing.await;
+    conversation.end().await;
+    placed
+}

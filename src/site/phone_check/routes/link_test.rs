@@ -1,0 +1,71 @@
+//! `POST /api/v1/links/{link}/test`: logs in to a phone system and tries a phone, without a call.
+
+use axum::Json;
+use axum::extract::{Path, State};
+use axum::http::StatusCode;
+use axum::response::{IntoResponse, Response};
+use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
+use lyncpin_admin::http::response::{answer, problem};
+use lyncpin_admin::routes::audit::Audit;
+use lyncpin_admin::routes::responses::{Failed, Refused};
+use lyncpin_admin::routes::state::{AdminState, Shared};
+use lyncpin_admin::routes::table::RouteTable;
+use lyncpin_admin::view::link_test::LinkTestView;
+use lyncpin_admin::view::role::Role;
+use serde::Deserialize;
+use utoipa::ToSchema;
+use utoipa_axum::routes;
+
+const PHONE_CHARS_MAX: usize = 128;
+pub(crate) const NO_PHONE: &str = "expected the name of a phone, as the phone system writes it";
+
+pub(super) fn declare(table: &mut RouteTable<AdminState>) {
+    table.add(routes!(test), Role::Operator, Audit::Change("tested a phone over"));
+}
+
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(as = LinkTestWish)]
+pub(super) struct LinkTestRequest {
+    /// As the phone system names it. Empty: only the login is tested.
+    #[serde(default)]
+    phone: String,
+}
+
+impl RequestBody for LinkTestRequest {
+    const EXAMPLE: &str = r#"{"phone": "5101"}"#;
+}
+
+pub(crate) fn may_name_phone(text: &str) -> bool {
+    text.chars().count() <= PHONE_CHARS_MAX && !text.contains(char::is_control)
+}
+
+/// Log in to a phone system, and list what users can do with a phone. No phone rings.
+#[utoipa::path(
+    post, path = "/api/v1/links/{link}/test", operation_id = "testLink", tag = "Look",
+    params(("link" = String, Path, example = "cm1")),
+    request_body(content = LinkTestRequest, example = json!({"phone": "5101"})),
+    responses(
+        (
+            status = 200,
+            body = LinkTestView,
+            description = "The result for each function, with a remedy for each failure.",
+        ),
+        Refused,
+        Failed,
+    ),
+)]
+async fn test(
+    State(state): Shared,
+    Path(link): Path<String>,
+    JsonBody(LinkTestRequest { phone }): JsonBody<LinkTestRequest>,
+) -> Response {
+    let phone = phone.trim().to_owned();
+    if !may_name_phone(&phone) {
+        return problem(StatusCode::BAD_REQUEST, NO_PHONE);
+    }
+    match state.backend().test_link(link, Some(phone).filter(|phone| !phone.is_empty())).await {
+        Ok(found) => Json(found).into_response(),
+        Err(error) => answer(Err(error)),
+    }
+}

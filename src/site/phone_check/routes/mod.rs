@@ -1,0 +1,12 @@
+//! The routes that test and query phone systems.
+
+pub(crate) mod link_test;
+pub(crate) mod phone_systems;
+
+use lyncpin_admin::routes::state::AdminState;
+use lyncpin_admin::routes::table::RouteTable;
+
+pub fn declare(table: &mut RouteTable<AdminState>) {
+    phone_systems::declare(table);
+    link_test::declare(table);
+}

@@ -1,0 +1,85 @@
+//! The phone systems, their extensions, and a first call.
+
+use axum::extract::{Path, State};
+use axum::http::StatusCode;
+use axum::response::{IntoResponse, Response};
+use axum::{Extension, Json};
+use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
+use lyncpin_admin::http::response::{AuditDetail, answer, problem};
+use lyncpin_admin::routes::audit::Audit;
+use lyncpin_admin::routes::responses::{Executed, Failed, Refused};
+use lyncpin_admin::routes::state::{AdminState, Shared};
+use lyncpin_admin::routes::table::RouteTable;
+use lyncpin_admin::view::role::Role;
+use lyncpin_node::trace::masked;
+use serde::Deserialize;
+use utoipa::ToSchema;
+use utoipa_axum::routes;
+
+use super::link_test::may_name_phone;
+use crate::phone_check::PhoneCheck;
+use crate::phone_check::view::{ExtensionView, PhoneSystemView};
+
+pub(super) fn declare(table: &mut RouteTable<AdminState>) {
+    table.add(routes!(list), Role::Operator, Audit::None);
+    table.add(routes!(extensions), Role::Operator, Audit::None);
+    table.add(routes!(call), Role::Operator, Audit::DetailedChange("placed a test call over"));
+}
+
+/// The phone systems that a user's entry can name.
+#[utoipa::path(
+    get, path = "/api/v1/systems", operation_id = "phoneSystems", tag = "Look",
+    responses((status = 200, body = Vec<PhoneSystemView>, description = "The default one first."), Refused),
+)]
+async fn list(State(state): Shared) -> Response {
+    match PhoneCheck::running(&*state.backend()) {
+        Ok(systems) => Json(systems.list()).into_response(),
+        Err(error) => answer(Err(error)),
+    }
+}
+
+/// Log in to a phone system, and list its extensions. Only Asterisk and Genesys PureConnect can do that.
+#[utoipa::path(
+    get, path = "/api/v1/links/{link}/extensions", operation_id = "extensions", tag = "Look",
+    params(("link" = String, Path)),
+    responses((status = 200, body = Vec<ExtensionView>, description = "Sorted by number."), Refused, Failed),
+)]
+async fn extensions(State(state): Shared, Path(link): Path<String>) -> Response {
+    let listing = async { PhoneCheck::running(&*state.backend())?.extensions(link).await };
+    match listing.await {
+        Ok(extensions) => Json(extensions).into_response(),
+        Err(error) => answer(Err(error)),
+    }
+}
+
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct TestCall {
+    /// The calling phone, as the phone system names it.
+    #[schema(example = "5101")]
+    phone: String,
+    /// As a user would type it. The dial plan translates it.
+    #[schema(example = "5102")]
+    number: String,
+}
+
+impl RequestBody for TestCall {
+    const EXAMPLE: &str = r#"{"phone": "5101", "number": "5102"}"#;
+}
+
+/// Let a phone call a number. The call lasts until a person hangs up.
+#[utoipa::path(
+    post, path = "/api/v1/links/{link}/call", operation_id = "placeTestCall", tag = "Act",
+    params(("link" = String, Path)),
+    request_body(content = TestCall),
+    responses(Executed, Refused, Failed),
+)]
+async fn call(State(state): Shared, Path(link): Path<String>, JsonBody(call): JsonBody<TestCall>) -> Response {
+    let phone = call.phone.trim().to_owned();
+    if phone.is_empty() || !may_name_phone(&phone) {
+        return problem(StatusCode::BAD_REQUEST, "expected the name of a phone, as the phone system writes it");
+    }
+    let detail = AuditDetail(format!("from {} to {}", masked(&phone), masked(&call.number)));
+    let calling = async { PhoneCheck::running(&*state.backend())?.call(link, phone, call.number).await };
+    (Extension(detail), answer(calling.await)).into_response()
+}

@@ -1,0 +1,312 @@
+//! Carries out the requests of the phone page.
+
+mod listing;
+mod question;
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use actix::{Actor, Context};
+use futures_util::future::{BoxFuture, join_all};
+use futures_util::stream::BoxStream;
+use lyncpin_admin::{
+    AppearanceView, DomainRefusal, Done, FoundAccount, NodeTime, NotDone, OrderError, PageRefusal, PeopleChanges,
+    PhoneAction, PhoneBackend, PhoneChange, PhoneCommand, PhoneError, PhoneOrder, PhoneProblem, PhoneView,
+    TokensChange,
+};
+use lyncpin_node::actor::link::phone_probe::{PhoneProbe, Registered};
+use lyncpin_node::actor::node::links::LinkMail;
+use lyncpin_node::actor::node::recent_attempts::Attempt;
+use lyncpin_node::actor::record;
+use lyncpin_node::runtime::spawn_blocking;
+use lyncpin_proto::config::Secret;
+use lyncpin_proto::csta::{Features, Outcome, Service};
+use lyncpin_proto::id::SessionId;
+use lyncpin_proto::machine::api_token::Tokens;
+use lyncpin_proto::machine::appearance::split_phone;
+use lyncpin_proto::machine::attempts::Repeats;
+use lyncpin_proto::machine::directory::Appearance;
+use lyncpin_proto::machine::personal_phone::{Choice, PersonalPhone};
+use lyncpin_proto::machine::session::Session;
+use lyncpin_users::active_directory::{LogOn, NotSignedIn, Person, Refusal};
+use serde::Deserialize;
+use tokio::sync::{oneshot, watch};
+
+use self::listing::{ListedPhone, Listing};
+use self::question::Question;
+use super::{PhonePage, USER_AGENT};
+
+/// Phones of one person that are asked whether they are registered.
+const PROBED_MAX: usize = 16;
+
+impl PhonePage {
+    pub(super) async fn choose_phone(&self, user: String, choice: Choice) -> Result<Done, PhoneError> {
+        let not_yours = || PhoneProblem::NotYourPhone.refused();
+        let user_list = self.node.rules.load().directory.clone();
+        let appearance = user_list.entry_of(&user, &choice).ok_or_else(not_yours)?;
+        let entry = appearance.without_phone();
+        let phone = split_phone(&appearance.device).1;
+        let listing = match (self.listing(&entry).await, phone) {
+            (None, Some(_)) => return Err(PhoneProblem::SystemUnreachable.failed()),
+            (Some(listing), Some(phone)) if !listing.has(phone) => return Err(not_yours()),
+            (listing, _) => listing.unwrap_or_default(),
+        };
+        // The default is stored without its name. It stays the default after a swap, and has one claim.
+        let is_default = phone.is_some_and(|phone| listing.is_default(phone));
+        let stored = Choice::of(if is_default { &entry } else { &appearance });
+        if self.is_taken(&user, &appearance, listing).await {
+            return Err(PhoneProblem::PhoneTaken.refused());
+        }
+        self.change_record(&user, |record| record.chosen = Some(stored.clone())).await?;
+        Ok(Done::new(format!("you control {} now", phone.unwrap_or(&choice.device))))
+    }
+}
+
+impl PhoneBackend for PhonePage {
+    fn check_domain_account(
+        &self,
+        name: String,
+        password: Secret,
+    ) -> BoxFuture<'_, Option<Result<(String, String), DomainRefusal>>> {
+        let admit = |person: &Person| match self.user_of(person) {
+            Some(user) => Ok((person.account.id.clone(), user)),
+            None => Err(Refusal::NoPhone { account: person.account.name.clone() }),
+        };
+        let note = |refusal: &Refusal| {
+            let (account, reason) = page_refusal(refusal);
+            self.note_refusal(&account.map(|account| format!("sip:{account}")).unwrap_or_default(), reason);
+        };
+        Box::pin(async move { Some(self.domain.as_ref()?.sign_in_if((&name, &password), &[], admit, note).await) })
+    }
+
+    fn note_refusal(&self, user: &str, reason: PageRefusal) {
+        let now = self.node.clock.now();
+        self.node.refusals.add_of_page(now, user, reason.name(), USER_AGENT);
+        // An unknown name may be a typing error of a person who is counted already.
+        if !user.is_empty() {
+            self.node.refusals.attempts.failed(Attempt::PageSignIn, user, reason.name(), Repeats::Count, now);
+        }
+    }
+
+    fn note_sign_in(&self, user: &str) {
+        self.node.refusals.attempts.succeeded(&Attempt::PageSignIn, user);
+    }
+
+    fn has_domain(&self) -> bool {
+        self.domain.is_some()
+    }
+
+    fn find_domain_account(&self, name: String) -> BoxFuture<'_, Option<FoundAccount>> {
+        Box::pin(async move { self.domain.as_ref()?.find(&name).await })
+    }
+
+    fn is_address_of(&self, user: &str, account: &str) -> bool {
+        self.users.may_be_address_of(user, account)
+    }
+
+    fn listed_account(&self, user: String) -> BoxFuture<'_, Option<String>> {
+        let users = self.users.clone();
+        // Err: it has panicked.
+        Box::pin(async { spawn_blocking(move || users.account_of(&user)).await.ok()? })
+    }
+
+    fn has_phone(&self, user: &str) -> bool {
+        self.node.rules.load().directory.appearances_of(user).next().is_some()
+    }
+
+    fn load(&self, user: &str) -> Result<PersonalPhone, NotDone> {
+        Ok(self.record(user))
+    }
+
+    fn change(&self, user: String, change: PhoneChange) -> BoxFuture<'_, Result<(), NotDone>> {
+        Box::pin(async move { self.change_record(&user, change).await.map_err(|error| error.reason) })
+    }
+
+    fn watch(&self, user: &str) -> Result<watch::Receiver<Arc<PhoneView>>, NotDone> {
+        Ok(self.client(user).map_err(|error| error.reason)?.watch())
+    }
+
+    fn appearances(&self, user: String) -> BoxFuture<'_, Vec<AppearanceView>> {
+        Box::pin(async move {
+            let user_list = self.node.rules.load().directory.clone();
+            let licensed = user_list.appearances_of(&user).filter(|entry| entry.licensed).map(Appearance::from);
+            let licensed: Vec<Appearance> = licensed.take(PROBED_MAX).collect();
+            let present = self.own_phone(&user).ok();
+            let listings = join_all(licensed.iter().map(|entry| self.listing(entry))).await;
+            let listings: Vec<Listing> = listings.into_iter().map(Option::unwrap_or_default).collect();
+            let unlisted = licensed.iter().zip(&listings).filter(|(_, listing)| listing.0.is_empty());
+            let registered = self.registered(unlisted.map(|(entry, _)| entry.clone()).collect()).await;
+            let mut views = Vec::new();
+            for (entry, listing) in licensed.iter().zip(&listings) {
+                let present = present.as_ref().filter(|present| Choice::of(present).is(entry.borrowed()));
+                if listing.0.is_empty() {
+                    let device = self.node.rules.load().device_id(entry);
+                    let is_registered = registered.get(&(entry.system.clone(), device)).copied();
+                    views.push(AppearanceView {
+                        choice: Choice::of(entry),
+                        is_chosen: present.is_some(),
+                        is_registered,
+                    });
+                }
+                let in_use = present.and_then(|present| listing.phone_of(present));
+                views.extend(listing.0.iter().map(|ListedPhone { name, is_registered }| AppearanceView {
+                    choice: Choice::of(&entry.at_phone(name)),
+                    is_chosen: in_use.as_ref().is_some_and(|in_use| in_use.eq_ignore_ascii_case(name)),
+                    is_registered: Some(*is_registered),
+                }));
+            }
+            views
+        })
+    }
+
+    fn choose(&self, user: String, choice: Choice) -> BoxFuture<'_, Result<Done, NotDone>> {
+        Box::pin(async { self.choose_phone(user, choice).await.map_err(|error| error.reason) })
+    }
+
+    fn execute(&self, user: String, command: PhoneCommand) -> BoxFuture<'_, Result<Done, NotDone>> {
+        Box::pin(async move {
+            let order = PhoneOrder { action: PhoneAction::Command(command), id: None, deadline: None };
+            self.order_anywhere(&user, order).await.map_err(|error| PhoneError::from(error).reason)
+        })
+    }
+
+    fn people(&self, user: &str) -> PeopleChanges {
+        self.people_of(user)
+    }
+
+    fn call_events(&self, user: Option<&str>) -> BoxStream<'static, (String, serde_json::Value)> {
+        self.events_of(user)
+    }
+
+    fn site_tokens(&self) -> Result<Tokens, NotDone> {
+        self.tokens_of(None)
+    }
+
+    fn change_tokens(&self, user: Option<String>, change: TokensChange) -> BoxFuture<'_, Result<(), PhoneError>> {
+        Box::pin(async move { self.edit_tokens(user.as_deref(), change).await })
+    }
+
+    fn time(&self) -> Option<NodeTime> {
+        self.home_time()
+    }
+
+    fn serves_alone(&self) -> bool {
+        self.node.serves_alone
+    }
+
+    fn order(&self, user: String, order: PhoneOrder) -> BoxFuture<'_, Result<Done, OrderError>> {
+        Box::pin(async move { self.order_anywhere(&user, order).await })
+    }
+}
+
+/// The log-on name of a refused domain account, if it was found, and the reason.
+fn page_refusal(refusal: &Refusal) -> (Option<&str>, PageRefusal) {
+    let (account, reason) = match refusal {
+        Refusal::NotSignedIn(NotSignedIn::Unknown) => return (None, PageRefusal::AccountUnknown),
+        Refusal::NotSignedIn(NotSignedIn::Down(_)) => return (None, PageRefusal::DomainDown),
+        Refusal::NotSignedIn(NotSignedIn::LogOn { account, why: reason }) => match reason {
+            LogOn::Wrong => (account, PageRefusal::WrongPassword),
+            LogOn::Disabled | LogOn::Expired => (account, PageRefusal::AccountDisabled),
+            LogOn::Locked => (account, PageRefusal::AccountLocked),
+            LogOn::PasswordExpired | LogOn::PasswordMustChange => (account, PageRefusal::PasswordExpired),
+            LogOn::Hours | LogOn::Machine => (account, PageRefusal::DomainRefuses),
+        },
+        Refusal::NoPhone { account } => (account, PageRefusal::NoPhone),
+        Refusal::NearLockOut { account } => (account, PageRefusal::AccountLocked),
+        Refusal::NotSignedIn(NotSignedIn::NoGroup { account })
+        | Refusal::OwnAccount { account }
+        | Refusal::Hidden { account, .. } => (account, PageRefusal::DomainRefuses),
+    };
+    (Some(account.as_str()), reason)
+}
+
+/// The only member of a session's record that is read.
+#[derive(Deserialize)]
+struct Controlled {
+    appearance: Appearance,
+}
+
+impl PhonePage {
+    /// Whether another person is signed in at this phone. Reads every session.
+    async fn is_taken(&self, user: &str, appearance: &Appearance, listing: Listing) -> bool {
+        let records = self.node.records.clone();
+        let user = user.to_owned();
+        let wanted = appearance.clone();
+        let looking = spawn_blocking(move || {
+            let is_same_phone = |other: &Appearance| {
+                (&other.device, &other.partition, &other.system) == (&wanted.device, &wanted.partition, &wanted.system)
+                    || (!listing.0.is_empty() && listing.is_same_phone(&wanted, other))
+            };
+            let mut sessions = records.load_partial::<Session, Controlled>(record::PREFIX).filter_map(Result::ok);
+            sessions.any(|session| {
+                let controlled = session.value.appearance;
+                !session.key.starts_with(record::WATCHES)
+                    && is_same_phone(&controlled)
+                    && !controlled.sip.eq_ignore_ascii_case(&user)
+            })
+        });
+        // Err: it has panicked. The sign-in checks it again.
+        looking.await.unwrap_or(false)
+    }
+
+    /// Whether each phone is registered, by phone system and device id.
+    async fn registered(&self, phones: Vec<Appearance>) -> BTreeMap<(Option<String>, String), bool> {
+        let mut of_systems: BTreeMap<&Option<String>, Vec<String>> = BTreeMap::new();
+        for phone in &phones {
+            of_systems.entry(&phone.system).or_default().push(self.node.rules.load().device_id(phone));
+        }
+        let mut found = BTreeMap::new();
+        for (system, devices) in of_systems {
+            let registered = self.probe(system.as_deref(), devices).await.unwrap_or_default();
+            found.extend(registered.into_iter().map(|(device, is)| ((system.clone(), device), is)));
+        }
+        found
+    }
+
+    async fn probe(&self, system: Option<&str>, devices: Vec<String>) -> Option<Registered> {
+        self.ask_link(system, move |id, link_handle, answer| PhoneProbe::new(id, link_handle, devices, answer)).await
+    }
+
+    /// The phones with the number of this entry. `None`: the phone system does not answer now.
+    async fn listing(&self, entry: &Appearance) -> Option<Listing> {
+        let rules = self.node.rules.load_full();
+        if !rules.partitioned_systems.contains(&entry.system) {
+            return Some(Listing::default());
+        }
+        let device = rules.device_id(&entry.at_phone("*"));
+        Some(match self.ask_about(entry, Service::SnapshotDevice { device }).await? {
+            Outcome::SnapshotDevice { calls, .. } => Listing::read(calls),
+            _ => Listing::default(),
+        })
+    }
+
+    /// `None`: all phones of its system have the same features, or the system does not answer now.
+    pub(super) async fn features_of(&self, phone: &Appearance) -> Option<Features> {
+        self.systems.get(&phone.system).filter(|link| link.has_features_by_phone())?;
+        let line = Some(self.node.rules.load().device_id(phone));
+        match self.ask_about(phone, Service::GetCstaFeatures { line }).await? {
+            Outcome::GetCstaFeatures { features } => Some(features),
+            _ => None,
+        }
+    }
+
+    async fn ask_about(&self, phone: &Appearance, service: Service) -> Option<Outcome> {
+        let question = |id, link_handle, answer| Question { id, link_handle, service, answer: Some(answer) };
+        self.ask_link(phone.system.as_deref(), question).await
+    }
+
+    /// Starts an actor that uses a link of this phone system as a session does, and waits for its answer.
+    async fn ask_link<A: Actor<Context = Context<A>>, T: Send + 'static>(
+        &self,
+        system: Option<&str>,
+        actor: impl FnOnce(SessionId, Arc<LinkMail>, oneshot::Sender<T>) -> A + Send + 'static,
+    ) -> Option<T> {
+        let link = self.node.links.pick(system).filter(|link| link.is_up())?;
+        let link_handle = link.mail()?;
+        let id = SessionId::new(format!("phones@{:016x}", getrandom::u64().ok()?));
+        let (answer, answered) = oneshot::channel();
+        let start = move || drop(actor(id, link_handle, answer).start());
+        self.threads.arbiters.first().filter(|arbiter| arbiter.spawn_fn(start))?;
+        answered.await.ok()
+    }
+}

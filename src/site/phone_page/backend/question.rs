@@ -1,0 +1,65 @@
+//! One question to a phone system, outside any session.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use actix::{Actor, ActorContext, AsyncContext, Context, Handler};
+use lyncpin_cti::ServiceId;
+use lyncpin_node::actor::messages::{Bind, FromLink, Invoke, Recovered, Unbind};
+use lyncpin_node::actor::node::links::LinkMail;
+use lyncpin_proto::csta::{Outcome, Service};
+use lyncpin_proto::id::SessionId;
+use tokio::sync::oneshot;
+
+const ANSWER_TIMEOUT: Duration = Duration::from_secs(3);
+
+/// Sends one service to a link, and ends. It drops `answer` if the link does not answer.
+pub(super) struct Question {
+    /// One that no session has.
+    pub id: SessionId,
+    pub link_handle: Arc<LinkMail>,
+    pub service: Service,
+    pub answer: Option<oneshot::Sender<Outcome>>,
+}
+
+impl Actor for Question {
+    type Context = Context<Self>;
+
+    fn started(&mut self, ctx: &mut Self::Context) {
+        let inbox = ctx.address().recipient();
+        // Ignores the mailbox's bound: sent once per question.
+        self.link_handle.bind.do_send(Bind { session: self.id.clone(), inbox, has_calls: false });
+        ctx.run_later(ANSWER_TIMEOUT, |_, ctx| ctx.stop());
+    }
+
+    fn stopped(&mut self, _: &mut Self::Context) {
+        // Ignores the mailbox's bound: sent once per question.
+        self.link_handle.unbind.do_send(Unbind { session: self.id.clone() });
+    }
+}
+
+impl Handler<FromLink> for Question {
+    type Result = ();
+
+    fn handle(&mut self, message: FromLink, ctx: &mut Self::Context) {
+        match message {
+            FromLink::Up { .. } => {
+                let service = self.service.clone();
+                let session = self.id.clone();
+                let deadline_ms = ANSWER_TIMEOUT.as_millis() as u64;
+                // Err: the link's mailbox is full, and the question times out.
+                let _ = self.link_handle.invoke.try_send(Invoke { session, ask: ServiceId(0), service, deadline_ms });
+                let _ = self.link_handle.recovered.try_send(Recovered { session: self.id.clone() });
+            }
+            FromLink::Settled { result: Ok(outcome), .. } => {
+                if let Some(answer) = self.answer.take() {
+                    // Err: the user no longer waits.
+                    let _ = answer.send(outcome);
+                }
+                ctx.stop();
+            }
+            FromLink::Settled { result: Err(_), .. } | FromLink::Down => ctx.stop(),
+            FromLink::Event(_) | FromLink::Missed => {}
+        }
+    }
+}

@@ -1,0 +1,582 @@
+//! The client of one person: it signs in like Lync, follows the phone, and shows it to the person's pages.
+//! It signs in only on the home node. On the other node it holds the copy of the view.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::sync::{Arc, Weak};
+use std::time::Duration;
+
+use futures_util::future::OptionFuture;
+use lyncpin_admin::{Done, OrderError, PhoneError, PhoneProblem, PhoneStatus, PhoneView};
+use lyncpin_cluster::backoff::Backoff;
+use lyncpin_node::actor::personal_phone::key;
+use lyncpin_node::client::{Call, CallView, Missed, Phase, RccUser, Reply, SignInError, Unanswered};
+use lyncpin_node::clock::now_ms;
+use lyncpin_proto::csta::{Features, MonitorObject, Outcome, Service};
+use lyncpin_proto::machine::directory::Appearance;
+use lyncpin_proto::machine::personal_phone::call_marks::{HandledCall, last_digits};
+use lyncpin_proto::machine::personal_phone::{Choice, MissedCall};
+use parking_lot::Mutex;
+use tokio::sync::{Notify, OnceCell, watch};
+use tokio::time::{Instant, sleep, sleep_until, timeout};
+use tracing::debug;
+
+use super::PhonePage;
+use super::recent::SAME_END_MS;
+use super::view::{commands, other_party};
+
+/// The session is refreshed this often at least, which also shows that it still exists.
+const REFRESH_MAX: Duration = Duration::from_secs(270);
+const RETRY: Backoff = Backoff { first_ms: 250, ceiling_ms: 20_000 };
+/// Limit of [`State::dismissed`].
+const DISMISSED_MAX: usize = 8;
+/// Limit of [`State::results`].
+const RESULTS_MAX: usize = 32;
+/// After a program has dialled, the client needs no sign-in for this long.
+const LENT_FOR: Duration = Duration::from_secs(60);
+/// After this time the phone is used without its present calls, because a phone system may never report them.
+const PRESENT_CALLS_WAIT_MAX: Duration = Duration::from_secs(2);
+/// Least interval between two readings of one phone's settings.
+const READ_GAP: Duration = Duration::from_secs(1);
+/// Least interval between two polls of any phones. With thousands of open pages, each is polled less often.
+const POLL_GAP: Duration = Duration::from_millis(50);
+/// A failed call is shown for this long, because it may end at once.
+const FAILURE_SHOWN_FOR: Duration = Duration::from_secs(10);
+
+/// The result of an order, which its copies wait for.
+type SharedResult = Arc<OnceCell<Result<Done, OrderError>>>;
+
+pub(super) struct PhoneClient {
+    pub user: String,
+    phones: Weak<PhonePage>,
+    published: watch::Sender<Arc<PhoneView>>,
+    state: Mutex<State>,
+    /// Something has changed on which the session depends.
+    nudge: Notify,
+    /// When a page or a command last needed this client.
+    used: Mutex<Instant>,
+    /// The phone's settings must be read now.
+    pub refresh: Notify,
+    /// The phone's settings must be read when it is this phone's turn.
+    pub poll: Notify,
+    /// Locked while a program dials.
+    pub dialling: tokio::sync::Mutex<()>,
+}
+
+#[derive(Default)]
+struct State {
+    session: Option<RccUser>,
+    /// Instead of `session`: one whose phone the phone system refuses to monitor.
+    refused: Option<RccUser>,
+    /// The phone that the session controls.
+    controlled: Option<Appearance>,
+    /// The person's choice when the session began or last moved.
+    chosen: Option<Choice>,
+    features: Features,
+    /// The features of this phone, if its phone system reports them.
+    phone_features: Option<Features>,
+    /// See [`LENT_FOR`].
+    lent_until: Option<Instant>,
+    /// The last failed call is shown until then.
+    failure_until: Option<Instant>,
+    status: PhoneStatus,
+    problem: Option<PhoneError>,
+    /// When each call was first seen, in milliseconds since 1970.
+    started_at: BTreeMap<String, u64>,
+    /// Calls that the person has declined or sent elsewhere on the page: they are not missed.
+    dismissed: VecDeque<(String, HandledCall)>,
+    /// The last orders, by id.
+    results: VecDeque<(String, SharedResult)>,
+}
+
+impl State {
+    fn can(&self, leaf: &str) -> bool {
+        self.features.offers(leaf) && self.phone_features.as_ref().is_none_or(|features| features.offers(leaf))
+    }
+}
+
+impl PhoneClient {
+    pub fn new(user: &str, phones: Weak<PhonePage>) -> Arc<Self> {
+        Arc::new(Self {
+            user: user.to_owned(),
+            phones,
+            published: watch::Sender::default(),
+            state: Mutex::default(),
+            nudge: Notify::new(),
+            used: Mutex::new(Instant::now()),
+            refresh: Notify::new(),
+            poll: Notify::new(),
+            dialling: tokio::sync::Mutex::default(),
+        })
+    }
+
+    fn state<T>(&self, with: impl FnOnce(&mut State) -> T) -> T {
+        with(&mut self.state.lock())
+    }
+
+    pub fn watch(&self) -> watch::Receiver<Arc<PhoneView>> {
+        self.touch();
+        self.published.subscribe()
+    }
+
+    fn touch(&self) {
+        *self.used.lock() = Instant::now();
+    }
+
+    /// For how long no page has been open.
+    pub fn idle(&self) -> Duration {
+        if self.published.receiver_count() > 0 {
+            self.touch();
+        }
+        self.used.lock().elapsed()
+    }
+
+    /// The person's record has changed: perhaps another phone was chosen.
+    pub fn record_changed(&self) {
+        self.check_phone();
+        self.show();
+    }
+
+    /// The person may have another phone now, or none.
+    pub fn check_phone(&self) {
+        self.nudge.notify_one();
+    }
+
+    /// A program with a valid token needs the phone.
+    pub fn lend_to_program(&self) {
+        self.state(|state| state.lent_until = Some(Instant::now() + LENT_FOR));
+        self.check_phone();
+    }
+
+    /// The person's phone ([`PhonePage::own_phone`]), while the person is signed in or a program dials. The first page
+    /// may be faster than its sign-in's record.
+    fn phone_to_control(&self, phones: &PhonePage) -> Result<Appearance, (PhoneStatus, Option<PhoneProblem>)> {
+        let is_lent = self.state(|state| state.lent_until > Some(Instant::now()));
+        if is_lent || phones.is_signed_in(&self.user, &phones.record(&self.user)) {
+            phones.own_phone(&self.user)
+        } else {
+            Err((PhoneStatus::Connecting, None))
+        }
+    }
+
+    /// Whether the session controls the phone that the person has now.
+    fn is_on_own_phone(&self) -> bool {
+        let Some(phones) = self.phones.upgrade() else { return false };
+        let Ok(own) = self.phone_to_control(&phones) else { return false };
+        let Some(controlled) = self.state(|state| state.controlled.clone()) else { return false };
+        if own == controlled {
+            return true;
+        }
+        // A session follows a choice by itself, but not a change of the list of users.
+        let user_list = phones.node.rules.load().directory.clone();
+        let is_choice = user_list.entry_of(&self.user, &Choice::of(&controlled)).is_some()
+            && phones.record(&self.user).chosen == Some(Choice::of(&own))
+            && self.state(|state| state.chosen != Some(Choice::of(&own)));
+        if is_choice {
+            self.state(|state| {
+                state.chosen = Some(Choice::of(&own));
+                state.controlled = Some(own);
+            });
+            self.refresh.notify_one();
+        }
+        is_choice
+    }
+
+    /// Runs until it is dropped.
+    pub async fn run(self: Arc<Self>) {
+        let Some(home) = self.phones.upgrade().map(|phones| phones.home.clone()) else { return };
+        loop {
+            home.until_here(true).await;
+            self.show();
+            tokio::select! {
+                () = self.stay_signed_in() => return,
+                () = home.until_here(false) => self.end().await,
+            }
+            self.state(|state| state.status = PhoneStatus::Connecting);
+        }
+    }
+
+    /// Returns when the node stops.
+    async fn stay_signed_in(&self) {
+        let mut failures = 0_u32;
+        if let Some(phones) = self.phones.upgrade() {
+            phones.learn_names().await;
+        }
+        loop {
+            let Some(phones) = self.phones.upgrade() else { return };
+            match self.phone_to_control(&phones) {
+                Ok(appearance) => match self.sign_in(&phones, &appearance).await {
+                    Ok(session) => {
+                        drop(phones);
+                        failures = 0;
+                        tokio::select! {
+                            () = self.serve(&session) => {}
+                            () = self.follow_settings(&session) => {}
+                            () = self.until_outdated() => self.end().await,
+                        }
+                        self.set_status(PhoneStatus::Connecting, None);
+                        sleep(RETRY.delay(1)).await;
+                        continue;
+                    }
+                    Err(error) => {
+                        debug!(user = self.user, reason = %error, "the phone page cannot sign in");
+                        self.set_status(
+                            PhoneStatus::Refused,
+                            Some(phones.explain(&self.user, &appearance.device, &error)),
+                        );
+                    }
+                },
+                Err((status, problem)) => self.set_status(status, problem.map(PhoneProblem::failed)),
+            }
+            drop(phones);
+            if let Some((session, phone)) = self.state(|state| state.refused.clone().zip(state.controlled.clone())) {
+                self.wait_while_refused(&session, &phone).await;
+                self.end().await;
+            }
+            // After a change, another client may need a moment to leave the phone.
+            failures = failures.saturating_add(1);
+            if timeout(RETRY.delay(failures), self.nudge.notified()).await.is_ok() {
+                failures = 0;
+            }
+        }
+    }
+
+    async fn sign_in(&self, phones: &PhonePage, appearance: &Appearance) -> Result<RccUser, SignInError> {
+        let session = phones.session(&appearance.sip, &appearance.line);
+        let chosen = phones.record(&self.user).chosen;
+        let signed_in = session.sign_in().await;
+        if matches!(signed_in, Err(SignInError::Refused { service: "MonitorStart", .. })) {
+            self.state(|state| {
+                state.refused = Some(session.clone());
+                state.controlled = Some(appearance.clone());
+            });
+        }
+        let signed_in = signed_in?;
+        self.state(|state| {
+            state.features = signed_in.features;
+            state.phone_features = None;
+            state.controlled = Some(appearance.clone());
+            state.chosen = chosen;
+        });
+        let learning_calls = async {
+            until_present_calls_in_view(&session).await;
+            self.state(|state| state.session = Some(session.clone()));
+        };
+        tokio::join!(learning_calls, self.read_settings(&session));
+        self.set_status(PhoneStatus::Ready, None);
+        Ok(session)
+    }
+
+    /// Follows the phone until the session has ended.
+    async fn serve(&self, session: &RccUser) {
+        let mut seen = session.view();
+        // Calls may have ended before the sign-in was complete.
+        self.note_changes(&CallView::new(""), &seen);
+        while session.is_signed_in() {
+            let due = session.refresh_in().unwrap_or_default().min(REFRESH_MAX);
+            let changed = tokio::select! {
+                changed = session.until(due, |view| (*view != seen).then(|| view.clone())) => changed,
+                () = self.until_failure_is_old() => Some(seen.clone()),
+            };
+            match changed {
+                Some(now) => {
+                    self.note_changes(&seen, &now);
+                    seen = now;
+                    self.show();
+                }
+                None => match session.refresh().await {
+                    Ok(_) => {}
+                    // The node is busy, and the session still exists.
+                    Err(error) if error.is_for_now() => sleep(RETRY.delay(1)).await,
+                    Err(_) => return,
+                },
+            }
+        }
+    }
+
+    /// Returns when the session no longer exists, or must end.
+    async fn until_outdated(&self) {
+        while self.state(|state| state.session.is_some()) && self.is_on_own_phone() {
+            self.show();
+            self.nudge.notified().await;
+        }
+    }
+
+    /// A request of this session was answered 481.
+    pub fn sign_in_again(&self, denied: &RccUser) {
+        self.state(|state| state.session.take_if(|session| session.call_id() == denied.call_id()));
+        self.nudge.notify_one();
+    }
+
+    /// The place for the result of an order. Copies of one order get the same place.
+    pub fn result_of(&self, id: Option<&str>) -> SharedResult {
+        let Some(id) = id else { return SharedResult::default() };
+        self.state(|State { results, .. }| {
+            if let Some((_, result)) = results.iter().find(|(existing, _)| existing == id) {
+                return result.clone();
+            }
+            let result = SharedResult::default();
+            results.push_front((id.to_owned(), result.clone()));
+            results.truncate(RESULTS_MAX);
+            result
+        })
+    }
+
+    fn note_missed(&self, before: &CallView, now: &CallView) {
+        let Some(phones) = self.phones.upgrade() else { return };
+        let system = self.state(|state| state.controlled.as_ref().and_then(|phone| phone.system.clone()));
+        if phones.node.call_feed.is_written_by_links(&system) {
+            return;
+        }
+        let is_new = |call: &&Missed| before.missed().all(|existing| existing.id != call.id);
+        for call in now.missed().filter(is_new) {
+            if self.state(|state| state.dismissed.iter().any(|(dismissed, _)| **dismissed == *call.id)) {
+                continue;
+            }
+            let number = call.calling.as_device().unwrap_or_default().to_owned();
+            let missed = MissedCall { id: call.id.as_ref().into(), number, at_ms: now_ms(), is_seen: false };
+            phones.missed(&self.user, missed);
+        }
+    }
+
+    fn set_status(&self, status: PhoneStatus, problem: Option<PhoneError>) {
+        self.state(|state| {
+            state.status = status;
+            state.problem = problem;
+            if status != PhoneStatus::Ready {
+                state.session = None;
+            }
+        });
+        self.show();
+    }
+
+    /// False: the pages have this view already.
+    pub fn publish(&self, view: PhoneView) -> bool {
+        self.published.send_if_modified(|published| {
+            let is_new = **published != view;
+            if is_new {
+                *published = Arc::new(view);
+            }
+            is_new
+        })
+    }
+
+    /// Carries out a command that ends the call here. If the call rings, it will not count as missed, unless the
+    /// command has no effect and the call rings on.
+    pub async fn dismiss(
+        &self,
+        session: &RccUser,
+        call: &str,
+        command: impl Future<Output = Result<Reply, Unanswered>>,
+    ) -> Result<Reply, Unanswered> {
+        // Right after a takeover, the call may not be in the view yet.
+        if session.with_view(|view| view.phase(call).is_some_and(|phase| phase != Phase::Alerting)) {
+            return command.await;
+        }
+        let last_digits = session.with_view(|view| last_digits(view.call(call).map_or("", other_party)));
+        let mark = HandledCall { last_digits, at_ms: now_ms(), within_ms: SAME_END_MS, is_answered_elsewhere: false };
+        // Its end may be reported before the answer.
+        self.state(|state| {
+            state.dismissed.push_back((call.to_owned(), mark.clone()));
+            if state.dismissed.len() > DISMISSED_MAX {
+                state.dismissed.pop_front();
+            }
+        });
+        let reply = command.await;
+        let has_no_effect = match &reply {
+            Ok(reply) => !reply.is_done(),
+            Err(error) => error.is_definite(),
+        };
+        if has_no_effect && !session.with_view(|view| view.has_ended(call)) {
+            self.state(|state| state.dismissed.retain(|(dismissed, _)| dismissed != call));
+        } else if let Some(phones) = self.phones.upgrade() {
+            phones.dismissed(&self.user, call, mark);
+        }
+        reply
+    }
+
+    pub fn can(&self, leaf: &str) -> bool {
+        self.state(|state| state.can(leaf))
+    }
+
+    /// The signed-in session. Right after a takeover or a change of the person's entry, a command waits for it.
+    pub async fn session(&self, time_max: Duration) -> Result<RccUser, OrderError> {
+        self.touch();
+        let present = || {
+            let session = self.state(|state| state.session.clone());
+            session.filter(|session| session.is_signed_in() && self.is_on_own_phone())
+        };
+        let mut changes = self.published.subscribe();
+        let waiting = async {
+            loop {
+                if let Some(session) = present() {
+                    return Some(session);
+                }
+                changes.changed().await.ok()?;
+            }
+        };
+        let session = timeout(time_max, waiting).await.ok().flatten();
+        session.ok_or_else(|| {
+            let problem = self.state(|state| state.problem.clone());
+            problem.map_or(OrderError::Late, OrderError::Problem)
+        })
+    }
+
+    /// Ends the session, which frees the phone for others.
+    pub async fn end(&self) {
+        if let Some(session) = self.state(|state| state.session.take().or(state.refused.take())) {
+            // Err: the session ends by itself.
+            let _ = session.sign_out().await;
+        }
+    }
+
+    /// Repeats MonitorStart in the same session, which shows the problem to administrators. A sign-in for each attempt
+    /// would fill the history. Returns when a new sign-in is worth trying.
+    async fn wait_while_refused(&self, session: &RccUser, phone: &Appearance) {
+        let monitor = Service::MonitorStart { object: MonitorObject::Device(session.line()), line: None };
+        for attempt in 1..u32::MAX {
+            // Err: nothing has changed here, but the phone may exist by now.
+            let _ = timeout(RETRY.delay(attempt), self.nudge.notified()).await;
+            let controlled = self.phones.upgrade().and_then(|phones| self.phone_to_control(&phones).ok());
+            if controlled.as_ref() != Some(phone) {
+                return;
+            }
+            let is_due = session.refresh_in().is_some_and(|left| left <= RETRY.delay(attempt + 1));
+            if is_due && session.refresh().await.is_err() {
+                return;
+            }
+            if !session.invoke(monitor.clone()).await.is_ok_and(|reply| reply.refusal().is_some()) {
+                return;
+            }
+        }
+    }
+
+    /// Reads what can change at a phone without an event: forwarding, do-not-disturb, voicemail and its features.
+    async fn read_settings(&self, session: &RccUser) {
+        // All at once, because after a takeover a ringing call waits for them. Their outcomes are part of the session's
+        // view. Err: it keeps what it had.
+        let _ = tokio::join!(
+            OptionFuture::from(self.can("getDoNotDisturb").then(|| session.do_not_disturb())),
+            OptionFuture::from(self.can("getForwarding").then(|| session.forwarding())),
+            OptionFuture::from(self.can("getMessageWaitingIndicator").then(|| session.message_waiting())),
+        );
+        if let Some((phones, phone)) = self.phones.upgrade().zip(self.state(|state| state.controlled.clone()))
+            && let Some(features) = phones.features_of(&phone).await
+        {
+            self.state(|state| state.phone_features = Some(features));
+        }
+    }
+
+    /// Reads the settings whenever a page asks. Never returns.
+    async fn follow_settings(&self, session: &RccUser) {
+        loop {
+            sleep(READ_GAP).await;
+            tokio::select! {
+                () = self.refresh.notified() => {}
+                () = self.until_polled() => {}
+            }
+            self.read_settings(session).await;
+            self.show();
+        }
+    }
+
+    async fn until_polled(&self) {
+        self.poll.notified().await;
+        if let Some(phones) = self.phones.upgrade() {
+            let _turn = phones.polling.lock().await;
+            sleep(POLL_GAP).await;
+        }
+    }
+
+    /// Notes what must outlast a change of the session's view.
+    fn note_changes(&self, before: &CallView, now: &CallView) {
+        self.note_missed(before, now);
+        if now.last_failed != before.last_failed {
+            self.state(|state| state.failure_until = Some(Instant::now() + FAILURE_SHOWN_FOR));
+        }
+        // It may be another model now.
+        if now.is_in_service && !before.is_in_service {
+            self.poll.notify_one();
+        }
+        let Some(phones) = self.phones.upgrade() else { return };
+        let begins = |call: &&Call| call.phase() == Phase::Talking && before.phase(&call.id) != Some(Phase::Talking);
+        for number in now.calls().iter().filter(begins).map(|call| other_party(call).to_owned()) {
+            if !number.is_empty() && phones.record(&self.user).missed.iter().any(|missed| missed.number == number) {
+                phones.change_soon(&self.user, move |phone| phone.talk_to(&number));
+            }
+        }
+    }
+
+    async fn until_failure_is_old(&self) {
+        let Some(until) = self.state(|state| state.failure_until) else { return std::future::pending().await };
+        sleep_until(until).await;
+        self.state(|state| state.failure_until = None);
+    }
+
+    /// Sends the present state to the pages, if it is another one. Has no effect while the view is a copy.
+    pub fn show(&self) {
+        if self.phones.upgrade().is_some_and(|phones| phones.home.is_here()) {
+            self.show_own();
+        }
+    }
+
+    /// Sends this node's own state to the pages.
+    pub fn show_own(&self) {
+        let Some(phones) = self.phones.upgrade() else { return };
+        // Locked until the view is published, so that no thread publishes an older one after it.
+        let state = &mut *self.state.lock();
+        let mut record = phones.record(&self.user);
+        // The end of a declined call may be in the journal before its mark is in the record.
+        for (_, mark) in &state.dismissed {
+            if mark.at_ms > record.marks.cleared_ms && !record.marks.handled.contains(mark) {
+                record.marks.add_handled(mark);
+            }
+        }
+        // Without a session, the phone that the next one will control.
+        let controlled = if state.session.is_some() { state.controlled.clone() } else { None };
+        let phone = controlled.or_else(|| phones.own_phone(&self.user).ok());
+        let mut can = commands(|leaf| state.can(leaf));
+        can.extend(phone.iter().flat_map(|phone| phones.front_desk_commands(phone, |leaf| state.can(leaf))));
+        let (line, device) = phone.map(|phone| (phone.line.clone(), phone.without_phone().device)).unwrap_or_default();
+        let mut view = PhoneView {
+            status: state.status,
+            problem: state.problem.as_ref().map(ToString::to_string),
+            problem_code: state.problem.as_ref().and_then(|problem| problem.code),
+            line,
+            device,
+            can,
+            ..phones.stored_view(&self.user, &record)
+        };
+        if let Some(session) = &state.session {
+            let seen = session.view();
+            state.started_at.retain(|id, _| seen.call(id).is_some());
+            for call in seen.calls() {
+                let since_ms = *state.started_at.entry(call.id.clone()).or_insert_with(now_ms);
+                view.calls.push(phones.call_view(&self.user, call, session.number_dialled(&call.id), since_ms));
+            }
+            phones.add_call_facts(&self.user, &record, &mut view.calls);
+            let failed = if state.failure_until.is_some() { seen.last_failed } else { None };
+            view.failed = failed.map(|call| phones.failed_view(&self.user, &call, session.number_dialled(&call.id)));
+            [view.forwarded_to, view.forwarded_if_busy, view.forwarded_if_no_answer] = seen.forwarded_to;
+            view.is_do_not_disturb = seen.do_not_disturb;
+            view.has_voicemail = seen.message_waiting;
+            if !seen.is_in_service {
+                view.status = PhoneStatus::OutOfService;
+            }
+        }
+        if self.publish(view) {
+            phones.mirror.changed(key(&self.user));
+        }
+    }
+}
+
+/// Waits until the session's view has the calls that the phone had at the sign-in. Their events follow the answer to
+/// MonitorStart. Until then a page would show an idle phone, and dialling would not hold the present call.
+async fn until_present_calls_in_view(session: &RccUser) {
+    let snapshot = timeout(PRESENT_CALLS_WAIT_MAX, session.snapshot_device()).await;
+    let Ok(Ok(Reply { outcome: Outcome::SnapshotDevice { calls, .. }, .. })) = snapshot else { return };
+    let has_all = |view: &CallView| {
+        let mut ids = calls.iter().map(|call| call.connection.call.as_str());
+        ids.all(|id| view.call(id).is_some() || view.has_ended(id)).then_some(())
+    };
+    session.until(PRESENT_CALLS_WAIT_MAX, has_all).await;
+}

@@ -1,0 +1,113 @@
+//! Keeps the clients of people signed in while their page is closed. When they open it, it lists the missed calls.
+
+use std::collections::BTreeMap;
+use std::convert::Infallible;
+use std::sync::Arc;
+use std::time::Duration;
+
+use lyncpin_admin::AccountStore;
+use lyncpin_node::actor::personal_phone::{PREFIX, key};
+use lyncpin_node::runtime::spawn_blocking;
+use lyncpin_proto::machine::personal_phone::PersonalPhone;
+use tokio::time::{Instant, sleep, timeout};
+use tracing::warn;
+
+use super::PhonePage;
+
+/// A client ends this long after its last page was closed, unless this node keeps watch for all.
+const LINGER: Duration = Duration::from_secs(60);
+/// Pause before each client of a closed page starts. After a takeover, the users of Lync and open pages come first.
+const START_DELAY: Duration = Duration::from_millis(5);
+/// After a check of the domain accounts, the pause before the next one is at least this many times as long.
+const ACCOUNTS_DELAY_FACTOR: u32 = 20;
+/// Interval between two looks for another list of users, or other accounts.
+const RIGHTS_EVERY: Duration = Duration::from_millis(250);
+const EXPIRE_KEYS_EVERY: Duration = Duration::from_secs(3_600);
+
+impl PhonePage {
+    /// Records have changed; `None`: any of them.
+    pub(super) fn changed(&self, key: Option<&str>) {
+        let clients = self.clients();
+        match key {
+            Some(key) => clients.get(key).into_iter().for_each(|running| running.client.record_changed()),
+            None => clients.values().for_each(|running| running.client.record_changed()),
+        }
+    }
+
+    /// After a change of the users or the accounts, each client checks whether it may keep its phone.
+    pub(super) async fn follow_rights(&self) -> Infallible {
+        let present = || (self.node.rules.load().directory.clone(), self.accounts.load().unwrap_or_default());
+        let (mut users, mut book) = present();
+        loop {
+            sleep(RIGHTS_EVERY).await;
+            let former_users = users;
+            let former_book = book;
+            (users, book) = present();
+            if !Arc::ptr_eq(&users, &former_users) || book.accounts() != former_book.accounts() {
+                self.clients().values().for_each(|running| running.client.check_phone());
+            }
+        }
+    }
+
+    pub(super) async fn keep_watch(&self, period: Duration) {
+        let mut next_check = Instant::now();
+        let mut is_home = false;
+        let mut next_expiry = Instant::now();
+        loop {
+            // Err: time for the next round. Ok: the home node has changed.
+            let _ = timeout(period, self.home.until_here(!is_home)).await;
+            is_home = self.home.is_here();
+            self.learn_names().await;
+            // The node that has run longest keeps the clients of all signed-in people. If its phone page is off, the
+            // home node still checks their accounts.
+            let is_oldest = self.users.reads_active_directory();
+            let records = if is_oldest || is_home { self.all_records().await } else { Vec::new() };
+            let signed_in = records.iter().filter(|(user, phone)| is_oldest && self.is_signed_in(user, phone));
+            let signed_in: BTreeMap<String, &str> = signed_in.map(|(user, _)| (key(user), user.as_str())).collect();
+            for user in signed_in.values() {
+                if !self.clients().contains_key(&key(user)) {
+                    sleep(START_DELAY).await;
+                }
+                if let Err(error) = self.client(user) {
+                    warn!(reason = %error, "missed calls of some people are not noticed");
+                    break;
+                }
+            }
+            self.end_unused(&signed_in).await;
+            if is_home && next_expiry <= Instant::now() {
+                self.expire_keys().await;
+                next_expiry = Instant::now() + EXPIRE_KEYS_EVERY;
+            }
+            if (is_oldest || is_home) && next_check <= Instant::now() {
+                let started_at = Instant::now();
+                self.check_accounts(&records).await;
+                next_check = Instant::now() + started_at.elapsed() * ACCOUNTS_DELAY_FACTOR;
+            }
+        }
+    }
+
+    /// The records of all people, each with its user.
+    async fn all_records(&self) -> Vec<(String, PersonalPhone)> {
+        let records = self.node.records.clone();
+        let reading = spawn_blocking(move || {
+            let all = records.load_all::<PersonalPhone>(PREFIX).filter_map(Result::ok);
+            all.map(|loaded| (format!("sip:{}", loaded.key.trim_start_matches(PREFIX)), loaded.value)).collect()
+        });
+        reading.await.unwrap_or_default()
+    }
+
+    async fn end_unused(&self, needed: &BTreeMap<String, &str>) {
+        let unused: Vec<_> = {
+            let mut clients = self.clients();
+            let is_unused = |key: &String| !needed.contains_key(key);
+            let keys: Vec<String> = clients.keys().filter(|key| is_unused(key)).cloned().collect();
+            let idle = keys.into_iter().filter(|key| clients.get(key).is_some_and(|one| one.client.idle() > LINGER));
+            let idle: Vec<String> = idle.collect();
+            idle.iter().filter_map(|key| clients.remove(key)).collect()
+        };
+        for running in unused {
+            running.task.abort();
+            running.client.end().await;
+        }
+    }
+}

@@ -1,0 +1,55 @@
+//! Passes the call events of all phones on to open pages and to programs.
+
+use futures_util::StreamExt;
+use futures_util::stream::{BoxStream, unfold};
+use lyncpin_node::actor::personal_phone::key;
+use lyncpin_node::calls::payload;
+use lyncpin_node::calls::{PhoneCall, Stage};
+use lyncpin_proto::machine::call_journal::result::CallResult;
+use lyncpin_proto::machine::directory::user_hash;
+use lyncpin_proto::machine::personal_phone::MissedCall;
+use tokio::sync::broadcast::error::RecvError;
+
+use super::PhonePage;
+
+impl PhonePage {
+    /// Updates a person's pages when a call ends, or when the phone system reports more about it.
+    pub(super) async fn follow_calls(&self) {
+        let mut events = self.node.call_feed.subscribe();
+        loop {
+            match events.recv().await {
+                Ok(event) if event.stage == Stage::Ended || !event.call.key.is_empty() => {
+                    self.note_if_missed(&event.call);
+                    event.call.users.iter().for_each(|user| self.changed(Some(&key(user))));
+                }
+                Ok(_) => {}
+                Err(RecvError::Lagged(_)) => self.changed(None),
+                Err(RecvError::Closed) => return,
+            }
+        }
+    }
+
+    /// Stores a missed call if it has a key: only then is it certain that no other phone has answered. Both nodes store
+    /// the same entry.
+    fn note_if_missed(&self, call: &PhoneCall) {
+        if let (Some(at_ms), CallResult::Missed, false) = (call.ended_ms, call.result(), call.key.is_empty()) {
+            let missed = MissedCall { id: call.leg.clone(), number: call.number.clone(), at_ms, is_seen: false };
+            call.users.iter().for_each(|user| self.missed(user, missed.clone()));
+        }
+    }
+
+    /// See [`lyncpin_admin::PhoneBackend::call_events`]. It also ends with this gateway.
+    pub(super) fn events_of(&self, user: Option<&str>) -> BoxStream<'static, (String, serde_json::Value)> {
+        let wanted = user.map(user_hash);
+        let mut is_closed = self.is_closed.subscribe();
+        let events = unfold(self.node.call_feed.subscribe(), move |mut events| async move {
+            loop {
+                let event = events.recv().await.ok()?;
+                if wanted.is_none_or(|wanted| event.call.users.iter().any(|user| user_hash(user) == wanted)) {
+                    return Some(((event.id(), payload(&event)), events));
+                }
+            }
+        });
+        events.take_until(async move { is_closed.wait_for(|is_closed| *is_closed).await.is_ok() }).boxed()
+    }
+}

@@ -1,0 +1,145 @@
+//! The front desk: pickup, mailboxes, parked calls and queues.
+//!
+//! Each function dials a number or transfers to one, as the person could at the phone. So the dial plan decides who may
+//! use it, and it survives a takeover like any other call. Each node reads the lists from its own link.
+
+use lyncpin_admin::view::phone_problem::PhoneProblem;
+use lyncpin_admin::{FrontDeskView, ParkedCallView, PhoneCommand, PhoneError, QueueView, WaitingCallerView};
+use lyncpin_proto::config::front_desk::{EVERYONE, is_dialable};
+use lyncpin_proto::config::{self, Cti};
+use lyncpin_proto::machine::directory::{Appearance, user_hash};
+use lyncpin_proto::machine::number::Numbers;
+use lyncpin_proto::machine::tel::Tel;
+use lyncpin_proto::machine::whole_call::{Queue, WaitingCaller};
+
+use super::PhonePage;
+
+/// The rights to see the callers of other people.
+pub(super) struct CallerRights {
+    is_everyone: bool,
+    users: Vec<u64>,
+    pub is_department: bool,
+}
+
+impl CallerRights {
+    pub fn from_config(page: &config::PhonePage) -> Self {
+        Self {
+            is_everyone: page.callers_shown_to.iter().any(|user| user == EVERYONE),
+            users: page.callers_shown_to.iter().filter_map(|user| user_hash(user)).collect(),
+            is_department: page.callers_shown_in_department,
+        }
+    }
+
+    pub fn sees_all(&self, user: &str) -> bool {
+        self.is_everyone || user_hash(user).is_some_and(|user| self.users.contains(&user))
+    }
+}
+
+impl PhonePage {
+    /// The settings of a phone's system.
+    fn link_of(&self, phone: &Appearance) -> Option<&Cti> {
+        self.systems.get(&phone.system)
+    }
+
+    /// The commands that the site's codes add to those of the phone.
+    pub(super) fn front_desk_commands(&self, phone: &Appearance, can: impl Fn(&str) -> bool) -> Vec<String> {
+        let Some(link) = self.link_of(phone) else { return Vec::new() };
+        let commands =
+            [("pick_up", &link.pickup_code, "makeCall"), ("to_mailbox", &link.mailbox_code, "singleStepTransfer")];
+        commands
+            .into_iter()
+            .filter(|(_, code, leaf)| code.is_some() && can(leaf))
+            .map(|(name, ..)| name.to_owned())
+            .collect()
+    }
+
+    /// A colleague's extension behind one of the site's codes.
+    pub(super) fn with_code(
+        &self,
+        user: &str,
+        code: fn(&Cti) -> &Option<String>,
+        colleague: &str,
+    ) -> Result<String, PhoneError> {
+        let link = self.own_phone(user).ok().and_then(|phone| self.link_of(&phone));
+        let (link, code) = link
+            .and_then(|link| Some((link, code(link).as_ref()?)))
+            .ok_or_else(|| PhoneProblem::NotSupported.refused())?;
+        let rules = self.node.rules.load();
+        let extension =
+            extension(&rules.numbers(&link.name), colleague).ok_or_else(|| PhoneProblem::InvalidNumber.refused())?;
+        Ok(format!("{code}{extension}"))
+    }
+
+    /// The call or transfer that carries out a command of the front desk. Other commands stay as they are.
+    pub(super) fn as_dialled(&self, user: &str, command: &PhoneCommand) -> Result<PhoneCommand, PhoneError> {
+        Ok(match command {
+            PhoneCommand::PickUp { number } => {
+                PhoneCommand::Call { number: self.with_code(user, |link| &link.pickup_code, number)? }
+            }
+            PhoneCommand::ToMailbox { call, number } => PhoneCommand::Transfer {
+                call: call.clone(),
+                number: self.with_code(user, |link| &link.mailbox_code, number)?,
+            },
+            other => other.clone(),
+        })
+    }
+
+    pub(super) fn front_desk_of(&self, user: &str, phone: &Appearance) -> FrontDeskView {
+        let Some(link) = self.link_of(phone) else { return FrontDeskView::default() };
+        let mut view = FrontDeskView {
+            park_number: link.park_number.clone(),
+            own_mailbox_number: link.own_mailbox_number.clone(),
+            ..FrontDeskView::default()
+        };
+        let Some(desk) =
+            self.node.links.of_system(&phone.system).find(|link| link.is_up()).map(|link| link.front_desk.load_full())
+        else {
+            return view;
+        };
+        let rules = self.node.rules.load();
+        let numbers = rules.numbers(&link.name);
+        let sees_callers = self.caller_rights.sees_all(user);
+        let caller = |WaitingCaller { party, since }: &WaitingCaller| {
+            if !sees_callers || party.number.is_empty() {
+                return WaitingCallerView { number: String::new(), name: String::new(), since_ms: since.0 };
+            }
+            let number = numbers.shown(&party.number);
+            let name =
+                Some(self.name_of(&number)).filter(|name| !name.is_empty()).unwrap_or_else(|| party.name.clone());
+            WaitingCallerView { number, name, since_ms: since.0 }
+        };
+        if link.park_number.is_some() {
+            view.parked = desk
+                .parked
+                .iter()
+                .map(|(space, waiting)| ParkedCallView { space: space.clone(), caller: caller(waiting) })
+                .collect();
+        }
+        let queue = |queue: &Queue| {
+            let is_own =
+                |member: &str| numbers.directory.device_of_number(member, numbers.system) == Some(&phone.device);
+            let member = queue.members.iter().find(|member| is_own(&member.phone));
+            let number = |code: &Option<String>| {
+                Some(format!("{}{}", code.as_ref()?, queue.name)).filter(|number| is_dialable(number))
+            };
+            QueueView {
+                name: queue.name.clone(),
+                is_logged_in: member.is_some(),
+                is_paused: member.is_some_and(|member| member.is_paused),
+                log_in_number: number(&link.queue_log_in_code),
+                pause_number: number(&link.queue_pause_code),
+                callers: member.map(|_| queue.callers.iter().map(caller).collect()).unwrap_or_default(),
+            }
+        };
+        view.queues =
+            desk.queues.iter().map(queue).filter(|queue| queue.is_logged_in || queue.log_in_number.is_some()).collect();
+        view
+    }
+}
+
+/// The number that the phones of this phone system dial to reach a colleague there.
+fn extension(numbers: &Numbers<'_>, colleague: &str) -> Option<String> {
+    let dialled = numbers.dialled(colleague).ok()?;
+    let line = Tel::parse(&numbers.shown(&dialled)).ok()?;
+    numbers.directory.device_of(&line, numbers.system).is_some().then_some(dialled).filter(|number| is_dialable(number))
+}

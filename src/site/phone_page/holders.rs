@@ -1,0 +1,160 @@
+//! Compares people's records with Active Directory: sign-ins end with their account, and belongings follow it.
+
+use std::collections::BTreeSet;
+
+use lyncpin_admin::{AccountStore, PhoneBackend, PhoneError};
+use lyncpin_node::actor::personal_phone::key;
+use lyncpin_proto::machine::api_token::ApiToken;
+use lyncpin_proto::machine::personal_phone::{PersonalPhone, PhoneAccount, PhoneSignIn};
+use lyncpin_users::active_directory::Person;
+use tracing::{info, warn};
+
+use super::{PhonePage, now_ms};
+use crate::accounts::domain_sign_ins::{Check, Review};
+
+/// The domain accounts that have something to lose at this address.
+fn holders_of(phone: &PersonalPhone) -> impl Iterator<Item = &str> {
+    let holder = if phone.has_belongings() { phone.domain_holder() } else { None };
+    holder.into_iter().chain(with_access(phone))
+}
+
+/// The domain accounts that have a sign-in or a token.
+fn with_access(phone: &PersonalPhone) -> impl Iterator<Item = &str> {
+    let signed_in = phone.sign_ins(now_ms()).filter_map(|sign_in| sign_in.account.domain());
+    signed_in.chain(phone.tokens.all.iter().filter_map(ApiToken::domain))
+}
+
+/// All domain accounts that a record depends on.
+fn accounts_of(phone: &PersonalPhone) -> impl Iterator<Item = &str> {
+    holders_of(phone).chain(phone.set_aside().iter().map(|belongings| belongings.id.as_str()))
+}
+
+impl PhonePage {
+    /// The address at which this person has a phone.
+    pub(super) fn user_of(&self, person: &Person) -> Option<String> {
+        person.addresses().find(|user| self.has_phone(user) && self.is_address_of(user, &person.account.id))
+    }
+
+    /// `records`: all of them, each with its user.
+    pub(super) async fn check_accounts(&self, records: &[(String, PersonalPhone)]) {
+        let ids: BTreeSet<&str> = records.iter().flat_map(|(_, phone)| accounts_of(phone)).collect();
+        let ids: Vec<String> = ids.into_iter().map(str::to_owned).collect();
+        let is_anybody_signed_in = records.iter().any(|(_, phone)| with_access(phone).next().is_some());
+        let review = match &self.domain {
+            Some(domain) => domain.review(Check::PhoneAccounts, &ids, &[], is_anybody_signed_in).await,
+            None => Review::without_domain(),
+        };
+        for (user, phone) in records {
+            let checked = async {
+                self.adopt(user, phone).await?;
+                // Without an answer, or without the section in this node's file, no account has lost its address.
+                if review.is_answered() && self.domain.is_some() && accounts_of(phone).next().is_some() {
+                    self.follow_accounts(user, phone, &review).await?;
+                    self.pass_belongings_on(user, &ids, &review).await?;
+                }
+                self.suspend_tokens(user, phone, &review).await?;
+                self.end_sign_ins(user, phone, &review).await
+            };
+            if let Err(error) = checked.await {
+                return warn!(user, reason = %error, "sign-ins to the phone page cannot be updated yet");
+            }
+        }
+    }
+
+    /// Releases the accounts that no longer have this address.
+    async fn follow_accounts(&self, user: &str, phone: &PersonalPhone, review: &Review) -> Result<(), PhoneError> {
+        let has_address = |id: &&str| {
+            review.person(id).is_some_and(|person| person.addresses().any(|candidate| key(&candidate) == key(user)))
+        };
+        let (present, mut gone): (Vec<&str>, Vec<&str>) = holders_of(phone).partition(has_address);
+        // If the record's holder is in the user list, the register of people moves the whole record.
+        let is_listed = |id: &str| review.person(id).is_some() && self.users.has_account(id);
+        gone.retain(|id| phone.domain_holder() != Some(id) || !is_listed(id));
+        if gone.is_empty() && (present.is_empty() || phone.domain_holder().is_some()) {
+            return Ok(());
+        }
+        let follow = |phone: &mut PersonalPhone| {
+            gone.iter().for_each(|id| phone.release_domain(id));
+            if let Some(id) = present.first()
+                && phone.domain_holder().is_none()
+            {
+                phone.hold_for_domain(id);
+            }
+        };
+        self.change_record(user, follow).await?;
+        if !gone.is_empty() {
+            info!(user, "a domain account no longer has this address; it is signed out of the phone page");
+        }
+        Ok(())
+    }
+
+    /// Moves what was set aside to its account's present address. `ids`: the reviewed accounts, sorted.
+    async fn pass_belongings_on(&self, user: &str, ids: &[String], review: &Review) -> Result<(), PhoneError> {
+        let phone = self.record(user);
+        for belongings in phone.set_aside().iter().filter(|belongings| ids.binary_search(&belongings.id).is_ok()) {
+            // Those of a deleted account are only removed.
+            if let Some(person) = review.person(&belongings.id) {
+                let Some(present) = self.user_of(person) else { continue };
+                self.change_record(&present, |phone| phone.receive(belongings)).await?;
+            }
+            self.change_record(user, |phone| phone.forget_set_aside(&belongings.id)).await?;
+        }
+        Ok(())
+    }
+
+    /// Names the holders of a record that an older version has written. [`Self::follow_accounts`] does so for domain
+    /// accounts that are signed in.
+    async fn adopt(&self, user: &str, phone: &PersonalPhone) -> Result<(), PhoneError> {
+        let is_unheld = |phone: &PersonalPhone| {
+            phone.domain_holder().is_none() && phone.local_holders().count() == 0 && holders_of(phone).count() == 0
+        };
+        if !is_unheld(phone) || (!phone.has_belongings() && phone.sign_ins(now_ms()).count() == 0) {
+            return Ok(());
+        }
+        let person = self.listed_account(user.to_owned()).await;
+        let book = self.accounts.load()?;
+        let local = book.accounts().iter().filter(|account| account.user.as_deref().map(key) == Some(key(user)));
+        let local: Vec<&str> = local.map(|account| account.name.as_str()).collect();
+        if person.is_none() && local.is_empty() {
+            return Ok(());
+        }
+        let adopt = |phone: &mut PersonalPhone| {
+            if is_unheld(phone) {
+                person.iter().for_each(|person| phone.hold_for_domain(person));
+                local.iter().for_each(|name| phone.hold_for_local(name, person.as_deref()));
+            }
+        };
+        self.change_record(user, adopt).await
+    }
+
+    /// A token pauses where a sign-in would end, because a program cannot sign in again. It survives a new password.
+    async fn suspend_tokens(&self, user: &str, phone: &PersonalPhone, review: &Review) -> Result<(), PhoneError> {
+        for token in &phone.tokens.all {
+            let (Some(holder), Some(id)) = (&token.holder, token.domain()) else { continue };
+            let is_suspended = !review.keeps(id, token.created_ms, Some(u64::MAX));
+            if is_suspended != holder.is_suspended && (is_suspended || review.is_answered()) {
+                let change = |phone: &mut PersonalPhone| {
+                    let stored = phone.tokens.all.iter_mut().filter(|stored| stored.id == token.id);
+                    stored.flat_map(|stored| &mut stored.holder).for_each(|holder| holder.is_suspended = is_suspended);
+                };
+                self.change_record(user, change).await?;
+            }
+        }
+        Ok(())
+    }
+
+    async fn end_sign_ins(&self, user: &str, phone: &PersonalPhone, review: &Review) -> Result<(), PhoneError> {
+        let has_ended = |sign_in: &&PhoneSignIn| match &sign_in.account {
+            PhoneAccount::Domain(id) => !review.keeps(id, sign_in.began_ms, sign_in.password_set_ms),
+            // Each request compares it with its account.
+            PhoneAccount::Local { .. } | PhoneAccount::Provider => false,
+        };
+        let ended: Vec<&String> = phone.sign_ins(now_ms()).filter(has_ended).map(|sign_in| &sign_in.id).collect();
+        if ended.is_empty() {
+            return Ok(());
+        }
+        self.change_record(user, |phone| phone.end(|sign_in| ended.contains(&&sign_in.id))).await?;
+        info!(user, "signed out of the phone page: the domain account has changed, or cannot be checked");
+        Ok(())
+    }
+}

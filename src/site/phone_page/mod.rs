@@ -1,0 +1,430 @@
+//! The phone page: its listeners and routes, who may use it, the phone that each person has chosen, a client for each
+//! person, and the tokens of programs.
+
+mod api_token;
+mod backend;
+mod client;
+mod closed_pages;
+pub(super) mod dialling;
+mod feed;
+mod front_desk;
+mod holders;
+mod home;
+mod inner;
+mod mirror;
+mod orders;
+pub mod peer;
+mod people;
+mod recent;
+pub mod routes;
+pub mod server;
+pub mod site_tokens;
+pub mod token_view;
+pub(super) mod tokens;
+mod view;
+
+use std::collections::HashMap;
+use std::sync::{Arc, Weak};
+use std::time::Duration;
+
+use lyncpin_admin::feature::{Context, Feature};
+use lyncpin_admin::{AccountStore, PhoneError, PhoneProblem, PhoneStatus};
+use lyncpin_node::actor::node::Node;
+use lyncpin_node::actor::personal_phone::{choice, follow_choices, key};
+use lyncpin_node::actor::worker_threads::WorkerThreads;
+use lyncpin_node::calls::PhoneCall;
+use lyncpin_node::client::{RccUser, SignInError};
+use lyncpin_node::clock::now_ms;
+use lyncpin_node::runtime::{spawn_blocking, spawn_task};
+use lyncpin_node::store::RecordBody;
+use lyncpin_node::store::site::{Edit, EditError};
+use lyncpin_node::supervision::spec::ChildSpec;
+use lyncpin_proto::config::crm_url::CrmUrl;
+use lyncpin_proto::config::{CallRecords, Cti};
+use lyncpin_proto::machine::api_token::TokenScope;
+use lyncpin_proto::machine::directory::Appearance;
+use lyncpin_proto::machine::person_id::Address;
+use lyncpin_proto::machine::personal_phone::call_marks::{HandledCall, last_digits};
+use lyncpin_proto::machine::personal_phone::{AnsweredElsewhere, DismissedCall, MissedCall, PersonalPhone};
+use lyncpin_proto::machine::refusal::Refusal;
+use lyncpin_users::UserList;
+use lyncpin_users::feature::Users;
+use lyncpin_users::phone_states::PhoneStates;
+use parking_lot::{Mutex, MutexGuard};
+use tokio::runtime::Handle;
+use tokio::sync::watch;
+use tokio::task::AbortHandle;
+use tracing::warn;
+
+use self::client::PhoneClient;
+use self::front_desk::CallerRights;
+use self::home::ClientOwner;
+pub use self::inner::InnerFrontEnd;
+use self::mirror::Mirror;
+use crate::accounts::Accounts;
+use crate::accounts::domain_sign_ins::DomainSignIns;
+use crate::accounts::phone_holders::{may_control, may_use};
+use crate::accounts::records::SiteAccounts;
+use crate::people::People;
+
+/// User-Agent of the page's clients.
+const USER_AGENT: &str = concat!("Lyncpin-phone-page/", env!("CARGO_PKG_VERSION"));
+/// Their session interval. A session whose client is lost without a trace ends after it.
+const SESSION_S: u32 = 600;
+
+/// The feature. It also runs while the page is off, because the sessions of Lync follow the phones that people chose.
+pub struct PhoneChoices {
+    /// `None`: the phone page is off.
+    pub phones: Option<Arc<PhonePage>>,
+    node: Arc<Node>,
+    review_interval: Duration,
+}
+
+impl Feature for PhoneChoices {
+    fn children(self: Arc<Self>) -> Vec<ChildSpec> {
+        vec![ChildSpec::task("phones", self, Self::run)]
+    }
+}
+
+impl PhoneChoices {
+    pub fn new(
+        context: &Context<'_>,
+        users: &Users,
+        accounts: &Accounts,
+        people: &Arc<People>,
+        inner: InnerFrontEnd,
+    ) -> Self {
+        let phones = PhonePage::new(context, users, accounts, people, inner);
+        Self { phones, node: context.node.clone(), review_interval: accounts.review_interval }
+    }
+
+    async fn run(self: Arc<Self>) {
+        let Some(phones) = &self.phones else { return follow_choices(&self.node, |_| {}).await };
+        let serving = async {
+            tokio::join!(
+                phones.inner.stay_reachable(&self.node),
+                phones.follow_home(),
+                phones.follow_rights(),
+                phones.follow_calls(),
+                phones.follow_states(),
+                phones.keep_watch(self.review_interval)
+            )
+        };
+        tokio::select! {
+            () = follow_choices(&self.node, |key| phones.changed(key)) => {}
+            _ = serving => {}
+        }
+    }
+}
+
+pub struct PhonePage {
+    node: Arc<Node>,
+    threads: WorkerThreads,
+    users: Arc<UserList>,
+    inner: InnerFrontEnd,
+    accounts: Arc<SiteAccounts>,
+    people: Arc<People>,
+    /// `None`: there is no Active Directory.
+    domain: Option<Arc<DomainSignIns>>,
+    /// By the key of the person's record.
+    clients: Mutex<HashMap<String, Running>>,
+    home: Arc<ClientOwner>,
+    mirror: Mirror,
+    /// Runs the requests of the other node.
+    runtime: Handle,
+    itself: Weak<Self>,
+    pub states: Arc<PhoneStates>,
+    crm_url: Option<CrmUrl>,
+    /// Every phone has call events, also without a client here.
+    watches_all: bool,
+    /// The first link of each phone system, for the dial plan and the codes of the front desk. `None`: the default one.
+    systems: HashMap<Option<String>, Cti>,
+    caller_rights: CallerRights,
+    /// The clients queue here to poll their phones.
+    polling: tokio::sync::Mutex<()>,
+    is_closed: watch::Sender<bool>,
+}
+
+struct Running {
+    client: Arc<PhoneClient>,
+    task: AbortHandle,
+}
+
+fn not_stored(reason: impl ToString) -> PhoneError {
+    PhoneProblem::NotStored.failed_with(&reason.to_string())
+}
+
+impl PhonePage {
+    /// `None`: the phone page is off.
+    fn new(
+        context: &Context<'_>,
+        users: &Users,
+        accounts: &Accounts,
+        people: &Arc<People>,
+        inner: InnerFrontEnd,
+    ) -> Option<Arc<Self>> {
+        let Context { config, node, threads, .. } = *context;
+        if !config.phone_page.is_on() {
+            return None;
+        }
+        let systems = config.cti.iter().rev().map(|link| (config.system_of(link), link.clone()));
+        Some(Arc::new_cyclic(|itself| Self {
+            node: node.clone(),
+            threads: threads.for_others(),
+            users: users.list.clone(),
+            inner,
+            accounts: accounts.local.clone(),
+            people: people.clone(),
+            domain: accounts.domain.as_ref().map(|domain| domain.sign_ins.clone()),
+            clients: Mutex::default(),
+            home: Arc::new(ClientOwner::new()),
+            mirror: Mirror::default(),
+            runtime: Handle::current(),
+            itself: itself.clone(),
+            states: users.states.clone(),
+            crm_url: config.phone_page.crm_url.as_deref().and_then(|text| CrmUrl::parse(text).ok()),
+            watches_all: config.calls.watch,
+            systems: systems.collect(),
+            caller_rights: CallerRights::from_config(&config.phone_page),
+            polling: tokio::sync::Mutex::default(),
+            is_closed: watch::Sender::default(),
+        }))
+    }
+
+    fn clients(&self) -> MutexGuard<'_, HashMap<String, Running>> {
+        self.clients.lock()
+    }
+
+    /// The client of a person, which is started if there is none. Call it on the runtime that will run the client.
+    fn client(&self, user: &str) -> Result<Arc<PhoneClient>, PhoneError> {
+        let key = key(user);
+        let mut clients = self.clients();
+        if let Some(running) = clients.get(&key) {
+            return Ok(running.client.clone());
+        }
+        if clients.len() >= self.node.sessions_max {
+            return Err(PhoneProblem::TooManyPhones.failed());
+        }
+        let client = PhoneClient::new(user, self.itself.clone());
+        let run = spawn_task(client.clone().run());
+        clients.insert(key.clone(), Running { client: client.clone(), task: run.abort_handle() });
+        drop(clients);
+        client.show_own();
+        if !self.home.is_here() {
+            self.mirror.request(key.clone());
+        }
+        let itself = self.itself.clone();
+        let weak_client = Arc::downgrade(&client);
+        spawn_task(async move {
+            // Err: it has panicked, or was ended. The next request starts another one.
+            let _ = run.await;
+            let Some(phones) = itself.upgrade() else { return };
+            let mut clients = phones.clients();
+            if clients.get(&key).is_some_and(|running| std::ptr::eq(Arc::as_ptr(&running.client), weak_client.as_ptr()))
+            {
+                clients.remove(&key);
+            }
+        });
+        Ok(client)
+    }
+
+    /// A session of this person, not signed in.
+    fn session(&self, user: &str, line: &str) -> RccUser {
+        self.inner.connect(&self.node, &self.threads);
+        self.inner.user(user, line)
+    }
+
+    /// The person's record, as far as this node has it.
+    fn record(&self, user: &str) -> PersonalPhone {
+        match self.node.records.load::<PersonalPhone>(&key(user)) {
+            Ok(None) => PersonalPhone::default(),
+            Ok(Some(loaded)) => self.people.register.own_record(&Address::of(user), loaded.value),
+            Err(error) => {
+                warn!(user, reason = %error, "the record of a phone page's user cannot be read");
+                PersonalPhone::default()
+            }
+        }
+    }
+
+    /// Whether this record of `user` has a valid sign-in, or a token whose call events need the client.
+    fn is_signed_in(&self, user: &str, phone: &PersonalPhone) -> bool {
+        let Ok(book) = self.accounts.load() else { return false };
+        let mut readers =
+            phone.tokens.all.iter().filter(|token| token.scope == TokenScope::Events && !self.watches_all);
+        phone.sign_ins(now_ms()).any(|sign_in| may_control(self, &book, user, phone, sign_in))
+            || readers.any(|token| may_use(self, &book, user, phone, token))
+    }
+
+    async fn change_record(&self, user: &str, change: impl Fn(&mut PersonalPhone) + Sync) -> Result<(), PhoneError> {
+        let change = |phone: &mut PersonalPhone| {
+            change(phone);
+            Ok(())
+        };
+        self.edit_record(user, &change).await
+    }
+
+    /// Changes the record of the person who has this address now.
+    async fn edit_record(
+        &self,
+        user: &str,
+        change: &(dyn Fn(&mut PersonalPhone) -> Result<(), PhoneError> + Sync),
+    ) -> Result<(), PhoneError> {
+        let address = Address::of(user);
+        let register = &self.people.register;
+        let change = |phone: &mut PersonalPhone| {
+            *phone = register.own_record(&address, std::mem::take(phone));
+            change(phone)?;
+            phone.name_people(&address, |address| Some(register.person_at(address)));
+            Ok(())
+        };
+        self.edit(&key(user), &change).await
+    }
+
+    /// The person's calls at all their addresses, newest first.
+    fn recent_calls(&self, user: &str) -> Vec<PhoneCall> {
+        let address = Address::of(user);
+        let mut calls: Vec<PhoneCall> = Vec::new();
+        let holder = self.people.register.address_record(&address).holder;
+        for stay in holder.stays(&address) {
+            let at_address = self.node.call_feed.recent(stay.address.as_str()).into_iter();
+            calls.extend(at_address.filter(|call| holder.has_made(call, &stay)));
+        }
+        // A person can return to a former address.
+        calls.sort_by(|one, other| (other.started_ms, &other.id).cmp(&(one.started_ms, &one.id)));
+        calls.dedup_by(|one, other| one.id == other.id);
+        calls
+    }
+
+    /// Changes a record, unless `change` refuses. An empty record is not stored.
+    async fn edit<T>(
+        &self,
+        key: &str,
+        change: &(dyn Fn(&mut T) -> Result<(), PhoneError> + Sync),
+    ) -> Result<(), PhoneError>
+    where
+        T: RecordBody + Clone + Default + PartialEq,
+    {
+        let edit = |stored: Option<&T>| {
+            let mut value = stored.cloned().unwrap_or_default();
+            change(&mut value).map(|()| if value == T::default() { Edit::Remove } else { Edit::Put(value) })
+        };
+        self.node.records.edit(key, edit).await.map_err(|error| match error {
+            EditError::Rejected(refusal) => refusal,
+            error => not_stored(error),
+        })
+    }
+
+    fn missed(&self, user: &str, call: MissedCall) {
+        // A client also runs for a program, which lists no missed calls.
+        if self.record(user).sign_ins(now_ms()).next().is_some() {
+            self.change_soon(user, move |phone| phone.add_missed(call.clone()));
+        }
+    }
+
+    /// The person's client at the other node learns from the record that this call is not missed.
+    fn dismissed(&self, user: &str, call: &str, mark: HandledCall) {
+        let mark = self.is_listing().then_some(mark);
+        let call = DismissedCall { id: call.to_owned(), at_ms: now_ms() };
+        self.change_soon(user, move |phone| {
+            phone.dismiss(call.clone());
+            mark.iter().for_each(|mark| phone.marks.add_handled(mark));
+        });
+    }
+
+    /// Whether people have recent calls besides their missed ones.
+    fn is_listing(&self) -> bool {
+        self.node.call_feed.list() != CallRecords::Off
+    }
+
+    /// A call was answered in Lync. The desk phone with the called number, which may have rung too, has not missed it.
+    /// Both numbers are as the phone system of this link writes them.
+    pub fn answered_in_lync(&self, link: &str, called: &str, caller: &str, within_ms: u64) {
+        let rules = self.node.rules.load_full();
+        let numbers = rules.numbers(link);
+        let user_list = &rules.directory;
+        let Some(device) = user_list.device_of_number(called, numbers.system) else { return };
+        let number = if caller.is_empty() { String::new() } else { numbers.shown(caller) };
+        let mark =
+            HandledCall { last_digits: last_digits(&number), at_ms: now_ms(), within_ms, is_answered_elsewhere: true };
+        let answered = AnsweredElsewhere { number, at_ms: now_ms(), within_ms };
+        for user in user_list.entries_of_device(device, numbers.system).map(|entry| entry.sip) {
+            // A person who has signed out still has recent calls. One who has never used the page gets no record.
+            if self.record(user) != PersonalPhone::default() {
+                let answered = answered.clone();
+                let mark = self.is_listing().then(|| mark.clone());
+                self.change_soon(user, move |phone| {
+                    phone.answer_elsewhere(answered.clone());
+                    mark.iter().for_each(|mark| phone.marks.add_handled(mark));
+                });
+            }
+        }
+    }
+
+    fn change_soon(&self, user: &str, change: impl Fn(&mut PersonalPhone) + Send + Sync + 'static) {
+        let itself = self.itself.clone();
+        let user = user.to_owned();
+        spawn_task(async move {
+            if let Some(phones) = itself.upgrade()
+                && let Err(error) = phones.change_record(&user, change).await
+            {
+                warn!(user, reason = %error, "missed calls cannot be stored");
+            }
+        });
+    }
+
+    /// The phone that this person controls: the chosen one, or the only one. Err: what the page shows instead.
+    fn own_phone(&self, user: &str) -> Result<Appearance, (PhoneStatus, Option<PhoneProblem>)> {
+        let user_list = self.node.rules.load().directory.clone();
+        let chosen = choice(&self.node.records, user);
+        user_list.chosen_appearance(user, None, chosen.as_ref()).map_err(|refusal| match refusal {
+            Refusal::UserAmbiguous => (PhoneStatus::NotChosen, None),
+            Refusal::NoClientLicense => (PhoneStatus::Refused, Some(PhoneProblem::NoLicence)),
+            _ => (PhoneStatus::Refused, Some(PhoneProblem::NoPhone)),
+        })
+    }
+
+    /// Why a sign-in failed, for the person.
+    fn explain(&self, user: &str, device: &str, error: &SignInError) -> PhoneError {
+        let refusals = self.node.refusals.latest();
+        let is_taken = refusals
+            .iter()
+            .find(|refused| refused.user.eq_ignore_ascii_case(user))
+            .is_some_and(|refused| refused.reason == Refusal::StationInUseByAnotherUser.name());
+        let problem = match error {
+            SignInError::Invite(_) if is_taken => PhoneProblem::PhoneTaken,
+            SignInError::NotNormal { .. } => PhoneProblem::SystemUnreachable,
+            SignInError::Refused { failure, .. } if failure.means_no_such_device() => PhoneProblem::PhoneNotFound,
+            SignInError::Refused { .. } => PhoneProblem::PhoneRefused,
+            SignInError::Invite(_) | SignInError::Service { .. } => PhoneProblem::PhoneUnreachable,
+        };
+        problem.failed_with(device)
+    }
+
+    /// Callers are shown by name. If the list of users is the same, this costs nothing.
+    async fn learn_names(&self) {
+        let users = self.users.clone();
+        // Err: it has panicked. The former names stay in use.
+        let _ = spawn_blocking(move || drop(users.phone_book())).await;
+    }
+
+    /// A number that this person has typed, as the phone system would report it.
+    fn shown_number(&self, user: &str, typed: &str) -> Option<String> {
+        let rules = self.node.rules.load();
+        let system = rules.directory.appearances_of(user).next()?.system.map(str::to_owned);
+        let numbers = rules.numbers(&self.systems.get(&system)?.name);
+        Some(numbers.shown(&numbers.dialled(typed).ok()?))
+    }
+
+    /// The name in the phone book. Empty: not known.
+    fn name_of(&self, number_or_address: &str) -> String {
+        self.users.phone_book_at_hand().name_of(number_or_address).unwrap_or_default().to_owned()
+    }
+
+    /// Ends the event stream of each open page and program, which then connects again.
+    pub fn close(&self) {
+        self.is_closed.send_replace(true);
+        for (_, running) in self.clients().drain() {
+            running.task.abort();
+        }
+    }
+}

@@ -1,0 +1,240 @@
+//! Carries out a person's commands on the home node: each at most once, and none after its deadline.
+
+use std::time::Duration;
+
+use lyncpin_admin::{Done, NodeTime, OrderError, PhoneAction, PhoneCommand, PhoneError, PhoneOrder, PhoneProblem};
+use lyncpin_node::client::{Phase, RccUser, Reply, Unanswered};
+use lyncpin_node::clock::now_ms;
+use lyncpin_proto::id::Moment;
+use lyncpin_proto::machine::personal_phone::{Consultation, PersonalPhone};
+use tokio::time::{sleep, timeout};
+
+use super::PhonePage;
+use super::client::PhoneClient;
+use super::home::Location;
+use super::peer::{PeerError, Request};
+
+/// A command is sent to the phone system within this time, or never. The page reports it one second later.
+const SEND_TIMEOUT_MS: u64 = 9_000;
+/// The session answers at the deadline. This much later, its answer is no longer awaited.
+const ANSWER_LATE_MS: u64 = 700;
+const RETRY_AFTER: Duration = Duration::from_millis(100);
+/// Longest number, address or digits in a command.
+const TEXT_BYTES_MAX: usize = 256;
+
+pub(super) fn checked(text: &str) -> Result<&str, PhoneError> {
+    match text.trim() {
+        "" => Err(PhoneProblem::NumberMissing.refused()),
+        text if text.len() > TEXT_BYTES_MAX => Err(PhoneProblem::NumberTooLong.refused()),
+        text => Ok(text),
+    }
+}
+
+impl PhonePage {
+    /// Carries out an order that this node has received.
+    pub(super) async fn order_anywhere(&self, user: &str, mut order: PhoneOrder) -> Result<Done, OrderError> {
+        if order.deadline.is_some() {
+            return self.order_at_home(user, order).await;
+        }
+        // This client sends no deadline and no copies. So this node does both, as the page would.
+        let deadline = self.home.earliest_arrival(self.node.clock.now()).after_ms(SEND_TIMEOUT_MS);
+        order.id = order.id.or_else(|| getrandom::u64().ok().map(|bits| format!("{bits:016x}")));
+        let may_repeat =
+            order.id.is_some() && !matches!(order.action, PhoneAction::Command(PhoneCommand::Digits { .. }));
+        let mut failure = OrderError::Late;
+        while let left_ms @ 1.. = deadline.ms_from(self.node.clock.now()) {
+            if let Some(time) = self.home_time() {
+                order.deadline = Some(NodeTime { at: time.at.after_ms(left_ms), ..time });
+                match self.order_at_home(user, order.clone()).await {
+                    Err(OrderError::Late) => {}
+                    Err(OrderError::Unanswered) if may_repeat => failure = OrderError::Unanswered,
+                    result => return result,
+                }
+            }
+            sleep(RETRY_AFTER).await;
+        }
+        Err(failure)
+    }
+
+    async fn order_at_home(&self, user: &str, order: PhoneOrder) -> Result<Done, OrderError> {
+        let mut places = self.home.location.subscribe();
+        let place = places.borrow_and_update().clone();
+        match place {
+            Location::Here => self.order_here(user, order).await,
+            Location::At(node) if self.node.may_act() => tokio::select! {
+                reply = self.ask(&node, Request::Order { user: user.to_owned(), order, knows_codes: true }) => match reply {
+                    Ok(result) => result,
+                    Err(PeerError::NotSupported | PeerError::NotNow) => Err(OrderError::Late),
+                    Err(PeerError::Unanswered) => Err(OrderError::Unanswered),
+                },
+                _ = places.changed() => Err(OrderError::Unanswered),
+            },
+            Location::At(_) | Location::Unknown => Err(OrderError::Late),
+        }
+    }
+
+    /// Carries out an order on this node, which is the home node. Copies of an order get the first one's result.
+    pub(super) async fn order_here(&self, user: &str, order: PhoneOrder) -> Result<Done, OrderError> {
+        let PhoneOrder { action, id, deadline } = order;
+        let now = self.node.clock.now();
+        let deadline =
+            deadline.filter(|time| time.clock == self.home.clock && time.at > now).ok_or(OrderError::Late)?;
+        let deadline = deadline.at.min(now.after_ms(SEND_TIMEOUT_MS));
+        let client = self.client(user)?;
+        let carrying_out = async || match action {
+            PhoneAction::Choose(choice) => Ok(self.choose_phone(user.to_owned(), choice).await?),
+            PhoneAction::Dial { number, key } => self
+                .dial(&client, &number, key, id.as_deref(), deadline)
+                .await
+                .map(|pbx_id| Done { pbx_id, ..Done::new("dialled") }),
+            PhoneAction::Poll => {
+                client.poll.notify_one();
+                Ok(Done::new("done"))
+            }
+            PhoneAction::Command(command) => {
+                self.execute(&client, &command, id.as_deref(), deadline).await.map(|_| Done::new("done"))
+            }
+        };
+        client.result_of(id.as_deref()).get_or_init(carrying_out).await.clone()
+    }
+
+    /// Returns the id of the call that the command has begun.
+    pub(super) async fn execute(
+        &self,
+        client: &PhoneClient,
+        command: &PhoneCommand,
+        id: Option<&str>,
+        deadline: Moment,
+    ) -> Result<Option<String>, OrderError> {
+        let user = &client.user;
+        let see = |phone: &mut PersonalPhone| {
+            phone.see_missed();
+            phone.marks.seen_ms = now_ms();
+        };
+        match command {
+            PhoneCommand::SeeMissed => self.change_record(user, see).await,
+            PhoneCommand::ClearRecent => self.change_record(user, |phone| phone.clear_recent(now_ms())).await,
+            PhoneCommand::AddFavourite { number } => self.add_favourite(user, checked(number)?).await,
+            PhoneCommand::RemoveFavourite { number } => {
+                self.change_record(user, |phone| phone.favourites.retain(|one| one != number.trim())).await
+            }
+            PhoneCommand::Refresh => {
+                client.refresh.notify_one();
+                Ok(())
+            }
+            _ => return self.execute_at_phone(client, &self.as_dialled(user, command)?, id, deadline).await,
+        }?;
+        Ok(None)
+    }
+
+    async fn execute_at_phone(
+        &self,
+        client: &PhoneClient,
+        command: &PhoneCommand,
+        id: Option<&str>,
+        deadline: Moment,
+    ) -> Result<Option<String>, OrderError> {
+        let left = |grace_ms| Duration::from_millis(deadline.after_ms(grace_ms).ms_from(self.node.clock.now()));
+        let places_call = matches!(command, PhoneCommand::Call { .. } | PhoneCommand::Consult { .. });
+        let mut unrecorded_call = if places_call { id } else { None };
+        while !left(0).is_zero() {
+            let session = client.session(left(0)).await?.with_deadline(deadline);
+            if let Some(id) = unrecorded_call.take() {
+                self.record_call(&client.user, id).await?;
+            }
+            let sending = timeout(left(ANSWER_LATE_MS), send(client, &session, command));
+            match sending.await.unwrap_or(Ok(Err(Unanswered::TimedOut)))? {
+                Err(Unanswered::Sip { status: 481, is_repeat: false, .. }) => client.sign_in_again(&session),
+                Err(error) if error.is_definite() && error.is_for_now() => sleep(RETRY_AFTER).await,
+                Ok(reply) if !reply.is_done() && left(0).is_zero() => break,
+                reply => {
+                    let begun = reply.as_ref().ok().and_then(Reply::call).map(|call| call.call.clone());
+                    outcome(reply)?;
+                    if let (PhoneCommand::Consult { call: held, .. }, Some(id)) = (command, &begun) {
+                        let consultation = Consultation { id: id.clone(), held: held.clone() };
+                        self.change_soon(&client.user, move |phone| phone.add_consultation(consultation.clone()));
+                    }
+                    client.show();
+                    return Ok(begun);
+                }
+            }
+        }
+        Err(OrderError::Late)
+    }
+
+    /// Stores the id of a command that dials, so that the next home node does not dial for a copy of it. Other commands
+    /// name the state that they want, so a copy does no harm. Digits are never sent again.
+    async fn record_call(&self, user: &str, id: &str) -> Result<(), PhoneError> {
+        let begin = |phone: &mut PersonalPhone| {
+            phone.begin_dialling(id).then_some(()).ok_or_else(|| PhoneProblem::MaybeDialled.failed())
+        };
+        self.edit_record(user, &begin).await
+    }
+}
+
+/// The result of a command, for the person.
+fn outcome(reply: Result<Reply, Unanswered>) -> Result<(), PhoneError> {
+    let reply = reply.map_err(|error| {
+        if error.is_definite() { PhoneProblem::TryAgain.failed() } else { PhoneProblem::NoResponse.failed() }
+    })?;
+    let Some(failure) = reply.refusal() else { return Ok(()) };
+    let problem = match failure.value().unwrap_or_default() {
+        reason if reason.contains("Called") || reason.contains("estination") => PhoneProblem::InvalidNumber,
+        reason if reason.contains("OutOfService") => PhoneProblem::PhoneNotConnected,
+        "serviceNotSupported" | "requestIncompatibleWithDevice" => PhoneProblem::NotSupported,
+        // The call exists, but it still rings, for example.
+        reason if reason.ends_with("State") || reason.starts_with("requestIncompatible") => PhoneProblem::Refused,
+        reason if reason.starts_with("noCall") || reason.contains("onnection") => PhoneProblem::CallEnded,
+        _ => PhoneProblem::Refused,
+    };
+    Err(problem.refused())
+}
+
+/// Err: the command is invalid, and nothing was sent.
+async fn send(
+    client: &PhoneClient,
+    session: &RccUser,
+    command: &PhoneCommand,
+) -> Result<Result<Reply, Unanswered>, PhoneError> {
+    Ok(match command {
+        PhoneCommand::Call { number } => {
+            let number = checked(number)?;
+            let talking = session.with_view(|view| {
+                let call = view.calls().iter().find(|call| call.phase() == Phase::Talking);
+                call.map(|call| call.id.clone())
+            });
+            match talking {
+                // The phone system holds the present call.
+                Some(call) if client.can("consultationCall") => session.consult(&call, number).await,
+                _ => session.make_call(number).await,
+            }
+        }
+        PhoneCommand::Answer { call } => session.answer(call).await,
+        PhoneCommand::Hold { call } => session.hold(call).await,
+        PhoneCommand::Resume { call } => session.retrieve(call).await,
+        PhoneCommand::End { call } => client.dismiss(session, call, session.hang_up(call)).await,
+        PhoneCommand::Transfer { call, number } => {
+            let number = checked(number)?;
+            if session.with_view(|view| view.phase(call) == Some(Phase::Alerting)) {
+                client.dismiss(session, call, session.deflect(call, number)).await
+            } else {
+                session.blind_transfer(call, number).await
+            }
+        }
+        PhoneCommand::Connect { held, active } => session.transfer(held, active).await,
+        PhoneCommand::Digits { call, digits } => session.send_digits(call, checked(digits)?).await,
+        PhoneCommand::Forward { number } => session.forward(number.as_deref().map(checked).transpose()?).await,
+        PhoneCommand::DoNotDisturb { is_on } => session.set_do_not_disturb(*is_on).await,
+        PhoneCommand::Consult { call, number } => session.consult(call, checked(number)?).await,
+        PhoneCommand::Conference { held, active } => session.conference(held, active).await,
+        PhoneCommand::Swap { held, active } => session.alternate(held, active).await,
+        PhoneCommand::Reconnect { held, active } => session.reconnect(active, held).await,
+        PhoneCommand::SeeMissed
+        | PhoneCommand::ClearRecent
+        | PhoneCommand::AddFavourite { .. }
+        | PhoneCommand::RemoveFavourite { .. }
+        | PhoneCommand::PickUp { .. }
+        | PhoneCommand::ToMailbox { .. }
+        | PhoneCommand::Refresh => return Err(PhoneProblem::Internal.failed()),
+    })
+}

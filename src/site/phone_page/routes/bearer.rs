@@ -1,0 +1,97 @@
+//! The sender of a request: a page with its sign-in, or a program with a token.
+
+use std::sync::Arc;
+
+use axum::http::{HeaderMap, header};
+use lyncpin_admin::auth::identity::{hashed_token, user_of_token};
+use lyncpin_admin::backend::NotDone;
+use lyncpin_admin::view::phone_problem::PhoneProblem;
+use lyncpin_node::clock::now_ms;
+use lyncpin_proto::machine::api_token::TokenScope;
+use lyncpin_proto::machine::person_id::Address;
+
+use super::identity::{self, Owner};
+use super::state::PhoneState;
+use crate::accounts::phone_holders::may_use;
+use crate::people::People;
+use crate::phone_page::api_token::{PERSONAL_PREFIX, SITE_PREFIX};
+
+#[derive(Clone)]
+pub(super) enum Bearer {
+    SignIn(Arc<Owner>),
+    Personal { user: String, id: String },
+    Site { id: String },
+}
+
+impl Bearer {
+    /// The sender as the request claims it. [`Self::refusal`] checks the claim.
+    pub fn from_headers(headers: &HeaderMap) -> Option<Self> {
+        let token = headers.get(header::AUTHORIZATION)?.to_str().ok()?.strip_prefix("Bearer ")?;
+        let id = hashed_token(token);
+        Some(match user_of_token(PERSONAL_PREFIX, token) {
+            Some(user) => Self::Personal { user, id },
+            None if token.starts_with(SITE_PREFIX) => Self::Site { id },
+            None => Self::SignIn(Arc::new(Owner { user: identity::user_of(token)?, sign_in: id })),
+        })
+    }
+
+    /// A token names the address that its person had when it was issued. This finds the person's present one.
+    pub fn at_present_address(self, state: &PhoneState) -> Self {
+        let node = state.backend();
+        let (Some(user), Ok(people), Ok(backend)) = (self.user(), node.feature::<People>(), node.phone()) else {
+            return self;
+        };
+        let id = self.id().to_owned();
+        let has_token = |user: &String| {
+            backend
+                .load(user)
+                .is_ok_and(|phone| phone.sign_in(&id, now_ms()).is_some() || phone.tokens.find(&id).is_some())
+        };
+        let present = people.register.places(&Address::of(user)).skip(1).map(|address| address.sip()).find(has_token);
+        match (present, self) {
+            (Some(user), Self::SignIn(_)) => Self::SignIn(Arc::new(Owner { user, sign_in: id })),
+            (Some(user), Self::Personal { .. }) => Self::Personal { user, id },
+            (_, unmoved) => unmoved,
+        }
+    }
+
+    /// The hash of its token.
+    pub fn id(&self) -> &str {
+        match self {
+            Self::SignIn(owner) => &owner.sign_in,
+            Self::Personal { id, .. } | Self::Site { id } => id,
+        }
+    }
+
+    /// `None`: it acts for all people.
+    pub fn user(&self) -> Option<&str> {
+        match self {
+            Self::SignIn(owner) => Some(&owner.user),
+            Self::Personal { user, .. } => Some(user),
+            Self::Site { .. } => None,
+        }
+    }
+
+    /// Why it may not use a route now. `needed`: `None` if the route requires a sign-in. Err: the node cannot check it.
+    pub fn refusal(&self, state: &PhoneState, needed: Option<TokenScope>) -> Result<Option<PhoneProblem>, NotDone> {
+        let node = state.backend();
+        let backend = node.phone()?;
+        let scope = match self {
+            Self::SignIn(owner) => return Ok((!state.is_valid(owner)?).then_some(PhoneProblem::SignedOut)),
+            Self::Personal { user, id } => {
+                let phone = backend.load(user)?;
+                let book = node.accounts()?.load()?;
+                let token = phone.tokens.find(id).filter(|token| may_use(backend, &book, user, &phone, token));
+                match token {
+                    Some(token) if backend.has_phone(user) => Some(token.scope),
+                    _ => None,
+                }
+            }
+            Self::Site { id } => backend.site_tokens()?.find(id).map(|token| token.scope),
+        };
+        Ok(match scope {
+            None => Some(PhoneProblem::TokenInvalid),
+            Some(_) => (scope != needed).then_some(PhoneProblem::TokenScope),
+        })
+    }
+}

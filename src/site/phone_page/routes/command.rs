@@ -1,0 +1,102 @@
+//! Reads the id and the deadline of a command from its headers, and answers one that has failed.
+
+use axum::http::{HeaderMap, StatusCode};
+use axum::response::Response;
+use lyncpin_admin::PhoneProblem;
+use lyncpin_admin::backend::phone_order::{OrderError, PhoneAction, PhoneOrder};
+use lyncpin_admin::http::response::{answer, phone_problem};
+use lyncpin_admin::routes::responses::{Responses, problem_response};
+use utoipa::{IntoParams, IntoResponses};
+
+pub(crate) const ID_HEADER: &str = "lyncpin-command-id";
+pub(crate) const DEADLINE_HEADER: &str = "lyncpin-deadline";
+const ID_BYTES_MAX: usize = 64;
+
+/// The headers of an order, for the OpenAPI document.
+#[derive(IntoParams)]
+#[into_params(parameter_in = Header)]
+#[expect(dead_code, reason = "only the schema is used")]
+pub(super) struct OrderHeaders {
+    /// The last time from the events, plus the milliseconds that are left, at most 9000. After it, nothing is sent to
+    /// the phone system. Default: 9 s after the request has arrived.
+    #[param(rename = "lyncpin-deadline", nullable = false, pattern = "^[0-9a-f]{1,8}\\.[0-9]+$")]
+    deadline: Option<String>,
+    /// Random, and the same in each copy of this request. Copies get the first one's result. After a takeover a copy
+    /// never dials again, but it would send digits again.
+    #[param(rename = "lyncpin-command-id", nullable = false, pattern = "^[0-9A-Za-z-]{1,64}$")]
+    id: Option<String>,
+}
+
+/// The statuses that only [`error_response`] has, for the OpenAPI document.
+pub(super) struct OrderErrors;
+
+impl IntoResponses for OrderErrors {
+    fn responses() -> Responses {
+        let late = "Only with a deadline: it has passed, or is a time of another clock. This copy was not \
+            carried out. Another one may be sent with a newer time.";
+        let unanswered = "Only with a deadline: the other node did not answer, so the result is not known. A copy may \
+            be sent.";
+        Responses::from([
+            ("412".into(), problem_response(late).into()),
+            ("502".into(), problem_response(unanswered).into()),
+        ])
+    }
+}
+
+/// The headers of an order are invalid.
+#[derive(Debug, PartialEq, Eq, thiserror::Error)]
+pub(super) enum HeaderError {
+    #[error("{ID_HEADER} must have 1 to {ID_BYTES_MAX} letters, digits and hyphens")]
+    Id,
+    #[error("{DEADLINE_HEADER} must be a time of /api/v1/phone/events, such as 3f2a91c0.1766744589000")]
+    Deadline,
+}
+
+pub(super) fn read_order(action: PhoneAction, headers: &HeaderMap) -> Result<PhoneOrder, HeaderError> {
+    let text = |name| headers.get(name).map(|value| value.to_str().unwrap_or_default());
+    let is_id =
+        |id: &str| (1..=ID_BYTES_MAX).contains(&id.len()) && id.bytes().all(|c| c.is_ascii_alphanumeric() || c == b'-');
+    let id = text(ID_HEADER).map(|id| is_id(id).then(|| id.to_owned()).ok_or(HeaderError::Id)).transpose()?;
+    let deadline = text(DEADLINE_HEADER).map(str::parse).transpose().map_err(|_| HeaderError::Deadline)?;
+    Ok(PhoneOrder { action, id, deadline })
+}
+
+/// Only a client that sends deadlines receives the statuses after which it may send a copy.
+pub(crate) fn error_response(error: OrderError, has_deadline: bool) -> Response {
+    match error {
+        OrderError::Late if has_deadline => phone_problem(StatusCode::PRECONDITION_FAILED, PhoneProblem::Late),
+        OrderError::Unanswered if has_deadline => phone_problem(StatusCode::BAD_GATEWAY, PhoneProblem::NodeSilent),
+        error => answer(Err(error)),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use lyncpin_admin::backend::phone_order::NodeTime;
+    use lyncpin_admin::view::phone::PhoneCommand;
+    use lyncpin_proto::id::Moment;
+
+    use super::*;
+
+    fn read(name: &'static str, value: &str) -> Result<PhoneOrder, HeaderError> {
+        let mut headers = HeaderMap::new();
+        headers.insert(name, value.parse().unwrap());
+        read_order(PhoneAction::Command(PhoneCommand::SeeMissed), &headers)
+    }
+
+    #[test]
+    fn a_time_is_read_as_it_was_written() {
+        let time = NodeTime { clock: 0xa1, at: Moment(u64::MAX) };
+        assert_eq!(read(DEADLINE_HEADER, &time.to_string()).unwrap().deadline, Some(time));
+    }
+
+    #[test]
+    fn an_invalid_header_is_refused_and_not_ignored() {
+        for deadline in ["", "a1", "a1.", ".5", "a1.5.5", "a1.-5", "g.5", "123456789.5", "a1.5é"] {
+            assert_eq!(read(DEADLINE_HEADER, deadline), Err(HeaderError::Deadline), "{deadline}");
+        }
+        for id in ["", "a b", "é", &"a".repeat(ID_BYTES_MAX + 1)] {
+            assert_eq!(read(ID_HEADER, id), Err(HeaderError::Id), "{id}");
+        }
+    }
+}

@@ -1,0 +1,165 @@
+//! The person's phone: its state, the choice among several, commands, and the search in the phone book.
+
+use std::sync::Arc;
+
+use axum::extract::{Query, State};
+use axum::http::{HeaderMap, StatusCode};
+use axum::response::{IntoResponse, Response};
+use axum::{Extension, Json};
+use lyncpin_admin::backend::phone_order::PhoneAction;
+use lyncpin_admin::http::json_body::JsonBody;
+use lyncpin_admin::http::response::{answer, problem};
+use lyncpin_admin::routes::audit::Audit;
+use lyncpin_admin::routes::responses::Executed;
+use lyncpin_admin::routes::table::RouteTable;
+use lyncpin_admin::view::phone::{AppearanceView, PeopleView, PhoneCommand, PhoneView};
+use lyncpin_admin::view::phone_book::DirectoryEntryView;
+use lyncpin_admin::view::phone_problem::PhoneProblem;
+use lyncpin_admin::view::role::Role;
+use lyncpin_admin::{Done, NotDone};
+use lyncpin_node::runtime::spawn_task;
+use lyncpin_proto::machine::personal_phone::Choice;
+use serde::{Deserialize, Serialize};
+use utoipa::{IntoParams, ToSchema};
+use utoipa_axum::routes;
+
+use super::command::{OrderErrors, OrderHeaders, error_response, read_order};
+use super::identity::Owner;
+use super::state::{PhoneState, Shared};
+
+/// People in one answer of the phone book.
+const FOUND_MAX: usize = 20;
+
+pub(super) fn declare(table: &mut RouteTable<PhoneState>) {
+    table.add(routes!(phone), Role::User, Audit::None);
+    table.add(routes!(appearances), Role::User, Audit::None);
+    table.add(routes!(choose), Role::User, Audit::None);
+    table.add(routes!(command), Role::User, Audit::None);
+    table.add(routes!(people), Role::User, Audit::None);
+    table.add(routes!(phone_book), Role::User, Audit::None);
+}
+
+/// The signed-in person's phone, with its calls.
+#[utoipa::path(
+    get, path = "/api/v1/phone", operation_id = "phone", tag = "Phone",
+    responses((status = 200, body = PhoneView, description = "Its present state.")),
+)]
+async fn phone(State(state): Shared, Extension(owner): Extension<Arc<Owner>>) -> Response {
+    match state.watch(&owner.user) {
+        Ok(phone) => {
+            let view = phone.borrow().clone();
+            Json(&*view).into_response()
+        }
+        Err(error) => answer(Err(error)),
+    }
+}
+
+/// The lines and phones that the person may control.
+#[utoipa::path(
+    get, path = "/api/v1/phone/appearances", operation_id = "appearances", tag = "Phone",
+    responses((status = 200, body = Vec<AppearanceView>, description = "Every one of them.")),
+)]
+async fn appearances(State(state): Shared, Extension(owner): Extension<Arc<Owner>>) -> Response {
+    match state.backend().phone() {
+        Ok(backend) => Json(backend.appearances(owner.user.clone()).await).into_response(),
+        Err(error) => answer(Err(error)),
+    }
+}
+
+/// Control another phone. The person's sessions, also that of Lync, move to it.
+#[utoipa::path(
+    put, path = "/api/v1/phone/appearance", operation_id = "chooseAppearance", tag = "Phone",
+    params(OrderHeaders),
+    request_body(content = Choice, example = json!({"line": "tel:+14255550101;ext=5101", "device": "5101"})),
+    responses(Executed, OrderErrors),
+)]
+async fn choose(
+    State(state): Shared,
+    Extension(owner): Extension<Arc<Owner>>,
+    headers: HeaderMap,
+    JsonBody(choice): JsonBody<Choice>,
+) -> Response {
+    order(state, owner.user.clone(), &headers, PhoneAction::Choose(choice)).await
+}
+
+/// Send a command to the person's own phone.
+#[utoipa::path(
+    post, path = "/api/v1/phone/command", operation_id = "phoneCommand", tag = "Phone",
+    params(OrderHeaders),
+    request_body(content = PhoneCommand, example = json!({"do": "call", "number": "5102"})),
+    responses(Executed, OrderErrors),
+)]
+async fn command(
+    State(state): Shared,
+    Extension(owner): Extension<Arc<Owner>>,
+    headers: HeaderMap,
+    JsonBody(command): JsonBody<PhoneCommand>,
+) -> Response {
+    order(state, owner.user.clone(), &headers, PhoneAction::Command(command)).await
+}
+
+pub(super) async fn order(state: Arc<PhoneState>, user: String, headers: &HeaderMap, action: PhoneAction) -> Response {
+    order_with(state, user, headers, action, |done| answer(Ok::<_, NotDone>(done))).await
+}
+
+/// Carries out an action like [`order`], with another answer to a success.
+pub(super) async fn order_with(
+    state: Arc<PhoneState>,
+    user: String,
+    headers: &HeaderMap,
+    action: PhoneAction,
+    success: fn(Done) -> Response,
+) -> Response {
+    let order = match read_order(action, headers) {
+        Ok(order) => order,
+        Err(error) => return problem(StatusCode::BAD_REQUEST, error.to_string()),
+    };
+    let has_deadline = order.deadline.is_some();
+    // In a task of its own: if the page is closed, a command must not stop half-way.
+    let done = spawn_task(async move { state.backend().phone()?.order(user, order).await });
+    match done.await {
+        Ok(Ok(done)) => success(done),
+        Ok(Err(error)) => error_response(error, has_deadline),
+        Err(_) => answer(Err(PhoneProblem::Internal.failed())),
+    }
+}
+
+/// The person's favourites and colleagues, with the state of their phones.
+#[utoipa::path(
+    get, path = "/api/v1/phone/people", operation_id = "phonePeople", tag = "Phone",
+    responses((status = 200, body = PeopleView, description = "Both lists.")),
+)]
+async fn people(State(state): Shared, Extension(owner): Extension<Arc<Owner>>) -> Response {
+    match state.backend().phone() {
+        Ok(backend) => Json(backend.people(&owner.user)().unwrap_or_default()).into_response(),
+        Err(error) => answer(Err(error)),
+    }
+}
+
+#[derive(Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+struct Parameters {
+    #[serde(default)]
+    #[param(example = "ager")]
+    search: String,
+}
+
+#[derive(Serialize, ToSchema)]
+struct Found {
+    total: usize,
+    entries: Vec<DirectoryEntryView>,
+}
+
+/// Find colleagues by name, department or number.
+#[utoipa::path(
+    get, path = "/api/v1/phone/directory", operation_id = "phoneDirectory", tag = "Phone",
+    params(Parameters),
+    responses((status = 200, body = inline(Found), description = "At most 20 of them.")),
+)]
+async fn phone_book(State(state): Shared, Query(Parameters { search }): Query<Parameters>) -> Response {
+    let found = state.scans.run(state.backend(), move |backend| backend.directory(&search, None, FOUND_MAX)).await;
+    match found {
+        Ok((entries, total)) => Json(Found { total, entries }).into_response(),
+        Err(unanswered) => unanswered.into_response(),
+    }
+}

@@ -1,0 +1,89 @@
+//! `POST /api/v1/phone/dial`: a program places a call from a person's phone.
+
+use axum::Extension;
+use axum::Json;
+use axum::extract::State;
+use axum::http::{HeaderMap, StatusCode};
+use axum::response::IntoResponse;
+use axum::response::Response;
+use lyncpin_admin::Done;
+use lyncpin_admin::backend::phone_order::{DialKey, PhoneAction};
+use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
+use lyncpin_admin::http::response::{answer, phone_problem, problem};
+use lyncpin_admin::routes::audit::Audit;
+use lyncpin_admin::routes::table::{Access, RouteTable};
+use lyncpin_admin::view::phone_problem::PhoneProblem;
+use lyncpin_node::logging::AUDIT;
+use lyncpin_proto::machine::api_token::TokenScope;
+use lyncpin_proto::machine::directory::user_hash;
+use lyncpin_proto::machine::transaction::fingerprint;
+use serde::Deserialize;
+use serde::Serialize;
+use tracing::info;
+use utoipa::ToSchema;
+use utoipa_axum::routes;
+
+use super::bearer::Bearer;
+use super::control::order_with;
+use super::state::{PhoneState, Shared};
+use crate::accounts::routes::accounts::phone_user;
+
+const KEY_BYTES_MAX: usize = 255;
+
+pub(super) fn declare(table: &mut RouteTable<PhoneState>) {
+    table.add(routes!(dial), Access::Token(TokenScope::Dial), Audit::None);
+}
+
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct DialRequest {
+    /// A number, or a colleague's SIP address.
+    number: String,
+    /// The SIP address of the person whose phone dials. A token of the site requires it.
+    user: Option<String>,
+}
+
+#[derive(Serialize, ToSchema)]
+struct DialledView {
+    done: String,
+    /// The same as in the first events of this call. Null: a node of an older version has dialled.
+    #[schema(required)]
+    pbx_id: Option<String>,
+}
+
+impl RequestBody for DialRequest {
+    const EXAMPLE: &str = r#"{"number": "+14255550102", "user": "alice@contoso.com"}"#;
+}
+
+/// Place a call, with a token of the scope dial. A present call is held.
+///
+/// For 24 hours, a request with the same Idempotency-Key for the same person gets the first one's result, at either
+/// node. If that result was lost with a node, it gets 503 with the code `maybe_dialled`. It never dials again.
+#[utoipa::path(
+    post, path = "/api/v1/phone/dial", operation_id = "dial", tag = "Phone",
+    params(("Idempotency-Key" = Option<String>, Header, description = "Random, such as a UUID.", nullable = false)),
+    request_body(content = DialRequest, example = json!({"number": "5102"})),
+    responses((status = 200, body = DialledView, description = "The phone has dialled.")),
+)]
+async fn dial(
+    State(state): Shared,
+    Extension(bearer): Extension<Bearer>,
+    headers: HeaderMap,
+    JsonBody(DialRequest { number, user }): JsonBody<DialRequest>,
+) -> Response {
+    let key = headers.get("idempotency-key").map(|key| key.as_bytes());
+    if key.is_some_and(|key| !(1..=KEY_BYTES_MAX).contains(&key.len())) {
+        return problem(StatusCode::BAD_REQUEST, format!("Idempotency-Key must have 1 to {KEY_BYTES_MAX} bytes"));
+    }
+    let key = key.map(|key| DialKey { id: fingerprint(key), request: fingerprint(&[number.as_bytes(), key].concat()) });
+    if bearer.user().zip(user.as_deref()).is_some_and(|(own, named)| user_hash(own) != user_hash(named)) {
+        return phone_problem(StatusCode::FORBIDDEN, PhoneProblem::TokenScope);
+    }
+    let user = bearer.user().map(str::to_owned).or_else(|| phone_user(&user?).ok()?);
+    let Some(user) = user.filter(|user| state.backend().phone().is_ok_and(|backend| backend.has_phone(user))) else {
+        return answer(Err(PhoneProblem::UnknownUser.refused()));
+    };
+    info!(target: AUDIT, user, token = bearer.id(), "audit: a program requested a call");
+    let dialled = |Done { done, pbx_id, .. }| Json(DialledView { done, pbx_id }).into_response();
+    order_with(state, user, &headers, PhoneAction::Dial { number, key }, dialled).await
+}

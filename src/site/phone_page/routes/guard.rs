@@ -1,0 +1,78 @@
+//! Admits requests to the routes of the phone page.
+
+use std::sync::Arc;
+
+use axum::extract::{ConnectInfo, Request, State};
+use axum::http::{HeaderMap, StatusCode};
+use axum::middleware::Next;
+use axum::response::Response;
+use lyncpin_admin::backend::phone_order::OrderError;
+use lyncpin_admin::http::rate_limit::too_fast;
+use lyncpin_admin::http::response::{answer, phone_problem, problem};
+use lyncpin_admin::http::{Caller, OPERATOR_HEADER};
+use lyncpin_admin::routes::table::{Access, Policies};
+use lyncpin_admin::view::phone_problem::PhoneProblem;
+use lyncpin_admin::view::role::Role;
+use lyncpin_proto::machine::transaction::fingerprint;
+
+use super::bearer::Bearer;
+use super::command::{DEADLINE_HEADER, error_response};
+use super::state::PhoneState;
+use crate::people::People;
+
+/// The checks before each request. A page of another site can neither send the token nor the header that signing in
+/// requires.
+pub(super) async fn guard(
+    State((state, policies)): State<(Arc<PhoneState>, Arc<Policies>)>,
+    ConnectInfo(Caller(from)): ConnectInfo<Caller>,
+    mut request: Request,
+    next: Next,
+) -> Response {
+    let access = policies.find(&request).map(|policy| policy.access);
+    if let Some(Access::Role(least)) = access
+        && least > Role::User
+    {
+        return problem(StatusCode::FORBIDDEN, format!("this requires the role {least}"));
+    }
+    if let Ok(people) = state.backend().feature::<People>() {
+        people.settle().await;
+    }
+    if access == Some(Access::SignIn) {
+        if let Some(refused) = too_fast(&state.rate_limit, from.ip()) {
+            return refused;
+        }
+        return if request.headers().contains_key(OPERATOR_HEADER) {
+            next.run(request).await
+        } else {
+            problem(StatusCode::FORBIDDEN, format!("signing in requires the header {OPERATOR_HEADER}"))
+        };
+    }
+    let bearer = match identify(&state, request.headers(), access) {
+        Ok(bearer) => bearer,
+        Err(refused) => return too_fast(&state.rate_limit, from.ip()).unwrap_or(*refused),
+    };
+    if let Some(refused) = too_fast(&state.sign_in_rate_limit, fingerprint(bearer.id().as_bytes())) {
+        return refused;
+    }
+    if let Bearer::SignIn(owner) = &bearer {
+        request.extensions_mut().insert(owner.clone());
+    }
+    request.extensions_mut().insert(bearer);
+    next.run(request).await
+}
+
+/// Err: the answer to a request that is not let in.
+fn identify(state: &PhoneState, headers: &HeaderMap, access: Option<Access>) -> Result<Bearer, Box<Response>> {
+    let Some(bearer) = Bearer::from_headers(headers).map(|bearer| bearer.at_present_address(state)) else {
+        return Err(Box::new(phone_problem(StatusCode::UNAUTHORIZED, PhoneProblem::SignedOut)));
+    };
+    let scope = if let Some(Access::Token(scope)) = access { Some(scope) } else { None };
+    Err(Box::new(match bearer.refusal(state, scope) {
+        Ok(None) => return Ok(bearer),
+        Ok(Some(refusal @ PhoneProblem::TokenScope)) => phone_problem(StatusCode::FORBIDDEN, refusal),
+        Ok(Some(refusal)) => phone_problem(StatusCode::UNAUTHORIZED, refusal),
+        // For example, this node is starting. The page sends its command again.
+        Err(_) if headers.contains_key(DEADLINE_HEADER) => error_response(OrderError::Late, true),
+        Err(error) => answer(Err(error)),
+    }))
+}

@@ -1,0 +1,81 @@
+//! The identity of the phone page's user. The token of a sign-in names the person, whose record has the sign-in.
+
+use lyncpin_admin::PhoneError;
+use lyncpin_admin::auth::identity::{hashed_token, token_naming, user_of_token};
+use lyncpin_admin::backend::NotDone;
+use lyncpin_admin::view::phone_problem::PhoneProblem;
+use lyncpin_node::clock::now_ms;
+use lyncpin_node::runtime::spawn_task;
+use lyncpin_proto::machine::personal_phone::PhoneAccount;
+
+use super::state::PhoneState;
+use crate::accounts::phone_holders::may_control;
+
+const TOKEN_PREFIX: &str = "lyncpin-phone-";
+
+/// The person who sends a request.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Owner {
+    /// The SIP address.
+    pub user: String,
+    /// The id of the sign-in.
+    pub sign_in: String,
+}
+
+/// A new token for this user, and the id of its sign-in. `None`: the kernel provides no random numbers.
+pub(crate) fn new_token(user: &str) -> Option<(String, String)> {
+    let token = token_naming(TOKEN_PREFIX, user)?;
+    let id = hashed_token(&token);
+    Some((token, id))
+}
+
+pub(super) fn user_of(token: &str) -> Option<String> {
+    user_of_token(TOKEN_PREFIX, token)
+}
+
+impl PhoneState {
+    /// The account with which this person has signed in.
+    pub(super) fn account_of(&self, owner: &Owner) -> Result<PhoneAccount, PhoneError> {
+        let phone = self.backend().phone()?.load(&owner.user)?;
+        let account = phone.sign_in(&owner.sign_in, now_ms()).map(|sign_in| sign_in.account.clone());
+        account.ok_or_else(|| PhoneProblem::SignedOut.refused())
+    }
+
+    /// Whether this person is still signed in and has a phone. Err: the node cannot check it now.
+    pub(super) fn is_valid(&self, owner: &Owner) -> Result<bool, NotDone> {
+        let node = self.backend();
+        let backend = node.phone()?;
+        let now_ms = now_ms();
+        let phone = backend.load(&owner.user)?;
+        let Some(sign_in) = phone.sign_in(&owner.sign_in, now_ms) else { return Ok(false) };
+        if !may_control(backend, &*node.accounts()?.load()?, &owner.user, &phone, sign_in) {
+            return Ok(false);
+        }
+        if sign_in.is_use_due(now_ms) {
+            let backend = self.backend();
+            let Owner { user, sign_in } = owner.clone();
+            // Err: there is no quorum. The next request tries again.
+            spawn_task(async move {
+                backend.phone()?.change(user, Box::new(move |phone| phone.use_sign_in(&sign_in, now_ms))).await
+            });
+        }
+        Ok(backend.has_phone(&owner.user))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_token_names_its_user_and_is_random() {
+        let user = "sip:zoë@contoso.com";
+        let (one, id) = new_token(user).unwrap();
+        let (other, _) = new_token(user).unwrap();
+        assert_eq!(user_of(&one).as_deref(), Some(user));
+        assert!(one != other && id == hashed_token(&one));
+        for wrong in ["", "lyncpin-phone-", "lyncpin-phone-!.x", "lyncpin-sign-in-x"] {
+            assert_eq!(user_of(wrong), None, "{wrong}");
+        }
+    }
+}

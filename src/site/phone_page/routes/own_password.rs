@@ -1,0 +1,100 @@
+//! `PUT /api/v1/phone/password`: people change the password of their account of the gateway on the phone page.
+
+use std::sync::Arc;
+
+use axum::Extension;
+use axum::extract::{ConnectInfo, State};
+use axum::http::StatusCode;
+use axum::response::Response;
+use lyncpin_admin::auth::guesses::{Guesser, Page};
+use lyncpin_admin::backend::account_book::{Account, AccountBook};
+use lyncpin_admin::http::Caller;
+use lyncpin_admin::http::json_body::JsonBody;
+use lyncpin_admin::http::response::{answer, phone_problem};
+use lyncpin_admin::routes::audit::Audit;
+use lyncpin_admin::routes::responses::Executed;
+use lyncpin_admin::routes::table::RouteTable;
+use lyncpin_admin::view::Done;
+use lyncpin_admin::view::role::Role;
+use lyncpin_admin::{PhoneError, PhoneProblem};
+use lyncpin_node::logging::AUDIT;
+use lyncpin_proto::machine::personal_phone::{PersonalPhone, PhoneAccount};
+use tracing::info;
+use utoipa_axum::routes;
+
+use super::identity::Owner;
+use super::state::{PhoneState, Shared};
+use crate::accounts::phone_holders::local_account;
+use crate::accounts::routes::own_password::{CHANGED, OwnPassword};
+use crate::accounts::routes::sign_in::run_detached;
+
+pub(super) fn declare(table: &mut RouteTable<PhoneState>) {
+    table.add(routes!(change), Role::User, Audit::None);
+}
+
+/// Change the password of the person's Lyncpin account. Its other sign-ins end.
+#[utoipa::path(
+    put, path = "/api/v1/phone/password", operation_id = "phoneChangePassword", tag = "Phone",
+    request_body(
+        content = OwnPassword,
+        example = json!({"old": "correct horse battery", "new": "another long password"}),
+    ),
+    responses(Executed),
+)]
+async fn change(
+    State(state): Shared,
+    ConnectInfo(Caller(from)): ConnectInfo<Caller>,
+    Extension(owner): Extension<Arc<Owner>>,
+    JsonBody(passwords): JsonBody<OwnPassword>,
+) -> Response {
+    let name = match state.account_of(&owner) {
+        Ok(PhoneAccount::Local { name, .. }) => name,
+        Ok(PhoneAccount::Domain(_) | PhoneAccount::Provider) => {
+            return phone_problem(StatusCode::CONFLICT, PhoneProblem::DomainPassword);
+        }
+        Err(error) => return answer(Err(error)),
+    };
+    let (account, hash) =
+        match passwords.check(&state.slot, Guesser { from: from.ip(), page: Page::Phone }, &name).await {
+            Ok(checked) => checked,
+            Err(refused) => return refused,
+        };
+    let stored = run_detached(async move {
+        store(&state, &owner, account, hash).await?;
+        info!(target: AUDIT, operator = name, peer = %from, "audit: a person changed the own password on the phone page");
+        Ok::<_, PhoneError>(Done::new(CHANGED))
+    });
+    answer(stored.await)
+}
+
+/// This sign-in is valid after each step. All others of the account end with the second one.
+async fn store(state: &PhoneState, owner: &Owner, checked: Account, hash: String) -> Result<(), PhoneError> {
+    let node = state.backend();
+    let next = local_account(&Account { password: hash.clone(), ..checked.clone() });
+    let announce = {
+        let id = owner.sign_in.clone();
+        let present = local_account(&checked);
+        let next = next.clone();
+        move |phone: &mut PersonalPhone| {
+            phone.change_sign_in(&id, |stored| stored.next_account = Some(next.clone()));
+            phone.tokens.announce_password(&present, &next);
+        }
+    };
+    state.change(owner.user.clone(), Box::new(announce)).await?;
+
+    // No sign-in to the admin page has this id.
+    let id = owner.sign_in.clone();
+    let change = move |book: &mut AccountBook| book.change_own_password(&id, &checked, hash.clone());
+    node.accounts()?.change(Box::new(change)).await?;
+
+    let id = owner.sign_in.clone();
+    let settle = move |phone: &mut PersonalPhone| {
+        phone.change_sign_in(&id, |stored| {
+            stored.account = next.clone();
+            stored.next_account = None;
+        });
+    };
+    // Err: the password has changed all the same. Only a node of an older version asks for it again.
+    let _ = state.change(owner.user.clone(), Box::new(settle)).await;
+    Ok(())
+}

@@ -1,0 +1,241 @@
+//! `/api/v1/phone/sign-in`: signing in to the phone page, with a domain account or one of the gateway that names its
+//! user.
+
+use std::net::{IpAddr, SocketAddr};
+use std::sync::Arc;
+use std::time::Instant;
+
+use axum::extract::{ConnectInfo, State};
+use axum::http::StatusCode;
+use axum::response::{IntoResponse, Response};
+use axum::{Extension, Json};
+use lyncpin_admin::Failure;
+use lyncpin_admin::PhoneError;
+use lyncpin_admin::auth::guesses::{Guesser, Page, locked_out};
+use lyncpin_admin::auth::identity::Proof;
+use lyncpin_admin::auth::password::Verdict;
+use lyncpin_admin::backend::NotDone;
+use lyncpin_admin::backend::account_book::account_name;
+use lyncpin_admin::backend::domain_check::DomainRefusal;
+use lyncpin_admin::backend::page_refusal::PageRefusal;
+use lyncpin_admin::http::Caller;
+use lyncpin_admin::http::json_body::JsonBody;
+use lyncpin_admin::http::response::{Problem, answer, phone_problem};
+use lyncpin_admin::routes::audit::Audit;
+use lyncpin_admin::routes::responses::{Failed, Refused};
+use lyncpin_admin::routes::table::{Access, RouteTable};
+use lyncpin_admin::view::Done;
+use lyncpin_admin::view::phone::PhoneSignedInView;
+use lyncpin_admin::view::phone_problem::PhoneProblem;
+use lyncpin_admin::view::role::Role;
+use lyncpin_node::clock::now_ms;
+use lyncpin_node::logging::AUDIT;
+use lyncpin_proto::config::Secret;
+use lyncpin_proto::machine::person_id::Address;
+use lyncpin_proto::machine::personal_phone::{PersonalPhone, PhoneAccount, PhoneSignIn};
+use tracing::{info, warn};
+use utoipa_axum::routes;
+
+use super::identity::{Owner, new_token};
+use super::state::{PhoneState, Shared};
+use crate::accounts::accepts_passwords;
+use crate::accounts::phone_holders::{begin, is_with_its_person, local_account};
+use crate::accounts::routes::sign_in::{Credentials, MeView, REFUSED_AFTER, run_detached};
+use crate::people::People;
+
+pub(super) fn declare(table: &mut RouteTable<PhoneState>) {
+    table.add(routes!(sign_in), Access::SignIn, Audit::None);
+    table.add(routes!(sign_out), Role::User, Audit::None);
+    table.add(routes!(me), Role::User, Audit::None);
+}
+
+pub(super) struct Verified {
+    pub user: String,
+    pub account: PhoneAccount,
+    /// The time when the password of a domain account was set.
+    pub password_set_ms: Option<u64>,
+}
+
+enum Checked {
+    Right(Verified),
+    /// `reason`: for the log.
+    Wrong {
+        reason: String,
+        is_down: bool,
+    },
+    LockedOut,
+}
+
+impl PhoneState {
+    /// An account of the gateway comes before a domain account of the same name.
+    async fn check(self: Arc<Self>, from: IpAddr, typed: String, password: String) -> Result<Checked, PhoneError> {
+        let node = self.backend();
+        let by = Guesser { from, page: Page::Phone };
+        let backend = node.phone()?;
+        if let Ok(people) = node.feature::<People>() {
+            people.catch_up().await?;
+        }
+        let book = node.accounts()?.load()?;
+        // A name that no account can have is an unknown one. The passwords of administrators who name no user cannot
+        // be guessed from here.
+        let account = account_name(&typed).ok().and_then(|name| book.account(&name));
+        let account = account.filter(|account| account.user.is_some());
+        if account.is_none() && backend.has_domain() {
+            let find = backend.find_domain_account(typed.clone());
+            let check = async {
+                let checked = backend.check_domain_account(typed.clone(), Secret::new(password)).await;
+                checked
+                    .unwrap_or_else(|| Err(DomainRefusal { reason: "there is no such account".into(), is_down: false }))
+            };
+            return Ok(match self.slot.guesses.check_domain(by, &typed, find, check).await {
+                Some((found, Ok((id, user)))) => {
+                    let password_set_ms = found.and_then(|found| found.password_set_ms);
+                    Checked::Right(Verified { user, account: PhoneAccount::Domain(id), password_set_ms })
+                }
+                Some((_, Err(DomainRefusal { reason, is_down }))) => Checked::Wrong { reason, is_down },
+                None => Checked::LockedOut,
+            });
+        }
+        let verdict = self.slot.guesses.check_local(by, &typed, account, password).await;
+        Ok(match (verdict, account.and_then(|account| Some((account.user.clone()?, local_account(account))))) {
+            (Verdict::Granted, Some((user, account))) => {
+                Checked::Right(Verified { user, account, password_set_ms: None })
+            }
+            (Verdict::LockedOut, _) => Checked::LockedOut,
+            (_, account) => {
+                match account {
+                    Some((user, _)) => backend.note_refusal(&user, PageRefusal::WrongPassword),
+                    None => backend.note_refusal("", PageRefusal::AccountUnknown),
+                }
+                let reason = "name or password of an account of the gateway is wrong, or it names no user".to_owned();
+                Checked::Wrong { reason, is_down: false }
+            }
+        })
+    }
+
+    /// `None`: this person has no phone.
+    async fn begin(&self, verified: Verified) -> Result<Option<PhoneSignedInView>, PhoneError> {
+        let node = self.backend();
+        let Verified { user, account, password_set_ms } = verified;
+        let backend = node.phone()?;
+        let book = node.accounts()?.load()?;
+        if !backend.has_phone(&user) {
+            backend.note_refusal(&user, PageRefusal::NoPhone);
+            return Ok(None);
+        }
+        let people = node.feature::<People>().ok();
+        let holder = people.as_ref().map(|people| people.register.person_at(&Address::of(&user)));
+        let names_other = |name: &str| book.person_of(name).is_some_and(|person| Some(person) != holder.as_ref());
+        let person = match &account {
+            PhoneAccount::Local { name, .. }
+                if names_other(name) || !is_with_its_person(backend, &user, &backend.load(&user)?, name) =>
+            {
+                warn!(
+                    user,
+                    account = name,
+                    "this address has passed to another person; give the account its user again"
+                );
+                backend.note_refusal(&user, PageRefusal::AddressMoved);
+                return Ok(None);
+            }
+            PhoneAccount::Local { .. } => backend.listed_account(user.clone()).await,
+            PhoneAccount::Domain(_) | PhoneAccount::Provider => None,
+        };
+        let (token, id) = new_token(&user).ok_or_else(|| NotDone::failed(Failure::NoRandomness))?;
+        let mut sign_in = PhoneSignIn::new(id, account, now_ms());
+        sign_in.password_set_ms = password_set_ms;
+        let address = user.clone();
+        let change = move |phone: &mut PersonalPhone| begin(phone, &book, &address, sign_in.clone(), person.as_deref());
+        self.change(user.clone(), Box::new(change)).await?;
+        backend.note_sign_in(&user);
+        people.iter().for_each(|people| people.request_review());
+        Ok(Some(PhoneSignedInView { token, user }))
+    }
+}
+
+/// Sign in to the phone page, with a domain account or an account that names its user.
+#[utoipa::path(
+    post, path = "/api/v1/phone/sign-in", operation_id = "phoneSignIn", tag = "Phone",
+    request_body(content = Credentials, example = json!({"name": "zoe", "password": "correct horse battery"})),
+    responses(
+        (
+            status = 200,
+            body = PhoneSignedInView,
+            description = "The token for further requests of the phone page to any node.",
+        ),
+        (status = 401, body = Problem, description = "Name or password is wrong."),
+        (
+            status = 403,
+            body = Problem,
+            description = "The header is missing, or this Lyncpin account has no phone. A domain account without \
+                one gets 401.",
+        ),
+        Refused,
+        Failed,
+    ),
+)]
+async fn sign_in(
+    State(state): Shared,
+    ConnectInfo(Caller(from)): ConnectInfo<Caller>,
+    JsonBody(Credentials { name, password }): JsonBody<Credentials>,
+) -> Response {
+    if !accepts_passwords(&*state.backend()) {
+        return answer(Err(PhoneProblem::PasswordsOff.refused()));
+    }
+    let started_at = Instant::now();
+    let verified = match run_detached(state.clone().check(from.ip(), name, password)).await {
+        Ok(Checked::Right(verified)) => verified,
+        Ok(Checked::LockedOut) => return locked_out(),
+        Ok(Checked::Wrong { reason, is_down }) => {
+            info!(target: AUDIT, reason, peer = %from, "audit: a sign-in to the phone page was refused");
+            if is_down {
+                return phone_problem(StatusCode::SERVICE_UNAVAILABLE, PhoneProblem::DirectoryDown);
+            }
+            tokio::time::sleep_until((started_at + REFUSED_AFTER).into()).await;
+            return phone_problem(StatusCode::UNAUTHORIZED, PhoneProblem::WrongPassword);
+        }
+        Err(error) => return answer(Err(error)),
+    };
+    admit(&state, verified, from).await
+}
+
+pub(super) async fn admit(state: &PhoneState, verified: Verified, from: SocketAddr) -> Response {
+    let user = verified.user.clone();
+    match state.begin(verified).await {
+        Ok(Some(view)) => {
+            info!(target: AUDIT, user, peer = %from, "audit: a person signed in to the phone page");
+            Json(view).into_response()
+        }
+        Ok(None) => {
+            info!(target: AUDIT, user, peer = %from, "audit: a person without a phone tried to sign in to the phone page");
+            phone_problem(StatusCode::FORBIDDEN, PhoneProblem::NoPhoneYet)
+        }
+        Err(error) => answer(Err(error)),
+    }
+}
+
+/// The account with which this person has signed in. The name of a domain account is its SIP address.
+#[utoipa::path(
+    get, path = "/api/v1/phone/me", operation_id = "phoneMe", tag = "Phone",
+    responses((status = 200, body = MeView, description = "The account.")),
+)]
+async fn me(State(state): Shared, Extension(owner): Extension<Arc<Owner>>) -> Response {
+    let (name, proof) = match state.account_of(&owner) {
+        Ok(PhoneAccount::Local { name, .. }) => (name, Proof::SignIn(owner.sign_in.clone())),
+        Ok(PhoneAccount::Domain(_)) => (owner.user.clone(), Proof::Domain(owner.sign_in.clone())),
+        Ok(PhoneAccount::Provider) => (owner.user.clone(), Proof::Provider(owner.sign_in.clone())),
+        Err(error) => return answer(Err(error)),
+    };
+    Json(MeView { name, role: Role::User, proof: proof.name().to_owned() }).into_response()
+}
+
+/// End the sign-in that this request uses.
+#[utoipa::path(
+    delete, path = "/api/v1/phone/sign-in", operation_id = "phoneSignOut", tag = "Phone",
+    responses((status = 200, body = Done, description = "It has ended.")),
+)]
+async fn sign_out(State(state): Shared, Extension(owner): Extension<Arc<Owner>>) -> Response {
+    let Owner { user, sign_in } = (*owner).clone();
+    let ended = async { state.change(user, Box::new(move |phone| phone.end(|one| one.id == sign_in))).await };
+    answer(ended.await.map(|()| Done::new("signed out")))
+}

@@ -1,0 +1,64 @@
+//! `/api/v1/phone/sign-on`: signing in to the phone page through the provider of single sign-on.
+
+use axum::Json;
+use axum::extract::{ConnectInfo, State};
+use axum::response::Response;
+use lyncpin_admin::http::Caller;
+use lyncpin_admin::http::json_body::JsonBody;
+use lyncpin_admin::http::response::{answer, json_or_problem};
+use lyncpin_admin::routes::audit::Audit;
+use lyncpin_admin::routes::responses::{Failed, Refused};
+use lyncpin_admin::routes::table::{Access, RouteTable};
+use lyncpin_admin::view::phone::PhoneSignedInView;
+use lyncpin_proto::machine::personal_phone::PhoneAccount;
+use utoipa_axum::routes;
+
+use super::sign_in::{Verified, admit};
+use super::state::{PhoneState, Shared};
+use crate::accounts::routes::sign_in::run_detached;
+use crate::sign_on::{SignOn, SignOnRequest, SignOnReturn, SignOnView, WaysView};
+
+pub(super) fn declare(table: &mut RouteTable<PhoneState>) {
+    table.add(routes!(ways), Access::SignIn, Audit::None);
+    table.add(routes!(begin), Access::SignIn, Audit::None);
+    table.add(routes!(finish), Access::SignIn, Audit::None);
+}
+
+/// How people can sign in to this page.
+#[utoipa::path(
+    get, path = "/api/v1/phone/sign-on", operation_id = "phoneSignInWays", tag = "Phone",
+    responses((status = 200, body = WaysView, description = "The ways.")),
+)]
+async fn ways(State(state): Shared) -> Json<WaysView> {
+    Json(WaysView::of(&*state.backend()))
+}
+
+/// Begin a sign-in through the provider of single sign-on.
+#[utoipa::path(
+    post, path = "/api/v1/phone/sign-on", operation_id = "beginPhoneSignOn", tag = "Phone",
+    request_body = SignOnRequest,
+    responses((status = 200, body = SignOnView, description = "Where the browser signs in."), Refused, Failed),
+)]
+async fn begin(State(state): Shared, JsonBody(request): JsonBody<SignOnRequest>) -> Response {
+    json_or_problem(SignOn::begin(&*state.backend(), request).await)
+}
+
+/// Finish that sign-in, at any node of the pair.
+#[utoipa::path(
+    put, path = "/api/v1/phone/sign-on", operation_id = "finishPhoneSignOn", tag = "Phone",
+    request_body = SignOnReturn,
+    responses((status = 200, body = PhoneSignedInView, description = "The token for further requests."), Refused, Failed),
+)]
+async fn finish(
+    State(state): Shared,
+    ConnectInfo(Caller(from)): ConnectInfo<Caller>,
+    JsonBody(returned): JsonBody<SignOnReturn>,
+) -> Response {
+    let node = state.backend();
+    match run_detached(async move { SignOn::person(&*node, returned).await }).await {
+        Ok(user) => {
+            admit(&state, Verified { user, account: PhoneAccount::Provider, password_set_ms: None }, from).await
+        }
+        Err(error) => answer(Err(error)),
+    }
+}

@@ -1,0 +1,60 @@
+//! `/api/v1/tokens`: the tokens with which a CRM's server dials for any person, or reads all call events.
+
+use axum::extract::{Path, State};
+use axum::response::{IntoResponse, Response};
+use axum::{Extension, Json};
+use lyncpin_admin::backend::NotDone;
+use lyncpin_admin::http::json_body::JsonBody;
+use lyncpin_admin::http::response::{AuditDetail, answer};
+use lyncpin_admin::routes::audit::Audit;
+use lyncpin_admin::routes::responses::{Executed, Failed, Refused};
+use lyncpin_admin::routes::state::{AdminState, Shared};
+use lyncpin_admin::routes::table::RouteTable;
+use lyncpin_admin::view::role::Role;
+use utoipa_axum::routes;
+
+use super::api_token;
+use super::token_view::{CreatedTokenView, NewToken, TokenView};
+
+pub fn declare(table: &mut RouteTable<AdminState>) {
+    table.add(routes!(list), Role::Administrator, Audit::None);
+    table.add(routes!(add), Role::Administrator, Audit::DetailedChange("added a CRM token"));
+    table.add(routes!(revoke), Role::Administrator, Audit::DetailedChange("revoked the CRM token"));
+}
+
+/// The site's tokens for a CRM. While the phone page is off, none is valid and none is listed.
+#[utoipa::path(
+    get, path = "/api/v1/tokens", operation_id = "siteTokens", tag = "Account",
+    responses((status = 200, body = Vec<TokenView>, description = "Oldest first."), Failed),
+)]
+async fn list(State(state): Shared) -> Response {
+    match state.backend().phone().and_then(|backend| backend.site_tokens()) {
+        Ok(tokens) => Json(tokens.all.into_iter().map(TokenView::from).collect::<Vec<_>>()).into_response(),
+        Err(NotDone::Refused(_)) => Json(Vec::<TokenView>::new()).into_response(),
+        Err(error) => answer(Err(error)),
+    }
+}
+
+/// Create a token that dials for any person, or reads all call events.
+#[utoipa::path(
+    post, path = "/api/v1/tokens", operation_id = "addSiteToken", tag = "Account",
+    request_body = NewToken,
+    responses((status = 200, body = CreatedTokenView, description = "The token, which is shown only once."), Refused, Failed),
+)]
+async fn add(State(state): Shared, JsonBody(new): JsonBody<NewToken>) -> Response {
+    let detail = AuditDetail(format!("{}, with the scope {}", new.name.trim(), new.scope.name()));
+    match api_token::issue(&*state.backend(), None, new).await {
+        Ok(created) => (Extension(detail), Json(created)).into_response(),
+        Err(error) => answer(Err(error)),
+    }
+}
+
+/// Revoke a token. Its open streams end.
+#[utoipa::path(
+    delete, path = "/api/v1/tokens/{id}", operation_id = "revokeSiteToken", tag = "Account",
+    params(("id" = String, Path, description = "As in the list.")),
+    responses(Executed, Refused, Failed),
+)]
+async fn revoke(State(state): Shared, Path(id): Path<String>) -> Response {
+    answer(api_token::revoke(&*state.backend(), None, id).await)
+}

@@ -1,0 +1,146 @@
+//! The content of a person's pages.
+
+use lyncpin_admin::{
+    CallFailure, CallRouteView, FailedCallView, MissedCallView, PhoneCallState, PhoneCallView, PhoneView,
+};
+use lyncpin_node::client::{Call, Phase};
+use lyncpin_proto::csta::DeviceRef;
+use lyncpin_proto::machine::personal_phone::{MissedCall, PersonalPhone};
+use lyncpin_proto::machine::tel::Tel;
+
+use super::{PhonePage, recent};
+
+/// The commands of the page, each with the service that it needs.
+const COMMANDS: [(&str, &str); 15] = [
+    ("call", "makeCall"),
+    ("answer", "answerCall"),
+    ("hold", "holdCall"),
+    ("resume", "retrieveCall"),
+    ("end", "clearConnection"),
+    ("transfer", "singleStepTransfer"),
+    ("connect", "transferCall"),
+    ("digits", "generateDigits"),
+    ("forward", "setForwarding"),
+    ("do_not_disturb", "setDoNotDisturb"),
+    ("deflect", "deflectCall"),
+    ("consult", "consultationCall"),
+    ("conference", "conferenceCall"),
+    ("swap", "alternateCall"),
+    ("reconnect", "reconnectCall"),
+];
+
+pub(super) fn commands(can: impl Fn(&str) -> bool) -> Vec<String> {
+    COMMANDS.iter().filter(|(_, leaf)| can(leaf)).map(|(name, _)| (*name).to_owned()).collect()
+}
+
+/// The other party of a call, as the phone system names it.
+pub(super) fn other_party(call: &Call) -> &str {
+    let party = call.parties.iter().map(|party| party.device.as_str()).find(|device| !device.is_empty());
+    let named = if call.is_outgoing { &call.called } else { &call.calling };
+    party.or_else(|| DeviceRef::as_device(named)).unwrap_or_default()
+}
+
+impl PhonePage {
+    /// The part of the view that needs no session.
+    pub(super) fn stored_view(&self, user: &str, record: &PersonalPhone) -> PhoneView {
+        let missed = |call: &MissedCall| MissedCallView {
+            number: call.number.clone(),
+            name: self.name_of(&call.number),
+            at_ms: call.at_ms,
+            is_seen: call.is_seen,
+        };
+        let mut recent = recent::merged(self.recent_calls(user), record);
+        for call in &mut recent {
+            call.route.iter_mut().for_each(|route| route.called_name = self.name_of(&route.called));
+            let colleague = self.name_of(&call.answered_by);
+            if !colleague.is_empty() {
+                call.answered_by = colleague;
+            }
+        }
+        for call in recent.iter_mut().filter(|call| Tel::parse(&call.number).is_ok()) {
+            if call.name.is_empty() {
+                call.name = self.name_of(&call.number);
+            }
+            call.can_redial = true;
+            call.crm_url = self.crm_link(user, &call.number, &call.name);
+        }
+        PhoneView {
+            user: user.to_owned(),
+            name: self.name_of(user),
+            missed: record.missed.iter().map(missed).collect(),
+            recent,
+            recent_list: self.node.call_feed.list().keyword().to_owned(),
+            ..PhoneView::default()
+        }
+    }
+
+    /// `typed`: the number, if the call was placed here.
+    pub(super) fn call_view(&self, user: &str, call: &Call, typed: Option<String>, since_ms: u64) -> PhoneCallView {
+        let (number, name) = match (other_party(call), typed) {
+            ("", Some(typed)) => (typed.clone(), self.name_of(&self.shown_number(user, &typed).unwrap_or(typed))),
+            (number, _) => (number.to_owned(), self.name_of(number)),
+        };
+        PhoneCallView {
+            id: call.id.clone(),
+            state: state(call.phase()),
+            is_outgoing: call.is_outgoing,
+            crm_url: self.crm_link(user, other_party(call), &name),
+            name,
+            number,
+            others: call.parties.len(),
+            since_ms,
+            failure: (call.phase() == Phase::Failed)
+                .then(|| CallFailure::from_cause(call.failed.as_deref().unwrap_or_default())),
+            consults_for: None,
+            route: None,
+        }
+    }
+
+    /// Adds what the events of a monitor lack: the consultations, and what the journal has about each call.
+    pub(super) fn add_call_facts(&self, user: &str, record: &PersonalPhone, calls: &mut [PhoneCallView]) {
+        if calls.is_empty() {
+            return;
+        }
+        let ids: Vec<String> = calls.iter().map(|call| call.id.clone()).collect();
+        let in_journal = self.node.call_feed.open_of(user);
+        for call in calls {
+            let mut consultations = record.consultations.iter();
+            let consultation =
+                consultations.find(|one| one.id == call.id && call.is_outgoing && ids.contains(&one.held));
+            call.consults_for = consultation.map(|one| one.held.clone());
+            let Some(entry) = in_journal.iter().find(|entry| entry.leg == call.id) else { continue };
+            if call.name.is_empty() && entry.number == call.number {
+                call.name.clone_from(&entry.name);
+                call.crm_url = self.crm_link(user, &call.number, &call.name);
+            }
+            call.route = recent::route_of(entry)
+                .map(|route| CallRouteView { called_name: self.name_of(&route.called), ..route });
+        }
+    }
+
+    pub(super) fn failed_view(&self, user: &str, call: &Call, typed: Option<String>) -> FailedCallView {
+        let PhoneCallView { id, number, name, .. } = self.call_view(user, call, typed.clone(), 0);
+        FailedCallView {
+            id,
+            number: typed.unwrap_or(number),
+            name,
+            reason: CallFailure::from_cause(call.failed.as_deref().unwrap_or_default()),
+        }
+    }
+
+    fn crm_link(&self, user: &str, number: &str, name: &str) -> Option<String> {
+        let user = user.trim_start_matches("sip:").to_lowercase();
+        Some(self.crm_url.as_ref()?.filled(&Tel::parse(number).ok()?.number, name, &user))
+    }
+}
+
+fn state(phase: Phase) -> PhoneCallState {
+    match phase {
+        Phase::Alerting => PhoneCallState::Incoming,
+        Phase::Initiated | Phase::Dialling | Phase::Queued => PhoneCallState::Dialling,
+        Phase::Ringing => PhoneCallState::Ringing,
+        Phase::Talking | Phase::Alone => PhoneCallState::Talking,
+        Phase::Held => PhoneCallState::Held,
+        Phase::Failed => PhoneCallState::Failed,
+    }
+}

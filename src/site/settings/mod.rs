@@ -1,0 +1,185 @@
+//! The site's settings at a running node: their routes, their stored versions, and their rollout.
+//!
+//! ```text
+//! change ─▶ merge and check ─▶ lock_out ─▶ store version n + 1
+//!                                                │ on each node, one at a time
+//!             rollout: take the turn ─▶ switchover ─▶ replace the gateway ─▶ pass the turn on
+//!                                                            │ it does not start
+//!                                          the previous gateway, and version n + 2 as a rollback
+//! ```
+//!
+//! A gateway never changes its configuration. Its successor continues from the records, as after a takeover.
+
+mod change;
+mod directory_test;
+pub(crate) mod error;
+mod lock_out;
+mod node_settings;
+mod peers;
+mod rollout;
+pub mod routes;
+mod turn;
+pub(super) mod versions;
+pub mod view;
+mod visitors;
+
+use std::sync::Arc;
+
+use lyncpin_admin::Backend;
+use lyncpin_admin::backend::released::{Returns, SettingsMethod};
+use lyncpin_admin::feature::{Context, Feature};
+use lyncpin_admin::{LinkTestView, NotDone, TroubleView};
+use lyncpin_node::actor::node::Node;
+use lyncpin_proto::config::site::Merged;
+use lyncpin_proto::config::site::{SECTIONS, Version};
+use lyncpin_users::UserList;
+
+use self::error::{SettingsError, SettingsRefusal};
+pub use self::node_settings::NodeSettings;
+use self::view::{
+    DirectoryTestView, NodeSettingsView, SettingsChange, SettingsChangedView, SettingsVersionView, SettingsView,
+};
+use crate::pair_address::PairAddress;
+use crate::phone_check::PhoneCheck;
+
+pub struct Settings {
+    /// `None`: the node has no configuration file.
+    pub(crate) process: Option<Arc<NodeSettings>>,
+    node: Arc<Node>,
+    name: String,
+    users: Arc<UserList>,
+    phone_check: Arc<PhoneCheck>,
+    /// `None`: this is a single node.
+    pair_address: Option<Arc<PairAddress>>,
+}
+
+/// It has no child: the process follows the versions, because a new one replaces the gateway.
+impl Feature for Settings {
+    fn alerts(&self) -> Vec<TroubleView> {
+        self.process.iter().flat_map(|settings| settings.alerts(&self.name)).collect()
+    }
+}
+
+impl Returns<Settings> for SettingsMethod {}
+
+impl Settings {
+    pub fn running(backend: &dyn Backend) -> Result<Arc<Self>, NotDone> {
+        backend.feature().map_err(|error| match error {
+            NotDone::Refused(_) => NotDone::refused(SettingsRefusal::NoSettings),
+            not_yet => not_yet,
+        })
+    }
+
+    #[doc(hidden)]
+    pub fn new(
+        context: &Context<'_>,
+        process: Option<Arc<NodeSettings>>,
+        users: &Arc<UserList>,
+        phone_check: &Arc<PhoneCheck>,
+        pair_address: Option<Arc<PairAddress>>,
+    ) -> Self {
+        Self {
+            process,
+            node: context.node.clone(),
+            name: context.node_name(),
+            users: users.clone(),
+            phone_check: phone_check.clone(),
+            pair_address,
+        }
+    }
+
+    fn node_settings(&self) -> Result<&NodeSettings, NotDone> {
+        let no_file = || NotDone::refused(SettingsRefusal::NoFile);
+        self.process.as_deref().ok_or_else(no_file)
+    }
+}
+
+impl Settings {
+    pub async fn view(&self) -> Result<SettingsView, SettingsError> {
+        let settings = self.node_settings()?;
+        let in_use = settings.in_use();
+        let error = settings.error();
+        let mut nodes = vec![NodeSettingsView { name: self.name.clone(), version: Some(in_use.version.number), error }];
+        nodes.extend(self.settings_of_peers(settings).await.into_iter().map(peers::node_view));
+        nodes.sort_by(|one, other| one.name.cmp(&other.name));
+        let newest = versions::newest(&self.node.records).unwrap_or_else(|| in_use.version.clone());
+        Ok(SettingsView {
+            version: newest.number,
+            sections: in_use.file.over(newest.sections),
+            in_file: in_use.file.overrides(),
+            nodes,
+            differences: settings.differences.lock().clone(),
+        })
+    }
+
+    /// Newest first.
+    pub fn versions(&self) -> Vec<SettingsVersionView> {
+        let all = versions::all(&self.node.records);
+        let none = Version::default();
+        let view = |(n, version): (usize, &Version)| SettingsVersionView {
+            version: version.number,
+            author: version.author.clone(),
+            at_ms: version.at_ms,
+            comment: version.comment.clone(),
+            is_rollback: version.is_rollback,
+            changes: version.changes_since(all[..n].last().unwrap_or(&none)),
+        };
+        all.iter().enumerate().rev().map(view).collect()
+    }
+
+    /// The result of a change, without storing it and without a connection to a phone system.
+    pub async fn check(&self, change: SettingsChange) -> Result<SettingsChangedView, SettingsError> {
+        Ok(self.draft(&change).await?.view())
+    }
+
+    /// Returns when the change is stored. The nodes apply it afterwards.
+    pub async fn change(&self, change: SettingsChange, author: String) -> Result<SettingsChangedView, SettingsError> {
+        self.store_settings(change, author).await
+    }
+
+    /// Stores the content of an earlier version as a new one.
+    pub async fn restore_version(
+        &self,
+        number: u64,
+        force: bool,
+        author: String,
+    ) -> Result<SettingsChangedView, SettingsError> {
+        let all = versions::all(&self.node.records);
+        let (Some(earlier), Some(newest)) = (all.iter().find(|one| one.number == number), all.last()) else {
+            return Err(NotDone::refused(SettingsRefusal::NoSuchVersion { number }).into());
+        };
+        let section = |name: &str| (name.to_owned(), earlier.sections.get(name).cloned().unwrap_or_default());
+        let sections = SECTIONS.into_iter().map(section).collect();
+        let comment = format!("restored version {number}");
+        let change = SettingsChange { base: newest.number, sections, comment, force, is_adoption: false };
+        self.store_settings(change, author).await
+    }
+
+    /// Tests a link as it would be after a change.
+    pub async fn try_link(
+        &self,
+        change: SettingsChange,
+        link: String,
+        phone: Option<String>,
+    ) -> Result<LinkTestView, SettingsError> {
+        let draft = self.draft(&change).await?;
+        Ok(self.phone_check.link_tests.with_links_of(draft.merged.config()).run(&link, phone).await?)
+    }
+
+    /// A person has used the phone page from this address. A change must not exclude it by mistake.
+    pub fn note_page_visitor(&self, address: std::net::IpAddr) {
+        if let Some(settings) = &self.process {
+            settings.visitors.add(address);
+        }
+    }
+
+    /// Reads Active Directory as after a change.
+    /// The configuration that this change would give. Nothing is stored.
+    pub async fn trial(&self, change: &SettingsChange) -> Result<Arc<Merged>, SettingsError> {
+        Ok(self.draft(change).await?.merged)
+    }
+
+    pub async fn try_directory(&self, change: SettingsChange) -> Result<DirectoryTestView, SettingsError> {
+        Ok(directory_test::run(self.trial(&change).await?).await?)
+    }
+}

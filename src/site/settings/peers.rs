@@ -1,0 +1,129 @@
+//! The nodes exchange their keys, and compare the settings that they use.
+
+use std::convert::Infallible;
+use std::net::IpAddr;
+use std::time::Duration;
+
+use lyncpin_admin::NotDone;
+use lyncpin_admin::feature::peers::{PeerRequest, RequestError, request_all};
+use lyncpin_node::runtime::spawn_blocking;
+use lyncpin_node::store::peers::Peers;
+use lyncpin_proto::config::site::{KeyChange, KeyRing, Values, changes, is_within};
+use serde::{Deserialize, Serialize};
+use tokio::time::{Instant, sleep};
+use tracing::warn;
+
+use super::Settings;
+use super::error::SettingsRefusal;
+use super::node_settings::NodeSettings;
+use super::view::{DifferenceView, NodeSettingsView};
+
+const COMPARE_EVERY: Duration = Duration::from_secs(2);
+/// Nodes may use different versions for this long, while they apply one.
+const ROLLOUT_MAX: Duration = Duration::from_secs(120);
+const FRONT_ENDS_MAX: usize = 64;
+
+/// The answer to [`PeerRequest::Settings`].
+#[derive(Serialize, Deserialize)]
+pub struct Report {
+    version: u64,
+    error: Option<String>,
+    values: Values,
+    /// The keys that the other node lacks.
+    keys: KeyRing,
+    /// The sections and keys that its file sets.
+    pub in_file: Vec<String>,
+    /// The addresses that have a SIP connection to it.
+    pub front_ends: Vec<IpAddr>,
+    /// The addresses from which people use its phone page.
+    #[serde(default)]
+    pub page_visitors: Vec<IpAddr>,
+    pub links_up: Vec<String>,
+}
+
+/// A node's name and its answer.
+pub(super) type Answer = (String, Result<Report, RequestError>);
+
+pub(super) fn node_view((name, answer): Answer) -> NodeSettingsView {
+    match answer {
+        Ok(Report { version, error, .. }) => NodeSettingsView { name, version: Some(version), error },
+        Err(error) => {
+            let error = matches!(error, RequestError::Unsupported { .. }).then(|| error.to_string());
+            NodeSettingsView { name, version: None, error }
+        }
+    }
+}
+
+impl Settings {
+    /// Answers another node. A witness gets no keys.
+    #[doc(hidden)]
+    pub async fn exchange_settings(&self, from: &str, keys: KeyRing) -> Result<Report, NotDone> {
+        if !self.node.pair.iter().flat_map(|pair| pair.other_data_nodes()).any(|name| name == from) {
+            return Err(NotDone::refused(SettingsRefusal::NotANode { name: from.to_owned() }));
+        }
+        let settings = self.node_settings()?;
+        let missing = settings.folder.keys().without(&keys.ids());
+        add_keys(settings, keys).await;
+        Ok(Report { keys: missing, ..self.settings_report(settings).await })
+    }
+
+    pub(super) async fn settings_report(&self, settings: &NodeSettings) -> Report {
+        let in_use = settings.in_use();
+        let version = in_use.version.number;
+        let in_file = in_use.file.overrides();
+        let values = spawn_blocking(move || in_use.shared_values()).await.unwrap_or_default();
+        Report {
+            version,
+            error: settings.error(),
+            values,
+            keys: KeyRing::default(),
+            in_file,
+            front_ends: self.node.flows.accepted_from().into_iter().take(FRONT_ENDS_MAX).collect(),
+            page_visitors: settings.visitors.addresses(),
+            links_up: self.node.links.iter().filter(|link| link.is_up()).map(|link| link.name.clone()).collect(),
+        }
+    }
+
+    /// Afterwards, this node and each one that has answered have the same keys.
+    pub(super) async fn settings_of_peers(&self, settings: &NodeSettings) -> Vec<Answer> {
+        let Some(pair) = &self.node.pair else { return Vec::new() };
+        let answers: Vec<Answer> = request_all(pair, &PeerRequest::Settings { keys: settings.folder.keys() }).await;
+        for (_, answer) in &answers {
+            if let Ok(report) = answer {
+                add_keys(settings, report.keys.clone()).await;
+            }
+        }
+        answers
+    }
+
+    /// Keeps the differences from the other nodes up to date.
+    pub(super) async fn compare_settings(&self, settings: &NodeSettings) -> Infallible {
+        let mut same_version_at = Instant::now();
+        loop {
+            let mut differences = Vec::new();
+            for (node, answer) in self.settings_of_peers(settings).await {
+                let local = self.settings_report(settings).await;
+                if !answer.as_ref().is_ok_and(|report| report.version != local.version) {
+                    same_version_at = Instant::now();
+                } else if same_version_at.elapsed() < ROLLOUT_MAX {
+                    continue;
+                }
+                let keys = answer.iter().flat_map(|report| changes(&local.values, &report.values));
+                let view =
+                    |KeyChange { key, from, to }| DifferenceView { node: node.clone(), key, here: from, there: to };
+                differences.extend(keys.map(view));
+            }
+            let intended = settings.in_use().config().node.may_differ.clone();
+            differences.retain(|difference| !intended.iter().any(|key| is_within(&difference.key, key)));
+            *settings.differences.lock() = differences;
+            sleep(COMPARE_EVERY).await;
+        }
+    }
+}
+
+async fn add_keys(settings: &NodeSettings, keys: KeyRing) {
+    let folder = settings.folder.clone();
+    if let Ok(Err(error)) = spawn_blocking(move || folder.add_keys(keys)).await {
+        warn!(reason = %error, "the key of the settings cannot be written to [node] data_dir; this is tried again");
+    }
+}

@@ -1,0 +1,211 @@
+//! `/api/v1/settings`: reads, tests and changes the site's settings.
+
+use axum::extract::{DefaultBodyLimit, Path, State};
+use axum::http::StatusCode;
+use axum::response::{IntoResponse, Response};
+use axum::{Extension, Json};
+use lyncpin_admin::auth::identity::Identity;
+use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
+use lyncpin_admin::http::response::{AuditDetail, answer, problem};
+use lyncpin_admin::routes::audit::Audit;
+use lyncpin_admin::routes::responses::{Failed, Refused, Responses, json_response};
+use lyncpin_admin::routes::state::{AdminState, Shared};
+use lyncpin_admin::routes::table::RouteTable;
+use lyncpin_admin::view::link_test::LinkTestView;
+use lyncpin_admin::view::role::Role;
+use lyncpin_proto::config::site::{self, Field};
+use serde::Deserialize;
+use utoipa::{IntoResponses, ToSchema};
+use utoipa_axum::router::UtoipaMethodRouterExt;
+use utoipa_axum::routes;
+
+use super::Settings;
+use super::error::SettingsError;
+use super::view::{
+    DirectoryTestView, SettingsChange, SettingsChangedView, SettingsRefusedView, SettingsVersionView, SettingsView,
+};
+use crate::phone_check::routes::link_test::{NO_PHONE, may_name_phone};
+
+/// More than a version may have, so that its own limit is reported.
+const BODY_BYTES_MAX: usize = 1024 * 1024;
+/// Keys that the history names for one change.
+const AUDITED_KEYS_MAX: usize = 8;
+const INVALID: &str = "The settings have faults. Nothing was stored.";
+
+pub fn declare(table: &mut RouteTable<AdminState>) {
+    for (route, audit) in [
+        (routes!(show), Audit::None),
+        (routes!(schema), Audit::None),
+        (routes!(versions), Audit::None),
+        (routes!(check), Audit::None),
+        (routes!(change), Audit::DetailedChange("changed the settings")),
+        (routes!(restore), Audit::DetailedChange("restored the settings of version")),
+        (routes!(test_link), Audit::DetailedChange("tested a phone system")),
+        (routes!(test_directory), Audit::Change("tested Active Directory")),
+    ] {
+        table.add(route.layer(DefaultBodyLimit::max(BODY_BYTES_MAX)), Role::Administrator, audit);
+    }
+}
+
+/// 422: the backend has returned [`SettingsError::Invalid`].
+pub(crate) struct Invalid;
+
+impl IntoResponses for Invalid {
+    fn responses() -> Responses {
+        Responses::from([("422".into(), json_response(INVALID, "SettingsRefusedView").into())])
+    }
+}
+
+impl IntoResponse for SettingsError {
+    fn into_response(self) -> Response {
+        let problems = match self {
+            Self::NotDone(error) => return answer(Err(error)),
+            Self::Invalid(problems) => problems,
+        };
+        let faults = problems.iter().filter(|problem| problem.is_fault());
+        let error = faults.fold("nothing was changed".to_owned(), |text, fault| format!("{text}\n\n{fault}"));
+        let view = SettingsRefusedView { error, problems: problems.into_iter().map(Into::into).collect() };
+        (StatusCode::UNPROCESSABLE_ENTITY, Json(view)).into_response()
+    }
+}
+
+impl RequestBody for SettingsChange {
+    const EXAMPLE: &str = r#"{"base": 1, "sections": {"dial_plan": {"country_code": "49"}}}"#;
+}
+
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct SettingsRestore {
+    /// Restore it although it would stop all links or lock everyone out.
+    #[serde(default)]
+    force: bool,
+}
+
+impl RequestBody for SettingsRestore {
+    const EXAMPLE: &str = r#"{"force": false}"#;
+}
+
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct SettingsLinkTest {
+    change: SettingsChange,
+    link: String,
+    /// Empty: only the login is tested.
+    #[serde(default)]
+    phone: String,
+}
+
+impl RequestBody for SettingsLinkTest {
+    const EXAMPLE: &str = r#"{"change": {"base": 1, "sections": {}}, "link": "pbx1", "phone": "5101"}"#;
+}
+
+fn audited(changed: SettingsChangedView) -> Response {
+    let mut words = vec![format!("version {}", changed.version)];
+    words.extend(changed.changes.iter().take(AUDITED_KEYS_MAX).map(|change| change.key.clone()));
+    words.extend((changed.changes.len() > AUDITED_KEYS_MAX).then(|| "...".to_owned()));
+    (Extension(AuditDetail(words.join(", "))), Json(changed)).into_response()
+}
+
+/// The site's settings, and the version that each node uses.
+#[utoipa::path(
+    get, path = "/api/v1/settings", operation_id = "settings", tag = "Look",
+    responses((status = 200, body = SettingsView, description = "Without passwords and files."), Refused, Failed),
+)]
+async fn show(State(state): Shared) -> Result<Json<SettingsView>, SettingsError> {
+    Ok(Json(Settings::running(&*state.backend())?.view().await?))
+}
+
+/// Every key that can be stored.
+#[utoipa::path(
+    get, path = "/api/v1/settings/schema", operation_id = "settingsSchema", tag = "Look",
+    responses((status = 200, body = Vec<Field>, description = "One field for each section.")),
+)]
+async fn schema() -> Json<Vec<Field>> {
+    fn storable(fields: &[Field]) -> Vec<Field> {
+        let fields = fields.iter().filter(|field| !field.name.ends_with("_env"));
+        fields.map(|field| Field { fields: storable(&field.fields), ..field.clone() }).collect()
+    }
+    Json(storable(site::schema()))
+}
+
+/// The versions that can be restored.
+#[utoipa::path(
+    get, path = "/api/v1/settings/versions", operation_id = "settingsVersions", tag = "Look",
+    responses((status = 200, body = Vec<SettingsVersionView>, description = "Newest first."), Refused, Failed),
+)]
+async fn versions(State(state): Shared) -> Result<Json<Vec<SettingsVersionView>>, SettingsError> {
+    Ok(Json(Settings::running(&*state.backend())?.versions()))
+}
+
+/// Check a change without storing it.
+#[utoipa::path(
+    post, path = "/api/v1/settings/check", operation_id = "checkSettings", tag = "Look", request_body = SettingsChange,
+    responses(
+        (status = 200, body = SettingsChangedView, description = "The keys that would change."),
+        (status = 422, body = SettingsRefusedView, description = INVALID),
+        Refused,
+        Failed,
+    ),
+)]
+async fn check(State(state): Shared, JsonBody(change): JsonBody<SettingsChange>) -> Result<Response, SettingsError> {
+    Ok(Json(Settings::running(&*state.backend())?.check(change).await?).into_response())
+}
+
+/// Store a new version. The nodes then apply it, one at a time. After a 503, send the same request again.
+#[utoipa::path(
+    post, path = "/api/v1/settings", operation_id = "changeSettings", tag = "Act", request_body = SettingsChange,
+    responses((status = 200, body = SettingsChangedView, description = "It is stored."), Invalid, Refused, Failed),
+)]
+async fn change(
+    State(state): Shared,
+    Extension(by): Extension<Identity>,
+    JsonBody(change): JsonBody<SettingsChange>,
+) -> Result<Response, SettingsError> {
+    Ok(audited(Settings::running(&*state.backend())?.change(change, by.name).await?))
+}
+
+/// Store the content of an earlier version as a new one.
+#[utoipa::path(
+    post, path = "/api/v1/settings/versions/{id}/restore", operation_id = "restoreSettings", tag = "Act",
+    params(("id" = u64, Path, description = "The number of the version.")), request_body = SettingsRestore,
+    responses((status = 200, body = SettingsChangedView, description = "It is stored."), Invalid, Refused, Failed),
+)]
+async fn restore(
+    State(state): Shared,
+    Path(number): Path<u64>,
+    Extension(by): Extension<Identity>,
+    JsonBody(SettingsRestore { force }): JsonBody<SettingsRestore>,
+) -> Result<Response, SettingsError> {
+    Ok(audited(Settings::running(&*state.backend())?.restore_version(number, force, by.name).await?))
+}
+
+/// Log in to a phone system with settings that are not stored yet. No phone rings.
+#[utoipa::path(
+    post, path = "/api/v1/settings/test-link", operation_id = "testLinkSettings", tag = "Look",
+    request_body = SettingsLinkTest,
+    responses((status = 200, body = LinkTestView, description = "The result."), Invalid, Refused, Failed),
+)]
+async fn test_link(
+    State(state): Shared,
+    JsonBody(test): JsonBody<SettingsLinkTest>,
+) -> Result<Response, SettingsError> {
+    if !may_name_phone(test.phone.trim()) {
+        return Ok(problem(StatusCode::BAD_REQUEST, NO_PHONE));
+    }
+    let phone = Some(test.phone.trim().to_owned()).filter(|phone| !phone.is_empty());
+    let result = Settings::running(&*state.backend())?.try_link(test.change, test.link, phone).await?;
+    Ok((Extension(AuditDetail(result.address.clone())), Json(result)).into_response())
+}
+
+/// Read Active Directory with settings that are not stored yet.
+#[utoipa::path(
+    post, path = "/api/v1/settings/test-directory", operation_id = "testDirectorySettings", tag = "Look",
+    request_body = SettingsChange,
+    responses((status = 200, body = DirectoryTestView, description = "The result."), Invalid, Refused, Failed),
+)]
+async fn test_directory(
+    State(state): Shared,
+    JsonBody(change): JsonBody<SettingsChange>,
+) -> Result<Json<DirectoryTestView>, SettingsError> {
+    Ok(Json(Settings::running(&*state.backend())?.try_directory(change).await?))
+}

@@ -1,0 +1,120 @@
+//! The site's settings, and changes to them.
+
+use lyncpin_admin::view::link_test::Trouble;
+use lyncpin_proto::config::Problem;
+use lyncpin_proto::config::site::{KeyChange, Sections};
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct SettingsView {
+    /// The newest one. 0: nothing is stored.
+    pub version: u64,
+    /// As in the configuration file, with only the keys that are set. A password or file is `"stored:ID"`.
+    #[schema(value_type = Object)]
+    pub sections: Sections,
+    /// Sections and keys that this node's file sets. They are read-only.
+    pub in_file: Vec<String>,
+    pub nodes: Vec<NodeSettingsView>,
+    pub differences: Vec<DifferenceView>,
+}
+
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct NodeSettingsView {
+    pub name: String,
+    /// The version in use. `None`: the node does not answer.
+    #[schema(required)]
+    pub version: Option<u64>,
+    /// Why it does not use the newest version.
+    #[schema(required)]
+    pub error: Option<String>,
+}
+
+/// A key that has another value at another node. A missing value is the default.
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct DifferenceView {
+    pub node: String,
+    pub key: String,
+    #[schema(required)]
+    pub here: Option<String>,
+    #[schema(required)]
+    pub there: Option<String>,
+}
+
+#[derive(Clone, Default, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct SettingsChange {
+    /// The version that was read. Later changes of other keys are kept.
+    pub base: u64,
+    /// Each replaces a section; `null` removes it. A new password or file is `{"text": ...}` or `{"base64": ...}`.
+    #[schema(value_type = Object)]
+    pub sections: Sections,
+    #[serde(default)]
+    pub comment: String,
+    /// Store it although it would stop all links or lock everyone out.
+    #[serde(default)]
+    pub force: bool,
+    /// The sections are those of this node's file, from which the caller removes them next.
+    #[serde(default)]
+    pub is_adoption: bool,
+}
+
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct SettingsChangedView {
+    /// The version that has the change.
+    pub version: u64,
+    pub changes: Vec<KeyChange>,
+    /// Warnings.
+    pub problems: Vec<SettingProblemView>,
+}
+
+/// Nothing was stored.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct SettingsRefusedView {
+    /// All faults, as text.
+    pub error: String,
+    pub problems: Vec<SettingProblemView>,
+}
+
+/// A finding of `check-config`.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct SettingProblemView {
+    /// `fault` or `warning`.
+    pub severity: String,
+    /// Such as `cti[0].address`.
+    pub key: String,
+    pub rule: String,
+    pub allowed: String,
+    pub remedy: String,
+}
+
+impl From<Problem> for SettingProblemView {
+    fn from(problem: Problem) -> Self {
+        let severity = if problem.is_fault() { "fault" } else { "warning" }.to_owned();
+        let Problem { key, rule, allowed, remedy, .. } = problem;
+        Self { severity, key, rule: rule.to_owned(), allowed, remedy }
+    }
+}
+
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct SettingsVersionView {
+    pub version: u64,
+    pub author: String,
+    pub at_ms: u64,
+    pub comment: String,
+    /// A node could not start with the version before. The comment has the reason.
+    pub is_rollback: bool,
+    pub changes: Vec<KeyChange>,
+}
+
+/// The result of reading Active Directory once.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct DirectoryTestView {
+    pub users: usize,
+    /// Accounts that cannot be users, such as disabled ones.
+    pub left_out: usize,
+    /// Members of `administrator_group`.
+    pub administrators: usize,
+    #[schema(required)]
+    pub trouble: Option<Trouble>,
+}

@@ -1,0 +1,134 @@
+//! The request of a new machine, the response, and the choice of its number.
+
+use std::net::{IpAddr, SocketAddr};
+use std::time::Duration;
+
+use lyncpin_proto::config::Machine;
+use lyncpin_proto::config::site::SettingsBundle;
+use serde::{Deserialize, Serialize};
+use tokio::net::TcpStream;
+
+use super::token::{Fingerprint, MachineRole};
+
+pub const AUTHORITY_PATH: &str = "/authority";
+pub const JOIN_PATH: &str = "/join";
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(3);
+
+#[derive(Serialize, Deserialize)]
+pub struct JoinRequest {
+    pub token: String,
+    pub address: IpAddr,
+    /// It accepts connections on its voter port during this request. Older versions do not.
+    #[serde(default)]
+    pub is_listening: bool,
+    /// PEM.
+    pub public_key: String,
+    /// Identifies the machine if it repeats the request. The public key cannot: every client of the machine gets it.
+    pub retry_secret: Fingerprint,
+    /// The highest one that its version supports.
+    pub feature_level: u32,
+}
+
+/// Everything that a machine needs for its first start.
+#[derive(Serialize, Deserialize)]
+pub struct Admission {
+    pub number: u32,
+    /// PEM.
+    pub certificate: String,
+    pub others: Vec<Machine>,
+    pub shared: SharedKeys,
+    /// `None`: for a witness.
+    pub secrets: Option<NodeSecrets>,
+}
+
+/// The keys that are the same in the files of all machines.
+#[derive(Serialize, Deserialize)]
+pub struct SharedKeys {
+    pub cluster: String,
+    pub pace: String,
+    pub without_quorum: String,
+    pub trusted_peers: Vec<String>,
+}
+
+#[derive(Serialize, Deserialize)]
+pub struct NodeSecrets {
+    /// PEM.
+    pub authority_key: String,
+    pub settings: SettingsBundle,
+}
+
+/// Why a machine may not join. The refusal does not use up the token.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum JoinRefusal {
+    #[error("this pair has not issued the token; `lyncpin ctl join-token` on a node creates one")]
+    Unknown,
+    #[error("the token has expired; `lyncpin ctl join-token` on a node creates a new one")]
+    Expired,
+    #[error("another machine has used the token; `lyncpin ctl join-token` on a node creates a new one")]
+    Used,
+    #[error("the pair needs no further {}; to replace one, switch it off first", .0.name())]
+    Complete(MachineRole),
+    #[error("node{0} has this address; run the command on another machine, or name its address with --address")]
+    AddressTaken(u32),
+    #[error("the pair is at feature level {0}, which this version lacks; install the version that the nodes run")]
+    TooOld(u32),
+    #[error("the node cannot connect to this machine at {0}; open that port, or name another address with --address")]
+    Unreachable(SocketAddr),
+}
+
+/// Tests the way back to a new machine, which could otherwise never catch up.
+pub async fn check_reachable(voter: SocketAddr) -> Result<(), JoinRefusal> {
+    match tokio::time::timeout(CONNECT_TIMEOUT, TcpStream::connect(voter)).await {
+        Ok(Ok(_)) => Ok(()),
+        _ => Err(JoinRefusal::Unreachable(voter)),
+    }
+}
+
+/// The number of a new machine: a free one of its role, or else that of a machine that does not answer.
+///
+/// Nothing is reserved. If two machines get one number, the leader admits only the first.
+pub fn choose_number(
+    role: MachineRole,
+    address: IpAddr,
+    machines: &[Machine],
+    answering: &[u32],
+) -> Result<u32, JoinRefusal> {
+    let numbers: &[u32] = match role {
+        MachineRole::Node => &[1, 2],
+        MachineRole::Witness => &[3],
+    };
+    let number = *numbers.iter().find(|number| !answering.contains(number)).ok_or(JoinRefusal::Complete(role))?;
+    match machines.iter().find(|machine| machine.number != number && machine.host().parse() == Ok(address)) {
+        Some(other) => Err(JoinRefusal::AddressTaken(other.number)),
+        None => Ok(number),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::MachineRole::{Node, Witness};
+    use super::*;
+
+    #[tokio::test]
+    async fn a_machine_that_the_node_cannot_connect_to_is_refused() {
+        let socket = tokio::net::TcpSocket::new_v4().unwrap();
+        socket.bind(SocketAddr::from(([127, 0, 0, 1], 0))).unwrap();
+        let address = socket.local_addr().unwrap();
+        assert_eq!(check_reachable(address).await, Err(JoinRefusal::Unreachable(address)));
+        let _listener = socket.listen(1).unwrap();
+        assert_eq!(check_reachable(address).await, Ok(()));
+    }
+
+    #[test]
+    fn a_new_machine_gets_a_free_number_or_that_of_a_lost_one() {
+        let machine =
+            |number: u32| Machine { number, address: format!("10.0.0.{number}:7400"), is_witness: number == 3 };
+        let all = [1, 2, 3].map(machine);
+        let at = |host: u8| IpAddr::from([10, 0, 0, host]);
+        assert_eq!(choose_number(Node, at(9), &all[..1], &[1]), Ok(2));
+        assert_eq!(choose_number(Witness, at(9), &all[..1], &[1]), Ok(3));
+        assert_eq!(choose_number(Node, at(1), &all, &[2, 3]), Ok(1));
+        assert_eq!(choose_number(Node, at(9), &all, &[1, 2]), Err(JoinRefusal::Complete(Node)));
+        assert_eq!(choose_number(Witness, at(2), &all, &[1, 2]), Err(JoinRefusal::AddressTaken(2)));
+    }
+}

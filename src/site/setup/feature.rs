@@ -1,0 +1,174 @@
+//! A node's part in the set-up: it issues join tokens, admits machines, and describes the balancer.
+
+use std::convert::Infallible;
+use std::net::SocketAddr;
+use std::sync::Arc;
+use std::time::Duration;
+
+use lyncpin_admin::backend::released::{Returns, SetupMethod};
+use lyncpin_admin::feature::{Context, Feature};
+use lyncpin_admin::{NotDone, TroubleView};
+use lyncpin_node::clock::now_ms;
+use lyncpin_node::store::Records;
+use lyncpin_node::store::cluster_node::ClusterNode;
+use lyncpin_node::store::pair_clock::Date;
+use lyncpin_node::store::site::{Edit, EditError};
+use lyncpin_node::supervision::spec::ChildSpec;
+use lyncpin_proto::config::site::SettingsFolder;
+use lyncpin_proto::config::{Cluster, Config};
+
+use super::renewal::Renewal;
+use super::view::{BalancerView, JoinTokenView};
+use crate::setup::VOTER_PORT;
+use crate::setup::admission::{
+    Admission, JoinRefusal, JoinRequest, NodeSecrets, SharedKeys, check_reachable, choose_number,
+};
+use crate::setup::balancer::Balancer;
+use crate::setup::credentials::Credentials;
+use crate::setup::issued_tokens::{IssuedTokens, KEY};
+use crate::setup::token::{Fingerprint, JoinToken, MachineRole};
+
+pub struct Setup {
+    config: Config,
+    pair: Option<ClusterNode>,
+    /// `None`: the node serves alone, so it cannot store that a token is used.
+    records: Option<Records>,
+    /// `None`: the administrator provides the certificates.
+    renewal: Option<Renewal>,
+}
+
+impl Feature for Setup {
+    fn children(self: Arc<Self>) -> Vec<ChildSpec> {
+        self.renewal.iter().map(|renewal| ChildSpec::task("renewal", renewal.clone(), Renewal::run)).collect()
+    }
+
+    fn alerts(&self) -> Vec<TroubleView> {
+        self.renewal.iter().filter_map(Renewal::alert).collect()
+    }
+}
+
+impl Returns<Setup> for SetupMethod {}
+
+impl Setup {
+    #[doc(hidden)]
+    pub fn new(context: &Context<'_>) -> Self {
+        let Context { config, node, certificates, .. } = *context;
+        Self {
+            config: Config { user: Vec::new(), ..config.clone() },
+            pair: node.pair.clone(),
+            records: (!node.serves_alone).then(|| node.records.clone()),
+            renewal: Renewal::new(config, node.pair.as_ref(), certificates),
+        }
+    }
+
+    /// A new certificate for a member. `name` must come from the authenticated link between the voters.
+    pub fn certify(&self, name: &str, public_key: &str) -> Result<String, NotDone> {
+        let member = self.pair()?.machines().into_iter().find(|machine| Cluster::voter_name(machine.number) == name);
+        let member = member.ok_or_else(|| NotDone::refused(SetupRefusal::Removed { name: name.to_owned() }))?;
+        if self.pair()?.date() == Date::Contradicted {
+            return Err(NotDone::failed(SetupRefusal::ClockContradicted));
+        }
+        self.credentials()?.certify_voter(member.number, public_key).map_err(NotDone::failed)
+    }
+
+    fn pair(&self) -> Result<&ClusterNode, NotDone> {
+        self.pair.as_ref().ok_or_else(|| NotDone::refused(SetupRefusal::SingleNode))
+    }
+
+    fn credentials(&self) -> Result<Credentials, NotDone> {
+        Credentials::from_config(&self.config).ok_or_else(|| NotDone::refused(SetupRefusal::ByFiles))
+    }
+
+    fn records(&self) -> Result<&Records, NotDone> {
+        let alone = || NotDone::failed(SetupRefusal::NoQuorum);
+        self.records.as_ref().ok_or_else(alone)
+    }
+
+    /// Changes nothing.
+    async fn admission(&self, role: MachineRole, request: &JoinRequest) -> Result<Admission, NotDone> {
+        let pair = self.pair()?;
+        let credentials = self.credentials()?;
+        let level = pair.status().feature_level;
+        if request.feature_level < level {
+            return Err(NotDone::refused(JoinRefusal::TooOld(level)));
+        }
+        let answering = pair.answering_numbers().await;
+        let mut others = pair.machines();
+        let number = choose_number(role, request.address, &others, &answering).map_err(NotDone::refused)?;
+        if request.is_listening {
+            check_reachable(SocketAddr::new(request.address, VOTER_PORT)).await.map_err(NotDone::refused)?;
+        }
+        others.retain(|machine| machine.number != number);
+        let secrets = match role {
+            MachineRole::Witness => None,
+            MachineRole::Node => Some(NodeSecrets {
+                authority_key: credentials.authority().map_err(NotDone::failed)?.key,
+                settings: SettingsFolder::of(&self.config.node.data_dir).export().map_err(NotDone::failed)?,
+            }),
+        };
+        let Config { cluster, admin, .. } = &self.config;
+        let shared = SharedKeys {
+            cluster: cluster.name.clone(),
+            pace: cluster.pace.keyword().to_owned(),
+            without_quorum: cluster.without_quorum.keyword().to_owned(),
+            trusted_peers: admin.trusted_peers.iter().map(ToString::to_string).collect(),
+        };
+        let certificate = credentials.certify_voter(number, &request.public_key).map_err(NotDone::refused)?;
+        Ok(Admission { number, certificate, others, shared, secrets })
+    }
+}
+
+impl Setup {
+    pub async fn create_token(&self, role: MachineRole, valid_for: Duration) -> Result<JoinTokenView, NotDone> {
+        let authority = self.credentials()?.authority().map_err(NotDone::failed)?.certificate;
+        let token = JoinToken::new(role, self.pair()?.own_address(), &authority).map_err(NotDone::failed)?;
+        let expires_at_ms = now_ms() + valid_for.as_secs() * 1_000;
+        let add = |tokens: Option<&IssuedTokens>| {
+            let mut tokens = tokens.cloned().unwrap_or_default();
+            tokens.add(token.fingerprint(), expires_at_ms);
+            Ok::<_, Infallible>(Edit::Put(tokens))
+        };
+        self.records()?.edit(KEY, add).await.map_err(NotDone::failed)?;
+        Ok(JoinTokenView { command: format!("lyncpin join {token}"), expires_at_ms })
+    }
+
+    /// Uses up the request's token.
+    pub async fn admit(&self, request: JoinRequest) -> Result<Admission, NotDone> {
+        let token: JoinToken = request.token.parse().map_err(NotDone::refused)?;
+        let machine = Fingerprint::of([request.retry_secret.as_ref(), request.public_key.as_bytes()].concat());
+        let redeem = |tokens: Option<&IssuedTokens>| {
+            let mut tokens = tokens.cloned().unwrap_or_default();
+            tokens.redeem(token.fingerprint(), machine, now_ms()).map(|()| Edit::Put(tokens))
+        };
+        // On a copy first: a client without a valid token causes no work, and gets no facts about the pair.
+        let stored = self.records()?.load::<IssuedTokens>(KEY).map_err(NotDone::failed)?;
+        redeem(stored.as_ref().map(|stored| &stored.value)).map_err(NotDone::refused)?;
+        let admission = self.admission(token.role, &request).await?;
+        match self.records()?.edit(KEY, redeem).await {
+            Ok(()) => Ok(admission),
+            Err(EditError::Rejected(refusal)) => Err(NotDone::refused(refusal)),
+            Err(error) => Err(NotDone::failed(error)),
+        }
+    }
+
+    pub fn balancer(&self) -> Result<BalancerView, NotDone> {
+        let machines = self.pair()?.machines();
+        let balancer = Balancer::new(&self.config, &machines).map_err(NotDone::refused)?;
+        Ok(BalancerView { haproxy: balancer.haproxy(), address: balancer.address() })
+    }
+}
+
+/// Why this node admits or certifies no machine.
+#[derive(Debug, thiserror::Error)]
+enum SetupRefusal {
+    #[error("this is a single node; `lyncpin init` sets up one that can grow")]
+    SingleNode,
+    #[error("this node was set up by files, so further machines are too: see docs/install/by-files.md")]
+    ByFiles,
+    #[error("{name} was removed from the pair")]
+    Removed { name: String },
+    #[error("the other machines contradict this node's clock")]
+    ClockContradicted,
+    #[error("no machine can join without a quorum: see docs/operate/recovery.md#a-lost-quorum")]
+    NoQuorum,
+}

@@ -1,0 +1,77 @@
+//! `/api/v1/join-tokens` and `/api/v1/balancer`: the steps from one node to a pair.
+
+use std::time::Duration;
+
+use axum::extract::State;
+use axum::http::StatusCode;
+use axum::response::{IntoResponse, Response};
+use axum::{Extension, Json};
+use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
+use lyncpin_admin::http::response::{AuditDetail, answer, problem};
+use lyncpin_admin::routes::audit::Audit;
+use lyncpin_admin::routes::responses::{Failed, Refused};
+use lyncpin_admin::routes::state::{AdminState, Shared};
+use lyncpin_admin::routes::table::RouteTable;
+use lyncpin_admin::view::role::Role;
+use serde::Deserialize;
+use utoipa::ToSchema;
+use utoipa_axum::routes;
+
+use super::feature::Setup;
+use super::view::{BalancerView, JoinTokenView};
+use crate::setup::authority::DAY_S;
+use crate::setup::token::MachineRole;
+
+const VALID_S_MAX: u64 = 7 * DAY_S;
+
+pub fn declare(table: &mut RouteTable<AdminState>) {
+    table.add(routes!(create_token), Role::Administrator, Audit::DetailedChange("created a join token"));
+    table.add(routes!(balancer), Role::Operator, Audit::None);
+}
+
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct JoinTokenRequest {
+    role: MachineRole,
+    /// Seconds until it expires. Default: one day.
+    #[schema(minimum = 1, maximum = 604800)]
+    for_s: Option<u64>,
+}
+
+impl RequestBody for JoinTokenRequest {
+    const EXAMPLE: &str = r#"{"role": "node"}"#;
+}
+
+/// Create the command with which one machine joins the pair, or replaces a lost one.
+#[utoipa::path(
+    post, path = "/api/v1/join-tokens", operation_id = "createJoinToken", tag = "Act",
+    request_body(content = JoinTokenRequest),
+    responses((status = 200, body = JoinTokenView, description = "The command, with its token."), Refused, Failed),
+)]
+async fn create_token(
+    State(state): Shared,
+    JsonBody(JoinTokenRequest { role, for_s }): JsonBody<JoinTokenRequest>,
+) -> Response {
+    let for_s = for_s.unwrap_or(DAY_S);
+    if !(1..=VALID_S_MAX).contains(&for_s) {
+        return problem(StatusCode::BAD_REQUEST, "a token is valid for one second to seven days");
+    }
+    let backend = state.backend();
+    let creating = async { backend.feature::<Setup>()?.create_token(role, Duration::from_secs(for_s)).await };
+    match creating.await {
+        Ok(token) => (Extension(AuditDetail(format!("for a {}", role.name()))), Json(token)).into_response(),
+        Err(error) => answer(Err(error)),
+    }
+}
+
+/// The HAProxy configuration for this pair: both pages and SIP under one name.
+#[utoipa::path(
+    get, path = "/api/v1/balancer", operation_id = "balancer", tag = "Look",
+    responses((status = 200, body = BalancerView, description = "The file, and the page's address."), Refused, Failed),
+)]
+async fn balancer(State(state): Shared) -> Response {
+    match state.backend().feature::<Setup>().and_then(|setup| setup.balancer()) {
+        Ok(balancer) => Json(balancer).into_response(),
+        Err(error) => answer(Err(error)),
+    }
+}

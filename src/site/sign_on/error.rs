@@ -1,0 +1,73 @@
+//! Why a sign-in through the provider fails.
+
+use lyncpin_admin::{NotDone, PhoneError, PhoneProblem};
+use lyncpin_node::transport::HttpError;
+use lyncpin_proto::config::SecretError;
+
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum SignOnError {
+    #[error("the provider does not answer: {0}")]
+    Unreachable(#[from] HttpError),
+    #[error("the provider answers the request for its {what} with status {status}")]
+    Status { what: &'static str, status: u16 },
+    #[error("the provider's {what} cannot be read, or names an address without TLS")]
+    Malformed { what: &'static str },
+    #[error("the provider's issuer is {found}, which is not the configured one")]
+    OtherIssuer { found: String },
+    #[error("the client secret cannot be read: {0}")]
+    Secret(#[from] SecretError),
+    #[error("the provider refuses the client id or its secret, which may have expired")]
+    ClientRefused,
+    #[error("the provider refuses the client id, its secret, or this page as a redirect address")]
+    NotRegistered,
+    #[error("the provider refuses the code ({error}); it may have expired or been used")]
+    CodeRefused { error: String },
+    #[error("it did not begin in this tab, or began more than ten minutes ago")]
+    NotPending,
+    #[error("the ID token is not signed with RS256, PS256 or ES256")]
+    Algorithm,
+    #[error("the ID token is not signed by a key of the provider")]
+    Signature,
+    #[error("the ID token has expired or is not valid yet; compare this node's clock with the provider's")]
+    Time,
+    #[error("the ID token has a wrong or no {claim}")]
+    Claim { claim: &'static str },
+    #[error("the account has no verified address in the claim {claim}")]
+    NoAddress { claim: String },
+    #[error("the account has none of the roles for the admin page in the claim {claim}")]
+    NoRole { claim: String },
+    #[error("the account has too many groups for a token; use application roles instead")]
+    TooManyGroups,
+}
+
+impl SignOnError {
+    /// Whether all sign-ins fail until an administrator corrects Lyncpin's registration.
+    pub fn is_about_client(&self) -> bool {
+        matches!(self, Self::Secret(_) | Self::ClientRefused)
+    }
+
+    fn is_outage(&self) -> bool {
+        matches!(self, Self::Unreachable(_) | Self::Status { .. })
+    }
+
+    pub fn remedy(&self) -> &'static str {
+        match self {
+            Self::Secret(_) | Self::ClientRefused => {
+                "compare the client id with the provider's, and enter a new client secret"
+            }
+            Self::NotRegistered => "compare all three with the registration at the provider",
+            Self::OtherIssuer { .. } => "enter the issuer exactly as the provider has it",
+            _ => "check the issuer, the provider and the proxy. People who are signed in stay so",
+        }
+    }
+}
+
+impl From<SignOnError> for PhoneError {
+    fn from(error: SignOnError) -> Self {
+        if error.is_outage() {
+            return PhoneProblem::ProviderDown.failed();
+        }
+        let problem = PhoneProblem::SignOnFailed;
+        problem.because(NotDone::Refused(problem.text_with(&error.to_string())))
+    }
+}

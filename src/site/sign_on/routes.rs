@@ -1,0 +1,134 @@
+//! `/api/v1/sign-on`: signing in to the admin page through the provider, and the test of its settings.
+
+use axum::Json;
+use axum::extract::{ConnectInfo, Query, State};
+use axum::response::Response;
+use lyncpin_admin::auth::identity::new_token;
+use lyncpin_admin::backend::account_book::SignIn;
+use lyncpin_admin::http::Caller;
+use lyncpin_admin::http::json_body::JsonBody;
+use lyncpin_admin::http::response::json_or_problem;
+use lyncpin_admin::routes::audit::Audit;
+use lyncpin_admin::routes::responses::{Failed, Refused};
+use lyncpin_admin::routes::state::{AdminState, Shared};
+use lyncpin_admin::routes::table::{Access, RouteTable};
+use lyncpin_admin::{AccountBook, Backend, Failure, NotDone, PhoneError, Role, Trouble};
+use lyncpin_node::clock::now_ms;
+use lyncpin_node::logging::AUDIT;
+use serde::{Deserialize, Serialize};
+use tracing::info;
+use utoipa::{IntoParams, ToSchema};
+use utoipa_axum::routes;
+
+use super::client::Client;
+use super::pending::Pending;
+use super::{SignOn, SignOnRequest, SignOnReturn, SignOnView, WaysView};
+use crate::accounts::routes::sign_in::SignedInView;
+use crate::accounts::routes::sign_in::run_detached;
+use crate::settings::Settings;
+use crate::settings::error::SettingsError;
+use crate::settings::routes::Invalid;
+use crate::settings::view::SettingsChange;
+
+pub fn declare(table: &mut RouteTable<AdminState>) {
+    table.add(routes!(ways), Access::SignIn, Audit::None);
+    table.add(routes!(begin), Access::SignIn, Audit::None);
+    table.add(routes!(finish), Access::SignIn, Audit::None);
+    table.add(routes!(test), Role::Administrator, Audit::None);
+}
+
+/// How people can sign in to this page.
+#[utoipa::path(
+    get, path = "/api/v1/sign-on", operation_id = "signInWays", tag = "Account",
+    responses((status = 200, body = WaysView, description = "The ways.")),
+)]
+async fn ways(State(state): Shared) -> Json<WaysView> {
+    Json(WaysView::of(&*state.backend()))
+}
+
+/// Begin a sign-in through the provider of single sign-on.
+#[utoipa::path(
+    post, path = "/api/v1/sign-on", operation_id = "beginSignOn", tag = "Account",
+    request_body = SignOnRequest,
+    responses((status = 200, body = SignOnView, description = "Where the browser signs in."), Refused, Failed),
+)]
+async fn begin(State(state): Shared, JsonBody(request): JsonBody<SignOnRequest>) -> Response {
+    json_or_problem(SignOn::begin(&*state.backend(), request).await)
+}
+
+/// Finish that sign-in, at any node of the pair.
+#[utoipa::path(
+    put, path = "/api/v1/sign-on", operation_id = "finishSignOn", tag = "Account",
+    request_body = SignOnReturn,
+    responses((status = 200, body = SignedInView, description = "The token for further requests."), Refused, Failed),
+)]
+async fn finish(
+    State(state): Shared,
+    ConnectInfo(Caller(from)): ConnectInfo<Caller>,
+    JsonBody(returned): JsonBody<SignOnReturn>,
+) -> Response {
+    let signed_in = run_detached(async move { sign_in(&*state.backend(), returned).await }).await;
+    if let Ok(SignedInView { name, role, .. }) = &signed_in {
+        info!(target: AUDIT, operator = name, %role, peer = %from, "audit: an operator signed in");
+    }
+    json_or_problem(signed_in)
+}
+
+async fn sign_in(node: &dyn Backend, returned: SignOnReturn) -> Result<SignedInView, PhoneError> {
+    let sign_on = node.feature::<SignOn>()?;
+    let settings = &sign_on.client.settings;
+    let claims = sign_on.finish(returned, settings.roles_claim()).await?;
+    let name = claims.name(settings);
+    let role = claims.role(settings).inspect_err(|error| {
+        info!(target: AUDIT, operator = name, reason = %error, "audit: a sign-in was refused");
+    })?;
+    let (token, id) = new_token().ok_or_else(|| NotDone::failed(Failure::NoRandomness))?;
+    let sign_in = SignIn::of_provider(id, &name, role, now_ms());
+    let view = SignedInView { token, name: sign_in.name.clone(), role };
+    let begin = move |book: &mut AccountBook| {
+        book.begin_domain_sign_in(sign_in.clone());
+        Ok(())
+    };
+    node.accounts()?.change(Box::new(begin)).await?;
+    Ok(view)
+}
+
+#[derive(Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+struct TestOptions {
+    /// A redirect address that is registered at the provider. Some providers check it before the client secret.
+    #[serde(default)]
+    page: String,
+}
+
+#[derive(Serialize, ToSchema)]
+struct SignOnTestView {
+    /// `None`: the provider answers, and has not refused the client id and its secret.
+    #[schema(required)]
+    trouble: Option<Trouble>,
+}
+
+/// Contact the provider of single sign-on with settings that are not stored yet.
+#[utoipa::path(
+    post, path = "/api/v1/settings/test-sign-on", operation_id = "testSignOnSettings", tag = "Look",
+    params(TestOptions),
+    request_body = SettingsChange,
+    responses((status = 200, body = SignOnTestView, description = "The result."), Invalid, Refused, Failed),
+)]
+async fn test(
+    State(state): Shared,
+    Query(TestOptions { page }): Query<TestOptions>,
+    JsonBody(change): JsonBody<SettingsChange>,
+) -> Result<Json<SignOnTestView>, SettingsError> {
+    // The stored files of these settings are open until it is dropped.
+    let merged = Settings::running(&*state.backend())?.trial(&change).await?;
+    let trouble = match Client::new(&merged.config().sign_on) {
+        Some(client) => client
+            .test(&Pending::new()?, &page)
+            .await
+            .err()
+            .map(|error| Trouble::new(error.to_string(), error.remedy())),
+        None => Some(Trouble::new("no issuer is named", "enter that of your provider")),
+    };
+    Ok(Json(SignOnTestView { trouble }))
+}

@@ -1,0 +1,245 @@
+//! Merges the records of all sources, and this node's own file, into one user list.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use lyncpin_node::store::contents::Contents;
+use lyncpin_node::store::{Loaded, Record, Unreadable, part_of};
+use lyncpin_proto::machine::directory::Appearance;
+use lyncpin_proto::machine::user_list::merge::{CONFLICTS_MAX, Conflict, SourceEntry, merge};
+use lyncpin_proto::machine::user_list::{ListedUser, Source};
+
+use super::file_source::{LocalFile, source_users, source_users_of};
+use super::files::{Directory, digest};
+use super::index::Index;
+use super::list::{InUse, UserList};
+use super::records::{
+    Bucket, ENTERED, EnteredUser, Head, OutlineOfBucket, OutlineOfEntered, OutlineOfUser, SourceUser, head_key, prefix,
+};
+
+/// Records, and users, that are merged by themselves after a change. If there are more, all users are merged.
+const CHANGES_MAX: usize = 256;
+
+/// The sources of a list. If they are the same, so is the list.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(super) struct Basis {
+    records: Contents,
+    /// Digest of this node's file, and whether its users count.
+    file: Option<(u64, bool)>,
+}
+
+/// An entry as its source has it.
+pub struct ListedEntry {
+    pub source: Source,
+    pub user: ListedUser,
+    /// For a change of the entry; 0: it cannot be changed here.
+    pub revision: u64,
+}
+
+impl UserList {
+    /// The state of a source that is read as a whole. `None`: it was never read.
+    pub fn head(&self, source: Source) -> Option<Head> {
+        match self.records().load::<Head>(&head_key(source)) {
+            Ok(head) => head.map(|loaded| loaded.value),
+            Err(error) => {
+                log_unreadable(&error);
+                None
+            }
+        }
+    }
+
+    /// Whether the users of this node's file are those of the pair. They are read from the file then, as before
+    /// there was a list for both nodes.
+    pub(super) fn counts(&self, file: &LocalFile) -> bool {
+        file.is_newest() || self.head(Source::File).is_none_or(|head| head.digest == file.digest)
+    }
+
+    /// False: a source is being written, or this node's file is newer than the store, so the nodes may list other users.
+    #[doc(hidden)]
+    pub fn is_whole(&self) -> bool {
+        let file = self.local_file();
+        let is_file_stored = |head: Head| head.is_whole && (head.digest == file.digest || !self.counts(&file));
+        // A source that was never read has no users.
+        self.head(Source::ActiveDirectory).is_none_or(|head| head.is_whole || head.read_at_ms == 0)
+            && (!self.is_shared || self.head(Source::File).is_none_or(is_file_stored))
+    }
+
+    /// `None`: nothing has changed since `previous`.
+    pub(super) fn build(&self, previous: &InUse) -> Option<InUse> {
+        let node_file = self.local_file();
+        let local_file_counts = self.counts(&node_file);
+        let store = self.records().store();
+        let mut records = [store.scan(ENTERED), store.scan(&prefix(Source::ActiveDirectory))].concat();
+        let has_others = !records.is_empty();
+        if !local_file_counts {
+            records.extend(store.scan(&prefix(Source::File)));
+        }
+        let basis = Basis { records: Contents::of(&records), file: Some((node_file.digest, local_file_counts)) };
+        if basis == previous.basis {
+            return None;
+        }
+        let mut index = self.index.lock();
+        if local_file_counts && !has_others {
+            index.clear();
+            let user_list = node_file.users.directory;
+            let counts = BTreeMap::from([(Source::File, user_list.len())]);
+            return Some(InUse::new(user_list, counts, basis));
+        }
+        let node_file = local_file_counts.then_some(&node_file);
+        let is_comparable = !index.is_empty() && basis.file == previous.basis.file;
+        let updated = is_comparable.then(|| self.updated(previous, &records, node_file, &mut index)).flatten();
+        let next = updated.or_else(|| self.merged(&records, node_file, &mut index))?;
+        Some(InUse { basis, ..next })
+    }
+
+    /// Merges all entries. `file`: this node's file, if its users count.
+    fn merged(&self, records: &[Record], file: Option<&LocalFile>, index: &mut Index) -> Option<InUse> {
+        index.clear();
+        let mut entries = Vec::new();
+        for record in records {
+            let some = self.entries_in(record);
+            index.put(record, &some);
+            entries.extend(some);
+        }
+        let of_file = file.iter().flat_map(|file| source_users(file.users.clone()));
+        entries.extend(of_file.map(|one| self.source_entry(Source::File, one)));
+        let read = entries.len();
+        let merged = merge(entries);
+        let mut counts = BTreeMap::new();
+        merged.entries.iter().for_each(|entry| *counts.entry(entry.source).or_default() += 1);
+        match Directory::placed(merged.entries.into_iter().map(|entry| (entry.place(), entry.appearance))) {
+            Ok(user_list) => {
+                let conflicts = merged.conflicts;
+                let conflicts_count = merged.conflicts_count;
+                let next = InUse::new(Arc::new(user_list), counts, Basis::default());
+                Some(InUse { conflicts, conflicts_count, read, ..next })
+            }
+            Err(faults) => {
+                index.clear();
+                tracing::error!(faults = faults.len(), first = ?faults.first(), "the users stay as they were: a bug");
+                None
+            }
+        }
+    }
+
+    /// Merges only the users whose entries have changed since `previous`. `None`: all must be merged.
+    fn updated(
+        &self,
+        previous: &InUse,
+        records: &[Record],
+        file: Option<&LocalFile>,
+        index: &mut Index,
+    ) -> Option<InUse> {
+        let (changed, gone) = index.changes(records);
+        // Of many conflicts, only the first are known.
+        if changed.len() + gone.len() > CHANGES_MAX || previous.conflicts.len() < previous.conflicts_count {
+            return None;
+        }
+        let mut users = BTreeSet::new();
+        let mut known = BTreeMap::new();
+        for record in changed {
+            let entries = self.entries_in(record);
+            users.extend(index.put(record, &entries));
+            known.insert(record.key.clone(), entries);
+        }
+        users.extend(gone.iter().flat_map(|key| index.remove(key)));
+        if users.len() > CHANGES_MAX {
+            return None;
+        }
+        // Other sources may have these users, too.
+        for key in index.records_of(&users) {
+            let record =
+                || self.records().store().read(&key).map(|record| self.entries_in(&record)).unwrap_or_default();
+            known.entry(key.clone()).or_insert_with(record);
+        }
+        let read = known.values().map(Vec::len).sum();
+        let of_records = known.into_values().flatten().filter(|entry| users.contains(&entry.user()));
+        let of_file = file.iter().flat_map(|file| source_users_of(&file.users, &users));
+        let merged = merge(of_records.chain(of_file.map(|one| self.source_entry(Source::File, one))).collect());
+        let mut counts = previous.counts.clone();
+        let mut sum = previous.digest;
+        for (place, entry) in users.iter().flat_map(|user| previous.directory.entries_of(*user)) {
+            let count = counts.entry(Source::of_place(place)).or_default();
+            *count = count.saturating_sub(1);
+            sum = sum.wrapping_sub(digest(std::iter::once(entry)));
+        }
+        for entry in &merged.entries {
+            *counts.entry(entry.source).or_default() += 1;
+            sum = sum.wrapping_add(digest(std::iter::once(entry.appearance.borrowed())));
+        }
+        counts.retain(|_, count| *count > 0);
+        let entries = merged.entries.into_iter().map(|entry| (entry.place(), entry.appearance)).collect();
+        let user_list = Arc::new(previous.directory.patched(&users, entries)?);
+        let retained = previous.conflicts.iter().filter(|conflict| !users.contains(&conflict.user)).cloned();
+        let mut conflicts: Vec<Conflict> = retained.chain(merged.conflicts).collect();
+        conflicts.sort_by(|one, other| (one.source, &one.id).cmp(&(other.source, &other.id)));
+        let conflicts_count = conflicts.len();
+        let basis = Basis::default();
+        conflicts.truncate(CONFLICTS_MAX);
+        Some(InUse {
+            directory: user_list,
+            digest: sum,
+            counts,
+            conflicts,
+            conflicts_count,
+            basis,
+            changed: None,
+            read,
+        })
+    }
+
+    /// The entries of a record, as far as a sign-in needs them. An unreadable record costs its own users only.
+    fn entries_in(&self, record: &Record) -> Vec<SourceEntry> {
+        let source = match &*record.key {
+            key if key.starts_with(ENTERED) => Source::Entered,
+            key if key.starts_with(&prefix(Source::File)) => Source::File,
+            _ => Source::ActiveDirectory,
+        };
+        let users = match source {
+            Source::Entered => part_of::<EnteredUser, OutlineOfEntered>(record)
+                .map(|entered| vec![OutlineOfUser { user: entered.user, rank: 0 }]),
+            _ => part_of::<Bucket, OutlineOfBucket>(record).map(|bucket| bucket.users),
+        };
+        let users = users.inspect_err(log_unreadable).unwrap_or_default();
+        let entry = |OutlineOfUser { user, rank }| self.placed(source, user.id, rank, user.appearance);
+        users.into_iter().map(entry).collect()
+    }
+
+    fn source_entry(&self, source: Source, SourceUser { user, rank }: SourceUser) -> SourceEntry {
+        self.placed(source, user.id, rank, user.appearance)
+    }
+
+    fn placed(&self, source: Source, id: String, rank: u32, appearance: Appearance) -> SourceEntry {
+        let system = self.config.system_named(appearance.system.as_deref());
+        SourceEntry { source, id, rank, appearance: Appearance { system, ..appearance } }
+    }
+
+    /// Every entry of every source, also those that are not in use. Reads every record: call it on a thread that
+    /// serves no session.
+    pub fn entries(&self) -> impl Iterator<Item = ListedEntry> {
+        let file = Some(self.local_file()).filter(|file| self.counts(file));
+        let of_source = |source| move |one: SourceUser| ListedEntry { source, user: one.user, revision: 0 };
+        let entered = readable(self.records().load_all::<EnteredUser>(ENTERED));
+        let buckets = |source| {
+            let records = self.records().store().scan(&prefix(source)).into_iter();
+            readable(records.filter_map(|record| self.records().load::<Bucket>(&record.key).transpose()))
+        };
+        let in_store = file.is_none().then(|| buckets(Source::File)).into_iter().flatten();
+        let in_file = file.map(|file| source_users(file.users)).into_iter().flatten();
+        let of_file = in_store.flat_map(|bucket| bucket.users).chain(in_file).map(of_source(Source::File));
+        let of_active_directory = buckets(Source::ActiveDirectory).flat_map(|bucket| bucket.users);
+        entered
+            .map(|one| ListedEntry { source: Source::Entered, user: one.user, revision: one.revision })
+            .chain(of_file)
+            .chain(of_active_directory.map(of_source(Source::ActiveDirectory)))
+    }
+}
+
+/// An unreadable record costs its own users only.
+fn readable<T>(loaded: impl Iterator<Item = Result<Loaded<T>, Unreadable>>) -> impl Iterator<Item = T> {
+    loaded.filter_map(|loaded| loaded.inspect_err(log_unreadable).ok()).map(|loaded| loaded.value)
+}
+
+pub(super) fn log_unreadable(cause: &Unreadable) {
+    tracing::error!(key = %cause.key, reason = %cause, "users of a newer version are left out: install it on this node, too");
+}

@@ -1,0 +1,59 @@
+//! The user list that all nodes share, and the phone book that is made from it.
+//!
+//! Users come from administrators (`entered`), from `files` and from `active_directory`. `feature` runs the tasks that
+//! read these sources, `routes` serves the admin API, and `machine` compares an import with the entered users.
+//!
+//! The records are in the store, under `site/users/`:
+//!
+//! | key | holds |
+//! |---|---|
+//! | `entered/ID` | a user whom an administrator has entered |
+//! | `file/000` … `file/fff` | users of the users file, divided by a hash of their ids |
+//! | `active-directory/000` … | the same for Active Directory |
+//! | `contacts/000` … | people of Active Directory without remote call control, for the phone book |
+//! | `contacts-file/000` … | people of the contacts file |
+//! | `head/file`, `head/active-directory`, `head/contacts-file` | when a source was read, by which node, and why it cannot be read now |
+//!
+//! [`UserList`] merges them into the user list with which users sign in, and follows every change.
+//! [`lyncpin_proto::machine::user_list`] has the rules.
+//!
+//! This crate is internal: programs use `lyncpin`. It may use `lyncpin-admin` and the crates below it.
+
+#![cfg_attr(not(test), deny(clippy::unwrap_used, clippy::disallowed_methods))]
+
+mod accounts;
+pub mod active_directory;
+pub mod alerts;
+mod builder;
+mod contacts;
+mod contacts_file;
+mod contacts_poll;
+mod entered;
+pub mod feature;
+mod file_source;
+pub mod files;
+mod index;
+mod list;
+pub mod machine;
+pub mod metrics;
+mod phone_book;
+mod phone_book_view;
+mod phone_names;
+pub mod phone_states;
+mod records;
+mod refused;
+mod requests;
+mod restore;
+pub mod routes;
+mod sources;
+#[cfg(test)]
+mod tests;
+pub mod view;
+
+pub use builder::ListedEntry;
+pub use contacts_file::OwnContacts;
+pub use entered::Imported;
+pub use file_source::FileRead;
+pub use list::{InUse, UserList};
+pub use records::{Head, SourceTrouble};
+pub use refused::{Difference, FaultyUser, UserRefused};
