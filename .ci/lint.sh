@@ -30,9 +30,9 @@ $tools/node_modules/.bin/tsc --noEmit --checkJs --pretty false --project src/web
 
 mapfile -t files < <(git grep --untracked --files-with-matches '' -- '*.py')
 $tools/bin/ruff check --quiet --output-format concise --cache-dir $tools/ruff "${files[@]}" || failed=1
-# One folder at a time: two of them may have modules of the same name. Some use those of tests/asterisk and tests/setup.
+# One folder at a time: two of them may have modules of the same name. Some use those of tests/asterisk and tests/support.
 for folder in $(dirname "${files[@]}" | sort -u); do
-    MYPYPATH=tests/asterisk:tests/setup $tools/bin/mypy --strict --no-error-summary --cache-dir "$tools/mypy/$folder" "$folder"/*.py || failed=1
+    MYPYPATH=tests/asterisk:tests/support $tools/bin/mypy --strict --no-error-summary --cache-dir $tools/mypy "$folder"/*.py || failed=1
 done
 
 mapfile -t files < <(git grep --untracked --line-number -I -E '^#!.*sh$' | sed -n 's/:1:.*//p')

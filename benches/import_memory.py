@@ -4,16 +4,18 @@
 The gateway must be built already; LYNCPIN names another program than the release build.
 """
 
-import os
 import re
 import subprocess
+import sys
 import tempfile
 import time
 from collections.abc import Iterator
-from contextlib import ExitStack, contextmanager
+from contextlib import ExitStack, closing, contextmanager
 from pathlib import Path
 
-from watched_phones import ADMIN, CLUSTER, HOST, PROGRAM, SIP, until
+sys.path.append(str(Path(__file__).parents[1] / "tests/support"))
+from rig import PROGRAM, VOTERS, WITNESS, Processes, until, voter_tables
+from watched_phones import ADDRESSES, ADMIN, HOST, SIP
 
 FIRST = 100_000
 SAMPLE_S = 0.01
@@ -43,10 +45,8 @@ def contacts(count: int, first_phone: int, has_details: bool) -> str:
 
 
 def configuration(voter: int, voters: int) -> str:
-    text = f'[node]\nid = {voter}\ndata_dir = "data{voter}"\n[admin]\nlisten = ["tcp://{HOST}:{ADMIN + voter}"]\n'
-    for other, role in enumerate(("data", "data", "witness") if voters > 1 else (), 1):
-        text += f'[[cluster.voter]]\nid = {other}\naddress = "{HOST}:{CLUSTER + other}"\nrole = "{role}"\n'
-    if voter == 3:
+    text = voter_tables(voter, ADDRESSES if voters > 1 else {}) + f'[admin]\nlisten = ["tcp://{HOST}:{ADMIN + voter}"]\n'
+    if voter == WITNESS:
         return text
     return text + (
         f'[sip]\nlisten = ["tcp://{HOST}:{SIP + voter}"]\n[[cti]]\nname = "none"\naddress = "csta://{HOST}:1"\n'
@@ -94,15 +94,8 @@ def site(voters: int) -> Iterator[Site]:
         folder = Path(stack.enter_context(tempfile.TemporaryDirectory()))
         (folder / "users.csv").write_text("sip,line,device\nsip:first@contoso.com,tel:+14250005101,5101\n")
         (folder / "contacts.csv").write_text(contacts(1, FIRST, has_details=False))
-        machines = []
-        for voter, role in enumerate(("serve", "serve", "witness")[:voters], 1):
-            (folder / f"{voter}.toml").write_text(configuration(voter, voters))
-            # The allocator is set as in the units.
-            environment = os.environ | {"MALLOC_ARENA_MAX": "2"}
-            words = [str(PROGRAM), role, "--config", f"{voter}.toml"]
-            machines.append(stack.enter_context(subprocess.Popen(words, cwd=folder, env=environment, stderr=subprocess.DEVNULL)))
-            stack.callback(machines[-1].kill)
-        started = Site(folder, machines)
+        processes = stack.enter_context(closing(Processes(folder)))
+        started = Site(folder, [processes.start_voter(voter, configuration(voter, voters)) for voter in VOTERS[:voters]])
         until("the node has started", lambda: started.command("ctl reload").wait() == 0)
         yield started
 

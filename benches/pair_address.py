@@ -20,7 +20,9 @@ from collections.abc import Callable
 from functools import partial
 from pathlib import Path
 
-PROGRAM = str(Path(os.environ.get("LYNCPIN", Path(__file__).parent.parent / "target/release/lyncpin")).resolve())
+sys.path.append(str(Path(__file__).parents[1] / "tests/support"))
+from rig import PROGRAM, until
+
 IPV6 = "--ipv6" in sys.argv
 NETWORK, PREFIX = ("fd00:44::", 64) if IPV6 else ("10.44.0.", 24)
 PAIR = f"{NETWORK}20"
@@ -32,16 +34,6 @@ BROWSER = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
 
 def run(line: str) -> str:
     return subprocess.run(line.split(), check=True, stdout=subprocess.PIPE, text=True).stdout
-
-
-def until(what: str, is_so: Callable[[], bool]) -> float:
-    """Returns the seconds that it took."""
-    began = time.monotonic()
-    while not is_so():
-        if time.monotonic() > began + 60:
-            raise SystemExit(f"not within a minute: {what}")
-        time.sleep(0.1)
-    return time.monotonic() - began
 
 
 class Machine:
@@ -153,12 +145,12 @@ def measure(nodes: list[Machine], rounds: int) -> None:
     run(f"{firewall} add table inet cut")
     run(f"{firewall} add chain inet cut out {{ type filter hook output priority 0 ; }}")
     run(f"{firewall} add rule inet cut out meta l4proto 112 drop")
-    print(f"both nodes have the address: reported after {until('both', lambda: 'address_twice' in nodes[0].status()):.1f} s")
+    print(f"both nodes have the address: reported after {until('both', lambda: 'address_twice' in nodes[0].status(), every_s=0.1):.1f} s")
     run(f"{firewall} delete table inet cut")
     holder_of_redundant(nodes)
     for node in nodes:
         node.keeper.terminate()
-    print(f"neither node has it: reported after {until('neither', lambda: 'way_in/' in nodes[0].status()):.1f} s")
+    print(f"neither node has it: reported after {until('neither', lambda: 'way_in/' in nodes[0].status(), every_s=0.1):.1f} s")
 
 
 def main() -> None:

@@ -11,29 +11,39 @@ import json
 import math
 import os
 import shutil
-import socket
 import subprocess
 import sys
 import tempfile
 import threading
 import time
 from collections import deque
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, contextmanager
 from pathlib import Path
 from typing import Any
 
-from chromium import Chromium
+sys.path.append(str(Path(__file__).parents[1] / "tests/support"))
+from browser import Browser, ask, start_driver
+from rig import (
+    PASSWORD,
+    PROGRAM,
+    VOTERS,
+    WITNESS,
+    Processes,
+    control,
+    until,
+    voter_tables,
+)
 
-PROGRAM = Path(os.environ.get("LYNCPIN", Path(__file__).parent.parent / "target/release/lyncpin")).resolve()
+# The allocator is set as in the units, also for import_memory.py.
+os.environ["MALLOC_ARENA_MAX"] = "2"
 FIRST = 100_001
-PASSWORD = "correct horse battery staple"
 HOST = "127.0.0.1"
 # A voter's port is one of these plus its id. Each node has its own link, so the phone system's history names the node.
 CLUSTER, ADMIN, SIP, LINK, PAGE = range(28900, 28950, 10)
+ADDRESSES = {voter: f"{HOST}:{CLUSTER + voter}" for voter in VOTERS}
 PBX_CONTROL, USERS_CONTROL = 28950, 28951
-WITNESS = 3
 NO_SESSIONS, LYNC, WATCHED = "no sessions", "Lync users", "watched"
 SETTLE_S, IDLE_S, CALLS_S = 4, 8, 12
 GIVES_UP_AFTER_S = 120
@@ -48,25 +58,6 @@ ServiceWorkerRegistration.prototype.showNotification = async function (...given)
 """
 
 
-def until(what: str, is_so: Callable[[], object], every_s: float = 0.2) -> None:
-    end = time.monotonic() + GIVES_UP_AFTER_S
-    while time.monotonic() < end:
-        try:
-            if is_so():
-                return
-        except ConnectionRefusedError:
-            pass  # The process still starts.
-        time.sleep(every_s)
-    raise SystemExit(f"expected that {what}")
-
-
-def control(port: int, op: str, **members: object) -> Any:
-    """One request to the simulated phone system, or to the simulated Lync users."""
-    with socket.create_connection((HOST, port), GIVES_UP_AFTER_S) as stream, stream.makefile() as lines:
-        stream.sendall(json.dumps({"op": op, **members}).encode() + b"\n")
-        return json.loads(lines.readline())
-
-
 def at_phone(op: str, phone: int, **members: object) -> None:
     reply = control(PBX_CONTROL, op, device=str(phone), **members)
     if not reply["ok"]:
@@ -78,9 +69,7 @@ def ring(phone: int) -> None:
 
 
 def configuration(voter: int, phones: int, kind: str) -> str:
-    text = f'[node]\nid = {voter}\ndata_dir = "data{voter}"\n[admin]\nlisten = ["tcp://{HOST}:{ADMIN + voter}"]\n'
-    for other, role in enumerate(("data", "data", "witness"), 1):
-        text += f'[[cluster.voter]]\nid = {other}\naddress = "{HOST}:{CLUSTER + other}"\nrole = "{role}"\n'
+    text = voter_tables(voter, ADDRESSES) + f'[admin]\nlisten = ["tcp://{HOST}:{ADMIN + voter}"]\n'
     if voter == WITNESS:
         return text
     return text + (
@@ -90,40 +79,33 @@ def configuration(voter: int, phones: int, kind: str) -> str:
     )
 
 
-class Pair:
+class Pair(Processes):
     """Two nodes, a witness and a simulated phone system. They end with `stack`."""
 
     def __init__(self, stack: ExitStack, phones: int, kind: str) -> None:
         self.stack, self.phones = stack, phones
-        self.folder = Path(stack.enter_context(tempfile.TemporaryDirectory()))
+        super().__init__(Path(stack.enter_context(tempfile.TemporaryDirectory())))
+        stack.callback(self.close)
         rows = (f"sip:user{n}@contoso.com,tel:+1425555{n};ext={n},{n}\n" for n in range(FIRST, FIRST + phones))
         (self.folder / "users.csv").write_text("sip,line,device\n" + "".join(rows))
         links = f"--listen {HOST}:{LINK + 1} --listen {HOST}:{LINK + 2}"
         self.start("pbx", f"lab pbx {links} --control {HOST}:{PBX_CONTROL} --first-extension {FIRST} --phones {phones}")
-        self.voters = {}
-        for voter, command in enumerate(("serve", "serve", "witness"), 1):
-            (self.folder / f"{voter}.toml").write_text(configuration(voter, phones, kind))
-            self.voters[voter] = self.start(str(voter), f"{command} --config {voter}.toml")
+        self.voters = {voter: self.start_voter(voter, configuration(voter, phones, kind), "--until-input-ends") for voter in VOTERS}
         until("the pair stores an account", self.add_account)
         if kind == LYNC:
             ports = f"--gateway {HOST}:{SIP + 1} --node {HOST}:{SIP + 1} --pbx {HOST}:{PBX_CONTROL} --control {HOST}:{USERS_CONTROL}"
             self.start("users", f"lab office {ports} --users {phones} --first-extension {FIRST}")
-            until("all users sign in", lambda: control(USERS_CONTROL, "status")["Ok"]["is_open"])
+            until("all users sign in", lambda: control(USERS_CONTROL, "status")["Ok"]["is_open"], GIVES_UP_AFTER_S)
         self.working = 1 if kind == NO_SESSIONS else int(self.last_of_all("MonitorStart", 0)["link"].removeprefix("pbx"))
         self.standby = 3 - self.working
 
-    def start(self, name: str, arguments: str) -> subprocess.Popen[bytes]:
-        # The allocator is set as in the units.
-        command, environment = [str(PROGRAM), *arguments.split(), "--until-input-ends"], os.environ | {"MALLOC_ARENA_MAX": "2"}
-        with (self.folder / f"{name}.log").open("w") as log:
-            process = subprocess.Popen(command, cwd=self.folder, env=environment, stdin=subprocess.PIPE, stdout=log, stderr=log)
-        self.stack.callback(self.stack.enter_context(process).kill)
-        return process
+    def start(self, name: str, arguments: str) -> None:
+        self.spawn(name, PROGRAM, *arguments.split(), "--until-input-ends")
 
     def expect_voters(self) -> None:
         for voter, process in self.voters.items():
             if process.poll() is not None:
-                raise SystemExit(f"voter {voter} has exited:\n" + (self.folder / f"{voter}.log").read_text()[-2000:])
+                raise SystemExit(f"voter {voter} has exited:\n" + (self.folder / f"voter{voter}.log").read_text()[-2000:])
 
     def add_account(self) -> bool:
         self.expect_voters()
@@ -143,7 +125,7 @@ class Pair:
                     entries.setdefault(request.get("device") or request["object"]["Device"], entry)
             return len(entries) == self.phones
 
-        until(f"each phone gets {service}", has_all, every_s=1)
+        until(f"each phone gets {service}", has_all, GIVES_UP_AFTER_S, every_s=1)
         return list(entries.values())[-1]
 
     def processor_per_cent(self, seconds: int) -> float:
@@ -206,29 +188,32 @@ def calls(phones: int, per_second: int) -> Iterator[None]:
             calling.result()
 
 
-def open_page(pair: Pair) -> Chromium:
+def open_page(pair: Pair) -> Browser:
     """At the standby, from where the way to the phone's session is longer."""
     origin = f"http://{HOST}:{PAGE + pair.standby}"
-    browser = pair.stack.enter_context(Chromium(pair.folder / "chromium"))
-    browser.send("Browser.grantPermissions", origin=origin, permissions=["notifications"])
-    browser.send("Page.addScriptToEvaluateOnNewDocument", source=STOPWATCH)
+    start_driver(pair.folder)
+    pair.stack.callback(ask, "/shutdown")
+    # The headless shell denies notifications. No name resolves, so the browser reaches no other machine.
+    browser = Browser("*", f"~NOTFOUND, EXCLUDE {HOST}", "chromium", "--window-size=800,600")
+    browser.devtools("Browser.grantPermissions", origin=origin, permissions=["notifications"])
+    browser.devtools("Page.addScriptToEvaluateOnNewDocument", source=STOPWATCH)
     browser.open(origin)
-    browser.evaluate(f"import('/page/phone_api.js').then((api) => api.sign_in('alice', '{PASSWORD}', true))")
+    browser.run(f"await import('/page/phone_api.js').then((api) => api.sign_in('alice', '{PASSWORD}', true))")
     browser.open(origin)
     return browser
 
 
-def notification_ms(browser: Chromium) -> float:
+def notification_ms(browser: Browser) -> float:
     """One call: from the request that lets the phone ring, until the browser has accepted the notification."""
-    browser.evaluate("void (window.shown = new Promise((resolve) => { window.on_shown = resolve; }))")
+    browser.run("window.shown = new Promise((resolve) => { window.on_shown = resolve; })")
     rang_ms = time.time() * 1000
     ring(FIRST)
-    shown_ms = browser.evaluate("shown")
+    shown_ms = browser.run("return shown")
     at_phone("hangup", FIRST)
     # The notification of the missed call stays.
     shown = "navigator.serviceWorker.getRegistrations().then(([worker]) => worker.getNotifications())"
-    is_gone = f"{shown}.then((all) => !all.some((one) => one.data.call))"
-    until("the notification goes", lambda: browser.evaluate(is_gone), every_s=0.03)
+    is_gone = f"return {shown}.then((all) => !all.some((one) => one.data.call))"
+    until("the notification goes", lambda: browser.run(is_gone), every_s=0.03)
     return float(shown_ms - rang_ms)
 
 
@@ -261,8 +246,8 @@ def main() -> None:
     wanted = parser.parse_args()
     if not 0 < wanted.rate < wanted.phones - 1 or wanted.rings < 0:
         parser.error("--rate must be from 1 to the number of phones minus 2, and --rings at least 0")
-    if wanted.rings and not shutil.which("chromium"):
-        parser.error("install chromium, or add --rings 0")
+    if wanted.rings and not (shutil.which("chromium") and shutil.which("chromedriver")):
+        parser.error("install chromium and chromium-driver, or add --rings 0")
     kinds = (NO_SESSIONS, LYNC, WATCHED)
     rows: dict[str, dict[str, str]] = {}
     for kind in kinds:

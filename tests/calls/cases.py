@@ -6,8 +6,8 @@ import time
 from collections.abc import Callable
 from pathlib import Path
 
-from browser import until
-from office import NODES, WITNESS, A, B, C, Office, request
+from office import A, B, C, Office, request
+from rig import NODES, WITNESS, until
 
 CUSTOMER, ITS_NUMBER = "outside:0301234", "+49301234"
 GIVES_UP_AFTER_S = 0.8

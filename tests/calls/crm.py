@@ -5,7 +5,7 @@ import threading
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from typing import Any
 
-from browser import NotYet, until
+from rig import NotYet, until
 
 PORT = 9000
 Event = dict[str, Any]

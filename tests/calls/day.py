@@ -14,9 +14,9 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from functools import partial
 
-from browser import until
 from cases import whole
-from office import NODES, PHONES, Office
+from office import PHONES, Office
+from rig import NODES, until
 
 # The lab's groups ring a phone and the next one.
 TEAMS = list(zip(PHONES[::2], PHONES[1::2], strict=True))
@@ -100,9 +100,9 @@ def break_nodes(office: Office, draw: random.Random, is_over: threading.Event) -
         node, fault = draw.choice(NODES), "kill" if faults["kill"] <= faults["freeze"] else "freeze"
         faults[fault] += 1
         if fault == "freeze":
-            office.voters[node].send_signal(signal.SIGSTOP)
+            office.processes.running[f"voter{node}"].send_signal(signal.SIGSTOP)
             time.sleep(FREEZE_S)
-            office.voters[node].send_signal(signal.SIGCONT)
+            office.processes.running[f"voter{node}"].send_signal(signal.SIGCONT)
             # A node that was fenced exits by itself. One that owned no record may continue.
             time.sleep(AWAKE_S)
         office.stop(node, signal.SIGKILL)

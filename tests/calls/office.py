@@ -1,21 +1,27 @@
-"""An office: a real Asterisk, a pair that watches its phones, and a CRM. .ci/calls.sh ends the processes."""
+"""An office: a real Asterisk, a pair that watches its phones, and a CRM. tests/run ends the processes."""
 
-import json
 import signal
 import subprocess
-import threading
-import urllib.request
 from functools import partial
 from pathlib import Path
 from typing import Any
 
-from browser import NotYet, until
-from company import TESTS, Lab
 from crm import PORT, Crm
+from rig import (
+    NODES,
+    PASSWORD,
+    PROGRAM,
+    VOTERS,
+    WITNESS,
+    Asterisk,
+    NotYet,
+    Processes,
+    accepted,
+    until,
+    voter_tables,
+)
 
 PHONES = A, B, C, D, E, F = "5101", "5102", "5103", "5104", "5105", "5106"
-NODES, WITNESS = (1, 2), 3
-PASSWORD = "correct horse battery"
 FILES = {
     "secret": "lab",
     "signature": "whsec_bHluY3Bpbi10ZXN0LXZlY3Rvci0zMi1ieXRlcy1rZXk=",
@@ -23,25 +29,7 @@ FILES = {
     "contacts.csv": "name,phone\nHafen GmbH,040 / 55 50 12\n",
 }
 
-VOTER = """
-[node]
-id = {voter}
-data_dir = "data{voter}"
-
-[cluster]
-name = "office"
-pace = "wan"
-without_quorum = "{without_quorum}"
-voter = [
-    {{ id = 1, address = "127.0.0.1:7401", role = "data" }},
-    {{ id = 2, address = "127.0.0.1:7402", role = "data" }},
-    {{ id = 3, address = "127.0.0.1:7403", role = "witness" }},
-]
-tls = {{ cert = "node-{voter}.pem", key = "node-{voter}.key", ca = "voters-ca.pem" }}
-
-[admin]
-listen = ["tcp://127.0.0.1:848{voter}"]
-"""
+ADDRESSES = {voter: f"127.0.0.1:740{voter}" for voter in VOTERS}
 NODE = """
 [sip]
 listen = ["tcp://127.0.0.1:507{voter}"]
@@ -82,37 +70,26 @@ events = ["ringing", "answered", "changed", "ended", "completed"]
 
 
 def request(url: str, body: object = None, token: str = "") -> Any:
-    headers = {"content-type": "application/json"} | ({"authorization": f"Bearer {token}"} if token else {"lyncpin-operator": "test"})
-    data = None if body is None else json.dumps(body).encode()
-    with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(urllib.request.Request(url, data, headers), timeout=15) as answer:
-        return json.load(answer)
+    return accepted("GET" if body is None else "POST", url, body, token)
 
 
-class Office(Lab):
-    def __init__(self, program: Path, work: Path) -> None:
-        super().__init__(TESTS / "asterisk/lab.py", "--first", A, "--numbers", str(len(PHONES)))
-        self.asking = threading.Lock()
-        [asterisk] = json.loads(self.read())["nodes"]
-        self.host, self.event_log = asterisk["host"], Path(asterisk["folder"]) / "log/cel-custom/Master.csv"
-        self.program, self.work, self.crm = program, work, Crm()
-        self.voters: dict[int, subprocess.Popen[bytes]] = {}
-        self.relays: dict[int, subprocess.Popen[bytes]] = {}
+class Office(Asterisk):
+    def __init__(self, work: Path) -> None:
+        super().__init__(len(PHONES))
+        self.event_log = self.folder / "log/cel-custom/Master.csv"
+        self.program, self.processes, self.crm = PROGRAM, Processes(work), Crm()
         self.tokens: dict[str, str] = {}
         self.ask(f"phones {A} {len(PHONES)}")
         for name, text in FILES.items():
             (work / name).write_text(text)
-        subprocess.run([program, "certs", "--dir", work], check=True, capture_output=True)
+        subprocess.run([PROGRAM, "certs", "--dir", work], check=True, capture_output=True)
         for node in NODES:
             self.connect_link(node)
-        for voter in (*NODES, WITNESS):
+        for voter in VOTERS:
             self.start(voter)
         self.until_whole()
         for phone in PHONES:
             self.add_person(phone)
-
-    def ask(self, line: str) -> Any:
-        with self.asking:
-            return super().ask(line)
 
     def begin_case(self) -> None:
         """Forgets the earlier calls, as soon as the CRM has all their events."""
@@ -121,30 +98,24 @@ class Office(Lab):
         self.crm.forget_ended()
         self.event_log.write_text("")
 
-    def close(self) -> None:
-        self.process.communicate()
-
     def start(self, voter: int, without_quorum: str = "stop") -> None:
         is_old = b" 0.3." in subprocess.run([self.program, "--version"], check=True, capture_output=True).stdout
-        text = VOTER if voter == WITNESS else VOTER + NODE + ("" if is_old else NEW_KEYS)
-        file = self.work / f"voter{voter}.toml"
-        file.write_text(text.format(voter=voter, port=PORT, without_quorum=without_quorum))
-        with file.with_suffix(".log").open("a") as log:
-            command = "witness" if voter == WITNESS else "serve"
-            self.voters[voter] = subprocess.Popen([self.program, command, "--config", file], stdout=log, stderr=log)
+        cluster = f'name = "office"\npace = "wan"\nwithout_quorum = "{without_quorum}"'
+        text = voter_tables(voter, ADDRESSES, cluster=cluster, has_tls=True) + f'[admin]\nlisten = ["tcp://127.0.0.1:848{voter}"]\n'
+        if voter != WITNESS:
+            text += NODE.format(voter=voter, port=PORT) + ("" if is_old else NEW_KEYS)
+        self.processes.start_voter(voter, text, program=self.program)
 
     def stop(self, voter: int, how: signal.Signals) -> None:
-        self.voters[voter].send_signal(how)
-        self.voters[voter].wait()
+        self.processes.kill(f"voter{voter}", how)
 
     def connect_link(self, node: int) -> None:
-        file = self.work / f"link{node}.cfg"
+        file = self.processes.folder / f"link{node}.cfg"
         file.write_text(f"listen link\n bind 127.0.0.1:504{node}\n server asterisk {self.host}:5038\n")
-        self.relays[node] = subprocess.Popen(["haproxy", "-q", "-db", "-f", file])
+        self.processes.spawn(file.stem, "haproxy", "-q", "-db", "-f", file)
 
     def cut_link(self, node: int) -> None:
-        self.relays[node].kill()
-        self.relays[node].wait()
+        self.processes.kill(f"link{node}")
 
     def is_ready(self, node: int) -> bool:
         service = request(f"http://127.0.0.1:848{node}/api/v1/node")["service"]
@@ -187,13 +158,8 @@ class Office(Lab):
     def do(self, phone: str, command: str, **members: str) -> None:
         self.page(phone, "/command", {"do": command} | members)
 
-    def phone_is(self, phone: str, *states: str) -> None:
-        """Waits for these calls at the phone itself, oldest first."""
-        until(f"the calls of {phone} are {states}", lambda: tuple(call["state"] for call in self.ask(f"{phone} state")["calls"]) == states)
-
     def picks_up(self, phone: str) -> None:
-        self.phone_is(phone, "ringing")
-        self.ask(f"{phone} answer")
+        super().picks_up(phone)
         self.page_shows(phone, "calls", state="talking")
 
     def hang_up(self, *phones: str) -> None:

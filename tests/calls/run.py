@@ -1,6 +1,5 @@
 """Runs the named cases, or all except `upgrade`, in one office."""
 
-import os
 import sys
 import tempfile
 from collections.abc import Callable
@@ -18,7 +17,7 @@ BY_NAME = {case.__name__: case for case in [*USUAL, cases.upgrade]}
 def main() -> None:
     if unknown := set(sys.argv[1:]) - BY_NAME.keys():
         raise SystemExit(f"there is no case {unknown}")
-    with closing(Office(Path(os.environ["LYNCPIN"]), Path(tempfile.gettempdir()))) as office:
+    with closing(Office(Path(tempfile.gettempdir()))) as office:
         for case in [BY_NAME[name] for name in sys.argv[1:]] or USUAL:
             print(case.__name__, flush=True)
             office.begin_case()

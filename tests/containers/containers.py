@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """The pods of deploy/kubernetes and the services of deploy/docker run, as far as they can without a container engine: commands, mounts,
 user, read-only root, names, probes and turns are the manifests' own; the image is this system's files with the program where the
-Dockerfile puts it. Users stay signed in while both nodes are rolled. As root; usage: tests/containers/containers.py PROGRAM [kubernetes|compose|demonstration]..."""
+Dockerfile puts it. Users stay signed in while both nodes are rolled. run.sh starts it, as root."""
 
 import contextlib
 import json
@@ -13,15 +13,14 @@ import subprocess
 import sys
 import tempfile
 import time
-from collections.abc import Callable
 from functools import partial
 from pathlib import Path
 from typing import IO, Any
 
 import yaml
+from rig import PROGRAM, until
 
 DEPLOY = Path(__file__).parents[2] / "deploy"
-PROGRAM = Path(sys.argv[1]).resolve()
 LAB = f"lc{os.getpid()}"
 USERS = 20
 # A file that a container sees: from where, at which path, "ro" or "rw"; of a "tmpfs", its mode.
@@ -36,14 +35,6 @@ def sh(*command: object, stdout: IO[str] | int | None = None) -> None:
 
 def lyncpin(*arguments: object) -> None:
     sh(PROGRAM, *arguments, stdout=subprocess.DEVNULL)
-
-
-def until(what: str, is_so: Callable[[], bool], seconds: float = 60) -> None:
-    end = time.monotonic() + seconds
-    while not is_so():
-        if time.monotonic() > end:
-            raise SystemExit(f"not within {seconds} s: {what}")
-        time.sleep(0.2)
 
 
 class Site:
@@ -430,7 +421,7 @@ def demonstration(site: Site) -> None:
 
 
 ATTEMPTS = {attempt.__name__: attempt for attempt in [kubernetes, compose, demonstration]}
-for attempt in [ATTEMPTS[name] for name in sys.argv[2:] or ATTEMPTS]:
+for attempt in [ATTEMPTS[name] for name in sys.argv[1:] or ATTEMPTS]:
     with tempfile.TemporaryDirectory(prefix="lyncpin-containers.") as folder:
         work = Path(folder)
         work.chmod(0o755)

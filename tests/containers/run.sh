@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # The container manifests are what docker compose and Kubernetes take them for: every key and type against their own schemas,
 # unknown keys refused; then the manifests are run (containers.py). keepalived reads its example. As root.
+# Usage: tests/containers/run.sh [kubernetes|compose|demonstration]... LYNCPIN names the program.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 
@@ -11,7 +12,8 @@ if [ ! -x "$tools/bin/check-jsonschema" ] || [ ! -x "$tools/bin/kubernetes-valid
 fi
 "$tools/bin/check-jsonschema" --builtin-schema vendor.compose-spec deploy/docker/compose.yml deploy/docker/demo.yml
 "$tools/bin/kubernetes-validate" --strict deploy/kubernetes/lyncpin.yaml
-if [ "$(id -u)" = 0 ]; then "$tools/bin/python" tests/containers/containers.py "target/${LYNCPIN_PROFILE:-release}/lyncpin"; fi
+export LYNCPIN=${LYNCPIN:-target/${LYNCPIN_PROFILE:-release}/lyncpin} LYNCPIN_PATIENCE_S=${LYNCPIN_PATIENCE_S:-60}
+if [ "$(id -u)" = 0 ]; then PYTHONPATH=tests/support "$tools/bin/python" -B tests/containers/containers.py "$@"; fi
 if command -v keepalived >/dev/null; then
     # In a network of its own, which has the interface of the example. Any output is a fault; its status means nothing (2.2.7 ends itself
     # by a signal, and it is 0 for a file that is skipped).

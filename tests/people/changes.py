@@ -4,8 +4,8 @@ import os
 import random
 from dataclasses import dataclass, field
 
-from browser import until
-from installation import PAGE, PASSWORD, Person, Site, accepted
+from installation import PAGE, Person, Site
+from rig import PASSWORD, accepted, until
 
 ADDRESSES = [f"{name}@contoso.com" for name in "abcd"]
 PHONES = ["5101", "5102", "5103", "5104"]
@@ -134,7 +134,7 @@ def random_changes_of_the_file(site: Site) -> None:
 
 def run(kind: type[Company], case: str, site: Site) -> None:
     seed = int(os.environ.get("SEED", "5"))
-    print(f"  SEED={seed} .ci/people.sh {case}", flush=True)
+    print(f"  SEED={seed} tests/run people {case}", flush=True)
     company = kind(site, seed)
     for _ in range(int(os.environ.get("STEPS", "30"))):
         company.step()

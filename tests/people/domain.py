@@ -6,20 +6,20 @@ from contextlib import closing
 from pathlib import Path
 from typing import Any
 
-from browser import until
-from company import TESTS, Lab
-from installation import PAGE, Person, Site, exchange
+from installation import PAGE, Person, Site
+from rig import Lab, exchange, until
 
 PASSWORD = "Reader-Passw0rd"
 CALLER = "+15035550101"
 
 
-class Domain:
+class Domain(Lab):
     """The site's source of users. Bert has the phone 5102."""
 
     def __init__(self, site: Site) -> None:
-        self.site, self.lab = site, Lab(TESTS / "active_directory/lab", "plain")
-        address, folder = self.lab.read().split()
+        super().__init__("active_directory/lab", "plain")
+        self.site = site
+        address, folder = self.read().split()
         self.folder = Path(folder)
         (site.folder / "reader").write_text(PASSWORD)
         site.restart_with(
@@ -27,9 +27,6 @@ class Domain:
             f'authorities = "{folder}/ca.pem"\nlync = false\nline = "telephoneNumber"\npoll_s = 1\n'
         )
         until("the domain's users are in use", lambda: self.list_in_use()["count"])
-
-    def close(self) -> None:
-        self.lab.process.communicate()
 
     def list_in_use(self) -> Any:
         """`/users` shows a change as soon as it is stored. Sign-ins follow this list, which is merged a moment later."""

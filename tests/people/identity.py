@@ -4,8 +4,8 @@ import csv
 import io
 from collections.abc import Callable
 
-from browser import until
-from installation import ADMIN, PAGE, PASSWORD, Person, Site, exchange, new_browser
+from installation import ADMIN, PAGE, Person, Site, new_browser
+from rig import PASSWORD, exchange, until
 
 ADDRESS = "amiller@contoso.com"
 

@@ -1,47 +1,23 @@
 """A site as `lyncpin init` sets it up, with a simulated phone system."""
 
 import functools
-import json
-import os
 import re
 import shutil
-import socket
 import subprocess
 import tempfile
-import urllib.error
 import urllib.parse
-import urllib.request
 from pathlib import Path
 from typing import Any
 
-from browser import Browser, NotYet, start_driver, until
+from browser import Browser, start_driver
+from rig import PASSWORD, PROGRAM, Processes, accepted, control, exchange, until
 
-PROGRAM = Path(os.environ["LYNCPIN"]).resolve()
 ADMIN, PAGE = "http://127.0.0.1:8481", "http://127.0.0.1:8080"
-PASSWORD = "correct horse battery"
 SETTINGS = {
     "cti": [{"name": "pbx", "address": "csta://127.0.0.1:8800"}],
     "calls": {"watch": True, "list": "full"},
     "phone_page": {"listen": ["tcp://0.0.0.0:8080"], "trusted_peers": ["127.0.0.0/8"]},
 }
-
-
-def exchange(method: str, url: str, body: object = None, token: str = "") -> tuple[int, Any]:
-    headers = {"lyncpin-operator": "test"} | ({"authorization": f"Bearer {token}"} if token else {})
-    data = body if body is None or isinstance(body, bytes) else json.dumps(body).encode()
-    opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-    try:
-        with opener.open(urllib.request.Request(url, data, headers, method=method), timeout=30) as answer:
-            return answer.status, json.load(answer)
-    except urllib.error.HTTPError as error:
-        return error.code, error.read().decode()
-
-
-def accepted(method: str, url: str, body: object = None, token: str = "") -> Any:
-    status, answer = exchange(method, url, body, token)
-    if status != 200:
-        raise NotYet(f"{method} {url}: {status} {answer}")
-    return answer
 
 
 @functools.cache
@@ -54,26 +30,12 @@ def new_browser() -> Browser:
     return Browser("localhost", "127.0.0.1")
 
 
-class Site:
+class Site(Processes):
     def __init__(self) -> None:
-        self.folder = Path(tempfile.mkdtemp())
-        self.processes: dict[str, subprocess.Popen[bytes]] = {}
+        super().__init__(Path(tempfile.mkdtemp()))
         self.spawn("pbx", PROGRAM, "lab", "pbx")
         self.init()
         self.configure(SETTINGS)
-
-    def close(self) -> None:
-        for name in list(self.processes):
-            self.kill(name)
-
-    def spawn(self, name: str, *command: str | Path) -> None:
-        with (self.folder / f"{name}.log").open("a") as log:
-            self.processes[name] = subprocess.Popen(command, stdout=log, stderr=log)
-
-    def kill(self, name: str) -> None:
-        process = self.processes.pop(name)
-        process.kill()
-        process.wait()
 
     def set_up(self, name: str, number: int, *command: str) -> None:
         place = ["--dir", str(self.folder / name), "--address", f"127.0.0.{number}", "--no-start"]
@@ -141,10 +103,8 @@ class Site:
 
         until("the nodes use the newest settings", is_in_use)
 
-    def phone_system(self, **request: object) -> Any:
-        with socket.create_connection(("127.0.0.1", 8899)) as control:
-            control.sendall(json.dumps(request).encode() + b"\n")
-            return json.loads(control.makefile().readline())
+    def phone_system(self, op: str, **members: object) -> Any:
+        return control(8899, op, **members)
 
     def entry(self, device: str) -> Any:
         [entry] = [entry for entry in self.admin("GET", "users")["users"] if entry["device"] == device]

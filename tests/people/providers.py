@@ -8,8 +8,9 @@ import urllib.request
 from contextlib import closing
 from pathlib import Path
 
-from browser import Browser, until
-from installation import PASSWORD, Site, accepted
+from browser import Browser
+from installation import Site
+from rig import PASSWORD, accepted, until
 
 CLIENT = "lyncpin"
 # A provider refuses it unless it is form-encoded.

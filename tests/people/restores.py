@@ -4,8 +4,8 @@ import re
 import shutil
 from collections.abc import Callable
 
-from browser import until
-from installation import PASSWORD, SETTINGS, Person, Site
+from installation import SETTINGS, Person, Site
+from rig import PASSWORD, until
 
 RECEIVER = {"name": "crm", "url": "http://127.0.0.1:9/", "password_file": {"text": "whsec_bHluY3Bpbi10ZXN0LXZlY3Rvci0zMi1ieXRlcy1rZXk="}}
 MORE = {"dial_plan": {"country_code": "1"}, "webhooks": {"receivers": [RECEIVER]}}

@@ -6,9 +6,10 @@ from collections.abc import Callable
 from typing import Any
 from urllib.parse import parse_qs, urlsplit
 
-from browser import Browser, ask, until
-from installation import ADMIN, PAGE, PASSWORD, Site, accepted, exchange, new_browser
+from browser import Browser, ask
+from installation import ADMIN, PAGE, Site, new_browser
 from providers import CLIENT, Glewlwyd, OidcProvider
+from rig import PASSWORD, accepted, exchange, until
 
 Provider = OidcProvider | Glewlwyd
 BALANCER = "http://127.0.0.1:8000/"

@@ -1,19 +1,12 @@
-"""An office: a real Asterisk, a node that watches its phones, and their people. .ci/phone_page.sh ends the processes."""
+"""An office: a real Asterisk, a node that watches its phones, and their people. tests/run ends the processes."""
 
-import json
-import os
-import subprocess
-import urllib.error
-import urllib.request
 from pathlib import Path
 
-from browser import until
-from company import TESTS, Lab
+from rig import PASSWORD, Asterisk, Processes, accepted, until
 
 ADMIN, PAGE = "http://127.0.0.1:8480", "http://127.0.0.1:8081"
 # Any page of another origin will do.
 CRM = "http://localhost:8081/livez"
-PASSWORD = "correct horse battery"
 MARKUP = "<img src=x> & {number}"
 # Grace uses the page.
 GRACE, ZOE, KENJI, MARKED, WITHOUT_REMOTE_CONTROL = "5101", "5102", "5103", "5104", "5105"
@@ -52,27 +45,14 @@ callers_shown_to = ["all"]
 """
 
 
-def post(url: str, body: object, token: str = "") -> int:
-    headers = {"content-type": "application/json"} | ({"authorization": f"Bearer {token}"} if token else {"lyncpin-operator": "test"})
-    opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-    try:
-        with opener.open(urllib.request.Request(url, json.dumps(body).encode(), headers)) as response:
-            return int(response.status)
-    except urllib.error.HTTPError as error:
-        return error.code
-
-
-class Office(Lab):
+class Office(Asterisk):
     def __init__(self, work: Path) -> None:
-        super().__init__(TESTS / "asterisk/lab.py", "--first", GRACE, "--numbers", str(len(NAMES)))
-        [asterisk] = json.loads(self.read())["nodes"]
-        self.inbox = Path(asterisk["folder"]) / f"spool/voicemail/default/{GRACE}/INBOX"
+        super().__init__(len(NAMES))
+        self.inbox = self.folder / f"spool/voicemail/default/{GRACE}/INBOX"
         self.inbox.mkdir(parents=True)
         (work / "secret").write_text("lab")
         (work / "contacts.csv").write_text(CONTACTS)
-        (work / "node.toml").write_text(CONFIGURATION.format(host=asterisk["host"], crm=CRM))
-        with (work / "node.log").open("w") as log:
-            self.node = subprocess.Popen([os.environ["LYNCPIN"], "serve", "--config", work / "node.toml"], stderr=log)
+        self.node = Processes(work).start_voter(1, CONFIGURATION.format(host=self.host, crm=CRM))
         for phone in NAMES:
             self.add_person(phone)
 
@@ -80,18 +60,7 @@ class Office(Lab):
         self.ask(f"phone {phone} {'plain' if phone == WITHOUT_REMOTE_CONTROL else ''}")
         account = {"password": PASSWORD} if phone in (GRACE, WITHOUT_REMOTE_CONTROL) else {}
         person = {"name": NAMES[phone], "device": phone} | account
-        until(f"{phone} is added", lambda: post(f"{ADMIN}/api/v1/people", person) == 200)
-
-    def close(self) -> None:
-        self.process.communicate()
-
-    def phone_is(self, phone: str, *states: str) -> None:
-        """Waits for these calls at the phone itself, oldest first."""
-        until(f"the calls of {phone} are {states}", lambda: tuple(self.ask("states")[phone]) == states)
-
-    def picks_up(self, phone: str) -> None:
-        self.phone_is(phone, "ringing")
-        self.ask(f"{phone} answer")
+        until(f"{phone} is added", lambda: accepted("POST", f"{ADMIN}/api/v1/people", person))
 
     def customer_dials(self, name: str, number: str) -> str:
         """Returns the customer's phone. Only the provider names the caller."""

@@ -4,9 +4,9 @@ import base64
 import json
 import os
 from pathlib import Path
-from typing import Any
 
-from browser import Browser, NotYet, ask, until
+from browser import Browser, ask
+from rig import NotYet, until
 
 TAB, ENTER, SHIFT, ALT, ESCAPE, UP, DOWN = "\ue004", "\ue007", "\ue008", "\ue00a", "\ue00c", "\ue013", "\ue015"
 BACKSPACE = "\ue003"
@@ -37,12 +37,6 @@ class Page(Browser):
         # Apps can be installed only over the pipe. A kiosk has no toolbar, which would take much processor time.
         super().__init__("localhost", "127.0.0.1", "chromium", "--remote-debugging-pipe", "--kiosk", "--window-size=1280,760")
         self.first_tab = ask(f"{self.session}/window")
-
-    def run(self, script: str, *arguments: object) -> Any:
-        return ask(f"{self.session}/execute/sync", {"script": script, "args": arguments})
-
-    def devtools(self, command: str, **parameters: object) -> Any:
-        return ask(f"{self.session}/goog/cdp/execute", {"cmd": command, "params": parameters})
 
     def has(self, expression: str, wanted: object = True) -> None:
         def is_so() -> bool:

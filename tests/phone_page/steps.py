@@ -3,6 +3,7 @@
 To save processor time, each step runs at one width, and those that load many pages do not run. LYNCPIN_LONG=1 runs all at both.
 """
 
+import os
 import re
 import signal
 import sys
@@ -11,7 +12,7 @@ from contextlib import closing
 from pathlib import Path
 from urllib.parse import quote
 
-from browser import start_driver, until
+from browser import start_driver
 from office import (
     CRM,
     CUSTOMERS,
@@ -20,13 +21,12 @@ from office import (
     MARKED,
     MARKUP,
     PAGE,
-    PASSWORD,
     WITHOUT_REMOTE_CONTROL,
     ZOE,
     Office,
-    post,
 )
 from page import ALT, BACKSPACE, ENTER, ESCAPE, TAB, Page
+from rig import PASSWORD, exchange, until
 
 ZOE_CALLS = ["Zoë Weiß is calling", "Answer", "Decline"]
 NEWEST_CALL = "#recent-calls > :nth-child(2)"
@@ -364,12 +364,12 @@ class Steps:
         page.shows("#own-tokens", MARKUP)
         page.check("tokens")
         token = page.run("return document.activeElement.value")
-        assert post(f"{PAGE}/api/v1/phone/dial", {"number": ZOE}, token) == 200
+        assert exchange("POST", f"{PAGE}/api/v1/phone/dial", {"number": ZOE}, token)[0] == 200
         self.office.phone_is(ZOE, "ringing")
         self.hang_up(GRACE)
         page.use("#own-tokens button")
         page.lacks("#own-tokens li")
-        assert post(f"{PAGE}/api/v1/phone/dial", {"number": ZOE}, token) == 401
+        assert exchange("POST", f"{PAGE}/api/v1/phone/dial", {"number": ZOE}, token)[0] == 401
         page.press(ESCAPE, ESCAPE)
         page.use("#own-help")
         page.use("summary")
@@ -515,10 +515,10 @@ ALL = DAILY + CHEAP + COSTLY
 
 
 def main() -> None:
-    screens, *wanted = sys.argv[1:]
+    screens, wanted = os.environ["ROUND"], sys.argv[1:]
     if unknown := set(wanted) - {step.__name__ for step in ALL}:
         raise SystemExit(f"there is no step {unknown}")
-    plan = {"desk": DAILY[::2], "phone": DAILY[1::2] + CHEAP} if screens == "alternating" else {screens: ALL}
+    plan = {"desk": DAILY[::2], "phone": DAILY[1::2] + CHEAP} if screens == "all" else {screens: ALL}
     work = Path(tempfile.gettempdir())
     with closing(Office(work)) as office:
         start_driver(work)

@@ -23,5 +23,5 @@ for machine in $booted; do
     # In place of the company's DNS.
     printf '%s\n' '10.33.0.1 dc1.contoso.test pbx.contoso.test' '10.33.0.20 phone.contoso.test' >>"$work/$machine/root/etc/hosts"
 done
-on site python3 -B tests/setup/walk.py "$work" || fail "the guide does not work"
+PYTHONPATH=tests/support on site python3 -B tests/setup/walk.py "$work" || fail "the guide does not work"
 stay

@@ -8,8 +8,9 @@ import time
 from contextlib import closing
 from pathlib import Path
 
-from browser import Browser, start_driver, until
+from browser import Browser, start_driver
 from company import NETWORK, PAIR_ADDRESS, Company
+from rig import until
 
 COMMANDS_MAX = 6
 NAME = "phone.contoso.test"
@@ -44,9 +45,6 @@ class Walk:
         self.bert.click("#phone-enter")
         self.bert.sees("#own-status[data-status=ready]", "5102")
 
-    def phone_is(self, phone: str, *states: str) -> None:
-        until(f"the calls of {phone} are {states}", lambda: tuple(self.asterisk.ask("states")[phone]) == states)
-
     def bert_presses(self, label: str) -> None:
         self.bert.click(f"//*[@id='calls']//button[contains(., '{label}')]")
 
@@ -73,8 +71,7 @@ class Walk:
         self.admin.type("#guide-call-phone", "5102")
         self.admin.type("#guide-call-number", "5101")
         self.admin.click("#guide-call-form [type=submit]")
-        self.phone_is("5101", "ringing")
-        self.asterisk.ask("5101 answer")
+        self.asterisk.picks_up("5101")
         self.admin.sees("#guide-call-outcome", "The call was placed")
 
     def join_during_that_call(self) -> None:
@@ -84,7 +81,7 @@ class Walk:
             self.company.run(machine, INSTALL)
             print(self.company.run(machine, command))
         self.bert_presses("Hang up")
-        self.phone_is("5101")
+        self.asterisk.phone_is("5101")
         self.admin.click("a[data-icon=overview]")
         self.admin.sees("#verdict-title", "All is well")
 
@@ -149,7 +146,7 @@ class Walk:
         self.admin.sees("#verdict", f"node{number} does not answer")
         self.bert.sees("#own-status[data-status=ready]", "5102")
         self.bert_presses("Hang up")
-        self.phone_is("5102")
+        self.asterisk.phone_is("5102")
         self.dial_outside("+49305678", "00305678")
 
 

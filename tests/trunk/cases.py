@@ -12,7 +12,8 @@ from customer import Ends, Site, states
 from guide import NODES, blocks, whole
 from mediation import Call
 from network import own_name, reset_connections
-from pair import DEAD_LINK, SIMULATED_LINK, WITNESS, Pair, Settings
+from pair import DEAD_LINK, SIMULATED_LINK, Pair, Settings
+from rig import WITNESS
 from softphone import Softphone
 from waiting import PATIENCE, Failed, require, until, within
 
@@ -355,7 +356,6 @@ async def without_quorum(serves_alone: bool, site: Site) -> None:
     await site.checks(**{"emergency_call_passes": passes()} if serves_alone else {"emergency_call_gets_503": is_refused()})
 
 
-# The longest come first.
 CASES: dict[str, Callable[[Site], Coroutine[Any, Any, None]]] = {
     "without_update": without_update,
     "unplugged": partial(loss, Pair.unplug),

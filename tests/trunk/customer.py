@@ -80,9 +80,9 @@ async def redialled(what: str, attempt: Callable[[], Awaitable[Ends | None]]) ->
 
 
 class Site:
-    def __init__(self, name: str, program: Path, folder: Path, stack: AsyncExitStack) -> None:
+    def __init__(self, name: str, folder: Path, stack: AsyncExitStack) -> None:
         self.name, self.folder, self.stack = name, folder, stack
-        self.names, self.pair = network.NameServer(), Pair(program, folder)
+        self.names, self.pair = network.NameServer(), Pair(folder)
         network.build(folder)
         self.pair.create_certificates()
         self.lync = MediationServer(self.names, self.pair.certificate(LYNC_NAME), folder / "contoso-ca.pem", folder / "lync.log")

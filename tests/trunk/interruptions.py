@@ -9,7 +9,8 @@ import network
 from cases import LATER, start_with_asterisk
 from customer import Ends, Site, states
 from guide import whole
-from pair import WITNESS, Settings
+from pair import Settings
+from rig import WITNESS
 from waiting import Failed, require, until
 
 # Less than the 32 s after which a peer gives its request up, and ends the call (RFC 3261 §12.2.1.2).

@@ -11,9 +11,9 @@ from typing import Any
 import guide
 import network
 from guide import GATEWAY, LYNC_NAME, NODES, PAIR_ADDRESS, VOTERS
+from rig import PROGRAM, WITNESS, voter_tables
 from waiting import PATIENCE, require, until_reported
 
-WITNESS = 3
 SIMULATED_LINK = "[lab]\nembedded_pbx = true\n"
 # Nothing listens there.
 DEAD_LINK = '[[cti]]\nname = "lab"\naddress = "csta://127.0.0.1:8800"\n'
@@ -35,8 +35,8 @@ class Settings:
 
 
 class Pair:
-    def __init__(self, program: Path, folder: Path) -> None:
-        self.program, self.folder = program, folder
+    def __init__(self, folder: Path) -> None:
+        self.folder = folder
         self.processes: dict[int, asyncio.subprocess.Process] = {}
 
     def certificate(self, name: str) -> tuple[Path, Path]:
@@ -45,16 +45,13 @@ class Pair:
 
     def create_certificates(self) -> None:
         names = [f"--client={name}" for name in [LYNC_NAME, *map(network.own_name, NODES)]]
-        subprocess.run([self.program, "certs", "--dir", self.folder, "--fqdn", GATEWAY, *names], check=True, capture_output=True)
+        subprocess.run([PROGRAM, "certs", "--dir", self.folder, "--fqdn", GATEWAY, *names], check=True, capture_output=True)
         for made, named in {"sip.pem": "gw.pem", "sip.key": "gw.key", "sip-ca.pem": "contoso-ca.pem"}.items():
             (self.folder / made).rename(self.folder / named)
 
     def configuration(self, voter: int, settings: Settings) -> str:
-        text = f'[node]\nid = {voter}\ndata_dir = "data{voter}"\n{settings.node}\n'
-        text += f'[cluster]\nname = "contoso"\npace = "wan"\n{settings.cluster}\n'
-        for other, address in VOTERS.items():
-            text += f'[[cluster.voter]]\nid = {other}\naddress = "{address}:7400"\nrole = "{"witness" if other == WITNESS else "data"}"\n'
-        text += f'[cluster.tls]\ncert = "node-{voter}.pem"\nkey = "node-{voter}.key"\nca = "voters-ca.pem"\n'
+        addresses = {other: f"{address}:7400" for other, address in VOTERS.items()}
+        text = voter_tables(voter, addresses, settings.node, f'name = "contoso"\npace = "wan"\n{settings.cluster}', has_tls=True)
         if voter == WITNESS:
             return text
         tables = "".join(guide.blocks("toml", "With files")).replace("[trunk]\n", f"[trunk]\n{settings.trunk}\n").replace("/etc/lyncpin/", "")
@@ -88,13 +85,13 @@ class Pair:
     async def spawn(self, voter: int, *arguments: str) -> asyncio.subprocess.Process:
         with (self.folder / f"voter{voter}.log").open("a") as log:
             return await asyncio.create_subprocess_exec(
-                *network.on_machine(voter), self.program, *arguments, stdin=subprocess.DEVNULL, stdout=log, stderr=log
+                *network.on_machine(voter), PROGRAM, *arguments, stdin=subprocess.DEVNULL, stdout=log, stderr=log
             )
 
     async def command(self, voter: int, *arguments: str) -> tuple[bool, str]:
         """Runs the program on a voter's machine. Returns whether it succeeded, and its output."""
         process = await asyncio.create_subprocess_exec(
-            *network.on_machine(voter), self.program, *arguments, stdout=subprocess.PIPE, stderr=subprocess.STDOUT
+            *network.on_machine(voter), PROGRAM, *arguments, stdout=subprocess.PIPE, stderr=subprocess.STDOUT
         )
         output, _ = await process.communicate()
         return process.returncode == 0, output.decode()

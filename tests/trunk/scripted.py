@@ -9,8 +9,9 @@ from typing import Any
 from customer import Site
 from guide import NODES, PHONE_SYSTEM, whole
 from mediation import Call, response_to
-from pair import SIMULATED_LINK, WITNESS, Settings
+from pair import SIMULATED_LINK, Settings
 from phones import Headers, Message, token
+from rig import PROGRAM, WITNESS
 from waiting import require, until, until_reported, within
 
 GATEWAY, LYNC, PHONES = "127.0.0.1", "127.0.0.12", "127.0.0.21"
@@ -113,7 +114,7 @@ class Scripted:
         await self.phones.next("OPTIONS")
 
     def command(self, *arguments: str) -> list[str]:
-        return [str(self.site.pair.program), arguments[0], "--config", f"{self.site.folder}/node.toml", *arguments[1:]]
+        return [str(PROGRAM), arguments[0], "--config", f"{self.site.folder}/node.toml", *arguments[1:]]
 
     async def status(self) -> str:
         process = await asyncio.create_subprocess_exec(*self.command("ctl", "status"), stdout=subprocess.PIPE)

@@ -4,39 +4,19 @@ import json
 import os
 import shutil
 import subprocess
-import time
 import urllib.error
-import urllib.request
-from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
-PATIENCE = float(os.environ.get("LYNCPIN_PATIENCE_S", "90"))
+from rig import DIRECT, PATIENCE, NotYet, until
+
 DRIVER_PORT = 9515
-
-
-class NotYet(Exception):
-    """The page or the site is not in the expected state."""
-
-
-def until(what: str, is_so: Callable[[], object]) -> None:
-    """No check asserts speed: the time-out only ends a wait that would never end."""
-    end, seen = time.monotonic() + PATIENCE, ""
-    while time.monotonic() < end:
-        try:
-            if is_so():
-                return
-        except (NotYet, OSError) as error:
-            seen = str(error)
-        time.sleep(0.2)
-    raise SystemExit(f"expected that {what}. {seen}")
 
 
 def ask(path: str, body: object = None) -> Any:
     data = None if body is None else json.dumps(body).encode()
-    opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
     try:
-        with opener.open(f"http://127.0.0.1:{DRIVER_PORT}{path}", data, PATIENCE) as response:
+        with DIRECT.open(f"http://127.0.0.1:{DRIVER_PORT}{path}", data, PATIENCE) as response:
             return json.load(response)["value"]
     except urllib.error.HTTPError as error:
         raise NotYet(json.load(error)["value"]["message"]) from error
@@ -64,6 +44,12 @@ class Browser:
 
     def open(self, url: str) -> None:
         until(f"{url} loads", lambda: ask(f"{self.session}/url", {"url": url}) is None)
+
+    def run(self, script: str, *arguments: object) -> Any:
+        return ask(f"{self.session}/execute/sync", {"script": script, "args": arguments})
+
+    def devtools(self, command: str, **parameters: object) -> Any:
+        return ask(f"{self.session}/goog/cdp/execute", {"cmd": command, "params": parameters})
 
     def act(self, selector: str, action: str, body: object = None) -> Any:
         """`selector`: CSS, or XPath if it begins with a slash."""
