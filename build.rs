@@ -11,9 +11,9 @@ use std::process::Command;
 use std::{env, fs, io};
 
 fn main() -> io::Result<()> {
-    // The profile `ci` derives from `dev`, but has no debug information. Its program is copied to other machines.
-    let is_development =
-        env::var("PROFILE").is_ok_and(|name| name == "debug") && env::var("DEBUG").is_ok_and(|level| level != "false");
+    // Cargo reports the profile `ci` as `debug`, too, but its program is copied to other machines. Only its folder differs.
+    let folder = PathBuf::from(env::var_os("OUT_DIR").expect("Cargo sets it"));
+    let is_development = folder.ancestors().nth(3).is_some_and(|profile| profile.ends_with("debug"));
     println!("cargo::rerun-if-env-changed=LYNCPIN_COMMIT");
     let commit = match env::var("LYNCPIN_COMMIT") {
         Ok(commit) if !commit.is_empty() => commit,
@@ -27,11 +27,11 @@ fn main() -> io::Result<()> {
         println!("cargo::rustc-cfg=reads_pages_from_disk");
         return Ok(());
     }
-    embed_files()
+    embed_files(&folder)
 }
 
 /// Writes the table `FILES` of `src/lyncpin/gateway/pages/mod.rs`.
-fn embed_files() -> io::Result<()> {
+fn embed_files(folder: &Path) -> io::Result<()> {
     for source in files::SOURCES {
         println!("cargo::rerun-if-changed={source}");
     }
@@ -39,7 +39,6 @@ fn embed_files() -> io::Result<()> {
     for files::File { name, kind, path } in files::list()? {
         table += &format!("({name:?}, {kind:?}, include_bytes!({path:?})),\n");
     }
-    let folder = PathBuf::from(env::var_os("OUT_DIR").expect("Cargo sets it"));
     fs::write(folder.join("files.rs"), format!("&[\n{table}]"))
 }
 
