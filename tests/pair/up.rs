@@ -111,6 +111,14 @@ impl Up {
         status
     }
 
+    /// A test's machine can stand still for seconds, so the warnings of a running pair do not count.
+    fn warnings_about_settings(&self) -> Vec<String> {
+        let folder = std::fs::read_dir(self.temp.path()).unwrap().next().unwrap().unwrap().path();
+        let log = std::fs::read_to_string(folder.join("node1.log")).unwrap();
+        let (start, _) = log.split_once("listening for operators").unwrap();
+        start.lines().filter(|line| line.contains("WARN")).map(str::to_owned).collect()
+    }
+
     fn left_behind(&self) -> usize {
         std::fs::read_dir(self.temp.path()).unwrap().count()
     }
@@ -186,6 +194,7 @@ fn the_printed_pages_work_and_a_call_survives_the_printed_kill() {
     let pid: u32 = up.until("kill -9 ").split_whitespace().last().unwrap().parse().unwrap();
     up.until("Ctrl-C stops");
     assert_eq!(pid, up.parts()[0]);
+    assert_eq!(up.warnings_about_settings(), [""; 0]);
 
     // The last of Alice's first calls. Her page is still closed.
     webhooks.until_text("/", "+12065550111");

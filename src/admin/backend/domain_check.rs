@@ -35,10 +35,8 @@ pub struct DomainRefusal {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FoundAccount {
     /// Its objectGUID.
-    #[doc(hidden)]
     pub id: String,
     /// When its password was set, in milliseconds since 1970.
-    #[doc(hidden)]
     pub password_set_ms: Option<u64>,
 }
 

@@ -37,12 +37,10 @@ pub enum NotReady {
 
 impl NotReady {
     /// The released form, in which the reasons reach a client or another node.
-    #[doc(hidden)]
     pub fn texts(reasons: &[Self]) -> Vec<String> {
         reasons.iter().map(Self::to_string).collect()
     }
 
-    #[doc(hidden)]
     pub fn readiness(reasons: &[Self]) -> Result<(), Vec<String>> {
         if reasons.is_empty() { Ok(()) } else { Err(Self::texts(reasons)) }
     }
@@ -51,10 +49,8 @@ impl NotReady {
 /// The voters that a starting node cannot reach.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct MissingVoters {
-    #[doc(hidden)]
     pub ids: Vec<u32>,
     /// The number of all voters.
-    #[doc(hidden)]
     pub voters: usize,
 }
 

@@ -27,31 +27,26 @@ impl From<NotDone> for PhoneError {
 
 impl PhoneError {
     /// See [`PhoneProblem::from_text`].
-    #[doc(hidden)]
     pub fn from_released_form(reason: NotDone) -> Self {
         Self { code: PhoneProblem::from_text(&reason.to_string()), reason }
     }
 }
 
 impl PhoneProblem {
-    #[doc(hidden)]
     pub fn refused(self) -> PhoneError {
         self.because(NotDone::Refused(self.text().to_owned()))
     }
 
-    #[doc(hidden)]
     pub fn failed(self) -> PhoneError {
         self.because(NotDone::Failed(self.text().to_owned()))
     }
 
     /// A failure with this code, whose text has a detail.
-    #[doc(hidden)]
     pub fn failed_with(self, detail: &str) -> PhoneError {
         self.because(NotDone::Failed(self.text_with(detail)))
     }
 
     /// This code for a reason that is already worded.
-    #[doc(hidden)]
     pub fn because(self, reason: NotDone) -> PhoneError {
         PhoneError { reason, code: Some(self) }
     }

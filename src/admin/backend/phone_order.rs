@@ -98,7 +98,6 @@ impl From<OrderError> for PhoneError {
 
 impl OrderError {
     /// Returns this error without its code, for a node that has no codes.
-    #[doc(hidden)]
     pub fn in_released_form(self) -> Self {
         match self {
             Self::Problem(error) => Self::NotDone(error.reason),

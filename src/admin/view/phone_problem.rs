@@ -75,7 +75,6 @@ problems! {
 }
 
 impl PhoneProblem {
-    #[doc(hidden)]
     pub fn text_with(self, detail: &str) -> String {
         self.text().replace("{}", detail)
     }

@@ -15,8 +15,8 @@ use super::switch::{Switch, Task};
 
 pub const PARK_NUMBER: &str = "70";
 pub const QUEUE: &str = "600";
-pub const LOG_IN_CODE: &str = "*45";
-pub const PAUSE_CODE: &str = "*46";
+const LOG_IN_CODE: &str = "*45";
+const PAUSE_CODE: &str = "*46";
 const FIRST_SPACE: u32 = 71;
 const REPORT_INTERVAL: Duration = Duration::from_millis(250);
 
@@ -66,7 +66,13 @@ impl Desk {
             .members
             .iter()
             .map(|(phone, is_paused)| QueueMember { phone: phone.to_string(), is_paused: *is_paused });
-        let queue = Queue { name: QUEUE.to_owned(), callers: callers.collect(), members: members.collect() };
+        let queue = Queue {
+            name: QUEUE.to_owned(),
+            callers: callers.collect(),
+            members: members.collect(),
+            log_in_code: Some(LOG_IN_CODE.to_owned()),
+            pause_code: Some(PAUSE_CODE.to_owned()),
+        };
         FrontDesk { parked: parked.collect(), queues: vec![queue] }
     }
 }

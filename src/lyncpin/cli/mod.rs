@@ -186,6 +186,16 @@ mod tests {
     }
 
     #[test]
+    fn only_the_demonstration_has_the_slow_pace() {
+        for (line, pace) in [("up", "wan"), ("up --drill", "default"), ("up --kills 2", "default")] {
+            let Command::Up(up) = Cli::parse_from(format!("lyncpin {line}").split(' ')).command else {
+                panic!("{line}")
+            };
+            assert_eq!(up.pace, pace, "{line}");
+        }
+    }
+
+    #[test]
     fn each_command_has_one_line_of_help() {
         let help = Cli::command().render_help().to_string();
         for name in [

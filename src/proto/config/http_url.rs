@@ -48,13 +48,11 @@ impl HttpUrl {
     }
 
     /// The value of the `Host` header.
-    #[doc(hidden)]
     pub fn authority(&self) -> &str {
         self.origin().rsplit('/').next().unwrap_or_default()
     }
 
     /// Path and query (RFC 9112 §3.2.1).
-    #[doc(hidden)]
     pub fn target(&self) -> String {
         let rest = &self.text[self.origin_bytes..];
         format!("/{}", rest.strip_prefix('/').unwrap_or(rest))

@@ -58,17 +58,14 @@ settings! {
 }
 
 impl SignOn {
-    #[doc(hidden)]
     pub fn accepts_passwords(&self) -> bool {
         self.passwords || self.issuer.is_none()
     }
 
-    #[doc(hidden)]
     pub fn password(&self) -> Option<SecretSource> {
         self.password_file.clone().map(SecretSource::File)
     }
 
-    #[doc(hidden)]
     pub fn address_claim(&self) -> &str {
         self.address_claim.as_deref().unwrap_or(match self.provider {
             Provider::Entra => "preferred_username",
@@ -77,7 +74,6 @@ impl SignOn {
         })
     }
 
-    #[doc(hidden)]
     pub fn roles_claim(&self) -> &str {
         self.roles_claim.as_deref().unwrap_or(match self.provider {
             Provider::Adfs => "role",
@@ -86,7 +82,6 @@ impl SignOn {
         })
     }
 
-    #[doc(hidden)]
     pub fn scopes(&self) -> &str {
         self.scopes.as_deref().unwrap_or(match self.provider {
             Provider::Entra => "openid profile",
@@ -95,7 +90,6 @@ impl SignOn {
         })
     }
 
-    #[doc(hidden)]
     pub fn proxy_keys(&self) -> ProxyKeys<'_> {
         ProxyKeys { url: &self.proxy, user: &self.proxy_user, password_file: &self.proxy_password_file }
     }

@@ -79,13 +79,11 @@ impl Webhooks {
 }
 
 impl WebhookReceiver {
-    #[doc(hidden)]
     pub fn proxy_keys(&self) -> ProxyKeys<'_> {
         ProxyKeys { url: &self.proxy, user: &self.proxy_user, password_file: &self.proxy_password_file }
     }
 
     /// Each with its key, without `_file`.
-    #[doc(hidden)]
     pub fn secrets(&self) -> impl Iterator<Item = (&'static str, SecretSource)> {
         let files = [("password", Some(&self.password_file)), ("second_password", self.second_password_file.as_ref())];
         files.into_iter().filter_map(|(key, file)| Some((key, SecretSource::File(file?.clone()))))
@@ -126,7 +124,6 @@ pub(super) fn check(config: &Config, found: &mut Vec<Problem>) {
 
 impl WebhookEvent {
     /// Whether the event is still of use when it is late.
-    #[doc(hidden)]
     pub fn is_end(self) -> bool {
         matches!(self, Self::Ended | Self::Completed)
     }

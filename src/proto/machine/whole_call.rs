@@ -20,19 +20,14 @@ pub enum CallNews {
 
 #[derive(Clone, Debug, PartialEq)]
 pub struct CallChange {
-    #[doc(hidden)]
     pub call: WholeCall,
     /// The parts that have changed. One that has ended is reported only once.
-    #[doc(hidden)]
     pub parts: Vec<Part>,
     /// The legs of all parts that have not ended.
-    #[doc(hidden)]
     pub legs: Vec<String>,
     /// `call` differs from its last report.
-    #[doc(hidden)]
     pub is_new: bool,
     /// It has just been answered, or has ended without an answer.
-    #[doc(hidden)]
     pub is_decided: bool,
 }
 
@@ -104,9 +99,7 @@ pub struct Part {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct FrontDesk {
     /// Each with the number that retrieves it.
-    #[doc(hidden)]
     pub parked: Vec<(String, WaitingCaller)>,
-    #[doc(hidden)]
     pub queues: Vec<Queue>,
 }
 
@@ -122,6 +115,10 @@ pub struct Queue {
     /// The next one first.
     pub callers: Vec<WaitingCaller>,
     pub members: Vec<QueueMember>,
+    /// `None`: the link's `queue_log_in_code` applies. Only the simulated phone system reports its codes.
+    pub log_in_code: Option<String>,
+    /// `None`: the link's `queue_pause_code` applies.
+    pub pause_code: Option<String>,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

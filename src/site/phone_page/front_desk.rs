@@ -119,15 +119,16 @@ impl PhonePage {
             let is_own =
                 |member: &str| numbers.directory.device_of_number(member, numbers.system) == Some(&phone.device);
             let member = queue.members.iter().find(|member| is_own(&member.phone));
-            let number = |code: &Option<String>| {
-                Some(format!("{}{}", code.as_ref()?, queue.name)).filter(|number| is_dialable(number))
+            let number = |reported: &Option<String>, configured: &Option<String>| {
+                Some(format!("{}{}", reported.as_ref().or(configured.as_ref())?, queue.name))
+                    .filter(|number| is_dialable(number))
             };
             QueueView {
                 name: queue.name.clone(),
                 is_logged_in: member.is_some(),
                 is_paused: member.is_some_and(|member| member.is_paused),
-                log_in_number: number(&link.queue_log_in_code),
-                pause_number: number(&link.queue_pause_code),
+                log_in_number: number(&queue.log_in_code, &link.queue_log_in_code),
+                pause_number: number(&queue.pause_code, &link.queue_pause_code),
                 callers: member.map(|_| queue.callers.iter().map(caller).collect()).unwrap_or_default(),
             }
         };

@@ -13,7 +13,7 @@ use lyncpin_admin::Role;
 use lyncpin_lab::accounts::{account, line_of};
 use lyncpin_lab::graph::Graph;
 use lyncpin_lab::pair::Pair;
-use lyncpin_lab::pbx::front_desk::{LOG_IN_CODE, PARK_NUMBER, PAUSE_CODE, QUEUE};
+use lyncpin_lab::pbx::front_desk::{PARK_NUMBER, QUEUE};
 use lyncpin_lab::pbx::{CallSeen, PartySeen, Request};
 use lyncpin_lab::pbx_control::PbxControl;
 use lyncpin_lab::ports::free_address;
@@ -97,9 +97,6 @@ impl Demo {
 mailbox_code = "*"
 own_mailbox_number = "*97"
 park_number = "{PARK_NUMBER}"
-queues = ["{QUEUE}"]
-queue_log_in_code = "{LOG_IN_CODE}"
-queue_pause_code = "{PAUSE_CODE}"
 "#
         )
     }

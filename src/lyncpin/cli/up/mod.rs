@@ -21,6 +21,7 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use clap::Args;
+use clap::builder::ArgPredicate;
 use futures_util::future::select_all;
 use serde::Serialize;
 use tokio::signal::unix::{SignalKind, signal};
@@ -48,8 +49,9 @@ pub struct Up {
     /// Number of calls between users at the start [default: one per eight users].
     #[arg(long, value_name = "N")]
     pub calls: Option<u32>,
-    /// Timing of elections: default, lan or wan.
-    #[arg(long, default_value = "default")]
+    /// Timing of elections: default, lan or wan, which also suits a busy machine. --drill and --kills use `default`.
+    #[arg(long, default_value = "wan", default_value_if("drill", "true", "default"))]
+    #[arg(default_value_if("kills", ArgPredicate::IsPresent, "default"))]
     pub pace: String,
     /// Cause a fault on the node that serves the users while they work, report its effect, restart the node,
     /// and exit.

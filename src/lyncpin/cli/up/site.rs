@@ -319,8 +319,9 @@ pub fn configure_with(
     let settings = Settings {
         node: "stop_linger_s = 1".to_owned(),
         cluster: format!("pace = \"{pace}\""),
-        // A user who signs in again has two sessions for a moment.
-        sip: format!("sessions_max = {}", 2 * sessions),
+        // A user who signs in again has two sessions for a moment. The usual number of flows needs more files than
+        // many shells allow.
+        sip: format!("sessions_max = {}\nlimits.flows_max = 512", 2 * sessions),
         sections: Box::new(|id| {
             let node_sections = if id == WITNESS { String::new() } else { sections(id) };
             format!("{node_sections}\n[log]\nformat = \"human\"\n")

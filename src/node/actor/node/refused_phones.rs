@@ -47,7 +47,6 @@ impl RefusedPhones {
         phone
     }
 
-    #[doc(hidden)]
     pub fn all(&self) -> BTreeSet<Arc<RefusedPhone>> {
         self.0.lock().iter().filter_map(Weak::upgrade).collect()
     }
