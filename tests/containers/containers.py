@@ -411,7 +411,8 @@ def demonstration(site: Site) -> None:
 
     def users() -> int:
         output = site.ask("browser", "curl", "--silent", "--max-time", "2", f"http://{address}:{port}/api/v1/sessions")
-        return int(json.loads(output)["total"]) if output.startswith("{") else 0
+        sessions = json.loads(output)["sessions"] if output.startswith("{") else []
+        return sum(session["client"] != "watch" for session in sessions)
 
     until("the page shows the users", lambda: users() == USERS)
     [node] = [pid for pid in site.programs("demo") if b"node1.toml" in Path(f"/proc/{pid}/cmdline").read_bytes()]
