@@ -1,4 +1,4 @@
-//! `lyncpin init` and `lyncpin join` on loopback addresses. `.ci/setup.sh` runs them from the package, with systemd.
+//! `lyncpin init` and `lyncpin join` on loopback addresses. `tests/setup/pair.sh` runs them from the package, with systemd.
 
 mod addresses;
 mod balancer;
