@@ -32,7 +32,7 @@ struct ToRunLog;
 
 impl Subscriber for ToRunLog {
     fn register_callsite(&self, metadata: &'static Metadata<'static>) -> Interest {
-        match metadata.is_event() && metadata.target().starts_with("lyncpin::actor") {
+        match metadata.is_event() && metadata.target().starts_with("lyncpin_node::actor") {
             true => Interest::sometimes(),
             false => Interest::never(),
         }

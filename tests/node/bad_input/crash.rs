@@ -194,7 +194,7 @@ struct PanicOnOldCSeq;
 
 impl tracing::Subscriber for PanicOnOldCSeq {
     fn enabled(&self, metadata: &tracing::Metadata<'_>) -> bool {
-        metadata.target().starts_with("lyncpin::actor::session")
+        metadata.target().starts_with("lyncpin_node::actor::session")
     }
 
     fn event(&self, event: &tracing::Event<'_>) {
