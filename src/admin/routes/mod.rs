@@ -72,7 +72,7 @@ impl Api {
 }
 
 fn core_table() -> RouteTable<AdminState> {
-    let mut table = RouteTable::new();
+    let mut table = RouteTable::default();
     // These contain no data of the node.
     table.add(routes!(page::index), Access::Public, Audit::None);
     table.add(routes!(page::phone), Access::Public, Audit::None);

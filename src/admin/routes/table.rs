@@ -68,11 +68,13 @@ pub struct RouteTable<S> {
     policies: Policies,
 }
 
-impl<S: Send + Sync + 'static> RouteTable<S> {
-    pub fn new() -> Self {
+impl<S: Send + Sync + 'static> Default for RouteTable<S> {
+    fn default() -> Self {
         Self { public: OpenApiRouter::default(), guarded: OpenApiRouter::default(), policies: Policies::default() }
     }
+}
 
+impl<S: Send + Sync + 'static> RouteTable<S> {
     /// `route`: the result of `routes!(handler)`.
     pub fn add(&mut self, mut route: UtoipaMethodRouter<Arc<S>>, access: impl Into<Access>, audit: Audit) {
         let access = access.into();

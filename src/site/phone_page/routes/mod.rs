@@ -32,7 +32,7 @@ pub(crate) use self::state::PhoneState;
 const BODY_BYTES_MAX: usize = 16 * 1024;
 
 fn table() -> RouteTable<PhoneState> {
-    let mut table = RouteTable::new();
+    let mut table = RouteTable::default();
     sign_in::declare(&mut table);
     sign_on::declare(&mut table);
     invitation::declare(&mut table);
