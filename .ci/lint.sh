@@ -29,7 +29,8 @@ $tools/bin/python .ci/page_types.py >$tools/page.d.ts
 $tools/node_modules/.bin/tsc --noEmit --checkJs --pretty false --project src/web/jsconfig.json || failed=1
 
 mapfile -t files < <(git grep --untracked --files-with-matches '' -- '*.py')
-$tools/bin/ruff check --quiet --output-format concise --cache-dir $tools/ruff "${files[@]}" || failed=1
+# By default ruff takes each folder of src for a Python package, and sorts the imports with these names apart.
+$tools/bin/ruff check --config 'src = []' --quiet --output-format concise --cache-dir $tools/ruff "${files[@]}" || failed=1
 # One folder at a time: two of them may have modules of the same name. Some use those of tests/asterisk and tests/support.
 for folder in $(dirname "${files[@]}" | sort -u); do
     MYPYPATH=tests/asterisk:tests/support $tools/bin/mypy --strict --no-error-summary --cache-dir $tools/mypy "$folder"/*.py || failed=1

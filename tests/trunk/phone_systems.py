@@ -11,12 +11,11 @@ from pathlib import Path
 import guide
 import system
 from guide import PHONE_SYSTEM
+from lab import folder_of_ours
 from node import PHONES_PORT, Node
 from phones import Phone, Wire
 from softphone import Softphone
 from waiting import Failed, until_reported
-
-from lab import folder_of_ours
 
 EXTENSIONS = range(5101, 5136)
 # Asterisk's default.
