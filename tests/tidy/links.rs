@@ -5,7 +5,7 @@ use std::fs;
 use std::path::Path;
 
 use crate::fail_if_any;
-use crate::source::root;
+use crate::source::{read, root};
 
 /// The folders with sources. Others may hold builds and the reports of test runs.
 const FOLDERS: [&str; 8] = [".ci", "benches", "chaos", "cluster", "deploy", "docs", "src", "tests"];
@@ -26,11 +26,6 @@ fn files() -> Vec<String> {
         }
     }
     found
-}
-
-/// Empty if the file is not text.
-fn read(file: &str) -> String {
-    fs::read_to_string(root().join(file)).unwrap_or_default()
 }
 
 /// The lines outside code blocks.

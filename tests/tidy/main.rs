@@ -4,7 +4,7 @@ mod libraries;
 mod links;
 mod source;
 
-use source::{Source, read_all, words};
+use source::{Source, read, read_all, words};
 
 /// Words that must not occur in pure code: decisions, messages and ids.
 const IMPURE: &[&str] = &[
@@ -103,11 +103,38 @@ fn a_test_is_ignored_only_because_it_needs_a_program() {
 }
 
 #[test]
+fn each_crate_of_openraft_is_pinned_to_the_version_that_was_checked() {
+    let [list, manifest, lock] = ["cluster/OPENRAFT.md", "cluster/Cargo.toml", "Cargo.lock"].map(read);
+    let pin = format!("\"={}\"", list.split('`').nth(1).unwrap());
+    let names = lock.lines().filter_map(|line| line.strip_prefix("name = \"")?.strip_suffix('"'));
+    let crates: Vec<&str> = names.filter(|name| name.starts_with("openraft")).collect();
+    assert!(crates.len() >= 4, "{crates:?}");
+    let is_pinned = |name| manifest.lines().any(|line| line.starts_with(&format!("{name} = ")) && line.contains(&pin));
+    let loose: Vec<String> = crates.into_iter().filter(|name| !is_pinned(*name)).map(str::to_owned).collect();
+    fail_if_any("crates that lack the version of cluster/OPENRAFT.md", &loose);
+}
+
+/// Debian's own Rust is too old.
+#[test]
+fn each_guide_that_builds_names_the_oldest_rust_and_its_source() {
+    let oldest = format!("Rust {}", env!("CARGO_PKG_RUST_VERSION"));
+    for page in ["README.md", "docs/quick-start.md", "docs/install/pair.md"] {
+        let text = read(page);
+        assert!(text.contains(&oldest) && text.contains("(https://rustup.rs)"), "{page}");
+    }
+}
+
+/// The machines cannot always detect this accident, so only the guide can prevent different data.
+#[test]
+fn the_guide_has_a_remedy_for_a_revert_with_the_memory() {
+    let guide = read("docs/operate/recovery.md");
+    let is_remedy = |text: &str| text.contains("with the memory") && text.contains("(#empty-a-machine)");
+    assert!(guide.split("\n\n").any(is_remedy));
+}
+
+#[test]
 fn each_assumption_about_openraft_names_a_test_that_exists() {
-    let list = std::fs::read_to_string(source::root().join("cluster/OPENRAFT.md")).unwrap();
-    let manifest = std::fs::read_to_string(source::root().join("cluster/Cargo.toml")).unwrap();
-    let version = list.split('`').nth(1).unwrap();
-    assert!(manifest.contains(&format!("openraft = {{ version = \"={version}\"")), "check the list for this version");
+    let list = read("cluster/OPENRAFT.md");
     let last_cells = list.lines().filter_map(|row| row.strip_suffix(" |")?.rsplit('|').next());
     let tests: Vec<&str> = last_cells.flat_map(|cell| cell.split('`').skip(1).step_by(2)).collect();
     assert!(tests.len() >= 20, "{tests:?}");

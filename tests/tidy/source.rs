@@ -36,14 +36,19 @@ pub fn root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR"))
 }
 
+/// Empty if the file is not text.
+pub fn read(file: &str) -> String {
+    fs::read_to_string(root().join(file)).unwrap_or_default()
+}
+
 /// Every Rust file under these folders, in order. The tests share them, because reading takes longer than most tests.
 pub fn read_all(folders: &[&str]) -> Vec<&'static Source> {
     static ALL: OnceLock<Vec<Source>> = OnceLock::new();
-    let all = ALL.get_or_init(read);
+    let all = ALL.get_or_init(read_sources);
     all.iter().filter(|source| folders.iter().any(|folder| Path::new(&source.path).starts_with(folder))).collect()
 }
 
-fn read() -> Vec<Source> {
+fn read_sources() -> Vec<Source> {
     let mut paths = Vec::new();
     FOLDERS.iter().for_each(|folder| collect(&root().join(folder), &mut paths));
     paths.sort();
