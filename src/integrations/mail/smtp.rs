@@ -46,6 +46,10 @@ pub(super) enum MailError {
         "the server accepts no password; log in with an application's token: docs/operate/monitoring.md#microsoft-365 ({0})"
     )]
     NeedsToken(smtp::Error),
+    #[error(
+        "the server refuses the application's token; a tenant's security defaults can be the cause: docs/operate/monitoring.md#microsoft-365 ({0})"
+    )]
+    TokenRefused(smtp::Error),
     #[error("Entra ID has issued no token: {0}{remedy}", remedy = .0.sign_in_remedy().map(|remedy| format!("; {remedy}")).unwrap_or_default())]
     Token(#[from] EntraError),
     #[error("its certificate is not accepted: {0}")]
@@ -61,7 +65,7 @@ pub(super) enum MailError {
 impl MailError {
     /// Whether the server has answered 5xx: the same attempt would fail again.
     pub fn is_permanent(&self) -> bool {
-        matches!(self, Self::Smtp(error) | Self::NeedsToken(error) if error.is_permanent())
+        matches!(self, Self::Smtp(error) | Self::NeedsToken(error) | Self::TokenRefused(error) if error.is_permanent())
     }
 }
 
@@ -158,6 +162,7 @@ impl Delivery {
         let user = self.settings.user.clone().unwrap_or_default();
         match connection.auth(mechanisms, &Credentials::new(user, secret.reveal().to_owned())) {
             Ok(_) => Ok(()),
+            Err(error) if self.token.is_some() && error.is_permanent() => Err(MailError::TokenRefused(error)),
             // The enhanced status with which Microsoft 365 refuses all passwords.
             Err(error) if self.token.is_none() && error.to_string().contains("5.7.139") => {
                 Err(MailError::NeedsToken(error))

@@ -24,6 +24,7 @@ const GREETING: [(&str, &str); 3] = [
 ];
 const WITH_PASSWORD: [(&str, &str); 1] =
     [("AUTH LOGIN", "535 5.7.139 Authentication unsuccessful, basic authentication is disabled.\r\n")];
+const WITH_SECURITY_DEFAULTS: [(&str, &str); 1] = [("AUTH XOAUTH2 ", "535 5.7.3 Authentication unsuccessful\r\n")];
 /// The base64 is that of `user=lyncpin@contoso.com^Aauth=Bearer`.
 const WITH_TOKEN: [(&str, &str); 5] = [
     ("AUTH XOAUTH2 dXNlcj1seW5jcGluQGNvbnRvc28uY29tAWF1dGg9QmVhcmVy", "235 2.7.0 Authentication successful\r\n"),
@@ -73,8 +74,12 @@ fn mail_reaches_microsoft_365_with_a_token_and_a_refused_recipient_is_reported()
             mail[key] = registration["teams"][key].clone();
         }
         mail["password_file"] = json!({ "text": node.read("teams-secret") });
-        server.dialogue.replace([&GREETING[..], &WITH_TOKEN].concat());
+        server.dialogue.replace([&GREETING[..], &WITH_SECURITY_DEFAULTS].concat());
         node.configure(json!({ "mail": mail })).await;
+        let refusal = refusal_of_test_mail(&node).await;
+        assert!(refusal.contains("security defaults"), "{refusal}");
+
+        server.dialogue.replace([&GREETING[..], &WITH_TOKEN].concat());
         assert!(refusal_of_test_mail(&node).await.contains("refuses mail to gone@contoso.com"));
         assert_eq!(server.mails.borrow().len(), 1);
         let (_, problem) = node.until_problem("mail").await;
