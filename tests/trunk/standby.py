@@ -1,8 +1,11 @@
 """A pair of `lyncpin init` with its address, whose standby could not serve. It has no trunk, but needs this network and its firewalls."""
 
 import json
+import os
 import re
+import signal
 from collections.abc import Callable, Coroutine
+from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
@@ -59,6 +62,20 @@ class Machines:
 
     async def until_promise(self) -> None:
         await self.until_verdict(3, "the pair survives a loss", lambda verdict: PROMISE in verdict["says"])
+
+    async def freeze_keepalived(self, node: int) -> None:
+        """Returns when another one runs."""
+
+        def processes() -> set[int]:
+            with suppress(FileNotFoundError, ValueError):
+                return {int((self.folder / f"m{node}/keeper/{name}.pid").read_text()) for name in ("keepalived", "vrrp")}
+            return set()
+
+        frozen = processes()
+        require(len(frozen) == 2, "keepalived runs")
+        for pid in frozen:
+            os.kill(pid, signal.SIGSTOP)
+        await until(f"node {node} starts keepalived again", lambda: len(processes() - frozen) == 2)
 
     async def init_ignores_what_the_router_remembers(self) -> None:
         network.run(f"ip -n voter1 route add default via {VOTERS[3]}")
@@ -119,6 +136,13 @@ class Machines:
         require(network.has_pair_address(1), "the address is back")
         await self.until_promise()
 
+    async def a_frozen_keepalived_is_replaced(self) -> None:
+        """First at the standby, and then at each node while it has the address."""
+        for node in (2, 1, 2):
+            await self.freeze_keepalived(node)
+        await until("only node 1 has the address", lambda: network.has_pair_address(1) and not network.has_pair_address(2))
+        await self.until_promise()
+
     async def a_full_disk_is_reported(self) -> None:
         network.run(f"fallocate --length 210m {self.folder}/m2/filler")
         try:
@@ -151,6 +175,7 @@ async def standby(site: Site) -> None:
         machines.the_others_join,
         machines.the_address_returns_from_a_standby_that_fails_its_rehearsal,
         machines.a_passed_rehearsal_renews_the_promise,
+        machines.a_frozen_keepalived_is_replaced,
         machines.a_full_disk_is_reported,
         machines.a_closed_port_ends_the_promise,
         machines.a_renamed_interface_still_takes_the_address,

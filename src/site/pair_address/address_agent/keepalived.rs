@@ -19,7 +19,10 @@ const RANK_FILE: &str = "rank";
 /// A FIFO, to which keepalived writes a line for each new state.
 const STATES_FILE: &str = "states";
 const FAULT_LASTS_AFTER: Duration = Duration::from_secs(1);
-const PID_FILES: [(&str, &str); 2] = [("--pid", "keepalived.pid"), ("--vrrp_pid", "vrrp.pid")];
+const VRRP_PID_FILE: &str = "vrrp.pid";
+const PID_FILES: [(&str, &str); 2] = [("--pid", "keepalived.pid"), ("--vrrp_pid", VRRP_PID_FILE)];
+/// Three seconds. Steps are counted instead of time, so that a machine that stood still does not blame keepalived.
+const FROZEN_AFTER_STEPS: u64 = 120;
 /// Before this time, a signal would end keepalived instead of reloading it.
 const STARTED_AFTER: Duration = Duration::from_secs(1);
 const STOP_TIMEOUT: Duration = Duration::from_secs(5);
@@ -42,6 +45,9 @@ pub(super) struct Keepalived {
     states: File,
     /// Since when it is in its fault state, or when that was last returned.
     fault_at: Option<Instant>,
+    steps: u64,
+    /// How often its VRRP process had woken at the last look.
+    wake_ups: Option<u64>,
 }
 
 impl Keepalived {
@@ -64,17 +70,23 @@ impl Keepalived {
             command.arg(option).arg(folder.join(name));
         }
         let child = command.env("TMPDIR", folder).stdout(Stdio::null()).spawn()?;
-        Ok(Self { child, folder: folder.to_owned(), instance, rank, loaded_at: Instant::now(), states, fault_at: None })
+        let (folder, loaded_at) = (folder.to_owned(), Instant::now());
+        Ok(Self { child, folder, instance, rank, loaded_at, states, fault_at: None, steps: 0, wake_ups: None })
     }
 
     pub fn instance(&self) -> &Instance {
         &self.instance
     }
 
-    /// A changed instance is reloaded, so the address stays where it is. `Err`: also if keepalived has ended.
+    /// A changed instance is reloaded, so the address stays where it is. Call it at each step. `Err`: also if keepalived
+    /// has ended, or was killed because it was frozen.
     pub fn update(&mut self, instance: Instance, rank: Rank) -> Result<(), AddressError> {
         if let Some(status) = self.child.try_wait()? {
             return Err(AddressError::Ended(status));
+        }
+        if self.is_frozen() {
+            self.signal_both(Signal::KILL);
+            return Err(AddressError::Frozen);
         }
         if rank != self.rank {
             write_rank(&self.folder, rank)?;
@@ -104,14 +116,34 @@ impl Keepalived {
         is_lasting
     }
 
+    /// Outside its fault state, the VRRP process sends or receives five messages a second.
+    fn is_frozen(&mut self) -> bool {
+        self.steps += 1;
+        if !self.steps.is_multiple_of(FROZEN_AFTER_STEPS) {
+            return false;
+        }
+        let before = std::mem::replace(&mut self.wake_ups, process(&self.folder, VRRP_PID_FILE).and_then(wake_ups));
+        self.fault_at.is_none() && before.is_some() && before == self.wake_ups
+    }
+
     fn signal(&self, signal: Signal) -> std::io::Result<()> {
         Ok(kill_process(Pid::from_child(&self.child), signal)?)
+    }
+
+    /// To the parent process and to the VRRP process.
+    fn signal_both(&self, signal: Signal) {
+        for pid in PID_FILES.iter().filter_map(|(_, name)| process(&self.folder, name)) {
+            // Err: it is gone.
+            let _ = kill_process(pid, signal);
+        }
     }
 }
 
 impl Drop for Keepalived {
     fn drop(&mut self) {
         if matches!(self.child.try_wait(), Ok(None)) && self.signal(Signal::TERM).is_ok() {
+            // A stopped process would never end.
+            self.signal_both(Signal::CONT);
             // Err: it is gone.
             let _ = self.child.wait();
         }
@@ -120,22 +152,34 @@ impl Drop for Keepalived {
 
 /// If an earlier agent was killed, its keepalived may still run and hold the address. This stops that process.
 pub(super) fn stop_orphan(folder: &Path) {
-    let config = folder.join(CONFIG_FILE);
-    // Another process may have its number by now.
-    let uses_config = |pid: &Pid| {
-        let arguments = fs::read(format!("/proc/{}/cmdline", pid.as_raw_nonzero())).unwrap_or_default();
-        arguments.split(|byte| *byte == 0).any(|argument| argument == config.as_os_str().as_encoded_bytes())
-    };
     for (_, name) in PID_FILES {
-        let pid = fs::read_to_string(folder.join(name)).ok().and_then(|text| Pid::from_raw(text.trim().parse().ok()?));
-        let Some(pid) = pid.filter(uses_config) else { continue };
+        let Some(pid) = process(folder, name) else { continue };
         let deadline = Instant::now() + STOP_TIMEOUT;
         // Err: it is gone.
         let _ = kill_process(pid, Signal::TERM);
-        while uses_config(&pid) && Instant::now() < deadline {
+        while uses_config(pid, folder) && Instant::now() < deadline {
             std::thread::sleep(super::STEP_INTERVAL);
         }
     }
+}
+
+/// The process that this file names. `None`: also if another process has its number by now.
+fn process(folder: &Path, pid_file: &str) -> Option<Pid> {
+    let pid = Pid::from_raw(fs::read_to_string(folder.join(pid_file)).ok()?.trim().parse().ok()?)?;
+    uses_config(pid, folder).then_some(pid)
+}
+
+fn uses_config(pid: Pid, folder: &Path) -> bool {
+    let config = folder.join(CONFIG_FILE);
+    let arguments = fs::read(format!("/proc/{}/cmdline", pid.as_raw_nonzero())).unwrap_or_default();
+    arguments.split(|byte| *byte == 0).any(|argument| argument == config.as_os_str().as_encoded_bytes())
+}
+
+/// `None`: this kernel does not count them.
+fn wake_ups(pid: Pid) -> Option<u64> {
+    let status = fs::read_to_string(format!("/proc/{}/status", pid.as_raw_nonzero())).ok()?;
+    let count = status.lines().find_map(|line| line.strip_prefix("voluntary_ctxt_switches:"))?;
+    count.trim().parse().ok().filter(|count| *count > 0)
 }
 
 /// Reading it never blocks.

@@ -51,6 +51,8 @@ pub enum AddressError {
     Ended(ExitStatus),
     #[error("keepalived is in its fault state on {0}, and is started again")]
     Fault(String),
+    #[error("keepalived was frozen, and is started again")]
+    Frozen,
     #[error(transparent)]
     Io(#[from] io::Error),
 }
