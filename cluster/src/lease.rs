@@ -121,11 +121,18 @@ impl Lease {
             self.led.fetch_max(self.micros(sent), Ordering::AcqRel);
             return true;
         }
-        // `last_from_leader` and `led` are read before the gaps: a gap is counted before its message is stored. `led` still
-        // counts after a hand-over: no other node fences a former leader before its lease has expired.
-        let last = self.last_from_leader.load(Ordering::Acquire).max(self.led.load(Ordering::Acquire));
-        let is_recent = last > 0 && self.began.elapsed().saturating_sub(Duration::from_micros(last - 1)) < self.length;
+        // The renewal is read before the gaps: a gap is counted before its message is stored.
+        let is_recent = !self.remaining().is_zero();
         is_recent && self.closed.load(Ordering::Acquire) == self.gaps.load(Ordering::Acquire)
+    }
+
+    /// The time until the lease expires. A leader's acknowledgements count only up to the last [`Lease::is_valid`].
+    #[doc(hidden)]
+    pub fn remaining(&self) -> Duration {
+        // `led` still counts after a hand-over: no other node fences a former leader before its lease has expired.
+        let last = self.last_from_leader.load(Ordering::Acquire).max(self.led.load(Ordering::Acquire));
+        let Some(last) = last.checked_sub(1) else { return Duration::ZERO };
+        self.length.saturating_sub(self.began.elapsed().saturating_sub(Duration::from_micros(last)))
     }
 
     /// A candidate with an older log has asked for this node's vote: it cannot win without this node's entries.
@@ -158,6 +165,7 @@ mod tests {
         lease.close_gap(1);
         tokio::time::advance(Duration::from_millis(299)).await;
         assert!(lease.is_valid(None));
+        assert_eq!(lease.remaining(), Duration::from_millis(1));
         tokio::time::advance(Duration::from_millis(1)).await;
         assert!(!lease.is_valid(None), "as a follower");
         assert!(!lease.is_valid(Some(length)), "as a leader");

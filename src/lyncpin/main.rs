@@ -11,6 +11,7 @@ use lyncpin::cli;
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 fn main() -> ExitCode {
+    lyncpin_node::runtime::polls::align();
     match cli::run(cli::parse()) {
         Ok(code) => code,
         // The reader has closed the pipe (`| head`).

@@ -2,7 +2,7 @@
 //! depend only on the seed.
 
 pub use lyncpin_cluster::runtime::boxed::{spawn_blocking, spawn_local, spawn_task};
-pub use lyncpin_cluster::runtime::{blocking, random, spawn};
+pub use lyncpin_cluster::runtime::{blocking, polls, random, spawn};
 
 /// Runs long work on another thread. If it panics, the caller panics with the same payload.
 pub async fn run_blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> T {

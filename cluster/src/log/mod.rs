@@ -58,6 +58,7 @@ use crate::mutant::{Mutant, mutant};
 #[doc(hidden)]
 pub use crate::old_paths::log::*;
 use crate::raft::{Entry, LogId, Types, Vote};
+use crate::runtime::polls;
 
 /// A disk that works on one batch for this long hangs. Shorter pauses are normal on a busy disk.
 const HUNG: Duration = Duration::from_secs(3);
@@ -116,7 +117,7 @@ impl Log {
     pub(crate) async fn hangs_for(&self, time: Duration) {
         let (mut seen, mut looks) = (None, 0);
         while POLL_INTERVAL * looks < time {
-            tokio::time::sleep(POLL_INTERVAL).await;
+            polls::pause(POLL_INTERVAL).await;
             let now = self.0.queue.in_flight();
             looks = if now.is_some() && now == seen { looks + 1 } else { 0 };
             seen = now;
@@ -137,7 +138,7 @@ impl Log {
     pub(crate) async fn sync_while_idle(&self, interval: Duration) {
         loop {
             let steps = self.0.queue.steps();
-            tokio::time::sleep(interval).await;
+            polls::pause(interval).await;
             if self.0.queue.steps() == steps && self.0.queue.in_flight().is_none() {
                 // Err: the store has failed, and reports it.
                 let _ = self.sync().await;

@@ -20,6 +20,7 @@ use crate::mutant::{Mutant, mutant};
 use crate::raft::Role;
 use crate::record::Incarnation;
 use crate::replica::{PROPOSAL_MS, Proposed};
+use crate::runtime::polls;
 use crate::store::{FencedStore, Member};
 use crate::wire::StopNotice;
 
@@ -81,7 +82,7 @@ pub async fn watch(local: Arc<LocalNode>, mut stop_notices: mpsc::Receiver<(u64,
                 detector.left(id, stop_notice).await;
                 true
             }
-            () = sleep(pause) => false,
+            () = if pause < lease / 3 { sleep(pause) } else { polls::pause(pause) } => false,
             Ok(()) = states.changed() => true,
             () = sleep_until(may_fence_at.unwrap_or_else(Instant::now)), if may_fence_at.is_some() => false,
         };

@@ -3,10 +3,10 @@
 use std::time::Duration;
 
 use openraft::async_runtime::WatchReceiver;
-use tokio::time::sleep;
 
 use super::{Node, refuse_if_too_old};
 use crate::log::store_folder;
+use crate::runtime::polls;
 
 /// The log is cut when it is larger than this and larger than the records. Until then every voter keeps it in memory.
 const LOG_BYTES_MIN: u64 = 6 * 1024 * 1024;
@@ -19,7 +19,7 @@ pub(super) async fn keep(node: Node) {
     let mut cut = Cut::default();
     let mut kept = store_folder::feature_level(&node.0.folder);
     loop {
-        sleep(Duration::from_millis(POLL_INTERVAL_MS)).await;
+        polls::pause(Duration::from_millis(POLL_INTERVAL_MS)).await;
         let level = node.replica().records().machine().feature_level();
         if level > kept {
             kept = level;

@@ -10,6 +10,7 @@ use super::Node;
 use super::opening::Discovery;
 use crate::membership::Change;
 use crate::raft::Voter;
+use crate::runtime::polls;
 use crate::wire::{self, Kind};
 
 const RETRY_INTERVAL_MS: u64 = 200;
@@ -43,7 +44,7 @@ pub async fn watch(node: Node) {
 pub(super) async fn announce_address(node: Node) {
     let Some(address) = node.links().address_to_announce() else { return };
     loop {
-        sleep(ANNOUNCE_INTERVAL).await;
+        polls::pause(ANNOUNCE_INTERVAL).await;
         let Some(listed) = node.voters().remove(&node.id()).filter(|listed| listed.address != address) else {
             continue;
         };
@@ -58,7 +59,7 @@ pub(super) async fn announce_address(node: Node) {
 pub(super) async fn finish_changes(node: Node) {
     let mut looks = 0;
     loop {
-        sleep(Duration::from_millis(RETRY_INTERVAL_MS)).await;
+        polls::pause(Duration::from_millis(RETRY_INTERVAL_MS)).await;
         let is_half_way = node.replica().is_leader() && !crate::membership::is_finished(node.replica());
         looks = if is_half_way { looks + 1 } else { 0 };
         if looks >= UNFINISHED_POLLS

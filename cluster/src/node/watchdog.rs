@@ -7,11 +7,12 @@ use std::time::Duration;
 
 use openraft::ServerState;
 use openraft::async_runtime::WatchReceiver;
-use tokio::time::Instant;
+use tokio::time::{Instant, sleep};
 
 use super::LocalNode;
 use crate::mutant::{Mutant, mutant};
 use crate::raft::Role;
+use crate::runtime::polls;
 
 /// By then the data nodes have had time for several elections.
 const SILENCE_LEASES: u32 = 5;
@@ -36,14 +37,14 @@ pub async fn watch(local: Arc<LocalNode>) {
     let mut reign: Option<Leadership> = None;
     loop {
         let lease = local.replica().timers().lease();
-        let delay = match local.replica().lease().silence() {
-            _ if local.replica().is_leader() => Duration::from_millis(HAND_OVER_TICK_MS),
-            Some(silence) if silence < lease / 2 => lease,
-            _ => Duration::from_millis(TICK_MS),
+        let pause = match local.replica().lease().silence() {
+            _ if local.replica().is_leader() => sleep(Duration::from_millis(HAND_OVER_TICK_MS)),
+            Some(silence) if silence < lease / 2 => polls::pause(lease),
+            _ => sleep(Duration::from_millis(TICK_MS)),
         };
         tokio::select! {
             biased;
-            () = tokio::time::sleep(delay) => {}
+            () = pause => {}
             () = local.replica().lease().older_log() => be_elected(&local).await,
         }
         if local.replica().is_leader() {
@@ -70,7 +71,7 @@ pub async fn watch(local: Arc<LocalNode>) {
         }
         if is_silent {
             let _ = raft.trigger().elect(true).await;
-            tokio::time::sleep(lease).await;
+            sleep(lease).await;
         }
     }
 }
@@ -116,7 +117,7 @@ async fn be_elected(local: &LocalNode) {
             // Err: the voter has stopped.
             let _ = raft.trigger().elect(true).await;
         }
-        tokio::time::sleep(Duration::from_millis(CALLED_DELAY_MS)).await;
+        sleep(Duration::from_millis(CALLED_DELAY_MS)).await;
     }
 }
 

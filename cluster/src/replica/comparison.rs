@@ -18,6 +18,7 @@ use crate::lineage::Lineage;
 use crate::membership;
 use crate::mutant::{Mutant, mutant};
 use crate::raft::{Types, Vote};
+use crate::runtime::polls;
 use crate::snapshot_transfer::SnapshotTransfer;
 use crate::standings::{Exclusion, Fate, PeerProblem, Standing};
 
@@ -68,7 +69,7 @@ impl Replica {
             };
             let in_doubt: Vec<u64> = members.into_keys().filter(is_in_doubt).collect();
             join_all(in_doubt.into_iter().map(|voter| self.compare_with(voter))).await;
-            sleep(COMPARE_INTERVAL).await;
+            polls::pause(COMPARE_INTERVAL).await;
         }
     }
 

@@ -19,6 +19,7 @@ use crate::machine::Command;
 use crate::membership;
 use crate::raft::{Types, Vote};
 use crate::record::{Change, Claims, Incarnation};
+use crate::runtime::polls;
 use crate::store::FencedStore;
 
 /// More than a jumbo frame carries.
@@ -123,7 +124,7 @@ impl Replica {
             };
             let unchanged = async {
                 while self.other_voters() == voters {
-                    sleep(TICK).await;
+                    polls::pause(TICK).await;
                 }
             };
             tokio::select! {
@@ -156,7 +157,7 @@ impl Replica {
                 health.set_silent(voter);
             }
             let is_in_doubt = !lost_for.is_zero() || health.is_lossy(voter);
-            sleep(if is_in_doubt { TICK } else { PROBE_INTERVAL }).await;
+            polls::pause(if is_in_doubt { TICK } else { PROBE_INTERVAL }).await;
         }
     }
 
@@ -172,7 +173,7 @@ impl Replica {
         let mut waited = Duration::ZERO;
         let mut idle_for = Duration::ZERO;
         loop {
-            sleep(TICK).await;
+            polls::pause(TICK).await;
             let (applied, known, vote) = {
                 let metrics = self.0.raft.metrics();
                 let metrics = metrics.borrow_watched();

@@ -74,6 +74,8 @@ pub async fn ends_node_by_panic(what: &'static str, over: Sender<Option<String>>
 
 #[doc(hidden)]
 pub mod boxed;
+#[doc(hidden)]
+pub mod polls;
 #[cfg(feature = "sim")]
 mod sim;
 #[cfg(feature = "sim")]

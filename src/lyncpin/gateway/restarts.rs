@@ -10,7 +10,7 @@ use lyncpin_admin::feature::Alerts;
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::clock::wall_ms;
 use lyncpin_node::history::{Entry, Kind, Query};
-use lyncpin_node::runtime::spawn_blocking;
+use lyncpin_node::runtime::{polls, spawn_blocking};
 use lyncpin_proto::alert_name::AlertName;
 use tokio::time::{Instant, sleep};
 
@@ -89,7 +89,7 @@ impl Stalls {
 
     pub async fn watch(&mut self) -> Infallible {
         loop {
-            sleep(TICK).await;
+            polls::pause(TICK).await;
             self.tick();
         }
     }

@@ -9,9 +9,9 @@ use lyncpin_proto::config::Config;
 use lyncpin_proto::id::Moment;
 use lyncpin_proto::machine::call_journal::{OpenCall, Source};
 use parking_lot::Mutex;
-use tokio::time::sleep;
 
 use super::CallFeed;
+use crate::runtime::polls;
 use crate::store::Records;
 use crate::store::job::Roster;
 use crate::store::kinds::RecordType;
@@ -123,7 +123,7 @@ impl CallFeed {
             for link in self.links.by_name.lock().values_mut() {
                 link.ended.retain(|_, at| now.ms_from(*at) < ENDED_MS);
             }
-            sleep(SEAT_INTERVAL).await;
+            polls::pause(SEAT_INTERVAL).await;
         }
     }
 }

@@ -8,8 +8,8 @@
 use std::convert::Infallible;
 use std::time::Duration;
 
+use crate::runtime::polls;
 use serde::{Deserialize, Serialize};
-use tokio::time::sleep;
 use tracing::debug;
 
 use super::site::{Edit, EditError};
@@ -67,7 +67,7 @@ impl<const KIND: u8> Roster<KIND> {
             if self.stand(records, is_fit()).await {
                 let until_replaced = async {
                     while self.stand(records, is_fit()).await {
-                        sleep(POLL_INTERVAL).await;
+                        polls::pause(POLL_INTERVAL).await;
                     }
                 };
                 tokio::select! {
@@ -75,7 +75,7 @@ impl<const KIND: u8> Roster<KIND> {
                     () = work() => {}
                 }
             }
-            sleep(POLL_INTERVAL).await;
+            polls::pause(POLL_INTERVAL).await;
         }
     }
 
@@ -117,6 +117,8 @@ mod tests {
     use std::cell::{Cell, RefCell};
     use std::collections::BTreeSet;
     use std::sync::Arc;
+
+    use tokio::time::sleep;
 
     use super::*;
     use crate::store::MemoryStore;

@@ -1,5 +1,7 @@
 //! The other nodes, as the actors need them. The simulator provides them without a network.
 
+use std::time::Duration;
+
 use futures_util::future::BoxFuture;
 use tokio::time::Instant;
 
@@ -10,6 +12,11 @@ pub trait Peers: Send + Sync + 'static {
     fn own_name(&self) -> String;
     /// Whether this node may still execute effects: no other node can have fenced it yet.
     fn may_act(&self) -> bool;
+    /// The time for which the lease certainly does not expire. Zero if that is not known.
+    #[doc(hidden)]
+    fn lease_remaining(&self) -> Duration {
+        Duration::ZERO
+    }
     /// Names of the other nodes whose role is to serve users.
     fn other_data_nodes(&self) -> Vec<String>;
     /// Sends a message to the node of this name and returns its reply. `Err`: delivery is unknown.

@@ -30,6 +30,7 @@ use lyncpin_admin::view::WayInView;
 use lyncpin_admin::{Backend, ServiceView, TroubleView, health_checks};
 use lyncpin_cluster::dns;
 use lyncpin_node::actor::node::Node;
+use lyncpin_node::runtime::polls;
 use lyncpin_node::store::cluster_node::ClusterNode;
 use lyncpin_node::store::job::Roster;
 use lyncpin_node::store::kinds::RecordType;
@@ -216,7 +217,7 @@ impl PairAddress {
                 }
             }
             self.note_holding(address);
-            sleep(ORDER_INTERVAL).await;
+            polls::pause(ORDER_INTERVAL).await;
         }
     }
 
@@ -232,7 +233,7 @@ impl PairAddress {
                 HOLDERS.candidates(records).iter().any(|holder| holder.incarnation != records.incarnation());
             was_only_holder = is_held && (was_only_holder || !has_other);
             self.is_quiet.store(was_only_holder && has_other, Ordering::Relaxed);
-            sleep(ORDER_INTERVAL).await;
+            polls::pause(ORDER_INTERVAL).await;
         }
     }
 

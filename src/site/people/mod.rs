@@ -24,6 +24,7 @@ use lyncpin_admin::feature::{Context, Feature};
 use lyncpin_admin::{AccountBook, AccountStore, NotDone};
 use lyncpin_node::calls::CallFeed;
 use lyncpin_node::clock::Clock;
+use lyncpin_node::runtime::polls;
 use lyncpin_node::supervision::spec::ChildSpec;
 use lyncpin_users::{InUse, UserList};
 use tokio::time::{sleep, timeout_at};
@@ -208,9 +209,9 @@ impl People {
                     Duration::ZERO
                 }
             };
-            sleep((took * PAUSE_FACTOR).clamp(CHECK_INTERVAL, PAUSE_MAX)).await;
+            polls::pause((took * PAUSE_FACTOR).clamp(CHECK_INTERVAL, PAUSE_MAX)).await;
             while started_at.elapsed() < (took * CALLERS_PAUSE_FACTOR).min(PAUSE_MAX) && !self.is_urgent().await {
-                sleep(CHECK_INTERVAL).await;
+                polls::pause(CHECK_INTERVAL).await;
             }
         }
     }

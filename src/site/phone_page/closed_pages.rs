@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use lyncpin_admin::AccountStore;
 use lyncpin_node::actor::personal_phone::{PREFIX, key};
-use lyncpin_node::runtime::spawn_blocking;
+use lyncpin_node::runtime::{polls, spawn_blocking};
 use lyncpin_proto::machine::personal_phone::PersonalPhone;
 use tokio::time::{Instant, sleep, timeout};
 use tracing::warn;
@@ -39,7 +39,7 @@ impl PhonePage {
         let present = || (self.node.rules.load().directory.clone(), self.accounts.load().unwrap_or_default());
         let (mut users, mut book) = present();
         loop {
-            sleep(RIGHTS_EVERY).await;
+            polls::pause(RIGHTS_EVERY).await;
             let former_users = users;
             let former_book = book;
             (users, book) = present();

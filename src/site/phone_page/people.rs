@@ -10,7 +10,7 @@ use lyncpin_admin::{
     ColleagueView, PeopleChanges, PeopleView, PhoneError, PhoneProblem, PhoneState, WaitingCallerView,
 };
 use lyncpin_node::actor::personal_phone::key;
-use lyncpin_node::runtime::spawn_blocking;
+use lyncpin_node::runtime::{polls, spawn_blocking};
 use lyncpin_proto::machine::directory::user_hash;
 use lyncpin_proto::machine::personal_phone::{Choice, PersonalPhone};
 use lyncpin_proto::machine::phone_book::{Contact, PhoneBook};
@@ -140,7 +140,7 @@ impl PhonePage {
             let records = self.node.records.clone();
             // Err: it has panicked. The former states stay in use.
             let _ = spawn_blocking(move || states.refresh(&records)).await;
-            tokio::time::sleep(REFRESH_EVERY).await;
+            polls::pause(REFRESH_EVERY).await;
         }
     }
 

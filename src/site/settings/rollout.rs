@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use lyncpin_node::clock::now_ms;
 use lyncpin_node::history::{Entry, Kind};
-use lyncpin_node::runtime::spawn_blocking;
+use lyncpin_node::runtime::{polls, spawn_blocking};
 use lyncpin_proto::config::site::{ConfigFile, Merged, Version};
 use tokio::time::{Instant, sleep};
 
@@ -43,7 +43,7 @@ impl Settings {
         let mut ready_since = Instant::now();
         let mut key_in_use = None;
         loop {
-            sleep(POLL_INTERVAL).await;
+            polls::pause(POLL_INTERVAL).await;
             if self.node.links.are_awaited(self.node.clock.now()) {
                 ready_since = Instant::now();
             }
@@ -129,7 +129,7 @@ impl Settings {
     async fn follow_file(&self, settings: &NodeSettings) -> Infallible {
         let mut compared = None;
         loop {
-            sleep(FILE_INTERVAL).await;
+            polls::pause(FILE_INTERVAL).await;
             let in_use = settings.in_use();
             let modified = tokio::fs::metadata(&in_use.file.path).await.and_then(|found| found.modified()).ok();
             let stamp = Some((modified, in_use.version.number));

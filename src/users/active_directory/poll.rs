@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use lyncpin_admin::feature::Alerts;
 use lyncpin_admin::feature::alerts::file_alert;
-use lyncpin_node::runtime::spawn_blocking;
+use lyncpin_node::runtime::{polls, spawn_blocking};
 use lyncpin_node::supervision::spec::ChildSpec;
 use lyncpin_node::transport::{chain, library_tls};
 use lyncpin_proto::alert_name::AlertName;
@@ -100,7 +100,7 @@ impl Poll {
     /// The next reader must not wait for a whole period: it may have new settings.
     async fn until_reader(&self) {
         while !self.list.reads_active_directory() {
-            sleep(READER_CHECK_EVERY).await;
+            polls::pause(READER_CHECK_EVERY).await;
         }
     }
 

@@ -25,6 +25,7 @@ use crate::actor::node::Node;
 use crate::actor::node::call_service::CallReader;
 use crate::actor::record;
 use crate::clock::Clock;
+use crate::runtime::polls;
 use crate::store::detached_store::DetachedStore;
 use crate::store::voter::LocalVoter;
 use crate::store::{CommitRefused, FencedStore, PROPOSAL_MS, Record, Records};
@@ -165,6 +166,6 @@ async fn until(mode: Mode, timer: &mut QuorumTimer, voter: &impl LocalVoter, clo
     // The balancer could prefer a node whose disk hangs to the healthy one, and that node exits soon.
     let must_wait = |mode| is_empty() || (mode == Mode::Paired && voter.replica().has_bad_disk());
     while timer.step(voter.replica().may_act() || must_wait(timer.mode()), clock.now()) != mode {
-        sleep(POLL_INTERVAL).await;
+        polls::pause(POLL_INTERVAL).await;
     }
 }

@@ -14,6 +14,7 @@ use tracing::warn;
 use super::{reports, switchover};
 use crate::actor::node::Node;
 use crate::actor::node::link_status::LinkCheck;
+use crate::runtime::polls;
 
 /// Interval between two checks of the links, and between two requests for reports.
 const CHECK_INTERVAL: Duration = Duration::from_millis(200);
@@ -50,7 +51,7 @@ async fn poll_reports(node: &Node, reported: &Notify) -> Infallible {
         if is_needed {
             reported.notify_one();
         }
-        sleep(CHECK_INTERVAL).await;
+        polls::pause(CHECK_INTERVAL).await;
     }
 }
 

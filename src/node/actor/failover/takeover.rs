@@ -22,7 +22,7 @@ use crate::actor::node::call_service::{CallReader, CallStage};
 use crate::actor::node::last_takeover::Takeover;
 use crate::actor::node::takeovers::Lost;
 use crate::actor::{record, router};
-use crate::runtime;
+use crate::runtime::{self, polls};
 use crate::store::peers::Peers;
 use crate::store::{Incarnation, Notice, Records, Watch, Watched};
 
@@ -40,8 +40,9 @@ const MANY_IDLE: usize = 1_000;
 const PAGES_FIRST: Duration = Duration::from_millis(300);
 /// After this time a session counts as unable to start. The log already contains the reason.
 const START_TIMEOUT: Duration = Duration::from_secs(30);
-/// Interval between two checks of the lease.
+/// Interval between two checks of the lease, unless it is certain to last until the next [`RARE_LEASE_CHECK`].
 const LEASE_CHECK_MS: u64 = 20;
+const RARE_LEASE_CHECK: Duration = Duration::from_millis(100);
 
 /// Why [`run`] has returned.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -279,6 +280,10 @@ async fn follow_cluster(node: &Arc<Node>, peers: &dyn Peers, mut notices: Watch)
             biased;
             _ = lease_check.tick() => {
                 check_lease(node, &mut had_lease);
+                let later = polls::next(RARE_LEASE_CHECK);
+                if had_lease == Some(true) && later < Instant::now() + peers.lease_remaining() {
+                    lease_check.reset_at(later);
+                }
                 continue;
             }
             watched = notices.next() => watched,

@@ -354,6 +354,10 @@ impl Peers for ClusterNode {
         self.0.node.may_act()
     }
 
+    fn lease_remaining(&self) -> Duration {
+        self.0.node.replica().lease().remaining()
+    }
+
     fn other_data_nodes(&self) -> Vec<String> {
         let (local_id, voters) = (self.0.node.id(), self.0.node.voters());
         let others = voters.into_iter().filter(|(id, voter)| *id != local_id && voter.role == Role::Data);
