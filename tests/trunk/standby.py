@@ -150,6 +150,15 @@ class Machines:
         finally:
             (self.folder / "m2/filler").unlink()
 
+    async def a_disk_without_inodes_is_reported(self) -> None:
+        await self.until_promise()
+        disk = os.statvfs(self.folder / "m2")
+        network.run(f"mount -o remount,nr_inodes={disk.f_files - disk.f_ffree + 100} {self.folder}/m2")
+        try:
+            await self.until_problem(1, "disk_full", "warn")
+        finally:
+            network.run(f"mount -o remount,nr_inodes={disk.f_files} {self.folder}/m2")
+
     async def a_closed_port_ends_the_promise(self) -> None:
         await self.until_promise()
         network.drop(2, "inet", 'iifname != "lo" tcp dport 8443')
@@ -177,6 +186,7 @@ async def standby(site: Site) -> None:
         machines.a_passed_rehearsal_renews_the_promise,
         machines.a_frozen_keepalived_is_replaced,
         machines.a_full_disk_is_reported,
+        machines.a_disk_without_inodes_is_reported,
         machines.a_closed_port_ends_the_promise,
         machines.a_renamed_interface_still_takes_the_address,
         machines.a_page_that_no_other_machine_reaches_is_critical,
