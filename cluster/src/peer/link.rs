@@ -20,8 +20,8 @@ use super::security::{Security, Stream};
 use super::service::{Answering, write_all};
 use crate::backoff::Backoff;
 use crate::membership::node_number;
-use crate::runtime::again_after_panic;
 use crate::runtime::boxed::spawn_task;
+use crate::runtime::{again_after_panic, polls};
 use crate::wire::{self, Hello, Kind};
 
 const CONNECT_MS: u64 = 1_000;
@@ -33,6 +33,8 @@ pub(super) const UNACKNOWLEDGED_MS: u64 = 500;
 const HELLO_BYTES_MAX: usize = 16 * 1024;
 /// The pause after a failed attempt. Requests fail at once during the pause.
 const RECONNECT: Backoff = Backoff { first_ms: 10, ceiling_ms: 100 };
+/// Between two checks of an open connection. A request does not wait for the check, but connects at once.
+const CHECK_INTERVAL: Duration = Duration::from_millis(100);
 /// About two seconds: by then a restarting voter listens again.
 const ONE_WAY_FAILURES: u32 = 20;
 
@@ -154,10 +156,10 @@ impl Link {
                     if *shared.is_closed.borrow() {
                         return;
                     }
-                    // Err: retried after a pause.
-                    let _ = shared.connected().await;
+                    let is_connected = shared.connected().await.is_ok();
                     drop(shared);
-                    sleep(RECONNECT.delay(1)).await;
+                    let pause = if is_connected { polls::pause(CHECK_INTERVAL) } else { sleep(RECONNECT.delay(1)) };
+                    pause.await;
                 }
             }
         };
