@@ -153,6 +153,12 @@ class Walk:
         with socket.socket() as browser:
             assert browser.connect_ex((f"{NETWORK}.3{number}", 443)) == 0
 
+    def restart_the_standby_often(self) -> None:
+        """More often than systemd allows by default."""
+        standby = f"n{3 - int(self.holder())}"
+        for _ in range(10):
+            self.company.operate(standby, "systemctl restart lyncpin")
+
     def kill_the_holder(self) -> None:
         """Both pages stay open, and neither signs in again."""
         number = self.holder()
@@ -178,6 +184,7 @@ def main() -> None:
             walk.rehearse_during_that_call,
             walk.drain_the_holder_on_the_page,
             walk.restart_and_stop_the_holder,
+            walk.restart_the_standby_often,
             walk.kill_the_holder,
         ):
             step()
