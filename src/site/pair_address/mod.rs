@@ -121,6 +121,10 @@ impl Feature for PairAddress {
     fn describe(&self, service: &mut ServiceView) {
         let ms = |time: Duration| u64::try_from(time.as_millis()).unwrap_or(u64::MAX);
         let checks = health_checks::seen();
+        // A rehearsal chooses its roles by this, also right after the address has moved.
+        if let Some(address) = self.address {
+            self.note_holding(address);
+        }
         service.tested_urls = self.name_test.urls();
         service.way_in = (self.address.is_some() || self.name_test.works()).then(|| WayInView {
             address: self.address.map(|address| address.to_string()),
