@@ -8,12 +8,12 @@
 use std::convert::Infallible;
 use std::time::Duration;
 
-use crate::runtime::polls;
 use serde::{Deserialize, Serialize};
 use tracing::debug;
 
 use super::site::{Edit, EditError};
 use super::{Member, RecordBody, Records};
+use crate::runtime::polls;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
