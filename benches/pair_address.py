@@ -143,8 +143,10 @@ def measure(nodes: list[Machine], rounds: int) -> None:
 
     firewall = f"{holder_of_redundant(nodes).enter} nft"
     run(f"{firewall} add table inet cut")
-    run(f"{firewall} add chain inet cut out {{ type filter hook output priority 0 ; }}")
-    run(f"{firewall} add rule inet cut out meta l4proto 112 drop")
+    # With one direction open, the node with the lower address gives way.
+    for hook in ("input", "output"):
+        run(f"{firewall} add chain inet cut {hook} {{ type filter hook {hook} priority 0 ; }}")
+        run(f"{firewall} add rule inet cut {hook} meta l4proto 112 drop")
     print(f"both nodes have the address: reported after {until('both', lambda: 'address_twice' in nodes[0].status(), every_s=0.1):.1f} s")
     run(f"{firewall} delete table inet cut")
     holder_of_redundant(nodes)
