@@ -177,8 +177,9 @@ final class Gateway implements AutoCloseable {
         long until = System.currentTimeMillis() + PATIENCE_MS;
         while (!question.isSo()) {
             long left = until - System.currentTimeMillis();
-            if (left <= 0 || (hasEnded && !what.startsWith("the end"))) {
-                throw new AssertionError("not within " + PATIENCE_MS + " ms: " + what + "; unread: " + events);
+            if (left <= 0 || hasEnded) {
+                String when = hasEnded ? "before the connection ended" : "within " + PATIENCE_MS + " ms";
+                throw new AssertionError("not " + when + ": " + what + "; unread: " + events);
             }
             wait(left);
         }

@@ -23,7 +23,7 @@ final class Office implements AutoCloseable {
     private final Socket desk;
     private final PrintWriter toDesk;
     private final BufferedReader fromDesk;
-    private final List<Process> bridges = new ArrayList<>();
+    private Process bridge;
     final int port;
 
     Office(String... phones) throws IOException {
@@ -54,17 +54,19 @@ final class Office implements AutoCloseable {
         return folder.resolve("cm1.sock");
     }
 
-    /** Starts the bridge as its service does; returns at once. */
-    Process bridge() throws IOException {
+    /** Starts the bridge as its service does: only after the one before it has exited, because both use the same socket. */
+    Process bridge() throws IOException, InterruptedException {
         return bridge("-Dcucm.isSlow=false");
     }
 
     /** {@code property}: of the library's double. */
-    Process bridge(String property) throws IOException {
-        Process bridge = new ProcessBuilder(JAVA, "-XX:TieredStopAtLevel=1", "-Dcucm.port=" + port, property, "-jar",
+    Process bridge(String property) throws IOException, InterruptedException {
+        if (bridge != null) {
+            exit(bridge);
+        }
+        bridge = new ProcessBuilder(JAVA, "-XX:TieredStopAtLevel=1", "-Dcucm.port=" + port, property, "-jar",
             BUILT.resolve("lyncpin-cisco.jar").toAbsolutePath().toString(), "cm1.conf").directory(folder.toFile())
             .redirectError(ProcessBuilder.Redirect.appendTo(folder.resolve("log").toFile())).start();
-        bridges.add(bridge);
         return bridge;
     }
 
@@ -120,7 +122,10 @@ final class Office implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
-        bridges.forEach(Process::destroyForcibly);
+        if (bridge != null) {
+            // It writes to the folder until it has exited.
+            bridge.destroyForcibly().onExit().join();
+        }
         desk.close();
         cucm.destroyForcibly();
         try (var files = Files.list(folder)) {
