@@ -12,11 +12,12 @@ use crate::support::http::ask;
 use crate::support::pair::{Pair, run};
 use crate::support::voters::Voters;
 
-const GUIDE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/docs/operate/backup.md");
+/// This pair is set up by files, so the steps of that page come first.
+const GUIDES: [&str; 2] = ["docs/install/by-files.md", "docs/operate/backup.md"];
 
-/// The arguments of each `lyncpin ctl` in the numbered steps of "Restore after a loss".
-fn commands_of_the_guide() -> Vec<Vec<&'static str>> {
-    let guide = std::fs::read_to_string(GUIDE).unwrap().leak();
+/// The arguments of each `lyncpin ctl` in the page's section "Restore after a loss".
+fn commands_of(page: &str) -> Vec<Vec<&'static str>> {
+    let guide = std::fs::read_to_string(format!("{}/{page}", env!("CARGO_MANIFEST_DIR"))).unwrap().leak();
     let section = guide.split("\n### ").find(|section| section.starts_with("Restore after a loss")).unwrap();
     let commands = section.split('`').filter_map(|code| code.strip_prefix("lyncpin ctl "));
     commands.map(|command| command.split_whitespace().collect()).collect()
@@ -76,7 +77,7 @@ fn the_steps_of_the_guide_bring_everything_back_while_clients_sign_in() {
         site.pair.user(crate::support::pair::account(1)).sign_in().await.unwrap();
 
         let mut outputs = Vec::new();
-        for command in commands_of_the_guide() {
+        for command in GUIDES.into_iter().flat_map(commands_of) {
             outputs.push(ctl(&site.pair, &command).await);
         }
         let [_, _, report, list] = &outputs[..] else { panic!("the guide has other steps: {outputs:#?}") };
