@@ -186,12 +186,18 @@ def fixed_member_of_a_queue(office: Office) -> None:
         office.page_shows(A, "queues", is_logged_in=is_member, log_in_number=None if is_member else "*45600", name="Sales")
 
 
+def answers_before_a_change(office: Office, phone: str) -> None:
+    """A party that changes together with the answer is named by `answered`, and causes no `changed`."""
+    office.picks_up(phone)
+    office.crm.gets("answered", phone)
+
+
 def transfer_with_consultation(office: Office) -> None:
     office.ask(f"{CUSTOMER} dial {A}")
     office.picks_up(A)
     held = office.page_shows(A, "calls")["id"]
     office.do(A, "consult", call=held, number=B)
-    office.picks_up(B)
+    answers_before_a_change(office, B)
     office.do(A, "connect", held=held, active=office.page_shows(A, "calls", state="talking", is_outgoing=True)["id"])
     office.phone_is(A)
     changed = office.crm.gets("changed", B, number=ITS_NUMBER)
@@ -207,7 +213,7 @@ def transfer_by_key_presses(office: Office) -> None:
     office.ask(f"{A} digits *2")
     time.sleep(PROMPT_S)
     office.ask(f"{A} digits {B}#")
-    office.picks_up(B)
+    answers_before_a_change(office, B)
     office.ask(f"{A} hangup")
     changed = office.crm.gets("changed", B, number=ITS_NUMBER)
     office.hang_up(CUSTOMER)
@@ -221,6 +227,7 @@ def hands_on(office: Office, customer: str, number: str) -> None:
     office.ask(f"{A} hold")
     office.ask(f"{A} dial {number}")
     office.page_shows(B, "calls", state="incoming", number=f"tel:{whole(A)}")
+    until("the CRM has the call before its party changes", lambda: office.crm.events("ringing", B, number=whole(A)))
     office.ask(f"{A} join")
     office.phone_is(A)
 
@@ -296,7 +303,7 @@ def forwarded_by_the_phone(office: Office) -> None:
 
 def transferred_by_the_far_system(office: Office) -> None:
     office.ask(f"{CUSTOMER} dial {A}")
-    office.picks_up(A)
+    answers_before_a_change(office, A)
     office.ask(f"{CUSTOMER} becomes 0309999")
     office.page_shows(A, "calls", number="tel:+49309999")
     office.crm.gets("changed", A, number="+49309999")
