@@ -262,7 +262,7 @@ impl LinkActor {
     }
 
     fn report(&mut self, mut event: Event) {
-        self.party_origins.note_event(&event.body);
+        self.party_origins.note_event(&mut event);
         if event.body == EventBody::MonitorStopped {
             self.to_stop.retain(|stopped| **stopped != *event.xref);
         }
