@@ -19,8 +19,8 @@ pub(super) struct Rows {
     edited: Description,
     /// One of the rows is unchanged since the last review.
     has_unchanged: bool,
-    /// The rows of the source that applies. They may state another name than the rows that they override.
-    applying: Option<(Source, Description)>,
+    /// Each row, with the id of its entry or domain account.
+    each: Vec<(Option<String>, Description)>,
 }
 
 #[derive(Default)]
@@ -36,7 +36,7 @@ pub(super) struct Listing {
 #[derive(Clone, Copy, PartialEq)]
 pub(super) enum Fate<'l> {
     Stays,
-    /// The id of the domain account, or of an edited entry, is at another address.
+    /// The id of the domain account, or of an edited entry, is at another address or beside a stranger's row.
     MovesTo(&'l Address),
     Missing,
     Ends,
@@ -70,10 +70,7 @@ impl Listing {
             let rows = listing.rows.entry(address.clone()).or_default();
             let row = Description::from(&user);
             rows.description.add(&row);
-            let (first_source, applying) = rows.applying.get_or_insert((source, Description::default()));
-            if *first_source == source {
-                applying.add(&row);
-            }
+            rows.each.push(((source != Source::File).then(|| user.id.clone()), row.clone()));
             rows.has_unchanged |= holder.description.as_ref().is_some_and(|before| before.is_repeated_by(&row));
             match source {
                 Source::Entered => {
@@ -133,8 +130,9 @@ impl Listing {
         similar
     }
 
-    pub fn addresses_of_entries<'l>(&'l self, marks: &Marks) -> impl Iterator<Item = &'l Address> + Clone {
-        marks.entries.iter().filter_map(|id| self.by_entry.get(id))
+    /// Whether the holder's domain account is no longer listed.
+    pub fn lacks_account_of(&self, holder: &Holder) -> bool {
+        holder.marks.domain.as_ref().is_some_and(|id| !self.by_domain.contains_key(id))
     }
 
     fn domain_at(&self, address: &Address) -> Option<&String> {
@@ -154,15 +152,24 @@ impl Listing {
 
     pub fn fate(&self, AddressRecord { address, holder, .. }: &AddressRecord) -> Fate<'_> {
         let Holder { state, marks, .. } = holder;
+        let here = self.rows.get(address);
+        if holder.is_contested {
+            // It is not known whose accounts and calls these are, so none of the people inherits them.
+            let both = holder.description.as_ref().zip(here);
+            let is_unchanged = both.is_some_and(|(before, here)| before.is_proved_by(&here.description));
+            return if is_unchanged { Fate::Stays } else { Fate::Ends };
+        }
+        let is_joined = || {
+            holder.description.is_some() && !holder.awaits_rows && here.is_some_and(|here| here.has_stranger(holder))
+        };
         match marks.domain.as_ref().map(|id| self.by_domain.get(id)) {
-            Some(Some(present)) if present == address => return Fate::Stays,
+            Some(Some(present)) if present == address && !is_joined() => return Fate::Stays,
             Some(Some(elsewhere)) => return Fate::MovesTo(elsewhere),
             Some(None) if self.domain_at(address).is_some() => return Fate::Ends,
             _ => {}
         }
-        let here = self.rows.get(address);
         let has_other_source = here.is_some_and(|here| here.marks.domain.is_some() || here.marks.in_file.is_some());
-        let mut of_entries = self.addresses_of_entries(marks);
+        let mut of_entries = marks.entries.iter().filter_map(|id| self.by_entry.get(id));
         if *state == State::Listed
             && !has_other_source
             && of_entries.clone().all(|other| other != address)
@@ -182,13 +189,26 @@ impl Listing {
 impl Rows {
     /// Domain accounts have ids, which keep them apart.
     pub fn may_be_several_people(&self) -> bool {
-        self.applying.as_ref().is_some_and(|(source, rows)| *source != Source::ActiveDirectory && rows.is_mixed())
+        self.description.is_mixed() && (self.marks.in_file.is_some() || !self.marks.entries.is_empty())
+    }
+
+    /// Whether a row has a name or mail address that is not known as this person's. An id proves only its own row.
+    fn has_stranger(&self, Holder { state, marks, description, .. }: &Holder) -> bool {
+        if !self.may_be_several_people() {
+            return false;
+        }
+        let is_own =
+            |id: &String| marks.domain.as_ref() == Some(id) || (*state == State::Listed && marks.entries.contains(id));
+        let mut known = description.clone().unwrap_or_default();
+        for (_, row) in self.each.iter().filter(|(id, _)| id.as_ref().is_some_and(is_own)) {
+            known.add(row);
+        }
+        !known.has_names_and_mails_of(&self.description)
     }
 
     /// Whether a person who moves here would get another person's row. `former`: the holder of this address so far.
     pub fn has_other_than(&self, mover: &Holder, former: &Holder) -> bool {
-        let has_foreign_entry = self.marks.entries.iter().any(|id| !mover.marks.entries.contains(id));
-        (self.has_unchanged && former.marks.domain.is_none()) || (has_foreign_entry && self.may_be_several_people())
+        (self.has_unchanged && former.marks.domain.is_none()) || self.has_stranger(mover)
     }
 
     /// Whether these rows at the holder's address are certainly the holder's.

@@ -1,7 +1,6 @@
 //! The records of the register, and the states of a person.
 
 use std::collections::BTreeMap;
-use std::ops::Range;
 
 use lyncpin_proto::machine::call_journal::PhoneCall;
 use lyncpin_proto::machine::person_id::{Address, PersonId};
@@ -63,12 +62,9 @@ pub struct Holder {
     /// The rows of the last answer "same person". An entry may have more facts than these.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub confirmed: Option<Description>,
-    /// The rows may be those of several people, so they open no phone page.
+    /// The rows may be those of several people, so they open no phone page. This holder ends if they are corrected.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_contested: bool,
-    /// The times in which the person's rows were contested. Their calls may be another person's.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub contested_ms: Vec<Range<u64>>,
     /// An import is about to replace the rows. The new ones may be those of a missing person.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub awaits_rows: bool,
@@ -150,7 +146,6 @@ impl Holder {
             description: None,
             confirmed: None,
             is_contested: false,
-            contested_ms: Vec::new(),
             awaits_rows: false,
         }
     }
@@ -174,7 +169,6 @@ impl Holder {
     /// Whether a call at the address of this stay is this person's. Only its time shows that if it names no person.
     pub fn has_made(&self, call: &PhoneCall, stay: &Stay) -> bool {
         match call.people.as_slice() {
-            _ if self.contested_ms.iter().any(|time| time.contains(&call.started_ms)) => false,
             [] => (stay.from_ms..stay.until_ms).contains(&call.started_ms),
             people => people.iter().any(|person| self.has_id(person)),
         }

@@ -20,7 +20,7 @@ use super::binding::Binding;
 use super::copies::{Copies, may_have_copies};
 use super::entries::Revision;
 use super::listing::Listing;
-use super::machine::{AddressRecord, Holder, State};
+use super::machine::{AddressRecord, State};
 use super::register::{Register, key};
 use super::succession::{Order, Succession};
 
@@ -136,16 +136,17 @@ impl People {
                 }
             }
             next.retain(|address, address_record| add_vacant(&mut survey.address_records, address) != address_record);
-            (was_whole && list.is_whole()).then_some((survey, next, linked, copies.proved))
+            // A domain account is disabled on purpose, whereas a file may lack a row by mistake.
+            let has_left = |AddressRecord { address, holder, .. }: &&AddressRecord| {
+                let was_listed = survey.address_records[address].holder.left_ms.is_none();
+                was_listed && holder.left_ms.is_some() && listing.lacks_account_of(holder)
+            };
+            let leavers = Vec::from_iter(next.values().filter(has_left).map(|leaver| leaver.address.clone()));
+            (was_whole && list.is_whole()).then_some((survey, next, linked, leavers, copies.proved))
         });
-        let Some((survey, next, linked, copies)) = decided.await else { return Ok(false) };
+        let Some((survey, next, linked, leavers, copies)) = decided.await else { return Ok(false) };
         self.name_people(&survey.address_records, &next).await?;
-        // A domain account is disabled on purpose, whereas a file may lack a row by mistake.
-        let has_left = |address: &&Address| {
-            let Holder { left_ms, marks, .. } = &next[*address].holder;
-            left_ms.is_some() && marks.domain.is_some() && survey.address_records[*address].holder.left_ms.is_none()
-        };
-        self.end_sign_ins_and_tokens(&Vec::from_iter(next.keys().filter(has_left).cloned()), |_| true).await?;
+        self.end_sign_ins_and_tokens(&leavers, |_| true).await?;
         for addresses in commits(next.keys().cloned(), linked) {
             let by_key: BTreeMap<Arc<str>, Address> = addresses.into_iter().map(|one| (key(&one), one)).collect();
             let decide = |key: &str, stored: Option<&AddressRecord>| {

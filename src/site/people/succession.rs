@@ -11,7 +11,7 @@ use lyncpin_proto::machine::transaction::fingerprint;
 use lyncpin_users::identity::Description;
 
 use super::listing::{Fate, Listing};
-use super::machine::{AddressRecord, Holder, Marks, State, Stay};
+use super::machine::{Holder, Marks, State, Stay};
 use super::review::{AddressRecords, add_vacant};
 
 /// Former addresses, aliases, candidates or colleagues of one person. Of more, the oldest after the first are forgotten.
@@ -102,7 +102,6 @@ impl<'s> Succession<'s> {
         let mut succession = Self { listing, records, now_ms, linked: Vec::new() };
         let absentees = succession.absentees();
         succession.follow(&absentees);
-        succession.ask_about_moved_exceptions();
         succession.note_rows();
         orders.for_each(|order| succession.carry_out(order));
         succession.note_rows();
@@ -201,28 +200,6 @@ impl<'s> Succession<'s> {
             // The new row may have come before the old one went.
             let is_candidate = |other: &&Address| self.is_new(other) || (*was_listed && proved.contains(other));
             let candidates: Vec<Address> = similar.iter().copied().filter(is_candidate).cloned().collect();
-            for candidate in &candidates {
-                let had_address =
-                    self.records[&address].holder.former.last().is_some_and(|stay| stay.address == *candidate);
-                if had_address && self.listing.rows[candidate].description.is_mixed() {
-                    self.holder(candidate).is_contested = true;
-                }
-            }
-            self.ask(&address, &candidates);
-        }
-    }
-
-    /// If an entry with another name leaves the address of a domain account, the accounts there may be either person's.
-    fn ask_about_moved_exceptions(&mut self) {
-        let listing = self.listing;
-        let mut questions = Vec::new();
-        for (address, AddressRecord { holder, .. }) in self.records.iter() {
-            let has_stayed = |before: &Description| before.is_mixed() && before.address.as_ref() == Some(address);
-            if holder.state == State::Listed && holder.description.as_ref().is_some_and(has_stayed) {
-                questions.push((address.clone(), Vec::from_iter(listing.addresses_of_entries(&holder.marks).cloned())));
-            }
-        }
-        for (address, candidates) in questions {
             self.ask(&address, &candidates);
         }
     }
@@ -240,7 +217,6 @@ impl<'s> Succession<'s> {
         let holder = self.holder(address);
         if matches!(holder.state, State::Listed | State::Restored) {
             holder.left_ms = Some(now_ms);
-            remember(&mut holder.contested_ms, holder.is_contested.then_some(holder.since_ms..now_ms));
         }
         holder.state = State::Away;
         let waiting = waiting_address(&holder.id);
@@ -289,7 +265,7 @@ impl<'s> Succession<'s> {
     /// Removes a person, and bars the account of single sign-on from the person's addresses.
     fn end(&mut self, last: &Address) {
         let holder = add_vacant(self.records, last).vacate(self.now_ms);
-        let Some((subject, binding)) = holder.bar(last) else { return };
+        let Some((subject, binding)) = holder.bar(last).filter(|_| !holder.is_contested) else { return };
         for Stay { address, .. } in holder.stays(last) {
             add_vacant(self.records, &address).add_bar(&subject, Some(binding.clone()));
             self.linked.push((address, last.clone()));
@@ -314,10 +290,6 @@ impl<'s> Succession<'s> {
             let is_new = matches!(holder.state, State::Vacant | State::Unchecked) || holder.awaits_rows;
             holder.awaits_rows &= before.is_none_or(|before| before == rows.description);
             holder.is_contested |= is_new && rows.may_be_several_people();
-            if holder.is_contested && !rows.description.is_mixed() {
-                holder.is_contested = false;
-                remember(&mut holder.contested_ms, Some(holder.since_ms..self.now_ms));
-            }
             holder.state = State::Listed;
         }
     }
@@ -330,6 +302,7 @@ impl<'s> Succession<'s> {
                 self.holder(&address).awaits_rows = waiting != address;
                 self.ask(&waiting, &[address]);
             }
+            Fact::MayBe(_) if self.holder(&address).is_contested => {}
             Fact::MayBe(candidates) => self.ask(&address, candidates),
             Fact::Is(other) => {
                 if let Some(to) = address_of(self.records, other).filter(|to| *to != address) {
@@ -379,10 +352,8 @@ fn waiting_address(person: &PersonId) -> Address {
 
 /// One person with the id of the earlier holder, the rows of the later one, and the calls and accounts of both.
 fn merged(earlier: Holder, later: Holder) -> Holder {
-    let Holder { id, mut former, mut aliases, mut contested_ms, colleagues, invitation, subject, binding, .. } =
-        earlier;
+    let Holder { id, mut former, mut aliases, colleagues, invitation, subject, binding, .. } = earlier;
     remember(&mut former, later.former);
-    remember(&mut contested_ms, later.contested_ms);
     remember(&mut aliases, later.aliases.into_iter().chain([later.id]));
     let (subject, binding) = if subject.is_some() { (subject, binding) } else { (later.subject, later.binding) };
     Holder {
@@ -395,7 +366,6 @@ fn merged(earlier: Holder, later: Holder) -> Holder {
         binding,
         awaits_rows: false,
         is_contested: false,
-        contested_ms,
         ..later
     }
 }

@@ -98,8 +98,7 @@ impl Description {
     pub fn agrees_with(&self, row: &Self) -> bool {
         overlap(&self.phones, &row.phones)
             && (row.address.is_none() || row.address == self.address)
-            && row.mails.iter().all(|mail| self.mails.contains(mail))
-            && self.has_names_of(row)
+            && self.has_names_and_mails_of(row)
             && (self.is_only_a_phone() || !row.is_only_a_phone())
     }
 
@@ -107,6 +106,10 @@ impl Description {
     pub fn likeness(&self, other: &Self) -> usize {
         let shares_mail = self.addresses().any(|one| other.addresses().any(|another| one == another));
         [self.shares_name(other), shares_mail, self.shares_phone(other)].into_iter().map(usize::from).sum()
+    }
+
+    pub fn has_names_and_mails_of(&self, row: &Self) -> bool {
+        self.has_names_of(row) && row.mails.iter().all(|mail| self.mails.contains(mail))
     }
 
     pub fn shares_name(&self, other: &Self) -> bool {

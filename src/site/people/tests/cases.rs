@@ -200,7 +200,7 @@ async fn rows_of_one_address_that_differ_from_the_beginning_are_one_person_only_
 }
 
 #[tokio::test]
-async fn the_calls_of_a_shared_address_stay_closed_after_its_people_are_separated() {
+async fn neither_person_of_a_shared_address_inherits_its_accounts_and_calls() {
     for source in [Source::File, Source::Entered] {
         for is_in_preview in [false, true] {
             let mut people = People::in_memory().await;
@@ -219,8 +219,7 @@ async fn the_calls_of_a_shared_address_stay_closed_after_its_people_are_separate
             } else {
                 publish(&people, source, &[ANN]).await;
             }
-            people.answer(&all("same")).await.unwrap();
-            assert_eq!(people.phones_of("ann"), ["5101"], "{source:?} {is_in_preview}");
+            assert_eq!((people.asked().await, people.phones_of("ann").len()), (0, 0), "{source:?} {is_in_preview}");
             let holder = people.register.address_record(&address).holder;
             let sees = |call| holder.stays(&address).any(|stay| holder.has_made(&call, &stay));
             assert_eq!([shared, call_now(&people)].map(sees), [false, true], "{source:?} {is_in_preview}");
@@ -255,23 +254,49 @@ async fn an_edit_to_the_address_of_a_colleague_opens_nothing_until_it_is_undone(
 }
 
 #[tokio::test]
-async fn an_entry_that_leaves_a_mistaken_address_leaves_no_open_account_there() {
-    for source in [Source::File, Source::ActiveDirectory] {
-        let people = People::in_memory().await;
-        let ann = format!("{DOMAIN}ann@x.test,tel:5101,5101,Ann Lee,ann@x.test,1\n");
-        if source == Source::File {
-            people.read_file(&ann).await;
-        } else {
-            people.read_domain(&ann).await;
+async fn a_stranger_at_the_address_of_another_source_never_opens_that_person() {
+    use Source::{ActiveDirectory, Entered, File};
+    for (source, other) in [(File, Entered), (ActiveDirectory, Entered), (ActiveDirectory, File)] {
+        for (has_account, remedy) in
+            [true, false].into_iter().flat_map(|one| ["remove", "move", "same"].map(|r| (one, r)))
+        {
+            let case = format!("{source:?} {other:?} {has_account} {remedy}");
+            let people = People::in_memory().await;
+            let ann = format!("{DOMAIN}ann@x.test,tel:5101,5101,Ann Lee,ann@x.test,1\n");
+            if source == File {
+                people.read_file(&ann).await;
+            } else {
+                people.read_domain(&ann).await;
+            }
+            if has_account {
+                people.add_account("ann", "5101").await;
+            }
+            publish(&people, other, &[["Carl Roth", "ann", "carl", "5103"]]).await;
+            people.add_account("carl", "5103").await;
+            let phones = || ["ann", "carl"].map(|name| people.phones_of(name).concat());
+            assert_eq!((phones().concat().as_str(), people.asked().await), ("", 1), "{case}");
+            match (remedy, other) {
+                ("same", _) => _ = people.answer(&all("same")).await.unwrap(),
+                ("move", Entered) => edit_address(&people, "5103", "carl").await,
+                ("move", _) => publish(&people, other, &[["Carl Roth", "carl", "carl", "5103"]]).await,
+                _ => publish(&people, other, &[["Dora Ulm", "dora", "dora", "5104"]]).await,
+            }
+            let [of_ann, of_carl] = if remedy == "same" { ["5103", "5103"] } else { ["5101", ""] };
+            assert_eq!(phones(), [if has_account { of_ann } else { "" }, of_carl], "{case}");
+            assert_eq!(people.asked().await, 0, "{case}");
         }
-        people.import_table(&table(&[["Carl Roth", "ann", "carl", "5103"]]), false, &Answers::default()).await;
-        people.add_account("carl", "5103").await;
-        edit_address(&people, "5103", "carl").await;
-        assert_eq!(people.phones_of("carl"), NO_PHONE, "{source:?}");
-        let same = people.open_questions().await.unwrap().questions[0].candidate_ids().pop().unwrap();
-        people.answer(&Answers { same, ..Answers::default() }).await.unwrap();
-        assert_eq!(people.phones_of("carl"), ["5103"], "{source:?}");
     }
+}
+
+#[tokio::test]
+async fn a_domain_account_with_an_exception_can_be_renamed_without_a_question() {
+    let people = People::in_memory().await;
+    let domain = |name| format!("{DOMAIN}ann@x.test,tel:5101,5101,{name},ann@x.test,1\n");
+    people.read_domain(&domain("Ann Lee")).await;
+    people.add_account("ann", "5101").await;
+    publish(&people, Source::Entered, &[["Ann Lee", "ann", "ann", "5103"]]).await;
+    people.read_domain(&domain("Ann Roth")).await;
+    assert_eq!((people.phones_of("ann").concat().as_str(), people.asked().await), ("5103", 0));
 }
 
 #[tokio::test]
