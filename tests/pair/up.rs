@@ -7,8 +7,10 @@ use std::process::{Child, Command, ExitStatus, Stdio};
 use lyncpin::lab::pbx::{PbxLab, PbxOptions};
 use serde_json::{Value, json};
 use tempfile::TempDir;
+use tokio::sync::SemaphorePermit;
 
 use crate::support::http::Request;
+use crate::support::load::Load;
 use crate::support::wait::{WAIT, Wait};
 use crate::support::{asterisk, signal};
 
@@ -26,6 +28,7 @@ struct Up {
     output: Box<dyn BufRead>,
     /// The output so far.
     text: String,
+    _share: SemaphorePermit<'static>,
 }
 
 impl Drop for Up {
@@ -42,6 +45,7 @@ impl Drop for Up {
 impl Up {
     /// With `--pace wan`, because the voters of a busy machine need longer times.
     fn start(arguments: &str) -> Self {
+        let _share = if arguments.contains("--drill") { Load::Alone } else { Load::Demonstration }.reserve();
         let temp = tempfile::tempdir().unwrap();
         let mut child = Command::new(env!("CARGO_BIN_EXE_lyncpin"))
             .args(["up", "--pace", "wan", "--front-ends", "2"])
@@ -56,7 +60,7 @@ impl Up {
             true => Box::new(BufReader::new(child.stderr.take().unwrap())),
             false => Box::new(BufReader::new(child.stdout.take().unwrap())),
         };
-        Self { child, temp, output, text: String::new() }
+        Self { child, temp, output, text: String::new(), _share }
     }
 
     fn type_line(&mut self, line: &str) {

@@ -7,6 +7,7 @@ pub mod asterisk_lab;
 pub mod gateway;
 pub mod http;
 pub mod lines;
+pub mod load;
 pub mod memory;
 pub mod pair;
 pub mod programs;

@@ -16,6 +16,7 @@ use lyncpin::lab::views::{by_phone, difference};
 use tempfile::TempDir;
 
 use super::http::{self, Response};
+use super::load::Load;
 pub use super::wait::PATIENCE;
 use super::wait::{WAIT, accept_if, until};
 
@@ -27,6 +28,11 @@ const CHATTER: [&str; 3] = ["RaftCore", "session opened", "cannot reach the fron
 
 /// Runs a test on this thread, together with the tasks that it starts.
 pub fn run(test: impl Future<Output = ()>) {
+    run_as(Load::Pair, test);
+}
+
+pub fn run_as(load: Load, test: impl Future<Output = ()>) {
+    let _share = load.reserve();
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
     tokio::task::LocalSet::new().block_on(&runtime, test);
 }

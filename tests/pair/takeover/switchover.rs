@@ -15,8 +15,10 @@ use tokio::net::TcpStream;
 use super::questions::{fall_silent, is_answered_truly, is_asked};
 use super::{all_go_on, all_sign_in, identities, talk};
 use crate::support::lines::Line;
+use crate::support::load::Load;
 use crate::support::pair::{PATIENCE, Pair, account, device, run, until};
 use crate::support::retry::sign_in;
+use crate::support::voters::run_as;
 use crate::support::wait::{WAIT, WAIT_FOR_CTL, accept_if};
 
 /// Requests of each user after the sessions have moved.
@@ -176,7 +178,7 @@ fn each_node_is_restarted_and_no_user_notices() {
 /// --scenario switchover`.
 #[test]
 fn a_node_that_is_stopped_waits_for_the_other_one_that_has_just_been_started() {
-    run(async {
+    run_as(Load::Alone, async {
         let mut pair = Pair::start(8).await;
         let users = pair.users(8, 2).await;
         all_sign_in(&users).await;
@@ -305,7 +307,7 @@ fn a_drain_that_is_taken_back_ends_and_the_node_keeps_its_users() {
 /// The phone system does not answer, so the session is handed over with the open question after a while.
 #[test]
 fn a_question_that_is_open_at_a_switchover_is_asked_again_by_the_other_node() {
-    run(async {
+    run_as(Load::Alone, async {
         let mut pair = Pair::start(1).await;
         let users = pair.users(1, 1).await;
         all_sign_in(&users).await;
