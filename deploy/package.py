@@ -207,8 +207,6 @@ def debian_package(package: dict[str, Any], architecture: str, tree: Path, out: 
     for script in (ROOT / package["metadata"]["deb"]["maintainer-scripts"]).iterdir():
         shutil.copyfile(script, info / script.name)
         (info / script.name).chmod(0o755)
-    for folder in [tree, *(path for path in tree.rglob("*") if path.is_dir())]:
-        folder.chmod(0o755)
     made = out / f"{package['name']}_{version}_{architecture}.deb"
     output_of("dpkg-deb", "--root-owner-group", "-Zgzip" if is_fast else "-Zxz", "--build", tree, made)
     shutil.rmtree(info)
@@ -226,7 +224,7 @@ def archive(package: dict[str, Any], machine: str, tree: Path, out: Path, is_fas
         entry.mtime = int(os.environ.get("SOURCE_DATE_EPOCH", entry.mtime))
         return entry
 
-    with tarfile.open(made, "w:gz", compresslevel=1 if is_fast else 9) as tar:
+    with gzip.GzipFile(made, "wb", compresslevel=1 if is_fast else 9, mtime=0) as file, tarfile.open(fileobj=file, mode="w") as tar:
         for inside, place in {"usr/bin": "bin", "usr/lib": "lib", "usr/share": "share"}.items():
             tar.add(tree / inside, f"{name}/{place}", filter=anonymous)
     return made
@@ -252,16 +250,20 @@ def main() -> None:
     )
     parser.add_argument("--out", type=Path, default=ROOT / "target/packages")
     parser.add_argument("--fast", action="store_true", help="keep symbols and compress little: for tests")
+    parser.add_argument("--tag", help="the tag of this release, which must fit the version in Cargo.toml")
     wanted = parser.parse_args()
+    os.umask(0o022)
     machine = wanted.target.partition("-")[0] if wanted.target else os.uname().machine
     if machine not in ARCHITECTURES:
         raise SystemExit(f"there are no packages for {machine}, only for {' and '.join(ARCHITECTURES)}")
     # The default feature only lets the tests share the program's build.
     features = ["--no-default-features", *(["--features", wanted.features] if wanted.features else [])]
-    if wanted.build:
-        build(wanted.target, machine, wanted.profile, features, has_cisco=not wanted.without_cisco)
     cargo = tomllib.loads((ROOT / "Cargo.toml").read_text())
     package = {**cargo["package"], "version": cargo["workspace"]["package"]["version"]}
+    if wanted.tag not in (None, f"v{package['version']}"):
+        raise SystemExit(f"the tag is {wanted.tag}, but Cargo.toml has the version {package['version']}")
+    if wanted.build:
+        build(wanted.target, machine, wanted.profile, features, has_cisco=not wanted.without_cisco)
     if wanted.without_cisco:
         package["metadata"]["deb"] = without_cisco(package["metadata"]["deb"])
     built = Path(os.environ.get("CARGO_TARGET_DIR", ROOT / "target")) / (wanted.target or "") / wanted.profile
@@ -270,10 +272,12 @@ def main() -> None:
         tree = Path(work) / "tree"
         stage(package["metadata"]["deb"]["assets"], built, tree)
         check_glibc(tree / "usr/bin/lyncpin", wanted.glibc)
+        is_native = machine == os.uname().machine
+        if is_native and package["version"] not in output_of(built / "lyncpin", "--version").split():
+            raise SystemExit(f"{built / 'lyncpin'} is not version {package['version']}: add --build")
         write_manual_pages(package["version"], tree)
         (tree / "usr/share/doc/lyncpin/copyright").write_text(copyright_text(package, machine, features))
         if not wanted.fast:
-            is_native = machine == os.uname().machine
             output_of("strip" if is_native else f"{machine}-linux-gnu-strip", tree / "usr/bin/lyncpin")
         print(archive(package, machine, tree, wanted.out, wanted.fast))
         print(debian_package(package, ARCHITECTURES[machine], tree, wanted.out, wanted.fast))

@@ -24,7 +24,7 @@ jobs:
     steps:
       - uses: actions/checkout@v5
       - run: apt-get update && apt-get install --yes --no-install-recommends default-jdk-headless
-      - run: deploy/package.py --build
+      - run: deploy/package.py --build --tag "$GITHUB_REF_NAME"
       - run: .ci/drill
       - uses: actions/upload-artifact@v4
         with:
