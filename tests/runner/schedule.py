@@ -11,7 +11,7 @@ from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 
-from job import IDLE, Job, Outcome, Result
+from job import IDLE, RESULT_LINE, Job, Outcome, Result
 
 POLL_S = 0.1
 NAMESPACES = ["setpriv", "--pdeathsig", "KILL", "unshare", "--net", "--mount", "--pid", "--mount-proc", "--kill-child"]
@@ -68,8 +68,10 @@ class Running:
             return None
         self.process.returncode = os.waitstatus_to_exitcode(status)
         self.kill()
-        outcome = Outcome.PASSED if status == 0 else Outcome.TIMED_OUT if is_late else Outcome.FAILED
         output = self.log.read_text(errors="replace")
+        # A misspelt filter selects no test.
+        has_run_none = {passed for passed, *_ in RESULT_LINE.findall(output)} == {"0"}
+        outcome = Outcome.PASSED if status == 0 and not has_run_none else Outcome.TIMED_OUT if is_late else Outcome.FAILED
         is_kept = status != 0 or self.settings.keeps_folders
         if not is_kept:
             shutil.rmtree(self.folder, ignore_errors=True)
@@ -86,7 +88,7 @@ def next_to_start(waiting: Sequence[Job], running: Sequence[Running], capacity: 
 
 
 def run(jobs: Sequence[Job], settings: Settings) -> Iterator[Result]:
-    """Yields each job's result when the job has ended. No process outlives the iteration."""
+    """Yields each job's result when the job has ended. A job's process group ends with it, and in namespaces every process."""
     began, waiting = time.monotonic(), list(jobs)
     running: list[Running] = []
     failed_subjects: set[str] = set()

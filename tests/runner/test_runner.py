@@ -42,6 +42,10 @@ class Runner(unittest.TestCase):
         results = run(shell("exits", "exit 3", is_isolated=True), shell("is killed", "kill -KILL $$", is_isolated=True))
         self.assertEqual(set(outcomes(results).values()), {Outcome.FAILED})
 
+    def test_a_job_that_finds_no_test_fails(self) -> None:
+        results = run(shell("none", "echo 'test result: ok. 0 passed; 0 failed; 0 ignored'"))
+        self.assertEqual(outcomes(results), {"none": Outcome.FAILED})
+
     def test_a_job_that_hangs_is_killed(self) -> None:
         self.assertEqual(outcomes(run(shell("hangs", "sleep 600"), timeout_s=0)), {"hangs": Outcome.TIMED_OUT})
 
