@@ -189,6 +189,10 @@ impl Users {
             Reload::Unchanged | Reload::Settling => {}
             Reload::Loaded { users, warnings } => {
                 warnings.iter().for_each(|warning| warn!("{warning}"));
+                if let Some(register) = self.register.get() {
+                    // An account or a call of the last moments belongs to a row of the old file. Err: there is no quorum.
+                    let _ = timeout(CATCH_UP_TIMEOUT, register.update()).await;
+                }
                 self.list.take_file(self.file.users(), FileRead::WhileRunning).await;
                 self.use_list();
                 info!(users, "users reloaded");

@@ -56,6 +56,15 @@ def successor_by_script(site: Site) -> None:
     assert carl.callers() == [] and [one["name"] for one in site.admin("GET", "accounts")] == ["carl"]
 
 
+def account_just_before_a_new_file(site: Site) -> None:
+    row = "sip,line,device,name\na@contoso.com,tel:5101,5101,{}\n"
+    site.use_table("file", row.format("Anna Berg"))
+    site.admin("POST", "accounts", {"name": "anna", "role": "user", "password": PASSWORD, "user": "a@contoso.com"})
+    site.save_users_file(row.format("Dora Lenz"))
+    assert site.admin("GET", "questions")["questions_count"] == 1
+    assert "in_doubt" in str(exchange("POST", f"{PAGE}/api/v1/phone/sign-in", {"name": "anna", "password": PASSWORD}))
+
+
 def two_people_with_one_surname(site: Site) -> None:
     site.import_users("Name;Vorname;Durchwahl\nMüller;Petra;5101\n")
     petra = with_account(site, "petra", "5101")
@@ -203,6 +212,7 @@ def upgrade_without_a_question(site: Site) -> None:
 
 CASES: list[Callable[[Site], None]] = [
     successor_by_script,
+    account_just_before_a_new_file,
     two_people_with_one_surname,
     successor_with_a_similar_name,
     addresses_after_an_import,

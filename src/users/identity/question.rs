@@ -131,6 +131,12 @@ impl Answers {
                 _ => answers.push(given.pop()),
             }
         }
+        // Rows that differ may include those of a second person in doubt.
+        for (question, _) in questions.iter().zip(&answers).filter(|(_, answer)| answer.is_none()) {
+            if question.candidates.iter().any(|(address, rows)| rows.is_mixed() && chosen.contains(address)) {
+                return Err(AnswerError::OneAddress { id: question.id() });
+            }
+        }
         match lists.iter().flatten().next() {
             Some(id) => Err(AnswerError::Unknown { id: (*id).to_owned() }),
             None => Ok(answers),

@@ -247,6 +247,8 @@ async fn an_edit_to_the_address_of_a_colleague_opens_nothing_until_it_is_undone(
         let phones = || ["ann", "bert"].map(|name| people.phones_of(name));
         edit_address(&people, "5102", "ann").await;
         assert_eq!((phones().concat().len(), people.asked().await), (0, 2), "{source:?}");
+        let same = people.open_questions().await.unwrap().questions[0].id();
+        people.answer(&Answers { same, ..Answers::default() }).await.unwrap_err();
         edit_address(&people, "5102", "bert").await;
         assert_eq!(phones(), [["5101"], ["5102"]], "{source:?}");
         assert_eq!(people.asked().await, 0, "{source:?}");
