@@ -24,8 +24,13 @@ pub fn hang_up(id: &str, cause: u16) -> Action {
 /// because the technology `Surrogate` cannot call. With an application, it does not run the extension `failed` either.
 /// `DIALPLAN_EXISTS` is no alternative: with a number it evaluates an `eswitch` on a dummy channel, which can crash Asterisk.
 pub fn look_up(context: &str, number: &str, caller_id: &str) -> Action {
+    look_up_step(context, number, "1", caller_id)
+}
+
+/// Asks like [`look_up`] whether that extension has this step.
+pub fn look_up_step(context: &str, number: &str, priority: &str, caller_id: &str) -> Action {
     let originate = Action::new("Originate").with("Channel", "Surrogate/lyncpin").with("Application", "NoOp");
-    originate.with("Context", context).with("Exten", number).with("Priority", "1").with("CallerID", caller_id)
+    originate.with("Context", context).with("Exten", number).with("Priority", priority).with("CallerID", caller_id)
 }
 
 pub fn check_module(file: &str) -> Action {

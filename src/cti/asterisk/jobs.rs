@@ -7,12 +7,14 @@ use super::actions::ANSWERS;
 use super::block::Block;
 use super::channel::ChannelId;
 use super::job::{Fallback, Finish, Goal, Job, PHONE_TIMEOUT_MS, REPEATS_MAX, STEP_TIMEOUT_MS, Step, ticket_of};
+use super::parking_lots::ParkingLots;
 use super::plan::{Planner, Stop, device_of};
 use super::refusal::Refusal;
 use super::{AsteriskDriver, Output, Received, Ticket};
 
 impl AsteriskDriver {
     pub(super) fn begin(&mut self, ticket: Ticket, job: Job, now: Moment, outputs: &mut Vec<Output>) {
+        outputs.extend(ParkingLots::question_for(&job.service));
         self.jobs.insert(ticket, job);
         self.advance(ticket, now, outputs);
     }

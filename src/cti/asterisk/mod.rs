@@ -29,6 +29,7 @@ mod modules;
 mod monitors;
 mod number;
 mod originated;
+mod parking_lots;
 mod party;
 mod phones;
 mod plan;
@@ -161,6 +162,7 @@ impl AsteriskDriver {
         match event {
             _ if id == DIAL_CONTEXT => self.context_checked(block, now),
             _ if id == QUEUE_LIST => self.queue_list = self.queue_list.take().and_then(|list| list.received(block)),
+            _ if id == parking_lots::PARKING_LOTS => self.channels.parking_lots.received(block),
             _ if id == FRONT_DESK => {
                 if let Some(whole_calls) = &mut self.whole_calls {
                     whole_calls.front_desk_listed(block, &mut self.channels, now);

@@ -44,6 +44,7 @@ pub struct Channels {
     of_device: HashMap<Arc<str>, Vec<ChannelId>>,
     /// See [`former_hold`].
     parked: BTreeSet<ChannelId>,
+    pub parking_lots: super::parking_lots::ParkingLots,
     /// Set while the first list of channels is read.
     list: Option<FirstList>,
 }

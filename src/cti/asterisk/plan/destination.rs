@@ -3,7 +3,7 @@
 use lyncpin_proto::csta::Failure;
 
 use super::{Planned, Planner, is_plain, setting};
-use crate::asterisk::actions::{NO_EXTENSION, look_up, read_on};
+use crate::asterisk::actions::{NO_EXTENSION, look_up, look_up_step, read_on};
 use crate::asterisk::channel::Channel;
 use crate::asterisk::modules::Module;
 use crate::asterisk::number::{caller_id, number};
@@ -36,6 +36,23 @@ impl<'a> Planner<'a> {
     /// A catch-all counts as an extension. Only running it would show that it rejects the number.
     pub(super) fn exists(&self, context: &str, called: &str, caller: Option<&Channel>) -> Planned<bool> {
         self.exists_for(context, called, caller.and_then(|caller| number(&caller.number)).unwrap_or_default())
+    }
+
+    /// Whether a caller can be sent to this number without being dropped.
+    pub(super) fn takes_caller(&self, context: &str, called: &str, caller: &Channel) -> Planned<bool> {
+        Ok(self.exists(context, called, Some(caller))? && !self.is_empty_space(context, called)?)
+    }
+
+    /// A site that does not park may still have Asterisk's sample lot, and use its numbers otherwise. Then a phone has
+    /// that name, or the extension has a second step, which a space lacks.
+    fn is_empty_space(&self, context: &str, number: &str) -> Planned<bool> {
+        let is_taken = || self.channels.all().any(|parked| parked.parking_space.as_deref() == Some(number));
+        if !self.channels.parking_lots.has_space(number) || is_taken() {
+            return Ok(false);
+        }
+        let [of_phone, second_step] =
+            self.ask([setting(number, "context"), look_up_step(context, number, "2", "<>")])?;
+        Ok(of_phone.is_empty() && (self.link.park_number.is_some() || second_step == NO_EXTENSION))
     }
 
     /// Whether the device's phone could dial this number.

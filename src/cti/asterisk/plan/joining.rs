@@ -128,7 +128,7 @@ impl<'a> Planner<'a> {
 
     fn send_to(&self, side: &Side<'a>, context: &str, number: &str) -> Steps {
         let Some(peer) = side.peers.first() else { return Err(Failure::request_incompatible_with_connection().into()) };
-        if !self.exists(context, number, Some(peer))? {
+        if !self.takes_caller(context, number, peer)? {
             return Err(Failure::invalid_destination().into());
         }
         let transfer = Action::new("BlindTransfer")
@@ -168,7 +168,7 @@ impl<'a> Planner<'a> {
             self.allowed(SideEffect::Redirect)?;
         }
         let context = self.context_of_call(channel, "FORWARD_CONTEXT")?;
-        if !self.exists(context, to, Some(caller))? {
+        if !self.takes_caller(context, to, caller)? {
             return Err(Failure::invalid_destination().into());
         }
         let redirect = Action::new("Redirect").with("Channel", &caller.id).with("Context", context).with("Exten", to);
