@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use lyncpin_node::runtime::spawn_blocking;
 use lyncpin_node::store::contents::Contents;
-use lyncpin_node::store::kinds::RecordType;
+use lyncpin_node::store::kinds::{ENTERED_CONTACTS, RecordType};
 use lyncpin_node::store::site::Edit;
 use lyncpin_node::store::{CommitError, CommitRefused, RecordBody};
 use lyncpin_proto::machine::directory::USERS_MAX;
@@ -17,7 +17,7 @@ use super::sources::changed;
 use super::{UserList, UserRefused};
 
 /// Records in one change: about 300 kB.
-const BATCH: usize = 32;
+pub(super) const BATCH: usize = 32;
 
 #[derive(Clone, Debug, Default, PartialEq, Hash, Serialize, Deserialize)]
 pub(super) struct ContactBucket {
@@ -73,9 +73,10 @@ impl UserList {
         Ok(keys.len())
     }
 
-    /// The records of the contacts from both sources.
+    /// The records of the contacts from all sources.
     pub(super) fn stored_contacts(&self) -> Contents {
-        let records = [CONTACTS, CONTACTS_FILE].map(|prefix| self.records().store().scan(prefix)).concat();
+        let records =
+            [CONTACTS, CONTACTS_FILE, ENTERED_CONTACTS].map(|prefix| self.records().store().scan(prefix)).concat();
         Contents::of(&records)
     }
 
@@ -85,8 +86,12 @@ impl UserList {
     }
 
     pub(super) fn contacts(&self, prefix: &'static str) -> impl Iterator<Item = Contact> {
+        self.listed_contacts(prefix).map(|listed| listed.contact)
+    }
+
+    pub(super) fn listed_contacts(&self, prefix: &'static str) -> impl Iterator<Item = ListedContact> {
         let buckets = self.records().load_all::<ContactBucket>(prefix);
         let buckets = buckets.filter_map(|bucket| bucket.inspect_err(super::builder::log_unreadable).ok());
-        buckets.flat_map(|bucket| bucket.value.contacts).map(|listed| listed.contact)
+        buckets.flat_map(|bucket| bucket.value.contacts)
     }
 }

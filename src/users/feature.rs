@@ -84,6 +84,7 @@ impl Feature for Users {
 impl Users {
     pub fn new(context: &Context<'_>, list: Arc<UserList>, file: Arc<DirectoryWatch>, presences: Presences) -> Self {
         let Context { config, node, alerts, .. } = *context;
+        list.dial_plan.get_or_init(|| node.rules.load().dial_plan.clone());
         Self {
             contacts: Contacts::new(config, node.rules.load().dial_plan.clone(), list.clone(), alerts.clone()),
             list,

@@ -2,7 +2,7 @@
 //!
 //! Users come from administrators (`entered`), from `files` and from `active_directory`. `feature` runs the tasks that
 //! read these sources, `routes` serves the admin API, and `machine` compares an import with the entered users.
-//! `identity` decides whether two rows are one person.
+//! `identity` decides whether two rows are one person. `entered_contacts` has the outside contacts of the admin page.
 //!
 //! The records are in the store, under `site/users/`:
 //!
@@ -30,6 +30,7 @@ mod contacts;
 mod contacts_file;
 mod contacts_poll;
 mod entered;
+pub mod entered_contacts;
 pub mod feature;
 mod file_source;
 pub mod files;
@@ -57,5 +58,6 @@ pub use contacts_file::OwnContacts;
 pub use entered::Imported;
 pub use file_source::FileRead;
 pub use list::{InUse, UserList};
+pub use phone_book_view::entry_view;
 pub use records::{Head, SourceTrouble};
 pub use refused::{Difference, FaultyUser, UserRefused};

@@ -1,16 +1,18 @@
 //! The list in use on this node.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
 use arc_swap::ArcSwap;
 use futures_util::future::join_all;
 use lyncpin_node::clock::Clock;
 use lyncpin_node::runtime::spawn_blocking;
+use lyncpin_node::store::kinds::ENTERED_CONTACTS;
 use lyncpin_node::store::site::{Edit, EditError};
 use lyncpin_node::store::{Notice, RecordBody, Records, Watched, job};
 use lyncpin_proto::config::Config;
+use lyncpin_proto::machine::dial_plan::DialPlan;
 use lyncpin_proto::machine::directory::{AppearanceRef, user_hash};
 use lyncpin_proto::machine::user_list::Source;
 use lyncpin_proto::machine::user_list::merge::Conflict;
@@ -53,6 +55,8 @@ pub struct UserList {
     pub(super) file_changed: Notify,
     pub(super) book: BookSlot,
     pub(super) phone_names: PhoneNames,
+    /// For the numbers of entered contacts. The running node sets it.
+    pub(super) dial_plan: OnceLock<Arc<DialPlan>>,
 }
 
 /// The merged list.
@@ -132,6 +136,7 @@ impl UserList {
             file_changed: Notify::new(),
             book: BookSlot::default(),
             phone_names: PhoneNames::default(),
+            dial_plan: OnceLock::new(),
         });
         list.take_file(users, read).await;
         list
@@ -249,7 +254,9 @@ impl UserList {
 
 fn is_of_users(noticed: &Watched) -> bool {
     match noticed {
-        Watched::Notice(Notice::Put { key, .. } | Notice::Deleted { key, .. }) => key.starts_with(PREFIX),
+        Watched::Notice(Notice::Put { key, .. } | Notice::Deleted { key, .. }) => {
+            key.starts_with(PREFIX) || key.starts_with(ENTERED_CONTACTS)
+        }
         // A lost node may have left its users file half written.
         Watched::Notice(Notice::Replaced | Notice::Fenced { .. }) | Watched::Missed(_) => true,
         Watched::Notice(_) => false,

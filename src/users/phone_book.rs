@@ -6,11 +6,13 @@ use std::time::Instant;
 use arc_swap::ArcSwap;
 use lyncpin_node::runtime::spawn_blocking;
 use lyncpin_node::store::contents::Contents;
+use lyncpin_node::store::kinds::ENTERED_CONTACTS;
 use lyncpin_proto::machine::phone_book::{Contact, PhoneBook};
 use parking_lot::Mutex;
 use tokio::sync::Notify;
 
 use super::builder::Basis;
+use super::entered_contacts::translated;
 use super::records::{CONTACTS, CONTACTS_FILE};
 use super::{ListedEntry, UserList};
 
@@ -59,7 +61,9 @@ impl UserList {
             Contact::from(user)
         });
         // Of two names for a person, the first one counts.
-        let others = self.contacts(CONTACTS_FILE).chain(phones).chain(self.contacts(CONTACTS));
+        let plan = self.dial_plan.get().cloned().unwrap_or_default();
+        let entered = self.contacts(ENTERED_CONTACTS).map(|contact| translated(contact, &plan));
+        let others = entered.chain(self.contacts(CONTACTS_FILE)).chain(phones).chain(self.contacts(CONTACTS));
         let book = Arc::new(PhoneBook::new(users.chain(others)));
         self.book.made.store(Arc::new(Made { basis, book: book.clone() }));
         book

@@ -26,7 +26,7 @@ fn presence_view(displayed: &LyncPresence) -> Option<ShownPresenceView> {
     Some(ShownPresenceView { availability, text: displayed.text.clone() })
 }
 
-fn view(contact: Contact, state: PhoneState, presence: Option<ShownPresenceView>) -> DirectoryEntryView {
+pub fn entry_view(contact: Contact, state: PhoneState, presence: Option<ShownPresenceView>) -> DirectoryEntryView {
     let Contact { person, sip: user, numbers, .. } = contact;
     DirectoryEntryView {
         name: person.name,
@@ -78,7 +78,7 @@ impl Users {
         let displayed = |contact: Contact| {
             let presence = user_key(&contact.sip).and_then(|user| presence_view(presences.get(user.as_str())?));
             let state = state(&contact);
-            view(contact, state, presence)
+            entry_view(contact, state, presence)
         };
         (found.into_iter().map(displayed).collect(), total)
     }

@@ -2,6 +2,7 @@
 
 use lyncpin_admin::view::schema;
 use lyncpin_admin::view::users::{ListedUserView, entry_of};
+use lyncpin_proto::config::Problem;
 use lyncpin_proto::machine::user_list::ListedUser;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -121,6 +122,19 @@ pub struct RowProblemView {
     pub value: Option<String>,
     pub says: String,
     pub remedy: String,
+}
+
+impl RowProblemView {
+    pub(crate) fn from_problem(problem: &Problem) -> Self {
+        Self {
+            is_warning: !problem.is_fault(),
+            line: problem.line,
+            field: problem.key.clone(),
+            value: problem.value.clone(),
+            says: problem.allowed.clone(),
+            remedy: problem.remedy.clone(),
+        }
+    }
 }
 
 /// The table of an export.

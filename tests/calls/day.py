@@ -264,6 +264,18 @@ def judge(office: Office, calls: dict[str, LoggedCall]) -> None:
     assert len(office.crm.events("ended", result="missed")) == missed, "a call is missed only if no phone has answered it"
 
 
+def judge_call_backs(office: Office, calls: list[LoggedCall]) -> None:
+    """A customer whom no person has talked to is open for all whose phones rang. One Done settles it for them all."""
+    for call in calls:
+        office.owes(call.number, *([] if call.talked else call.phones))
+    missed = [call for call in calls if not call.talked]
+    for call in missed[::2]:
+        office.presses_done(min(call.phones), call.number)
+    break_node(office, NODES[0], "kill")
+    for at, call in enumerate(missed):
+        office.owes(call.number, *(call.phones if at % 2 else []))
+
+
 def random_day(office: Office) -> None:
     seed, count = int(os.environ.get("SEED", "1")), int(os.environ.get("CALLS", "24")) // len(TEAMS)
     is_over, teams = threading.Event(), [Team(office, phones, seed) for phones in TEAMS]
@@ -282,3 +294,4 @@ def random_day(office: Office) -> None:
         assert call.talked == meant[call.number], f"{meant[call.number]} were meant to talk in {call}"
     print(f"SEED={seed}: {len(calls)} calls, {sum(not call.talked for call in calls.values())} missed, faults {dict(faults.result())}")
     judge(office, calls)
+    judge_call_backs(office, list(calls.values()))

@@ -21,6 +21,7 @@ from rig import (
     voter_tables,
 )
 
+# F is the front desk.
 PHONES = A, B, C, D, E, F = "5101", "5102", "5103", "5104", "5105", "5106"
 # Only one case gives it a user.
 SPARE = "5107"
@@ -59,19 +60,21 @@ list = "full"
 
 [phone_page]
 listen = ["tcp://127.0.0.1:808{voter}"]
+{rights}
 
 [[webhooks.receivers]]
 name = "crm"
 url = "http://127.0.0.1:{port}/calls"
 password_file = "signature"
 """
-# Version 0.3.0 refuses these keys of the link, and those of the receiver.
+# Version 0.3.0 refuses these keys of the link, the page and the receiver.
 FRONT_DESK = """
 park_number = "700"
 queues = ["600"]
 queue_log_in_code = "*45"
 queue_pause_code = "*46"
 """
+RIGHTS = 'callers_shown_to = ["desk@contoso.com"]'
 NEW_KEYS = """
 authorization_password_file = "authorization"
 events = ["ringing", "answered", "changed", "ended", "completed"]
@@ -98,7 +101,7 @@ class Office(Asterisk):
             self.start(voter)
         self.until_whole()
         for phone in PHONES:
-            self.add_person(phone)
+            self.add_person(phone, user="desk@contoso.com" if phone == F else "")
 
     def begin_case(self) -> None:
         """Forgets the earlier calls, as soon as the CRM has all their events."""
@@ -112,7 +115,8 @@ class Office(Asterisk):
         cluster = f'name = "office"\npace = "wan"\nwithout_quorum = "{without_quorum}"'
         text = voter_tables(voter, ADDRESSES, cluster=cluster, has_tls=True) + f'[admin]\nlisten = ["tcp://127.0.0.1:848{voter}"]\n'
         if voter != WITNESS:
-            text += NODE.format(voter=voter, port=PORT, front_desk="" if is_old else FRONT_DESK) + ("" if is_old else NEW_KEYS)
+            front_desk, rights, new_keys = ("", "", "") if is_old else (FRONT_DESK, RIGHTS, NEW_KEYS)
+            text += NODE.format(voter=voter, port=PORT, front_desk=front_desk, rights=rights) + new_keys
         self.processes.start_voter(voter, text, program=self.program)
 
     def stop(self, voter: int, how: signal.Signals) -> None:
@@ -164,6 +168,21 @@ class Office(Asterisk):
 
         until(f"the page of {phone} shows {place} {members}", is_shown)
         return found[0]
+
+    def owes(self, number: str, *phones: str) -> None:
+        """Waits until exactly these people each have one open call-back for this whole number."""
+
+        def is_so() -> bool:
+            owing = [phone for phone in PHONES for row in self.page(phone)["recent"] if row["is_pending"] and row["number"] == f"tel:{number}"]
+            if owing != sorted(phones):
+                raise NotYet(f"It is open for {owing}")
+            return True
+
+        until(f"the call-back for {number} is open for {phones}", is_so)
+
+    def presses_done(self, phone: str, number: str) -> None:
+        row = self.page_shows(phone, "recent", number=f"tel:{number}", is_pending=True)
+        until("it is stored", lambda: self.page(phone, "/done", {"number": row["number"], "at_ms": row["at_ms"]}))
 
     def do(self, phone: str, command: str, **members: str) -> None:
         self.page(phone, "/command", {"do": command} | members)

@@ -8,12 +8,13 @@ from collections.abc import Callable
 from contextlib import closing
 from pathlib import Path
 
+import call_backs
 import cases
 from day import random_day
 from office import Office
 from suite import chosen, run_cases
 
-USUAL: list[Callable[[Office], None]] = [*cases.CASES, random_day]
+USUAL: list[Callable[[Office], None]] = [*call_backs.CASES, *cases.CASES, random_day]
 BY_NAME = {case.__name__: case for case in [*USUAL, cases.upgrade]}
 
 

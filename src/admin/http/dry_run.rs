@@ -6,8 +6,8 @@ use axum::response::Response;
 
 use super::response::problem;
 
-/// The only route with a preview.
-const IMPORT: &str = "/api/v1/users/import";
+/// The only routes with a preview.
+const IMPORTS: [&str; 2] = ["/api/v1/users/import", "/api/v1/contacts/import"];
 
 /// The parameters that are `dry_run` in any spelling, such as `dry-run` or `dryRun`, with their values.
 fn parameters(uri: &Uri) -> Vec<(String, String)> {
@@ -18,14 +18,16 @@ fn parameters(uri: &Uri) -> Vec<(String, String)> {
 
 /// Whether the request only shows what it would change.
 pub(crate) fn is_preview(uri: &Uri) -> bool {
-    uri.path() == IMPORT && matches!(&parameters(uri)[..], [(name, value)] if name == "dry_run" && value == "true")
+    IMPORTS.contains(&uri.path())
+        && matches!(&parameters(uri)[..], [(name, value)] if name == "dry_run" && value == "true")
 }
 
 /// The answer to a request that asks for a preview and would not get one.
 pub(crate) fn refusal(method: &Method, uri: &Uri) -> Option<Response> {
     let is_refused = !method.is_safe() && parameters(uri).iter().any(|(_, value)| value != "false") && !is_preview(uri);
     is_refused.then(|| {
-        let reason = format!("nothing was changed: only POST {IMPORT}?dry_run=true has a preview");
+        let reason =
+            format!("nothing was changed: only POST {} has a preview, with ?dry_run=true", IMPORTS.join(" or "));
         problem(StatusCode::BAD_REQUEST, reason)
     })
 }

@@ -41,7 +41,7 @@ pub struct PhoneView {
     pub can: Vec<String>,
     /// Newest first.
     pub missed: Vec<MissedCallView>,
-    /// Newest first, including the missed calls.
+    /// Newest first: the last 50 calls, and all earlier ones that are pending.
     #[serde(default)]
     #[schema(required)]
     pub recent: Vec<RecentCallView>,
@@ -126,7 +126,7 @@ pub struct RecentCallView {
     pub at_ms: u64,
     /// From the answer to the end.
     pub duration_s: u64,
-    /// It was missed, and neither the person nor a colleague who missed it too has talked to this number since.
+    /// Its call-back is open: neither the person nor the team has talked to this caller since, or has pressed Done.
     pub is_pending: bool,
     /// It is pending, and has not been looked at.
     pub is_new: bool,
@@ -170,8 +170,11 @@ pub enum RecentResult {
 #[derive(Clone, Debug, Default, Serialize, ToSchema)]
 pub struct PeopleView {
     pub favourites: Vec<ColleagueView>,
-    /// The first 100, beginning with the person's department. Then those of the next 900 whose phones ring.
+    /// The first 100 of the person's department, or for the front desk the first 1,000 of all. Then those of the next
+    /// 900 whose phones ring.
     pub colleagues: Vec<ColleagueView>,
+    /// There are more colleagues than those that are always listed.
+    pub has_more: bool,
     pub front_desk: FrontDeskView,
 }
 
@@ -226,7 +229,13 @@ pub struct ColleagueView {
     pub id: String,
     pub name: String,
     pub number: String,
+    pub department: String,
     pub state: PhoneState,
+    /// The colleague is listed only while the phone rings.
+    pub is_passing: bool,
+    /// The same text for all phones at which one call rings. Null: none rings, or the person is in that call.
+    #[schema(required)]
+    pub ringing_call: Option<String>,
     /// Who is calling, while the phone rings and this person may see it.
     #[schema(required)]
     pub caller: Option<WaitingCallerView>,

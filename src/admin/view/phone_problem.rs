@@ -51,6 +51,8 @@ problems! {
     NodeSilent = "the other node did not answer; look at your phone",
     NotYourPhone = "this phone is not one of yours",
     NotStored = "this cannot be stored now: {}",
+    TooManyContacts = "you have named 200 numbers; remove a name first",
+    NameTooLong = "a name has at most 64 characters",
     TooManyFavourites = "the list of favourites is full; remove one first",
     Internal = "internal error; please report it to your administrator",
     WrongPassword = "name or password is wrong, or you have no phone here",

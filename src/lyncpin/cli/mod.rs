@@ -8,6 +8,7 @@ pub mod check_directory;
 pub mod check_phones;
 mod check_teams;
 pub mod completions;
+mod contacts;
 pub mod ctl;
 pub mod dial_plan;
 mod duration;
@@ -124,13 +125,17 @@ fn program() -> clap::Command {
     let extend = |command: clap::Command| {
         if command.get_name() == "users" { QuestionCommand::augment_subcommands(command) } else { command }
     };
-    Cli::command().mut_subcommands(extend)
+    Cli::command().mut_subcommands(extend).subcommand(contacts::Contacts::command())
 }
 
 /// Parses the command line, and runs any command of the program.
 #[doc(hidden)]
 pub fn run_program() -> std::io::Result<ExitCode> {
     let matches = program().try_get_matches().unwrap_or_else(|error| with_whole_command(error).exit());
+    if let Some(matches) = matches.subcommand_matches("contacts") {
+        let command = contacts::Contacts::from_arg_matches(matches).unwrap_or_else(|error| error.exit());
+        return command.run(&mut std::io::stdout(), &mut std::io::stderr());
+    }
     let later = matches.subcommand_matches("users").and_then(QuestionCommand::run);
     later.unwrap_or_else(|| run(Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit())))
 }

@@ -1,12 +1,11 @@
 //! The journals as one node reads them: who is in a call, recent calls, and the events between two versions.
 
-use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::{Arc, OnceLock};
 
 use lyncpin_proto::config::{CallRecords, Config};
 use lyncpin_proto::id::Moment;
-use lyncpin_proto::machine::call_journal::{Journal, OpenCall, RECENT_MAX};
+use lyncpin_proto::machine::call_journal::{Journal, OpenCall, RECENT_MAX, WEEK_CALLS_MAX};
 use lyncpin_proto::machine::directory::user_hash;
 use lyncpin_proto::machine::person_id::{Address, PersonId};
 use parking_lot::Mutex;
@@ -15,7 +14,7 @@ use tokio::sync::broadcast;
 
 use super::links::Links;
 use super::privacy::Privacy;
-use super::writer::Queue;
+use super::writer::{Queue, journal_key};
 use super::{CallEvent, JOURNALS, PhoneCall};
 use crate::clock::Clock;
 use crate::runtime;
@@ -38,6 +37,8 @@ pub struct CallFeed {
     pub(super) links: Links,
     /// `[calls] watch`.
     pub(crate) watches_all: bool,
+    /// The phone page is on.
+    pub(crate) has_page: bool,
     /// Set by the register of people, before the first call is written.
     #[doc(hidden)]
     pub person_at: OnceLock<PersonAt>,
@@ -122,6 +123,7 @@ impl CallFeed {
             queue: Arc::default(),
             links,
             watches_all: config.calls.watch,
+            has_page: config.phone_page.is_on(),
             person_at: OnceLock::new(),
             index: Mutex::default(),
             events,
@@ -180,19 +182,42 @@ impl CallFeed {
         calls.filter(|call| call.users.iter().any(|other| user_hash(other) == user)).cloned().collect()
     }
 
-    /// A user's ended calls, newest first.
+    /// A user's last ended calls, newest first.
     #[doc(hidden)]
     pub fn recent(&self, user: &str) -> Vec<PhoneCall> {
-        let user = user_hash(user);
-        let now = self.clock.now();
-        let keys = self.index.lock().keys_of(user).to_vec();
-        let journals = keys.iter().filter_map(|key| part_of::<Journal, Journal>(&self.records.store().read(key)?).ok());
-        let mut calls: Vec<PhoneCall> = journals.flat_map(|journal| journal.recent).collect();
+        let keys = self.index.lock().keys_of(user_hash(user)).to_vec();
+        self.last_of(user, keys.iter().flat_map(|key| self.ended_calls(key)).collect(), RECENT_MAX)
+    }
+
+    /// Those and the earlier ones of a week. `phones`: the hashes of the user's phones, whose journals may now have only
+    /// a colleague's calls.
+    #[doc(hidden)]
+    pub fn of_last_week(&self, user: &str, phones: &[u64]) -> Vec<PhoneCall> {
+        let mut keys = BTreeSet::from_iter(phones.iter().copied().map(journal_key));
+        keys.extend(self.index.lock().keys_of(user_hash(user)).iter().cloned());
+        let calls = keys.iter().flat_map(|key| self.ended_calls(key).into_iter().chain(self.earlier_calls(key)));
+        self.last_of(user, calls.collect(), WEEK_CALLS_MAX)
+    }
+
+    fn ended_calls(&self, key: &str) -> Vec<PhoneCall> {
+        let journal = self.records.store().read(key).and_then(|record| part_of::<Journal, Journal>(&record).ok());
+        journal.unwrap_or_default().recent
+    }
+
+    fn last_of(&self, user: &str, mut calls: Vec<PhoneCall>, max: usize) -> Vec<PhoneCall> {
+        let (user, now) = (user_hash(user), self.clock.now());
         calls
             .retain_mut(|call| call.users.iter().any(|other| user_hash(other) == user) && self.privacy.keep(call, now));
-        calls.sort_by_key(|call| Reverse(call.started_ms));
-        calls.truncate(RECENT_MAX);
+        calls.sort_by(|one, other| (other.started_ms, &other.id).cmp(&(one.started_ms, &one.id)));
+        calls.dedup_by(|one, other| one.id == other.id);
+        calls.truncate(max);
         calls
+    }
+
+    /// Whether the site no longer keeps a call that ended at this time.
+    #[doc(hidden)]
+    pub fn has_expired(&self, ended_ms: u64) -> bool {
+        self.privacy.has_expired(ended_ms, self.clock.now())
     }
 
     /// The detail of [`Self::recent`].

@@ -2,11 +2,13 @@
 //!
 //! ```text
 //!  session ─────report──┬──▶ writer ──one commit──▶ the phone's journal ──▶ feed, on every node
-//!  link ──whole calls───┘                      └──▶ outbox ──▶ webhooks
+//!  link ──whole calls───┘                      ├──▶ outbox ──▶ webhooks
+//!                                              └──▶ a team's call-back, and earlier calls ──▶ phone page
 //! ```
 //!
 //! `machine::call_journal` decides.
 
+mod earlier;
 mod feed;
 mod links;
 mod payload;
@@ -14,6 +16,7 @@ mod privacy;
 mod upkeep;
 mod writer;
 
+use lyncpin_proto::machine::call_back::CallBack;
 use lyncpin_proto::machine::call_journal::Journal;
 pub use lyncpin_proto::machine::call_journal::{CallEvent, PhoneCall, Stage};
 use serde::{Deserialize, Serialize};
@@ -33,6 +36,13 @@ impl RecordBody for Journal {
     const KIND: u8 = RecordType::CallJournal as u8;
     const KEYS: &'static [&'static str] = &["/id", "/call/id"];
     const DICTIONARY: &'static [u8] = br#""line":"tel:+","is_outgoing":false,"number":"tel:+","started_ms":1"#;
+}
+
+/// Prefix of the keys of [`CallBack`]. The key of the whole call follows.
+pub const CALL_BACKS: &str = RecordType::CallBack.prefix();
+
+impl RecordBody for CallBack {
+    const KIND: u8 = RecordType::CallBack as u8;
 }
 
 /// An event that waits for the receivers of webhooks.

@@ -29,8 +29,11 @@ impl Privacy {
             call.answered_by.clear();
             call.number = if is_masked(&call.number) { strictly_masked(&call.number) } else { anonymous(&call.number) };
         }
-        let age_ms = now.ms_from(Moment(call.ended_ms.unwrap_or(call.started_ms)));
-        self.list != CallRecords::Off && age_ms < u64::from(self.days_max) * DAY_MS
+        self.list != CallRecords::Off && !self.has_expired(call.last_ms(), now)
+    }
+
+    pub fn has_expired(self, ended_ms: u64, now: Moment) -> bool {
+        now.ms_from(Moment(ended_ms)) >= u64::from(self.days_max) * DAY_MS
     }
 }
 

@@ -1,18 +1,22 @@
 //! Ends calls that no session or link follows any more, and deletes old ones. One node does it, but each
 //! node looks at its own links.
 
+use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
 
 use lyncpin_proto::id::{Moment, SessionId};
+use lyncpin_proto::machine::call_back::{CALL_BACKS_MAX, CallBack};
 use lyncpin_proto::machine::call_journal::Journal;
 use tokio::time::sleep;
+use tracing::debug;
 
 use super::writer::{AT_ONCE, KeyedUpdate, Update};
-use super::{CallFeed, JOURNALS};
+use super::{CALL_BACKS, CallFeed, JOURNALS};
 use crate::runtime;
+use crate::store::site::{Edit, EditError};
 use crate::store::{Records, job};
 
 const CHECK_EVERY: Duration = Duration::from_secs(4);
@@ -27,23 +31,26 @@ type HasCall = fn(&Records, &SessionId, &str) -> bool;
 struct Upkeep {
     /// Since when no session has had a call, by its id.
     unseen: BTreeMap<String, Moment>,
-    tidy_at: Moment,
 }
 
 impl CallFeed {
     #[doc(hidden)]
     pub async fn keep_up(self: &Arc<Self>, has_call: HasCall) -> Infallible {
         let mut upkeep = Upkeep::default();
+        let mut tidy_at = Moment::default();
         loop {
             sleep(CHECK_EVERY).await;
             let is_worker =
                 job::worker(&self.records).is_some_and(|worker| worker.incarnation == self.records.incarnation());
+            let is_tidying = is_worker && self.clock.now() >= tidy_at;
             let feed = self.clone();
             let looking = runtime::run_blocking(move || {
                 let mut updates = upkeep.abandoned(&feed, is_worker.then_some(has_call));
                 if is_worker {
                     updates.extend(feed.outdated(feed.clock.now()).into_iter().map(|key| (key, Update::Tidy)));
-                    updates.extend(upkeep.untidy(&feed));
+                }
+                if is_tidying {
+                    updates.extend(feed.untidy_journals());
                 }
                 (upkeep, updates)
             });
@@ -52,7 +59,39 @@ impl CallFeed {
             for some in updates.chunks(AT_ONCE) {
                 self.write(some).await;
             }
+            if is_tidying {
+                tidy_at = self.clock.now().after_ms(TIDY_EVERY_MS);
+                if let Err(error) = self.tidy_earlier().await.and(self.tidy_call_backs().await) {
+                    debug!(reason = %error, "old calls are deleted later");
+                }
+            }
         }
+    }
+
+    fn untidy_journals(&self) -> Vec<KeyedUpdate> {
+        let now = self.clock.now();
+        let is_untidy = |journal: &Journal| {
+            let mut tidy = journal.clone();
+            tidy.tidy(&|call| self.privacy.keep(call, now));
+            tidy != *journal || tidy.recent.is_empty()
+        };
+        let journals = self.records.load_partial::<Journal, Journal>(JOURNALS).flatten();
+        journals.filter(|journal| is_untidy(&journal.value)).map(|journal| (journal.key, Update::Tidy)).collect()
+    }
+
+    async fn tidy_call_backs(self: &Arc<Self>) -> Result<(), EditError<Infallible>> {
+        let feed = self.clone();
+        let finding = runtime::run_blocking(move || {
+            let all = feed.records.load_partial::<CallBack, CallBack>(CALL_BACKS).flatten();
+            let (expired, mut others): (Vec<_>, Vec<_>) =
+                all.partition(|one| feed.has_expired(one.value.call.last_ms()));
+            others.sort_by_key(|one| (one.value.settled_by.is_some(), Reverse(one.value.call.started_ms)));
+            Vec::from_iter(others.into_iter().skip(CALL_BACKS_MAX).chain(expired).map(|one| one.key))
+        });
+        for keys in finding.await.chunks(AT_ONCE) {
+            self.records.edit_all(keys, |_, _: Option<&CallBack>| Ok(Edit::Remove)).await?;
+        }
+        Ok(())
     }
 }
 
@@ -80,20 +119,5 @@ impl Upkeep {
             }
         }
         updates
-    }
-
-    fn untidy(&mut self, feed: &CallFeed) -> Vec<KeyedUpdate> {
-        let now = feed.clock.now();
-        if now < self.tidy_at {
-            return Vec::new();
-        }
-        self.tidy_at = now.after_ms(TIDY_EVERY_MS);
-        let is_untidy = |journal: &Journal| {
-            let mut tidy = journal.clone();
-            tidy.tidy(&|call| feed.privacy.keep(call, now));
-            tidy != *journal || tidy.recent.is_empty()
-        };
-        let journals = feed.records.load_partial::<Journal, Journal>(JOURNALS).flatten();
-        journals.filter(|journal| is_untidy(&journal.value)).map(|journal| (journal.key, Update::Tidy)).collect()
     }
 }

@@ -14,7 +14,7 @@ use tokio::sync::Notify;
 use tokio::time::sleep;
 use tracing::warn;
 
-use super::{CallFeed, JOURNALS, PhoneCall, QueuedEvent};
+use super::{CALL_BACKS, CallFeed, JOURNALS, QueuedEvent};
 use crate::store::site::{Edit, EditError};
 use crate::store::{Change, CommitRefused};
 
@@ -32,8 +32,6 @@ pub(super) enum Update {
     Merge(OpenCall),
     /// No session has had this call since then.
     Abandoned(OpenCall, Moment),
-    /// The first call-back for a whole call. It is the only recent call in the journal of that one, and has no users.
-    Returned(PhoneCall),
     /// Calls have become too old, or the site keeps less than it did.
     Tidy,
 }
@@ -41,7 +39,7 @@ pub(super) enum Update {
 /// With the key of the journal.
 pub(super) type KeyedUpdate = (Arc<str>, Update);
 
-fn journal_key(hash: u64) -> Arc<str> {
+pub(super) fn journal_key(hash: u64) -> Arc<str> {
     format!("{JOURNALS}{hash:016x}").into()
 }
 
@@ -63,15 +61,7 @@ impl CallFeed {
         self.push(journal, Update::Merge(call))
     }
 
-    /// Settles the missed call with this key for all its phones, because this line has talked to its caller since.
-    /// Retries while there is no quorum.
-    #[doc(hidden)]
-    pub async fn settle(&self, key: &str, line: &str) {
-        let call = PhoneCall { answered_by: line.to_owned(), started_ms: self.clock.now().0, ..PhoneCall::default() };
-        self.write(&[(journal_key(fingerprint(key.as_bytes())), Update::Returned(call))]).await;
-    }
-
-    /// The line that has settled the missed call with this key. Empty: the site's lists are masked.
+    /// The line with which version 0.5 has settled the missed call with this key. Empty: the site's lists are masked.
     #[doc(hidden)]
     pub fn settled_by(&self, key: &str) -> Option<String> {
         let mut journal = self.records.load::<Journal>(&journal_key(fingerprint(key.as_bytes()))).ok()??.value;
@@ -132,7 +122,8 @@ impl CallFeed {
         let mut failures = 0_u32;
         loop {
             let decide = |key: &str, stored: Option<&Journal>, outbox: &mut Vec<Change>| {
-                self.decide(stored, updates.iter().filter(|(of, _)| **of == *key).map(|(_, update)| update), outbox)
+                let own = updates.iter().filter(|(of, _)| **of == *key);
+                self.decide(key, stored, own.map(|(_, update)| update), outbox)
             };
             match self.records.edit_with(&keys, decide).await {
                 Err(EditError::Store(CommitRefused::Failed(_))) => failures = failures.saturating_add(1),
@@ -144,6 +135,7 @@ impl CallFeed {
 
     fn decide<'a>(
         &self,
+        key: &str,
         stored: Option<&Journal>,
         updates: impl Iterator<Item = &'a Update>,
         outbox: &mut Vec<Change>,
@@ -157,14 +149,18 @@ impl CallFeed {
                 Update::Report(report) => events.extend(journal.apply(report)),
                 Update::Merge(call) => events.extend(journal.merge(call, now)),
                 Update::Abandoned(open, since) => events.extend(journal.end_abandoned(open, *since)),
-                Update::Returned(call) if journal.recent.is_empty() => journal.recent.push(call.clone()),
-                Update::Returned(_) => {}
                 Update::Tidy => may_remove = true,
             }
         }
         journal.name_people(stored, |address| self.person_at.get()?(address));
         journal.forget_finished(now);
+        if self.has_page {
+            outbox.extend(self.archive(key, &mut journal)?);
+        }
         journal.tidy(&|call| self.privacy.keep(call, now));
+        for call_back in events.iter_mut().filter_map(|event| event.call.whole.as_mut()?.call_back.take()) {
+            outbox.extend(self.records.creation(&format!("{CALL_BACKS}{}", call_back.call.key), &*call_back)?);
+        }
         if self.has_outbox {
             for event in events {
                 let queued = QueuedEvent { event, done: Vec::new() };

@@ -64,7 +64,12 @@ kinds! {
     TeamsMark = 91 at "site/calls/teams/marks/",
     TeamsPause = 92 at "site/calls/teams/pause",
     Rehearsal = 93 at "site/address/rehearsal",
+    CallBack = 94 at "site/calls/back/",
+    EarlierCalls = 95 at "site/calls/earlier/",
 }
+
+/// Further records of [`RecordType::ContactBucket`], with the contacts that administrators have entered.
+pub const ENTERED_CONTACTS: &str = "site/contacts/";
 
 /// The second record of [`RecordType::SiteTokens`], for the scope `read`. Version 0.5 cannot decode that scope, and never
 /// loads this key.

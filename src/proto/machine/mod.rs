@@ -10,6 +10,7 @@ pub mod api_token;
 pub mod appearance;
 pub mod attempts;
 pub mod call;
+pub mod call_back;
 pub mod call_journal;
 pub mod centre;
 pub mod deadline;

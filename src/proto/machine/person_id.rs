@@ -26,7 +26,7 @@ impl Address {
 }
 
 /// Names one person, and is never used again. It stays the same when the person gets another address.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct PersonId {
     pub first_address: Address,
     /// Rises with each person who begins at that address. Data of older versions belongs to generation 0.

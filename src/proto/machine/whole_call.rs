@@ -67,6 +67,8 @@ pub struct WholeCall {
     pub is_abandoned: bool,
     /// The number to which the caller was transferred last, if no person has answered since.
     pub transferred_to: String,
+    /// It has ended, and these devices were called since the last answer. A busy one may have had no part.
+    pub unanswered_at: BTreeSet<String>,
 }
 
 #[derive(Clone, Debug, PartialEq)]

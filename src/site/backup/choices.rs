@@ -1,4 +1,4 @@
-//! Restores the phones that people have chosen, their missed calls, favourites and tokens, but not their sign-ins.
+//! Restores the phones that people have chosen, their missed calls, favourites, contacts and tokens, but not their sign-ins.
 
 use std::collections::BTreeMap;
 use std::convert::Infallible;
@@ -83,7 +83,9 @@ fn merged(
     phone.chosen = phone.chosen.or_else(|| saved.chosen.clone());
     if phone.missed.is_empty() {
         phone.missed = saved.missed.clone();
+        phone.settle(|call| saved.is_settled(call));
     }
+    phone.add_contacts(&saved.contacts);
     if phone.favourites.is_empty() {
         phone.favourites = saved.favourites.clone();
     }

@@ -6,7 +6,7 @@ use futures_util::TryStreamExt;
 use lyncpin_admin::BackupParts;
 use lyncpin_node::actor::{personal_phone, record};
 use lyncpin_node::store::backup::{Reader, bytes_of};
-use lyncpin_node::store::kinds::READ_TOKENS_KEY;
+use lyncpin_node::store::kinds::{ENTERED_CONTACTS, READ_TOKENS_KEY};
 use lyncpin_node::store::{Record, removals};
 use lyncpin_proto::machine::alone::RecordKind;
 use lyncpin_proto::machine::restore::{Skip, Tally};
@@ -54,6 +54,7 @@ pub(super) struct Contents {
     pub certificate: Option<Record>,
     pub tokens: Vec<Record>,
     pub users: Vec<Record>,
+    pub contacts: Vec<Record>,
     pub choices: Vec<Record>,
     pub removals: Vec<Record>,
     pub mark: Option<Record>,
@@ -98,6 +99,7 @@ impl Contents {
             }
             key if key.starts_with(accounts::records::KEY) => self.accounts.push(record),
             key if key.starts_with(register::PREFIX) => self.people.push(record),
+            key if key.starts_with(ENTERED_CONTACTS) => self.contacts.push(record),
             key if UserList::is_entered(key) => self.users.push(record),
             key if key.starts_with(personal_phone::PREFIX) => self.choices.push(record),
             key if key.starts_with(removals::PREFIX) => self.removals.push(record),

@@ -4,7 +4,7 @@
 //!
 //! | in the backup | restored |
 //! |---|---|
-//! | accounts, entered users | if they are missing, and were not removed after the backup |
+//! | accounts, entered users and contacts | if they are missing, and were not removed after the backup |
 //! | chosen phones, missed calls, favourites | if the person has none here |
 //! | tokens of people and of the site | if they are missing, and were not revoked after the backup |
 //! | sessions of Lync clients, calls of the trunk | once, into a pair that has lost its store |
@@ -218,6 +218,7 @@ impl Backups {
         // Before the users: a client that signs in as soon as its user is back must find the chosen phone.
         let choices = choices::restore(records, contents.choices, &people, &is_revoked).await.map_err(interrupted)?;
         let tokens = tokens::restore(records, contents.tokens, &is_revoked).await.map_err(interrupted)?;
+        let contacts = self.users.restore_contacts(contents.contacts, is_removed.clone()).await?;
         let users = self.users.list.restore(saved_users, is_removed).await.map_err(interrupted)?;
         self.users.list.rebuild().await;
         self.users.use_list();
@@ -229,6 +230,6 @@ impl Backups {
         let sessions = sessions::restore(&self.node, contents.dialogs, contents.mark).await?;
         // Last, because a new gateway replaces this one then.
         let settings = settings::restore(records, self.settings.as_deref(), contents.settings).await?;
-        Ok(Report { settings, accounts, users, choices, sessions, tokens, certificate, others }.view())
+        Ok(Report { settings, accounts, users, contacts, choices, sessions, tokens, certificate, others }.view())
     }
 }

@@ -11,6 +11,7 @@ const SECTION: &str = "section";
 pub(super) struct Report {
     pub accounts: Tally,
     pub users: Tally,
+    pub contacts: Tally,
     pub choices: Tally,
     pub sessions: Tally,
     pub settings: settings::Restored,
@@ -30,6 +31,7 @@ impl Report {
             ("settings", SECTION, &self.settings.sections),
             ("settings", "secret", &self.settings.secrets),
             ("records", "certificate", &self.certificate),
+            ("records", "contact", &self.contacts),
             ("records", "token", &self.tokens),
             ("records", "record", &self.others),
         ];

@@ -513,14 +513,6 @@ impl PhoneClient {
         }
     }
 
-    /// A colleague has settled a missed call of a team.
-    pub fn show_if_pending(&self) {
-        let is_pending = self.published.borrow().recent.iter().any(|call| call.is_pending && call.route.is_some());
-        if is_pending {
-            self.show();
-        }
-    }
-
     /// Sends this node's own state to the pages.
     pub fn show_own(&self) {
         let Some(phones) = self.phones.upgrade() else { return };

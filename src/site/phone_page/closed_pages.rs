@@ -39,16 +39,21 @@ impl PhonePage {
         }
     }
 
-    /// After a change of the users or the accounts, each client checks whether it may keep its phone.
+    /// After a change of the users, accounts or contacts, each client checks whether it may keep its phone, and shows it.
     pub(super) async fn follow_rights(&self) -> Infallible {
         let present = || (self.node.rules.load().directory.clone(), self.accounts.load().unwrap_or_default());
         let (mut users, mut book) = present();
+        let mut names = Arc::downgrade(&self.users.phone_book_at_hand());
         loop {
             polls::pause(RIGHTS_EVERY).await;
+            let former_names = std::mem::replace(&mut names, Arc::downgrade(&self.users.phone_book_at_hand()));
             let former_users = users;
             let former_book = book;
             (users, book) = present();
-            if !Arc::ptr_eq(&users, &former_users) || book.accounts() != former_book.accounts() {
+            if !Arc::ptr_eq(&users, &former_users)
+                || book.accounts() != former_book.accounts()
+                || !names.ptr_eq(&former_names)
+            {
                 self.clients().values().for_each(|running| running.client.check_phone());
             }
         }

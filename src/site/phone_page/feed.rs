@@ -1,23 +1,16 @@
 //! Passes the call events of all phones on to open pages and to programs.
 
-use std::time::Duration;
-
 use futures_util::StreamExt;
 use futures_util::stream::{BoxStream, unfold};
 use lyncpin_node::actor::personal_phone::key;
 use lyncpin_node::calls::payload;
 use lyncpin_node::calls::{PhoneCall, Stage};
-use lyncpin_node::runtime::spawn_task;
 use lyncpin_proto::machine::call_journal::result::CallResult;
 use lyncpin_proto::machine::directory::user_hash;
 use lyncpin_proto::machine::personal_phone::MissedCall;
 use tokio::sync::broadcast::error::RecvError;
-use tokio::time::timeout;
 
 use super::PhonePage;
-
-/// Longer than an election.
-const SETTLE_TIMEOUT: Duration = Duration::from_secs(30);
 
 impl PhonePage {
     /// Updates a person's pages when a call ends, or when the phone system reports more about it.
@@ -41,9 +34,7 @@ impl PhonePage {
         loop {
             match events.recv().await {
                 Ok(event) => {
-                    if matches!(event.stage, Stage::Answered | Stage::Changed) {
-                        self.note_if_returned(&event.call);
-                    }
+                    self.note_for_call_backs(&event);
                     if event.stage == Stage::Ended || !event.call.key.is_empty() || !event.call.name.is_empty() {
                         self.note_if_missed(&event.call);
                         event.call.users.iter().for_each(|user| self.changed(Some(&key(user))));
@@ -61,26 +52,6 @@ impl PhonePage {
         if let (Some(at_ms), CallResult::Missed, false) = (call.ended_ms, call.result(), call.key.is_empty()) {
             let missed = MissedCall { id: call.leg.clone(), number: call.number.clone(), at_ms, is_seen: false };
             call.users.iter().for_each(|user| self.missed(user, missed.clone()));
-        }
-    }
-
-    /// A conversation settles the missed calls of its party: the person's own, and those of the person's teams.
-    fn note_if_returned(&self, call: &PhoneCall) {
-        for user in call.users.iter().filter(|_| call.answered_ms.is_some() && !call.number.is_empty()) {
-            let record = self.record(user);
-            if record.missed.iter().any(|missed| missed.number == call.number) {
-                let number = call.number.clone();
-                self.change_soon(user, move |phone| phone.talk_to(&number));
-            }
-            for key in self.missed_by_team(user, &record, &call.number) {
-                let Some(phones) = self.itself.upgrade() else { return };
-                let line = call.line.clone();
-                spawn_task(async move {
-                    // Err: the call stays pending for the others.
-                    let _ = timeout(SETTLE_TIMEOUT, phones.node.call_feed.settle(&key, &line)).await;
-                    phones.clients().values().for_each(|running| running.client.show_if_pending());
-                });
-            }
         }
     }
 

@@ -3,11 +3,15 @@
 //! Each function dials a number or transfers to one, as the person could at the phone. So the dial plan decides who may
 //! use it, and it survives a takeover like any other call. Each node reads the lists from its own link.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use lyncpin_admin::view::phone_problem::PhoneProblem;
 use lyncpin_admin::{FrontDeskView, ParkedCallView, PhoneCommand, PhoneError, QueueView, WaitingCallerView};
+use lyncpin_node::actor::personal_phone::key;
 use lyncpin_proto::config::front_desk::{EVERYONE, is_dialable};
 use lyncpin_proto::config::{self, Cti};
-use lyncpin_proto::machine::directory::{Appearance, user_hash};
+use lyncpin_proto::machine::call_back::Owner;
+use lyncpin_proto::machine::directory::Appearance;
 use lyncpin_proto::machine::number::Numbers;
 use lyncpin_proto::machine::tel::Tel;
 use lyncpin_proto::machine::whole_call::{Queue, WaitingCaller};
@@ -17,7 +21,8 @@ use super::PhonePage;
 /// The rights to see the callers of other people.
 pub(super) struct CallerRights {
     is_everyone: bool,
-    users: Vec<u64>,
+    /// The keys of the people whom the setting names.
+    pub front_desk: BTreeSet<String>,
     pub is_department: bool,
 }
 
@@ -25,13 +30,17 @@ impl CallerRights {
     pub fn from_config(page: &config::PhonePage) -> Self {
         Self {
             is_everyone: page.callers_shown_to.iter().any(|user| user == EVERYONE),
-            users: page.callers_shown_to.iter().filter_map(|user| user_hash(user)).collect(),
+            front_desk: page.callers_shown_to.iter().filter(|user| *user != EVERYONE).map(|user| key(user)).collect(),
             is_department: page.callers_shown_in_department,
         }
     }
 
     pub fn sees_all(&self, user: &str) -> bool {
-        self.is_everyone || user_hash(user).is_some_and(|user| self.users.contains(&user))
+        self.is_everyone || self.is_front_desk(user)
+    }
+
+    pub fn is_front_desk(&self, user: &str) -> bool {
+        self.front_desk.contains(&key(user))
     }
 }
 
@@ -82,6 +91,24 @@ impl PhonePage {
             },
             other => other.clone(),
         })
+    }
+
+    /// The queues to which each person's phone is logged in, by the key of the person. While a phone system cannot be
+    /// reached, its last list counts.
+    pub(super) fn queues_by_member(&self) -> BTreeMap<String, Vec<Owner>> {
+        let users = self.node.rules.load().directory.clone();
+        let mut queues: BTreeMap<String, Vec<Owner>> = BTreeMap::new();
+        for system in self.systems.keys() {
+            let Some(link) = self.node.links.of_system(system).min_by_key(|link| !link.is_up()) else { continue };
+            for Queue { name, members, .. } in &link.front_desk.load().queues {
+                let devices = members.iter().filter_map(|one| users.device_of_number(&one.phone, system.as_deref()));
+                for entry in devices.flat_map(|device| users.entries_of_device(device, system.as_deref())) {
+                    let queue = Owner::Queue { system: system.clone(), name: name.clone() };
+                    queues.entry(key(entry.sip)).or_default().push(queue);
+                }
+            }
+        }
+        queues
     }
 
     pub(super) fn front_desk_of(&self, user: &str, phone: &Appearance) -> FrontDeskView {

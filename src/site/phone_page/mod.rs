@@ -4,6 +4,7 @@
 mod after_answer;
 mod api_token;
 mod backend;
+mod call_backs;
 mod client;
 mod closed_pages;
 pub(super) mod dialling;
@@ -14,6 +15,7 @@ mod home;
 mod inner;
 mod mirror;
 mod orders;
+mod own_contacts;
 pub mod peer;
 mod people;
 mod provided;
@@ -27,7 +29,7 @@ pub mod token_view;
 pub mod tokens;
 mod view;
 
-use std::collections::HashMap;
+use std::collections::{BTreeMap, HashMap};
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
@@ -36,7 +38,6 @@ use lyncpin_admin::{AccountStore, PhoneError, PhoneProblem, PhoneStatus};
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::actor::personal_phone::{choice, follow_choices, key};
 use lyncpin_node::actor::worker_threads::WorkerThreads;
-use lyncpin_node::calls::PhoneCall;
 use lyncpin_node::client::{RccUser, SignInError};
 use lyncpin_node::clock::now_ms;
 use lyncpin_node::runtime::{spawn_blocking, spawn_task};
@@ -46,6 +47,7 @@ use lyncpin_node::supervision::spec::ChildSpec;
 use lyncpin_proto::config::crm_url::CrmUrl;
 use lyncpin_proto::config::{CallRecords, Cti};
 use lyncpin_proto::machine::api_token::TokenScope;
+use lyncpin_proto::machine::call_back::Owner;
 use lyncpin_proto::machine::directory::Appearance;
 use lyncpin_proto::machine::person_id::Address;
 use lyncpin_proto::machine::personal_phone::call_marks::{HandledCall, last_digits};
@@ -60,6 +62,7 @@ use tokio::sync::watch;
 use tokio::task::AbortHandle;
 use tracing::warn;
 
+use self::call_backs::TeamCallBacks;
 use self::client::PhoneClient;
 use self::front_desk::CallerRights;
 use self::home::ClientOwner;
@@ -114,6 +117,8 @@ impl PhoneChoices {
                 phones.follow_rights(),
                 phones.follow_register(),
                 phones.follow_calls(),
+                phones.follow_call_backs(),
+                phones.follow_queue_members(),
                 phones.follow_states(),
                 phones.keep_watch(self.review_interval)
             )
@@ -151,6 +156,9 @@ pub struct PhonePage {
     /// The first link of each phone system, for the dial plan and the codes of the front desk. `None`: the default one.
     systems: HashMap<Option<String>, Cti>,
     caller_rights: CallerRights,
+    call_backs: Mutex<TeamCallBacks>,
+    /// See [`Self::queues_by_member`].
+    queue_members: Mutex<BTreeMap<String, Vec<Owner>>>,
     /// The clients queue here to poll their phones.
     polling: tokio::sync::Mutex<()>,
     is_closed: watch::Sender<bool>,
@@ -219,6 +227,8 @@ impl PhonePage {
             watches_all: config.calls.watch,
             systems: systems.collect(),
             caller_rights: CallerRights::from_config(&config.phone_page),
+            call_backs: Mutex::default(),
+            queue_members: Mutex::default(),
             polling: tokio::sync::Mutex::default(),
             is_closed: watch::Sender::default(),
         }))
@@ -313,21 +323,6 @@ impl PhonePage {
             Ok(())
         };
         edit(&self.node, &key(user), &change).await
-    }
-
-    /// The person's calls at all their addresses, newest first.
-    fn recent_calls(&self, user: &str) -> Vec<PhoneCall> {
-        let address = Address::of(user);
-        let mut calls: Vec<PhoneCall> = Vec::new();
-        let holder = self.people.register.address_record(&address).holder;
-        for stay in holder.stays(&address) {
-            let at_address = self.node.call_feed.recent(stay.address.as_str()).into_iter();
-            calls.extend(at_address.filter(|call| holder.has_made(call, &stay)));
-        }
-        // A person can return to a former address.
-        calls.sort_by(|one, other| (other.started_ms, &other.id).cmp(&(one.started_ms, &one.id)));
-        calls.dedup_by(|one, other| one.id == other.id);
-        calls
     }
 
     fn missed(&self, user: &str, call: MissedCall) {

@@ -21,6 +21,7 @@ use super::PhonePage;
 
 /// Colleagues who are always listed. Each change sends the whole list to the page.
 const COLLEAGUES_MAX: usize = 100;
+const AT_FRONT_DESK_MAX: usize = 1_000;
 /// Further colleagues, who are listed while their phones ring.
 const FURTHER_MAX: usize = 900;
 const REFRESH_EVERY: Duration = Duration::from_millis(250);
@@ -31,8 +32,8 @@ struct Lists {
     view: PeopleView,
     /// The [`user_hash`] of each favourite, then of each colleague.
     users: Vec<Option<u64>>,
-    /// In the same order: the addresses of those whose callers this person may see.
-    shown_callers: Vec<Option<String>>,
+    /// In the same order: each address, and whether this person may see its callers.
+    addresses: Vec<(String, bool)>,
     /// The [`user_hash`] of each further colleague, sorted, and the addresses of those who are listed now.
     further: Vec<u64>,
     ringing: BTreeSet<String>,
@@ -50,11 +51,20 @@ impl Lists {
         let rights = &phones.caller_rights;
         let is_near = rights.is_department && !self.department.is_empty() && person.department == self.department;
         self.users.push(user_hash(&sip));
-        self.shown_callers.push((rights.sees_all(user) || is_near).then(|| sip.clone()));
+        self.addresses.push((sip.clone(), rights.sees_all(user) || is_near));
         let is_number = favourite.as_ref().is_some_and(|id| !id.contains('@'));
         let id = favourite.unwrap_or(sip);
         let number = numbers.into_iter().next().filter(|_| !is_number).unwrap_or_else(|| id.clone());
-        ColleagueView { id, name: person.name, number, state: PhoneState::Unknown, caller: None }
+        ColleagueView {
+            id,
+            name: person.name,
+            number,
+            department: person.department,
+            state: PhoneState::Unknown,
+            is_passing: self.view.has_more,
+            ringing_call: None,
+            caller: None,
+        }
     }
 
     fn add_colleagues(&mut self, phones: &PhonePage, user: &str, contacts: impl Iterator<Item = Contact>) {
@@ -71,14 +81,19 @@ impl Lists {
         self.chosen = record.chosen;
         for id in record.favourites {
             let contact = book.contact_of(&id).or_else(|| book.contact_of(&phones.shown_number(user, &id)?));
-            let row = self.row(phones, user, Some(id), contact.unwrap_or_default());
+            let mut row = self.row(phones, user, Some(id), contact.unwrap_or_default());
+            row.name = record.contacts.get(&row.id).cloned().unwrap_or(row.name);
             self.view.favourites.push(row);
         }
         let left_out = [&self.users[..], &[user_hash(user)]].concat();
-        let mut others = book.users_from(&department).filter(|contact| !left_out.contains(&user_hash(&contact.sip)));
-        self.add_colleagues(phones, user, others.by_ref().take(COLLEAGUES_MAX));
+        let is_front_desk = phones.caller_rights.is_front_desk(user);
+        let near = book.users_from(&department).take_while(|one| is_front_desk || one.person.department == department);
+        let mut others = near.filter(|contact| !left_out.contains(&user_hash(&contact.sip)));
+        let max = if is_front_desk { AT_FRONT_DESK_MAX } else { COLLEAGUES_MAX };
+        self.add_colleagues(phones, user, others.by_ref().take(max));
         self.further = others.take(FURTHER_MAX).filter_map(|contact| user_hash(&contact.sip)).collect();
         self.further.sort_unstable();
+        self.view.has_more = !self.further.is_empty();
     }
 
     /// Lists the further colleagues whose phones ring. Returns whether they are others than before.
@@ -87,9 +102,9 @@ impl Lists {
         if ringing == self.ringing {
             return false;
         }
-        self.view.colleagues.truncate(COLLEAGUES_MAX);
-        self.users.truncate(self.view.favourites.len() + COLLEAGUES_MAX);
-        self.shown_callers.truncate(self.users.len());
+        self.view.colleagues.retain(|row| !row.is_passing);
+        self.users.truncate(self.view.favourites.len() + self.view.colleagues.len());
+        self.addresses.truncate(self.users.len());
         self.add_colleagues(phones, user, ringing.iter().filter_map(|sip| book.contact_of(sip)));
         self.ringing = ringing;
         true
@@ -109,11 +124,12 @@ impl Lists {
         has_changed |= self.view.front_desk != front_desk;
         self.view.front_desk = front_desk;
         let rows = self.view.favourites.iter_mut().chain(&mut self.view.colleagues);
-        for ((row, user), sip) in rows.zip(&self.users).zip(&self.shown_callers) {
-            let state = phones.states.state_of(*user);
-            let caller = sip.as_ref().filter(|_| state == PhoneState::Ringing).and_then(|sip| phones.caller_of(sip));
-            has_changed |= row.caller != caller;
-            row.caller = caller;
+        for ((row, hash), (sip, sees_caller)) in rows.zip(&self.users).zip(&self.addresses) {
+            let state = phones.states.state_of(*hash);
+            let (call, caller) = if state == PhoneState::Ringing { phones.ringing_at(sip, user) } else { (None, None) };
+            let caller = caller.filter(|_| *sees_caller);
+            has_changed |= (&row.ringing_call, &row.caller) != (&call, &caller);
+            (row.ringing_call, row.caller) = (call, caller);
             has_changed |= std::mem::replace(&mut row.state, state) != state;
         }
         has_changed.then(|| self.view.clone())
@@ -128,11 +144,14 @@ impl PhonePage {
         Box::new(move || lists.changes(&*itself.upgrade()?, &user))
     }
 
-    /// The caller who is ringing this user's phone.
-    fn caller_of(&self, user: &str) -> Option<WaitingCallerView> {
-        let calls = self.node.call_feed.open_of(user);
-        let call = calls.into_iter().rfind(|call| !call.is_outgoing && call.answered_ms.is_none())?;
-        Some(WaitingCallerView { number: call.number, name: call.name, since_ms: call.started_ms })
+    /// The call that rings at a colleague's phone, unless `user` is in it, and its caller.
+    fn ringing_at(&self, colleague: &str, user: &str) -> (Option<String>, Option<WaitingCallerView>) {
+        let feed = &self.node.call_feed;
+        let ringing = feed.open_of(colleague).into_iter().rfind(|call| !call.is_outgoing && call.answered_ms.is_none());
+        let Some(call) = ringing else { return (Some(colleague.to_owned()), None) };
+        let is_own = feed.open_of(user).iter().any(|own| own.pbx_id == call.pbx_id);
+        let caller = WaitingCallerView { number: call.number, name: call.name, since_ms: call.started_ms };
+        ((!is_own).then_some(call.pbx_id), Some(caller))
     }
 
     pub(super) async fn follow_states(&self) -> Infallible {

@@ -1,32 +1,35 @@
-//! A person's recent calls: the journals of the phones, with the marks from the person's record.
+//! A person's recent calls: the journals of the phones, the person's record, and the call-backs of the person's teams.
 //!
 //! The record has the whole number of each missed call, which the journal may mask. It also has it if the journal has
 //! no entry, as after a restore or without lists.
 
 use std::cmp::Reverse;
+use std::collections::BTreeSet;
 
 use lyncpin_admin::{CallRouteView, RecentCallView, RecentResult};
 use lyncpin_node::calls::PhoneCall;
+use lyncpin_proto::machine::call_back::CallBack;
+use lyncpin_proto::machine::call_journal::RECENT_MAX;
 use lyncpin_proto::machine::call_journal::result::CallResult;
 use lyncpin_proto::machine::device::is_same_number;
 use lyncpin_proto::machine::dial_plan::{DialPlan, Origin, is_uncertain};
-use lyncpin_proto::machine::personal_phone::{MISSED_MAX, PersonalPhone};
+use lyncpin_proto::machine::directory::Appearance;
+use lyncpin_proto::machine::person_id::Address;
+use lyncpin_proto::machine::personal_phone::PersonalPhone;
 use lyncpin_proto::machine::tel::Tel;
 
 use super::PhonePage;
 
 /// Journal and record note the end of a call this far apart at most. Phone systems reuse their ids.
-const SAME_END_MS: u64 = 15_000;
+pub(super) const SAME_END_MS: u64 = 15_000;
 
-struct Row {
-    call: PhoneCall,
-    is_seen: bool,
-    /// The person has talked to the caller since.
-    is_returned: bool,
-}
-
-fn ended_ms(call: &PhoneCall) -> u64 {
-    call.ended_ms.unwrap_or(call.started_ms)
+pub(super) struct Row {
+    pub call: PhoneCall,
+    /// The time of its entry among the missed calls of the person's record.
+    pub entry_ms: Option<u64>,
+    pub is_seen: bool,
+    /// Its call-back is open.
+    pub is_pending: bool,
 }
 
 /// A number that is uncertain, or that an older version may have invented, stays in the list, but a click does not dial it.
@@ -42,8 +45,8 @@ fn rows(journal: Vec<PhoneCall>, record: &PersonalPhone) -> Vec<Row> {
     let marks = &record.marks;
     let mut missed: Vec<_> = record.missed.iter().collect();
     let mut rows = Vec::new();
-    for mut call in journal.into_iter().filter(|call| ended_ms(call) > marks.cleared_ms && !marks.is_of_former_holder) {
-        let ended_ms = ended_ms(&call);
+    for mut call in journal.into_iter().filter(|call| call.last_ms() > marks.cleared_ms && !marks.is_of_former_holder) {
+        let ended_ms = call.last_ms();
         let mut entry = None;
         if call.result() == CallResult::Missed {
             // Version 0.3 has stored no ids in the journal.
@@ -63,40 +66,97 @@ fn rows(journal: Vec<PhoneCall>, record: &PersonalPhone) -> Vec<Row> {
     }
     for entry in missed {
         let id = format!("missed-{}-{}", entry.at_ms, entry.id);
-        rows.push((PhoneCall { id, started_ms: entry.at_ms, ..PhoneCall::default() }, Some(entry)));
+        let has_origin = marks.has_origin_since_ms.is_some_and(|since_ms| since_ms <= entry.at_ms);
+        rows.push((PhoneCall { id, has_origin, started_ms: entry.at_ms, ..PhoneCall::default() }, Some(entry)));
     }
     rows.sort_by_key(|(call, _)| Reverse(call.started_ms));
     let mut listed: Vec<Row> = Vec::new();
-    for (mut call, entry) in rows.into_iter().take(MISSED_MAX) {
+    let mut talked_to = BTreeSet::new();
+    for (mut call, entry) in rows {
         if let Some(entry) = entry {
             call.number.clone_from(&entry.number);
         }
-        let is_talk = |later: &Row| {
-            matches!(later.call.result(), CallResult::Answered | CallResult::AnsweredElsewhere)
-                && later.call.number == call.number
-        };
-        let is_returned = entry.is_some_and(|entry| marks.returned_ms.contains(&entry.at_ms))
-            || (!call.number.is_empty() && listed.iter().any(is_talk));
-        let is_seen = entry.map_or(ended_ms(&call) <= marks.seen_ms, |entry| entry.is_seen);
-        listed.push(Row { call, is_seen, is_returned });
+        let is_talk = matches!(call.result(), CallResult::Answered | CallResult::AnsweredElsewhere);
+        if is_talk && Tel::parse(&call.number).is_ok() {
+            talked_to.insert(call.number.clone());
+        }
+        // The record has every earlier call that is still open.
+        let is_open = entry.map_or(listed.len() < RECENT_MAX, |entry| !record.is_settled(entry));
+        let is_pending = call.result() == CallResult::Missed && is_open && !talked_to.contains(&call.number);
+        let is_seen = entry.map_or(call.last_ms() <= marks.seen_ms, |entry| entry.is_seen);
+        listed.push(Row { call, entry_ms: entry.map(|entry| entry.at_ms), is_seen, is_pending });
     }
     listed
 }
 
+/// A team's call-back decides the state of the person's own row for that call, or else gets a row.
+fn add_of_team(rows: &mut Vec<Row>, call_back: &CallBack, seen_ms: u64) {
+    let is_its = |Row { call, entry_ms, .. }: &Row| match entry_ms {
+        Some(at_ms) if call.key.is_empty() => call_back.includes(&call.number, *at_ms),
+        _ => call.key == call_back.call.key && matches!(call.result(), CallResult::Missed | CallResult::Declined),
+    };
+    let at = rows.iter().position(is_its).unwrap_or_else(|| {
+        let is_seen = call_back.call.last_ms() <= seen_ms;
+        rows.push(Row { call: PhoneCall::default(), entry_ms: None, is_seen, is_pending: true });
+        rows.len() - 1
+    });
+    let row = &mut rows[at];
+    if row.call.key.is_empty() {
+        row.call = call_back.call.clone();
+    }
+    row.call.number.clone_from(&call_back.call.number);
+    row.call.answered_by = call_back.settled_by.clone().unwrap_or_default();
+    row.is_pending = call_back.settled_by.is_none();
+}
+
 impl PhonePage {
-    /// Newest first.
+    /// The last calls, and all earlier ones whose call-backs are open. Newest first.
     pub(super) fn recent_view(&self, user: &str, record: &PersonalPhone) -> Vec<RecentCallView> {
-        rows(self.recent_calls(user), record).into_iter().map(|row| self.row_view(user, row)).collect()
+        let rows = self.recent_rows(user, record).into_iter().enumerate();
+        let shown = rows.filter(|(at, row)| *at < RECENT_MAX || row.is_pending);
+        shown.map(|(_, row)| self.row_view(user, record, row)).collect()
     }
 
-    /// The keys of this number's missed calls that the person shares with others.
-    pub(super) fn missed_by_team(&self, user: &str, record: &PersonalPhone, number: &str) -> Vec<String> {
-        let calls = rows(self.recent_calls(user), record).into_iter().map(|row| row.call);
-        let missed = calls.filter(|call| call.result() == CallResult::Missed && call.number == number);
-        missed.filter(|call| self.route_of(call).is_some()).map(|call| call.key).collect()
+    /// Those and the other calls of the last week. Call it on a thread that may block.
+    pub(super) fn week_view(&self, user: &str) -> Vec<RecentCallView> {
+        let users = self.node.rules.load().directory.clone();
+        let phones = Vec::from_iter(users.appearances_of(user).map(|entry| Appearance::from(entry).phone_hash()));
+        let record = self.record(user);
+        let rows = self.rows_from(user, &record, |address| self.node.call_feed.of_last_week(address, &phones));
+        rows.into_iter().map(|row| self.row_view(user, &record, row)).collect()
     }
 
-    fn row_view(&self, user: &str, Row { call, is_seen, is_returned }: Row) -> RecentCallView {
+    pub(super) fn recent_rows(&self, user: &str, record: &PersonalPhone) -> Vec<Row> {
+        self.rows_from(user, record, |address| self.node.call_feed.recent(address))
+    }
+
+    /// Newest first. `calls_at` returns the calls of one of the person's addresses.
+    fn rows_from(&self, user: &str, record: &PersonalPhone, calls_at: impl Fn(&str) -> Vec<PhoneCall>) -> Vec<Row> {
+        let (feed, address) = (&self.node.call_feed, Address::of(user));
+        let holder = self.people.register.address_record(&address).holder;
+        let mut calls: Vec<PhoneCall> = Vec::new();
+        for stay in holder.stays(&address) {
+            calls.extend(calls_at(stay.address.as_str()).into_iter().filter(|call| holder.has_made(call, &stay)));
+        }
+        // A person can return to a former address.
+        calls.sort_by(|one, other| (other.started_ms, &other.id).cmp(&(one.started_ms, &one.id)));
+        calls.dedup_by(|one, other| one.id == other.id);
+        let mut rows = rows(calls, record);
+        rows.retain(|row| !feed.has_expired(row.call.last_ms()));
+        for call_back in self.team_call_backs(user, record) {
+            add_of_team(&mut rows, &call_back, record.marks.seen_ms);
+        }
+        for row in rows.iter_mut().filter(|row| row.call.result() == CallResult::Missed) {
+            if let Some(line) = feed.settled_by(&row.call.key) {
+                (row.call.answered_by, row.is_pending) = (line, false);
+            }
+        }
+        rows.sort_by_key(|row| Reverse(row.call.started_ms));
+        rows
+    }
+
+    fn row_view(&self, user: &str, record: &PersonalPhone, row: Row) -> RecentCallView {
+        let Row { call, is_seen, is_pending, .. } = row;
         let result = match call.result() {
             CallResult::Answered => RecentResult::Answered,
             CallResult::Missed => RecentResult::Missed,
@@ -106,20 +166,21 @@ impl PhonePage {
             CallResult::Failed => RecentResult::Failed,
             CallResult::Unknown => RecentResult::Unknown,
         };
-        let is_open = result == RecentResult::Missed && !is_returned;
-        let settled_by = if is_open { self.node.call_feed.settled_by(&call.key) } else { None };
-        let is_pending = is_open && settled_by.is_none();
-        let colleague = settled_by.unwrap_or_else(|| call.answered_by.clone());
+        let colleague = call.answered_by.clone();
         let rules = self.node.rules.load();
         let is_colleague =
             |tel: &Tel| self.systems.keys().any(|system| rules.directory.device_of(tel, system.as_deref()).is_some());
         let can_redial = can_redial(&call, &rules.dial_plan, is_colleague);
-        let name = if call.name.is_empty() && can_redial { self.name_of(&call.number) } else { call.name.clone() };
+        // A colleague's number may have passed to a successor, whereas a contact's name may have been corrected.
+        let is_outside = || Tel::parse(&call.number).is_ok_and(|tel| !is_colleague(&tel));
+        let in_book = (can_redial && (call.name.is_empty() || is_outside())).then(|| self.name_of(&call.number));
+        let name = record.contacts.get(&call.number).cloned().or(in_book).filter(|name| !name.is_empty());
+        let name = name.unwrap_or_else(|| call.name.clone());
         RecentCallView {
             is_outgoing: call.is_outgoing,
             result,
             at_ms: call.started_ms,
-            duration_s: call.answered_ms.map_or(0, |at_ms| ended_ms(&call).saturating_sub(at_ms) / 1_000),
+            duration_s: call.answered_ms.map_or(0, |at_ms| call.last_ms().saturating_sub(at_ms) / 1_000),
             is_pending,
             is_new: is_pending && !is_seen,
             can_redial,
@@ -207,15 +268,15 @@ mod tests {
         record.marks.add_handled(&in_lync);
         let listed = |record: &PersonalPhone| -> Vec<_> {
             let rows = rows([3_000, 2_000, 1_000].map(rang).into(), record);
-            rows.into_iter().map(|row| (row.call.result(), row.call.number == "tel:5102", row.is_returned)).collect()
+            rows.into_iter().map(|row| (row.call.result(), row.call.number == "tel:5102", row.is_pending)).collect()
         };
         assert_eq!(
             listed(&record),
-            [(AnsweredElsewhere, false, false), (Missed, true, false), (Declined, false, true)]
+            [(AnsweredElsewhere, false, false), (Missed, true, true), (Declined, false, false)]
         );
         assert_eq!(rows(Vec::new(), &record)[0].call.number, "tel:5102", "without a journal");
-        record.talk_to("tel:5102");
-        assert_eq!(listed(&record)[1], (Missed, true, true));
+        record.settle(|_| true);
+        assert_eq!(listed(&record)[1], (Missed, true, false));
         record.release_local("anna");
         record.begin(PhoneSignIn::new("1".into(), PhoneAccount::Domain("bert".into()), 4_000));
         assert!(listed(&record).is_empty());

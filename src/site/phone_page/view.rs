@@ -4,7 +4,7 @@ use lyncpin_admin::{CallFailure, FailedCallView, MissedCallView, PhoneCallState,
 use lyncpin_node::client::{Call, Phase};
 use lyncpin_proto::machine::call_journal::PhoneCall;
 use lyncpin_proto::machine::device::is_address;
-use lyncpin_proto::machine::personal_phone::{MissedCall, PersonalPhone};
+use lyncpin_proto::machine::personal_phone::{MISSED_MAX, MissedCall, PersonalPhone};
 use lyncpin_proto::machine::tel::Tel;
 
 use super::PhonePage;
@@ -48,14 +48,14 @@ impl PhonePage {
     pub(super) fn stored_view(&self, user: &str, record: &PersonalPhone) -> PhoneView {
         let missed = |call: &MissedCall| MissedCallView {
             number: call.number.clone(),
-            name: self.name_of(&call.number),
+            name: record.contacts.get(&call.number).cloned().unwrap_or_else(|| self.name_of(&call.number)),
             at_ms: call.at_ms,
             is_seen: call.is_seen,
         };
         PhoneView {
             user: user.to_owned(),
             name: self.name_of(user),
-            missed: record.missed.iter().map(missed).collect(),
+            missed: record.missed.iter().take(MISSED_MAX).map(missed).collect(),
             recent: self.recent_view(user, record),
             recent_list: self.node.call_feed.list().keyword().to_owned(),
             ..PhoneView::default()
@@ -96,6 +96,9 @@ impl PhonePage {
             let consultation =
                 consultations.find(|one| one.id == call.id && call.is_outgoing && ids.contains(&one.held));
             call.consults_for = consultation.map(|one| one.held.clone());
+            if let Some(name) = record.contacts.get(&call.number) {
+                call.name.clone_from(name);
+            }
             // Only whole calls have legs.
             let is_it =
                 |entry: &&PhoneCall| entry.leg == call.id || (entry.leg.is_empty() && entry.has_client_id(&call.id));

@@ -2,6 +2,7 @@
 //! users file, an export of another program, or a vCard file.
 
 use std::collections::BTreeMap;
+use std::path::Path;
 use std::sync::Arc;
 
 use lyncpin_node::memory_limit::{FILE_CONTACT, ListSize, Room};
@@ -31,7 +32,7 @@ const KEY: &str = "users.contacts_file";
 /// A file with more wrong numbers has none in this column.
 const WARNINGS_MAX: usize = 10_000;
 /// Most numbers of a person.
-const NUMBERS_MAX: usize = 8;
+pub(crate) const NUMBERS_MAX: usize = 8;
 /// Names of a header that a message lists.
 const SHOWN_NAMES_MAX: usize = 100;
 
@@ -57,7 +58,7 @@ fn contacts_within(config: &Config, plan: &DialPlan, room: Room) -> Result<(Load
     let text = text_of(path, KEY, bytes, config.users.file_bytes_max)?;
     let name = path.file_name().unwrap_or_default().to_string_lossy();
     let text_digest = stable_hash(&text.text);
-    let loaded = read(text, plan);
+    let loaded = read(text, &|number| uri_of_number(plan, number));
     let in_file = |problem: Problem| Problem { file: Some(name.to_string()), ..problem };
     let loaded = loaded.map_err(|faults| shortened(faults.into_iter().map(in_file).collect()))?;
     if loaded.people.len() > USERS_MAX {
@@ -69,6 +70,18 @@ fn contacts_within(config: &Config, plan: &DialPlan, room: Room) -> Result<(Load
     room.check_list(size, FILE_CONTACT, config).map_err(|error| no_room(path, KEY, error))?;
     let warnings = shortened(loaded.warnings.into_iter().map(in_file).collect());
     Ok((LoadedContacts { warnings, people: loaded.people }, text_digest))
+}
+
+/// Returns a written number in the form in which it is kept. `None`: it cannot be dialled.
+type ReadNumber<'r> = &'r dyn Fn(&str) -> Option<String>;
+
+/// Reads a file that an administrator has sent.
+pub(crate) fn import_contacts(
+    bytes: Vec<u8>,
+    bytes_max: usize,
+    number: ReadNumber<'_>,
+) -> Result<LoadedContacts, Vec<Problem>> {
+    read(text_of(Path::new("contacts"), "file", bytes, bytes_max)?, number)
 }
 
 /// A row or a card.
@@ -87,11 +100,11 @@ struct Number {
     column: Option<usize>,
 }
 
-fn read(text: Text, plan: &DialPlan) -> Result<LoadedContacts, Vec<Problem>> {
-    if is_vcard(&text.text) { read_cards(&text, plan) } else { read_table(&in_code_page(text), plan) }
+fn read(text: Text, read_number: ReadNumber<'_>) -> Result<LoadedContacts, Vec<Problem>> {
+    if is_vcard(&text.text) { read_cards(&text, read_number) } else { read_table(&in_code_page(text), read_number) }
 }
 
-fn read_cards(text: &Text, plan: &DialPlan) -> Result<LoadedContacts, Vec<Problem>> {
+fn read_cards(text: &Text, read_number: ReadNumber<'_>) -> Result<LoadedContacts, Vec<Problem>> {
     let entry = |card: Card| {
         let number = |number: CardNumber| Number { text: number.text, line: number.line, column: None };
         let numbers = card.numbers.into_iter().map(number).collect();
@@ -99,10 +112,10 @@ fn read_cards(text: &Text, plan: &DialPlan) -> Result<LoadedContacts, Vec<Proble
     };
     let without_number = |cards| left_out(cards, "card", "").remedy("add the numbers");
     let mut cards = Cards::new(&text.text);
-    collect(|| Some(cards.next()?.map(entry)), plan, without_number)
+    collect(|| Some(cards.next()?.map(entry)), read_number, without_number)
 }
 
-fn read_table(text: &Text, plan: &DialPlan) -> Result<LoadedContacts, Vec<Problem>> {
+fn read_table(text: &Text, read_number: ReadNumber<'_>) -> Result<LoadedContacts, Vec<Problem>> {
     // Not `open`: among the hundred columns of an export, a similar name is not misspelt.
     let mut table = Table::find(&text.text, &COLUMNS)?;
     resolve_ambiguous(&mut table);
@@ -126,13 +139,13 @@ fn read_table(text: &Text, plan: &DialPlan) -> Result<LoadedContacts, Vec<Proble
             is_guess: text.is_guess,
         }))
     };
-    collect(next_entry, plan, |rows| left_out(rows, "row", &place).remedy(hint))
+    collect(next_entry, read_number, |rows| left_out(rows, "row", &place).remedy(hint))
 }
 
 /// The people of all entries. `without_number` words the warning for those that are left out.
 fn collect(
     mut next_entry: impl FnMut() -> Option<Result<Entry, Problem>>,
-    plan: &DialPlan,
+    read_number: ReadNumber<'_>,
     without_number: impl FnOnce(usize) -> Problem,
 ) -> Result<LoadedContacts, Vec<Problem>> {
     let mut people = BTreeMap::new();
@@ -146,7 +159,7 @@ fn collect(
             None => break,
             Some(Err(fault)) => faults.push(fault),
             Some(Ok(Entry { line, person, numbers, is_guess })) => {
-                let numbers = uris(&numbers, plan, &mut warnings);
+                let numbers = uris(&numbers, read_number, &mut warnings);
                 let Some(first) = numbers.first() else {
                     left_out += 1;
                     first_left_out = first_left_out.or(Some(line));
@@ -158,7 +171,7 @@ fn collect(
                 }
                 // An entry that is there twice is one person.
                 let id = format!("{} {first}", person.name.to_lowercase());
-                people.entry(id).or_insert(Contact { person, numbers, ..Contact::default() });
+                add_numbers(people.entry(id).or_insert(Contact { person, ..Contact::default() }), numbers);
             }
         }
     }
@@ -168,6 +181,13 @@ fn collect(
     warnings.extend(uncertain);
     warnings.extend(first_left_out.map(|line| without_number(left_out).at(Some(line))));
     Ok(LoadedContacts { people: people.into_iter().collect(), warnings })
+}
+
+fn add_numbers(contact: &mut Contact, mut numbers: Vec<String>) {
+    numbers.retain(|number| !contact.numbers.contains(number));
+    numbers.truncate(NUMBERS_MAX - contact.numbers.len());
+    contact.numbers.reserve_exact(numbers.len());
+    contact.numbers.extend(numbers);
 }
 
 /// The table's columns with numbers. An extension counts only alone: beside a supplier's number, it would name a
@@ -215,12 +235,12 @@ fn numbers(record: &Record, table: &Table<'_>, phones: &[usize]) -> Vec<Number> 
     numbers
 }
 
-/// The numbers as `tel:` URIs. Each one that cannot be dialled gets a warning instead.
-fn uris(numbers: &[Number], plan: &DialPlan, warnings: &mut Vec<Problem>) -> Vec<String> {
+/// The numbers as they are kept. Each one that cannot be dialled gets a warning instead.
+fn uris(numbers: &[Number], read_number: ReadNumber<'_>, warnings: &mut Vec<Problem>) -> Vec<String> {
     let mut uris = Vec::new();
     for Number { text, line, column } in numbers {
         let damage = Damage::find_in_text(text);
-        let uri = if damage.is_none() { uri_of_number(plan, text) } else { None };
+        let uri = if damage.is_none() { read_number(text) } else { None };
         match uri {
             Some(uri) if uris.len() < NUMBERS_MAX && !uris.contains(&uri) => uris.push(uri),
             None if warnings.len() < WARNINGS_MAX => {
@@ -233,7 +253,6 @@ fn uris(numbers: &[Number], plan: &DialPlan, warnings: &mut Vec<Problem>) -> Vec
             _ => {}
         }
     }
-    uris.shrink_to_fit();
     uris
 }
 
@@ -294,7 +313,7 @@ mod tests {
             let describe = |problem: &Problem| format!("{} {}", problem.line.unwrap_or_default(), problem.rule);
             problems.iter().map(describe).collect()
         };
-        match read(Text::of(bytes).unwrap(), &DialPlan::default()) {
+        match read(Text::of(bytes).unwrap(), &|number| uri_of_number(&DialPlan::default(), number)) {
             Ok(LoadedContacts { people, warnings }) => {
                 let person = |(_, contact): &(String, Contact)| {
                     format!("{}: {}", contact.person.texts().join(", "), contact.numbers.join(" "))

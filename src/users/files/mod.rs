@@ -39,6 +39,7 @@ pub mod workbook;
 pub use columns::{LINE_COLUMN, SIP_COLUMN};
 pub use completion::{complete_line, is_generated, unused_address};
 pub use contacts::{ContactsFile, LoadedContacts, NewContacts, contacts};
+pub(crate) use contacts::{NUMBERS_MAX, import_contacts};
 pub use copy::digest;
 pub use dial_plan::{UNKNOWN_GROUP, dial_plan, dial_plan_at_start, unknown_groups};
 pub use export::csv_of;

@@ -22,7 +22,7 @@ const UPLOAD_TIME_MAX: Duration = Duration::from_secs(300);
 /// How long the rest of a refused file is read and dropped.
 const DISCARD_TIME: Duration = Duration::from_secs(30);
 
-pub(super) struct ImportQueue {
+pub(crate) struct ImportQueue {
     places: Arc<Semaphore>,
     running: Arc<Semaphore>,
 }
@@ -34,13 +34,13 @@ impl Default for ImportQueue {
 }
 
 /// The next import begins when this is dropped.
-pub(super) struct Turn {
+pub(crate) struct Turn {
     _place: OwnedSemaphorePermit,
     _running: OwnedSemaphorePermit,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-pub(super) enum NotReceived {
+pub(crate) enum NotReceived {
     #[error("the file has more than [users] file_bytes_max = {0} bytes")]
     TooLong(usize),
     #[error("{IMPORTS_MAX} imports are running or waiting; repeat this one later")]
@@ -64,7 +64,7 @@ impl IntoResponse for NotReceived {
 
 impl ImportQueue {
     /// Waits for earlier imports, then reads the file.
-    pub(super) async fn receive(&self, request: Request, limits: &Users) -> Result<(Vec<u8>, Turn), NotReceived> {
+    pub(crate) async fn receive(&self, request: Request, limits: &Users) -> Result<(Vec<u8>, Turn), NotReceived> {
         let bytes_max = limits.file_bytes_max;
         let (head, mut body) = request.into_parts();
         let mut is_sending = !head.headers.contains_key(header::EXPECT);

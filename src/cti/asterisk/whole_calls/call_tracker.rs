@@ -49,6 +49,8 @@ pub(super) struct CallTracker {
     pub is_waiting: bool,
     /// See [`WholeCall::transferred_to`], which is only reported with the end.
     pub transferred_to: String,
+    /// See [`WholeCall::unanswered_at`].
+    unanswered_at: BTreeSet<String>,
     parts: Vec<OpenPart>,
     /// The called legs that another party has been connected with.
     connected: BTreeSet<ChannelId>,
@@ -115,6 +117,7 @@ impl CallTracker {
             has_queue: false,
             is_waiting: false,
             transferred_to: String::new(),
+            unanswered_at: BTreeSet::new(),
             parts: Vec::new(),
             connected: BTreeSet::new(),
             met: BTreeSet::new(),
@@ -185,7 +188,12 @@ impl CallTracker {
         }
     }
 
-    pub fn hung_up(&mut self, channel: &Channel, cause: u16, now: Moment) {
+    pub fn hung_up(&mut self, channel: &Channel, member: &Member, cause: u16, now: Moment) {
+        let was_called = channel.dialled.is_none() && channel.purpose().is_none() && channel.stage < Stage::Up;
+        let is_after_answer = self.last_answer.as_ref().is_none_or(|answer| member.since > answer.at);
+        if was_called && is_after_answer && !matches!(member.lending, Lending::Lent) {
+            self.unanswered_at.insert(device_of(channel).to_owned());
+        }
         self.channels.remove(&channel.id);
         self.last_hang_up = now;
         if self.is_caller(&channel.id) {
@@ -245,6 +253,7 @@ impl CallTracker {
             if ends_at <= now {
                 self.call.is_abandoned = self.has_queue && self.is_waiting;
                 self.call.transferred_to = std::mem::take(&mut self.transferred_to);
+                self.call.unanswered_at = std::mem::take(&mut self.unanswered_at);
                 self.call.end = Some(End { at: self.last_hang_up, result: self.result(), failure: self.failure });
             } else {
                 again_at = Some(ends_at);
@@ -411,6 +420,7 @@ impl CallTracker {
             self.last_answer = Some(answer);
             self.is_waiting = false;
             self.transferred_to.clear();
+            self.unanswered_at.clear();
         }
     }
 

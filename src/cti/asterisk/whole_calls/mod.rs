@@ -93,7 +93,7 @@ impl WholeCalls {
             && let Some(member) = self.members.remove(&channel.id)
             && let Some(tracker) = self.trackers.get_mut(&member.call)
         {
-            tracker.hung_up(channel, *cause, now);
+            tracker.hung_up(channel, &member, *cause, now);
             outputs.extend(questions::ask_about_ended(channel, &member, tracker, now));
             self.check_at(&member.call, now.after_ms(COLLECT_MS));
         }

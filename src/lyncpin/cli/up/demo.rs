@@ -187,6 +187,8 @@ Try a failure:
 A call to Dave fails, and the page shows why. Bob can sign in, too, as bob.
 Alice is the front desk: in the CRM, let a customer call Carol, and pick that call up.
 She can park a call, and log in to the queue {QUEUE}, which Bob can call.
+She owes Erin a call-back: click it, or press Done. The pen beside it names a caller.
+On the admin page, add or import contacts for everybody under Phone book.
 "
         )
     }

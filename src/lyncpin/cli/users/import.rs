@@ -1,4 +1,4 @@
-//! `lyncpin users import`: shows the changes of a file before it makes them.
+//! `lyncpin users import` and `lyncpin contacts import`: each shows the changes of a file before it makes them.
 
 use std::fmt::Display;
 use std::fs::File;
@@ -16,7 +16,9 @@ use crate::cli::ctl::{Call, Failed, Method, escaped, print_json, read, table};
 /// The highest value of `[users] file_bytes_max`.
 const FILE_BYTES_MAX: u64 = 256 * 1024 * 1024;
 
-pub(super) struct Import<'i> {
+pub(in crate::cli) struct Import<'i> {
+    /// `user` or `contact`.
+    pub noun: &'static str,
     pub file: &'i Path,
     pub sheet: Option<&'i str>,
     pub columns: Option<&'i str>,
@@ -38,12 +40,13 @@ impl Import<'_> {
     /// A refused import has printed its faulty rows.
     pub fn run(&self, call: &Call, out: &mut impl Write) -> Result<(), Failed> {
         let Upload { name, bytes, notes } = self.upload()?;
+        let noun = self.noun;
         let send = |dry_run: bool| {
             let how = format!("dry_run={dry_run}&replace={}&accept_loss={}", self.replace, self.accept_loss);
             let columns = escaped(self.columns.unwrap_or_default());
             call.send(
                 Method::Post,
-                &format!("/api/v1/users/import?name={}&columns={columns}&{how}", escaped(&name)),
+                &format!("/api/v1/{noun}s/import?name={}&columns={columns}&{how}", escaped(&name)),
                 &bytes,
             )
         };
@@ -52,7 +55,7 @@ impl Import<'_> {
         }
         let mut answer = send(true)?;
         if !self.json {
-            preview(out, &read(answer.clone())?)?;
+            preview(out, noun, &read(answer.clone())?)?;
             // An older node asks nothing.
             questions(out, &read(answer.clone()).unwrap_or_default())?;
         }
@@ -66,12 +69,14 @@ impl Import<'_> {
         match (self.json, self.dry_run || view.new + view.changed + view.removed == 0) {
             (true, _) => print_json(out, &answer)?,
             (false, true) => writeln!(out, "\nNothing was changed.")?,
-            (false, false) => writeln!(out, "\nThe users were imported.")?,
+            (false, false) => writeln!(out, "\nThe {noun}s were imported.")?,
         }
         match (view.faults, self.json) {
             (0, _) => Ok(()),
             (_, true) => Err(Failed::Reported),
-            _ if view.users == 0 => Err(self.failed(&"it has no valid user; correct it and import it again")),
+            _ if view.users == 0 => {
+                Err(self.failed(&format!("it has no valid {noun}; correct it and import it again")))
+            }
             (1, false) => Err(Failed::Reason("1 row is faulty; correct it and import the file again".to_owned())),
             (faults, false) => {
                 Err(Failed::Reason(format!("{faults} rows are faulty; correct them and import the file again")))
@@ -110,7 +115,7 @@ impl Import<'_> {
     }
 }
 
-fn preview(out: &mut impl Write, view: &ImportView) -> Result<(), Failed> {
+fn preview(out: &mut impl Write, noun: &str, view: &ImportView) -> Result<(), Failed> {
     let ImportView { users, new, changed, unchanged, removed, .. } = view;
     let used = view.columns.iter().flat_map(|column| column.fields.iter().map(move |field| (field, &column.name)));
     let renamed: Vec<String> =
@@ -118,11 +123,13 @@ fn preview(out: &mut impl Write, view: &ImportView) -> Result<(), Failed> {
     if !renamed.is_empty() {
         writeln!(out, "Columns: {}", renamed.join(", "))?;
     }
-    let users = counted(users, "valid user");
+    let users = counted(users, &format!("valid {noun}"));
     writeln!(out, "{users}: {new} new, {changed} changed, {unchanged} as before; {removed} to remove\n")?;
-    let row = |change: &ImportChangeView| vec![change.change.clone(), change.user.clone(), change.details.join(", ")];
+    let row = |ImportChangeView { change, user, name, details, .. }: &ImportChangeView| {
+        vec![change.clone(), if user.is_empty() { name.clone() } else { user.clone() }, details.join(", ")]
+    };
     if !view.changes.is_empty() {
-        table(out, &["CHANGE", "USER", "DETAILS"], &view.changes.iter().map(row).collect::<Vec<_>>())?;
+        table(out, &["CHANGE", &noun.to_uppercase(), "DETAILS"], &view.changes.iter().map(row).collect::<Vec<_>>())?;
         let more = (new + changed + removed).saturating_sub(view.changes.len());
         if more > 0 {
             writeln!(out, "  and {more} more")?;

@@ -1,6 +1,6 @@
 //! `lyncpin users`: lists, adds, removes and imports users over a node's admin API.
 
-mod import;
+pub(super) mod import;
 pub(super) mod questions;
 
 use std::io::{self, Write};
@@ -155,6 +155,7 @@ impl Users {
                 self.done(&call.send(Method::Delete, &path, &[])?, out)
             }
             &What::Import { ref file, dry_run, replace, accept_loss, ref sheet, ref columns } => Import {
+                noun: "user",
                 file,
                 sheet: sheet.as_deref(),
                 columns: columns.as_deref(),

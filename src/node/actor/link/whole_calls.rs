@@ -1,12 +1,15 @@
 //! Passes a driver's whole calls on to the journals: it finds the users of each phone, and translates the numbers.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use lyncpin_proto::machine::call_back::{CallBack, Owner};
 use lyncpin_proto::machine::call_journal::result::CallResult;
 use lyncpin_proto::machine::call_journal::{OpenCall, PartyChange, PhoneCall, Source, Whole};
 use lyncpin_proto::machine::dial_plan::Origin;
 use lyncpin_proto::machine::directory::Appearance;
 use lyncpin_proto::machine::number::Numbers;
+use lyncpin_proto::machine::person_id::Address;
 use lyncpin_proto::machine::personal_phone::own_phones;
 use lyncpin_proto::machine::transaction::fingerprint;
 use lyncpin_proto::machine::whole_call::{CallChange, CallNews, End, Part, Party, WholeCall};
@@ -14,7 +17,7 @@ use tracing::warn;
 
 use crate::actor::node::Node;
 use crate::actor::node::links::LinkEntry;
-use crate::actor::personal_phone::{choice, credited_users};
+use crate::actor::personal_phone::{choice, credited_users, key};
 
 pub(super) fn deliver(node: &Node, link: &LinkEntry, news: CallNews) {
     let feed = &node.call_feed;
@@ -64,10 +67,53 @@ impl Entries<'_> {
         let devices = self.call.devices.iter().chain(passed_by.iter().map(|part| &part.device));
         let users = devices.filter_map(|device| self.owners(device)).flat_map(|(_, users)| users).collect();
         let joined = if self.call.joined.is_empty() { String::new() } else { self.hash("key", &self.call.joined) };
-        let whole = Whole { users, joined };
-        if self.node.call_feed.watches_all || !whole.users.is_empty() {
+        let call_back = self.call_back(change.parts.iter().chain(&passed_by)).map(Box::new);
+        let whole = Whole { users, joined, call_back };
+        if self.node.call_feed.watches_all || !whole.users.is_empty() || whole.call_back.is_some() {
             self.merge(None, PhoneCall { whole: Some(whole), ..self.of_whole() });
         }
+    }
+
+    /// `None`: the call has not ended without an answer, or is the missed call of just one phone.
+    fn call_back<'p>(&self, parts: impl Iterator<Item = &'p Part>) -> Option<CallBack> {
+        let call = self.call;
+        let end = call.end.as_ref().filter(|_| call.joined.is_empty() && self.node.call_feed.has_page)?;
+        let has_missed = |part: &&Part| part.end.as_ref().is_some_and(|end| end.result == CallResult::Missed);
+        let missed: Vec<&Part> = parts.filter(has_missed).filter(|part| self.is_phone(&part.device)).collect();
+        let is_unanswered = matches!(end.result, CallResult::Missed | CallResult::Failed);
+        // A transfer that calls no phone, as to a mailbox, is what the person has meant.
+        let has_transfer_failed = !call.transferred_to.is_empty() && !call.unanswered_at.is_empty();
+        let is_lost = is_unanswered || call.is_abandoned || has_transfer_failed;
+        let is_customer_lost = is_lost && !self.is_phone(&call.origin) && !self.numbers.is_inside(&call.origin);
+        let caller = missed.first().map(|part| &part.other).or(is_customer_lost.then_some(&call.caller))?;
+        let rung = missed.iter().filter(|part| part.other.number == caller.number).map(|part| &part.device);
+        let tried = call.unanswered_at.iter().filter(|device| is_customer_lost && self.is_phone(device));
+        let phones: BTreeSet<&String> = rung.chain(tried).collect();
+        if (missed.len(), phones.len(), call.is_abandoned) == (1, 1, false) {
+            return None;
+        }
+        let owed_by = self.team(&phones);
+        let end = End { at: end.at, result: CallResult::Missed, failure: None };
+        let entry = self.entry(caller, Origin::Caller, 0, Some(&end));
+        let call = PhoneCall { id: entry.key.clone(), started_ms: call.started_at.0, ..entry };
+        (!owed_by.is_empty()).then_some(CallBack { call, owed_by, settled_by: None })
+    }
+
+    /// Who owes the call-back for a call that these phones have not answered.
+    fn team(&self, phones: &BTreeSet<&String>) -> Vec<Owner> {
+        let Self { node, call, link, .. } = self;
+        let users = phones.iter().filter_map(|device| self.owners(device)).flat_map(|(_, users)| users);
+        let of_page = users.filter(|user| node.records.store().read(&key(user)).is_some());
+        let people = of_page.filter_map(|user| node.call_feed.person_at.get()?(&Address::of(&user)));
+        let mut team: Vec<Owner> = people.map(Owner::Person).collect();
+        if call.is_abandoned && link.front_desk.load().queues.iter().any(|queue| queue.name == call.group) {
+            team.push(Owner::Queue { system: link.system.clone(), name: call.group.clone() });
+        }
+        let is_personal = !phones.is_empty() && call.group.is_empty();
+        if team.is_empty() && !is_personal && node.call_feed.watches_all {
+            team.push(Owner::FrontDesk);
+        }
+        team
     }
 
     fn merge(&self, phone: Option<&Appearance>, call: PhoneCall) {

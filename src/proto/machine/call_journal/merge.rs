@@ -70,6 +70,7 @@ impl PhoneCall {
         if let Some((own, theirs)) = self.whole.as_mut().zip(reported.whole.as_ref()) {
             own.users.extend(theirs.users.iter().cloned());
             own.joined.clone_from(&theirs.joined);
+            own.call_back.clone_from(&theirs.call_back);
         }
         self.leg.clone_from(&reported.leg);
         // The clocks of two nodes may differ.

@@ -23,14 +23,19 @@ use serde::{Deserialize, Serialize};
 use self::result::{CallFailure, CallResult, is_answered_elsewhere};
 use self::sighting::Sighting;
 use super::call::{CALLS_MAX, replaced_id};
+use super::call_back::CallBack;
 use super::device::{address_or_empty, is_same_number};
 use super::dial_plan::is_uncertain;
 use super::person_id::{Address, PersonId};
 use super::transaction::fingerprint;
 use crate::id::{Moment, SessionId};
 
-/// Ended calls that are kept for each phone, and shown to each person.
+/// Ended calls in the journal of a phone, which is written for each event.
 pub const RECENT_MAX: usize = 50;
+/// Earlier calls are kept for this long, in records that are written once.
+pub const WEEK_MS: u64 = 7 * 24 * 3_600_000;
+/// Calls of one phone in those records.
+pub const WEEK_CALLS_MAX: usize = 1_000;
 /// Sessions whose last report is remembered.
 const REPORTERS_MAX: usize = 3;
 /// For this time, an ended call in another session's report is taken as outdated. Later it is a new call: a queue
@@ -114,9 +119,17 @@ pub struct Whole {
     pub users: BTreeSet<String>,
     /// The key of the call in which it continues.
     pub joined: String,
+    /// It has ended, and a team owes the caller this call-back.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub call_back: Option<Box<CallBack>>,
 }
 
 impl PhoneCall {
+    /// The end, or else the beginning.
+    pub fn last_ms(&self) -> u64 {
+        self.ended_ms.unwrap_or(self.started_ms)
+    }
+
     /// The result of a call that has ended.
     pub fn result(&self) -> CallResult {
         match self {
@@ -294,6 +307,9 @@ pub struct Journal {
     pub users: BTreeSet<String>,
     /// Calls that have ever ended here.
     pub ended: u64,
+    /// The value of `ended` at the last [`Self::archive`].
+    #[serde(skip_serializing_if = "Option::is_none")]
+    archived: Option<u64>,
     pub open: Vec<OpenCall>,
     /// The calls that links have ended within the last minute, whatever the site's lists keep. They stop the second
     /// node's report, and complete the event streams.
@@ -352,6 +368,15 @@ impl Journal {
         for call in calls.filter(|call| !known.contains(call.id.as_str())) {
             call.people = call.users.iter().filter_map(|user| person_at(&Address::of(user))).collect();
         }
+    }
+
+    /// If the limit is about to remove a call of the last week, returns all calls that it has not returned before.
+    pub fn archive(&mut self, now: Moment) -> Option<Vec<PhoneCall>> {
+        let count = self.ended.saturating_sub(self.archived.unwrap_or(0)) as usize;
+        let calls = &self.recent[self.recent.len().saturating_sub(count)..];
+        calls.iter().rev().nth(RECENT_MAX).filter(|call| now.ms_from(Moment(call.last_ms())) < WEEK_MS)?;
+        self.archived = Some(self.ended);
+        Some(calls.to_vec())
     }
 
     /// Applies the limit, and the site's rule for privacy: `keep` may shorten a call, and returns false to delete it.

@@ -118,3 +118,16 @@ fn the_session_that_has_dialled_settles_an_uncertain_number() {
     assert_eq!(events(&mut journal, &reports), ["a ringing", "a answered"]);
     assert_eq!(journal.open[0].call.number, certain);
 }
+
+#[test]
+fn each_call_of_the_last_week_is_archived_once_before_it_leaves_the_journal() {
+    for (apart_ms, archived_count) in [(1_000, 153), (WEEK_MS / 40, 0)] {
+        let (mut journal, mut archived) = (Journal::default(), Vec::new());
+        for n in 0..200 {
+            journal.end(PhoneCall { started_ms: n, ..PhoneCall::default() }, Moment(n * apart_ms));
+            archived.extend(journal.archive(Moment(n * apart_ms)).into_iter().flatten().map(|call| call.started_ms));
+            journal.tidy(&|_| true);
+        }
+        assert_eq!(archived, Vec::from_iter(0..archived_count));
+    }
+}

@@ -1,8 +1,10 @@
 //! A person's marks on recent calls. The calls themselves are in the journal of the phone.
 
+use std::cmp::Reverse;
+
 use serde::{Deserialize, Serialize};
 
-use super::{MISSED_MAX, PersonalPhone};
+use super::{MISSED_MAX, MissedCall, OPEN_CALL_BACKS_MAX, PersonalPhone};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
@@ -13,8 +15,11 @@ pub struct CallMarks {
     pub seen_ms: u64,
     /// Newest first.
     pub handled: Vec<HandledCall>,
-    /// The times of the missed calls whose caller the person has talked to since.
+    /// The times of the missed calls whose call-backs are settled.
     pub returned_ms: Vec<u64>,
+    /// The numbers of the missed calls from this time on were translated by their origin.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub has_origin_since_ms: Option<u64>,
     /// The address has lost its holder. The next sign-in clears the list.
     pub is_of_former_holder: bool,
 }
@@ -67,13 +72,45 @@ impl PersonalPhone {
         self.marks = CallMarks { cleared_ms: now_ms, ..CallMarks::default() };
     }
 
-    /// The person talks to this number, which settles its missed calls.
     #[doc(hidden)]
-    pub fn talk_to(&mut self, number: &str) {
+    pub fn is_settled(&self, call: &MissedCall) -> bool {
+        self.marks.returned_ms.contains(&call.at_ms)
+    }
+
+    /// Closes the call-backs of these missed calls.
+    #[doc(hidden)]
+    pub fn settle(&mut self, is_meant: impl Fn(&MissedCall) -> bool) {
         let before = std::mem::take(&mut self.marks.returned_ms);
-        for call in self.missed.iter_mut().filter(|call| call.number == number || before.contains(&call.at_ms)) {
+        for call in self.missed.iter_mut().filter(|call| is_meant(call) || before.contains(&call.at_ms)) {
             call.is_seen = true;
             self.marks.returned_ms.push(call.at_ms);
         }
+    }
+
+    /// Keeps the last missed calls, and the last open one of each earlier caller.
+    pub(super) fn limit_missed(&mut self) {
+        self.missed.sort_by_key(|call| Reverse(call.at_ms));
+        for call in self.missed.split_off(MISSED_MAX.min(self.missed.len())) {
+            let is_repeated = self.missed.iter().any(|later| later.number == call.number && !self.is_settled(later));
+            if !is_repeated && !self.is_settled(&call) && self.missed.len() < OPEN_CALL_BACKS_MAX {
+                self.missed.push(call);
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_open_call_back_outlasts_settled_calls_and_a_caller_who_keeps_calling() {
+        let mut phone = PersonalPhone::default();
+        for at_ms in 0..1_000 {
+            let number = if at_ms % 2 == 0 { format!("tel:{at_ms}") } else { "tel:1".to_owned() };
+            phone.add_missed(MissedCall { id: at_ms.to_string(), number, at_ms, is_seen: false });
+            phone.settle(|call| call.at_ms % 2 == 0 && call.at_ms > 0);
+        }
+        assert_eq!(Vec::from_iter(phone.missed[MISSED_MAX..].iter().map(|call| &call.number)), ["tel:0"]);
     }
 }

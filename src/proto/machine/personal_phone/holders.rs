@@ -17,7 +17,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use super::{CallMarks, Choice, MISSED_MAX, MissedCall, PersonalPhone, PhoneAccount};
+use super::{CallMarks, Choice, MissedCall, PersonalPhone, PhoneAccount};
 use crate::machine::person_id::{Address, PersonId};
 
 /// Former holders of one address whose belongings wait. Of more, the oldest are removed.
@@ -51,6 +51,8 @@ pub struct Belongings {
     missed: Vec<MissedCall>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     favourites: Vec<String>,
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    contacts: BTreeMap<String, String>,
 }
 
 impl PersonalPhone {
@@ -120,7 +122,7 @@ impl PersonalPhone {
 
     #[doc(hidden)]
     pub fn has_belongings(&self) -> bool {
-        self.chosen.is_some() || !self.missed.is_empty() || !self.favourites.is_empty()
+        self.chosen.is_some() || !self.missed.is_empty() || !self.favourites.is_empty() || !self.contacts.is_empty()
     }
 
     /// The address is this domain account's. Every other one loses it.
@@ -154,8 +156,8 @@ impl PersonalPhone {
             (self.holders.domain, self.marks) = (None, CallMarks::of_former_holder());
             if self.has_belongings() {
                 let (chosen, missed) = (self.chosen.take(), std::mem::take(&mut self.missed));
-                let favourites = std::mem::take(&mut self.favourites);
-                self.put_aside(Belongings { id: id.to_owned(), chosen, missed, favourites });
+                let (favourites, contacts) = (std::mem::take(&mut self.favourites), std::mem::take(&mut self.contacts));
+                self.put_aside(Belongings { id: id.to_owned(), chosen, missed, favourites, contacts });
             }
         } else if was_signed_in && self.holders.domain.is_none() {
             // An older version has not noted whose calls these are. A choice shows nothing and grants nothing.
@@ -173,6 +175,7 @@ impl PersonalPhone {
         self.holders.local.remove(name);
         if self.holders.domain.is_none() && self.holders.local.is_empty() && self.sign_ins.is_empty() {
             (self.chosen, self.missed, self.favourites) = (None, Vec::new(), Vec::new());
+            self.contacts.clear();
             self.marks = CallMarks::of_former_holder();
         }
     }
@@ -188,8 +191,8 @@ impl PersonalPhone {
         };
         let new: Vec<MissedCall> = belongings.missed.iter().filter(is_new).cloned().collect();
         self.missed.extend(new);
-        self.missed.sort_by_key(|call| std::cmp::Reverse(call.at_ms));
-        self.missed.truncate(MISSED_MAX);
+        self.limit_missed();
+        self.add_contacts(&belongings.contacts);
     }
 
     /// Prepares for the belongings in `saved`, this address's record in a backup. False: they are another person's. Those
@@ -202,7 +205,8 @@ impl PersonalPhone {
         match (saved.domain_holder().or_else(signed_in), self.domain_holder()) {
             (Some(previous), Some(present)) if previous != present => {
                 let Self { chosen, missed, favourites, .. } = saved.clone();
-                self.put_aside(Belongings { id: previous.to_owned(), chosen, missed, favourites });
+                let contacts = saved.contacts.clone();
+                self.put_aside(Belongings { id: previous.to_owned(), chosen, missed, favourites, contacts });
                 return false;
             }
             (Some(previous), _) => self.holders.domain = Some(previous.to_owned()),

@@ -1,4 +1,5 @@
-//! The record of a person who uses the phone page: the chosen phone, missed calls, favourites, sign-ins and tokens.
+//! The record of a person who uses the phone page: the chosen phone, missed calls, favourites, contacts, sign-ins and
+//! tokens.
 
 pub mod call_marks;
 mod holders;
@@ -17,8 +18,11 @@ use super::appearance::{Appearance, AppearanceRef, split_phone};
 use super::directory::Directory;
 use super::person_id::PersonId;
 
-/// Missed calls in the record, and marks of each kind. Of more, the oldest are removed.
+/// The last missed calls in the record, and marks of each kind. An older call stays only while its call-back is open.
 pub const MISSED_MAX: usize = 50;
+/// All missed calls in the record. Of more, the oldest are removed.
+pub const OPEN_CALL_BACKS_MAX: usize = 300;
+const CONTACTS_MAX: usize = 200;
 /// Places where a person is signed in. If there are more, the one that was unused for the longest time ends.
 const SIGN_INS_MAX: usize = 8;
 /// The other node reports a dismissed call as missed within this time. Later, its id may belong to another call.
@@ -69,6 +73,10 @@ pub struct PersonalPhone {
     /// The people whom those addresses mean.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     favourite_people: BTreeMap<String, PersonId>,
+    /// The names that the person has given to numbers, by `tel:` URI.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    #[doc(hidden)]
+    pub contacts: BTreeMap<String, String>,
     #[serde(default, skip_serializing_if = "CallMarks::is_empty")]
     #[doc(hidden)]
     pub marks: CallMarks,
@@ -268,14 +276,20 @@ impl PersonalPhone {
     }
 
     /// Both nodes may report the same call.
-    pub fn add_missed(&mut self, call: MissedCall) {
-        let is_known = self.missed.iter().any(|existing| existing.id == call.id && existing.number == call.number);
+    pub fn add_missed(&mut self, mut call: MissedCall) {
+        let is_known = self.missed.iter().any(|known| {
+            known.id == call.id && known.number == call.number && known.at_ms.abs_diff(call.at_ms) <= DISMISS_TIMEOUT_MS
+        });
         let is_dismissed = self.dismissed.iter().any(|dismissed| dismissed.is(&call));
         if is_known || is_dismissed || self.elsewhere.as_ref().is_some_and(|answered| answered.is(&call)) {
             return;
         }
+        // The time identifies a call in the marks.
+        while self.missed.iter().any(|other| other.at_ms == call.at_ms) {
+            call.at_ms += 1;
+        }
         self.missed.insert(0, call);
-        self.missed.truncate(MISSED_MAX);
+        self.limit_missed();
     }
 
     /// The phone may report the call as missed before this, or after it.
@@ -308,6 +322,27 @@ impl PersonalPhone {
     pub fn add_favourite(&mut self, favourite: &str) {
         if self.favourites.len() < FAVOURITES_MAX && self.favourites.iter().all(|other| other != favourite) {
             self.favourites.push(favourite.to_owned());
+        }
+    }
+
+    /// An empty name removes the contact. False: the list is full.
+    #[doc(hidden)]
+    pub fn name_number(&mut self, number: &str, name: &str) -> bool {
+        self.contacts.remove(number);
+        let has_room = self.contacts.len() < CONTACTS_MAX;
+        if has_room && !name.is_empty() {
+            self.contacts.insert(number.to_owned(), name.to_owned());
+        }
+        has_room || name.is_empty()
+    }
+
+    /// Adds the contacts whose numbers have no name here, as far as there is room.
+    #[doc(hidden)]
+    pub fn add_contacts(&mut self, contacts: &BTreeMap<String, String>) {
+        for (number, name) in contacts {
+            if !self.contacts.contains_key(number) {
+                self.name_number(number, name);
+            }
         }
     }
 

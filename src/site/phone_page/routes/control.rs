@@ -150,16 +150,23 @@ struct Found {
     entries: Vec<DirectoryEntryView>,
 }
 
-/// Find colleagues by name, department or number.
+/// Find colleagues and contacts by name, department or number.
 #[utoipa::path(
     get, path = "/api/v1/phone/directory", operation_id = "phoneDirectory", tag = "Phone",
     params(Parameters),
     responses((status = 200, body = inline(Found), description = "At most 20 of them.")),
 )]
-async fn phone_book(State(state): Shared, Query(Parameters { search }): Query<Parameters>) -> Response {
-    let found = state.scans.run(state.backend(), move |backend| backend.directory(&search, None, FOUND_MAX)).await;
-    match found {
-        Ok((entries, total)) => Json(Found { total, entries }).into_response(),
-        Err(unanswered) => unanswered.into_response(),
-    }
+async fn phone_book(
+    State(state): Shared,
+    Extension(owner): Extension<Arc<Owner>>,
+    Query(Parameters { search }): Query<Parameters>,
+) -> Response {
+    let page = state.page();
+    let finding = state.scans.run(state.backend(), move |backend| {
+        let (own, own_total) =
+            page.map(|page| page.find_own_contacts(&owner.user, &search, FOUND_MAX)).unwrap_or_default();
+        let (others, total) = backend.directory(&search, None, FOUND_MAX);
+        Json(Found { total: own_total + total, entries: own.into_iter().chain(others).take(FOUND_MAX).collect() })
+    });
+    finding.await.into_response()
 }

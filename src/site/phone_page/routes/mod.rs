@@ -16,6 +16,7 @@ mod identity;
 mod invitation;
 mod number;
 mod own_password;
+mod recent;
 mod renewal;
 mod sign_in;
 mod sign_on;
@@ -44,6 +45,7 @@ fn table() -> RouteTable<PhoneState> {
     control::declare(&mut table);
     holder::declare(&mut table);
     number::declare(&mut table);
+    recent::declare(&mut table);
     events::declare(&mut table);
     tokens::declare(&mut table);
     dial::declare(&mut table);

@@ -10,14 +10,12 @@ use lyncpin_admin::http::response::answer;
 use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::table::RouteTable;
 use lyncpin_admin::view::role::Role;
-use lyncpin_admin::{NotDone, Refusal};
 use serde::Deserialize;
 use utoipa::ToSchema;
 use utoipa_axum::routes;
 
 use super::identity::Owner;
 use super::state::{PhoneState, Shared};
-use crate::phone_page::PhoneChoices;
 use crate::phone_page::target::ReadingView;
 
 pub(super) fn declare(table: &mut RouteTable<PhoneState>) {
@@ -48,8 +46,7 @@ async fn read_number(
     Extension(owner): Extension<Arc<Owner>>,
     JsonBody(NumberRequest { text }): JsonBody<NumberRequest>,
 ) -> Response {
-    let choices = state.backend().feature::<PhoneChoices>();
-    match choices.and_then(|choices| choices.phones.clone().ok_or_else(|| NotDone::from(Refusal::PhonePageOff))) {
+    match state.page() {
         Ok(phones) => Json(phones.reading_view(&owner.user, &text)).into_response(),
         Err(error) => answer(Err(error)),
     }

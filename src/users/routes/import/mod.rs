@@ -3,7 +3,7 @@
 mod people;
 mod phones;
 mod plan;
-mod upload;
+pub(crate) mod upload;
 
 use std::sync::Arc;
 
@@ -38,14 +38,10 @@ const EXAMPLE_FILE: &str =
 
 #[derive(ToSchema)]
 #[schema(value_type = String, format = Binary)]
-struct File(());
+pub(crate) struct File(());
 
-pub(super) fn declare(table: &mut RouteTable<AdminState>) {
-    table.add(
-        routes!(import).layer(Extension(Arc::new(ImportQueue::default()))),
-        Role::Operator,
-        Audit::Change("imported users"),
-    );
+pub(super) fn declare(table: &mut RouteTable<AdminState>, imports: Arc<ImportQueue>) {
+    table.add(routes!(import).layer(Extension(imports)), Role::Operator, Audit::Change("imported users"));
 }
 
 #[derive(Deserialize, IntoParams)]

@@ -336,7 +336,7 @@ impl Comparison {
                 .collect(),
             // A row may have several.
             faults: faults.chunk_by(|one, next| one.line == next.line).count(),
-            problems: problems.take(REPORTED_MAX).map(row_problem).collect(),
+            problems: problems.take(REPORTED_MAX).map(RowProblemView::from_problem).collect(),
             ..ImportView::default()
         };
         Plan { users, view, entered_after, obstacle, ..Plan::default() }
@@ -401,17 +401,6 @@ fn change(change: &str, user: &ListedUser, details: Vec<String>) -> ImportChange
 
 fn place(user: &ListedUser) -> Vec<String> {
     vec![format!("{} at {}", user.appearance.line, user.appearance.device)]
-}
-
-fn row_problem(problem: &Problem) -> RowProblemView {
-    RowProblemView {
-        is_warning: !problem.is_fault(),
-        line: problem.line,
-        field: problem.key.clone(),
-        value: problem.value.clone(),
-        says: problem.allowed.clone(),
-        remedy: problem.remedy.clone(),
-    }
 }
 
 /// "device: 5101 → 5102"

@@ -14,7 +14,7 @@ use crate::files::workbook::process::{self, ReadError};
 
 /// The last three members are those of [`UsersSheet`], and empty for other files.
 #[derive(Default)]
-pub(super) struct Upload {
+pub(crate) struct Upload {
     pub name: String,
     pub bytes: Vec<u8>,
     pub sheets: Vec<String>,
@@ -23,7 +23,7 @@ pub(super) struct Upload {
 }
 
 #[derive(Debug, thiserror::Error)]
-pub(super) enum UploadError {
+pub(crate) enum UploadError {
     #[error(transparent)]
     Workbook(#[from] ReadError),
     #[error("{0}; divide the file, or raise the limit")]

@@ -1,0 +1,148 @@
+//! `lyncpin contacts`: lists, changes and imports outside contacts over a node's admin API.
+
+use std::io::{self, Write};
+use std::path::PathBuf;
+use std::process::ExitCode;
+
+use clap::{Args, Parser, Subcommand};
+use lyncpin_users::entered_contacts::{ContactFields, ContactView, ContactsView};
+
+use super::ctl::{Call, Failed, Method, NodeOptions, escaped, exit_status, print_json, read, table};
+use super::users::import::Import;
+
+const PATH: &str = "/api/v1/contacts";
+
+const EXAMPLES: &str = "\
+Examples:
+  lyncpin contacts add --name 'Anna Sommer' --company 'Hafen GmbH' --number '+49 40 555012'
+  lyncpin contacts import customers.xlsx --dry-run
+  lyncpin contacts export > contacts.csv";
+
+/// List, add, edit, remove, export and import the outside contacts of a running node or pair.
+#[derive(Debug, Parser)]
+#[command(name = "contacts", after_help = EXAMPLES)]
+pub(super) struct Contacts {
+    #[command(flatten)]
+    node: NodeOptions,
+    /// Report as JSON, for programs.
+    #[arg(long, global = true)]
+    json: bool,
+    #[command(subcommand)]
+    what: What,
+}
+
+#[derive(Debug, Subcommand)]
+enum What {
+    /// List the first 1,000 contacts, with their ids.
+    List {
+        /// Part of a name, a company or a number.
+        like: Option<String>,
+    },
+    /// Add a contact.
+    Add(Fields),
+    /// Change these fields of a contact.
+    Edit {
+        /// As in the list.
+        id: String,
+        #[command(flatten)]
+        fields: Fields,
+    },
+    /// Remove a contact.
+    Remove {
+        /// As in the list.
+        id: String,
+    },
+    /// Print all contacts as CSV, which `import` reads again.
+    Export,
+    /// Add the contacts of a spreadsheet (Excel, LibreOffice, CSV) or of a vCard file.
+    Import {
+        /// The file to import.
+        file: PathBuf,
+        /// Only show what would change.
+        #[arg(long)]
+        dry_run: bool,
+        /// Remove the contacts and numbers that are not in the file.
+        #[arg(long)]
+        replace: bool,
+        /// Do so even if that removes more than half of the contacts.
+        #[arg(long)]
+        accept_loss: bool,
+        /// The sheet of a workbook.
+        #[arg(long, value_name = "NAME")]
+        sheet: Option<String>,
+    },
+}
+
+#[derive(Clone, Debug, Args)]
+struct Fields {
+    /// The name of a person, a queue or a group.
+    #[arg(long)]
+    name: Option<String>,
+    /// The company.
+    #[arg(long)]
+    company: Option<String>,
+    /// The mail address.
+    #[arg(long)]
+    mail: Option<String>,
+    /// A number as people write it. Repeat it for each number.
+    #[arg(long)]
+    number: Vec<String>,
+}
+
+impl Fields {
+    /// The body of a request, with these fields in place of the stored ones.
+    fn over(&self, stored: ContactFields) -> Vec<u8> {
+        let Self { name, company, mail, number } = self.clone();
+        let fields = ContactFields {
+            name: name.unwrap_or(stored.name),
+            company: company.unwrap_or(stored.company),
+            title: stored.title,
+            mail: mail.unwrap_or(stored.mail),
+            numbers: if number.is_empty() { stored.numbers } else { number },
+        };
+        serde_json::to_vec(&fields).unwrap_or_default()
+    }
+}
+
+impl Contacts {
+    pub fn run(&self, out: &mut impl Write, err: &mut impl Write) -> io::Result<ExitCode> {
+        exit_status(self.execute(out), "contacts", self.json, out, err)
+    }
+
+    fn execute(&self, out: &mut impl Write) -> Result<(), Failed> {
+        let call = Call::of(&self.node)?;
+        let find = |search: &str| call.get(&format!("{PATH}?limit=1000&search={}", escaped(search)));
+        let response = match &self.what {
+            What::List { like } => find(like.as_deref().unwrap_or_default())?,
+            What::Add(fields) => call.send(Method::Post, PATH, &fields.over(ContactFields::default()))?,
+            What::Edit { id, fields } => {
+                let stored = read::<ContactsView>(find(id)?)?.contacts.into_iter().find(|one| one.id == *id);
+                let stored = stored.ok_or_else(|| Failed::Reason(format!("no contact has the id {id:?}")))?;
+                call.send(Method::Put, &format!("{PATH}/{id}"), &fields.over(stored.contact))?
+            }
+            What::Remove { id } => call.send(Method::Delete, &format!("{PATH}/{}", escaped(id)), &[])?,
+            What::Export => return Ok(out.write_all(&call.bytes(&format!("{PATH}.csv"))?)?),
+            &What::Import { ref file, dry_run, replace, accept_loss, ref sheet } => {
+                let (sheet, json) = (sheet.as_deref(), self.json);
+                let import =
+                    Import { noun: "contact", file, sheet, columns: None, dry_run, replace, accept_loss, json };
+                return import.run(&call, out);
+            }
+        };
+        match self.what {
+            _ if self.json => print_json(out, &response),
+            What::List { .. } => list(out, read(response)?),
+            _ => Ok(writeln!(out, "{}", response["done"].as_str().unwrap_or_default())?),
+        }
+    }
+}
+
+fn list(out: &mut impl Write, ContactsView { total, contacts }: ContactsView) -> Result<(), Failed> {
+    let row = |ContactView { id, contact }| vec![id, contact.name, contact.company, contact.numbers.join(", ")];
+    let rows = Vec::from_iter(contacts.into_iter().map(row));
+    table(out, &["ID", "NAME", "COMPANY", "NUMBERS"], &rows)?;
+    if total > rows.len() {
+        writeln!(out, "  and {} more", total - rows.len())?;
+    }
+    Ok(())
+}

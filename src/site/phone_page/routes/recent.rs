@@ -1,0 +1,94 @@
+//! The calls of the last week, and what a person can do with a recent call: settle it, or name its number.
+
+use std::sync::Arc;
+
+use axum::extract::State;
+use axum::response::{IntoResponse, Response};
+use axum::{Extension, Json};
+use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
+use lyncpin_admin::http::response::answer;
+use lyncpin_admin::routes::audit::Audit;
+use lyncpin_admin::routes::responses::{Executed, Failed, Refused};
+use lyncpin_admin::routes::table::RouteTable;
+use lyncpin_admin::{Done, RecentCallView, Role};
+use serde::Deserialize;
+use utoipa::ToSchema;
+use utoipa_axum::routes;
+
+use super::identity::Owner;
+use super::state::{PhoneState, Shared};
+use crate::phone_page::call_backs::Settlement;
+
+pub(super) fn declare(table: &mut RouteTable<PhoneState>) {
+    table.add(routes!(week), Role::User, Audit::None);
+    table.add(routes!(settle), Role::User, Audit::None);
+    table.add(routes!(name_number), Role::User, Audit::None);
+}
+
+/// The person's recent calls, with up to 1,000 of the last week.
+#[utoipa::path(
+    get, path = "/api/v1/phone/recent", operation_id = "recentCalls", tag = "Phone",
+    responses((status = 200, body = Vec<RecentCallView>, description = "Newest first.")),
+)]
+async fn week(State(state): Shared, Extension(owner): Extension<Arc<Owner>>) -> Response {
+    match state.page() {
+        Ok(page) => state.scans.run(state.backend(), move |_| Json(page.week_view(&owner.user))).await.into_response(),
+        Err(error) => answer(Err(error)),
+    }
+}
+
+/// Both members are those of a recent call.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct DoneRequest {
+    number: String,
+    at_ms: u64,
+}
+
+impl RequestBody for DoneRequest {
+    const EXAMPLE: &str = r#"{"number": "tel:+4930555012", "at_ms": 1800000000000}"#;
+}
+
+/// Settle a missed call and the earlier ones of its caller, also for the person's teams.
+#[utoipa::path(
+    post, path = "/api/v1/phone/done", operation_id = "settleCallBack", tag = "Phone",
+    request_body = DoneRequest,
+    responses(Executed, Refused, Failed),
+)]
+async fn settle(
+    State(state): Shared,
+    Extension(owner): Extension<Arc<Owner>>,
+    JsonBody(DoneRequest { number, at_ms }): JsonBody<DoneRequest>,
+) -> Response {
+    let settlement = Settlement { numbers: vec![number], until_ms: at_ms, group: None };
+    let settled = async { state.page()?.settle_call_backs(&owner.user, &settlement).await };
+    answer(settled.await.map(|()| Done::new("done")))
+}
+
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct NameRequest {
+    /// A `tel:` URI, as a recent call has it.
+    number: String,
+    /// Empty: the name is removed.
+    name: String,
+}
+
+impl RequestBody for NameRequest {
+    const EXAMPLE: &str = r#"{"number": "tel:+4930555012", "name": "Anna Sommer"}"#;
+}
+
+/// Give a number a name that only this person sees.
+#[utoipa::path(
+    put, path = "/api/v1/phone/contact", operation_id = "nameNumber", tag = "Phone",
+    request_body = NameRequest,
+    responses(Executed, Refused, Failed),
+)]
+async fn name_number(
+    State(state): Shared,
+    Extension(owner): Extension<Arc<Owner>>,
+    JsonBody(NameRequest { number, name }): JsonBody<NameRequest>,
+) -> Response {
+    let named = async { state.page()?.name_number(&owner.user, &number, &name).await };
+    answer(named.await.map(|()| Done::new("done")))
+}

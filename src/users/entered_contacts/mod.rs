@@ -1,0 +1,137 @@
+//! The outside contacts that administrators add or import. They are stored for the pair, and a restore brings them back.
+//!
+//! A number is stored as it was written, so that it follows a corrected dial plan.
+
+mod changes;
+mod import;
+pub(crate) mod routes;
+mod view;
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use lyncpin_admin::{NotDone, Refusal};
+use lyncpin_node::memory_limit::NoRoom;
+use lyncpin_node::runtime::run_blocking;
+use lyncpin_node::store::kinds::ENTERED_CONTACTS;
+use lyncpin_node::store::site::Edit;
+use lyncpin_node::store::{Record, part_of};
+use lyncpin_proto::machine::dial_plan::DialPlan;
+use lyncpin_proto::machine::phone_book::{Contact, uri_of_number};
+use lyncpin_proto::machine::restore::{Skip, Tally};
+use lyncpin_proto::machine::user_list::PERSON_CHARS_MAX;
+use lyncpin_proto::machine::written_number::WrittenNumber;
+
+use self::changes::ContactChanges;
+pub use self::view::{ContactFields, ContactView, ContactsView};
+use crate::contacts::{BATCH, ContactBucket, ListedContact};
+use crate::feature::Users;
+use crate::files::NUMBERS_MAX;
+use crate::records::bucket_of;
+
+const CONTACTS_MAX: usize = 100_000;
+
+/// Why contacts were not changed.
+#[derive(Debug, thiserror::Error)]
+enum ContactRefused {
+    #[error("there would be more than {CONTACTS_MAX} contacts; remove some")]
+    TooMany,
+    #[error("{0}; import fewer contacts, or raise the limit")]
+    NoRoom(#[from] NoRoom),
+    #[error("there is no such contact; it may have been removed")]
+    Unknown,
+    #[error("a contact with this name and number exists; edit that one")]
+    Exists,
+    #[error("a contact needs a name or a company, and 1 to {NUMBERS_MAX} numbers")]
+    Incomplete,
+    #[error("a text of a contact has at most {PERSON_CHARS_MAX} characters")]
+    TooLong,
+    #[error("{number:?} cannot be dialled; write one number, such as +49 89 1234-5130")]
+    NoNumber { number: String },
+    #[error("{says}; {remedy}")]
+    File { says: String, remedy: String },
+}
+
+/// The text that is stored for a number. A PIN is left out, because everybody can read the phone book.
+fn stored_number(text: &str, plan: &DialPlan) -> Option<String> {
+    uri_of_number(plan, text)?;
+    let written = WrittenNumber::read(text).ok()?;
+    Some(if written.pin.is_some() { written.text } else { text.trim().to_owned() })
+}
+
+/// A stored contact with `tel:` URIs.
+pub(crate) fn translated(contact: Contact, plan: &DialPlan) -> Contact {
+    Contact { numbers: contact.numbers.iter().filter_map(|number| uri_of_number(plan, number)).collect(), ..contact }
+}
+
+/// The text by which a removal is remembered for a restore.
+fn right_of(id: &str) -> String {
+    format!("contact {id}")
+}
+
+impl Users {
+    /// Lets `decide` change the present contacts on a thread that may block, and stores the result. After a failure, a
+    /// part of it may be stored; the same call completes it.
+    async fn change_contacts<T: Send + 'static>(
+        &self,
+        decide: impl FnOnce(&mut ContactChanges) -> Result<T, ContactRefused> + Send + 'static,
+    ) -> Result<T, NotDone> {
+        if self.node.serves_alone {
+            return Err(Refusal::ServesAlone.into());
+        }
+        let records = self.list.records();
+        records.store().catch_up().await.map_err(NotDone::failed)?;
+        let (list, plan) = (self.list.clone(), self.dial_plan());
+        let deciding = run_blocking(move || {
+            let mut changes = ContactChanges::new(list.listed_contacts(ENTERED_CONTACTS), plan);
+            decide(&mut changes).map(|result| (result, changes.changed))
+        });
+        let (result, changed) = deciding.await.map_err(NotDone::refused)?;
+        let removed = Vec::from_iter(changed.iter().filter(|(_, next)| next.is_none()).map(|(id, _)| right_of(id)));
+        records.note_removed(&removed, self.list.now_ms()).await.map_err(NotDone::failed)?;
+        let mut by_key: BTreeMap<Arc<str>, BTreeMap<String, Option<Contact>>> = BTreeMap::new();
+        for (id, next) in changed {
+            by_key.entry(bucket_of(ENTERED_CONTACTS, &id).into()).or_default().insert(id, next);
+        }
+        let apply = |key: &str, stored: Option<&ContactBucket>| {
+            let mut bucket = stored.cloned().unwrap_or_default();
+            for (id, next) in &by_key[key] {
+                bucket.contacts.retain(|listed| listed.id != *id);
+                bucket.contacts.extend(next.clone().map(|contact| ListedContact { id: id.clone(), contact }));
+            }
+            if bucket.contacts.is_empty() { Edit::Remove } else { Edit::Put(bucket) }
+        };
+        self.list.edit_many(&Vec::from_iter(by_key.keys().cloned()), BATCH, apply).await.map_err(NotDone::failed)?;
+        Ok(result)
+    }
+
+    /// Adds the contacts of a backup that are missing, unless they were removed after it.
+    pub async fn restore_contacts(
+        &self,
+        saved: Vec<Record>,
+        is_removed: impl Fn(&str) -> bool + Send + 'static,
+    ) -> Result<Tally, NotDone> {
+        self.change_contacts(move |changes| {
+            let mut tally = Tally::default();
+            for record in saved {
+                let bucket = part_of::<ContactBucket, ContactBucket>(&record);
+                let bucket = bucket.inspect_err(|_| tally.skip(Skip::Unreadable, &record.key)).unwrap_or_default();
+                for ListedContact { id, contact } in bucket.contacts {
+                    let name = contact.person.name.clone();
+                    if changes.stored.contains_key(&id) || changes.find(&contact).is_some() {
+                        tally.skip(Skip::Present, &name);
+                    } else if is_removed(&right_of(&id)) {
+                        tally.skip(Skip::Removed, &name);
+                    } else if changes.stored.len() + tally.restored >= CONTACTS_MAX {
+                        tally.skip(Skip::Limit, &name);
+                    } else {
+                        changes.changed.insert(id, Some(contact));
+                        tally.restored += 1;
+                    }
+                }
+            }
+            Ok(tally)
+        })
+        .await
+    }
+}

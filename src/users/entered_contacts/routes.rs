@@ -1,0 +1,166 @@
+//! `/api/v1/contacts`.
+
+use std::sync::Arc;
+
+use axum::extract::{Path, Query, Request, State};
+use axum::http::{StatusCode, header};
+use axum::response::{IntoResponse, Response};
+use axum::{Extension, Json};
+use lyncpin_admin::http::json_body::JsonBody;
+use lyncpin_admin::http::response::{Problem, answer, json_or_problem, problem};
+use lyncpin_admin::routes::audit::Audit;
+use lyncpin_admin::routes::responses::{Executed, Failed, Refused};
+use lyncpin_admin::routes::state::{AdminState, Shared};
+use lyncpin_admin::routes::table::RouteTable;
+use lyncpin_admin::{Done, NotDone, Role};
+use lyncpin_node::store::kinds::ENTERED_CONTACTS;
+use serde::Deserialize;
+use utoipa::IntoParams;
+use utoipa_axum::router::UtoipaMethodRouterExt;
+use utoipa_axum::routes;
+
+use super::changes::ContactChanges;
+use super::import::ImportTerms;
+use super::{ContactFields, ContactRefused, ContactsView};
+use crate::feature::Users;
+use crate::routes::import::File;
+use crate::routes::import::upload::Upload;
+use crate::routes::import_queue::ImportQueue;
+use crate::view::ImportView;
+
+const LISTED_MAX: usize = 1_000;
+const LISTED_USUAL: usize = 50;
+
+pub(crate) fn declare(table: &mut RouteTable<AdminState>, imports: Arc<ImportQueue>) {
+    table.add(routes!(list), Role::Operator, Audit::None);
+    table.add(routes!(export), Role::Operator, Audit::Download("exported the contacts"));
+    table.add(routes!(add), Role::Operator, Audit::Change("added a contact"));
+    table.add(routes!(edit), Role::Operator, Audit::Change("changed the contact"));
+    table.add(routes!(remove), Role::Operator, Audit::Change("removed the contact"));
+    table.add(routes!(import).layer(Extension(imports)), Role::Operator, Audit::Change("imported contacts"));
+}
+
+async fn read(state: &AdminState, respond: impl FnOnce(&Users) -> Response + Send + 'static) -> Response {
+    match state.backend().feature::<Users>() {
+        Ok(users) => state.scans.run(state.backend(), move |_| respond(&users)).await.into_response(),
+        Err(error) => answer(Err(error)),
+    }
+}
+
+async fn change<T: Send + 'static>(
+    state: &AdminState,
+    decide: impl FnOnce(&mut ContactChanges) -> Result<T, ContactRefused> + Send + 'static,
+) -> Result<T, NotDone> {
+    state.backend().feature::<Users>()?.change_contacts(decide).await
+}
+
+#[derive(Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+struct Parameters {
+    /// Parts of a name or company, the digits of a number, or an id.
+    #[serde(default)]
+    search: String,
+    #[param(default = json!(LISTED_USUAL), maximum = 1_000)]
+    limit: Option<usize>,
+}
+
+/// The outside contacts that were added or imported.
+#[utoipa::path(
+    get, path = "/api/v1/contacts", operation_id = "contacts", tag = "Look",
+    params(Parameters),
+    responses((status = 200, body = ContactsView, description = "The first of them."), Refused, Failed),
+)]
+async fn list(State(state): Shared, Query(Parameters { search, limit }): Query<Parameters>) -> Response {
+    let max = limit.unwrap_or(LISTED_USUAL).min(LISTED_MAX);
+    let find = move |users: &Users| ContactsView::find(users.list.listed_contacts(ENTERED_CONTACTS), &search, max);
+    read(&state, move |users| Json(find(users)).into_response()).await
+}
+
+/// All of those contacts as a table that a spreadsheet opens and an import reads again.
+#[utoipa::path(
+    get, path = "/api/v1/contacts.csv", operation_id = "exportContacts", tag = "Look",
+    responses(
+        (status = 200, body = String, content_type = "text/csv", description = "No cell is a formula."),
+        Refused,
+        Failed,
+    ),
+)]
+async fn export(State(state): Shared) -> Response {
+    let headers = [
+        (header::CONTENT_TYPE, "text/csv; charset=utf-8"),
+        (header::CONTENT_DISPOSITION, "attachment; filename=\"contacts.csv\""),
+    ];
+    let all = |users: &Users| ContactsView::find(users.list.listed_contacts(ENTERED_CONTACTS), "", usize::MAX);
+    read(&state, move |users| (headers, all(users).csv(&users.dial_plan())).into_response()).await
+}
+
+/// Add a contact.
+#[utoipa::path(
+    post, path = "/api/v1/contacts", operation_id = "addContact", tag = "Act",
+    request_body = ContactFields,
+    responses(Executed, Refused, Failed),
+)]
+async fn add(State(state): Shared, JsonBody(fields): JsonBody<ContactFields>) -> Response {
+    let added = change(&state, |contacts| contacts.add(fields.checked(&contacts.plan)?)).await;
+    answer(added.map(|()| Done::new("the contact was added")))
+}
+
+/// Change a contact.
+#[utoipa::path(
+    put, path = "/api/v1/contacts/{id}", operation_id = "changeContact", tag = "Act",
+    params(("id" = String, Path, description = "As in the list.")),
+    request_body = ContactFields,
+    responses(Executed, Refused, Failed),
+)]
+async fn edit(State(state): Shared, Path(id): Path<String>, JsonBody(fields): JsonBody<ContactFields>) -> Response {
+    let changed = change(&state, |contacts| contacts.replace(id, Some(fields.checked(&contacts.plan)?))).await;
+    answer(changed.map(|()| Done::new("the contact was changed")))
+}
+
+/// Remove a contact.
+#[utoipa::path(
+    delete, path = "/api/v1/contacts/{id}", operation_id = "removeContact", tag = "Act",
+    params(("id" = String, Path, description = "As in the list.")),
+    responses(Executed, Refused, Failed),
+)]
+async fn remove(State(state): Shared, Path(id): Path<String>) -> Response {
+    answer(change(&state, |contacts| contacts.replace(id, None)).await.map(|()| Done::new("the contact was removed")))
+}
+
+/// Add the contacts of a file, or show what that would change.
+///
+/// A row with the name and a number of a stored contact changes that contact. In the result, `users` counts contacts.
+#[utoipa::path(
+    post, path = "/api/v1/contacts/import", operation_id = "importContacts", tag = "Act",
+    params(ImportTerms),
+    request_body(
+        content = inline(File),
+        content_type = "application/octet-stream",
+        description = "A workbook, a table of any spreadsheet, or vCards.",
+    ),
+    responses(
+        (status = 200, body = ImportView, description = "The changes that were made, or would be."),
+        (status = 408, body = Problem, description = "The file was cut off, or came too slowly."),
+        Refused,
+        (status = 413, body = Problem, description = "The file is too long for [users] file_bytes_max, or for the memory."),
+        Failed,
+    ),
+)]
+async fn import(
+    State(state): Shared,
+    Extension(imports): Extension<Arc<ImportQueue>>,
+    Query(terms): Query<ImportTerms>,
+    request: Request,
+) -> Result<Response, Response> {
+    let config = state.backend().feature::<Users>().map_err(|error| answer(Err(error)))?.config.clone();
+    let (bytes, turn) = imports.receive(request, &config.users).await.map_err(IntoResponse::into_response)?;
+    let upload = Upload::from_file(String::new(), bytes, terms.sheet.clone(), &config.users).await;
+    let Upload { bytes, sheets, notes, .. } = upload.map_err(IntoResponse::into_response)?;
+    if terms.replace && terms.sheet.is_none() && sheets.len() > 1 {
+        let reason = "the workbook has several sheets, and the contacts of the others would be removed; choose a sheet";
+        return Err(problem(StatusCode::CONFLICT, reason));
+    }
+    // The turn goes with the file: if the client leaves, the next import still waits until this memory is free.
+    let imported = change(&state, move |contacts| Ok((contacts.import(bytes, &terms, &config)?, turn))).await;
+    Ok(json_or_problem(imported.map(|(view, _)| ImportView { sheets, workbook: notes, ..view })))
+}
