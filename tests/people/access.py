@@ -73,7 +73,7 @@ def list_of_every_access(site: Site) -> None:
     provider = with_anna(site)
     provider.set_account("ada", email="ada@contoso.com", roles=["lyncpin-administrator"])
     token, anna = at_admin_page(provider, "anna"), at_phone(provider, "anna", "5101")
-    browser = signed_in(provider, "ada", f"{ADMIN}/#settings")
+    browser = signed_in(provider, "ada", f"{ADMIN}/#settings/accounts")
     browser.sees("#signed-in", "Admin page: operator, single sign-on, 1 sign-in")
     browser.sees("#signed-in", "Phone page: 1 sign-in, 1 token")
     for name in ("sso:anna@contoso.com", "Anna"):

@@ -1,4 +1,4 @@
-"""People, restores, invitations and single sign-on. Each case has a new site.
+"""People, contacts, restores, invitations and single sign-on. Each case has a new site.
 
 SEED and STEPS shape the random cases. An upgrade runs only if it is named: it begins with LYNCPIN, and ends with LYNCPIN_NEXT.
 """
@@ -7,6 +7,7 @@ from collections.abc import Callable
 from contextlib import closing
 
 import access
+import contacts
 import cost
 import domain
 import identity
@@ -20,8 +21,9 @@ from installation import Site
 from suite import chosen, run_cases
 
 CASES: list[Callable[[Site], None]] = [*identity.CASES, *domain.CASES, *restores.CASES, random_changes, random_changes_of_the_file]
-CASES += [*single_sign_on.CASES, *access.CASES, *names.CASES, *sign_ins.CASES, *questions.CASES]
-BY_NAME = {case.__name__: case for case in [*CASES, names.upgrade, questions.upgrade_without_a_question, cost.sign_in_cost]}
+CASES += [*single_sign_on.CASES, *access.CASES, *names.CASES, *sign_ins.CASES, *questions.CASES, *contacts.CASES]
+IF_NAMED = [names.upgrade, questions.upgrade_without_a_question, cost.sign_in_cost, contacts.contacts_and_week_cost]
+BY_NAME = {case.__name__: case for case in [*CASES, *IF_NAMED]}
 
 
 def run(name: str) -> None:

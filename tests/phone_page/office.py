@@ -8,7 +8,7 @@ ADMIN, PAGE = "http://127.0.0.1:8480", "http://127.0.0.1:8081"
 # Any page of another origin will do.
 CRM = "http://localhost:8081/livez"
 MARKUP = "<img src=x> & {number}"
-# Grace uses the page.
+# Grace uses the page, at the front desk.
 GRACE, ZOE, KENJI, MARKED, WITHOUT_REMOTE_CONTROL = "5101", "5102", "5103", "5104", "5105"
 NAMES = {GRACE: "Grace Hopper", ZOE: "Zoë Weiß", KENJI: "Kenji Sato", MARKED: MARKUP, WITHOUT_REMOTE_CONTROL: "Olive Stone"}
 # This phone is plugged in, but has no person yet.
@@ -50,7 +50,7 @@ list = "full"
 [phone_page]
 listen = ["tcp://127.0.0.1:8081"]
 crm_url = "{crm}?phone={{number}}&name={{name}}"
-callers_shown_to = ["all"]
+callers_shown_to = ["all", "grace@contoso.com"]
 """
 
 
@@ -70,13 +70,13 @@ class Office(Asterisk):
     def add_person(self, phone: str) -> None:
         self.ask(f"phone {phone} {'plain' if phone == WITHOUT_REMOTE_CONTROL else ''}")
         account = {"password": PASSWORD} if phone in (GRACE, WITHOUT_REMOTE_CONTROL) else {}
-        person = {"name": NAMES[phone], "device": phone} | account
+        person = {"name": NAMES[phone], "device": phone, "user": "grace@contoso.com" if phone == GRACE else ""} | account
         until(f"{phone} is added", lambda: accepted("POST", f"{ADMIN}/api/v1/people", person))
 
     def list_users(self, *users: tuple[str, str]) -> None:
-        """Further users, each with a phone and a name."""
-        rows = "".join(f"sip:user{phone}@contoso.com,tel:+4989123{phone};ext={phone},{phone},{name}\n" for phone, name in users)
-        self.users_file.with_suffix(".new").write_text(f"sip,line,device,name\n{rows}")
+        """Further users, each with a phone and a name. Twenty of them are a department."""
+        rows = "".join(f"sip:user{phone}@contoso.com,tel:+4989123{phone};ext={phone},{phone},{name},Team {int(phone) // 20}\n" for phone, name in users)
+        self.users_file.with_suffix(".new").write_text(f"sip,line,device,name,department\n{rows}")
         self.users_file.with_suffix(".new").replace(self.users_file)
 
     def customer_dials(self, name: str, number: str) -> str:

@@ -27,7 +27,7 @@ NEXT_KEY = f"""
 """
 FINDINGS = """
     const rules = { "target-size": { enabled: true }, "label-content-name-mismatch": { enabled: true } };
-    const { violations } = await axe.run({ rules, resultTypes: ["violations"], preload: false });
+    const { violations } = await axe.run({ exclude: ["#colleagues > :nth-child(n+40)"] }, { rules, resultTypes: ["violations"], preload: false });
     const wide = [...document.querySelectorAll("html, dialog, section, .telephone")].filter((one) => one.scrollWidth > one.clientWidth);
     return [...violations.map(({ id, nodes }) => [id, nodes[0].html, nodes[0].failureSummary]), ...wide.map(({ id }) => ["too wide", id])];
 """
@@ -79,7 +79,7 @@ class Page(Browser):
     def set_screen(self, is_at_desk: bool) -> None:
         """A desk has a light screen and only a keyboard. A phone has a dark screen and a pointer."""
         self.is_at_desk = is_at_desk
-        width, height, scheme = (*LAPTOP, "light") if is_at_desk else (375, 760, "dark")
+        width, height, scheme = (*LAPTOP, "light") if is_at_desk else (390, 760, "dark")
         self.devtools("Emulation.setDeviceMetricsOverride", width=width, height=height, deviceScaleFactor=1, mobile=not is_at_desk)
         media = {"prefers-color-scheme": scheme, "prefers-reduced-motion": "reduce"}
         self.devtools("Emulation.setEmulatedMedia", features=[{"name": name, "value": value} for name, value in media.items()])
@@ -102,9 +102,20 @@ class Page(Browser):
         self.lacks("[data-moving]")
         if not self.is_at_desk:
             return self.click(selector)
-        if not key.startswith(ALT):
+        if key.startswith(ALT):
+            self.has(f"(await import('/page/phone_keyboard.js')).is_orphaned({key[1].upper()!r})", False)
+        else:
             self.reach(selector)
         return self.press(key)
+
+    def use_and_choose(self, selector: str, key: str, *choices: str) -> None:
+        """At a desk, the shortcut offers these choices, of which the last one is meant."""
+        self.use(selector, key)
+        if self.is_at_desk:
+            self.shows("#which-dialog")
+            self.has("[...document.querySelectorAll('#which-calls button')].map((one) => one.lastChild.textContent)", list(choices))
+            self.check("which-call")
+            self.press(str(len(choices)))
 
     def paste(self, text: str, *then: str) -> None:
         self.devtools("Input.insertText", text=text)

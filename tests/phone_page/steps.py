@@ -1,4 +1,4 @@
-"""Every function of the phone page: at a desk with the keyboard alone, then at a phone's width with clicks.
+"""Every function of the phone page: at a phone's width with clicks, then at a desk with the keyboard alone.
 
 To save processor time, each step runs at one width, and those that load many pages do not run. LYNCPIN_LONG=1 runs all at both.
 LYNCPIN_FIREFOX=1 runs the basic steps in Firefox. LYNCPIN_SCREENSHOTS names a folder for pictures.
@@ -27,12 +27,13 @@ from office import (
     ZOE,
     Office,
 )
-from page import ALT, BACKSPACE, ENTER, ESCAPE, TAB, Firefox, Page
+from page import ALT, BACKSPACE, ENTER, ESCAPE, IS_COVERED, NOTIFICATIONS, TAB, Firefox, Page
 from rig import PASSWORD, exchange, until
 from suite import chosen, run_cases
 
 ZOE_CALLS = ["Zoë Weiß is calling", "Answer", "Decline"]
-NEWEST_CALL = "#recent-calls > :nth-child(2)"
+NEWEST_CALL = "#recent-calls > [data-key=today] + li"
+CALL_BACK = "#recent-calls > [data-pending]"
 
 
 class Steps:
@@ -78,8 +79,13 @@ class Steps:
         until("all phones are free", lambda: not any(self.office.ask("states").values()))
         self.page.lacks("#calls li, #phone-outcome span")
 
+    def clear_recent(self) -> None:
+        self.page.run("await (await import('/page/phone_actions.js')).execute({ do: 'clear_recent' })")
+        self.page.shows("#recent-none")
+
     def notifications(self) -> None:
         office, page = self.office, self.page
+        self.clear_recent()
         office.ask(f"{ZOE} dial {GRACE}")
         page.notifies(ZOE_CALLS)
         page.has("document.title", ZOE_CALLS[0])
@@ -93,6 +99,7 @@ class Steps:
 
     def crm_and_missed_call(self) -> None:
         office, page = self.office, self.page
+        self.clear_recent()
         record = f"{CRM}?phone={MARKED}&name={quote(MARKUP)}"
         office.ask(f"{MARKED} dial {GRACE}")
         page.notifies([f"{MARKUP} is calling", "Answer", "Decline"])
@@ -106,10 +113,10 @@ class Steps:
         self.hang_up(MARKED)
         page.notifies([f"Missed call: {MARKUP}"])
         page.has("document.title", "(1) Grace Hopper")
-        page.shows(f"{NEWEST_CALL}[data-pending]:has([href='{record}'])", MARKUP)
+        page.shows(f"{CALL_BACK}:has([href='{record}'])", MARKUP)
         page.has("document.querySelectorAll('#phone-main img').length", 0)
         page.check("missed")
-        page.use(f"{NEWEST_CALL} .person")
+        page.use(f"{CALL_BACK} .person")
         office.picks_up(MARKED)
         page.shows("[data-state=talking]")
         self.hang_up(MARKED)
@@ -260,12 +267,63 @@ class Steps:
         page.use("[data-do=hold]", ALT + "h")
         page.shows("[data-state=held]")
         page.press(ALT + "x")
+        page.shows("#which-dialog")
+        page.press(ESCAPE)
         page.use("[data-do=resume]", ALT + "h")
         page.use("[data-state=talking] [data-do=end]", ALT + "x")
         office.phone_is(ben)
         page.shows("[data-state=incoming]:only-child", "Cem Herbst")
-        page.use("[data-do=end]", ALT + "x")
+        page.use_and_choose("[data-do=end]", ALT + "x", "Decline, Cem Herbst")
         self.hang_up(anna)
+
+    def late_key_spares_the_waiting_caller(self) -> None:
+        office, page = self.office, self.page
+        anna = self.answer_customer("Anna Sommer")
+        ben = office.customer_dials("Ben Winter", GRACE)
+        page.shows("[data-state=incoming]")
+        page.check("talking-and-ringing")
+        # No time passes for the keys, however slow this machine is.
+        page.run("const now = performance.now(); performance.now = () => now")
+        office.ask(f"{anna} hangup")
+        page.shows("[data-state=incoming]:only-child")
+        page.lacks("[data-moving]")
+        page.press(ALT + "x", ALT + "t")
+        page.lacks("dialog[open]")
+        page.run("delete performance.now")
+        page.use("[data-do=answer]", ALT + "a")
+        office.phone_is(ben, "up")
+        self.hang_up(ben)
+
+    def name_and_done(self) -> None:
+        office, page = self.office, self.page
+        self.clear_recent()
+        for about in ("Missed", "2 calls"):
+            office.ask(f"outside:0304440 dial {GRACE}")
+            page.shows("[data-state=incoming]")
+            self.hang_up("outside:0304440")
+            page.shows(CALL_BACK, about)
+        page.use(f"{CALL_BACK} [data-do=name]")
+        page.paste(MARKUP)
+        page.check("name")
+        page.press(ENTER)
+        page.shows(CALL_BACK, MARKUP)
+        page.has("document.title", "(1) Grace Hopper")
+        page.check("call-back")
+        page.use(f"{CALL_BACK} [data-do=done]")
+        page.has("document.title", "Grace Hopper")
+        page.use(f"{NEWEST_CALL} [data-do=name]")
+        page.press(BACKSPACE, ENTER)
+        page.shows(f"{NEWEST_CALL} b", "0304440")
+
+    def search_follows_the_phones(self) -> None:
+        office, page = self.office, self.page
+        office.ask(f"{KENJI} dial 0305550")
+        page.press("/")
+        page.paste("sato")
+        page.shows("#dial-found", "in a call")
+        self.hang_up(KENJI)
+        page.shows("#dial-found", "free")
+        page.press(*BACKSPACE * len("sato"))
 
     def receptionists_hour(self) -> None:
         """Four calls, a parked one and a ringing colleague at once. At a desk it needs shortcuts only, but for the parked call."""
@@ -292,9 +350,9 @@ class Steps:
         page.use("[data-do=pick_up]", ALT + "u")
         page.shows("[data-state=talking]", "Olive Stone")
         page.use("[data-state=talking] [data-do=end]", ALT + "x")
-        page.shows("[data-state=held][aria-current]", "Ben Winter")
+        page.shows("[data-state=held]:last-child", "Ben Winter")
         page.check("hour-held")
-        page.use("[aria-current] [data-do=transfer]", ALT + "t")
+        page.use_and_choose("#calls > :last-child [data-do=transfer]", ALT + "t", "Transfer, Zoë Weiß", "Transfer, Ben Winter")
         page.shows("#number-title", "Ben Winter")
         page.paste("sato", ENTER)
         office.picks_up(KENJI)
@@ -328,19 +386,26 @@ class Steps:
         office, page = self.office, self.page
         page.choose_list("people")
         office.list_users(*((str(6000 + n), f"Aaron Adler {n:03}") for n in range(500)))
-        page.shows("#colleagues-more")
-        page.lacks(f"#colleagues [data-number$='{ZOE}']")
+        page.shows("#colleagues", "Aaron Adler 499")
+        in_sight = page.run(f"return [...document.querySelectorAll('#colleagues .person')].filter((one) => !({IS_COVERED})(one)).length")
+        assert in_sight >= 24 or not page.is_at_desk, in_sight
+        olive = exchange("POST", f"{PAGE}/api/v1/phone/sign-in", {"name": WITHOUT_REMOTE_CONTROL, "password": PASSWORD})[1]["token"]
+        assert len(exchange("GET", f"{PAGE}/api/v1/phone/people", token=olive)[1]["colleagues"]) == 4, "only those of her department"
         before = page.places("#colleagues li")
-        anna = office.customer_dials("Anna Sommer", ZOE)
-        page.shows("#ringing", "Anna Sommer")
+        ben = office.customer_dials("Ben Winter", MARKED)
+        page.shows("#ringing", "Ben Winter")
+        anna = office.customer_dials("Anna Sommer", f"*1{ZOE}")
+        page.has("[...document.querySelectorAll('#ringing b')].map((one) => one.innerText)", [MARKUP, "Kenji Sato, Zoë Weiß"])
         after = page.places("#colleagues li")
         assert after == before, f"rows have moved: {len(before)} began with {before[0]}, and {len(after)} begin with {after[0]}"
         page.check("five-hundred")
-        page.use("[data-do=pick_up]", ALT + "u")
+        page.use_and_choose("#ringing > :last-child button", ALT + "u", f"Pick up, {MARKUP}", "Pick up, Kenji Sato, Zoë Weiß")
         page.shows("[data-state=talking]", "Anna Sommer")
-        self.hang_up(anna)
+        self.hang_up(anna, ben)
         page.press("/")
-        page.paste("adler 499")
+        page.paste("adler")
+        page.shows("#dial-found > :nth-child(21)", "480 more")
+        page.paste(" 499")
         page.shows("#dial-found", "6499")
         page.press(*BACKSPACE * len("adler 499"))
 
@@ -351,9 +416,10 @@ class Steps:
 
     def pickup_parking_and_mailbox(self) -> None:
         office, page = self.office, self.page
-        page.choose_list("people")
         anna = office.customer_dials("Anna Sommer", ZOE)
         page.shows("#ringing", "Anna Sommer is calling")
+        page.has_in_sight("#ringing button")
+        page.has("document.title.includes('Ringing: Zoë Weiß')")
         page.check("pickup")
         page.use("[data-do=pick_up]")
         page.shows("[data-state=talking]", "Anna Sommer")
@@ -361,7 +427,9 @@ class Steps:
         page.use("[data-do=park]", ALT + "p")
         page.shows("#parked", "Anna Sommer")
         office.phone_is(GRACE)
+        page.has("document.title.includes('1 parked')")
         page.check("parked")
+        page.choose_list("people")
         page.use("#parked .person")
         page.shows("[data-state=talking]", "Anna Sommer")
         page.lacks("#parked li")
@@ -443,11 +511,14 @@ class Steps:
         # Asterisk reports none of this. The page asks when it gets the focus.
         page.has("dispatchEvent(new Event('focus')) && !document.getElementById('voicemail').hidden")
         page.shows("#forward-says", f"To {ZOE} · If busy: to {KENJI}")
+        page.has("document.title.includes('New voicemail')")
+        page.has(f"{NOTIFICATIONS}.some(({{ title }}) => title === 'New voicemail')")
+        page.shows("#voicemail:enabled")
         page.check("forwarded")
         office.ask(f"cli database del CFB {GRACE}")
         (office.inbox / "msg0000.txt").unlink()
         page.use("#quiet", " ")
-        page.shows("#quiet-says", "Off: your phone rings")
+        page.has("document.getElementById('quiet-says').textContent", "Off: your phone rings")
         page.use("#forward")
         office.stores("CF", None)
         page.has("dispatchEvent(new Event('focus')) && document.getElementById('voicemail').hidden")
@@ -595,6 +666,7 @@ class Steps:
 
     def several_tabs(self) -> None:
         office, page = self.office, self.page
+        self.clear_recent()
         second = page.devtools("Target.createTarget", url=PAGE)["targetId"]
         page.switch_to(second)
         page.shows("#own-status[data-status=ready]")
@@ -712,6 +784,9 @@ DAILY = [
     Steps.pasted_numbers,
     Steps.pin_after_the_answer,
     Steps.companies_of_callers,
+    Steps.late_key_spares_the_waiting_caller,
+    Steps.name_and_done,
+    Steps.search_follows_the_phones,
 ]
 CHEAP = [Steps.numbers_in_links, Steps.no_text_is_missing]
 COSTLY = [Steps.lost_connection, Steps.several_tabs, Steps.app, Steps.phone_without_remote_control, Steps.languages]
@@ -723,7 +798,7 @@ BASIC = [Steps.hold_and_keypad, Steps.transfer_now, Steps.ask_first, Steps.recep
 
 def main() -> None:
     screens = os.environ["ROUND"]
-    plans = {"all": {"desk": DAILY[::2], "phone": DAILY[1::2] + CHEAP + LAST}, "firefox": {"desk": BASIC}}
+    plans = {"all": {"phone": DAILY[1::2] + CHEAP, "desk": DAILY[::2] + LAST}, "firefox": {"desk": BASIC}}
     plan = plans.get(screens, {screens: ALL})
     by_name = {f"{screen}::{step.__name__}": (screen, step) for screen, listed in plan.items() for step in listed}
     planned = [step.__name__ for _, step in by_name.values()]

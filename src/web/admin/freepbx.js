@@ -28,7 +28,7 @@ const listed = new WeakMap();
 /** @param {Table} link */
 function codes_note(link) {
   const codes = CODES.filter(([key]) => link[key]).map(([key, , name]) => `${name} \`${link[key]}\``);
-  return note("info", `The codes are now: ${list(codes)}. If your FreePBX has others, change them under Advanced.`);
+  return note("info", `The codes are now: ${list(codes)}. If your FreePBX has others, change them under Front desk.`);
 }
 
 /** @type {(form: TestedForm, id: string, link: Table, queues: string[]) => HTMLElement} */

@@ -148,14 +148,15 @@ function column(node, cluster, own, latest) {
  * @param {string} own
  * @param {Api.Verdict} health
  */
-export function show(cluster, own, { sessions, calls, node_to_upgrade }) {
+export function show(cluster, own, { calls, node_to_upgrade }) {
   const versions = cluster.nodes.flatMap((node) => node.says?.version ?? []);
   const latest = versions.sort((one, other) => one.localeCompare(other, "en", { numeric: true })).at(-1);
   fill(
     by("nodes"),
     cluster.nodes.map((node) => column(node, cluster, own, latest)),
   );
-  set_text(by("pair-figures"), `${count(sessions, "session")}, ${count(calls, "call")}`);
+  const users = Math.max(0, ...cluster.nodes.map((node) => node.says?.service?.users?.count ?? 0));
+  set_text(by("pair-figures"), `${count(users, "user")}, ${count(calls, "call")}`);
   set_text(
     by("pair-says"),
     node_to_upgrade ? `${node_to_upgrade} is drained: upgrade or restart it now.` : readiness(cluster),

@@ -1,6 +1,7 @@
 // The phone book, with search as one types. It follows what the phones do.
 
 import { fetch_json } from "./api.js";
+import * as contacts from "./contacts.js";
 import { by, el, fill, set_text } from "./dom.js";
 import { Refused } from "./http.js";
 import { sortable } from "./sort.js";
@@ -66,6 +67,16 @@ function row(entry) {
   );
 }
 
+/** @param {string} query */
+async function find(query) {
+  if (by("only-contacts").checked) {
+    const found = await fetch_json("/api/v1/contacts", query);
+    return { body: by("contacts"), entries: contacts.rows(found.contacts), total: found.total };
+  }
+  const { entries, total } = await fetch_json("/api/v1/directory", query);
+  return { body: by("phone-book"), entries: entries.map(row), total };
+}
+
 async function read() {
   clearTimeout(reading);
   reading = undefined;
@@ -74,14 +85,15 @@ async function read() {
   const query = new URLSearchParams({ search, limit: `${rows_max}` });
   if (order()) query.set("sort", order());
   try {
-    const { entries, total } = await fetch_json("/api/v1/directory", `?${query}`);
+    const { body, entries, total } = await find(`?${query}`);
     if (request !== requests) return;
-    fill(by("phone-book"), entries.map(row));
-    by("phone-book")
-      .closest("table")
-      ?.toggleAttribute("hidden", total === 0);
+    fill(body, entries);
+    for (const one of [by("phone-book"), by("contacts")])
+      one.closest("table")?.toggleAttribute("hidden", total === 0 || one !== body);
     by("phone-book-more").hidden = entries.length >= total || rows_max >= ROWS_MAX;
-    const none = search ? "No entry matches." : "The phone book is empty. Its people come from the user list.";
+    const empty =
+      body === by("contacts") ? "No contact was added yet." : "The phone book is empty. Add users or contacts.";
+    const none = search ? "No entry matches." : empty;
     const all = count(total, "person", "people");
     set_text(
       by("phone-book-status"),
@@ -99,6 +111,7 @@ const is_shown = () => views.current() === "directory" && !document.hidden && !b
 export function on_event(event) {
   if (
     is_shown() &&
+    !by("only-contacts").checked &&
     reading === undefined &&
     ["session", "calls", "session_ended", "sessions", "gap"].includes(event.kind)
   ) {
@@ -108,6 +121,11 @@ export function on_event(event) {
 
 export function begin() {
   views.on_open("directory", read);
+  contacts.begin(() => {
+    by("only-contacts").checked = true;
+    read();
+  });
+  by("only-contacts").addEventListener("change", read);
   setInterval(() => is_shown() && read(), READ_MS);
   /** @type {number | undefined} */
   let typing;

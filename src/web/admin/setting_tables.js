@@ -12,6 +12,9 @@ import { normalized } from "./setting_values.js";
 /** @import { Setting } from "./setting_fields.js" */
 /** @import { Table } from "./setting_values.js" */
 
+/** The keys of a link that have a part of their own. */
+const FRONT_DESK = /^(pickup_code|mailbox_code|own_mailbox_number|park_number|queues|queue_\w+_code)$/;
+
 /** @param {Setting} setting */
 function is_shown({ key, field, table }) {
   if (table[field.name] !== undefined) return true;
@@ -58,15 +61,23 @@ function fields({ form, field: parent }, key, table) {
   const all = parent.fields.map((field) => ({ form, key: `${key}.${field.name}`, field, table })).filter(is_shown);
   const ranked = all.filter(({ key }) => rank_of(key) >= 0).sort((one, other) => rank_of(one.key) - rank_of(other.key));
   const usual = ranked.length ? ranked : all;
-  const advanced = all.filter((setting) => !usual.includes(setting));
-  const set = advanced.filter(({ field }) => normalized(table[field.name]) !== undefined).length;
+  const front_desk = all.filter((setting) => key.startsWith("cti[") && FRONT_DESK.test(setting.field.name));
+  const advanced = all.filter((setting) => !usual.includes(setting) && !front_desk.includes(setting));
   const title = key.includes(".") && !parent.is_list ? `Advanced: ${label_of(key).toLowerCase()}` : "Advanced";
-  const summary = el("summary", {}, title, set ? el("span.tag", {}, `${set} set`) : null);
   /** @param {Setting[]} settings */
   const grid = (settings) => el("div.setting-grid", {}, ...settings.flatMap(draw));
+  /** @type {(name: string, heading: string, settings: Setting[]) => HTMLElement | null} */
+  const folded = (name, heading, settings) => {
+    const set = settings.filter(({ field }) => normalized(table[field.name]) !== undefined).length;
+    const summary = el("summary", {}, heading, set ? el("span.tag", {}, `${set} set`) : null);
+    return settings.length
+      ? el("details.advanced", { id: form.id_of(`${key}.${name}`) }, summary, grid(settings))
+      : null;
+  };
   return [
     grid(usual),
-    advanced.length ? el("details.advanced", { id: form.id_of(`${key}.advanced`) }, summary, grid(advanced)) : null,
+    folded("front_desk", "Front desk", front_desk),
+    folded("advanced", title, advanced),
     form.test_of(key, table),
   ];
 }

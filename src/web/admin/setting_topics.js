@@ -1,4 +1,4 @@
-// The topics of the view Settings: `#settings/cti` and the other sections, `#settings/machines`, `#settings/versions`.
+// The topics of the view Settings: each section, such as `#settings/cti`, and further panels.
 
 import { comparison, note } from "./controls.js";
 import { by, el, fill, help_address, set_text } from "./dom.js";
@@ -18,6 +18,9 @@ const GROUPS = {
   Lync: ["sip", "presence", "profile"],
   Operation: ["mail", "web_services", "history", "trace"],
 };
+
+/** The topics that are no section of the settings. */
+const PANELS = /** @type {const} */ (["accounts", "backup", "machines", "versions"]);
 
 const forms = new Map(Object.keys(SECTIONS).map((name) => [name, new SectionForm(name, { prefix: "set" })]));
 
@@ -63,15 +66,14 @@ export async function show(cluster) {
 
 /** @param {string} wanted */
 function open(wanted) {
-  const exists = forms.has(wanted) || ["machines", "versions"].includes(wanted);
+  const exists = forms.has(wanted) || PANELS.some((name) => name === wanted);
   const topic = exists && is_administrator() && !by("settings-topics").hidden ? wanted : "";
   const form = forms.get(topic);
   views.mark_current(by("settings-topics"), topic ? `#settings/${topic}` : "#settings");
   for (const [name, other] of forms)
     document.getElementById(`topic-${name}`)?.toggleAttribute("data-changed", other !== form && other.is_changed());
   by("settings-general").hidden = topic !== "";
-  by("settings-machines").hidden = topic !== "machines";
-  by("settings-versions").hidden = topic !== "versions";
+  for (const name of PANELS) by(`settings-${name}`).hidden = topic !== name;
   by("settings-section").hidden = !form;
   noted &&= "unread";
   scrollTo(0, 0);

@@ -1,4 +1,4 @@
-// The import of a file: first a preview with every faulty row, then the change.
+// The import of a file of users or contacts: first a preview with every faulty row, then the change.
 
 import { operator, send, set_operator } from "./api.js";
 import { by, el, fill, set_text, show_dialog } from "./dom.js";
@@ -9,6 +9,13 @@ import { QuestionList } from "./questions.js";
 /** Rows of the preview. The node counts the others. */
 const ROWS_MAX = 50;
 
+const FURTHER_KINDS = {
+  user: "or an export of your phone system or of Get-CsUser",
+  contact: "an export of Outlook or Google, or vCards",
+};
+
+/** @type {keyof typeof FURTHER_KINDS} */
+let noun = "user";
 let changed = () => {};
 /** Answers about an earlier choice are dropped. */
 let requests = 0;
@@ -30,7 +37,7 @@ function path(is_dry_run) {
   const name = chosen_file()?.name ?? "";
   const [replace, accept_loss] = [`${by("import-replace").checked}`, `${by("import-loss").checked}`];
   const query = { name, dry_run: `${is_dry_run}`, replace, accept_loss, ...columns.query(), ...questions.answers() };
-  return `/api/v1/users/import?${new URLSearchParams(query)}`;
+  return `/api/v1/${noun}s/import?${new URLSearchParams(query)}`;
 }
 
 /**
@@ -61,10 +68,12 @@ function preview(view) {
     el("span.figure", {}, el("b", {}, number.toLocaleString("en")), what);
   const problems = view.problems.filter((one) => !given || one.line !== null || one.field !== "sip").slice(0, ROWS_MAX);
   const who = (/** @type {Api.ImportChangeView} */ { user, name }) =>
-    is_generated(user) ? name || "No name" : address(user);
+    !user || is_generated(user) ? name || "No name" : address(user);
   const left_out = view.faults
     ? `${count(view.faults, "row")} cannot be used and ${view.faults === 1 ? "is" : "are"} left out`
-    : "Every row can be used, with warnings";
+    : noun === "user"
+      ? "Every row can be used, with warnings"
+      : "Warnings";
   const changes = view.changes
     .slice(0, ROWS_MAX)
     .map((one) => el("li", {}, el("b", {}, one.change), ` ${who(one)}: ${one.details.join(", ")}`));
@@ -105,19 +114,19 @@ async function show_preview() {
   if (!file) return;
   try {
     /** @type {Api.ImportResult} */
-    const view = await send("POST", path(true), file);
+    const view = { questions: [], questions_count: 0, ...(await send("POST", path(true), file)) };
     if (request !== requests) return;
     columns.show(view);
     questions.show(view);
     fill(by("import-preview"), preview(view));
     const changes = view.new + view.changed + view.removed;
-    const is_risky = by("import-replace").checked && view.faults > 0;
+    const is_risky = by("import-replace").checked && view.faults > 0 && noun === "user";
     const is_held_back =
       !is_risky && view.users > 0 && view.problems.some((problem) => problem.field === "accept_loss");
     if (is_held_back) by("import-loss-part").hidden = false;
     by("import-yes").disabled = changes + view.questions_count === 0 || is_risky || is_held_back || view.users === 0;
     set_text(by("import-yes"), changes ? `Make ${count(changes, "change")}` : "Import");
-    const none = view.users === 0 ? "The file has no valid user." : "The user list already has these users.";
+    const none = view.users === 0 ? `The file has no valid ${noun}.` : `The ${noun} list already has these ${noun}s.`;
     outcome(
       "",
       is_risky
@@ -147,7 +156,7 @@ async function import_users() {
     by("import-invite").hidden = !needs_accounts;
     questions.show();
     fill(by("import-preview"), []);
-    outcome("ok", `The users were imported.${next}`);
+    outcome("ok", `The ${noun}s were imported.${next}`);
     set_text(by("import-no"), "Close");
     by("import-no").focus();
     changed();
@@ -160,9 +169,12 @@ async function import_users() {
 /**
  * Resolves when the dialog is closed.
  * @param {File | null} table is imported; null: the administrator chooses a file
+ * @param {typeof noun} what the file lists
  */
-export function open(table = null) {
-  given = table;
+export function open(table = null, what = "user") {
+  [given, noun] = [table, what];
+  for (const word of by("import").querySelectorAll("[data-noun]")) set_text(word, `${noun}s`);
+  set_text(by("import-kinds"), FURTHER_KINDS[noun]);
   by("import-source").hidden = table !== null;
   columns.reset();
   questions.show();

@@ -6,11 +6,13 @@ import { sentence } from "./labels.js";
 import { NO_DESK, can, execute, show_busy, shown } from "./phone_actions.js";
 import * as calls from "./phone_calls.js";
 import { offer_choice, offer_taking } from "./phone_choice.js";
+import * as colleagues from "./phone_colleagues.js";
 import { follow } from "./phone_events.js";
 import * as front_desk from "./phone_front_desk.js";
 import { problem_text, t, translate_page } from "./phone_language.js";
 import * as link from "./phone_link.js";
 import { on_button } from "./phone_lists.js";
+import { name_button } from "./phone_names.js";
 import * as notifications from "./phone_notifications.js";
 import { offer_password } from "./phone_password.js";
 import * as people from "./phone_people.js";
@@ -25,7 +27,14 @@ import * as tabs from "./phone_tabs.js";
 /** A short interruption is not shown. */
 const LOST_MS = 1500;
 
-const search = new Search(by("dial-text"), by("dial-found"), people.found_row);
+/** @param {people.Person} person */
+function found_row(person) {
+  if (person.typed) return people.row(person);
+  const first = person.id.includes("@") ? people.pick_up_button(person) : name_button(person);
+  return people.row(person, first, people.star(person));
+}
+
+const search = new Search(by("dial-text"), by("dial-found"), found_row);
 /** Aborted when the person is signed out, or leaves the page. */
 const ended = new AbortController();
 /** False from the start of a rest until the next event. */
@@ -55,8 +64,11 @@ function show_outside() {
   const ringing = is_live ? phone.calls.filter(({ state }) => state === "incoming") : [];
   void notifications.show(ringing);
   if (is_live) void notifications.show_missed(recent.unseen_calls());
-  const missed = is_current ? recent.unseen() : 0;
-  const own = `${missed ? `(${missed}) ` : ""}${(is_current && phone.name) || t("my_phone")}`;
+  if (is_live && phone.status === "ready") void notifications.show_voicemail(phone.has_voicemail);
+  const missed = is_current ? recent.call_backs().length : 0;
+  const waiting = [colleagues.ringing_text(), ...front_desk.waiting_texts(), phone.has_voicemail && t("voicemail")];
+  const words = people.dotted(...(is_live ? waiting : []), (is_current && phone.name) || t("my_phone"));
+  const own = `${missed ? `(${missed}) ` : ""}${words}`;
   document.title = ringing.length ? t("is_calling", { who: people.who(ringing[0]) }) : own;
   // Err: the page is not installed.
   if (tabs.is_leading()) navigator.setAppBadge?.(missed).catch(() => {});
@@ -74,6 +86,7 @@ function show_switches({ status, is_do_not_disturb, forwarded_to, forwarded_if_b
   );
   by("forward-part").hidden = !can("forward") && !forwardings;
   by("forward-part").toggleAttribute("data-on", Boolean(forwarded_to));
+  by("forward-part").toggleAttribute("data-partly", Boolean(forwardings));
   by("forward").hidden = !can("forward");
   set_text(by("forward-says"), forwardings || t("forward_off"));
   set_text(by("forward"), t(forwarded_to ? "forward_stop" : "forward_open"));
@@ -86,7 +99,7 @@ function show_switches({ status, is_do_not_disturb, forwarded_to, forwarded_if_b
 const listed = (phone) => phone && JSON.stringify({ ...phone, calls: null });
 
 function show_lists() {
-  for (const list of [recent, people, front_desk, search, prompt.search]) list.show();
+  for (const list of [recent, colleagues, front_desk, search, prompt.search]) list.show();
 }
 
 /** @param {Api.PhoneView} phone */
@@ -141,6 +154,7 @@ const follower = {
     shown.people = { ...now, front_desk: now.front_desk ?? NO_DESK };
     await notifications.accepted();
     show_lists();
+    show_outside();
     if (shown.phone) calls.show(shown.phone);
   },
   on_connection(is_live) {
@@ -181,8 +195,9 @@ on_button(by("dial-found"), (button) => {
 
 for (const list of [by("ringing"), by("favourites"), by("colleagues")])
   on_button(list, (button) => {
-    const { favourites, colleagues } = shown.people;
-    const person = [...favourites, ...colleagues].find(({ number }) => number === button.number);
+    const person = [...shown.people.favourites, ...shown.people.colleagues].find(
+      ({ number }) => number === button.number,
+    );
     if (!calls.offer_transfer(person)) people.act_on_row(button);
   });
 

@@ -8,10 +8,16 @@ import { explain } from "./phone_language.js";
 export const NO_DESK = { park_number: null, own_mailbox_number: null, parked: [], queues: [] };
 
 /** What the page shows at present. @type {{ phone: Api.PhoneView | null, people: Api.PeopleView }} */
-export const shown = { phone: null, people: { favourites: [], colleagues: [], front_desk: NO_DESK } };
+export const shown = { phone: null, people: { favourites: [], colleagues: [], has_more: false, front_desk: NO_DESK } };
 
 /** The commands that have no result yet. @type {Set<Api.PhoneCommand>} */
 const under_way = new Set();
+
+/** @type {Array<(what: Api.PhoneCommand) => void>} */
+const listeners = [];
+
+/** @param {(what: Api.PhoneCommand) => void} listener gets each command before it is sent */
+export const on_command = (listener) => void listeners.push(listener);
 
 /** @param {string} name of a command */
 export const can = (name) => shown.phone?.status === "ready" && shown.phone.can.includes(name);
@@ -63,6 +69,7 @@ export async function execute(what) {
   const is_silent = what.do === "see_missed" || what.do === "refresh";
   if (!is_silent) set_text(by("phone-outcome"), "");
   under_way.add(what);
+  for (const listener of listeners) listener(what);
   show_busy();
   try {
     await resume_for(what);

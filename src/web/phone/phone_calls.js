@@ -3,8 +3,9 @@
 import { by, el, set_text } from "./dom.js";
 import { icon } from "./icons.js";
 import { can, execute, in_progress, shown } from "./phone_actions.js";
+import { clock } from "./phone_clock.js";
 import { now_ms } from "./phone_events.js";
-import { shortcut_of } from "./phone_keyboard.js";
+import { follow_calls, shortcut_of } from "./phone_keyboard.js";
 import { open_keypad } from "./phone_keypad.js";
 import { t } from "./phone_language.js";
 import { on_button, update, update_calls } from "./phone_lists.js";
@@ -44,7 +45,9 @@ const BUTTONS = {
  * @type {Map<string, number>}
  */
 const began = new Map();
-/** The call that the shortcuts act on. @type {string | undefined} */
+/** When each call was answered. Null: it was last seen before that. @type {Map<string, number | null>} */
+const answered = new Map();
+/** The call in progress, which takes the shortcuts. @type {string | undefined} */
 let current;
 
 /** The company of each party who is in a call now, by number. @type {Map<string, string>} */
@@ -67,14 +70,6 @@ function learn_companies(calls) {
   }
 }
 
-/** @param {number} since_ms */
-function clock(since_ms) {
-  const seconds = Math.max(0, Math.floor((now_ms() - since_ms) / 1000));
-  const [hours, minutes] = [Math.floor(seconds / 3600), Math.floor(seconds / 60) % 60];
-  const two = (/** @type {number} */ n) => String(n).padStart(2, "0");
-  return hours ? `${hours}:${two(minutes)}:${two(seconds % 60)}` : `${minutes}:${two(seconds % 60)}`;
-}
-
 const talking = () => shown.phone?.calls.find(({ state }) => state === "talking");
 
 /** @param {Api.PhoneCallView} call */
@@ -84,15 +79,6 @@ const title_of = (call) =>
     : who(call);
 
 /**
- * The call in progress, or else the held one that was so last. A ringing call counts only if there is no other.
- * @param {Api.PhoneCallView[]} calls oldest first
- */
-function current_of(calls) {
-  const held = calls.filter(({ state }) => state === "held");
-  return talking() ?? in_progress() ?? held.find(({ id }) => id === current) ?? held.at(-1) ?? calls.at(0);
-}
-
-/**
  * @param {string} what
  * @param {Api.PhoneCallView} call
  */
@@ -100,9 +86,7 @@ function has_shortcut(what, call) {
   if (what === "answer") return true;
   // In a consultation, the same keys complete it.
   if (what === "transfer" && pair_of(call)) return false;
-  // Between a held call and another one, Alt+X would guess.
-  if (what === "end" && began.size > 1 && !in_progress()) return false;
-  return call.id === current;
+  return current === undefined || call.id === current;
 }
 
 /**
@@ -171,7 +155,7 @@ function card(call) {
   const detail = is_conference ? who(call) : name && plain_number(number);
   const company = !is_conference && companies.get(number) !== name && companies.get(number);
   const about = dotted(t(failure ? `failure_${failure}` : `call_${state}`), company, detail);
-  const since = began.get(id) ?? call.since_ms;
+  const since = answered.get(id) ?? began.get(id) ?? call.since_ms;
   const buttons = BUTTONS[state].filter((what) => is_possible(what, call)).map((what) => round_button(what, call));
   const pair = pair_of(call);
   const subject = shown.phone?.calls.find((one) => one.id === call.consults_for);
@@ -195,12 +179,13 @@ function card(call) {
     {
       "data-key": id,
       "data-state": state,
+      "data-party": number,
       "data-outgoing": call.is_outgoing,
       "aria-current": id === current && "true",
     },
     is_conference ? el("span.face", {}, icon("users")) : face(name),
     el("div.who", {}, heading, el("div", {}, el("p", {}, about), crm_link(call))),
-    el("time.clock", { "data-since": String(since), "aria-hidden": "true" }, clock(since)),
+    clock(since),
     el("div.call-actions", {}, ...buttons),
     el("div.pair-actions", {}, ...for_pair),
   );
@@ -212,8 +197,18 @@ const failure_note = (call) => [
   el("button.soft-button", { type: "button", "data-number": call.number, hidden: !call.number }, t("call_again")),
 ];
 
+/** @param {Api.PhoneCallView[]} calls */
+function note_answers(calls) {
+  for (const id of answered.keys()) if (!calls.some((call) => call.id === id)) answered.delete(id);
+  for (const { id, state } of calls) {
+    if (state !== "talking" && state !== "held") answered.set(id, null);
+    else if (answered.get(id) === null) answered.set(id, now_ms());
+  }
+}
+
 /** @param {Api.PhoneView} phone */
 export function show({ calls, failed }) {
+  note_answers(calls);
   learn_companies(calls);
   const has_new = calls.some(({ id }) => !began.has(id));
   for (const id of began.keys()) if (!calls.some((call) => call.id === id)) began.delete(id);
@@ -222,8 +217,9 @@ export function show({ calls, failed }) {
   for (const dialog of document.querySelectorAll("dialog"))
     if ([dialog.dataset.call, dialog.dataset.active].some((id) => id && !began.has(id))) dialog.close();
   const sorted = [...began.keys()].flatMap((id) => calls.filter((call) => call.id === id));
-  current = current_of(sorted)?.id;
+  current = (talking() ?? in_progress())?.id;
   update_calls(by("calls"), sorted.map(card));
+  follow_calls();
   update(by("call-failed"), failed && calls.every(({ state }) => state === "held") ? failure_note(failed) : []);
   set_text(by("calls-spoken"), sorted.map((call) => `${who(call)} ${t(`call_${call.state}`)}`).join(", "));
   if (has_new && !by("calls").matches(":hover")) by("calls").lastElementChild?.scrollIntoView({ block: "nearest" });
@@ -279,7 +275,3 @@ on_button(by("calls"), ({ do: what, call: id }) => {
   if (what === "answer" || what === "end" || what === "hold" || what === "resume")
     void execute({ do: what, call: call.id });
 });
-
-setInterval(() => {
-  for (const time of by("calls").querySelectorAll("time")) set_text(time, clock(Number(time.dataset.since)));
-}, 1000);

@@ -44,8 +44,7 @@ export async function send_with_retries(method, path, body, name, may_repeat = t
   for (; passed_ms() < REPORTED_AFTER_MS && !over.aborted; await sleep(RETRY_MS)) {
     const [to, left_ms] = [connection(), SENT_WITHIN_MS - passed_ms()];
     if (!to || !may_send || left_ms <= 0) continue;
-    /** @type {Record<string, string>} */
-    const headers = to.time ? { "lyncpin-command-id": id, "lyncpin-deadline": deadline(to.time, left_ms) } : {};
+    const headers = { "lyncpin-command-id": id, "lyncpin-deadline": deadline(to.time, left_ms) };
     try {
       await request(`${to.node}${path}`, {
         method,
@@ -56,8 +55,7 @@ export async function send_with_retries(method, path, body, name, may_repeat = t
       return;
     } catch (error) {
       if (error instanceof Refused && !NOT_NOW.includes(error.status)) throw error;
-      // Version 0.2.0 would carry out each copy.
-      may_send = to.time !== null && may_repeat;
+      may_send = may_repeat;
     }
   }
   throw new Error(t("error_timeout", { name }));

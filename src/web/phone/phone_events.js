@@ -6,7 +6,7 @@ import * as tabs from "./phone_tabs.js";
 
 /** A node that serves sends its time every second. */
 const SILENCE_MS = 2500;
-/** Version 0.2.0 sends no time, only a comment every five seconds. Also the longest wait for a slow network. */
+/** The longest wait for a slow network. */
 const SILENCE_MAX_MS = 12000;
 const RETRY_MS = [50, 300, 600, 1000];
 const TIME = ": time ";
@@ -17,8 +17,8 @@ const LAST_RESORT = ": last resort";
 const LAST_RESORT_AFTER_MS = 1000;
 
 /**
- * The stream of a node that serves. `time`: the last one received; null if the node sends none. `lost` is aborted at its end.
- * @typedef {{ node: string, time: string | null, lost: AbortSignal }} Connection
+ * The stream of a node that serves. `time`: the last one received. `lost` is aborted at its end.
+ * @typedef {{ node: string, time: string, lost: AbortSignal }} Connection
  */
 
 /**
@@ -51,10 +51,8 @@ export const now_ms = () => Date.now() + ahead_ms;
 async function read(node, timeout_ms, round, follower, on_live) {
   const controller = new AbortController();
   /** @type {Connection} */
-  const own = { node, time: null, lost: AbortSignal.any([controller.signal, round.signal]) };
+  const own = { node, time: "", lost: AbortSignal.any([controller.signal, round.signal]) };
   let watchdog = setTimeout(() => controller.abort(), timeout_ms);
-  /** @type {boolean | undefined} */
-  let is_old;
   let unshown = { phone: "", people: "" };
   const tries_others = nodes.others.length > 0;
   try {
@@ -64,7 +62,6 @@ async function read(node, timeout_ms, round, follower, on_live) {
       if (block === LAST_RESORT && !tries_others && nodes.others.length > 0) return;
       if (block === LAST_RESORT && tries_others) await sleep(LAST_RESORT_AFTER_MS);
       if ((present && present !== own) || tabs.may_rest()) return;
-      is_old ??= block.startsWith(DATA);
       if (block.startsWith(DATA)) unshown.phone = block.slice(DATA.length);
       if (block.startsWith(PEOPLE)) unshown.people = block.slice(PEOPLE.length);
       if (block.startsWith(TIME)) {
@@ -72,10 +69,8 @@ async function read(node, timeout_ms, round, follower, on_live) {
         const seen_ms = Number(own.time.split(".")[1]) - Date.now();
         // Smaller differences are delays. The timers of calls would jump with them.
         if (Math.abs(seen_ms - ahead_ms) > SILENCE_MS) ahead_ms = seen_ms;
-      }
-      if (block.startsWith(TIME) || is_old) {
         clearTimeout(watchdog);
-        watchdog = setTimeout(() => controller.abort(), is_old ? SILENCE_MAX_MS : SILENCE_MS);
+        watchdog = setTimeout(() => controller.abort(), SILENCE_MS);
         [present, nodes.present] = [own, node];
         on_live();
       }

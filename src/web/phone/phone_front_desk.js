@@ -2,8 +2,9 @@
 
 import { by, el } from "./dom.js";
 import { can, execute, shown } from "./phone_actions.js";
-import { t, time_text } from "./phone_language.js";
-import { on_button, update } from "./phone_lists.js";
+import { clock } from "./phone_clock.js";
+import { t } from "./phone_language.js";
+import { on_button, update, update_calls } from "./phone_lists.js";
 import { act_on_row, callable, dotted, face, who } from "./phone_people.js";
 
 /**
@@ -12,8 +13,11 @@ import { act_on_row, callable, dotted, face, who } from "./phone_people.js";
  */
 function portrait(caller, place) {
   const title = caller.number ? who(caller) : t("caller");
-  const about = dotted(place, t("waiting_since", { time: time_text(caller.since_ms) }));
-  return [face(caller.name), el("span.lines", {}, el("b", {}, title), el("span.quiet", {}, about))];
+  return [
+    face(caller.name),
+    el("span.lines", {}, el("b", {}, title), el("span.quiet", {}, place)),
+    clock(caller.since_ms),
+  ];
 }
 
 /** @param {Api.ParkedCallView} parked */
@@ -52,15 +56,24 @@ function queue_rows({ name, is_logged_in, is_paused, log_in_number, pause_number
 export function show() {
   const { parked, queues, own_mailbox_number } = shown.people.front_desk;
   by("parked-title").hidden = parked.length === 0;
-  update(by("parked"), parked.map(parked_row));
+  update_calls(by("parked"), parked.map(parked_row));
   by("queues-title").hidden = queues.length === 0;
   update(by("queues"), queues.flatMap(queue_rows));
   by("mailbox-part").hidden = !own_mailbox_number || !can("call");
+  by("voicemail").disabled = !own_mailbox_number || !can("call");
+}
+
+/** The parked and queued callers, in words. */
+export function waiting_texts() {
+  const { parked, queues } = shown.people.front_desk;
+  const count = queues.flatMap(({ callers }) => callers).length;
+  return [parked.length > 0 && t("parked_count", { count: parked.length }), count > 0 && t("queue_waiting", { count })];
 }
 
 on_button(by("parked"), act_on_row);
 on_button(by("queues"), act_on_row);
-by("mailbox").addEventListener("click", () => {
-  const number = shown.people.front_desk.own_mailbox_number;
-  if (number) void execute({ do: "call", number });
-});
+for (const button of [by("mailbox"), by("voicemail")])
+  button.addEventListener("click", () => {
+    const number = shown.people.front_desk.own_mailbox_number;
+    if (number) void execute({ do: "call", number });
+  });

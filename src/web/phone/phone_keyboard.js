@@ -1,6 +1,8 @@
-// The keyboard shortcuts. Each presses the first button that names it, so it does only what the page offers.
+// The keyboard shortcuts. Each presses a button that names it, so it does only what the page offers. If it is not certain
+// which call the person means, the page asks.
 
-import { by } from "./dom.js";
+import { by, el } from "./dom.js";
+import { on_command } from "./phone_actions.js";
 
 /** The buttons for each letter, which is pressed with Alt. */
 export const SHORTCUTS = /** @type {const} */ ([
@@ -25,16 +27,93 @@ export function shortcut_of(what) {
   return { "aria-keyshortcuts": keys, title: keys };
 }
 
+/** For this time, a person may not have noticed that a call has ended. */
+const UNNOTICED_MS = 3000;
+/** After these commands, the person expects a call to go. */
+const ENDING = ["end", "transfer", "to_mailbox", "connect", "conference", "reconnect"];
+
+/** The rows of the calls that each letter could act on at the last drawing. @type {Map<string, HTMLElement[]>} */
+const targets = new Map();
+/** The letters whose call has just ended. @type {Map<string, { party?: string, until_ms: number }>} */
+const orphaned = new Map();
+/** The values of the person's last command, if it ends calls. @type {unknown[]} */
+let ending = [];
+/** The buttons that the open question offers. @type {HTMLElement[]} */
+let offered = [];
+
+/** @param {string} letter */
+const buttons_of = (letter) =>
+  /** @type {HTMLElement[]} */ ([...document.querySelectorAll(`[aria-keyshortcuts="Alt+${letter}"]`)]);
+
+/** Call it after calls were drawn. */
+export function follow_calls() {
+  for (const [letter] of SHORTCUTS) {
+    const ended = targets.get(letter)?.find((row) => !row.isConnected && !ending.includes(row.dataset.key));
+    if (ended) orphaned.set(letter, { party: ended.dataset.party, until_ms: performance.now() + UNNOTICED_MS });
+    targets.set(
+      letter,
+      buttons_of(letter).flatMap((button) => button.closest("li") ?? []),
+    );
+  }
+  // The other choices keep their numbers.
+  for (const [at, choice] of [...by("which-calls").querySelectorAll("button")].entries())
+    choice.disabled ||= !offered[at].isConnected || offered[at].ariaLabel !== choice.lastChild?.textContent;
+  if (!by("which-calls").querySelector(":enabled")) by("which-dialog").close();
+}
+
+/**
+ * Whether the person may mean a call that has just ended. A queue rings again with the same party.
+ * @param {string} letter
+ */
+export function is_orphaned(letter) {
+  const { party, until_ms = 0 } = orphaned.get(letter) ?? {};
+  const is_back = Boolean(party) && targets.get(letter)?.some((row) => row.dataset.party === party);
+  return performance.now() < until_ms && !is_back;
+}
+
+on_command((what) => {
+  if (!("call" in what || "held" in what || what.do === "call" || what.do === "pick_up")) return;
+  orphaned.clear();
+  ending = ENDING.includes(what.do) ? Object.values(what) : [];
+});
+
+/** @param {HTMLElement[]} buttons */
+function ask_which(buttons) {
+  offered = buttons;
+  const choices = buttons.map((button, at) => {
+    const choice = el("button.soft-button", { type: "button" }, el("kbd", {}, String(at + 1)), button.ariaLabel);
+    choice.addEventListener("click", () => {
+      by("which-dialog").close();
+      button.click();
+    });
+    return choice;
+  });
+  by("which-calls").replaceChildren(...choices);
+  by("which-dialog").showModal();
+}
+
+by("which-dialog").addEventListener("keydown", (event) => {
+  const choice = by("which-calls").querySelectorAll("button")[Number(event.key) - 1];
+  if (!choice) return;
+  // The digit must not reach the field that gets the focus next.
+  event.preventDefault();
+  event.stopPropagation();
+  choice.click();
+});
+
 /** @param {KeyboardEvent} event */
 function press_button(event) {
   // On a Mac, Alt changes the character. Then the key's position counts.
   const letter = /^[a-z]$/i.test(event.key) ? event.key.toUpperCase() : event.code.replace("Key", "");
   if (!SHORTCUTS.some(([one]) => one === letter)) return;
   event.preventDefault();
-  const button = document.querySelector(`[aria-keyshortcuts="Alt+${letter}"]`);
+  const buttons = buttons_of(letter);
+  if (!buttons.length || event.repeat || is_orphaned(letter) || by("which-dialog").open) return;
   // An open dialog belongs to one call, so no shortcut may open it for another one.
-  const is_blocked = letter !== "A" && (button?.closest("[data-moving]") || by("number-dialog").open);
-  if (button instanceof HTMLElement && !event.repeat && !is_blocked) button.click();
+  if (letter !== "A" && (buttons[0].closest("[data-moving]") || by("number-dialog").open)) return;
+  const ends_waiting_call = letter === "X" && buttons[0].closest('[data-state="incoming"], [data-state="held"]');
+  if (buttons.length > 1 || ends_waiting_call) ask_which(buttons);
+  else buttons[0].click();
 }
 
 addEventListener("keydown", (event) => {

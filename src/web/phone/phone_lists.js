@@ -1,5 +1,7 @@
 // Lists that change while a person uses them. Rows are updated in place, so the focus stays and no click is lost.
 
+import { el } from "./dom.js";
+
 /** @param {Node} node */
 const key_of = (node) => `${node.nodeName} ${node instanceof Element ? node.getAttribute("data-key") : ""}`;
 
@@ -68,15 +70,15 @@ export function update(list, rows) {
 const MOVING_MS = 500;
 
 /**
- * Updates a list of calls. If one has gone, the others take no click and no shortcut for a moment, because the person
- * has meant that one.
+ * Updates a list of calls. If one has gone or moved, the list takes no click and no shortcut for a moment, because the
+ * person has meant that one.
  * @param {HTMLElement} list
  * @param {Element[]} rows
  */
 export function update_calls(list, rows) {
   const before = [...list.children];
   update(list, rows);
-  if (!rows.length || before.every((row) => row.isConnected)) return;
+  if (!rows.length || before.every((row, at) => row === list.children[at])) return;
   clearTimeout(Number(list.dataset.moving));
   list.dataset.moving = String(setTimeout(() => delete list.dataset.moving, MOVING_MS));
 }
@@ -103,6 +105,17 @@ export function changed_rows(list, items, draw, context_of) {
     return (is_unchanged && present.get(item.id)) || draw(item);
   });
 }
+
+/**
+ * Puts a heading before each run of rows that have the same one.
+ * @param {Element[]} rows
+ * @param {string[]} headings one for each row
+ */
+export const with_headings = (rows, headings) =>
+  rows.flatMap((row, at) => {
+    const is_first = headings[at] !== (headings[at - 1] ?? "");
+    return is_first ? [el("li.heading", { "data-key": headings[at] }, el("h3", {}, headings[at])), row] : [row];
+  });
 
 /**
  * Handles the clicks on all present and future buttons in an element.

@@ -1,4 +1,4 @@
-// A notification for each ringing call, and one for the missed calls. Only those of a service worker can have buttons.
+// Notifications for ringing calls, missed calls and voicemail. Only those of a service worker can have buttons.
 
 import { by, set_text } from "./dom.js";
 import { sleep } from "./http.js";
@@ -29,6 +29,8 @@ let is_outdated = false;
 let is_updating = false;
 /** The missed calls at the last look. Those from before the page was opened are not announced. @type {number | undefined} */
 let missed_count;
+/** The same for voicemail. @type {boolean | undefined} */
+let had_voicemail;
 
 async function start_worker() {
   if (!("Notification" in window)) return null;
@@ -137,6 +139,17 @@ export async function show_missed(missed) {
     display(t("missed_call", { who: who(missed[0]) }), options);
   }
   if (missed_count === 0) for (const one of await listed(registration, { tag })) one.close();
+}
+
+/** @param {boolean} has_voicemail */
+export async function show_voicemail(has_voicemail) {
+  const before = had_voicemail ?? has_voicemail;
+  had_voicemail = has_voicemail;
+  const registration = await worker;
+  if (!registration || Notification.permission !== "granted" || !is_leading() || has_voicemail === before) return;
+  const tag = `${shown.phone?.user} voicemail`;
+  if (has_voicemail) display(t("voicemail"), { tag, data: { page: location.pathname } });
+  else for (const one of await listed(registration, { tag })) one.close();
 }
 
 async function show_permission() {

@@ -1,22 +1,15 @@
-// People as the phone page shows them, and the lists of favourites and colleagues.
+// People as the phone page shows them.
 
-import { by, el } from "./dom.js";
+import { el } from "./dom.js";
 import { icon } from "./icons.js";
 import { can, execute, shown } from "./phone_actions.js";
-import { shortcut_of } from "./phone_keyboard.js";
 import { t } from "./phone_language.js";
-import { changed_rows, update, update_calls } from "./phone_lists.js";
 import { FORMATS } from "./phone_number_formats.js";
 
 /** @typedef {{ name: string, number: string }} Party */
-/** @typedef {Api.ColleagueView & { department?: string, presence?: Api.ShownPresenceView | null, is_further?: boolean, typed?: { title: string, about: string } }} Person */
+/** @typedef {Pick<Api.ColleagueView, "id" | "name" | "number" | "state" | "caller"> & { department?: string, presence?: Api.ShownPresenceView | null, is_further?: boolean, typed?: { title: string, about: string } }} Person */
 
 const TINTS = 5;
-/** A node lists this many colleagues, and further ones only while their phones ring. */
-const COLLEAGUES_MAX = 100;
-
-/** The colleagues whose phones ring, oldest first: a new one moves no button. @type {Map<string, Person>} */
-const ringing = new Map();
 
 /**
  * An international number in the groups of its country: `+49 30 123456`. Other text stays as it is.
@@ -98,7 +91,7 @@ export function callable(number, content) {
 export function star_of(party) {
   const is_same = (/** @type {Person} */ one) => one.id === party.id || one.number === party.number;
   const favourite = shown.people.favourites.find(is_same);
-  const id = (favourite ?? shown.people.colleagues.find(is_same) ?? party).id ?? party.number;
+  const id = favourite?.id ?? party.id ?? shown.people.colleagues.find(is_same)?.id ?? party.number;
   return /** @type {const} */ ({ id, what: favourite ? "remove_favourite" : "add_favourite" });
 }
 
@@ -142,7 +135,7 @@ export function portrait(person) {
  * @param {Person} person
  * @param {object} [shortcut]
  */
-function pick_up_button(person, shortcut) {
+export function pick_up_button(person, shortcut) {
   if (person.state !== "ringing" || !can("pick_up")) return null;
   const data = { "data-key": "pick_up", "data-do": "pick_up", "data-id": person.number };
   const label = `${t("do_pick_up")}, ${who(person)}`;
@@ -150,45 +143,12 @@ function pick_up_button(person, shortcut) {
 }
 
 /** @type {(person: Person, ...buttons: Array<Element | null>) => Element} */
-const row = (person, ...buttons) =>
+export const row = (person, ...buttons) =>
   el("li", { "data-key": person.id }, callable(person.number, portrait(person)), ...buttons);
-
-/** @param {Person} person */
-export const found_row = (person) => row(person, pick_up_button(person), person.typed ? null : star(person));
-
-/** @param {Person[]} people */
-function show_ringing(people) {
-  const now = new Map(people.filter(({ state }) => state === "ringing").map((person) => [person.id, person]));
-  for (const id of ringing.keys()) if (!now.has(id)) ringing.delete(id);
-  for (const [id, person] of now) ringing.set(id, person);
-  const draw = (/** @type {Person} */ person) =>
-    el("li", { "data-key": person.id }, callable("", portrait(person)), pick_up_button(person, shortcut_of("pick_up")));
-  update_calls(by("ringing"), [...ringing.values()].map(draw));
-  // A full list lacks some people, and their phones may ring.
-  by("ringing-part").hidden = people.length < COLLEAGUES_MAX && people.every(({ state }) => state === "unknown");
-}
 
 /** @param {DOMStringMap} button of a row */
 export function act_on_row({ number, id, do: what }) {
   if (number) void execute({ do: "call", number });
   if (id && (what === "add_favourite" || what === "remove_favourite" || what === "pick_up"))
     void execute({ do: what, number: id });
-}
-
-export function show() {
-  const { favourites, colleagues } = shown.people;
-  const starred = document.activeElement?.closest("#people-part .icon-button")?.getAttribute("data-id");
-  const context_of = (/** @type {Person} */ person) => [can("call"), star_of(person)];
-  const person_row = (/** @type {Person} */ person) => row(person, star(person));
-  show_ringing([...favourites, ...colleagues]);
-  update(by("favourites"), changed_rows(by("favourites"), favourites, person_row, context_of));
-  update(by("colleagues"), changed_rows(by("colleagues"), colleagues.slice(0, COLLEAGUES_MAX), person_row, context_of));
-  by("favourites-none").hidden = favourites.length > 0;
-  by("favourites-title").hidden = favourites.length === 0;
-  by("colleagues-more").hidden = colleagues.length < COLLEAGUES_MAX;
-  by("colleagues-title").hidden = colleagues.length === 0;
-  // The focus follows a person from one list to the other.
-  for (const button of by("people-part").querySelectorAll("button"))
-    if (starred && button.dataset.id === starred && button.matches(".icon-button"))
-      button.focus({ preventScroll: true });
 }

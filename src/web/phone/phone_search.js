@@ -10,7 +10,11 @@ import { describe, is_plain, read } from "./phone_number.js";
 /** @import { Person } from "./phone_people.js" */
 
 const PAUSE_MS = 150;
-const ROWS_MAX = 6;
+const PROPOSALS_MAX = 40;
+/** The states of the people who were found are read this often. */
+const REFRESH_MS = 2000;
+
+/** @typedef {{ text: string, people: Person[], note: string, is_number: boolean, search?: string, more?: number }} Found */
 
 /**
  * One row for each number. Only the first is the desk phone, so the others show no state.
@@ -45,6 +49,9 @@ function typed_rows(target) {
   });
 }
 
+/** @param {string} search */
+const find = (search) => fetch_json("/api/v1/phone/directory", `?search=${encodeURIComponent(search)}`);
+
 /**
  * The rows for a text: first the number that it is, then the people who match it.
  * @param {string} text
@@ -54,18 +61,24 @@ async function look_up(text) {
   if (has_several) return { people: [], note: t("several_numbers"), is_number: false };
   // An address of a request may be logged, so it gets no PIN.
   const search = target && (target.pin || !is_plain(text)) ? target.shown.replace(/^tel:|;.*/g, "") : text;
-  const asking = fetch_json("/api/v1/phone/directory", `?search=${encodeURIComponent(search)}`);
+  const asking = find(search);
   const answer = await (target ? asking.catch(() => null) : asking);
   const found = answer?.entries.flatMap(rows_of).filter(({ number }) => number) ?? [];
-  if (!target) return { people: found, note: found.length ? "" : t("no_match"), is_number: false };
+  const more = answer ? answer.total - answer.entries.length : 0;
+  if (!target) return { search, more, people: found, note: found.length ? "" : t("no_match"), is_number: false };
   // A colleague's own row also has the state of the phone.
   const colleague = found.find(({ id, number }) => id.includes("@") && number === target.shown && !target.pin);
   const first = colleague ? [colleague] : typed_rows(target);
-  return { people: [...first, ...found.filter(({ number }) => number !== target.shown)], note: "", is_number: true };
+  return {
+    search,
+    people: [...first, ...found.filter(({ number }) => number !== target.shown)],
+    note: "",
+    is_number: true,
+  };
 }
 
 export class Search {
-  /** The answer for one text. @type {{ text: string, people: Person[], note: string, is_number: boolean }} */
+  /** The answer for one text. @type {Found} */
   #found = { text: "", people: [], note: "", is_number: false };
 
   /**
@@ -79,6 +92,7 @@ export class Search {
     this.list = list;
     this.row = row;
     this.proposals = proposals;
+    setInterval(() => this.#refresh(), REFRESH_MS);
     let typing = 0;
     field.addEventListener("input", () => {
       clearTimeout(typing);
@@ -109,9 +123,23 @@ export class Search {
     this.show();
   }
 
+  /** Changes only the states, so that no row moves. */
+  async #refresh() {
+    const { search, people } = this.#found;
+    if (!search || document.hidden || !this.list.offsetParent || !people.some(({ id }) => id.includes("@"))) return;
+    // Err: the states are not known now.
+    const answer = await find(search).catch(() => null);
+    for (const person of people) {
+      const entry = answer?.entries.find(({ user }) => user === person.id);
+      [person.state, person.presence] = [entry?.state ?? "unknown", entry?.presence];
+    }
+    this.show();
+  }
+
   show() {
-    const { text, people, note } = this.#found;
-    const rows = (text ? people : this.proposals()).slice(0, ROWS_MAX).flatMap((person) => this.row(person) ?? []);
+    const { text, people, note, more } = this.#found;
+    const rows = (text ? people : this.proposals().slice(0, PROPOSALS_MAX)).flatMap((person) => this.row(person) ?? []);
+    if (more) rows.push(el("li.hint", {}, t("more_matches", { count: more })));
     update(this.list, note ? [el("li.hint", {}, el("span", { role: "alert" }, note))] : rows);
   }
 

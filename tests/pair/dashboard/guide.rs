@@ -106,9 +106,9 @@ async fn fill_in_the_codes_of_freepbx(browser: &Browser, machine: &Machine, host
     for (key, value) in [("host", host), ("user", "lyncpin"), ("password_file", "wrong")] {
         browser.enter(&format!("guide-cti-0-{key}"), value).await;
     }
-    browser.run("document.getElementById('guide-cti-0-advanced').open = true").await;
+    browser.run("document.getElementById('guide-cti-0-front_desk').open = true").await;
     browser.enter("guide-cti-0-park_number", "700").await;
-    browser.run("document.getElementById('guide-cti-0-advanced').open = false").await;
+    browser.run("document.getElementById('guide-cti-0-front_desk').open = false").await;
     browser.click("guide-cti-0-freepbx").await;
     browser.until_text(result, "are not accepted").await;
 

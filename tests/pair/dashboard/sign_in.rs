@@ -69,7 +69,7 @@ pub async fn an_administrator_adds_changes_and_removes_accounts(browser: &Browse
     let rig = AdminRig::open("", Some("a long enough token")).await;
     rig.add_account("ada", Role::Administrator).await;
     sign_in(browser, &rig, "ada").await;
-    browser.run("location.hash = '#settings'").await;
+    browser.run("location.hash = '#settings/accounts'").await;
     browser.until_text("#accounts", "ada").await;
     browser.run("document.getElementById('add-account').click()").await;
     browser.type_in("Linus").await;

@@ -19,7 +19,7 @@ use crate::support::pair::run;
 fn a_token_for_monitoring_is_added_and_revoked() {
     run(Browser::lend(async |browser: &Browser| {
         let node = SingleNode::start("", "").await;
-        browser.open(&format!("http://{}/#settings", node.admin)).await;
+        browser.open(&format!("http://{}/#settings/accounts", node.admin)).await;
         browser.until_text("#crm-tokens-says", "monitoring").await;
         browser.enter("crm-token-name", "wallboard").await;
         browser.enter("crm-token-scope", "read").await;

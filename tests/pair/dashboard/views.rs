@@ -56,6 +56,7 @@ pub async fn settings_show_certificates_before_they_expire(browser: &Browser) {
     assert_eq!(browser.is(marks).await, json!(["ok", "warn", "bad"]));
     assert!(browser.text("#certificates").await.contains(", 10 days"));
     is_legible_everywhere(browser, "settings").await;
+    browser.run("location.hash = '#settings/backup'").await;
     browser.until_text("#backups", " ago, 7 files in /backups").await;
     browser.run("document.getElementById('backup').click()").await;
     browser.until_text("#backup-outcome", "The browser saves it as lyncpin-").await;
