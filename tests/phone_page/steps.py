@@ -27,7 +27,17 @@ from office import (
     ZOE,
     Office,
 )
-from page import ALT, BACKSPACE, ENTER, ESCAPE, IS_COVERED, NOTIFICATIONS, TAB, Firefox, Page
+from page import (
+    ALT,
+    BACKSPACE,
+    ENTER,
+    ESCAPE,
+    IS_COVERED,
+    NOTIFICATIONS,
+    TAB,
+    Firefox,
+    Page,
+)
 from rig import PASSWORD, exchange, until
 from suite import chosen, run_cases
 

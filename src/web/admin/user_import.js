@@ -114,17 +114,17 @@ async function show_preview() {
   if (!file) return;
   try {
     /** @type {Api.ImportResult} */
-    const view = { questions: [], questions_count: 0, ...(await send("POST", path(true), file)) };
+    const view = await send("POST", path(true), file);
     if (request !== requests) return;
     columns.show(view);
-    questions.show(view);
+    if (noun === "user") questions.show(view);
     fill(by("import-preview"), preview(view));
     const changes = view.new + view.changed + view.removed;
     const is_risky = by("import-replace").checked && view.faults > 0 && noun === "user";
     const is_held_back =
       !is_risky && view.users > 0 && view.problems.some((problem) => problem.field === "accept_loss");
     if (is_held_back) by("import-loss-part").hidden = false;
-    by("import-yes").disabled = changes + view.questions_count === 0 || is_risky || is_held_back || view.users === 0;
+    by("import-yes").disabled = !(changes || view.questions_count) || is_risky || is_held_back || view.users === 0;
     set_text(by("import-yes"), changes ? `Make ${count(changes, "change")}` : "Import");
     const none = view.users === 0 ? `The file has no valid ${noun}.` : `The ${noun} list already has these ${noun}s.`;
     outcome(

@@ -4,7 +4,7 @@ import { by, el } from "./dom.js";
 import { can, shown } from "./phone_actions.js";
 import { follow_calls, shortcut_of } from "./phone_keyboard.js";
 import { t } from "./phone_language.js";
-import { changed_rows, update, update_calls, with_headings } from "./phone_lists.js";
+import { changed_rows, ignore_clicks, update, update_calls, with_headings } from "./phone_lists.js";
 import { callable, pick_up_button, portrait, row, star, star_of, who } from "./phone_people.js";
 
 /** More colleagues get small rows in two columns. */
@@ -39,7 +39,10 @@ function show_ringing(people) {
     const id = person.ringing_call ?? person.id;
     ringing.set(id, [...(ringing.get(id) ?? []), person]);
   }
+  const count = ringing.size;
   for (const [id, at_phones] of ringing) if (!at_phones.length) ringing.delete(id);
+  // A late click on Pick up would call the person in the row beneath it.
+  if (ringing.size < count) [by("people-lists"), by("recent-calls")].forEach(ignore_clicks);
   update_calls(by("ringing"), [...ringing].map(ringing_row));
   follow_calls();
 }
@@ -57,7 +60,7 @@ export function show() {
   const { favourites, colleagues, has_more } = shown.people;
   const starred = document.activeElement?.closest("#people-part .icon-button")?.getAttribute("data-id");
   const listed = colleagues.filter(({ is_passing }) => !is_passing);
-  const needs_heading = favourites.length > 0 || listed.some(({ department }) => department);
+  const needs_heading = favourites.length > 0 || listed.at(0)?.department;
   const departments = listed.map(({ department }) => department || (needs_heading ? t("colleagues") : ""));
   show_ringing([...favourites, ...colleagues]);
   update(by("favourites"), rows_of(by("favourites"), favourites));

@@ -78,7 +78,11 @@ const MOVING_MS = 500;
 export function update_calls(list, rows) {
   const before = [...list.children];
   update(list, rows);
-  if (!rows.length || before.every((row, at) => row === list.children[at])) return;
+  if (rows.length && before.some((row, at) => row !== list.children[at])) ignore_clicks(list);
+}
+
+/** For a moment. @param {HTMLElement} list */
+export function ignore_clicks(list) {
   clearTimeout(Number(list.dataset.moving));
   list.dataset.moving = String(setTimeout(() => delete list.dataset.moving, MOVING_MS));
 }
@@ -114,7 +118,7 @@ export function changed_rows(list, items, draw, context_of) {
 export const with_headings = (rows, headings) =>
   rows.flatMap((row, at) => {
     const is_first = headings[at] !== (headings[at - 1] ?? "");
-    return is_first ? [el("li.heading", { "data-key": headings[at] }, el("h3", {}, headings[at])), row] : [row];
+    return is_first ? [el("li.subhead", { "data-key": headings[at] }, el("h3", {}, headings[at])), row] : [row];
   });
 
 /**
