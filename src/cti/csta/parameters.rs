@@ -33,9 +33,9 @@ impl Parameter {
     }
 }
 
-/// The optional parameters that one connection has accepted or refused. If a refusal may be about a
-/// parameter, the service is sent once more without it. That is safe, because a refusal proves that nothing
-/// was done. After a time-out, the service is not sent again.
+/// The optional parameters that one connection has accepted or refused. If a refusal is about a
+/// parameter, the service is sent once more without it, because such a refusal proves that nothing was done.
+/// A time-out or a failure without a reason proves nothing, so the service is not sent again.
 #[derive(Debug, Default)]
 pub(crate) struct Parameters {
     taken: Vec<Parameter>,
@@ -66,6 +66,12 @@ impl Parameters {
     pub(crate) fn again(&mut self, ticket: Ticket, outcome: &Outcome) -> Option<Service> {
         let Open { mut service, left_out } = self.open.remove(&ticket)?;
         match outcome {
+            Outcome::Failed(failure) if failure.is_uncertain() => {
+                // Some systems refuse a parameter in this way, so the user's next attempt goes without it.
+                let suspected = self.next_unknown(&mut service);
+                self.refused.extend(left_out.into_iter().chain(suspected));
+                None
+            }
             Outcome::Failed(failure) if failure.may_mean_a_parameter() => {
                 let left_out = self.next_unknown(&mut service)?;
                 self.open.insert(ticket, Open { service: service.clone(), left_out: Some(left_out) });
@@ -124,6 +130,17 @@ mod tests {
         assert_eq!(parameters.again(Ticket(1), &done()), None);
         assert_eq!(parameters.first(Ticket(2), whole), plain);
         assert_eq!(parameters.again(Ticket(2), &refused()), None, "all that is left was taken before");
+    }
+
+    #[test]
+    fn an_uncertain_failure_is_never_repeated() {
+        for failure in [Failure::generic(), Failure::Unspecified] {
+            let mut parameters = Parameters::default();
+            let whole = make_call(Some("33"), Some("doNotPrompt"));
+            parameters.first(Ticket(1), whole.clone());
+            assert_eq!(parameters.again(Ticket(1), &Outcome::Failed(failure)), None);
+            assert_eq!(parameters.first(Ticket(2), whole), make_call(None, Some("doNotPrompt")));
+        }
     }
 
     #[test]

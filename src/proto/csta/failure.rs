@@ -64,15 +64,17 @@ impl Failure {
         busy.contains(self)
     }
 
+    /// Whether the switch names no reason, so that it may have carried the service out all the same.
+    #[doc(hidden)]
+    pub fn is_uncertain(&self) -> bool {
+        *self == Self::Unspecified || *self == Self::generic()
+    }
+
     /// Whether the switch may have refused a parameter of the service, and not the service (ECMA-269 clause 11).
     pub fn may_mean_a_parameter(&self) -> bool {
-        let about_parameters = [
-            Self::generic(),
-            Self::invalid_parameter_value(),
-            Self::parameter_not_supported(),
-            Self::value_out_of_range(),
-        ];
-        *self == Self::Unspecified || about_parameters.contains(self)
+        let about_parameters =
+            [Self::invalid_parameter_value(), Self::parameter_not_supported(), Self::value_out_of_range()];
+        self.is_uncertain() || about_parameters.contains(self)
     }
 
     pub fn value(&self) -> Option<&str> {

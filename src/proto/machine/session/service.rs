@@ -298,6 +298,12 @@ impl Session {
                 let pending = self.asked.remove(at);
                 self.on_no_such_call(cx, &pending, failure, effects);
             }
+            Ok(Outcome::Failed(failure))
+                if failure.is_uncertain() && self.reported_call(cx, &self.asked[at]).is_some() =>
+            {
+                self.asked[at].is_unsettled = true;
+                self.settle_by_events(cx, effects);
+            }
             // A late answer counts too: for an unsettled command, it is the most reliable information.
             Ok(outcome) => {
                 let pending = self.asked.remove(at);
