@@ -74,11 +74,11 @@ pub(super) const COLUMNS: [Column; PHONES.end + LABELLED_PHONES.end - LABELLED_P
     column(&[
         "Phone", "Business Phone", "Work Phone", "Office Phone", "Telephone Number", "Telephone", "Phone Number",
         "Telefon geschäftlich", "Telefon", "Telefonnummer", "Téléphone (bureau)", "Teléfono del trabajo", "Teléfono",
-        "会社電話", "電話番号", "Tel", "Rufnummer",
+        "会社電話", "電話番号", "Tel", "Rufnummer", "Phone 1", "Telefon 1",
     ]),
     column(&[
         "Phone 2", "Business Phone 2", "Telefon geschäftlich 2", "Téléphone 2 (bureau)", "Teléfono del trabajo 2",
-        "会社電話 2",
+        "会社電話 2", "Telefon 2",
     ]),
     column(&[
         "Company Main Phone", "Telefon Firma", "Téléphone société", "Número de centralita de la organización",

@@ -16,6 +16,7 @@ use super::columns::{
     COLUMNS, COMPANY, CUCM_LINE, DISPLAY_NAME, EXTENSION, FULL_NAME, LAST_NAME, NAME, PHONES, in_code_page,
     is_labelled, resolve_ambiguous, values,
 };
+use super::csv::swallowed_rows;
 use super::load::{PROBLEMS_MAX, content, fault_of_file, no_room, shortened, text_of};
 use super::person::{self, with_company};
 use super::phone::split_cucm_line;
@@ -23,6 +24,7 @@ use super::records::Record;
 use super::seen_file::{PollOutcome, SeenFile};
 use super::spreadsheet::Damage;
 use super::table::{Table, misread_name};
+use super::unread_columns::UnreadColumns;
 use super::vcard::{Card, CardNumber, Cards, is_vcard};
 use crate::records::stable_hash;
 
@@ -91,6 +93,7 @@ struct Entry {
     numbers: Vec<Number>,
     /// Its letters beyond ASCII may be wrong.
     is_guess: bool,
+    remarks: Vec<Problem>,
 }
 
 /// A number as it is written, and its place.
@@ -108,7 +111,8 @@ fn read_cards(text: &Text, read_number: ReadNumber<'_>) -> Result<LoadedContacts
     let entry = |card: Card| {
         let number = |number: CardNumber| Number { text: number.text, line: number.line, column: None };
         let numbers = card.numbers.into_iter().map(number).collect();
-        Entry { line: card.line, person: card.person, numbers, is_guess: text.is_guess || card.is_guess }
+        let is_guess = text.is_guess || card.is_guess;
+        Entry { line: card.line, person: card.person, numbers, is_guess, remarks: Vec::new() }
     };
     let without_number = |cards| left_out(cards, "card", "").remedy("add the numbers");
     let mut cards = Cards::new(&text.text);
@@ -130,16 +134,29 @@ fn read_table(text: &Text, read_number: ReadNumber<'_>) -> Result<LoadedContacts
     let names: Vec<&String> = phones.iter().filter_map(|column| table.header.get(table.field(*column)?)).collect();
     let place = format!(" in the columns {names:?}");
     let hint = "add the numbers; if another column has them, rename it to `phone` or `mobile`";
+    let mut unread = UnreadColumns::new(&table);
     let next_entry = || {
         let row = table.next_row()?;
-        Some(row.map(|record| Entry {
-            line: record.line,
-            person: with_company(person::read(&record, &table), table.value(&record, COMPANY)),
-            numbers: numbers(&record, &table, &phones),
-            is_guess: text.is_guess,
-        }))
+        Some(row.map(|record| Entry { is_guess: text.is_guess, ..read_row(&record, &table, &phones, &mut unread) }))
     };
     collect(next_entry, read_number, |rows| left_out(rows, "row", &place).remedy(hint))
+}
+
+/// Leaves out the numbers that could reach another person.
+fn read_row(record: &Record, table: &Table<'_>, phones: &[usize], unread: &mut UnreadColumns) -> Entry {
+    let person = with_company(person::read(record, table), table.value(record, COMPANY));
+    let mut numbers = numbers(record, table, phones);
+    let mut remarks = Vec::from_iter(swallowed_rows(record, table));
+    if !remarks.is_empty() && person.texts().iter().any(|text| text.contains('\n')) {
+        numbers.clear();
+    }
+    for part in numbers.extract_if(.., |number| unread.has_prefix(record) && !number.text.starts_with('+')) {
+        let problem = Problem::warning("contact_prefix", "phone").at(Some(part.line)).value(format!("{:?}", part.text));
+        let problem = problem.allowed("this number is left out, because its prefix may be in another column");
+        remarks.push(problem.remedy("write each whole number in one cell, and remove the column of prefixes"));
+    }
+    remarks.extend(unread.warnings(record, table));
+    Entry { line: record.line, person, numbers, is_guess: false, remarks }
 }
 
 /// The people of all entries. `without_number` words the warning for those that are left out.
@@ -158,7 +175,9 @@ fn collect(
         match next_entry() {
             None => break,
             Some(Err(fault)) => faults.push(fault),
-            Some(Ok(Entry { line, person, numbers, is_guess })) => {
+            Some(Ok(Entry { line, person, numbers, is_guess, remarks })) => {
+                warnings.extend(remarks);
+                warnings.truncate(WARNINGS_MAX);
                 let numbers = uris(&numbers, read_number, &mut warnings);
                 let Some(first) = numbers.first() else {
                     left_out += 1;
@@ -171,7 +190,9 @@ fn collect(
                 }
                 // An entry that is there twice is one person.
                 let id = format!("{} {first}", person.name.to_lowercase());
-                add_numbers(people.entry(id).or_insert(Contact { person, ..Contact::default() }), numbers);
+                let contact =
+                    people.entry(id).or_insert_with(|| Contact { person: person.clone(), ..Contact::default() });
+                warnings.extend(merge(contact, &person, numbers).map(|loss| loss.at(Some(line))));
             }
         }
     }
@@ -183,11 +204,24 @@ fn collect(
     Ok(LoadedContacts { people: people.into_iter().collect(), warnings })
 }
 
-fn add_numbers(contact: &mut Contact, mut numbers: Vec<String>) {
+/// Adds an entry's numbers to its contact. Warns if a part of the entry is lost.
+fn merge(contact: &mut Contact, person: &Person, mut numbers: Vec<String>) -> Option<Problem> {
     numbers.retain(|number| !contact.numbers.contains(number));
-    numbers.truncate(NUMBERS_MAX - contact.numbers.len());
+    let room = NUMBERS_MAX - contact.numbers.len();
+    let surplus = numbers.split_off(room.min(numbers.len()));
     contact.numbers.reserve_exact(numbers.len());
     contact.numbers.extend(numbers);
+    if let Some(number) = surplus.first() {
+        let problem = Problem::warning("contact_numbers", "phone").value(format!("{number:?}"));
+        let problem = problem.allowed(format!("a contact has at most {NUMBERS_MAX} numbers, so the rest is left out"));
+        return Some(problem.remedy("make a second contact of them"));
+    }
+    let mut details = person.texts().into_iter().zip(contact.person.texts()).skip(1);
+    let (lost, _) = details.find(|(own, kept)| !own.is_empty() && own != kept)?;
+    let problem = Problem::warning("contact_twice", "entry").value(format!("{lost:?}"));
+    let problem =
+        problem.allowed("an earlier entry has this name and number; both become one contact, without this text");
+    Some(problem.remedy("if they are two people, give them different names"))
 }
 
 /// The table's columns with numbers. An extension counts only alone: beside a supplier's number, it would name a
@@ -227,7 +261,7 @@ fn numbers(record: &Record, table: &Table<'_>, phones: &[usize]) -> Vec<Number> 
     let mut numbers = Vec::new();
     for &phone in phones.iter().filter(|phone| !is_labelled(record, table, **phone, "fax")) {
         let column = table.field(phone).map(|field| field + 1);
-        for value in values(table.value(record, phone)).take(NUMBERS_MAX) {
+        for value in values(table.value(record, phone)).take(NUMBERS_MAX + 1) {
             let text = if phone == CUCM_LINE { split_cucm_line(value).0 } else { value.trim_start_matches('\\') };
             numbers.push(Number { text: text.to_owned(), line: record.line, column });
         }
@@ -239,10 +273,10 @@ fn numbers(record: &Record, table: &Table<'_>, phones: &[usize]) -> Vec<Number> 
 fn uris(numbers: &[Number], read_number: ReadNumber<'_>, warnings: &mut Vec<Problem>) -> Vec<String> {
     let mut uris = Vec::new();
     for Number { text, line, column } in numbers {
-        let damage = Damage::find_in_text(text);
+        let damage = Damage::find_in_number(text);
         let uri = if damage.is_none() { read_number(text) } else { None };
         match uri {
-            Some(uri) if uris.len() < NUMBERS_MAX && !uris.contains(&uri) => uris.push(uri),
+            Some(uri) if uris.len() <= NUMBERS_MAX && !uris.contains(&uri) => uris.push(uri),
             None if warnings.len() < WARNINGS_MAX => {
                 let allowed = damage.map_or("this number cannot be dialled".to_owned(), |reason| reason.to_string());
                 let problem = Problem::warning("contact_number", "phone").value(format!("{text:?}"));
@@ -420,6 +454,26 @@ mod tests {
             ("", "1 csv_header"),
         ] {
             assert_eq!(read_text(text.as_bytes()), (vec![], vec![fault.to_owned()]), "{text}");
+        }
+    }
+
+    #[test]
+    fn no_number_is_changed_or_lost_without_a_warning() {
+        let nine = Vec::from_iter((1..=9).map(|n| format!("+4930555010{n}"))).join(":::");
+        for (text, numbers, warning) in [
+            ("name,phone\nA,301234567.0", 0, "2 contact_number"),
+            ("name,phone\nA,-1234548", 0, "2 contact_number"),
+            ("Name;Vorwahl;Telefon;Mobil\nA;030;123456;+491705550101", 1, "2 contact_prefix"),
+            ("name,phone,phone\nA,0301111,0302222", 1, "2 contact_column"),
+            ("name,phone\n\"Al,0301111\nBo,0302222\nCy\",0303333", 0, "2 csv_rows_in_cell"),
+            ("name,phone,company\nA,0301111,Acme\nA,0301111,Bolt", 1, "3 contact_twice"),
+            (&format!("name,phone\nA,{nine}"), 8, "2 contact_numbers"),
+            ("Name;Telefon;Telefon 2;PLZ;Seit\nA;123456-0;030.1111.0;01067;01.02.1990", 2, ""),
+            ("BEGIN:VCARD\nFN:A\nTEL;TYPE=voice,fax:0301111\nEND:VCARD", 1, ""),
+        ] {
+            let (people, warnings) = read_text(text.as_bytes());
+            assert_eq!(people.concat().matches("tel:").count(), numbers, "{text}");
+            assert_eq!(warnings.first().map_or("", String::as_str), warning, "{text}");
         }
     }
 

@@ -110,13 +110,13 @@ pub(super) fn read_rows(
 }
 
 /// Warns of two stray quotes, which turn the rows between them into one cell.
-fn swallowed_rows(record: &Record, table: &Table<'_>) -> Option<Problem> {
+pub(super) fn swallowed_rows(record: &Record, table: &Table<'_>) -> Option<Problem> {
     let is_row = |line: &&str| table.width() > 1 && line.matches(table.separator).count() + 1 >= table.width();
     let rows = record.fields.iter().flat_map(|field| field.lines().skip(1)).filter(is_row).count();
     (rows > 0).then(|| {
         let problem = Problem::warning("csv_rows_in_cell", "entry").at(Some(record.line));
         let problem = problem.allowed(format!(
-            "a quoted cell seems to contain {} of the table, so users may be missing",
+            "a quoted cell seems to contain {} of the table, so people may be missing",
             counted(rows, "row")
         ));
         problem.remedy("remove the quote that begins in this line, or close it in this line")

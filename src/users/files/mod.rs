@@ -31,6 +31,7 @@ mod spreadsheet;
 mod table;
 #[cfg(test)]
 mod tests;
+mod unread_columns;
 mod user_tables;
 mod vcard;
 mod watch;

@@ -61,20 +61,22 @@ pub(super) enum Damage {
     Thousands,
     #[error("the spreadsheet made a date of it")]
     Date,
+    #[error("the spreadsheet took the number for a subtraction")]
+    Difference,
 }
 
 impl Damage {
     pub fn rule(self) -> &'static str {
         match self {
             Self::ErrorValue | Self::Placeholder => "no_value",
-            Self::Exponent | Self::Decimals | Self::Thousands | Self::Date => "number_changed",
+            Self::Exponent | Self::Decimals | Self::Thousands | Self::Date | Self::Difference => "number_changed",
         }
     }
 
     pub fn remedy(self) -> &'static str {
         match self {
             Self::ErrorValue | Self::Placeholder => "fill the value in, or remove the row",
-            Self::Exponent | Self::Decimals | Self::Thousands | Self::Date => {
+            Self::Exponent | Self::Decimals | Self::Thousands | Self::Date | Self::Difference => {
                 "format the column as text in the spreadsheet, enter the value again, then save"
             }
         }
@@ -88,6 +90,16 @@ impl Damage {
             (is_number(whole) && is_number(part) && part.bytes().all(|b| b == b'0')).then_some(Self::Decimals)
         };
         Self::find_in_text(device).or_else(|| are_thousands(device).then_some(Self::Thousands)).or_else(has_decimals)
+    }
+
+    /// Checks a telephone number. People write dots in one, but never a minus before it.
+    pub fn find_in_number(number: &str) -> Option<Self> {
+        let is_figure = |text: &str| !text.starts_with(['0', '+']) && text.parse::<u64>().is_ok();
+        match number.split_once(['.', ',', '-']) {
+            Some(("", rest)) if is_figure(rest) => Some(Self::Difference),
+            Some((whole, "0" | "00")) if is_figure(whole) && !number.contains('-') => Some(Self::Decimals),
+            _ => Self::find_in_text(number),
+        }
     }
 
     /// Checks any text.

@@ -55,7 +55,7 @@ impl Card {
             "ORG" => [self.company, person.department] = components(&decoded()),
             "TITLE" => person.title = unescaped(&decoded()),
             "EMAIL" if person.mail.is_empty() => person.mail = unescaped(&decoded()),
-            "TEL" if !property.has("FAX") && !property.value.is_empty() && self.numbers.len() < NUMBERS_MAX => {
+            "TEL" if !property.is_only_fax() && !property.value.is_empty() && self.numbers.len() < NUMBERS_MAX => {
                 let is_at_desk = property.has("WORK") && !property.has("CELL");
                 self.numbers.push(CardNumber { line: property.line, text: unescaped(&decoded()), is_at_desk });
             }
@@ -96,6 +96,10 @@ impl Property {
 
     fn has(&self, word: &str) -> bool {
         self.parameters.contains(word)
+    }
+
+    fn is_only_fax(&self) -> bool {
+        self.has("FAX") && !self.has("VOICE") && !self.has("CELL")
     }
 
     fn is_quoted_printable(&self) -> bool {

@@ -1,0 +1,62 @@
+//! Finds telephone numbers, or their prefixes, in the columns of a contacts table that are not read.
+
+use lyncpin_proto::config::Problem;
+
+use super::columns::COLUMNS;
+use super::records::Record;
+use super::spreadsheet::Damage;
+use super::table::{Table, folded};
+
+/// Parts of folded names.
+const PREFIX_NAMES: [&str; 7] = ["areacode", "countrycode", "dialcode", "vorwahl", "indicatif", "prefijo", "市外局番"];
+const FAX_NAMES: [&str; 2] = ["fax", "telecopie"];
+/// A postcode has fewer digits.
+const NUMBER_DIGITS_MIN: usize = 7;
+
+/// Both lists count the fields from 0.
+pub(super) struct UnreadColumns {
+    prefixes: Vec<usize>,
+    /// Those without a warning so far.
+    others: Vec<usize>,
+}
+
+impl UnreadColumns {
+    pub fn new(table: &Table<'_>) -> Self {
+        let read = Vec::from_iter((0..COLUMNS.len()).filter_map(|column| table.field(column)));
+        let is_named = |field: usize, parts: &[&str]| {
+            let name = folded(&table.header[field]);
+            parts.iter().any(|part| name.contains(part))
+        };
+        let unread = (0..table.width()).filter(|field| !read.contains(field) && !is_named(*field, &FAX_NAMES));
+        let (prefixes, others) = unread.partition(|field| is_named(*field, &PREFIX_NAMES));
+        Self { prefixes, others }
+    }
+
+    /// Whether this row has an area code or country code in a cell of its own.
+    pub fn has_prefix(&self, record: &Record) -> bool {
+        self.prefixes.iter().filter_map(|field| record.fields.get(*field)).any(|cell| digits(cell) > 0)
+    }
+
+    /// Warns of each column whose first number is in this row.
+    pub fn warnings(&mut self, record: &Record, table: &Table<'_>) -> Vec<Problem> {
+        let has_number = |field: &mut usize| record.fields.get(*field).is_some_and(|cell| is_like_a_number(cell));
+        let warning = |field: usize| {
+            Problem::warning("contact_column", "header")
+                .at(Some(record.line))
+                .value(format!("{:?}", table.header[field]))
+                .allowed("this column is not read, but seems to have numbers")
+                .remedy("to import them, rename it to `phone 2`, `mobile` or `other phone`")
+        };
+        self.others.extract_if(.., has_number).map(warning).collect()
+    }
+}
+
+fn digits(cell: &str) -> usize {
+    cell.bytes().filter(u8::is_ascii_digit).count()
+}
+
+fn is_like_a_number(cell: &str) -> bool {
+    cell.chars().all(|c| c.is_ascii_digit() || "+-/(). ".contains(c))
+        && digits(cell) >= NUMBER_DIGITS_MIN
+        && Damage::find_in_text(cell).is_none()
+}
