@@ -20,6 +20,7 @@ def gives_up_in(office: Office, caller: str, queue: str) -> None:
 def empty_queue(office: Office) -> None:
     for caller in ("0307010", "0307020"):
         gives_up_in(office, caller, "600")
+    office.owes("+49307010", F)
     for phone in (B, C):
         office.ask(f"cli queue add member Local/{phone}@from-internal/n to 600")
     office.owes("+49307010", B, C)
@@ -69,6 +70,18 @@ def another_number_of_the_contact(office: Office) -> None:
     office.owes("+49307090", D)
 
 
+def ringing_call_is_sent_away(office: Office) -> None:
+    office.ask("outside:01717110 mode busy")
+    for caller, number in [("0307110", "01717110"), ("0307120", "700")]:
+        office.ask(f"outside:{caller} dial {D}")
+        office.do(D, "transfer", call=office.page_shows(D, "calls", state="incoming")["id"], number=number)
+        office.page_shows(D, calls=[])
+        office.hang_up(*([f"outside:{caller}"] if number == "700" else []))
+        office.owes(f"+49{caller[1:]}", D)
+        office.presses_done(D, f"+49{caller[1:]}")
+        office.owes(f"+49{caller[1:]}")
+
+
 def empty_parking_space(office: Office) -> None:
     office.ask(f"outside:0307100 dial {A}")
     for state in ("incoming", "talking"):
@@ -85,4 +98,4 @@ def empty_parking_space(office: Office) -> None:
     office.hang_up("outside:0307100")
 
 
-CASES: list[Callable[[Office], None]] = [empty_queue, queue_without_a_team, busy_phones, another_number_of_the_contact, empty_parking_space]
+CASES: list[Callable[[Office], None]] = [empty_queue, queue_without_a_team, busy_phones, another_number_of_the_contact, ringing_call_is_sent_away, empty_parking_space]

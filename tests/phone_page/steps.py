@@ -431,6 +431,12 @@ class Steps:
         page.has_in_sight("#ringing button")
         page.has("document.title.includes('Ringing: Zoë Weiß')")
         page.check("pickup")
+        # The page learns of a colleague's calls with a delay, so its row can still be that of the former caller.
+        ringing = "document.querySelector('#ringing [data-do=pick_up]').dataset.ringing"
+        call = page.run(f"const call = {ringing}; {ringing} = 'former'; return call")
+        page.use("[data-do=pick_up]")
+        page.shows("#phone-outcome", "has ended")
+        page.run(f"{ringing} = {call!r}")
         page.use("[data-do=pick_up]")
         page.shows("[data-state=talking]", "Anna Sommer")
         office.phone_is(ZOE)

@@ -323,12 +323,14 @@ impl PhoneClient {
         })
     }
 
-    fn note_missed(&self, before: &CallView, now: &CallView) {
-        let Some(phones) = self.phones.upgrade() else { return };
+    /// Whether the link reports what becomes of a call after it has left this phone.
+    fn has_whole_calls(&self) -> bool {
         let system = self.state(|state| state.controlled.as_ref().and_then(|phone| phone.system.clone()));
-        if phones.node.call_feed.is_written_by_links(&system) {
-            return;
-        }
+        self.phones.upgrade().is_some_and(|phones| phones.node.call_feed.is_written_by_links(&system))
+    }
+
+    fn note_missed(&self, before: &CallView, now: &CallView) {
+        let Some(phones) = self.phones.upgrade().filter(|_| !self.has_whole_calls()) else { return };
         let is_new = |call: &&Missed| before.missed().all(|existing| existing.id != call.id);
         for call in now.missed().filter(is_new) {
             if self.state(|state| state.dismissed.iter().any(|dismissed| dismissed.id == *call.id)) {
@@ -360,6 +362,12 @@ impl PhoneClient {
             }
             is_new
         })
+    }
+
+    /// Sends a ringing call elsewhere. It counts as missed if the link reports that no person has answered it there.
+    pub async fn deflect(&self, session: &RccUser, call: &str, number: &str) -> Result<Reply, Unanswered> {
+        let command = session.deflect(call, number);
+        if self.has_whole_calls() { command.await } else { self.dismiss(session, call, command).await }
     }
 
     /// Carries out a command that ends the call here. If the call rings, it will not count as missed, unless the

@@ -79,6 +79,18 @@ impl PhonePage {
         Ok(format!("{code}{extension}"))
     }
 
+    /// Whether a pickup at this colleague's number would get this call.
+    pub(super) fn is_ringing_at(&self, user: &str, colleague: &str, call: &str) -> bool {
+        let Some(link) = self.own_phone(user).ok().and_then(|phone| self.link_of(&phone)) else { return false };
+        let rules = self.node.rules.load();
+        let numbers = rules.numbers(&link.name);
+        let Some(extension) = extension(&numbers, colleague) else { return false };
+        let device = numbers.directory.device_of_number(&numbers.shown(&extension), numbers.system);
+        let mut people =
+            device.into_iter().flat_map(|device| numbers.directory.entries_of_device(device, numbers.system));
+        people.any(|entry| self.ringing_at(entry.sip, user).0.as_deref() == Some(call))
+    }
+
     /// The call or transfer that carries out a command of the front desk. Other commands stay as they are.
     pub(super) fn as_dialled(&self, user: &str, command: &PhoneCommand) -> Result<PhoneCommand, PhoneError> {
         Ok(match command {
@@ -94,7 +106,7 @@ impl PhonePage {
     }
 
     /// The queues to which each person's phone is logged in, by the key of the person. While a phone system cannot be
-    /// reached, its last list counts.
+    /// reached, its last list counts. The front desk stands in for the members of an empty queue.
     pub(super) fn queues_by_member(&self) -> BTreeMap<String, Vec<Owner>> {
         let users = self.node.rules.load().directory.clone();
         let mut queues: BTreeMap<String, Vec<Owner>> = BTreeMap::new();
@@ -102,9 +114,11 @@ impl PhonePage {
             let Some(link) = self.node.links.of_system(system).min_by_key(|link| !link.is_up()) else { continue };
             for Queue { name, members, .. } in &link.front_desk.load().queues {
                 let devices = members.iter().filter_map(|one| users.device_of_number(&one.phone, system.as_deref()));
-                for entry in devices.flat_map(|device| users.entries_of_device(device, system.as_deref())) {
+                let entries = devices.flat_map(|device| users.entries_of_device(device, system.as_deref()));
+                let keys = BTreeSet::from_iter(entries.map(|entry| key(entry.sip)));
+                for key in if keys.is_empty() { self.caller_rights.front_desk.clone() } else { keys } {
                     let queue = Owner::Queue { system: system.clone(), name: name.clone() };
-                    queues.entry(key(entry.sip)).or_default().push(queue);
+                    queues.entry(key).or_default().push(queue);
                 }
             }
         }

@@ -230,7 +230,7 @@ async fn send(
         PhoneCommand::Transfer { call, number } => {
             let number = checked(number)?;
             if session.with_view(|view| view.phase(call) == Some(Phase::Alerting)) {
-                client.dismiss(session, call, session.deflect(call, number)).await
+                client.deflect(session, call, number).await
             } else {
                 session.blind_transfer(call, number).await
             }

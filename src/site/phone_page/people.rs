@@ -145,7 +145,7 @@ impl PhonePage {
     }
 
     /// The call that rings at a colleague's phone, unless `user` is in it, and its caller.
-    fn ringing_at(&self, colleague: &str, user: &str) -> (Option<String>, Option<WaitingCallerView>) {
+    pub(super) fn ringing_at(&self, colleague: &str, user: &str) -> (Option<String>, Option<WaitingCallerView>) {
         let feed = &self.node.call_feed;
         let ringing = feed.open_of(colleague).into_iter().rfind(|call| !call.is_outgoing && call.answered_ms.is_none());
         let Some(call) = ringing else { return (Some(colleague.to_owned()), None) };

@@ -28,7 +28,8 @@ export const ringing_text = () => (ringing.size ? t("rings_at", { who: names_of(
 function ringing_row([id, people]) {
   const person = { ...people[0], name: names_of(people), department: "" };
   const data = { "data-key": id, "data-party": person.caller?.number };
-  return el("li", data, callable("", portrait(person)), pick_up_button(person, shortcut_of("pick_up")));
+  const button = pick_up_button(person, { ...shortcut_of("pick_up"), "data-ringing": id });
+  return el("li", data, callable("", portrait(person)), button);
 }
 
 /** @param {Api.ColleagueView[]} people */

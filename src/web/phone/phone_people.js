@@ -133,13 +133,13 @@ export function portrait(person) {
 
 /**
  * @param {Person} person
- * @param {object} [shortcut]
+ * @param {object} [attributes]
  */
-export function pick_up_button(person, shortcut) {
+export function pick_up_button(person, attributes) {
   if (person.state !== "ringing" || !can("pick_up")) return null;
   const data = { "data-key": "pick_up", "data-do": "pick_up", "data-id": person.number };
   const label = `${t("do_pick_up")}, ${who(person)}`;
-  return el("button.call-button", { type: "button", ...data, ...shortcut, "aria-label": label }, t("do_pick_up"));
+  return el("button.call-button", { type: "button", ...data, ...attributes, "aria-label": label }, t("do_pick_up"));
 }
 
 /** @type {(person: Person, ...buttons: Array<Element | null>) => Element} */
@@ -147,8 +147,8 @@ export const row = (person, ...buttons) =>
   el("li", { "data-key": person.id }, callable(person.number, portrait(person)), ...buttons);
 
 /** @param {DOMStringMap} button of a row */
-export function act_on_row({ number, id, do: what }) {
+export function act_on_row({ number, id, ringing, do: what }) {
   if (number) void execute({ do: "call", number });
   if (id && (what === "add_favourite" || what === "remove_favourite" || what === "pick_up"))
-    void execute({ do: what, number: id });
+    void execute({ do: what, number: id }, ringing);
 }

@@ -82,10 +82,17 @@ async fn choose(
     order(state, owner.user.clone(), &headers, PhoneAction::Choose(choice)).await
 }
 
+#[derive(Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+struct Condition {
+    /// With `pick_up`: the colleague's `ringing_call`. The command is refused unless that call still rings there.
+    ringing_call: Option<String>,
+}
+
 /// Send a command to the person's own phone.
 #[utoipa::path(
     post, path = "/api/v1/phone/command", operation_id = "phoneCommand", tag = "Phone",
-    params(OrderHeaders),
+    params(OrderHeaders, Condition),
     request_body(content = PhoneCommand, example = json!({"do": "call", "number": "5102"})),
     responses(Executed, OrderErrors),
 )]
@@ -93,8 +100,14 @@ async fn command(
     State(state): Shared,
     Extension(owner): Extension<Arc<Owner>>,
     headers: HeaderMap,
+    Query(condition): Query<Condition>,
     JsonBody(command): JsonBody<PhoneCommand>,
 ) -> Response {
+    if let (PhoneCommand::PickUp { number }, Some(call), Ok(page)) = (&command, condition.ringing_call, state.page())
+        && !page.is_ringing_at(&owner.user, number, &call)
+    {
+        return answer(Err(PhoneProblem::CallEnded.refused()));
+    }
     order(state, owner.user.clone(), &headers, PhoneAction::Command(command)).await
 }
 
