@@ -61,9 +61,9 @@ fn a_call_continues_through_a_rehearsal_whose_result_outlasts_its_node() {
         let begin = async || ask(pair.admin_address(1), "", "POST", PATH, Value::Null).await.0 == 200;
         WAIT.every_ms(100).until_async("it begins", begin).await;
         pair.kill(1);
-        until_ended(&pair, 2).await;
         pair.until_it_serves(2).await;
-        let refusal = pair.ctl(2, &["rehearse"]).await.1;
+        // The other node may learn of that rehearsal only now.
+        let refusal = pair.until_ctl(2, &["rehearse"], |output| !output.to_string().contains("in progress")).await;
         assert!(refusal.to_string().contains("node1 does not answer"), "{refusal}");
         pair.restart(1).await;
         until_verdict(&pair, 1, |verdict| verdict.contains(PROMISE)).await;
