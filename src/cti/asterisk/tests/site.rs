@@ -64,7 +64,9 @@ impl Site {
     pub fn take_commands(&mut self) -> Vec<String> {
         let commands = self.actions.drain(..).filter(|action| !action.get("Channel").starts_with("Surrogate/"));
         let names = commands.map(|action| action.get("Action").to_owned());
-        names.filter(|name| !matches!(name.as_str(), "Getvar" | "Status" | "DBGet" | "ModuleCheck")).collect()
+        names
+            .filter(|name| !matches!(name.as_str(), "Getvar" | "Status" | "DBGet" | "ModuleCheck" | "Parkinglots"))
+            .collect()
     }
 
     /// Responds to the actions among the outputs. Returns all other outputs, and those that follow.
