@@ -15,6 +15,8 @@ use crate::view::{ImportChangeView, ImportView, RowProblemView};
 
 /// Changes, or problems, in a preview.
 const SHOWN_MAX: usize = 200;
+/// Shorter numbers are extensions, queues or local ones.
+const NATIONAL_DIGITS_MIN: usize = 7;
 
 #[derive(Default, Deserialize, IntoParams)]
 #[serde(default)]
@@ -42,6 +44,7 @@ impl ContactChanges {
         let mut size = ListSize::default();
         people.iter().for_each(|(_, contact)| size.add_contact(contact));
         room.check_list(size, FILE_CONTACT, config)?;
+        problems.extend(self.lost_zero(&people));
         let mut view = self.compare(people.into_iter().map(|(_, contact)| contact).collect(), terms.replace);
         let after = self.stored.len() + view.new - view.removed;
         if after > CONTACTS_MAX {
@@ -79,6 +82,19 @@ impl ContactChanges {
         }
         let loaded = import_contacts(file, bytes_max, &|text| stored_number(text, &self.plan));
         Ok(loaded.unwrap_or_else(|warnings| LoadedContacts { people: Vec::new(), warnings }))
+    }
+
+    /// Warns of the first number that a zero in front would turn into another one. Spreadsheets drop that zero.
+    fn lost_zero(&self, people: &[(String, Contact)]) -> Option<Problem> {
+        let whole = |number: &str| uri_of_number(&self.plan, number).filter(|uri| uri.starts_with("tel:+"));
+        let is_figure = |number: &&String| !number.starts_with(['0', '+']) && number.parse::<u64>().is_ok();
+        let figures = people.iter().flat_map(|(_, contact)| &contact.numbers).filter(is_figure);
+        let number = figures
+            .filter(|number| number.len() >= NATIONAL_DIGITS_MIN)
+            .find(|number| whole(&format!("0{number}")).is_some_and(|other| Some(other) != whole(number)))?;
+        let problem = Problem::warning("contact_zero", "phone").value(format!("{number:?}"));
+        let problem = problem.allowed("this number, and others like it, may have lost a zero or a plus in front");
+        Some(problem.remedy("format the column as text in the spreadsheet, and write whole numbers"))
     }
 
     fn compare(&mut self, contacts: Vec<Contact>, replaces: bool) -> ImportView {
