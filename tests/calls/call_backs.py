@@ -53,6 +53,8 @@ def busy_phones(office: Office) -> None:
         office.ask(f"{phone} mode")
     calls_back(office, C, "0307040")
     office.owes("+49307040")
+    office.do(C, "clear_recent")
+    until("only open call-backs are left", lambda: all(row["is_pending"] for row in office.page(C)["recent"]))
     office.owes("+49307050", B, C)
 
 
@@ -71,12 +73,11 @@ def another_number_of_the_contact(office: Office) -> None:
 
 
 def ringing_call_is_sent_away(office: Office) -> None:
-    office.ask("outside:01717110 mode busy")
-    for caller, number in [("0307110", "01717110"), ("0307120", "700")]:
+    for caller, number in [("0307110", "01717112"), ("0307120", "700")]:
         office.ask(f"outside:{caller} dial {D}")
         office.do(D, "transfer", call=office.page_shows(D, "calls", state="incoming")["id"], number=number)
         office.page_shows(D, calls=[])
-        office.hang_up(*([f"outside:{caller}"] if number == "700" else []))
+        office.hang_up(f"outside:{caller}")
         office.owes(f"+49{caller[1:]}", D)
         office.presses_done(D, f"+49{caller[1:]}")
         office.owes(f"+49{caller[1:]}")

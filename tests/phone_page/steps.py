@@ -91,6 +91,7 @@ class Steps:
 
     def clear_recent(self) -> None:
         self.page.run("await (await import('/page/phone_actions.js')).execute({ do: 'clear_recent' })")
+        self.page.has("document.querySelector('[data-do=done]')?.click() ?? !document.querySelector('[data-do=done]')")
         self.page.shows("#recent-none")
 
     def notifications(self) -> None:

@@ -135,7 +135,7 @@ export const de = {
   recent_filter: "Nach Name oder Nummer filtern",
   recent_off: "Ihr Unternehmen listet nur verpasste Anrufe auf.",
   recent_masked: "Ihr Unternehmen speichert nur die letzten Ziffern, außer bei verpassten Anrufen.",
-  recent_clear: "Alle Anrufe aus Ihrer Liste entfernen, auch die offenen Rückrufe?",
+  recent_clear: "Alle Anrufe aus Ihrer Liste entfernen, auch Ihre offenen Rückrufe? Die Ihres Teams bleiben.",
   incoming: "Eingehend",
   outgoing: "Ausgehend",
   result_missed: "Verpasst",

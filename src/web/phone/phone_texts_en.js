@@ -137,7 +137,8 @@ export const en = {
   recent_filter: "Filter by name or number",
   recent_off: "Your company lists only missed calls.",
   recent_masked: "Your company stores only the last digits, except for missed calls.",
-  recent_clear: "Remove all calls from your list, also those that you have yet to call back?",
+  recent_clear:
+    "Remove all calls from your list, also those that you have yet to call back? Your team's call-backs stay.",
   incoming: "Incoming",
   outgoing: "Outgoing",
   result_missed: "Missed",

@@ -135,7 +135,7 @@ export const ja = {
   recent_filter: "名前または番号で絞り込む",
   recent_off: "会社の設定により、不在着信のみ表示されます。",
   recent_masked: "会社の設定により、不在着信以外は番号の末尾のみ保存されます。",
-  recent_clear: "折り返し待ちを含め、すべての通話を一覧から削除しますか？",
+  recent_clear: "折り返し待ちを含め、すべての通話を一覧から削除しますか？チームの折り返し待ちは残ります。",
   incoming: "着信",
   outgoing: "発信",
   result_missed: "不在着信",

@@ -52,8 +52,11 @@ impl PhonePage {
         let mut all = self.call_backs.lock().of(&owners);
         let is_shown = |one: &CallBack| {
             let is_lasting = |owner: &Owner| !matches!(owner, Owner::Person(_)) && owners.contains(owner);
-            let is_cleared = one.call.last_ms() <= record.marks.cleared_ms || record.marks.is_of_former_holder;
-            !is_cleared || (one.settled_by.is_none() && one.owed_by.iter().any(is_lasting))
+            let is_open = one.settled_by.is_none();
+            if record.marks.is_of_former_holder {
+                return is_open && one.owed_by.iter().any(is_lasting);
+            }
+            is_open || one.call.last_ms() > record.marks.cleared_ms
         };
         all.retain(|one| is_shown(one) && !self.node.call_feed.has_expired(one.call.last_ms()));
         all
