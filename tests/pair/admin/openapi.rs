@@ -263,12 +263,13 @@ async fn every_response_of_the_phone_page_matches_the_document() {
         // This node stores no tokens or invitations, and has no provider and no dial plan.
         let missing = ["/tokens", "/invitation", "/sign-on", "/number"];
         let is_missing = missing.iter().any(|part| path.contains(part)) && method != "get";
-        // It has neither the sessions nor the settings that these two read.
-        let is_missing = is_missing || path.ends_with("/holder") || path.ends_with("/renewal");
+        // It lacks the sessions, settings and records that these use.
+        let stateful = ["/holder", "/renewal", "/recent", "/done", "/contact"];
+        let is_missing = is_missing || stateful.iter().any(|end| path.ends_with(end));
         assert!(answer.status == 200 || is_missing, "{method} {path}: {}", answer.body);
         checked += usize::from(document.has(&format!("{method} {path}"), operation, &answer));
     }
-    assert_eq!(checked, 23, "answers were compared with their schema");
+    assert_eq!(checked, 26, "answers were compared with their schema");
 }
 
 #[tokio::test(flavor = "multi_thread")]

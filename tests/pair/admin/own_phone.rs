@@ -142,7 +142,7 @@ fn recent_calls_and_colleagues_reach_both_nodes_and_survive_a_kill() {
         order(json!({ "do": "add_favourite", "number": LINUS })).await;
         assert_eq!(command(node, &zoe, json!({ "do": "add_favourite", "number": "<b>" })).await, "409 invalid_number");
         page.until_rows("favourites", &["name", "state"], &["Linus <b>Bold</b> idle"]).await;
-        page.until_rows("colleagues", &["name"], &["Grace Hopper", ""]).await;
+        page.until_rows("colleagues", &["name"], &["Grace Hopper"]).await;
         site.ask_pbx(Request::Dnd { device: LINUS.into(), on: true }).await;
         order(json!({ "do": "call", "number": "100 03" })).await;
         page.until_rows("failed", &["number", "reason"], &["100 03 declined"]).await;
