@@ -273,7 +273,7 @@ def main() -> None:
         stage(package["metadata"]["deb"]["assets"], built, tree)
         check_glibc(tree / "usr/bin/lyncpin", wanted.glibc)
         is_native = machine == os.uname().machine
-        if is_native and package["version"] not in output_of(built / "lyncpin", "--version").split():
+        if is_native and not wanted.build and package["version"] not in output_of(built / "lyncpin", "--version").replace("+", " ").split():
             raise SystemExit(f"{built / 'lyncpin'} is not version {package['version']}: add --build")
         write_manual_pages(package["version"], tree)
         (tree / "usr/share/doc/lyncpin/copyright").write_text(copyright_text(package, machine, features))
