@@ -49,7 +49,7 @@ class Page(Browser):
     def has(self, expression: str, wanted: object = True) -> None:
         def is_so() -> bool:
             if (found := self.run(f"return {expression}")) != wanted:
-                raise NotYet(f"It is {found!r}. The page shows:\n{self.act('body', 'text')}")
+                raise NotYet(f"It is {found!r}. {self.excerpt()}")
             return True
 
         until(f"{expression} is {wanted!r}", is_so)

@@ -12,6 +12,7 @@ from typing import Any
 from rig import DIRECT, PATIENCE, NotYet, until
 
 DRIVER_PORT = 9515
+EXCERPT_MAX = 3000
 
 
 def ask(path: str, body: object = None) -> Any:
@@ -65,12 +66,16 @@ class Browser:
     def type(self, selector: str, text: str) -> None:
         until(f"{selector} takes text", lambda: self.act(selector, "value", {"text": text}) is None)
 
+    def excerpt(self) -> str:
+        """For the message of a wait. WebDriver's own way to read a long page stops it until its requests time out."""
+        return "The page shows: " + " | ".join(filter(None, self.run("return document.body.innerText").splitlines()))[:EXCERPT_MAX]
+
     def sees(self, selector: str, words: str) -> str:
         """Waits until the element shows these words. Returns all of its text."""
 
         def is_shown() -> bool:
             if words not in self.act(selector, "text"):
-                raise NotYet(f"The page shows:\n{self.act('body', 'text')}")
+                raise NotYet(self.excerpt())
             return True
 
         until(f"{selector} shows {words!r}", is_shown)

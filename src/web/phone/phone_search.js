@@ -14,7 +14,7 @@ const PROPOSALS_MAX = 40;
 /** The states of the people who were found are read this often. */
 const REFRESH_MS = 2000;
 
-/** @typedef {{ text: string, people: Person[], note: string, is_number: boolean, search?: string, more?: number }} Found */
+/** @typedef {{ text: string, people: Person[], note: string, is_number: boolean, search?: string, more?: number, has_failed?: boolean }} Found */
 
 /**
  * One row for each number. Only the first is the desk phone, so the others show no state.
@@ -111,11 +111,12 @@ export class Search {
 
   async #search() {
     const text = this.#text;
-    const found = { text, people: /** @type {Person[]} */ ([]), note: "", is_number: false };
+    const found = { text, people: /** @type {Person[]} */ ([]), note: "", is_number: false, has_failed: false };
     try {
       if (text) Object.assign(found, await look_up(text));
     } catch (error) {
       found.note = explain(error);
+      found.has_failed = true;
     }
     // An answer to an older text may come later.
     if (text !== this.#text) return;
@@ -123,10 +124,12 @@ export class Search {
     this.show();
   }
 
-  /** Changes only the states, so that no row moves. */
+  /** Repeats a search that has failed. Otherwise it changes only the states, so that no row moves. */
   async #refresh() {
-    const { search, people } = this.#found;
-    if (!search || document.hidden || !this.list.offsetParent || !people.some(({ id }) => id.includes("@"))) return;
+    const { search, people, has_failed } = this.#found;
+    if (document.hidden || !this.list.offsetParent) return;
+    if (has_failed) return this.#search();
+    if (!search || !people.some(({ id }) => id.includes("@"))) return;
     // Err: the states are not known now.
     const answer = await find(search).catch(() => null);
     for (const person of people) {
