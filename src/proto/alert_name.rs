@@ -74,6 +74,7 @@ alert_names! {
         PageCertificate = "page_certificate",
         UsersDiffer = "users_differ",
         PeopleInDoubt = "people_in_doubt",
+        CallBacksUnseen = "call_backs_unseen",
         Mail = "mail",
         PresencePool = "presence_pool",
         PresencePerson = "presence_person",

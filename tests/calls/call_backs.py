@@ -1,9 +1,10 @@
 """Customers who have reached no person, and who then owes them a call."""
 
+import signal
 from collections.abc import Callable
 
 from cases import FOR_SALES, calls_back
-from office import A, B, C, D, F, Office, request
+from office import RIGHTS, A, B, C, D, F, Office, request
 from rig import NotYet, until
 
 
@@ -40,6 +41,25 @@ def empty_queue(office: Office) -> None:
 def queue_without_a_team(office: Office) -> None:
     gives_up_in(office, "0307030", f"64{D}")
     office.owes("+49307030", F)
+
+
+def status_asks_for_a_front_desk(office: Office) -> None:
+    def restart(rights: str) -> None:
+        office.rights = rights
+        office.stop(2, signal.SIGTERM)
+        office.start(2)
+        office.until_whole()
+
+    def is_asked() -> bool:
+        return any(trouble["what"] == "call_backs_unseen" for trouble in request("http://127.0.0.1:8482/api/v1/node")["troubles"])
+
+    restart('callers_shown_to = ["has-left@contoso.com"]')
+    office.begin_case()
+    gives_up_in(office, "0307130", f"64{D}")
+    until("the status asks", is_asked)
+    restart(RIGHTS)
+    office.owes("+49307130", F)
+    until("the question is answered", lambda: not is_asked())
 
 
 def busy_phones(office: Office) -> None:
@@ -99,4 +119,11 @@ def empty_parking_space(office: Office) -> None:
     office.hang_up("outside:0307100")
 
 
-CASES: list[Callable[[Office], None]] = [empty_queue, queue_without_a_team, busy_phones, another_number_of_the_contact, ringing_call_is_sent_away, empty_parking_space]
+CASES: list[Callable[[Office], None]] = [
+    empty_queue,
+    queue_without_a_team,
+    busy_phones,
+    another_number_of_the_contact,
+    ringing_call_is_sent_away,
+    empty_parking_space,
+]

@@ -91,6 +91,7 @@ class Office(Asterisk):
         self.event_log = self.folder / "log/cel-custom/Master.csv"
         self.program, self.processes, self.crm = PROGRAM, Processes(work), Crm()
         self.tokens: dict[str, str] = {}
+        self.rights = RIGHTS
         self.ask(f"phones {A} {len(PHONES) + 1}")
         for name, text in FILES.items():
             (work / name).write_text(text)
@@ -115,7 +116,7 @@ class Office(Asterisk):
         cluster = f'name = "office"\npace = "wan"\nwithout_quorum = "{without_quorum}"'
         text = voter_tables(voter, ADDRESSES, cluster=cluster, has_tls=True) + f'[admin]\nlisten = ["tcp://127.0.0.1:848{voter}"]\n'
         if voter != WITNESS:
-            front_desk, rights, new_keys = ("", "", "") if is_old else (FRONT_DESK, RIGHTS, NEW_KEYS)
+            front_desk, rights, new_keys = ("", "", "") if is_old else (FRONT_DESK, self.rights, NEW_KEYS)
             text += NODE.format(voter=voter, port=PORT, front_desk=front_desk, rights=rights) + new_keys
         self.processes.start_voter(voter, text, program=self.program)
 

@@ -14,7 +14,7 @@ from day import random_day
 from office import Office
 from suite import chosen, run_cases
 
-USUAL: list[Callable[[Office], None]] = [*call_backs.CASES, *cases.CASES, random_day]
+USUAL: list[Callable[[Office], None]] = [*call_backs.CASES, *cases.CASES, random_day, call_backs.status_asks_for_a_front_desk]
 BY_NAME = {case.__name__: case for case in [*USUAL, cases.upgrade]}
 
 

@@ -82,7 +82,9 @@ def contacts_follow_the_dial_plan_and_a_restore(site: Site) -> None:
     imports(site, table(";", "cp1252"))
     site.configure({"dial_plan": {"country_code": "49"}})
     sees_name(anna, "Zoë Weiß")
-    assert "lost a zero" in imports(site, b"name,phone\nEve,1711234567\n", "--dry-run")
+    for number in ("1711234567", "491711234567"):
+        assert "lost a zero" in imports(site, f"name,phone\nTom,030 5550\nEve,{number}\n".encode(), status=1)
+    assert len(listed(site)) == 1
     command(site, "edit", listed(site)[0]["id"], "--name", "Zoë Roth")
     sees_name(anna, "Zoë Roth")
     anna.page("PUT", "/contact", {"number": f"tel:{CALLER}", "name": "My Zoë"})

@@ -34,7 +34,7 @@ use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use lyncpin_admin::feature::{Context, Feature};
-use lyncpin_admin::{AccountStore, PhoneError, PhoneProblem, PhoneStatus};
+use lyncpin_admin::{AccountStore, PhoneError, PhoneProblem, PhoneStatus, TroubleView};
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::actor::personal_phone::{choice, follow_choices, key};
 use lyncpin_node::actor::worker_threads::WorkerThreads;
@@ -92,6 +92,10 @@ pub struct PhoneChoices {
 impl Feature for PhoneChoices {
     fn children(self: Arc<Self>) -> Vec<ChildSpec> {
         vec![ChildSpec::task("phones", self, Self::run)]
+    }
+
+    fn alerts(&self) -> Vec<TroubleView> {
+        self.phones.iter().filter_map(|phones| phones.unseen_call_backs()).collect()
     }
 }
 

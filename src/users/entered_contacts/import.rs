@@ -44,7 +44,6 @@ impl ContactChanges {
         let mut size = ListSize::default();
         people.iter().for_each(|(_, contact)| size.add_contact(contact));
         room.check_list(size, FILE_CONTACT, config)?;
-        problems.extend(self.lost_zero(&people));
         let mut view = self.compare(people.into_iter().map(|(_, contact)| contact).collect(), terms.replace);
         let after = self.stored.len() + view.new - view.removed;
         if after > CONTACTS_MAX {
@@ -81,20 +80,29 @@ impl ContactChanges {
             return Err(ContactRefused::TooMany);
         }
         let loaded = import_contacts(file, bytes_max, &|text| stored_number(text, &self.plan));
+        let loaded = loaded.and_then(|loaded| self.check_zeros(&loaded.people).map(|()| loaded));
         Ok(loaded.unwrap_or_else(|warnings| LoadedContacts { people: Vec::new(), warnings }))
     }
 
-    /// Warns of the first number that a zero in front would turn into another one. Spreadsheets drop that zero.
-    fn lost_zero(&self, people: &[(String, Contact)]) -> Option<Problem> {
+    /// Spreadsheets drop a zero in front. So a new number is refused if that zero would make another one of it.
+    fn check_zeros(&self, people: &[(String, Contact)]) -> Result<(), Vec<Problem>> {
         let whole = |number: &str| uri_of_number(&self.plan, number).filter(|uri| uri.starts_with("tel:+"));
-        let is_figure = |number: &&String| !number.starts_with(['0', '+']) && number.parse::<u64>().is_ok();
-        let figures = people.iter().flat_map(|(_, contact)| &contact.numbers).filter(is_figure);
-        let number = figures
-            .filter(|number| number.len() >= NATIONAL_DIGITS_MIN)
-            .find(|number| whole(&format!("0{number}")).is_some_and(|other| Some(other) != whole(number)))?;
-        let problem = Problem::warning("contact_zero", "phone").value(format!("{number:?}"));
-        let problem = problem.allowed("this number, and others like it, may have lost a zero or a plus in front");
-        Some(problem.remedy("format the column as text in the spreadsheet, and write whole numbers"))
+        let is_doubtful = |number: &&String| {
+            let is_figure = !number.starts_with(['0', '+']) && number.parse::<u64>().is_ok();
+            is_figure
+                && number.len() >= NATIONAL_DIGITS_MIN
+                && whole(&format!("0{number}")).is_some_and(|other| Some(other) != whole(number))
+        };
+        let fault = |number: &String| {
+            Problem::fault("contact_zero", "phone")
+                .value(format!("{number:?}"))
+                .allowed(format!("{number} may have lost a zero or a plus in front, and could reach another person"))
+                .remedy("format the column as text in the spreadsheet, and begin each number with its zero or plus")
+        };
+        let stored = BTreeSet::from_iter(self.stored.values().flat_map(|contact| &contact.numbers));
+        let new = people.iter().flat_map(|(_, contact)| &contact.numbers).filter(|number| !stored.contains(number));
+        let faults = Vec::from_iter(new.filter(is_doubtful).take(SHOWN_MAX).map(fault));
+        if faults.is_empty() { Ok(()) } else { Err(faults) }
     }
 
     fn compare(&mut self, contacts: Vec<Contact>, replaces: bool) -> ImportView {

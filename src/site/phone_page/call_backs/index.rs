@@ -51,6 +51,12 @@ impl TeamCallBacks {
         keys.into_iter().filter_map(|key| self.by_key.get(key).cloned()).collect()
     }
 
+    /// When the call of this owner's newest open one began.
+    pub fn newest_open_ms(&self, owner: &Owner) -> Option<u64> {
+        let (is_open, started_ms, _) = self.by_owner.get(owner)?.last()?;
+        is_open.then_some(*started_ms)
+    }
+
     /// The open ones of this caller, with their keys.
     pub fn open_for(&self, number: &str) -> Vec<(Arc<str>, Arc<CallBack>)> {
         let open = self.open.range((number.to_owned(), "".into())..).take_while(|(other, _)| other == number);

@@ -10,13 +10,14 @@ use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
 
-use lyncpin_admin::PhoneError;
+use lyncpin_admin::{PhoneError, TroubleView};
 use lyncpin_cluster::backoff::Backoff;
 use lyncpin_node::actor::personal_phone::key;
 use lyncpin_node::calls::{CALL_BACKS, CallEvent, Stage};
 use lyncpin_node::runtime::{polls, run_blocking, spawn_task};
 use lyncpin_node::store::changes::Changed;
 use lyncpin_node::store::site::Edit;
+use lyncpin_proto::alert_name::AlertName;
 use lyncpin_proto::machine::call_back::{CallBack, Owner};
 use lyncpin_proto::machine::call_journal::result::CallResult;
 use lyncpin_proto::machine::person_id::Address;
@@ -60,6 +61,19 @@ impl PhonePage {
         };
         all.retain(|one| is_shown(one) && !self.node.call_feed.has_expired(one.call.last_ms()));
         all
+    }
+
+    /// Only the administrator can decide who sees the customers that belong to no team.
+    pub(super) fn unseen_call_backs(&self) -> Option<TroubleView> {
+        let has_front_desk = self.caller_rights.front_desk.iter().any(|key| self.node.records.store().read(key).is_some());
+        let newest_ms = self.call_backs.lock().newest_open_ms(&Owner::FrontDesk)?;
+        (!has_front_desk && !self.node.call_feed.has_expired(newest_ms)).then(|| TroubleView {
+            what: AlertName::CallBacksUnseen.into(),
+            says: "callers have reached no phone, and no front desk sees their call-backs".to_owned(),
+            remedy: "enter a person who uses the phone page in \"Who sees the callers of others\", under Settings > \
+                     Phone page; see docs/features/front-desk.md"
+                .to_owned(),
+        })
     }
 
     fn owners_for(&self, user: &str) -> Vec<Owner> {
