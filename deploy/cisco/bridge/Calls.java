@@ -43,6 +43,7 @@ final class Calls {
     private static final long SETTLED_WITHIN_MS = 2_000;
     /** A call leaves the phone within this time after CUCM has accepted its transfer or deflection. */
     private static final long DEPARTED_WITHIN_MS = 5_000;
+    private static final long BEGUN_WITHIN_MS = 30_000;
     private final Lines lines;
     private final ScheduledExecutorService timer;
     private final Reports reports;
@@ -67,20 +68,13 @@ final class Calls {
         }
     }
 
-    /** It could not be placed. */
-    void forget(Call call) {
-        synchronized (lines) {
-            begun.remove(call);
-        }
-    }
-
-    /** The id of a call that a service has placed. */
-    String id(Call call) {
-        synchronized (lines) {
-            String id = known(call).id;
-            begun.remove(call);
-            return id;
-        }
+    /** Its service has returned or failed. Its events may follow in both cases, and must show who has begun it. */
+    void forgetSoon(Call call) {
+        timer.schedule(() -> {
+            synchronized (lines) {
+                begun.remove(call);
+            }
+        }, BEGUN_WITHIN_MS, TimeUnit.MILLISECONDS);
     }
 
     Known find(String id) throws Refused {
@@ -131,9 +125,13 @@ final class Calls {
         synchronized (lines) {
             phone.departure = null;
             known.divertedTo = null;
-            if (byCall.containsValue(known) && !known.isJoining) {
-                lines.with(known.parties.keySet()).forEach(line -> reports.news(known, line, null));
-            }
+            reportIfOpen(known);
+        }
+    }
+
+    private void reportIfOpen(Known known) {
+        if (byCall.containsValue(known) && !known.isJoining) {
+            lines.with(known.parties.keySet()).forEach(line -> reports.news(known, line, null));
         }
     }
 
@@ -261,7 +259,7 @@ final class Calls {
             return;
         }
         if (Cisco.is(event, "CiscoCallChangedEv")) {
-            renamed(Cisco.get(event, "CiscoCallChangedEv.getOriginalCall"), Cisco.get(event, "CiscoCallChangedEv.getSurvivingCall"));
+            merged(Cisco.get(event, "CiscoCallChangedEv.getOriginalCall"), Cisco.get(event, "CiscoCallChangedEv.getSurvivingCall"));
             return;
         }
         for (String feature : new String[] {"Transfer", "Conference"}) {
@@ -273,7 +271,7 @@ final class Calls {
                 return;
             }
         }
-        if (call == null || (event instanceof CallInvalidEv && !byCall.containsKey(call))) {
+        if (call == null || (Endings.isEnding(event) && !byCall.containsKey(call))) {
             return;
         }
         Known known = known(call);
@@ -315,7 +313,10 @@ final class Calls {
             State state = partyState(event);
             Address address = connection.getConnection().getAddress();
             if (state != null) {
-                known.parties.computeIfAbsent(Appearance.key(address), key -> new Known.Party()).state = state;
+                Known.Party party = known.parties.computeIfAbsent(Appearance.key(address), key -> new Known.Party());
+                party.state = state;
+                party.isPilot = Cisco.is(connection.getConnection(), "CiscoHuntConnection");
+                party.isUnconfirmed = false;
             }
         } else if (event instanceof TermConnEv at && event instanceof CallCtlCallEv) {
             learnPhone(known, at);
@@ -344,6 +345,7 @@ final class Calls {
         String key = new Appearance(connection.getConnection().getAddress(), connection.getTerminal()).key();
         Known.Phone phone = known.phones.computeIfAbsent(key, fresh -> new Known.Phone());
         phone.connection = connection;
+        known.parties.getOrDefault(Appearance.key(connection.getConnection().getAddress()), new Known.Party()).isUnconfirmed = false;
         phone.looksOn = event instanceof CallCtlTermConnBridgedEv || event instanceof CallCtlTermConnInUseEv;
         if (event instanceof CallCtlTermConnRingingEv) {
             phone.state = State.ALERTING;
@@ -360,11 +362,35 @@ final class Calls {
         }
     }
 
-    /** CUCM has given the call another id; the gateway goes on with the old one. */
-    private void renamed(Call from, Call to) {
-        Known known = byCall.remove(from);
-        if (known != null) {
-            byCall.putIfAbsent(to, known);
+    /** CUCM continues a call as another one: after a pickup, an unpark, a path replacement, or the transfer of a hunt call. */
+    private void merged(Call original, Call surviving) {
+        Known from = byCall.get(original);
+        Known to = byCall.get(surviving);
+        if (from == null || from == to || from.isJoining || surviving == null) {
+            return;
+        }
+        if (to == null || to.parties.isEmpty()) {
+            // No monitor has the new id, so the gateway goes on with the old one.
+            byCall.put(surviving, byCall.remove(original));
+            from.parties.values().forEach(party -> party.isUnconfirmed = true);
+            timer.schedule(() -> dropUnconfirmed(from), SETTLED_WITHIN_MS, TimeUnit.MILLISECONDS);
+            return;
+        }
+        // A line that is in both calls leaves the original one by its own events.
+        for (Line line : lines.with(from.parties.keySet())) {
+            if (from.shown.getOrDefault(line, Known.View.NONE).own() != State.NULL && to.shown.getOrDefault(line, Known.View.NONE).own() == State.NULL) {
+                if (from.view(line).own() != State.NULL) {
+                    to.adopt(line, from);
+                }
+                reports.moved(from, to, line);
+            }
+        }
+    }
+
+    private void dropUnconfirmed(Known known) {
+        synchronized (lines) {
+            known.dropUnconfirmed();
+            reportIfOpen(known);
         }
     }
 

@@ -23,7 +23,7 @@ final class Causes {
         return Cisco.is(event, "CiscoCallEv") ? Cisco.number(event, "CiscoCallEv.getCiscoFeatureReason") : 0;
     }
 
-    private static int cause(Ev event) {
+    static int cause(Ev event) {
         return Cisco.is(event, "CiscoCallEv") ? Cisco.number(event, "CiscoCallEv.getCiscoCause") : 0;
     }
 
@@ -74,6 +74,7 @@ final class Causes {
             case 18, 19 -> "callNotAnswered";
             case 20, 27 -> "destOutOfOrder";
             case 21 -> "callCancelled";
+            case 26 -> "multipleAlerting";
             case 28 -> "invalidNumberFormat";
             case 34, 44 -> "trunksBusy";
             case 38 -> "networkOutOfOrder";

@@ -32,6 +32,7 @@ final class Cisco {
             "?getGlobalizedCallingParty/0", "?getCurrentCallingPartyDisplayName/0", "?getCurrentCallingDisplayNamePI/0"},
         {"CiscoCallID", "getCallManagerID/0", "getGlobalCallID/0"},
         {"CiscoConnection", "setRequestController/1", "redirect/String,int,int,int"},
+        {"?CiscoHuntConnection"},
         {"CiscoJtapiException", "getErrorCode/0", "getErrorName/0", "getErrorDescription/0"},
         {"CiscoCallEv", "getCiscoCause/0", "getCiscoFeatureReason/0"},
         {"CiscoTransferStartEv", "getTransferredCall/0", "getFinalCall/0", "getTransferControllerAddress/0"},

@@ -37,6 +37,7 @@ final class Endings {
     void happened(CallEv[] events) {
         synchronized (lines) {
             for (CallEv event : events) {
+                lines.libraryEvents.report(event);
                 happened(event);
             }
             lines.notifyAll();
@@ -89,7 +90,7 @@ final class Endings {
         }
     }
 
-    private static boolean isEnding(CallEv event) {
+    static boolean isEnding(CallEv event) {
         return event instanceof CallCtlTermConnDroppedEv || event instanceof CallCtlConnDisconnectedEv || event instanceof CallInvalidEv;
     }
 }

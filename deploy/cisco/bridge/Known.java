@@ -25,6 +25,10 @@ final class Known {
     /** A number in the call. */
     static final class Party {
         State state = State.NULL;
+        /** A hunt pilot is established as soon as a member rings, so its state shows no answer. */
+        boolean isPilot;
+        /** It was in the call before CUCM gave that another id, and has not been reported since. */
+        boolean isUnconfirmed;
     }
 
     /** A number at one phone. With several phones on one number all but one of them may only look on. */
@@ -75,8 +79,12 @@ final class Known {
     String callerName = "";
 
     Known(Call call) {
+        id = id(call);
+    }
+
+    static String id(Call call) {
         Object cucmId = Cisco.get(call, "CiscoCall.getCallID");
-        id = Cisco.number(cucmId, "CiscoCallID.getCallManagerID") + "-" + Cisco.number(cucmId, "CiscoCallID.getGlobalCallID");
+        return Cisco.number(cucmId, "CiscoCallID.getCallManagerID") + "-" + Cisco.number(cucmId, "CiscoCallID.getGlobalCallID");
     }
 
     View view(Line line) {
@@ -95,11 +103,50 @@ final class Known {
         }
         Map<String, State> others = new LinkedHashMap<>();
         parties.forEach((other, party) -> {
-            if (!other.equals(key) && party.state != State.NULL) {
+            if (!other.equals(key) && party.state != State.NULL && isPartyFor(key, other)) {
                 others.put(other, party.state);
             }
         });
         return new View(state, others);
+    }
+
+    /** A pilot stands in for members whom no line sees. Members who ring together are no parties of each other. */
+    private boolean isPartyFor(String own, String other) {
+        Party party = parties.get(other);
+        if (party.isPilot) {
+            return isCaller(own) && party.state != State.CONNECTED;
+        }
+        boolean haveAnswered = party.state == State.CONNECTED && parties.get(own).state == State.CONNECTED;
+        return !isHunted() || isCaller(own) || isCaller(other) || haveAnswered;
+    }
+
+    private boolean isHunted() {
+        return parties.values().stream().anyMatch(party -> party.isPilot);
+    }
+
+    /** Another member of the hunt list has answered. */
+    boolean isTakenFrom(String member) {
+        return isHunted() && parties.entrySet().stream()
+            .anyMatch(one -> one.getValue().state == State.CONNECTED && !one.getValue().isPilot && !isCaller(one.getKey()) && !one.getKey().equals(member));
+    }
+
+    /** Takes over a line's connection from a call that is merged into this one. */
+    void adopt(Line line, Known from) {
+        parties.computeIfAbsent(line.numberKey(), key -> new Party()).state = from.parties.get(line.numberKey()).state;
+        phones.put(line.phoneKey(), from.phones.remove(line.phoneKey()));
+    }
+
+    /** Removes the parties that have not followed the call to its new id, if two others have. */
+    void dropUnconfirmed() {
+        if (parties.values().stream().filter(party -> !party.isUnconfirmed && party.state != State.NULL).count() < 2) {
+            return;
+        }
+        parties.forEach((key, party) -> {
+            if (party.isUnconfirmed) {
+                party.state = State.NULL;
+                phones.keySet().removeIf(phone -> phone.startsWith(key + "@"));
+            }
+        });
     }
 
     /** Reads the present ends from the call: an event has only the original ones. */

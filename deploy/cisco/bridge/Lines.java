@@ -35,6 +35,7 @@ final class Lines {
     /** A line that has lost calls goes out of service within this time, if at all. */
     private static final long OUT_WITHIN_MS = 1_000;
 
+    final LibraryEvents libraryEvents;
     private final Wire wire;
     private final Observers observers;
     private final Predicate<Line> hasCall;
@@ -49,6 +50,7 @@ final class Lines {
     /** {@code observer}: of calls, addresses and terminals alike. */
     Lines(Wire wire, Object observer, Predicate<Line> hasCall) {
         this.wire = wire;
+        libraryEvents = new LibraryEvents(wire);
         this.observers = new Observers(observer, this::unobserved);
         this.hasCall = hasCall;
     }

@@ -121,14 +121,14 @@ final class Login {
     }
 
     /**
-     * The gateway gives up a service after its request_timeout_ms; the library must time out first. Its traces hold numbers. The limit for the
-     * log-in stays at the library's 200 s, because it includes listing all phones.
+     * CUCM may wait 15 s for further digits before it places a call. The library's traces hold numbers. Without hunt lists, Cisco does not
+     * support observing their members. The limit for the log-in stays at the library's 200 s, because it includes listing all phones.
      */
     private static void tune(JtapiPeer peer) {
         try {
             Object properties = Cisco.call(peer, "CiscoJtapiPeer.getJtapiProperties");
-            Map<String, Object> wanted = Map.of("setJavaSocketConnectTimeout", 5, "setDesiredServerHeartbeatInterval", 10, "setCtiRequestTimeout", 10,
-                "setJtapiPostConditionTimeout", 10, "setUseFileTrace", false);
+            Map<String, Object> wanted = Map.of("setJavaSocketConnectTimeout", 5, "setDesiredServerHeartbeatInterval", 10, "setCtiRequestTimeout", 20,
+                "setJtapiPostConditionTimeout", 20, "setUseFileTrace", false, "setHuntListEnabled", true);
             for (Method method : Cisco.type("CiscoJtapiProperties").getMethods()) {
                 if (method.getParameterCount() == 1 && wanted.containsKey(method.getName())) {
                     method.invoke(properties, wanted.get(method.getName()));
@@ -136,7 +136,7 @@ final class Login {
             }
             Cisco.call(peer, "CiscoJtapiPeer.setJtapiProperties", properties);
         } catch (Exception why) {
-            Log.warn("the library keeps its own time limits: " + why);
+            Log.warn("the library keeps its own settings: " + why);
         }
     }
 }

@@ -34,7 +34,7 @@ final class Reports {
         } else {
             // In the order in which the parties left.
             othersMove(known, line, before, now, event);
-            ownLeaves(known, line, event);
+            ownLeaves(known, line, before.own(), event);
         }
     }
 
@@ -94,8 +94,8 @@ final class Reports {
                     }
                 }
                 case CONNECTED -> {
-                    // The caller is in the call from the beginning. While this line rings, clients take any answer for their own.
-                    if (!known.isCaller(party) && now.own() != State.ALERTING) {
+                    // A line that has rung has had the caller from the beginning. While it rings, clients take any answer for their own.
+                    if ((!known.isCaller(party) || before.own() == State.CONNECTED || before.own() == State.HOLD) && now.own() != State.ALERTING) {
                         established(known, line, party, now.own(), event);
                     }
                 }
@@ -132,12 +132,16 @@ final class Reports {
         if (own != State.NULL && Causes.isDiversion(Causes.reason(event))) {
             diverted(known, line, party, own, Causes.word(event, "redirected"));
         } else {
-            lines.emit(line, "ConnectionClearedEvent", connection("droppedConnection", known, line, party), party("releasingDevice", known, line, party),
-                ending(own, Causes.word(event, "normalClearing")));
+            cleared(known, line, party, own, Causes.word(event, "normalClearing"));
         }
     }
 
-    private void ownLeaves(Known known, Line line, CallEv event) {
+    private void cleared(Known known, Line line, String party, State own, String cause) {
+        lines.emit(line, "ConnectionClearedEvent", connection("droppedConnection", known, line, party), party("releasingDevice", known, line, party),
+            ending(own, cause));
+    }
+
+    private void ownLeaves(Known known, Line line, State before, CallEv event) {
         String own = line.numberKey();
         Known.Phone phone = known.phones.get(line.phoneKey());
         int reason = Causes.reason(event);
@@ -150,6 +154,8 @@ final class Reports {
         } else if (departure == Known.Departure.TRANSFER || Causes.isTransfer(reason)) {
             lines.emit(line, "TransferedEvent", connection("primaryOldCall", known, line, own), party("transferringDevice", known, line, own),
                 number("transferredToDevice", known.divertedTo), Xml.element("transferredConnections"), ending(State.NULL, "singleStepTransfer"));
+        } else if (before == State.ALERTING && known.isTakenFrom(own)) {
+            cleared(known, line, own, State.NULL, "multipleAlerting");
         } else if (Causes.isDiversion(reason)) {
             diverted(known, line, own, State.NULL, Causes.word(event, "redirected"));
         } else {
@@ -178,7 +184,7 @@ final class Reports {
             .filter(party -> !party.equals(by) && (inLast == null || !inLast.parties().containsKey(party))).findFirst().orElse("");
         StringBuilder connections = new StringBuilder();
         last.parties.forEach((party, there) -> {
-            if (there.state != State.NULL) {
+            if (there.state != State.NULL && !there.isPilot) {
                 connections.append(Xml.element("connectionListItem", connection("newConnection", last, line, party)));
             }
         });
@@ -190,6 +196,22 @@ final class Reports {
             party(isTransfer ? "transferredToDevice" : "addedParty", other, line, added),
             Xml.element(isTransfer ? "transferredConnections" : "conferenceConnections", connections.toString()),
             ending(now.own(), isTransfer ? "transfer" : "conference"));
+    }
+
+    /** The line's call continues as another one. A party that only rings or waits there is being replaced, so it is not listed. */
+    void moved(Known from, Known to, Line line) {
+        String own = line.numberKey();
+        Known.View now = to.view(line);
+        from.shown.remove(line);
+        to.shown.put(line, now);
+        StringBuilder connections = new StringBuilder(Xml.element("connectionListItem", connection("newConnection", to, line, own)));
+        now.parties().forEach((party, state) -> {
+            if (state == State.CONNECTED) {
+                connections.append(Xml.element("connectionListItem", connection("newConnection", to, line, party)));
+            }
+        });
+        lines.emit(line, "TransferedEvent", connection("primaryOldCall", from, line, own), number("transferringDevice", null),
+            party("transferredToDevice", to, line, own), Xml.element("transferredConnections", connections.toString()), ending(now.own(), "transfer"));
     }
 
     /** A ConnectionID. The own device is named as the gateway names it. */

@@ -156,11 +156,10 @@ final class Services {
             } else {
                 call.consult(toHold, digits);
             }
-        } catch (Exception why) {
-            calls.forget(call);
-            throw why;
+        } finally {
+            calls.forgetSoon(call);
         }
-        return Xml.element(element, Xml.text("callID", calls.id(call)), Xml.text("deviceID", line.text));
+        return Xml.element(element, Xml.text("callID", Known.id(call)), Xml.text("deviceID", line.text));
     }
 
     /** The library transfers only a talking call. A held one is redirected, which leaves other calls alone; if CUCM refuses, it is retrieved. */

@@ -69,6 +69,7 @@ final class Session {
                 }
                 case "RequestSystemStatus" -> sendStatus(invoke, name + "Response");
                 case "MonitorStart" -> lines.startMonitor(invoke, Xml.at(request, "monitorObject", "deviceObject"), ED3);
+                case "ReportLibraryEvents" -> lines.libraryEvents.begin();
                 case "SystemStatusResponse", "CSTAErrorCode" -> { }
                 default -> {
                     if (wire.isHeld()) {

@@ -49,6 +49,10 @@ public final class Cucm {
         String presentation = "";
     }
 
+    /** A hunt pilot whose members ring together, a park number, and the number that picks up a ringing call. */
+    static final String PILOT = "2000;";
+    private static final String PARK = "7000;";
+    private static final String PICKUP = "7100;";
     private static final int BASE = No.BASE;
 
     private final Phones phones = new Phones(this::broadcast);
@@ -61,6 +65,13 @@ public final class Cucm {
     /** How long the list of all phones takes, in seconds that nobody waits for. */
     private int listingS;
     private boolean redirectsHeld = true;
+    private List<String> huntList = List.of();
+    private List<String> forbidden = List.of();
+    /** The library's settings at the last log-in. */
+    private boolean hasHuntLists;
+    private int effectWithinS;
+    /** How long CUCM waits for further digits, in seconds that nobody waits for. */
+    private int diallingS;
     private int lastCall = 1000;
 
     /** Arguments: {@code SEP000000005101=5101,5103;Internal}, the lines in the order of their buttons. Prints its port. */
@@ -109,6 +120,9 @@ public final class Cucm {
     }
 
     private String carryOut(PrintWriter client, String command, String... a) throws No {
+        if (forbidden.contains(command)) {
+            throw new No("PrivilegeViolationException", BASE + 0x18, "the user may not do this");
+        }
         switch (command) {
             case "login":
                 logins++;
@@ -119,6 +133,8 @@ public final class Cucm {
                 if (listingS > number(a[1])) {
                     throw new No("PlatformException", BASE + 0x01, "timed out while waiting for the list of devices");
                 }
+                effectWithinS = number(a[2]);
+                hasHuntLists = a[3].equals("true");
                 clients.add(client);
                 phones.states().forEach(client::println);
                 calls.forEach((id, call) -> call.parties.forEach((line, party) -> {
@@ -130,6 +146,22 @@ public final class Cucm {
                 return String.valueOf(logins);
             case "listing-takes":
                 listingS = number(a[0]);
+                return "";
+            case "dialling-takes":
+                diallingS = number(a[0]);
+                return "";
+            case "forbid":
+                forbidden = List.of(a);
+                return "";
+            case "hunt-list":
+                if (!hasHuntLists) {
+                    throw new No("PlatformException", BASE + 0x99, "to observe members without the hunt list feature is not supported");
+                }
+                huntList = List.of(a);
+                return "";
+            case "park":
+                leave(number(a[0]), a[1], 0, 10);
+                connection("ConnQueued", number(a[0]), PARK, 0, 10);
                 return "";
             case "redirects-held":
                 redirectsHeld = a[0].equals("true");
@@ -145,6 +177,9 @@ public final class Cucm {
                 return String.valueOf(++lastCall);
             case "connect":
                 connect(number(a[0]), a[1], a[2], a[3]);
+                if (diallingS >= effectWithinS) {
+                    throw new No("PlatformException", 0, "Could not meet post conditions of connect()");
+                }
                 return "";
             case "call-from-outside": {
                 Call call = new Call();
@@ -316,7 +351,14 @@ public final class Cucm {
 
     private void route(int id, String digits, int reason) {
         String line = phones.find(digits);
-        if (line != null && !forwards.getOrDefault(line, "").isEmpty()) {
+        if (PILOT.equals(digits + ";")) {
+            connection("ConnEstablished", id, PILOT, 0, reason);
+            huntList.forEach(member -> route(id, member, reason));
+        } else if (PARK.equals(digits + ";")) {
+            fetch(id, "ConnQueued", 16);
+        } else if (PICKUP.equals(digits + ";")) {
+            fetch(id, "ConnAlerting", 11);
+        } else if (line != null && !forwards.getOrDefault(line, "").isEmpty()) {
             calls.get(id).redirected = line;
             route(id, forwards.get(line), 5);
         } else if (line == null && isOutside(digits)) {
@@ -333,6 +375,33 @@ public final class Cucm {
         }
     }
 
+    /** The caller takes the place of another call's party that is in this state. */
+    private void fetch(int id, String state, int reason) {
+        for (var other : calls.entrySet()) {
+            for (var party : other.getValue().parties.entrySet()) {
+                if (party.getValue().state.equals(state)) {
+                    merge(id, other.getKey(), party.getKey(), reason);
+                    return;
+                }
+            }
+        }
+    }
+
+    /** The parties of one call come to the other, and the replaced line leaves both. There is no start or end event. */
+    private void merge(int original, int surviving, String replaced, int reason) {
+        broadcast("!\tCallChanged\t" + original + "\t" + surviving);
+        calls.get(original).parties.forEach((line, party) -> {
+            if (!line.equals(replaced)) {
+                connection(party.state, surviving, line, 0, reason);
+                party.phones.forEach((at, state) -> phone(state, surviving, line, at, reason));
+            }
+        });
+        List.copyOf(calls.get(original).parties.keySet()).forEach(line -> leave(original, line, 0, reason));
+        broadcast(eventLine("CallInvalid", original, replaced, "", 0, reason));
+        calls.remove(original);
+        leave(surviving, replaced, 0, reason);
+    }
+
     private void answer(int id, String line, String phone) throws No {
         expect(id, line, phone, "TermConnRinging", 0x0A);
         int other = busyPhone(phone);
@@ -345,6 +414,12 @@ public final class Cucm {
         }
         connection("ConnEstablished", id, line, 0, 0);
         talk(id, line, phone, 0);
+        for (String member : huntList) {
+            if (call(id).parties.containsKey(member + ";") && party(id, member + ";").state.equals("ConnAlerting")) {
+                // Non-selected user clearing.
+                leave(id, member + ";", 26, 0);
+            }
+        }
     }
 
     /** One phone of the line talks, the others show the call. */
@@ -360,7 +435,7 @@ public final class Cucm {
         broadcast(eventLine("ConnDisconnected", id, line, "", cause, reason));
         call.parties.remove(line);
         // The last party leaves as well, unless the call is being transferred.
-        if (call.parties.size() < 2 && reason == 0) {
+        if (call.parties.size() < (call.parties.containsKey(PILOT) ? 3 : 2) && reason == 0) {
             if (call.parties.isEmpty()) {
                 broadcast(eventLine("CallInvalid", id, line, "", cause, 0));
                 calls.remove(id);
@@ -376,6 +451,10 @@ public final class Cucm {
         party(first, by);
         if (moving.remove(by) == null || first == second) {
             throw new No("InvalidArgumentException", BASE + 0x0E, "the calls have no line in common");
+        }
+        if (feature.equals("Transfer") && call(first).parties.containsKey(PILOT)) {
+            merge(second, first, by, 2);
+            return;
         }
         String phone = party(second, by).phones.entrySet().stream().filter(at -> !at.getValue().equals("TermConnBridged")).findFirst().orElseThrow().getKey();
         String both = "\t" + first + "\t" + second + "\t" + by;

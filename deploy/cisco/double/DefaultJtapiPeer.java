@@ -5,17 +5,20 @@ import lyncpin.cucm.DoubleProvider;
 
 /** Where JTAPI looks for a provider when none is named. */
 public final class DefaultJtapiPeer implements CiscoJtapiPeer {
-    private int openWithinS = 200;
+    private Properties inUse = new Properties();
 
-    /** A copy: it counts when it is set. Only the limit for opening the provider has an effect. */
+    /** A copy: it counts when it is set. */
     public static final class Properties implements CiscoJtapiProperties {
         private int openWithinS = 200;
+        private int effectWithinS = 15;
+        private boolean hasHuntLists;
 
         @Override public void setProviderOpenRequestTimeout(int seconds) { openWithinS = seconds; }
         @Override public void setJavaSocketConnectTimeout(int seconds) { }
         @Override public void setDesiredServerHeartbeatInterval(int seconds) { }
         @Override public void setCtiRequestTimeout(int seconds) { }
-        @Override public void setJtapiPostConditionTimeout(int seconds) { }
+        @Override public void setJtapiPostConditionTimeout(int seconds) { effectWithinS = seconds; }
+        @Override public void setHuntListEnabled(boolean on) { hasHuntLists = on; }
         @Override public void setUseFileTrace(boolean on) { }
     }
 
@@ -26,11 +29,11 @@ public final class DefaultJtapiPeer implements CiscoJtapiPeer {
 
     @Override
     public void setJtapiProperties(CiscoJtapiProperties properties) {
-        openWithinS = ((Properties) properties).openWithinS;
+        inUse = (Properties) properties;
     }
 
     @Override
     public Provider getProvider(String text) {
-        return DoubleProvider.open(text, openWithinS);
+        return DoubleProvider.open(text, inUse.openWithinS, inUse.effectWithinS, inUse.hasHuntLists);
     }
 }

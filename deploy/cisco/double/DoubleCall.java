@@ -3,6 +3,7 @@ package lyncpin.cucm;
 import com.cisco.jtapi.extensions.CiscoCall;
 import com.cisco.jtapi.extensions.CiscoCallID;
 import com.cisco.jtapi.extensions.CiscoConnection;
+import com.cisco.jtapi.extensions.CiscoHuntConnection;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -154,7 +155,7 @@ final class DoubleCall implements CiscoCall, CallControlCall {
     }
 
     private Party party(String line) {
-        return parties.computeIfAbsent(line, fresh -> new Party(provider.address(line)));
+        return parties.computeIfAbsent(line, fresh -> line.equals(Cucm.PILOT) ? new Pilot(provider.address(line)) : new Party(provider.address(line)));
     }
 
     private Map<String, Object> answers(String[] fields, int cause) {
@@ -340,7 +341,13 @@ final class DoubleCall implements CiscoCall, CallControlCall {
         return null;
     }
 
-    private final class Party implements CiscoConnection, CallControlConnection {
+    private final class Pilot extends Party implements CiscoHuntConnection {
+        Pilot(DoubleAddress address) {
+            super(address);
+        }
+    }
+
+    private class Party implements CiscoConnection, CallControlConnection {
         private static final int ESTABLISHED = 88;
         private final DoubleAddress address;
         private final Map<String, Phone> phones = new LinkedHashMap<>();

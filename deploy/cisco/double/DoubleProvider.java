@@ -77,7 +77,7 @@ public final class DoubleProvider implements CiscoProvider {
     private final Map<Integer, DoubleCall> calls = new HashMap<>();
     private final Set<ProviderObserver> observers = new LinkedHashSet<>();
 
-    public static Provider open(String text, int withinS) {
+    public static Provider open(String text, int withinS, int effectWithinS, boolean hasHuntLists) {
         try {
             String port = System.getProperty("cucm.port");
             Socket socket = new Socket(InetAddress.getLoopbackAddress(), Integer.parseInt(port));
@@ -87,7 +87,7 @@ public final class DoubleProvider implements CiscoProvider {
             Thread reader = new Thread(() -> provider.read(in), "cucm");
             reader.setDaemon(true);
             reader.start();
-            provider.learn(provider.ask("login", text, withinS));
+            provider.learn(provider.ask("login", text, withinS, effectWithinS, hasHuntLists));
             return provider;
         } catch (IOException why) {
             throw (RuntimeException) Refusals.of("PlatformException", 0xDEADBEEF, "Unable to create provider -- " + why.getMessage());
@@ -247,6 +247,12 @@ public final class DoubleProvider implements CiscoProvider {
                 }
             }
             case "TransferStart", "TransferEnd", "ConferenceStart", "ConferenceEnd" -> joined(fields);
+            case "CallChanged" -> {
+                DoubleCall original = call(Integer.parseInt(fields[2]));
+                original.isJoining = true;
+                original.emit(callEvent("com.cisco.jtapi.extensions.CiscoCallChangedEv", Map.of("getCall", original, "getOriginalCall", original,
+                    "getSurvivingCall", call(Integer.parseInt(fields[3])), "getCause", 100)));
+            }
             default -> call(Integer.parseInt(fields[2])).happened(fields);
         }
     }

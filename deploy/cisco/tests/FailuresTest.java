@@ -63,6 +63,18 @@ final class FailuresTest {
         }
     }
 
+    void a_call_abroad_may_wait_for_further_digits_and_is_never_placed_twice() throws Exception {
+        try (Office office = office(); Gateway gateway = office.gateway()) {
+            office.does("dialling-takes", 15);
+            gateway.dials("5101", "+81355550100");
+            office.does("dialling-takes", 60);
+            String bob = gateway.monitor("5102");
+            same("operation/generic", gateway.refused("MakeCall", "callingDevice", "5102", "calledDirectoryNumber", "+81355550101"));
+            gateway.expect(bob, "ServiceInitiated 5102 initiated makeCall");
+            same("1001[5101;, +81355550100;] 1002[5102;, +81355550101;] ", office.does("calls"));
+        }
+    }
+
     void the_program_ends_with_the_gateway() throws Exception {
         try (Office office = new Office("SEP000000005101=5101")) {
             Process bridge = office.bridge();

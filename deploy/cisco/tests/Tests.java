@@ -13,7 +13,7 @@ public final class Tests {
     public static void main(String[] arguments) throws Exception {
         List<String> failed = new ArrayList<>();
         int count = 0;
-        for (Class<?> type : List.of(SettingsTest.class, CallsTest.class, JoiningTest.class, LinesTest.class, PhonesTest.class,
+        for (Class<?> type : List.of(SettingsTest.class, CallsTest.class, JoiningTest.class, GroupsTest.class, LinesTest.class, PhonesTest.class,
             LoginTest.class, FailuresTest.class)) {
             List<Method> methods = new ArrayList<>(List.of(type.getDeclaredMethods()));
             methods.removeIf(method -> method.isSynthetic() || java.lang.reflect.Modifier.isStatic(method.getModifiers()) || method.getParameterCount() > 0);
