@@ -22,6 +22,8 @@ pub mod connector;
 pub mod driver;
 #[macro_use]
 mod registry;
+pub mod recording;
+mod shared_monitors;
 
 // The phone systems.
 pub mod asterisk;

@@ -75,6 +75,7 @@ alert_names! {
         UsersDiffer = "users_differ",
         PeopleInDoubt = "people_in_doubt",
         CallBacksUnseen = "call_backs_unseen",
+        EventsRefused = "events_refused",
         Mail = "mail",
         PresencePool = "presence_pool",
         PresencePerson = "presence_person",

@@ -426,7 +426,7 @@ def limits(office: Office) -> None:
     system.has_habits(connections_max=len(NODES))
     office.until_whole()
     office.change_link({"standby_monitors": False, "recovery_window": 32}, calls={"watch": False})
-    until("only the clients and the page have monitors", lambda: office.page.ask() and system.ask("stats")["monitors"] == len(PHONES) + 1)
+    until("each phone has one monitor", lambda: office.page.ask() and office.gather() and system.ask("stats")["monitors"] == len(PHONES))
     node, other = f"voter{front_end.node}", office.gather()
     users = [office.lync[phone] for phone in PHONES if phone != A]
     for user in users:

@@ -55,6 +55,7 @@ class FrontEnd:
     def __init__(self) -> None:
         # The balancer's choice.
         self.node = 1
+        self.answer_to_events = "200 OK"
         self.clients: dict[str, Client] = {}
         self.responses: dict[str, Message] = {}
         self.flows: dict[int, socket.socket] = {}
@@ -79,7 +80,7 @@ class FrontEnd:
                     if client := self.clients.get(message.get("call-id")):
                         client.received(message)
                     same = [header for header in message.headers if header[0] in ("via", "from", "to", "call-id", "cseq")]
-                    flow.sendall(Message("SIP/2.0 200 OK", same).bytes())
+                    flow.sendall(Message(f"SIP/2.0 {self.answer_to_events}", same).bytes())
                 elif not message.first.startswith("SIP/2.0 1"):
                     self.responses[branch_of(message)] = message
 

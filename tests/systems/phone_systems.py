@@ -44,6 +44,16 @@ class System(ABC):
     def answer_slowly(self) -> None:
         """From now on."""
 
+    def forbid_two(self) -> set[str]:
+        """Returns the two services, as the acceptance test names them."""
+        return set()
+
+    def fail_after_dialling(self) -> None:
+        """Without a reason. Only the doubles can."""
+
+    def allow_all(self) -> None:
+        """Undoes these two."""
+
 
 class RealAsterisk(System):
     guide, cannot = "asterisk.md", (ADD,)
@@ -107,6 +117,17 @@ class Cisco(System):
     def close_links(self) -> None:
         self.ask("stop-ctimanager")
 
+    def forbid_two(self) -> set[str]:
+        self.ask("forbid", "dtmf", "conference")
+        return {"send digits", "conference"}
+
+    def fail_after_dialling(self) -> None:
+        self.ask("dialling-takes", "60")
+
+    def allow_all(self) -> None:
+        self.ask("forbid")
+        self.ask("dialling-takes", "0")
+
     def outside_answers(self) -> None:
         for call in self.ask("calls").split("] ")[:-1]:
             self.ask("far-answers", call.partition("[")[0])
@@ -143,6 +164,16 @@ class Simulated(System):
 
     def answer_slowly(self) -> None:
         self.ask("delay", link=self.server, ms=SLOW_MS)
+
+    def forbid_two(self) -> set[str]:
+        self.has_habits(forbidden=["GenerateDigits", "DeflectCall"])
+        return {"send digits", "redirect a ringing call"}
+
+    def fail_after_dialling(self) -> None:
+        self.has_habits(fails_afterwards=["MakeCall"])
+
+    def allow_all(self) -> None:
+        self.has_habits()
 
 
 class Csta(Simulated):

@@ -8,6 +8,7 @@ from pathlib import Path
 from signal import SIGKILL, SIGSTOP, SIGTERM
 
 import cases
+import first_site
 from office import Office
 from phone_systems import SYSTEMS
 from suite import chosen, run_cases
@@ -25,16 +26,34 @@ CASES: dict[str, Callable[[Office], None]] = {
     "link_loss": cases.link_loss,
     "link_change": cases.link_change,
     "limits": cases.limits,
+    "acceptance": first_site.acceptance,
+    "acceptance_spares_other_calls": first_site.acceptance_spares_other_calls,
+    "acceptance_outlasts_its_node": first_site.acceptance_outlasts_its_node,
+    "recording": first_site.recording,
+    "one_monitor": first_site.one_monitor,
+    "uncertain_result": first_site.uncertain_result,
+    "held_call_at_avaya": first_site.held_call_at_avaya,
+    "setting_changes_without_a_link": first_site.setting_changes_without_a_link,
+    "refused_events": first_site.refused_events,
+    "lost_end": first_site.lost_end,
 }
-BASIC = ["link_tests", "exceptions", "from_lync", "parties", "kill"]
+BASIC = ["link_tests", "exceptions", "from_lync", "parties", "acceptance", "recording", "kill"]
 # After the change of the link, the nodes have standby monitors.
 LONG = [*BASIC, "from_the_page", "freeze", "stop", "link_loss", "link_change", "kill", "freeze", "stop", "limits"]
+# These come first, and only at one system.
+OWN = {
+    "csta": ["called_numbers", "uncertain_result", "acceptance_spares_other_calls", "setting_changes_without_a_link"],
+    "avaya": ["uncertain_result", "one_monitor", "held_call_at_avaya", "refused_events"],
+    "cisco": ["uncertain_result"],
+    "genesys": ["uncertain_result"],
+}
+OWN_LONG = {"csta": ["lost_end", "acceptance_outlasts_its_node"]}
 
 
 def main() -> None:
     system = os.environ["ROUND"]
-    usual = LONG if os.environ.get("LYNCPIN_LONG") else BASIC
-    names = chosen(["called_numbers", *usual] if system == "csta" else usual, CASES)
+    usual = [*OWN_LONG.get(system, []), *LONG] if os.environ.get("LYNCPIN_LONG") else BASIC
+    names = chosen([*OWN.get(system, []), *usual], CASES)
     office = Office(Path(tempfile.gettempdir()), SYSTEMS[system])
 
     def run(name: str) -> None:

@@ -34,6 +34,8 @@ pub enum PeerRequest {
     Execute { command: NodeCommand, author: Author },
     /// One half of a rehearsal. Answered with a `Result` of the users' wait in milliseconds, or of a cause.
     Rehearse { is_return: bool },
+    /// Answered with the results of the services at each link.
+    Services,
 }
 
 #[derive(Deserialize)]

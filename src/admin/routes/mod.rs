@@ -17,7 +17,7 @@ pub mod responses;
 pub mod state;
 mod status;
 pub mod table;
-mod trace;
+pub mod trace;
 
 use std::sync::Arc;
 use std::sync::OnceLock;

@@ -27,7 +27,7 @@ use crate::http::response::{AuditTarget, problem};
 use crate::view::role::Role;
 
 /// After this time without a line, an empty one is sent. This detects whether the client is still connected.
-const SILENCE_MAX: Duration = Duration::from_secs(5);
+pub const SILENCE_MAX: Duration = Duration::from_secs(5);
 
 pub(super) fn declare(table: &mut RouteTable<AdminState>) {
     table.add(routes!(begin), Role::Operator, Audit::Change("followed the messages of a user"));

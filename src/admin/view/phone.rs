@@ -37,7 +37,8 @@ pub struct PhoneView {
     #[serde(default)]
     #[schema(required)]
     pub has_voicemail: bool,
-    /// The commands that this phone supports: names of `PhoneCommand`, and `deflect` for the transfer of a ringing call.
+    /// The commands that this phone supports: names of `PhoneCommand`, and `deflect` and `decline` for the transfer and
+    /// the end of a ringing call.
     pub can: Vec<String>,
     /// Newest first.
     pub missed: Vec<MissedCallView>,

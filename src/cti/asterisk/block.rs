@@ -77,7 +77,7 @@ pub struct BlockReader {
     unfinished: Vec<u8>,
     /// The first bytes of `unfinished` that contain no end of a block.
     searched: usize,
-    has_greeted: bool,
+    pub(super) has_greeted: bool,
 }
 
 impl BlockReader {

@@ -154,6 +154,23 @@ impl AsteriskDriver {
         Self { queue_list: Some(QueueList::new(reply)), ..self }
     }
 
+    /// Reads recorded events, with a monitor on each endpoint that opens a channel.
+    pub(crate) fn replay(&mut self, bytes: &[u8], now: Moment) -> Result<Vec<Output>, LinkBroken> {
+        let mut outputs = Vec::new();
+        self.monitors.tick(&self.channels, now, &mut outputs);
+        // A recording has no greeting, or its substitute as a line of the first message.
+        self.reader.has_greeted = true;
+        for block in self.reader.received(bytes)? {
+            if let ("Newchannel", Kind::Pjsip(device)) = (block.get("Event"), Kind::of(block.get("Channel")))
+                && self.monitors.reported(&device).is_none()
+            {
+                self.monitors.start(&device, Default::default(), &self.channels, now);
+            }
+            self.interpret(&block, now, &mut outputs);
+        }
+        Ok(outputs)
+    }
+
     fn interpret(&mut self, block: &Block, now: Moment, outputs: &mut Vec<Output>) {
         let (event, id) = (block.get("Event"), block.get("ActionID"));
         if let Some(examination) = &mut self.examination {

@@ -119,6 +119,18 @@ pub fn read(body: &[u8]) -> Result<Option<AppSession>, XmlError> {
 
 /// Writes a document in the schema's order.
 pub fn write(document: &AppSession) -> Vec<u8> {
+    write_with(document, write_avaya_login)
+}
+
+/// The standard leaves the form of a log-in open. This one is that of OpenScape Business.
+pub(super) fn write_with_plain_login(document: &AppSession) -> Vec<u8> {
+    write_with(document, |writer, login| {
+        writer.text("user", &login.user_name);
+        writer.text("password", &login.password);
+    })
+}
+
+fn write_with(document: &AppSession, write_login: fn(&mut Writer, &LoginInfo)) -> Vec<u8> {
     Writer::document(document.root(), NAMESPACE, |writer| match document {
         AppSession::Start { application_id, login, protocol_versions, duration_s } => {
             writer.element("applicationInfo", |writer| {
@@ -205,7 +217,7 @@ impl AppSession {
     }
 }
 
-fn write_login(writer: &mut Writer, login: &LoginInfo) {
+fn write_avaya_login(writer: &mut Writer, login: &LoginInfo) {
     writer.declared("avaya:SessionLoginInfo", TYPED_FOR_AVAYA, "avaya:SessionLoginInfo", |writer| {
         writer.text("avaya:userName", &login.user_name);
         writer.text("avaya:password", &login.password);

@@ -8,13 +8,13 @@ pub mod lab_front_desk;
 pub(super) mod parameters;
 mod system;
 
-use lyncpin_proto::config::{ApplicationSession, Cti};
+use lyncpin_proto::config::{ApplicationSession, Cti, Secret};
 use lyncpin_proto::csta::{ED3, ED4, ED5, Failure, Outcome, Service};
 use lyncpin_proto::id::Moment;
 use lyncpin_proto::machine::link::{LinkRequest, LoginRefusal, Received, SystemStatus, Ticket, Unreadable};
 use lyncpin_proto::machine::whole_call::CallNews;
 
-use self::app_session::AppSession;
+use self::app_session::{AppSession, LoginInfo};
 use self::connection::{Connection, Content, Decoded, RequestKind};
 use self::parameters::Parameters;
 pub use self::system::SYSTEM;
@@ -29,6 +29,7 @@ pub struct CstaDriver {
     session_id: Option<String>,
     duration_s: u32,
     session: ApplicationSession,
+    login: Option<LoginInfo>,
     news: Vec<CallNews>,
 }
 
@@ -40,8 +41,19 @@ impl CstaDriver {
             session_id: None,
             duration_s: link.session_duration_s,
             session: link.application_session,
+            login: None,
             news: Vec::new(),
         }
+    }
+
+    fn with_login(self, link: &Cti, password: &Secret) -> Self {
+        let login = link.user().map(|user| LoginInfo {
+            user_name: user.to_owned(),
+            password: password.reveal().to_owned(),
+            cleanup_delay_s: 0,
+            session_id: String::new(),
+        });
+        Self { login, ..self }
     }
 
     fn interpret(&mut self, decoded: Decoded, now: Moment) -> Result<Vec<Output>, LinkBroken> {
@@ -115,11 +127,12 @@ impl Driver for CstaDriver {
         if request == LinkRequest::Login {
             let start = AppSession::Start {
                 application_id: APPLICATION_ID.into(),
-                login: None,
+                login: self.login.clone(),
                 protocol_versions: [ED3, ED4, ED5].map(String::from).into(),
                 duration_s: self.duration_s,
             };
-            let login = self.connection.request(RequestKind::Login, &app_session::write(&start), now)?;
+            let login =
+                self.connection.request(RequestKind::Login, &app_session::write_with_plain_login(&start), now)?;
             return Ok(vec![Output::Write(login)]);
         }
         let bytes = encode_own(&mut self.connection, request, self.session_id.as_deref(), self.duration_s, now)?;
@@ -358,6 +371,15 @@ mod tests {
             let [Output::Received(Received::LoginRefused(refusal))] = &received[..] else { panic!("{received:?}") };
             assert_eq!(refusal.to_string(), text);
         }
+    }
+
+    #[test]
+    fn a_link_with_a_user_logs_in_as_at_openscape_business() {
+        let link = Cti { user: Some("AMHOST".into()), ..Cti::default() };
+        let mut driver = crate::driver(&link, &Secret::new("7<7"));
+        let (_, start) = document(&driver.send_own(LinkRequest::Login, NOW).unwrap());
+        let login = "<applicationSpecificInfo><user>AMHOST</user><password>7&lt;7</password></applicationSpecificInfo>";
+        assert!(start.contains(login), "{start}");
     }
 
     #[test]

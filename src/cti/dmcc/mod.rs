@@ -1,6 +1,7 @@
 //! Driver for Avaya AES (Device, Media and Call Control), with a log-in, resumable sessions and its own device ids.
 
 mod devices;
+mod ending;
 mod in_use;
 mod login;
 mod messages;
@@ -17,6 +18,7 @@ use lyncpin_proto::id::Moment;
 use lyncpin_proto::machine::link::{LinkRequest, LoginRefusal, Received, SystemStatus, Ticket};
 
 use self::devices::Devices;
+use self::ending::Endings;
 use self::in_use::InUse;
 use self::private::Private;
 pub use self::system::SYSTEM;
@@ -26,6 +28,9 @@ use super::csta::frame::Frame;
 use super::csta::parameters::Parameters;
 use super::csta::{encode_own, for_the_switch, interpret};
 use super::{Driver, EncodeError, LinkBroken, Output};
+
+/// Communication Manager does not name this cause.
+pub const STATION_REMEDY: &str = "if it is a SIP station, set its \"Type of 3PCC Enabled\" to \"Avaya\"";
 
 /// Limit of services that wait for device ids. More are refused.
 const WAITING_MAX: usize = 1_000;
@@ -57,6 +62,7 @@ pub struct DmccDriver {
     in_use: InUse,
     waiting: Vec<Waiting>,
     parameters: Parameters,
+    endings: Endings,
     register: Register,
     /// Until the link takes them, after each call of the driver.
     warnings: Vec<String>,
@@ -101,6 +107,7 @@ impl DmccDriver {
             in_use: InUse::default(),
             waiting: Vec::new(),
             parameters: Parameters::default(),
+            endings: Endings::default(),
             register: Register::default(),
             warnings: Vec::new(),
         }
@@ -150,9 +157,11 @@ impl DmccDriver {
         Decoded::Answer { purpose, content }
     }
 
-    fn interpret(&mut self, decoded: Decoded, now: Moment) -> Result<Vec<Output>, LinkBroken> {
-        if let Decoded::Answer { purpose: RequestKind::Service(ticket), content: Content::Outcome(outcome) } = &decoded
-            && let Some(service) = self.parameters.again(*ticket, outcome)
+    fn interpret(&mut self, mut decoded: Decoded, now: Moment) -> Result<Vec<Output>, LinkBroken> {
+        if let Decoded::Answer { purpose: RequestKind::Service(ticket), content: Content::Outcome(outcome) } =
+            &mut decoded
+            && let Some(service) =
+                self.parameters.again(*ticket, outcome).or_else(|| self.endings.next(*ticket, outcome))
         {
             return Ok(vec![self.send_service(*ticket, service, now)?, Output::Received(Received::Noise)]);
         }
@@ -308,6 +317,7 @@ impl Driver for DmccDriver {
         self.waiting.clear();
         self.in_use.forget_services();
         self.parameters = Parameters::default();
+        self.endings = Endings::default();
         self.register = Register::default();
         self.devices.forget_questions();
         if let Some(session_id) = self.session_id.take() {
@@ -350,6 +360,7 @@ impl Driver for DmccDriver {
     /// Requests the missing device ids, or sends the service itself if none is missing.
     fn send(&mut self, ticket: Ticket, service: &Service, now: Moment) -> Result<Vec<Output>, EncodeError> {
         let service = self.parameters.first(ticket, for_the_switch(service));
+        self.endings.sent(ticket, &service);
         let unnamed = self.devices.unnamed(&service);
         if unnamed.is_empty() {
             let request = self.send_service(ticket, service.clone(), now)?;
@@ -378,6 +389,7 @@ impl Driver for DmccDriver {
 
     fn abandon(&mut self, ticket: Ticket, now: Moment) {
         self.parameters.abandon(ticket);
+        self.endings.abandon(ticket);
         self.in_use.ended(ticket, None, now);
         self.connection.invokes.abandon(now, |purpose| *purpose == RequestKind::Service(ticket));
         if let Some(at) = self.waiting.iter().position(|waiting| waiting.ticket == ticket) {

@@ -76,7 +76,8 @@ impl IcwsDriver {
 
     pub(super) fn job_answered(&mut self, ticket: Ticket, arrival: Arrival, outputs: &mut Vec<Output>) {
         let (status, body) = match arrival {
-            Arrival::Answer { status, body } => (status, body),
+            // With these two, a proxy reports that it has no answer either.
+            Arrival::Answer { status, body } if !matches!(status, 502 | 504) => (status, body),
             // The request may have taken effect: the link's time-out settles the service by the calls themselves.
             _ => return,
         };
@@ -84,7 +85,7 @@ impl IcwsDriver {
             return self.go_on(ticket, &body, outputs);
         }
         let Some(job) = self.jobs.get_mut(&ticket) else { return };
-        if let Some(path) = job.otherwise.take() {
+        if let Some(path) = job.otherwise.take().filter(|_| status < 500) {
             job.steps.push_front(Step { method: Method::Post, path, body: Value::Null, otherwise: None });
             return self.go_on(ticket, &Value::Null, outputs);
         }

@@ -196,6 +196,22 @@ impl IcwsDriver {
         }
     }
 
+    /// Reads recorded messages, with a monitor on each queue that they name.
+    pub(crate) fn replay(&mut self, bytes: &[u8], now: Moment) -> Result<Vec<Output>, LinkBroken> {
+        let mut outputs = Vec::new();
+        for reply in self.lines.received(bytes)? {
+            let (Arrival::Message { message } | Arrival::Answer { body: message, .. }) = reply.arrival else {
+                continue;
+            };
+            let all = message.as_array().into_iter().flatten().chain([&message]);
+            for device in all.filter_map(|one| one["subscriptionId"].as_str()) {
+                self.phones.entry(device.into()).or_insert_with(|| Phone::new(now)).xrefs = vec![device.to_owned()];
+            }
+            self.message(&message, now, &mut outputs);
+        }
+        Ok(outputs)
+    }
+
     /// Handles a message of the gateway's own session, or a list of them.
     fn message(&mut self, message: &Value, now: Moment, outputs: &mut Vec<Output>) {
         if let Some(all) = message.as_array() {

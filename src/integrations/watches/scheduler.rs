@@ -201,7 +201,7 @@ impl WatchScheduler {
 
 /// Returns the key of the new record. `None`: the next round tries again, unless another node was faster.
 async fn begin(node: &Arc<Node>, phone: Appearance) -> Option<String> {
-    let link = node.links.pick(phone.system.as_deref())?.name.clone();
+    let link = node.links.of_phone(&phone).or_else(|| node.links.pick(phone.system.as_deref()))?.name.clone();
     let watch = Session::watch(runtime::random()?, phone, link, node.clock.now());
     let key = record::key(&watch.id);
     let version = match node.records.commit(&key, 0, record::claims(&watch), &watch).await {

@@ -1,11 +1,11 @@
 //! Where real phone systems are stricter than the model. The control port sets all of them with one line, such as
 //! `{"op":"habits","monitors_per_phone_max":1}`.
 
-use lyncpin_proto::csta::{DeviceRef, EventBody, Outcome};
+use lyncpin_proto::csta::{DeviceRef, EventBody, Failure, LocalState, Outcome, Service};
 use lyncpin_proto::machine::transaction::fingerprint;
 use serde::Deserialize;
 
-use super::model::Model;
+use super::model::{Applied, Model, state};
 
 #[derive(Debug, Default, Deserialize)]
 #[serde(default, deny_unknown_fields)]
@@ -19,6 +19,12 @@ pub struct Habits {
     pub connections_max: Option<usize>,
     /// Services that the application has no right to, by name.
     pub forbidden: Vec<String>,
+    /// Services that are carried out, and then answered with a failure without a reason.
+    pub fails_afterwards: Vec<String>,
+    /// As at Avaya's Communication Manager, a held or ringing connection cannot be cleared.
+    pub clears_only_active: bool,
+    /// Elements that this phone system spells differently: the standard's name, and its own.
+    pub spellings: Vec<(String, String)>,
 }
 
 impl Habits {
@@ -36,15 +42,44 @@ impl Habits {
 impl Habits {
     /// A document as this phone system writes it.
     pub(super) fn written(&self, document: Vec<u8>) -> Vec<u8> {
-        if !self.has_types_of_numbers {
+        if !self.has_types_of_numbers && self.spellings.is_empty() {
             return document;
         }
         let mut text = String::from_utf8_lossy(&document).into_owned();
-        for element in ["deviceIdentifier", "deviceID"] {
+        for (standard, own) in &self.spellings {
+            text = text.replace(standard, own);
+        }
+        for element in ["deviceIdentifier", "deviceID"].into_iter().filter(|_| self.has_types_of_numbers) {
             let typed = format!(r#"<{element} typeOfNumber="explicitPublic:international">"#);
             text = text.replace(&format!("<{element}>+"), &typed);
         }
         text.into_bytes()
+    }
+}
+
+impl Habits {
+    /// Carries a service out as this phone system does.
+    pub(super) fn apply(&self, model: &mut Model, service: &Service) -> Applied {
+        if let Some(failure) = self.refusal(model, service) {
+            return Applied { outcome: Outcome::Failed(failure), events: Vec::new(), later: Vec::new() };
+        }
+        let mut applied = model.apply(service, None);
+        if self.fails_afterwards.iter().any(|name| name == service.name()) {
+            applied.outcome = Outcome::Failed(Failure::generic());
+        }
+        applied
+    }
+
+    pub(super) fn refusal(&self, model: &Model, service: &Service) -> Option<Failure> {
+        if self.forbidden.iter().any(|name| name == service.name()) {
+            return Some(Failure::Operation("privilegeViolationSpecifiedDevice".to_owned()));
+        }
+        let (Service::ClearConnection { connection, .. }, true) = (service, self.clears_only_active) else {
+            return None;
+        };
+        let own =
+            model.call_with(connection.call.parse().ok()?)?.find(&model.device_named(&connection.device)?.name)?;
+        matches!(own.state, LocalState::Hold | LocalState::Alerting).then(|| state("invalidObjectState"))
     }
 }
 

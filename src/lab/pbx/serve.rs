@@ -118,8 +118,8 @@ impl Switch {
             _ if self.sessions.get(&session).is_some_and(|session| session.lacks_device_id(service)) => {
                 Outcome::Failed(Failure::invalid_device_id())
             }
-            _ if self.habits.forbidden.iter().any(|name| name == service.name()) => {
-                Outcome::Failed(Failure::Operation("privilegeViolationSpecifiedDevice".to_owned()))
+            _ if self.habits.refusal(&self.model, service).is_some() => {
+                return self.habits.apply(&mut self.model, service);
             }
             Service::RequestSystemStatus { .. } => {
                 Outcome::RequestSystemStatus { system_status: self.links[link].faults.system_status.clone() }
@@ -138,7 +138,7 @@ impl Switch {
             {
                 Outcome::SnapshotDevice { calls: Vec::new(), service_xref: Some(session.to_string()) }
             }
-            other => return self.model.apply(other, None),
+            other => return self.habits.apply(&mut self.model, other),
         };
         Applied { outcome, events: Vec::new(), later: Vec::new() }
     }

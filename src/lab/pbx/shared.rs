@@ -48,7 +48,7 @@ impl SharedPbx {
 impl Switch {
     fn serve_other(&mut self, link: &str, peer: SocketAddr, application: &str, service: Service) -> Outcome {
         self.stats.services += 1;
-        let applied = self.model.apply(&service, None);
+        let applied = self.habits.apply(&mut self.model, &service);
         let (outcome, did) = (applied.outcome.clone(), Did::of(&applied.outcome));
         let correlator = match &service {
             Service::MakeCall { correlator, .. } | Service::ConsultationCall { correlator, .. } => correlator.clone(),

@@ -16,6 +16,7 @@ pub mod exit_watch;
 mod installed;
 mod keep_address;
 pub mod lab;
+mod link;
 mod notify;
 mod opening;
 mod password;
@@ -125,7 +126,7 @@ fn program() -> clap::Command {
     let extend = |command: clap::Command| {
         if command.get_name() == "users" { QuestionCommand::augment_subcommands(command) } else { command }
     };
-    Cli::command().mut_subcommands(extend).subcommand(contacts::Contacts::command())
+    Cli::command().mut_subcommands(extend).subcommands([contacts::Contacts::command(), link::Link::command()])
 }
 
 /// Parses the command line, and runs any command of the program.
@@ -134,6 +135,10 @@ pub fn run_program() -> std::io::Result<ExitCode> {
     let matches = program().try_get_matches().unwrap_or_else(|error| with_whole_command(error).exit());
     if let Some(matches) = matches.subcommand_matches("contacts") {
         let command = contacts::Contacts::from_arg_matches(matches).unwrap_or_else(|error| error.exit());
+        return command.run(&mut std::io::stdout(), &mut std::io::stderr());
+    }
+    if let Some(matches) = matches.subcommand_matches("link") {
+        let command = link::Link::from_arg_matches(matches).unwrap_or_else(|error| error.exit());
         return command.run(&mut std::io::stdout(), &mut std::io::stderr());
     }
     let later = matches.subcommand_matches("users").and_then(QuestionCommand::run);

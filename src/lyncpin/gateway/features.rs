@@ -19,6 +19,7 @@ use lyncpin_site::pair_address::PairAddress;
 use lyncpin_site::pair_address::rehearsal::Rehearsal;
 use lyncpin_site::people::People;
 use lyncpin_site::phone_check::PhoneCheck;
+use lyncpin_site::phone_check::acceptance::Acceptance;
 use lyncpin_site::phone_page::tokens::SiteTokens;
 use lyncpin_site::phone_page::{InnerFrontEnd, PhoneChoices};
 use lyncpin_site::settings::{NodeSettings, Settings};
@@ -77,6 +78,7 @@ impl Features {
         let people = all.add(People::new(context, &users.list, &accounts));
         users.register.get_or_init(|| people.clone());
         let phone_check = all.add(PhoneCheck::new(context, &users.list));
+        all.add(Acceptance::new(context, inner_front_end.clone()));
         let setup = all.add(Setup::new(context));
         let pair_address = all.add_if_on(PairAddress::new(context));
         all.add_if_on(pair_address.clone().map(|way_in| Rehearsal::new(context, way_in)));

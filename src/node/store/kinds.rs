@@ -66,6 +66,7 @@ kinds! {
     Rehearsal = 93 at "site/address/rehearsal",
     CallBack = 94 at "site/calls/back/",
     EarlierCalls = 95 at "site/calls/earlier/",
+    TestedSetting = 96 at "site/acceptance/setting",
 }
 
 /// Further records of [`RecordType::ContactBucket`], with the contacts that administrators have entered.

@@ -10,6 +10,7 @@ mod hep;
 mod line;
 mod mask;
 mod pcap;
+pub mod recording;
 mod tap;
 
 #[cfg(test)]

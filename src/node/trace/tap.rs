@@ -5,6 +5,7 @@ use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::time::Duration;
 
 use bytes::Bytes;
+use lyncpin_cti::recording::Kind;
 use lyncpin_proto::id::SessionId;
 use lyncpin_proto::sip::Message;
 use parking_lot::{Mutex, MutexGuard};
@@ -14,6 +15,7 @@ use tokio::time::{Instant, timeout_at};
 use super::hep::Collector;
 use super::line::{Line, Way, What};
 use super::mask::{masked_message, masked_xml, without_keys};
+use super::recording::Intake;
 use super::{Ends, Filter};
 use crate::clock::since_epoch;
 
@@ -30,10 +32,11 @@ pub struct TooMany {
 /// The traces and the collector of one node.
 #[derive(Debug)]
 pub struct Tap {
-    /// Number of traces and collectors. While it is 0, nothing else is checked.
+    /// Number of traces, recordings and collectors. While it is 0, nothing else is checked.
     listeners: AtomicUsize,
     traces: Mutex<Vec<Arc<Trace>>>,
     traces_max: usize,
+    recording: Mutex<Option<Intake>>,
     collector: Option<Collector>,
     lost: AtomicU64,
 }
@@ -50,7 +53,14 @@ struct Trace {
 impl Tap {
     pub fn new(traces_max: usize, collector: Option<Collector>) -> Self {
         let listeners = AtomicUsize::new(usize::from(collector.is_some()));
-        Self { listeners, traces: Mutex::default(), traces_max, collector, lost: AtomicU64::new(0) }
+        Self {
+            listeners,
+            traces: Mutex::default(),
+            traces_max,
+            recording: Mutex::default(),
+            collector,
+            lost: AtomicU64::new(0),
+        }
     }
 
     pub fn is_open(&self) -> bool {
@@ -89,6 +99,33 @@ impl Tap {
         Ok(Tracing { tap: self.clone(), trace, taken, next, until, is_over: false })
     }
 
+    /// False: another one is running.
+    pub(super) fn begin_recording(&self, intake: Intake) -> bool {
+        let mut recording = self.recording.lock();
+        if recording.is_some() {
+            return false;
+        }
+        *recording = Some(intake);
+        self.listeners.fetch_add(1, Ordering::Relaxed);
+        true
+    }
+
+    pub(super) fn end_recording(&self) {
+        *self.recording.lock() = None;
+        self.listeners.fetch_sub(1, Ordering::Relaxed);
+    }
+
+    /// Copies the bytes of a link. Returns whether it is being recorded.
+    pub(crate) fn wire(&self, link: &str, kind: Kind, bytes: &[u8]) -> bool {
+        if self.is_open()
+            && let Some(intake) = self.recording.lock().as_mut().filter(|intake| intake.link == link)
+        {
+            intake.copy(kind, bytes);
+            return true;
+        }
+        false
+    }
+
     /// A SIP message was received.
     pub fn received(&self, ends: impl FnOnce() -> Ends, message: &Message) {
         if self.is_open() {
@@ -107,6 +144,9 @@ impl Tap {
 
     fn sip(&self, direction: Way, ends: &Ends, message: &Message, bytes: &Bytes) {
         let at_us = now_us();
+        if let Some(intake) = self.recording.lock().as_mut() {
+            intake.copy(if direction == Way::In { Kind::FromClient } else { Kind::ToClient }, bytes);
+        }
         if let Some(collector) = &self.collector {
             collector.copy(at_us, direction, ends, message, bytes);
         }

@@ -36,7 +36,7 @@ pub const CSTA: Facts = Facts {
     port: 8800,
     tls_port: 8800,
     needs: &[],
-    uses: &["application_session", "session_duration_s", "standby_monitors"],
+    uses: &["user", "password_file", "password_env", "application_session", "session_duration_s", "standby_monitors"],
     is_contact_centre: false,
 };
 

@@ -1,9 +1,11 @@
 //! The Asterisk driver's findings about the site, as parts of the test's result. Other drivers find nothing.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use lyncpin_admin::{FunctionView, Works};
 use lyncpin_cti::asterisk::{self, AsteriskDriver, Finding};
+use lyncpin_node::actor::node::links::LinkMail;
 use lyncpin_proto::config::{Cti, SideEffect};
 use tokio::sync::mpsc;
 
@@ -22,9 +24,10 @@ pub struct Findings {
 }
 
 impl Findings {
-    pub async fn begin(link: &Cti) -> Result<(Conversation, Self), Trouble> {
+    /// Asterisk is examined over a connection of its own.
+    pub async fn begin(link: &Cti, running: Option<Arc<LinkMail>>) -> Result<(Conversation, Self), Trouble> {
         if link.address.system != asterisk::SYSTEM {
-            return Ok((Conversation::begin(link).await?, Self { found: None, advice: Vec::new() }));
+            return Ok((Conversation::over(link, running).await?, Self { found: None, advice: Vec::new() }));
         }
         let (findings, found) = mpsc::channel(FINDINGS_MAX);
         let begun = Conversation::begin_with(link, |password| {

@@ -7,11 +7,12 @@ use std::time::Duration;
 use actix::{Actor, Addr, Context, Handler};
 pub use lyncpin_admin::Trouble;
 use lyncpin_cti::icws::Refusal;
-use lyncpin_cti::{Driver, LinkFailed, ServiceId, driver};
+use lyncpin_cti::{Driver, LinkFailed, ServiceId, dmcc, driver};
 use lyncpin_node::actor::link::LinkActor;
 use lyncpin_node::actor::link::connector::link_connector;
 use lyncpin_node::actor::messages::{Bind, FromLink, Invoke, Recovered, Unbind};
 use lyncpin_node::actor::node::link_status::{AskStatus, DrainLink};
+use lyncpin_node::actor::node::links::LinkMail;
 use lyncpin_proto::config::{Cti, Secret};
 use lyncpin_proto::csta::{Event, Failure, Features, MonitorObject, Outcome, Service};
 use lyncpin_proto::id::SessionId;
@@ -30,7 +31,9 @@ const INBOX_MAX: usize = 1_024;
 const LOGOUT_TIMEOUT: Duration = Duration::from_secs(1);
 
 pub struct Conversation {
-    link: Addr<LinkActor>,
+    link: Arc<LinkMail>,
+    /// `None`: the link is a running one of the node.
+    own_link: Option<Addr<LinkActor>>,
     session: SessionId,
     from_link: mpsc::Receiver<FromLink>,
     events: VecDeque<Event>,
@@ -67,6 +70,13 @@ impl Conversation {
     /// Connects and logs in once. Returns the first error.
     pub async fn begin(config: &Cti) -> Result<Self, Trouble> {
         Self::begin_with(config, |password| driver(config, password)).await
+    }
+
+    /// Uses the running link with its monitors, or else logs in.
+    pub(super) async fn over(config: &Cti, running: Option<Arc<LinkMail>>) -> Result<Self, Trouble> {
+        let Some(link) = running else { return Self::begin(config).await };
+        let advice = link.status.send(AskStatus).await.ok().and_then(|status| status.advice);
+        Ok(Self { advice, ..Self::bind(config, link) })
     }
 
     /// Like `begin`, with a driver that is made from the password.
@@ -109,25 +119,31 @@ impl Conversation {
             }
             sleep(POLL_INTERVAL).await;
         };
+        let bound = Self::bind(config, Arc::new(LinkActor::mail(&link)));
+        Ok(Self { own_link: Some(link), phones, advice, ..bound })
+    }
+
+    fn bind(config: &Cti, link: Arc<LinkMail>) -> Self {
         let (inbox_sender, from_link) = mpsc::channel(INBOX_MAX);
         let session = SessionId::new("check-phones");
-        link.do_send(Bind {
+        link.bind.do_send(Bind {
             session: session.clone(),
             inbox: Inbox(inbox_sender).start().recipient(),
             has_calls: false,
         });
-        link.do_send(Recovered { session: session.clone() });
+        link.recovered.do_send(Recovered { session: session.clone() });
         let request_timeout = Duration::from_millis(config.request_timeout_ms);
-        Ok(Self {
+        Self {
             link,
+            own_link: None,
             session,
             from_link,
             events: VecDeque::new(),
-            phones,
+            phones: mpsc::channel(1).1,
             requests_sent: 0,
             request_timeout,
-            advice,
-        })
+            advice: None,
+        }
     }
 
     /// The features that the phone system reports. `None`: it reports none.
@@ -161,7 +177,7 @@ impl Conversation {
         self.requests_sent += 1;
         let ask = ServiceId(self.requests_sent);
         let deadline_ms = self.request_timeout.as_millis() as u64;
-        self.link.do_send(Invoke { session: self.session.clone(), ask, service, deadline_ms });
+        self.link.invoke.do_send(Invoke { session: self.session.clone(), ask, service, deadline_ms });
         // The link answers each in time, but events may have filled the queue.
         let time_max = self.request_timeout + SETTLE_TIMEOUT;
         loop {
@@ -206,19 +222,29 @@ impl Conversation {
 
     /// Stops the monitors and logs out.
     pub async fn end(self) {
-        self.link.do_send(Unbind { session: self.session.clone() });
+        self.link.unbind.do_send(Unbind { session: self.session.clone() });
+        let Some(link) = &self.own_link else { return };
         let ending = async {
-            while self.link.send(AskStatus).await.is_ok_and(|status| status.monitors + status.outstanding > 0) {
+            while link.send(AskStatus).await.is_ok_and(|status| status.monitors + status.outstanding > 0) {
                 sleep(POLL_INTERVAL).await;
             }
-            self.link.do_send(DrainLink);
-            while self.link.send(AskStatus).await.is_ok_and(|status| status.state != "down") {
+            link.do_send(DrainLink);
+            while link.send(AskStatus).await.is_ok_and(|status| status.state != "down") {
                 sleep(POLL_INTERVAL).await;
             }
         };
         // Err: time-out. The phone system ends the session by itself.
         let _ = timeout(LOGOUT_TIMEOUT, ending).await;
     }
+}
+
+/// The cause of a refusal at this link, and its remedy.
+pub(super) fn refusal_at(link: &Cti, failure: &Failure, phone: &str) -> Trouble {
+    let mut trouble = NotDone::Refused(failure.clone()).trouble(phone);
+    if link.address.system == dmcc::SYSTEM && matches!(failure, Failure::StateIncompatibility(_)) {
+        trouble.remedy = format!("{}; {}", trouble.remedy, dmcc::STATION_REMEDY);
+    }
+    trouble
 }
 
 impl NotDone {
@@ -243,7 +269,9 @@ impl NotDone {
             "invalidDeviceID" | "invalidMonitorObject" | "objectNotKnown" | "invalidCallingDeviceID" => {
                 format!("it has no phone {phone}, or not for this user: compare the name with the phone system's list")
             }
-            "invalidCalledDeviceID" => "its dial plan has no such number, or not for this phone".to_owned(),
+            "invalidCalledDeviceID" | "invalidDestination" | "invalidForwardingDestination" => {
+                "its dial plan has no such number, or not for this phone".to_owned()
+            }
             "requestIncompatibleWithDevice" => {
                 "the phone does not obey: allow remote control, auto-answer and call waiting in its settings".to_owned()
             }

@@ -13,6 +13,13 @@ pub const ANSWER: &str = "answer calls";
 pub const END: &str = "end calls";
 pub const HOLD: &str = "hold calls";
 pub const RESUME: &str = "resume calls";
+pub const SWITCH: &str = "switch between calls";
+pub const CONSULT: &str = "consult";
+pub const TRANSFER: &str = "transfer";
+pub const TRANSFER_AT_ONCE: &str = "transfer without asking";
+pub const CONFERENCE: &str = "conference";
+pub const REDIRECT: &str = "redirect a ringing call";
+pub const DIGITS: &str = "send digits";
 pub const FORWARD: &str = "forward calls";
 pub const DO_NOT_DISTURB: &str = "do not disturb";
 
@@ -27,13 +34,13 @@ const CALLS: [(&str, &[&str], bool); 12] = [
     (END, &["clearConnection"], true),
     (HOLD, &["holdCall"], false),
     (RESUME, &["retrieveCall"], false),
-    ("switch between calls", &["alternateCall"], false),
-    ("consult", &["consultationCall"], false),
-    ("transfer", &["transferCall"], false),
-    ("transfer without asking", &["singleStepTransfer"], false),
-    ("conference", &["conferenceCall"], false),
-    ("redirect a ringing call", &["deflectCall"], false),
-    ("send digits", &["generateDigits"], false),
+    (SWITCH, &["alternateCall"], false),
+    (CONSULT, &["consultationCall"], false),
+    (TRANSFER, &["transferCall"], false),
+    (TRANSFER_AT_ONCE, &["singleStepTransfer"], false),
+    (CONFERENCE, &["conferenceCall"], false),
+    (REDIRECT, &["deflectCall"], false),
+    (DIGITS, &["generateDigits"], false),
 ];
 
 /// Checks all functions. Calls are not tried, so the phone does not ring.
@@ -79,7 +86,9 @@ pub async fn functions(link: &mut Conversation, phone: &str, offered: Option<&Fe
             Err(error) if error.is_not_supported() => {
                 FunctionView { name: name.to_owned(), works: Works::No, is_needed: false, trouble: Some(not_offered()) }
             }
-            result => done(name, false, result.map(drop)),
+            // It was only read.
+            Ok(_) => FunctionView { works: Works::Offered, ..done(name, false, Ok(())) },
+            Err(error) => done(name, false, Err(error)),
         });
     }
     functions

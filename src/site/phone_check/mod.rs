@@ -1,13 +1,15 @@
 //! Tests phones over one link, with the same driver as a serving node: for `lyncpin check-phones` and the admin page.
 //! [`routes`] also lists the extensions of a phone system, and places a first call.
 
+pub mod acceptance;
 mod asterisk;
 pub mod conversation;
 mod function;
 mod phone_systems;
 pub mod routes;
+mod services;
 mod trial;
-pub(crate) mod view;
+pub mod view;
 
 use std::sync::Arc;
 use std::time::Instant;
@@ -16,8 +18,11 @@ use lyncpin_admin::Refusal;
 use lyncpin_admin::backend::released::{PhoneSystemsMethod, Returns};
 use lyncpin_admin::feature::{Context, Feature};
 use lyncpin_admin::{self as admin, LinkTestView, PhoneTestView};
+use lyncpin_cti::dmcc;
 use lyncpin_node::actor::node::Node;
+use lyncpin_node::actor::node::links::{LinkEntry, LinkMail};
 use lyncpin_node::actor::worker_threads::block_on;
+use lyncpin_node::store::cluster_node::ClusterNode;
 use lyncpin_proto::config::{Config, Cti};
 use lyncpin_proto::machine::number::NumberError;
 use lyncpin_users::UserList;
@@ -27,12 +32,14 @@ use self::asterisk::Findings;
 pub use self::function::ANSWER;
 use self::function::functions;
 
-/// An administrator's requests to the phone systems. Each uses a connection of its own.
+/// An administrator's requests to the phone systems.
 pub struct PhoneCheck {
     #[doc(hidden)]
     pub link_tests: LinkTests,
     pub(crate) node: Arc<Node>,
     pub(crate) users: Arc<UserList>,
+    node_name: String,
+    pair: Option<ClusterNode>,
 }
 
 impl Feature for PhoneCheck {}
@@ -46,13 +53,35 @@ impl PhoneCheck {
 
     #[doc(hidden)]
     pub fn new(context: &Context<'_>, users: &Arc<UserList>) -> Self {
-        Self { link_tests: LinkTests::from_config(context.config), node: context.node.clone(), users: users.clone() }
+        let running = context.node.links.iter().cloned().collect();
+        Self {
+            link_tests: LinkTests { running, ..LinkTests::from_config(context.config) },
+            node: context.node.clone(),
+            users: users.clone(),
+            node_name: context.node_name(),
+            pair: context.voter.cloned(),
+        }
     }
+}
+
+/// Avaya's Communication Manager cannot clear a ringing connection.
+pub(crate) fn can_decline(link: &Cti) -> bool {
+    link.address.system != dmcc::SYSTEM
 }
 
 /// Logs in, and lists what users can do with each phone. `ring_from`: also calls the phones from this one.
 pub async fn check_link(
     link: &Cti,
+    system: Option<String>,
+    phones: impl Iterator<Item = &String>,
+    ring_from: Option<&str>,
+) -> LinkTestView {
+    check_over(link, None, system, phones, ring_from).await
+}
+
+async fn check_over(
+    link: &Cti,
+    running: Option<Arc<LinkMail>>,
     system: Option<String>,
     phones: impl Iterator<Item = &String>,
     ring_from: Option<&str>,
@@ -67,7 +96,7 @@ pub async fn check_link(
         phones: Vec::new(),
     };
     let started_at = Instant::now();
-    let (mut conversation, mut findings) = match Findings::begin(link).await {
+    let (mut conversation, mut findings) = match Findings::begin(link, running).await {
         Ok(begun) => begun,
         Err(problem) => return LinkTestView { trouble: Some(problem), ..found },
     };
@@ -92,16 +121,18 @@ pub async fn check_link(
     found
 }
 
-/// Tests for the admin page, one at a time: each takes a login of the phone system.
+/// Tests for the admin page, one at a time: each may take a login of the phone system.
 pub struct LinkTests {
     links: Vec<(Cti, Option<String>)>,
+    /// Empty for settings that are not in use.
+    running: Vec<Arc<LinkEntry>>,
     permit: Arc<Semaphore>,
 }
 
 impl LinkTests {
     pub fn from_config(config: &Config) -> Self {
         let links = config.cti.iter().map(|link| (link.clone(), config.system_of(link))).collect();
-        Self { links, permit: Arc::new(Semaphore::new(1)) }
+        Self { links, running: Vec::new(), permit: Arc::new(Semaphore::new(1)) }
     }
 
     /// For other links, with the same limit of one test at a time.
@@ -111,7 +142,13 @@ impl LinkTests {
 
     pub async fn run(&self, link: &str, phone: Option<String>) -> Result<LinkTestView, admin::NotDone> {
         let (config, system) = self.link(link)?;
-        self.exclusively(move || async move { check_link(&config, system, phone.iter(), None).await }).await
+        let running = self.running(link);
+        self.exclusively(move || async move { check_over(&config, running, system, phone.iter(), None).await }).await
+    }
+
+    /// `None`: the link is down, and only a new log-in shows why.
+    fn running(&self, name: &str) -> Option<Arc<LinkMail>> {
+        self.running.iter().find(|link| link.name == name && link.is_up())?.mail()
     }
 
     /// The settings of a link, and its phone system.
@@ -149,6 +186,8 @@ enum TestRefusal {
     NoPhoneSystems,
     #[error("another test is running; try again in a moment")]
     Busy,
+    #[error("this node is making another recording")]
+    Recording,
     #[error("the number {0}")]
     BadNumber(NumberError),
     #[error("{}; {}", .0.cause, .0.remedy)]

@@ -1,11 +1,13 @@
 //! An administrator's requests to a phone system: its extensions, its queues, and a first call.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::time::Duration;
 
 use lyncpin_admin::{Done, NotDone, Trouble};
 use lyncpin_cti::asterisk::{self, AsteriskDriver};
 use lyncpin_cti::icws;
+use lyncpin_node::actor::node::links::LinkMail;
 use lyncpin_node::runtime::spawn_blocking;
 use lyncpin_proto::config::Cti;
 use lyncpin_proto::csta::{Failure, Service};
@@ -62,7 +64,8 @@ impl PhoneCheck {
             _ => numbers.dialled(&number),
         };
         let number = number.map_err(|error| NotDone::refused(TestRefusal::BadNumber(error)))?;
-        self.link_tests.exclusively(move || place_call(link, phone, number)).await?.map_err(refused)?;
+        let running = self.link_tests.running(&link.name);
+        self.link_tests.exclusively(move || place_call(link, running, phone, number)).await?.map_err(refused)?;
         Ok(Done::new("the call was placed. If the calling phone rings first, pick it up"))
     }
 }
@@ -121,12 +124,12 @@ async fn list_queues(link: Cti) -> Result<Vec<String>, Trouble> {
     })
 }
 
-async fn place_call(link: Cti, phone: String, called: String) -> Result<(), Trouble> {
-    let mut conversation = Conversation::begin(&link).await?;
+async fn place_call(link: Cti, running: Option<Arc<LinkMail>>, phone: String, called: String) -> Result<(), Trouble> {
+    let mut conversation = Conversation::over(&link, running).await?;
     let placing = async {
         // As a client does: some phone systems accept commands only for a monitored phone.
         match conversation.monitor(&phone).await {
-            // Its user has the only monitor.
+            // The other node has the only monitor.
             Err(conversation::NotDone::Refused(failure)) if failure == Failure::object_monitor_limit_exceeded() => {}
             monitored => monitored.map(drop).map_err(|error| error.trouble(&phone))?,
         }

@@ -58,7 +58,7 @@ async fn ring(
     }
     let tested_phone = phone.to_owned();
     let is_ringing = move |event: &Event| match &event.body {
-        EventBody::Delivered { connection, local: Some(LocalState::Alerting), .. } if event.xref == seen => {
+        EventBody::Delivered { connection, local: Some(LocalState::Alerting) | None, .. } if event.xref == seen => {
             Some(ConnectionId::new(connection.call.clone(), tested_phone.clone()))
         }
         _ => None,

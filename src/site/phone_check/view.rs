@@ -1,6 +1,7 @@
-//! The phone systems of a site, and their extensions and queues.
+//! The phone systems of a site, and their services, extensions and queues.
 
-use serde::Serialize;
+use lyncpin_admin::Trouble;
+use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
@@ -31,4 +32,18 @@ pub struct ExtensionView {
     /// The name or address of a user who has this phone already.
     #[schema(required)]
     pub used_by: Option<String>,
+}
+
+/// One service at one link of a node, since that node last started or applied settings.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct ServiceResultsView {
+    pub link: String,
+    pub node: String,
+    /// As CSTA names it.
+    pub service: String,
+    pub done: u64,
+    pub refused: u64,
+    pub unanswered: u64,
+    #[schema(required)]
+    pub last_refusal: Option<Trouble>,
 }

@@ -537,7 +537,7 @@ impl PhoneClient {
         let controlled = if state.session.is_some() { state.controlled.clone() } else { None };
         let phone = controlled.or_else(|| phones.own_phone(&self.user).ok());
         let mut can = commands(|leaf| state.can(leaf));
-        can.extend(phone.iter().flat_map(|phone| phones.front_desk_commands(phone, |leaf| state.can(leaf))));
+        can.extend(phone.iter().flat_map(|phone| phones.commands_of_system(phone, |leaf| state.can(leaf))));
         let (line, device) = phone.map(|phone| (phone.line.clone(), phone.without_phone().device)).unwrap_or_default();
         let mut view = PhoneView {
             status: state.status,

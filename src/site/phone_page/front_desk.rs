@@ -17,6 +17,7 @@ use lyncpin_proto::machine::tel::Tel;
 use lyncpin_proto::machine::whole_call::{Queue, WaitingCaller};
 
 use super::PhonePage;
+use crate::phone_check::can_decline;
 
 /// The rights to see the callers of other people.
 pub(super) struct CallerRights {
@@ -50,8 +51,8 @@ impl PhonePage {
         self.systems.get(&phone.system)
     }
 
-    /// The commands that the site's codes add to those of the phone.
-    pub(super) fn front_desk_commands(&self, phone: &Appearance, can: impl Fn(&str) -> bool) -> Vec<String> {
+    /// The commands that depend on the phone's system and on the site's codes.
+    pub(super) fn commands_of_system(&self, phone: &Appearance, can: impl Fn(&str) -> bool) -> Vec<String> {
         let Some(link) = self.link_of(phone) else { return Vec::new() };
         let commands =
             [("pick_up", &link.pickup_code, "makeCall"), ("to_mailbox", &link.mailbox_code, "singleStepTransfer")];
@@ -59,6 +60,7 @@ impl PhonePage {
             .into_iter()
             .filter(|(_, code, leaf)| code.is_some() && can(leaf))
             .map(|(name, ..)| name.to_owned())
+            .chain((can("clearConnection") && can_decline(link)).then(|| "decline".to_owned()))
             .collect()
     }
 

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use lyncpin_node::actor::flow::outbound::open_ahead;
+use lyncpin_node::actor::node::recent_attempts::TEST_AGENT;
 use lyncpin_node::actor::node::{Connect, Node};
 use lyncpin_node::actor::worker_threads::WorkerThreads;
 use lyncpin_node::client::{FrontEnd, FrontEndOptions, RccUser, UserOptions};
@@ -91,12 +92,21 @@ impl InnerFrontEnd {
 
     /// A client for one person's phone, not signed in.
     pub fn user(&self, user: &str, line: &str) -> RccUser {
+        // The same on each node, so that a sign-in replaces the session of a lost node's client.
+        self.client(user, line, "phone-page", super::USER_AGENT)
+    }
+
+    /// The same for the acceptance test, whose session leaves that of the page alone.
+    pub(crate) fn tester(&self, user: &str, line: &str) -> RccUser {
+        self.client(user, line, &format!("test-{}", self.host), TEST_AGENT)
+    }
+
+    fn client(&self, user: &str, line: &str, endpoint: &str, user_agent: &str) -> RccUser {
         // The users file may have an address without its scheme.
         let scheme = if user.contains(':') { "" } else { "sip:" };
         let mut options = UserOptions::new(format!("{scheme}{user}"), line, "sip:phone-page@localhost");
-        // The same on each node, so that a sign-in replaces the session of a lost node's client.
-        options.epid = "phone-page".to_owned();
-        options.user_agent = Some(super::USER_AGENT.to_owned());
+        options.epid = endpoint.to_owned();
+        options.user_agent = Some(user_agent.to_owned());
         options.client_host = format!("{}:{PORT}", self.host);
         options.session_expires_s = Some(super::SESSION_S);
         self.front_end.user(options)

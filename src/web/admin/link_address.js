@@ -47,7 +47,12 @@ export const KINDS = {
     ports: [8018, 8019],
     uses: [...LOGIN, "accounts_file"],
   },
-  csta: { title: "Other system with CSTA", guide: "docs/phone-systems/csta.md", ports: [8800, 8800], uses: CSTA },
+  csta: {
+    title: "Other system with CSTA",
+    guide: "docs/phone-systems/csta.md",
+    ports: [8800, 8800],
+    uses: [...LOGIN, ...CSTA],
+  },
 };
 
 /** @typedef {{ kind: string, has_tls: boolean, user: string, host: string, port: string }} Address */

@@ -1,34 +1,20 @@
-// The phone systems: each link with its state at each node, and a test of a phone.
+// The phone systems: each link with its state at each node, the results of its services, and a test of a phone.
 
-import { send } from "./api.js";
+import * as acceptance from "./acceptance.js";
+import { fetch_json, send } from "./api.js";
 import { by, el, fill, set_text, with_code } from "./dom.js";
+import { finding, trouble } from "./link_findings.js";
 import * as links from "./links.js";
 import { error_text, gap, list, sentence } from "./labels.js";
+import * as recording from "./recording.js";
 
 /** @import { Cluster } from "./verdict.js" */
 
-/** @param {Api.Trouble} trouble */
-const trouble = ({ cause, remedy }) => [
-  el("span.why", {}, ...with_code(sentence(cause))),
-  el("span.remedy", {}, ...with_code(sentence(remedy))),
-];
+const SERVICES_EVERY_MS = 3000;
 
 /** @param {Api.FunctionView} one */
-function missing(one) {
-  const level = one.is_needed ? "bad" : "warn";
-  const word = one.is_needed ? "does not work" : "not available";
-  return el(
-    "li",
-    {},
-    el(
-      "span.mark",
-      { "data-level": level },
-      el("span.dot", { "aria-hidden": "true" }),
-      `${sentence(one.name).slice(0, -1)}: ${word}`,
-    ),
-    ...(one.trouble ? trouble(one.trouble) : []),
-  );
-}
+const missing = ({ name, is_needed, trouble }) =>
+  is_needed ? finding("bad", `${name}: does not work`, trouble) : finding("warn", `${name}: not available`, trouble);
 
 /** @param {Api.PhoneTestView} phone */
 function tested({ phone, functions }) {
@@ -87,13 +73,35 @@ async function test() {
  */
 export function show(own_links, cluster, own) {
   links.show("systems", own_links, cluster, own);
-  fill(
-    by("test-link"),
-    own_links.map(({ name }) => el("option", { value: name }, name)),
+  for (const choice of [by("test-link"), by("record-link")])
+    fill(
+      choice,
+      own_links.map(({ name }) => el("option", { value: name }, name)),
+    );
+}
+
+/** @param {Api.ServiceResultsView} results */
+const service_row = ({ link, node, service, done, refused, unanswered, last_refusal }) =>
+  el(
+    "tr",
+    {},
+    el("th", { scope: "row" }, service, el("span.address", {}, `${link} at ${node}`)),
+    el("td", { "data-label": "Results" }, `${done} done, ${refused} refused, ${unanswered} unanswered`),
+    el("td.lacking", { "data-label": "Last refusal" }, ...(last_refusal ? trouble(last_refusal) : ["none"])),
   );
+
+async function show_services() {
+  if (document.hidden || !by("view-systems").offsetParent) return;
+  // Err: the node is starting, or has an older version.
+  const all = await fetch_json("/api/v1/services").catch(() => []);
+  by("services-part").hidden = all.length === 0;
+  fill(by("services"), all.map(service_row));
 }
 
 export function begin() {
+  acceptance.begin();
+  recording.begin();
+  setInterval(show_services, SERVICES_EVERY_MS);
   by("test-form").addEventListener("submit", (event) => {
     event.preventDefault();
     test();

@@ -125,6 +125,7 @@ function ways_to_transfer(call) {
  * @param {Api.PhoneCallView} call
  */
 function is_possible(what, call) {
+  if (what === "end" && call.state === "incoming") return can("decline");
   if (what === "transfer") return ways_to_transfer(call).length > 0;
   if (what === "invite") return can("conference") && !pair_of(call);
   if (what === "join") return !pair_of(call) && Boolean(talking()) && (can("connect") || can("conference"));

@@ -57,7 +57,7 @@ function options_of({ id, name, number, crm_url, route }) {
     body: dotted(name && plain_number(number), route_text(route), link && t("notification_crm")),
     lang: document.documentElement.lang,
     requireInteraction: true,
-    actions: buttons.filter(({ action }) => can(action)),
+    actions: buttons.filter(({ action }) => can(action === "end" ? "decline" : action)),
     /** @type {NotificationData} */
     data: { user: shown.phone?.user, page: location.pathname, call: id, crm_url: link },
   };

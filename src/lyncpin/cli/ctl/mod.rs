@@ -37,7 +37,7 @@ use self::history::History;
 use self::recover::Recover;
 use self::setup::NewJoinToken;
 pub(super) use self::setup::create_join_token;
-pub(super) use self::table::table;
+pub(super) use self::table::{printable, table};
 use self::trace::Trace;
 use super::duration;
 

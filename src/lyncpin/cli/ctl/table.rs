@@ -26,7 +26,7 @@ pub fn table(out: &mut impl Write, head: &[&str], rows: &[Vec<String>]) -> io::R
 }
 
 /// Replaces control characters, so that no text of a user controls the terminal.
-pub(super) fn printable(text: &str) -> String {
+pub fn printable(text: &str) -> String {
     text.replace(char::is_control, "\u{fffd}")
 }
 

@@ -1,4 +1,4 @@
-//! Troubles that real users meet: all their recent calls or sign-ins have failed.
+//! Troubles that real users meet: all their recent calls, events or sign-ins have failed.
 
 use lyncpin_admin::TroubleView;
 use lyncpin_node::actor::node::Node;
@@ -14,6 +14,11 @@ pub(super) fn alerts(node: &Node) -> impl Iterator<Item = TroubleView> {
                 AlertName::CallsFail,
                 format!("calls over {link}"),
                 "test a phone with `lyncpin check-phones`, and check [dial_plan] and the phone system's log",
+            ),
+            Attempt::Event { front_end } => (
+                AlertName::EventsRefused,
+                format!("events for the front end {front_end}"),
+                "check that Lync trusts the nodes as an application, as docs/features/lync.md describes",
             ),
             Attempt::LyncSignIn => (AlertName::SignInsFail, "sign-ins from Lync".to_owned(), SEE_REFUSALS),
             Attempt::PageSignIn => (AlertName::SignInsFail, "sign-ins to the phone page".to_owned(), SEE_REFUSALS),

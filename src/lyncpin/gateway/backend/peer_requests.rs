@@ -63,6 +63,7 @@ impl PeerHandler for PeerRequests {
                     let executing = spawn_task(async move { backend.execute_for(command, author, &from).await });
                     serde_json::to_vec(&executing.await.map_err(|error| error.to_string())?)
                 }
+                PeerRequest::Services => serde_json::to_vec(&backend.features.phone_check.own_services()),
                 PeerRequest::Rehearse { is_return } => {
                     let rehearsal = (&*backend as &dyn Backend).feature::<Rehearsal>();
                     let rehearsal = rehearsal.map_err(|error| error.to_string())?;

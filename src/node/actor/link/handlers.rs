@@ -40,6 +40,7 @@ impl Handler<Bind> for LinkActor {
     fn handle(&mut self, bind: Bind, ctx: &mut Self::Context) {
         let Bind { session, inbox, has_calls } = bind;
         self.sessions.bind(session.clone(), inbox, has_calls);
+        self.note_calls(&session, has_calls);
         if self.machine.state() == LinkState::Up {
             let now = self.clock.now();
             self.recovery.wait(session.clone(), has_calls);
@@ -65,6 +66,7 @@ impl Handler<Unbind> for LinkActor {
         }
         self.recovery.leave(&session);
         self.stuck.remove(&session);
+        self.note_calls(&session, false);
         self.to_stop.extend(self.sessions.unbind(&session));
         self.to_stop.extend(self.lookouts.end(&session));
         self.stop_monitors(ctx);
@@ -76,10 +78,12 @@ impl Handler<Unbind> for LinkActor {
 impl Handler<HasCalls> for LinkActor {
     type Result = ();
 
-    fn handle(&mut self, HasCalls { session, has_calls }: HasCalls, _: &mut Self::Context) {
+    fn handle(&mut self, HasCalls { session, has_calls }: HasCalls, ctx: &mut Self::Context) {
         if let Some(bound) = self.sessions.of_mut(&session) {
             bound.has_calls = has_calls;
             self.recovery.has_calls(&session, has_calls);
+            self.note_calls(&session, has_calls);
+            self.after_step(ctx);
         }
     }
 }

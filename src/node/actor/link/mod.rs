@@ -12,6 +12,7 @@ pub mod features;
 mod handlers;
 mod in_pair;
 mod inbox;
+mod long_calls;
 mod lookouts;
 mod outputs;
 mod party_origins;
@@ -33,6 +34,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use actix::prelude::*;
 use lyncpin_cti::centre::{CentreFault, CentreReport};
+use lyncpin_cti::recording::Kind;
 use lyncpin_cti::{Connector, Driver, LinkFailed};
 use lyncpin_proto::config::{Cti, Secret};
 use lyncpin_proto::csta::{Event, EventBody};
@@ -45,6 +47,7 @@ use tokio::sync::watch;
 use self::connection::Connection;
 use self::faults::Faults;
 use self::inbox::Delivery;
+use self::long_calls::LongCalls;
 use self::lookouts::Lookouts;
 use self::outputs::OnPhones;
 use self::party_origins::PartyOrigins;
@@ -74,6 +77,7 @@ pub struct LinkActor {
     connection: Option<Connection>,
     sessions: Sessions,
     lookouts: Lookouts,
+    long_calls: LongCalls,
     recovery: Recovery,
     asks: BTreeMap<Ticket, Pending>,
     last_request_id: u64,
@@ -90,6 +94,8 @@ pub struct LinkActor {
     missed_events: u64,
     times_up: Arc<AtomicU64>,
     tap: Arc<Tap>,
+    /// While the link is recorded: when to ask the Cisco connector for its library's events again.
+    library_due: Moment,
     may_act: Arc<dyn Fn() -> bool + Send + Sync>,
     queued: QueuedCommands,
     /// Texts of decoding errors, each logged once.
@@ -126,6 +132,7 @@ impl LinkActor {
             connection: None,
             sessions: Sessions::default(),
             lookouts: Lookouts::default(),
+            long_calls: LongCalls::default(),
             asks: BTreeMap::new(),
             last_request_id: 0,
             to_stop: VecDeque::new(),
@@ -139,6 +146,7 @@ impl LinkActor {
             missed_events: 0,
             times_up: Arc::default(),
             tap: Arc::new(Tap::new(0, None)),
+            library_due: Moment::default(),
             may_act: Arc::new(|| true),
             queued: QueuedCommands::default(),
             unreadable: HashSet::new(),
@@ -225,6 +233,8 @@ impl LinkActor {
             Effect::LinkRequest(request) => {
                 if request == LinkRequest::Login {
                     self.driver.connected();
+                    self.tap.wire(&self.config.name, Kind::Connected, &[]);
+                    self.library_due = now;
                 }
                 return self.send_own(request, now);
             }
@@ -354,6 +364,7 @@ impl LinkActor {
         if !self.machine.is_current(generation) {
             return;
         }
+        self.record_received(bytes);
         let outputs = self.driver.received(bytes, self.clock.now());
         self.driven(outputs, ctx);
         self.stop_monitors(ctx);

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use actix::prelude::*;
 use lyncpin_cti::centre::CentreReport;
+use lyncpin_cti::recording::Kind;
 use lyncpin_cti::{LinkBroken, Output};
 use lyncpin_proto::machine::link::{Input, Received, Ticket, Trouble};
 use lyncpin_proto::machine::phone_book::NamedPhone;
@@ -115,9 +116,12 @@ impl LinkActor {
         may_act
     }
 
-    fn write(&self, bytes: Vec<u8>) -> bool {
+    pub(super) fn write(&self, bytes: Vec<u8>) -> bool {
         let room = self.connection.as_ref().and_then(Connection::room);
-        room.map(|room| room.send(bytes)).is_some()
+        let Some(room) = room else { return false };
+        self.tap.wire(&self.config.name, Kind::ToPbx, &bytes);
+        room.send(bytes);
+        true
     }
 
     /// Counts everything that cannot be decoded, and logs each kind once.

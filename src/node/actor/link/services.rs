@@ -1,8 +1,8 @@
 //! Services at the phone system: who has asked for each, and what its answer changes.
 
 use actix::prelude::*;
-use lyncpin_cti::{LinkFailed, ServiceId};
-use lyncpin_proto::csta::{MonitorObject, Outcome, Service};
+use lyncpin_cti::{LinkFailed, ServiceId, dmcc};
+use lyncpin_proto::csta::{Failure, MonitorObject, Outcome, Service};
 use lyncpin_proto::id::{Moment, SessionId};
 use lyncpin_proto::machine::link::{Input, LinkState, ServiceKind, Ticket};
 
@@ -52,6 +52,8 @@ enum OnSuccess {
     },
     /// The phone system lists a device's calls.
     Snapshot,
+    /// A phone has dialled.
+    Call,
 }
 
 impl LinkActor {
@@ -76,6 +78,7 @@ impl LinkActor {
                 OnSuccess::MonitorStop { xref: xref.clone() }
             }
             Service::SnapshotDevice { .. } => OnSuccess::Snapshot,
+            Service::MakeCall { .. } => OnSuccess::Call,
             _ => OnSuccess::Nothing,
         };
         let kind = ServiceKind::of(&service);
@@ -183,6 +186,11 @@ impl LinkActor {
             match (&pending.effect, &result) {
                 (OnSuccess::Monitor { .. }, _) => self.judge_monitor_start(&result, now),
                 (OnSuccess::Snapshot, Ok(outcome)) => self.judge_snapshot(session, outcome, now),
+                (OnSuccess::Call, Ok(Outcome::Failed(failure @ Failure::StateIncompatibility(_))))
+                    if self.config.address.system == dmcc::SYSTEM =>
+                {
+                    tracing::warn!(link = %self.config.name, %session, %failure, "a phone cannot dial; {}", dmcc::STATION_REMEDY);
+                }
                 _ => {}
             }
         }

@@ -3,11 +3,12 @@
 use std::time::Duration;
 
 use actix::prelude::*;
-use lyncpin_proto::id::Moment;
+use lyncpin_proto::id::{Moment, SessionId};
 use lyncpin_proto::machine::link::{Input, Jitter};
 
 use super::inbox::Delivery;
 use super::{FLUSH_MS, LinkActor};
+use crate::actor::messages::FromLink;
 
 impl LinkActor {
     /// Publishes the link's state and arms its timers.
@@ -26,6 +27,11 @@ impl LinkActor {
             tracing::debug!(link = %self.config.name, %session, "a session has not recovered in time");
         }
         self.admit(now);
+        for session in self.long_calls.take_due(now) {
+            if self.sessions.of_mut(&session).is_some_and(|bound| bound.is_notified_up) {
+                self.deliver(&session, FromLink::Missed);
+            }
+        }
         self.end_faults(|_, ends_at| ends_at <= now);
         self.to_stop.extend(self.lookouts.expire(now, |session| self.sessions.is_bound(session)));
         self.step(Input::Tick, ctx);
@@ -38,6 +44,11 @@ impl LinkActor {
         self.after_step(ctx);
     }
 
+    /// Asterisk's driver checks its channels itself, and would answer a snapshot from its memory.
+    pub(super) fn note_calls(&mut self, session: &SessionId, has_calls: bool) {
+        self.long_calls.note(session, has_calls && !self.config.has_whole_calls(), self.clock.now());
+    }
+
     /// Without a connection a driver has no deadline.
     fn driver_deadline(&self) -> Option<Moment> {
         self.driver.deadline().filter(|_| self.machine.is_current(self.machine.generation()))
@@ -46,7 +57,7 @@ impl LinkActor {
     /// A timer that fires too early costs one turn. Moving it with every message would cost more.
     fn arm_wake(&mut self, ctx: &mut Context<Self>) {
         let all = [self.machine.deadline(), self.recovery.deadline(), self.lookouts.deadline(), self.driver_deadline()];
-        let Some(deadline) = all.into_iter().flatten().min() else { return };
+        let Some(deadline) = all.into_iter().chain([self.long_calls.deadline()]).flatten().min() else { return };
         match self.wake {
             Some((armed, _)) if armed <= deadline => return,
             Some((_, timer)) => drop(ctx.cancel_future(timer)),

@@ -1,13 +1,14 @@
 //! The CTI links of this node as sessions see them: by name, in configured order, with their last known state.
 
-use std::collections::BTreeMap;
-use std::sync::Arc;
+use std::collections::{BTreeMap, HashMap};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::{Arc, Weak};
 
 use actix::Recipient;
 use arc_swap::{ArcSwap, ArcSwapOption};
 use lyncpin_proto::csta::Features;
 use lyncpin_proto::id::Moment;
+use lyncpin_proto::machine::directory::Appearance;
 use lyncpin_proto::machine::handover::Handover;
 use lyncpin_proto::machine::link::Contact;
 use lyncpin_proto::machine::selection::{LinkCountRefused, Selection};
@@ -15,6 +16,7 @@ use lyncpin_proto::machine::whole_call::FrontDesk;
 use parking_lot::Mutex;
 
 use super::link_status::{AskStatus, LinkCheck};
+use super::service_results::ServiceResults;
 use crate::actor::messages::{AskCentre, Bind, HasCalls, Invoke, Lease, LookOut, Prepare, Recovered, Unbind};
 
 /// The addresses of a link actor. New after each restart of the actor.
@@ -54,6 +56,8 @@ pub struct LinkEntry {
     /// Outdated while the link is down.
     #[doc(hidden)]
     pub front_desk: ArcSwap<FrontDesk>,
+    #[doc(hidden)]
+    pub services: ServiceResults,
 }
 
 impl LinkEntry {
@@ -155,6 +159,8 @@ impl LinkEntry {
 pub struct Links {
     entries: Vec<Arc<LinkEntry>>,
     systems: Vec<System>,
+    /// The name of the link that a phone's sessions use, by the hash of the phone. They keep it alive.
+    in_use: Mutex<HashMap<u64, Weak<str>>>,
     /// `None`: the node has no peers.
     handover: Mutex<Option<Handover>>,
 }
@@ -185,6 +191,7 @@ impl Links {
                 has_features_by_phone: AtomicBool::new(false),
                 times_up: Arc::default(),
                 front_desk: ArcSwap::default(),
+                services: ServiceResults::default(),
             });
             entries.push(entry.clone());
             grouped.entry(system).or_default().push(entry);
@@ -197,7 +204,7 @@ impl Links {
             Ok(System { name, entries, selection })
         };
         let systems = grouped.into_iter().map(system).collect::<Result<_, _>>()?;
-        Ok(Self { entries, systems, handover: Mutex::default() })
+        Ok(Self { entries, systems, in_use: Mutex::default(), handover: Mutex::default() })
     }
 
     pub fn iter(&self) -> impl Iterator<Item = &Arc<LinkEntry>> {
@@ -246,6 +253,23 @@ impl Links {
         let up: Vec<bool> = system.entries.iter().map(|entry| entry.is_up()).collect();
         let picked = system.selection.lock().pick(&up);
         system.entries.get(picked.unwrap_or(0))
+    }
+
+    /// The link at which this phone has a monitor already. A further session uses it too, and shares that monitor.
+    #[doc(hidden)]
+    pub fn of_phone(&self, phone: &Appearance) -> Option<&Arc<LinkEntry>> {
+        let name = self.in_use.lock().get(&phone.phone_hash())?.upgrade()?;
+        self.by_name(&name).filter(|link| link.is_up() && link.system == phone.system)
+    }
+
+    /// A session uses this link while it keeps the result. `None`: its phone system has no other link.
+    pub(crate) fn note_use(&self, phone: &Appearance, link: &str) -> Option<Arc<str>> {
+        self.of_system(&phone.system).nth(1)?;
+        let mut in_use = self.in_use.lock();
+        let shared = in_use.get(&phone.phone_hash()).and_then(Weak::upgrade).filter(|name| **name == *link);
+        let name = shared.unwrap_or_else(|| link.into());
+        in_use.insert(phone.phone_hash(), Arc::downgrade(&name));
+        Some(name)
     }
 
     /// The link that a session moves to, because its own is not configured here, or is given up while another one

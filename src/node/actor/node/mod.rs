@@ -14,6 +14,7 @@ pub mod recent_attempts;
 pub mod refusals;
 pub mod refused_phones;
 pub mod routes;
+pub mod service_results;
 pub mod session_handle;
 pub mod takeovers;
 

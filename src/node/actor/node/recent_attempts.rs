@@ -6,13 +6,21 @@ use lyncpin_proto::id::Moment;
 use lyncpin_proto::machine::attempts::{AllFailed, Attempts, Repeats};
 use parking_lot::Mutex;
 
-/// The beginning of the `User-Agent` of the phone page's own sessions. They are no sign-ins from Lync.
+/// The beginning of the `User-Agent` of the phone page's own sessions.
 pub const PAGE_AGENT: &str = "Lyncpin-phone-page/";
+/// The `User-Agent` of the acceptance test.
+pub const TEST_AGENT: &str = "Lyncpin-acceptance-test";
+
+/// Its sign-ins show nothing about those from Lync.
+pub(crate) fn is_own_client(user_agent: &str) -> bool {
+    user_agent.starts_with(PAGE_AGENT) || user_agent == TEST_AGENT
+}
 
 /// Each kind is judged alone, so that one that works does not hide one that fails.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Attempt {
     Call { link: String },
+    Event { front_end: String },
     LyncSignIn,
     PageSignIn,
 }

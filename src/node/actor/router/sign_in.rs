@@ -19,7 +19,7 @@ use tracing::{info, warn};
 
 use crate::actor::node::Node;
 use crate::actor::node::flows::FlowHandle;
-use crate::actor::node::recent_attempts::{Attempt, PAGE_AGENT};
+use crate::actor::node::recent_attempts::{Attempt, is_own_client};
 use crate::actor::node::refusals::{cut, line_of};
 use crate::actor::personal_phone::choice;
 use crate::actor::record;
@@ -58,7 +58,10 @@ fn sign_in(node: &Arc<Node>, flow: &FlowHandle, invite: Box<Message>, open: Open
             refused(node, refusal, &user, &invite);
             flow.outgoing.push(response.to_bytes());
         }
-        SignIn::Welcome { session, effects } => {
+        SignIn::Welcome { mut session, effects } => {
+            if let Some(link) = node.links.of_phone(&session.appearance) {
+                session.link.clone_from(&link.name);
+            }
             if may_relay && let Some(other) = node_with_better_link(node, &session) {
                 return bring_to_link(node, other, flow, invite, open);
             }
@@ -224,7 +227,7 @@ fn arrived(
             );
             node.counters.count("sign_in", session.profile.name());
             node.record_sign_in(session);
-            if !session.dialog.user_agent.starts_with(PAGE_AGENT) {
+            if !is_own_client(&session.dialog.user_agent) {
                 node.refusals.attempts.succeeded(&Attempt::LyncSignIn, &session.appearance.sip);
             }
         }
@@ -261,7 +264,7 @@ fn refused(node: &Node, refusal: Option<Refusal>, user: &str, invite: &Message) 
     node.refusals.add(node.clock.now(), user, name, invite);
     node.record_refusal(user, name, invite);
     let repeats = if node.routes.sessions_count() == 0 { Repeats::Count } else { Repeats::Ignore };
-    if !agent.starts_with(PAGE_AGENT) {
+    if !is_own_client(agent) {
         node.refusals.attempts.failed(Attempt::LyncSignIn, &cut(user), name, repeats, node.clock.now());
     }
     let line = masked_head(&line_of(invite));

@@ -41,7 +41,7 @@ impl SessionActor {
         self.refused_phone = refused.map(|phone| self.node.refused_phones.add(phone));
     }
 
-    pub(super) fn count(&self, input: &Input) {
+    pub(super) fn count(&mut self, input: &Input) {
         match input {
             Input::PbxEvent { .. } => {
                 self.node.counters.events.fetch_add(1, Ordering::Relaxed);
@@ -50,13 +50,24 @@ impl SessionActor {
                 // Only services of the client are counted, not the session's own monitors and snapshots.
                 if let Some(pending) = self.session.asked.iter().find(|pending| pending.ask == *ask) {
                     self.node.counters.count_service(pending.service.name(), outcome_name(result));
+                    if let Some(link) = self.node.links.by_name(&self.session.link) {
+                        link.services.count(pending.service.name(), result);
+                    }
                     if matches!(pending.service, Service::MakeCall { .. }) {
                         self.count_attempt(result);
                     }
                 }
             }
+            Input::Response { message } if self.is_event_refused && message.status() == Some(200) => {
+                self.is_event_refused = false;
+                self.node.refusals.attempts.succeeded(&self.event_attempt(), &self.session.appearance.sip);
+            }
             _ => {}
         }
+    }
+
+    fn event_attempt(&self) -> Attempt {
+        Attempt::Event { front_end: self.session.dialog.next_hop(true, false).host }
     }
 
     fn count_attempt(&self, result: &Result<Outcome, LinkFailed>) {
@@ -73,12 +84,23 @@ impl SessionActor {
         attempts.failed(call, person, cause, Repeats::Count, self.node.clock.now());
     }
 
-    pub(super) fn note(&self, note: &Note) {
+    pub(super) fn note(&mut self, note: &Note) {
         let name = note.name();
         if let Note::RefusedHere { service } = note {
             return self.node.counters.count_service(service, name);
         }
         self.node.counters.count("session", name);
+        if let Note::NotTrusted { status } = note {
+            self.is_event_refused = true;
+            let (person, cause) = (&self.session.appearance.sip, format!("status {status}"));
+            self.node.refusals.attempts.failed(
+                self.event_attempt(),
+                person,
+                &cause,
+                Repeats::Count,
+                self.node.clock.now(),
+            );
+        }
         match note {
             Note::NotTrusted { status } => error!(
                 session = %self.session.id,

@@ -88,6 +88,10 @@ pub struct SessionActor {
     call_log: CallLog,
     /// This session's entry in the node's list.
     refused_phone: Option<Arc<RefusedPhone>>,
+    /// The front end has refused the last event.
+    is_event_refused: bool,
+    /// See `Links::note_use`.
+    link_in_use: Option<Arc<str>>,
 }
 
 impl Drop for SessionActor {
@@ -136,6 +140,8 @@ impl SessionActor {
             calls: CallsOfOne::default(),
             call_log: CallLog::default(),
             refused_phone,
+            is_event_refused: false,
+            link_in_use: None,
         }
     }
 
@@ -305,6 +311,7 @@ impl SessionActor {
     }
 
     fn bind(&mut self, ctx: &mut Context<Self>) {
+        self.link_in_use = self.node.links.note_use(&self.session.appearance, &self.session.link);
         self.link = self.node.links.by_name(&self.session.link).and_then(|entry| entry.mail());
         match &self.link {
             // Ignores the mailbox's bound: sent once per start of either actor. Without it the session would

@@ -49,7 +49,7 @@ impl Session {
     pub(super) fn phone_before(&self, input: &Input) -> Option<Phone> {
         let is_about_link =
             matches!(input, Input::LinkUp { .. } | Input::LinkDown | Input::Missed | Input::Settled { .. })
-                || (self.is_watch() && matches!(input, Input::Tick));
+                || ((self.is_watch() || self.is_reading_due()) && matches!(input, Input::Tick));
         (is_about_link && self.is_written && self.is_quiet()).then(|| self.phone())
     }
 

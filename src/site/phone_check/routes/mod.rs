@@ -1,7 +1,9 @@
 //! The routes that test and query phone systems.
 
+mod acceptance;
 pub(crate) mod link_test;
 pub(crate) mod phone_systems;
+mod recording;
 
 use lyncpin_admin::routes::state::AdminState;
 use lyncpin_admin::routes::table::RouteTable;
@@ -9,4 +11,6 @@ use lyncpin_admin::routes::table::RouteTable;
 pub fn declare(table: &mut RouteTable<AdminState>) {
     phone_systems::declare(table);
     link_test::declare(table);
+    acceptance::declare(table);
+    recording::declare(table);
 }

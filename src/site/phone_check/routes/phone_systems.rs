@@ -18,10 +18,11 @@ use utoipa_axum::routes;
 
 use super::link_test::may_name_phone;
 use crate::phone_check::PhoneCheck;
-use crate::phone_check::view::{ExtensionView, PhoneSystemView};
+use crate::phone_check::view::{ExtensionView, PhoneSystemView, ServiceResultsView};
 
 pub(super) fn declare(table: &mut RouteTable<AdminState>) {
     table.add(routes!(list), Role::Operator, Audit::None);
+    table.add(routes!(services), Role::Viewer, Audit::None);
     table.add(routes!(extensions), Role::Operator, Audit::None);
     table.add(routes!(call), Role::Operator, Audit::DetailedChange("placed a test call over"));
 }
@@ -34,6 +35,18 @@ pub(super) fn declare(table: &mut RouteTable<AdminState>) {
 async fn list(State(state): Shared) -> Response {
     match PhoneCheck::running(&*state.backend()) {
         Ok(systems) => Json(systems.list()).into_response(),
+        Err(error) => answer(Err(error)),
+    }
+}
+
+/// How often the phone systems have done and refused each service of a client.
+#[utoipa::path(
+    get, path = "/api/v1/services", operation_id = "services", tag = "Look",
+    responses((status = 200, body = Vec<ServiceResultsView>, description = "For each link of each node that answers."), Refused),
+)]
+async fn services(State(state): Shared) -> Response {
+    match PhoneCheck::running(&*state.backend()) {
+        Ok(systems) => Json(systems.services().await).into_response(),
         Err(error) => answer(Err(error)),
     }
 }

@@ -65,7 +65,8 @@ impl PhonePage {
 
     /// Only the administrator can decide who sees the customers that belong to no team.
     pub(super) fn unseen_call_backs(&self) -> Option<TroubleView> {
-        let has_front_desk = self.caller_rights.front_desk.iter().any(|key| self.node.records.store().read(key).is_some());
+        let has_front_desk =
+            self.caller_rights.front_desk.iter().any(|key| self.node.records.store().read(key).is_some());
         let newest_ms = self.call_backs.lock().newest_open_ms(&Owner::FrontDesk)?;
         (!has_front_desk && !self.node.call_feed.has_expired(newest_ms)).then(|| TroubleView {
             what: AlertName::CallBacksUnseen.into(),

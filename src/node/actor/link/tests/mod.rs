@@ -244,13 +244,28 @@ fn a_call_that_begins_moves_a_waiting_session_forward() {
 }
 
 #[test]
+fn only_a_session_in_a_long_call_takes_a_snapshot() {
+    in_stopped_time(async {
+        let (mut rig, mut pbx) = Rig::up(fast()).await;
+        let mut alice = rig.bind_up("alice").await;
+        let mut bob = rig.bind_up("bob").await;
+        rig.has_calls("alice", true);
+        rig.has_calls("bob", true);
+        rig.has_calls("bob", false);
+        pbx.answer_heartbeats_for(Duration::from_secs(60)).await;
+        assert_eq!(alice.next().await, FromLink::Missed);
+        assert!(!bob.has_mail());
+    });
+}
+
+#[test]
 fn a_full_mailbox_loses_events_with_a_notice_but_no_answer() {
     in_stopped_time(async {
         let (mut rig, mut pbx) = Rig::up(fast()).await;
         let mut alice = rig.bind_up("alice").await;
         let mut bob = rig.bind_up("bob").await;
         for (session, xref) in [("alice", "0"), ("bob", "1")] {
-            rig.invoke(session, 1, monitor("5101"));
+            rig.invoke(session, 1, monitor(&format!("510{xref}")));
             pbx.answer_monitor(xref).await;
         }
         assert_eq!(alice.next().await, settled(1, monitoring("0")));

@@ -31,6 +31,7 @@ impl Session {
         self.pbx.forget_events();
         self.pbx.begun.clear();
         self.pbx.again = false;
+        self.pbx.may_lack_settings = true;
         self.monitor_refusal = None;
         if let Some(xref) = self.pbx.xref.take() {
             let ask = self.invoke(cx, Service::MonitorStop { xref }, effects);

@@ -95,6 +95,7 @@ impl Session {
         }
         if event.body == EventBody::MonitorStopped {
             self.pbx.xref = None;
+            self.pbx.may_lack_settings = true;
             self.start_sync(cx, effects);
             return;
         }

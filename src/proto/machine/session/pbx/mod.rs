@@ -97,6 +97,8 @@ pub struct Pbx {
     reading: Reading,
     /// Readings of the settings that have failed since the monitor began.
     failed_readings: u8,
+    /// The client has had a monitor while the PBX had none, so it may have missed a change of a setting.
+    may_lack_settings: bool,
     last_service_id: u64,
 }
 
@@ -253,6 +255,7 @@ impl Session {
         if !self.pbx.is_down() {
             self.pbx.view = View::Down { since: cx.now };
         }
+        self.pbx.may_lack_settings = true;
         self.pbx.xref = None;
         self.pbx.forget_events();
         self.fail_pending(cx, effects);
@@ -366,6 +369,10 @@ impl Session {
                     }
                     _ => Failure::resource_out_of_service(),
                 };
+                // A client would not ask again when its phone is plugged in.
+                if failure == Failure::device_out_of_service() {
+                    self.grant_waiting_monitors(cx, effects);
+                }
                 self.refuse_waiting_monitors(cx, &failure, effects);
                 effects.push(Effect::Note(Note::MonitorFailed));
                 if !self.monitors.is_empty() {

@@ -1,9 +1,9 @@
 //! A watch reads do-not-disturb and forwarding for each new monitor, because events report only their changes. A client
-//! asks for them itself.
+//! asks for them itself when it signs in. After a time without a monitor, its session reads them and reports what differs.
 
 use super::super::{Context, Session};
 use super::BUSY_RETRY;
-use crate::csta::{Failure, Outcome, Service};
+use crate::csta::{DeviceRef, Event, EventBody, FORWARDING_TYPES, Failure, Outcome, Service};
 use crate::id::Moment;
 use crate::machine::effect::Effect;
 use crate::machine::service_request::ServiceId;
@@ -26,11 +26,16 @@ pub(super) enum Reading {
 
 impl Session {
     pub(super) fn plan_reading(&mut self, now: Moment) {
-        if self.is_watch() {
+        let had_gap = std::mem::take(&mut self.pbx.may_lack_settings) || self.is_out_of_service;
+        if self.is_watch() || (had_gap && !self.monitors.is_empty()) {
             self.pbx.reading =
                 Reading::Due(now.after_ms(if self.has_unread_settings { 0 } else { READ_AGAIN_AFTER_MS }));
             self.pbx.failed_readings = 0;
         }
+    }
+
+    pub(in crate::machine::session) fn is_reading_due(&self) -> bool {
+        matches!(self.pbx.reading, Reading::Due(_))
     }
 
     pub(super) fn tick_reading(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
@@ -61,6 +66,23 @@ impl Session {
         self.has_unread_settings = false;
     }
 
+    /// The event that the client has missed. A forwarding's number is not stored, so it is always reported.
+    fn change_in(&self, cx: Context<'_>, answer: &Outcome) -> Option<EventBody> {
+        let device = DeviceRef::Device(cx.rules.device_id(&self.appearance));
+        match answer {
+            &Outcome::GetDoNotDisturb { on } if on != self.is_do_not_disturb => {
+                Some(EventBody::DoNotDisturb { device, on })
+            }
+            Outcome::GetForwarding { list } => {
+                let forwarding_type = FORWARDING_TYPES[0].to_owned();
+                let active = list.iter().find(|item| item.on && item.forwarding_type == forwarding_type);
+                let (on, to) = (active.is_some(), active.and_then(|item| item.to.clone()));
+                (on || self.is_forwarded).then_some(EventBody::Forwarding { device, forwarding_type, on, to })
+            }
+            _ => None,
+        }
+    }
+
     /// A lasting refusal means that the phone has no such setting.
     pub(super) fn on_setting_read(&mut self, cx: Context<'_>, answer: Option<Outcome>, effects: &mut Vec<Effect>) {
         let is_for_now = |failure: &Failure| failure.means_busy() || *failure == Failure::resource_out_of_service();
@@ -70,6 +92,9 @@ impl Session {
             self.pbx.reading = Reading::Due(cx.now.after_ms(BUSY_RETRY.delay_ms(self.pbx.failed_readings.into())));
             return;
         };
+        if let (Some(xref), Some(body)) = (self.pbx.xref.clone(), self.change_in(cx, &answer)) {
+            self.on_pbx_event(cx, Event { xref, body }, effects);
+        }
         self.note_setting(&answer);
         match self.pbx.reading {
             Reading::DoNotDisturb(_) => self.read_forwarding(cx, effects),

@@ -1,0 +1,44 @@
+//! Communication Manager clears only an active connection, so a held call is resumed before it is ended.
+//!
+//! ```text
+//! ClearConnection ──refused for its state──▶ RetrieveCall ──done──▶ ClearConnection
+//!                                                 └──refused──▶ the first refusal
+//! ```
+
+use std::collections::HashMap;
+
+use lyncpin_proto::csta::{ConnectionId, Failure, Outcome, Service};
+use lyncpin_proto::machine::link::Ticket;
+
+/// Each open ClearConnection, with its refusal while the call is being resumed.
+#[derive(Debug, Default)]
+pub(super) struct Endings(HashMap<Ticket, (ConnectionId, Option<Outcome>)>);
+
+impl Endings {
+    pub fn sent(&mut self, ticket: Ticket, service: &Service) {
+        if let Service::ClearConnection { connection, .. } = service {
+            self.0.insert(ticket, (connection.clone(), None));
+        }
+    }
+
+    /// The service to send next. `None`: `outcome` is the result now.
+    pub fn next(&mut self, ticket: Ticket, outcome: &mut Outcome) -> Option<Service> {
+        let (connection, refusal) = self.0.remove(&ticket)?;
+        match (refusal, &*outcome) {
+            (None, Outcome::Failed(Failure::StateIncompatibility(_))) => {
+                self.0.insert(ticket, (connection.clone(), Some(outcome.clone())));
+                Some(Service::RetrieveCall { call: connection })
+            }
+            (None, _) => None,
+            (Some(_), Outcome::RetrieveCall) => Some(Service::ClearConnection { connection, reason: None }),
+            (Some(refusal), _) => {
+                *outcome = refusal;
+                None
+            }
+        }
+    }
+
+    pub fn abandon(&mut self, ticket: Ticket) {
+        self.0.remove(&ticket);
+    }
+}

@@ -1,0 +1,90 @@
+//! Finds the fields in each format. It accepts any text, because the messages that matter are those that no parser reads.
+
+use serde_json::Value;
+
+use super::substitutes::Substitutes;
+
+impl Substitutes {
+    pub(super) fn in_xml(&mut self, xml: &str) -> String {
+        let mut pieces = xml.split('<');
+        let mut replaced = self.in_text(pieces.next().unwrap_or_default().trim_start_matches('\u{feff}'));
+        let mut element = "";
+        for piece in pieces {
+            replaced.push('<');
+            let is_tag = piece.starts_with(|c: char| c.is_ascii_alphabetic() || "/?".contains(c));
+            match piece.split_once('>').filter(|_| is_tag) {
+                Some((tag, text)) => {
+                    let is_closed = tag.starts_with('/') || tag.ends_with('/');
+                    element = tag.split_whitespace().next().filter(|_| !is_closed).unwrap_or_default();
+                    replaced += &format!("{}>{}", self.in_tag(tag), self.in_field(element, text));
+                }
+                // CDATA, a comment, or a bracket that is not escaped.
+                None => replaced += &self.in_field(element, piece),
+            }
+        }
+        replaced
+    }
+
+    fn in_tag(&mut self, tag: &str) -> String {
+        let (mut replaced, mut rest) = (String::new(), tag);
+        while let Some((before, after)) = rest.split_once('=') {
+            replaced += &self.in_protocol(before);
+            replaced.push('=');
+            let attribute = before.split_whitespace().last().unwrap_or_default();
+            let quoted = ['"', '\'']
+                .into_iter()
+                .find_map(|quote| Some((quote, after.trim_start().strip_prefix(quote)?.split_once(quote)?)));
+            let Some((quote, (value, behind))) = quoted else { return replaced + &self.in_text(after) };
+            replaced += &format!("{quote}{}{quote}", self.in_field(attribute, value));
+            rest = behind;
+        }
+        replaced + &self.in_protocol(rest)
+    }
+
+    /// Lines of the form `Name: value`, as in SIP and AMI.
+    pub(super) fn in_headers(&mut self, lines: &str) -> String {
+        let is_name = |name: &str| name.chars().all(|c| c.is_ascii_alphanumeric() || c == '-');
+        let in_line = |line: &str| match line.split_once(": ").filter(|(name, _)| is_name(name)) {
+            Some((name, value)) => format!("{}: {}", self.in_protocol(name), self.in_field(name, value)),
+            None => self.in_text(line),
+        };
+        Vec::from_iter(lines.split("\r\n").map(in_line)).join("\r\n")
+    }
+
+    /// Only an XML body is kept. Others have the keys of media, or keyed digits.
+    pub(super) fn in_sip(&mut self, message: &str) -> String {
+        let (head, body) = message.split_once("\r\n\r\n").unwrap_or((message, ""));
+        let (first, headers) = head.split_once("\r\n").unwrap_or((head, ""));
+        let first = match Vec::from_iter(first.split(' '))[..] {
+            ["SIP/2.0", status, ..] => format!("SIP/2.0 {}", self.in_protocol(status)),
+            [method, target, "SIP/2.0"] => format!("{method} {} SIP/2.0", self.in_text(target)),
+            _ => self.in_text(first),
+        };
+        let body = if body.contains("</") || body.contains("/>") { self.in_xml(body) } else { String::new() };
+        format!("{first}\r\n{}\r\n\r\n{body}", self.in_headers(headers))
+    }
+
+    pub(super) fn in_json(&mut self, line: &str) -> String {
+        match serde_json::from_str(line) {
+            Ok(value) => format!("{}\n", self.in_value("", value)),
+            Err(_) => self.in_text(line),
+        }
+    }
+
+    fn in_value(&mut self, name: &str, value: Value) -> Value {
+        match value {
+            Value::String(text) => self.in_field(name, &text).into(),
+            Value::Array(all) => all.into_iter().map(|one| self.in_value(name, one)).collect(),
+            Value::Object(members) => {
+                let member = |(key, value): (String, Value)| {
+                    // The accounts are listed by their phones.
+                    let shown = if name == "accounts" { self.in_text(&key) } else { self.in_protocol(&key) };
+                    (shown, self.in_value(&key, value))
+                };
+                members.into_iter().map(member).collect()
+            }
+            Value::Number(number) if name != "id" => self.in_protocol(&number.to_string()).parse().unwrap_or_default(),
+            other => other,
+        }
+    }
+}

@@ -1,0 +1,110 @@
+//! Replaces each number and each word, except where it is known to belong to the protocol. So a vendor's unknown field
+//! shows its form, and never its content.
+//!
+//! Substitutes are handed out in the order of appearance, so the original cannot be computed from one.
+
+use std::collections::HashMap;
+
+/// A field with one of these in its name has a secret or keyed digits, of which not even the length is kept.
+const SECRET: &str = "authoriz characters cookie digit dtmf passw secret token";
+
+/// The fields whose words are the protocol's own.
+const OF_PROTOCOL: &str = "__type action allow application autooriginate bridgetechnology bridgetype cause cause-txt \
+    channelstate channelstatedesc content-disposition content-type cseq definedendreason definederror destchannelstate \
+    destchannelstatedesc desttype dialstatus eic_calldirection eic_objecttype eic_state encoding errorid event eventlist \
+    exceptionclass forwardingtype libraryevent localconnectioninfo localconnectionstate mediaclass method operation \
+    performancemanagement privilege require response result security simplecallstate state stateincompatibility \
+    subscribedresourceavailability supported systemresourceavailability systemresourceavailibility systemstatus \
+    tlinkstatus type typeofnumber user-agent version";
+
+/// The words of addresses, channels and refusals.
+const VOCABULARY: &str = "a address alive allowed amp anonymous answer apos blind branch brief busy by call \
+    caller callerid cannot cdata channel conferences connected connectedline connection consult context database \
+    denied device digits disconnect does entry error events exist expired ext extension failed false for found from \
+    gt has hold iax2 in interactions internal invalid is join lent licence license local lr lt lyncpin messaging n \
+    name no not null num obeys of on or partition passed permission phone pickup pjsip plain pres prohib queue queues \
+    quot refused request restricted s screen screened send session sip sips state station status subscriptions \
+    success such switch tag tcp tel the tls to transfer transport true unavailable unknown user voice yes";
+
+/// A number is replaced in parts of this length from its end, so that its national and international forms stay alike.
+const PART_DIGITS: usize = 4;
+
+#[derive(Default)]
+pub(super) struct Substitutes {
+    words: HashMap<String, usize>,
+    /// For each length from 1.
+    parts: [HashMap<Vec<u8>, usize>; PART_DIGITS],
+}
+
+fn is_among(list: &str, word: &str) -> bool {
+    list.split(' ').any(|listed| listed.eq_ignore_ascii_case(word))
+}
+
+/// Replaces each run of such characters. `substitute` gets the text before it, and the run.
+fn replace_runs(text: &str, is_part: fn(char) -> bool, mut substitute: impl FnMut(&str, &str) -> String) -> String {
+    let (mut replaced, mut rest) = (String::with_capacity(text.len()), text);
+    while let Some(start) = rest.find(is_part) {
+        let (before, from_run) = rest.split_at(start);
+        let (run, after) = from_run.split_at(from_run.find(|c| !is_part(c)).unwrap_or(from_run.len()));
+        replaced += before;
+        replaced += &substitute(before, run);
+        rest = after;
+    }
+    replaced + rest
+}
+
+impl Substitutes {
+    /// The value of a field, whose name may have a namespace's prefix.
+    pub fn in_field(&mut self, name: &str, value: &str) -> String {
+        let local_name = name.rsplit(':').next().unwrap_or(name).to_ascii_lowercase();
+        if value.trim().is_empty() || name.starts_with("xmlns") || local_name.ends_with("protocolversion") {
+            value.to_owned()
+        } else if SECRET.split(' ').any(|part| local_name.contains(part)) {
+            "hidden".to_owned()
+        } else if is_among(OF_PROTOCOL, &local_name) {
+            self.in_protocol(value)
+        } else {
+            self.in_text(value)
+        }
+    }
+
+    /// Keeps words, and codes of up to three digits.
+    pub fn in_protocol(&mut self, text: &str) -> String {
+        replace_runs(
+            text,
+            |c| c.is_ascii_digit(),
+            |_, run| if run.len() > 3 { self.number(run) } else { run.to_owned() },
+        )
+    }
+
+    pub fn in_text(&mut self, text: &str) -> String {
+        let is_number = |run: &str| !run.is_empty() && run.bytes().all(|byte| byte.is_ascii_digit());
+        let substitute = |before: &str, run: &str| match run.strip_prefix('T') {
+            // A character reference of XML becomes that of an underscore.
+            _ if before.ends_with("&#") => "95".to_owned(),
+            // The half of a Local channel at Asterisk, and the instance of a device at Avaya.
+            _ if matches!((before, run), (";", "1" | "2") | ("::", "0")) => run.to_owned(),
+            _ if is_number(run) => self.number(run),
+            Some(trunk) if is_number(trunk) => format!("T{}", self.number(trunk)),
+            _ if is_among(VOCABULARY, run) => run.to_owned(),
+            _ => {
+                let next = self.words.len() + 1;
+                format!("word{}", self.words.entry(run.to_owned()).or_insert(next))
+            }
+        };
+        replace_runs(text, |c| c.is_ascii_alphanumeric() || !c.is_ascii(), substitute)
+    }
+
+    /// It has the same length, and the same zeros in front, which show a prefix.
+    fn number(&mut self, digits: &str) -> String {
+        let zeros = digits.find(|digit| digit != '0').unwrap_or(0);
+        let mut replaced = digits[..zeros].to_owned();
+        for part in digits.as_bytes()[zeros..].rchunks(PART_DIGITS).rev() {
+            let (width, known) = (part.len(), &mut self.parts[part.len() - 1]);
+            let (count, next) = (10_usize.pow(width as u32), known.len());
+            let nth = *known.entry(part.to_vec()).or_insert(next);
+            replaced += &format!("{:0width$}", (count / 10 * 6 + nth) % count);
+        }
+        replaced
+    }
+}

@@ -1,0 +1,66 @@
+//! Decides when a session that is in a call takes a snapshot. If the event of a call's end is lost, only that ends it.
+
+use std::collections::{BTreeSet, HashMap};
+
+use lyncpin_proto::id::{Moment, SessionId};
+
+const CHECK_AFTER_MS: u64 = 55_000;
+const ROUND_MS: u64 = 1_000;
+/// Sessions that are due together, as after a takeover, are spread over this many rounds.
+const ROUNDS_MAX: usize = 55;
+
+#[derive(Debug, Default)]
+pub(super) struct LongCalls {
+    due_at: HashMap<SessionId, Moment>,
+    in_order: BTreeSet<(Moment, SessionId)>,
+    next_round: Moment,
+}
+
+impl LongCalls {
+    pub fn note(&mut self, session: &SessionId, has_calls: bool, now: Moment) {
+        if let Some(at) = self.due_at.remove(session) {
+            self.in_order.remove(&(at, session.clone()));
+        }
+        if has_calls {
+            let at = now.after_ms(CHECK_AFTER_MS);
+            self.due_at.insert(session.clone(), at);
+            self.in_order.insert((at, session.clone()));
+        }
+    }
+
+    pub fn deadline(&self) -> Option<Moment> {
+        self.in_order.first().map(|(at, _)| self.next_round.max(*at))
+    }
+
+    /// The sessions that take their snapshot now.
+    pub fn take_due(&mut self, now: Moment) -> Vec<SessionId> {
+        if self.deadline().is_none_or(|at| now < at) {
+            return Vec::new();
+        }
+        self.next_round = now.after_ms(ROUND_MS);
+        let due = self.in_order.iter().take_while(|(at, _)| *at <= now).take(self.in_order.len().div_ceil(ROUNDS_MAX));
+        let due = Vec::from_iter(due.map(|(_, session)| session.clone()));
+        due.iter().for_each(|session| self.note(session, true, now));
+        due
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn calls_that_began_together_are_checked_a_few_at_a_time_within_two_minutes() {
+        let sessions = BTreeSet::from_iter((0..1_100).map(|n| SessionId::new(format!("s{n}"))));
+        let (mut calls, mut checked) = (LongCalls::default(), BTreeSet::new());
+        sessions.iter().for_each(|session| calls.note(session, true, Moment(0)));
+        while let Some(now) = calls.deadline().filter(|at| at.0 < 115_000) {
+            let due = calls.take_due(now);
+            assert_eq!((due.len(), calls.take_due(now).len()), (20, 0));
+            checked.extend(due);
+        }
+        assert_eq!(checked, sessions);
+        sessions.iter().for_each(|session| calls.note(session, false, Moment(115_000)));
+        assert_eq!(calls.deadline(), None);
+    }
+}

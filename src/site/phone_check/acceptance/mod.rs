@@ -1,0 +1,153 @@
+//! The acceptance test: three clients sign in as Lync's do, and try every service with real calls.
+//!
+//! The node runs it, so it ends in order without the administrator who began it.
+
+mod phone;
+mod scenes;
+mod settings;
+mod trial;
+mod view;
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use lyncpin_admin::feature::{Context, Feature};
+use lyncpin_admin::{Done, NotDone, Trouble};
+use lyncpin_node::actor::node::Node;
+use lyncpin_node::actor::personal_phone::choice;
+use lyncpin_node::actor::worker_threads::WorkerThreads;
+use lyncpin_node::runtime::spawn_task;
+use lyncpin_node::supervision::spec::ChildSpec;
+use lyncpin_proto::config::Cti;
+use lyncpin_proto::machine::directory::Appearance;
+use lyncpin_proto::text::plural::counted;
+use parking_lot::Mutex;
+
+use self::phone::Phone;
+use self::trial::Trial;
+pub use self::view::{AcceptanceRequest, AcceptanceView, StepResult, StepView};
+use crate::phone_page::InnerFrontEnd;
+
+pub struct Acceptance {
+    node: Arc<Node>,
+    threads: WorkerThreads,
+    inner: InnerFrontEnd,
+    /// Each with its phone system.
+    links: Vec<(Cti, Option<String>)>,
+    view: Mutex<AcceptanceView>,
+    is_stopped: AtomicBool,
+}
+
+#[derive(Debug, thiserror::Error)]
+enum Unfit {
+    #[error("an acceptance test is running")]
+    Running,
+    #[error("expected three phones of one phone system, each with another user and number")]
+    NotThree,
+    #[error("no user controls the phone {name:?}; add its user, or name another phone")]
+    NoUser { name: String },
+    #[error("{name:?} names several phones or users; enter the SIP address of one user instead")]
+    Several { name: String },
+}
+
+impl Feature for Acceptance {
+    fn children(self: Arc<Self>) -> Vec<ChildSpec> {
+        vec![ChildSpec::task("acceptance", self, Self::restore_after_crashes)]
+    }
+}
+
+impl Acceptance {
+    pub fn new(context: &Context<'_>, inner: InnerFrontEnd) -> Self {
+        let Context { config, node, threads, .. } = *context;
+        let links = config.cti.iter().map(|link| (link.clone(), config.system_of(link))).collect();
+        let (view, is_stopped) = Default::default();
+        Self { node: node.clone(), threads: threads.for_others(), inner, links, view, is_stopped }
+    }
+
+    pub(super) fn view(&self) -> AcceptanceView {
+        self.view.lock().clone()
+    }
+
+    pub(super) fn stop(&self) -> Done {
+        self.is_stopped.store(true, Ordering::Relaxed);
+        Done::new("a running test stops after its present step, and ends its calls")
+    }
+
+    pub(super) fn begin(self: Arc<Self>, request: &AcceptanceRequest) -> Result<AcceptanceView, NotDone> {
+        let entries = self.entries_of(&request.phones).map_err(NotDone::refused)?;
+        let [first, second, third] = entries.each_ref().map(|entry| format!("{} ({})", entry.device, entry.sip));
+        let says = format!(
+            "the phones {first}, {second} and {third} will ring and answer for some minutes. For a moment, the first one \
+             forwards its calls to the second, and is not to be disturbed. Recent calls and a CRM get the test's calls"
+        );
+        let plan = AcceptanceView { is_running: !request.dry_run, says, ..AcceptanceView::default() };
+        let mut view = self.view.lock();
+        if view.is_running {
+            return Err(NotDone::refused(Unfit::Running));
+        }
+        if plan.is_running {
+            view.clone_from(&plan);
+            self.is_stopped.store(false, Ordering::Relaxed);
+            spawn_task(self.clone().run(entries));
+        }
+        Ok(plan)
+    }
+
+    fn entries_of(&self, names: &[String]) -> Result<[Appearance; 3], Unfit> {
+        let [first, second, third] = names else { return Err(Unfit::NotThree) };
+        let entries = [self.entry_of(first.trim())?, self.entry_of(second.trim())?, self.entry_of(third.trim())?];
+        let fit = |(one, other): (&Appearance, &Appearance)| {
+            one.system == other.system && one.sip != other.sip && one.line != other.line && one.device != other.device
+        };
+        if entries.iter().zip(entries.iter().cycle().skip(1)).all(fit) { Ok(entries) } else { Err(Unfit::NotThree) }
+    }
+
+    /// A session controls the phone that its user has chosen, so no other entry counts.
+    fn entry_of(&self, name: &str) -> Result<Appearance, Unfit> {
+        let users = self.node.rules.load().directory.clone();
+        let by_device = self.node.links.systems().flat_map(|system| users.entries_of_device(name, system.as_deref()));
+        let controlled = |entry: Appearance| {
+            let chosen = choice(&self.node.records, &entry.sip);
+            let found = users.chosen_appearance(&entry.sip, Some(&entry.line), chosen.as_ref()).ok()?;
+            (found.device == entry.device || found.clone().without_phone().device == entry.device).then_some(found)
+        };
+        let mut entries = by_device.chain(users.appearances_of(name)).map(Appearance::from).filter_map(controlled);
+        match (entries.next(), entries.next()) {
+            (Some(entry), None) => Ok(entry),
+            (Some(_), Some(_)) => Err(Unfit::Several { name: name.to_owned() }),
+            (None, _) => Err(Unfit::NoUser { name: name.to_owned() }),
+        }
+    }
+
+    fn phone(&self, entry: Appearance) -> Phone {
+        self.inner.connect(&self.node, &self.threads);
+        let link = self.links.iter().find(|(_, system)| *system == entry.system).map(|(link, _)| link.clone());
+        Phone::new(self.inner.tester(&entry.sip, &entry.line), entry, link.unwrap_or_default())
+    }
+
+    async fn run(self: Arc<Self>, entries: [Appearance; 3]) {
+        let trial = Trial::new(&self, entries.map(|entry| self.phone(entry)));
+        let ended = trial.run().await;
+        for phone in &trial.phones {
+            phone.sign_out().await;
+        }
+        let mut view = self.view.lock();
+        for name in scenes::PREPARATIONS.into_iter().chain(scenes::SCENES.map(|(_, name, _)| name)) {
+            if view.steps.iter().all(|step| step.name != name) {
+                view.steps.push(StepView { name: name.to_owned(), result: StepResult::NotTried, trouble: None });
+            }
+        }
+        let count = |result| view.steps.iter().filter(|step| step.result == result).count();
+        let (failed, untried) = (count(StepResult::Fails), count(StepResult::NotTried));
+        view.is_running = false;
+        view.has_passed = ended.is_ok() && failed + untried == 0;
+        view.says = match ended {
+            Err(Trouble { cause, remedy }) => format!("the test has ended early, because {cause}; {remedy}"),
+            Ok(()) if view.has_passed => "the test has passed".to_owned(),
+            Ok(()) => format!(
+                "the test has not passed: {} failed, and {untried} could not be tried",
+                counted(failed, "service")
+            ),
+        };
+    }
+}

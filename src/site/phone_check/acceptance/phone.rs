@@ -1,0 +1,102 @@
+//! One phone of the test, as its client sees it.
+
+use std::collections::BTreeSet;
+use std::sync::OnceLock;
+use std::time::Duration;
+
+use lyncpin_admin::Trouble;
+use lyncpin_node::client::{Call, CallView, Phase, RccUser, Reply, SignInError, Unanswered};
+use lyncpin_proto::config::Cti;
+use lyncpin_proto::csta::{Features, Outcome};
+use lyncpin_proto::machine::directory::Appearance;
+use lyncpin_proto::machine::tel::Tel;
+use parking_lot::Mutex;
+
+use crate::phone_check::conversation::refusal_at;
+
+/// A person may have to lift a handset first.
+pub(super) const EVENT_TIMEOUT: Duration = Duration::from_secs(20);
+
+pub(super) struct Phone {
+    pub client: RccUser,
+    pub entry: Appearance,
+    pub link: Cti,
+    features: OnceLock<Features>,
+    /// The ids of the test's calls in the present scene.
+    pub own_calls: Mutex<BTreeSet<String>>,
+}
+
+impl Phone {
+    pub fn new(client: RccUser, entry: Appearance, link: Cti) -> Self {
+        Self { client, entry, link, features: OnceLock::new(), own_calls: Mutex::default() }
+    }
+
+    pub fn name(&self) -> &str {
+        &self.entry.device
+    }
+
+    pub fn line(&self) -> &str {
+        &self.entry.line
+    }
+
+    pub fn has_number(&self, number: &str) -> bool {
+        matches!((Tel::parse(number), Tel::parse(self.line())), (Ok(one), Ok(other)) if one.is_same_line(&other))
+    }
+
+    /// `leaf`: a service, as GetCSTAFeatures names it.
+    pub fn offers(&self, leaf: &str) -> bool {
+        self.features.get().is_some_and(|features| features.offers(leaf))
+    }
+
+    pub async fn sign_in(&self) -> Result<(), Trouble> {
+        let Trouble { cause, remedy } = match self.client.sign_in().await {
+            Ok(signed_in) => {
+                self.features.get_or_init(|| signed_in.features);
+                return Ok(());
+            }
+            Err(SignInError::Refused { failure, .. }) => refusal_at(&self.link, &failure, self.name()),
+            Err(error) => Trouble::new(error.to_string(), "see `lyncpin ctl status` and `lyncpin ctl refusals`"),
+        };
+        Err(Trouble::new(format!("the user of {} cannot sign in ({cause})", self.name()), remedy))
+    }
+
+    pub async fn sign_out(&self) {
+        if self.client.remote_tag().is_some() {
+            // Err: the session expires by itself.
+            let _ = self.client.sign_out().await;
+        }
+    }
+
+    /// Sends a service. A call that it begins belongs to the test.
+    pub async fn does(&self, service: impl Future<Output = Result<Reply, Unanswered>>) -> Result<Outcome, Trouble> {
+        let reply = service.await.map_err(|error| Trouble::new(error.to_string(), "see `lyncpin ctl status`"))?;
+        self.own_calls.lock().extend(reply.call().map(|connection| connection.call.clone()));
+        match reply.outcome {
+            Outcome::Failed(failure) => Err(refusal_at(&self.link, &failure, self.name())),
+            outcome => Ok(outcome),
+        }
+    }
+
+    /// `what` completes "no event shows that 5101 …".
+    pub async fn shows<T>(&self, what: &str, find: impl FnMut(&CallView) -> Option<T>) -> Result<T, Trouble> {
+        self.client.until(EVENT_TIMEOUT, find).await.ok_or_else(|| {
+            Trouble::new(
+                format!("the command was accepted, but no event shows that {} {what}", self.name()),
+                "check that the phone allows remote control. If it has obeyed, record the link and report this",
+            )
+        })
+    }
+
+    /// Waits for exactly these calls, and returns their ids in the same order.
+    pub async fn has<const N: usize>(&self, what: &str, phases: [Phase; N]) -> Result<[String; N], Trouble> {
+        let find = |view: &CallView| {
+            let ids = Vec::from_iter(phases.iter().filter_map(|phase| view.in_phase(*phase)));
+            ids.try_into().ok().filter(|_| view.calls().len() == N)
+        };
+        self.shows(what, find).await
+    }
+
+    pub fn calls(&self) -> Vec<Call> {
+        self.client.with_view(|view| view.calls().to_vec())
+    }
+}

@@ -1,0 +1,65 @@
+//! `/api/v1/acceptance`: begins, follows and stops the acceptance test.
+
+use axum::extract::State;
+use axum::response::{IntoResponse, Response};
+use axum::{Extension, Json};
+use lyncpin_admin::NotDone;
+use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
+use lyncpin_admin::http::response::{AuditDetail, answer};
+use lyncpin_admin::routes::audit::Audit;
+use lyncpin_admin::routes::responses::{Executed, Refused};
+use lyncpin_admin::routes::state::{AdminState, Shared};
+use lyncpin_admin::routes::table::RouteTable;
+use lyncpin_admin::view::role::Role;
+use lyncpin_node::trace::masked;
+use utoipa_axum::routes;
+
+use crate::phone_check::acceptance::{Acceptance, AcceptanceRequest, AcceptanceView};
+
+pub(super) fn declare(table: &mut RouteTable<AdminState>) {
+    table.add(routes!(show), Role::Operator, Audit::None);
+    table.add(routes!(begin), Role::Operator, Audit::DetailedChange("requested the acceptance test"));
+    table.add(routes!(stop), Role::Operator, Audit::Change("stopped the acceptance test"));
+}
+
+impl RequestBody for AcceptanceRequest {
+    const EXAMPLE: &str = r#"{"phones": ["5101", "5102", "5103"], "dry_run": true}"#;
+}
+
+fn respond(view: Result<AcceptanceView, NotDone>) -> Response {
+    view.map_or_else(|error| answer(Err(error)), |view| Json(view).into_response())
+}
+
+/// The running or last acceptance test of this node.
+#[utoipa::path(
+    get, path = "/api/v1/acceptance", operation_id = "acceptance", tag = "Look",
+    responses((status = 200, body = AcceptanceView, description = "The results so far."), Refused),
+)]
+async fn show(State(state): Shared) -> Response {
+    respond(state.backend().feature::<Acceptance>().map(|test| test.view()))
+}
+
+/// Try every service with real calls between three phones.
+#[utoipa::path(
+    post, path = "/api/v1/acceptance", operation_id = "beginAcceptance", tag = "Act",
+    request_body = AcceptanceRequest,
+    responses((status = 200, body = AcceptanceView, description = "What the test will do."), Refused),
+)]
+async fn begin(State(state): Shared, JsonBody(request): JsonBody<AcceptanceRequest>) -> Response {
+    let begun = state.backend().feature::<Acceptance>().and_then(|test| test.begin(&request));
+    let phones = Vec::from_iter(request.phones.iter().filter(|_| begun.is_ok()).map(|phone| masked(phone.trim())));
+    let detail = if request.dry_run { "only its plan".to_owned() } else { phones.join(", ") };
+    (Extension(AuditDetail(detail)), respond(begun)).into_response()
+}
+
+/// Stop the acceptance test after its present step.
+#[utoipa::path(
+    delete,
+    path = "/api/v1/acceptance",
+    operation_id = "stopAcceptance",
+    tag = "Act",
+    responses(Executed, Refused)
+)]
+async fn stop(State(state): Shared) -> Response {
+    answer(state.backend().feature::<Acceptance>().map(|test| test.stop()))
+}

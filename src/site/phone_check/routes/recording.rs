@@ -1,0 +1,85 @@
+//! `POST /api/v1/links/{link}/recording`: the messages of a link and of the clients, without personal data.
+
+use std::convert::Infallible;
+use std::time::Duration;
+
+use axum::body::Body;
+use axum::extract::{Path, State};
+use axum::http::{StatusCode, header};
+use axum::response::{IntoResponse, Response};
+use futures_util::stream;
+use lyncpin_admin::NotDone;
+use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
+use lyncpin_admin::http::response::{answer, problem};
+use lyncpin_admin::routes::audit::Audit;
+use lyncpin_admin::routes::responses::Refused;
+use lyncpin_admin::routes::state::{AdminState, Shared};
+use lyncpin_admin::routes::table::RouteTable;
+use lyncpin_admin::routes::trace::SILENCE_MAX;
+use lyncpin_admin::view::role::Role;
+use lyncpin_cti::recording::RECORDING_S_MAX;
+use lyncpin_node::actor::node::link_status::LinkCheck;
+use lyncpin_node::trace::recording::Recording;
+use serde::Deserialize;
+use tokio::time::timeout;
+use utoipa::ToSchema;
+use utoipa_axum::routes;
+
+use crate::phone_check::{PhoneCheck, TestRefusal};
+
+pub(super) fn declare(table: &mut RouteTable<AdminState>) {
+    table.add(routes!(record), Role::Operator, Audit::Change("recorded the link"));
+}
+
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct RecordingRequest {
+    /// At most 600.
+    for_s: u64,
+}
+
+impl RequestBody for RecordingRequest {
+    const EXAMPLE: &str = r#"{"for_s": 120}"#;
+}
+
+/// Record a link at this node, with substitutes for numbers and names.
+#[utoipa::path(
+    post, path = "/api/v1/links/{link}/recording", operation_id = "recordLink", tag = "Look",
+    params(("link" = String, Path)),
+    request_body = RecordingRequest,
+    responses(
+        (status = 200, body = String, content_type = "application/x-ndjson", description = "One message a line, as it happens."),
+        Refused,
+    ),
+)]
+async fn record(
+    State(state): Shared,
+    Path(link): Path<String>,
+    JsonBody(RecordingRequest { for_s }): JsonBody<RecordingRequest>,
+) -> Response {
+    if !(1..=RECORDING_S_MAX).contains(&for_s) {
+        return problem(StatusCode::BAD_REQUEST, format!("expected a time from 1 to {RECORDING_S_MAX} seconds"));
+    }
+    match PhoneCheck::running(&*state.backend()).and_then(|systems| begin(&systems, &link, for_s)) {
+        Ok(recording) => {
+            let kind = [(header::CONTENT_TYPE, "application/x-ndjson"), (header::CACHE_CONTROL, "no-store")];
+            (kind, Body::from_stream(stream::unfold(recording, next))).into_response()
+        }
+        Err(error) => answer(Err(error)),
+    }
+}
+
+fn begin(PhoneCheck { link_tests, node, .. }: &PhoneCheck, link: &str, for_s: u64) -> Result<Recording, NotDone> {
+    let (config, _) = link_tests.link(link)?;
+    let recording = Recording::begin(&node.tap, &config, Duration::from_secs(for_s));
+    // The answer shows the link that it is being recorded, before the first call.
+    if let Some(link) = node.links.by_name(link) {
+        link.check_soon(LinkCheck::Probe);
+    }
+    recording.ok_or_else(|| NotDone::refused(TestRefusal::Recording))
+}
+
+async fn next(mut recording: Recording) -> Option<(Result<Vec<u8>, Infallible>, Recording)> {
+    let lines = timeout(SILENCE_MAX, recording.next()).await.unwrap_or_else(|_| Some(b"\n".to_vec()))?;
+    Some((Ok(lines), recording))
+}
