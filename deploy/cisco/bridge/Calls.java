@@ -1,8 +1,10 @@
 package lyncpin.cisco;
 
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ScheduledExecutorService;
@@ -77,17 +79,22 @@ final class Calls {
         }, BEGUN_WITHIN_MS, TimeUnit.MILLISECONDS);
     }
 
-    Known find(String id) throws Refused {
+    Known find(String id, Line line) throws Refused {
         synchronized (lines) {
-            return byCall.values().stream().filter(known -> known.id.equals(id) && !known.hasEnded).findFirst()
-                .orElseThrow(() -> Refused.operation("invalidCallID"));
+            return withId(id, line).orElseThrow(() -> Refused.operation("invalidCallID"));
         }
+    }
+
+    /** During a merge two calls have this id. The line is in one of them. */
+    private Optional<Known> withId(String id, Line line) {
+        return byCall.values().stream().filter(known -> !known.hasEnded && known.idAt(line).equals(id))
+            .max(Comparator.comparing(known -> known.view(line).own() != State.NULL));
     }
 
     /** The line's own connection of that call. */
     Known.Phone phone(String id, Line line) throws Refused {
         synchronized (lines) {
-            Known known = find(id);
+            Known known = find(id, line);
             if (known.view(line).own() == State.NULL) {
                 throw Refused.operation("invalidCallID");
             }
@@ -97,7 +104,7 @@ final class Calls {
 
     State state(String id, Line line) {
         synchronized (lines) {
-            return byCall.values().stream().filter(known -> known.id.equals(id)).map(known -> known.view(line).own()).findFirst().orElse(State.NULL);
+            return withId(id, line).map(known -> known.view(line).own()).orElse(State.NULL);
         }
     }
 
@@ -106,7 +113,7 @@ final class Calls {
         Known known;
         Known.Phone phone;
         synchronized (lines) {
-            known = find(id);
+            known = find(id, line);
             phone = phone(id, line);
             phone.departure = how;
             known.divertedTo = to;
@@ -194,7 +201,7 @@ final class Calls {
     /** The parties of a call as a line sees them, for SnapshotCall. */
     String parties(String id, Line line) throws Refused {
         synchronized (lines) {
-            Known known = find(id);
+            Known known = find(id, line);
             Known.View view = known.view(line);
             Map<String, State> all = new LinkedHashMap<>();
             if (view.own() != State.NULL) {
@@ -378,11 +385,9 @@ final class Calls {
         }
         // A line that is in both calls leaves the original one by its own events.
         for (Line line : lines.with(from.parties.keySet())) {
-            if (from.shown.getOrDefault(line, Known.View.NONE).own() != State.NULL && to.shown.getOrDefault(line, Known.View.NONE).own() == State.NULL) {
-                if (from.view(line).own() != State.NULL) {
-                    to.adopt(line, from);
-                }
-                reports.moved(from, to, line);
+            if (from.shown.containsKey(line) && from.view(line).own() != State.NULL && to.view(line).own() == State.NULL) {
+                to.adopt(line, from);
+                reports.moved(to, line);
             }
         }
     }

@@ -7,6 +7,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.stream.Collectors;
 import javax.telephony.Address;
 import javax.telephony.Call;
 import javax.telephony.TerminalConnection;
@@ -39,6 +40,10 @@ final class Known {
         boolean looksOn;
         /** A service is sending the call away from this phone. Null: none is. */
         Departure departure;
+        /** The id of the call from which CUCM has moved this phone here. Its monitors keep that id. Null: it has not moved. */
+        String formerCall;
+        /** The parties that only rang or waited at that time. The phone takes their place, so they are not its parties. */
+        Set<String> replaced = Set.of();
     }
 
     enum Departure { TRANSFER, DEFLECTION }
@@ -103,7 +108,8 @@ final class Known {
         }
         Map<String, State> others = new LinkedHashMap<>();
         parties.forEach((other, party) -> {
-            if (!other.equals(key) && party.state != State.NULL && isPartyFor(key, other)) {
+            boolean isReplaced = party.state != State.CONNECTED && phone.replaced.contains(other);
+            if (!other.equals(key) && party.state != State.NULL && !isReplaced && isPartyFor(key, other)) {
                 others.put(other, party.state);
             }
         });
@@ -133,7 +139,17 @@ final class Known {
     /** Takes over a line's connection from a call that is merged into this one. */
     void adopt(Line line, Known from) {
         parties.computeIfAbsent(line.numberKey(), key -> new Party()).state = from.parties.get(line.numberKey()).state;
+        Phone phone = from.phones.get(line.phoneKey());
+        phone.formerCall = from.idAt(line);
+        phone.replaced = parties.keySet().stream().filter(key -> parties.get(key).state != State.CONNECTED).collect(Collectors.toSet());
         phones.put(line.phoneKey(), from.phones.remove(line.phoneKey()));
+        shown.put(line, from.shown.remove(line));
+    }
+
+    /** The id that this line's monitors have for the call. */
+    String idAt(Line line) {
+        Phone phone = phones.get(line.phoneKey());
+        return phone == null || phone.formerCall == null ? id : phone.formerCall;
     }
 
     /** Removes the parties that have not followed the call to its new id, if two others have. */

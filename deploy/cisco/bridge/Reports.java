@@ -2,6 +2,8 @@ package lyncpin.cisco;
 
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import javax.telephony.Address;
 import javax.telephony.events.CallEv;
 import javax.telephony.callcontrol.events.CallCtlConnNetworkReachedEv;
@@ -198,26 +200,25 @@ final class Reports {
             ending(now.own(), isTransfer ? "transfer" : "conference"));
     }
 
-    /** The line's call continues as another one. A party that only rings or waits there is being replaced, so it is not listed. */
-    void moved(Known from, Known to, Line line) {
+    /** CUCM has moved the line into this call. A line that has only dialled, as for a pickup, gets an answer; any other, a transfer. */
+    void moved(Known known, Line line) {
+        if (known.shown.get(line).parties().isEmpty()) {
+            news(known, line, null);
+            return;
+        }
         String own = line.numberKey();
-        Known.View now = to.view(line);
-        from.shown.remove(line);
-        to.shown.put(line, now);
-        StringBuilder connections = new StringBuilder(Xml.element("connectionListItem", connection("newConnection", to, line, own)));
-        now.parties().forEach((party, state) -> {
-            if (state == State.CONNECTED) {
-                connections.append(Xml.element("connectionListItem", connection("newConnection", to, line, party)));
-            }
-        });
-        lines.emit(line, "TransferedEvent", connection("primaryOldCall", from, line, own), number("transferringDevice", null),
-            party("transferredToDevice", to, line, own), Xml.element("transferredConnections", connections.toString()), ending(now.own(), "transfer"));
+        Known.View now = known.view(line);
+        known.shown.put(line, now);
+        String connections = Stream.concat(Stream.of(own), now.parties().keySet().stream())
+            .map(party -> Xml.element("connectionListItem", connection("newConnection", known, line, party))).collect(Collectors.joining());
+        lines.emit(line, "TransferedEvent", connection("primaryOldCall", known, line, own), number("transferringDevice", null),
+            party("transferredToDevice", known, line, own), Xml.element("transferredConnections", connections), ending(now.own(), "transfer"));
     }
 
     /** A ConnectionID. The own device is named as the gateway names it. */
     String connection(String element, Known known, Line line, String party) {
         String name = name(known, line, party);
-        return Xml.element(element, Xml.text("callID", known.id), name.isEmpty() ? null : Xml.text("deviceID", name));
+        return Xml.element(element, Xml.text("callID", known.idAt(line)), name.isEmpty() ? null : Xml.text("deviceID", name));
     }
 
     String party(String element, Known known, Line line, String party) {

@@ -139,7 +139,7 @@ final class Services {
         boolean isHeld;
         synchronized (lines) {
             isHeld = calls.state(id, line) == State.HOLD;
-            calls.find(id).isConsulting = !isHeld;
+            calls.find(id, line).isConsulting = !isHeld;
         }
         // The library consults only from a talking call. It transfers and joins any two calls of a line.
         return place("initiatedCall", line, "consultation", Xml.at(request, "consultedDevice"), request, isHeld ? null : own);

@@ -30,12 +30,11 @@ final class GroupsTest {
             office.does("park", call, "5101;");
             gateway.skipTo(alice, "ConnectionCleared 5101 null park");
             gateway.skipTo(bob, "Queued 7000 connected park");
-            gateway.dials("5101", "7000");
-            gateway.expect(alice, "ServiceInitiated 5101 initiated makeCall", "Originated 5101 connected makeCall", "Transfered 5101 connected transfer",
-                "ConnectionCleared 7000 connected callPickup");
+            String fetching = gateway.dials("5101", "7000");
+            gateway.expect(alice, "ServiceInitiated 5101 initiated makeCall", "Originated 5101 connected makeCall", "Established 5102 connected normal");
             gateway.expect(bob, "Established 5101 connected callPickup", "ConnectionCleared 7000 connected callPickup");
-            talksToOne(gateway, "5101", call);
-            gateway.does("ClearConnection", "connectionToBeCleared", "1-" + call + "@5101");
+            talksToOne(gateway, "5101", fetching.substring(2));
+            gateway.does("ClearConnection", "connectionToBeCleared", fetching + "@5101");
             gateway.expect(alice, "ConnectionCleared 5101 null normalClearing");
         }
     }
@@ -57,11 +56,11 @@ final class GroupsTest {
         try (Office office = office(); Gateway gateway = office.gateway()) {
             String alice = monitor(gateway, "5101");
             String bob = monitor(gateway, "5102");
-            String call = office.does("call-from-outside", CUSTOMER, "", "5102");
-            office.dials("SEP5101", "5101;", "7100");
+            office.does("call-from-outside", CUSTOMER, "", "5102");
+            String call = office.dials("SEP5101", "5101;", "7100");
             gateway.expect(bob, "Delivered 5102 alerting newCall", "ConnectionCleared 5102 null callPickup");
             gateway.skipTo(alice, "Originated 5101 connected newCall");
-            gateway.expect(alice, "Transfered 5101 connected transfer", "ConnectionCleared 5102 connected callPickup");
+            gateway.expect(alice, "Established " + CUSTOMER + " connected normal");
             talksToOne(gateway, "5101", call);
         }
     }
@@ -99,7 +98,7 @@ final class GroupsTest {
             gateway.skipTo(carol, "ConnectionCleared 5102 connected transfer");
             gateway.skipTo(bob, "Transfered 5102 null singleStepTransfer");
             gateway.skipTo(bob, "Transfered 5102 null singleStepTransfer");
-            talksToOne(gateway, "5103", call);
+            talksToOne(gateway, "5103", second);
             same("", gateway.does("SnapshotDevice", "snapshotObject", "5102"));
         }
     }
