@@ -82,7 +82,7 @@ def contacts_follow_the_dial_plan_and_a_restore(site: Site) -> None:
     imports(site, table(";", "cp1252"))
     site.configure({"dial_plan": {"country_code": "49"}})
     sees_name(anna, "Zoë Weiß")
-    for number in ("1711234567", "491711234567"):
+    for number in ("1711234567", "491711234567", "1.711.234.567", "3 012 345"):
         assert "lost a zero" in imports(site, f"name,phone\nTom,030 5550\nEve,{number}\n".encode(), status=1)
     assert len(listed(site)) == 1
     command(site, "edit", listed(site)[0]["id"], "--name", "Zoë Roth")

@@ -88,10 +88,7 @@ impl ContactChanges {
     fn check_zeros(&self, people: &[(String, Contact)]) -> Result<(), Vec<Problem>> {
         let whole = |number: &str| uri_of_number(&self.plan, number).filter(|uri| uri.starts_with("tel:+"));
         let is_doubtful = |number: &&String| {
-            let is_figure = !number.starts_with(['0', '+']) && number.parse::<u64>().is_ok();
-            is_figure
-                && number.len() >= NATIONAL_DIGITS_MIN
-                && whole(&format!("0{number}")).is_some_and(|other| Some(other) != whole(number))
+            is_figure(number) && whole(&format!("0{number}")).is_some_and(|other| Some(other) != whole(number))
         };
         let fault = |number: &String| {
             Problem::fault("contact_zero", "phone")
@@ -169,6 +166,17 @@ impl ContactChanges {
         }
         details
     }
+}
+
+/// Whether a spreadsheet may have written it as a figure, with or without separators between the thousands.
+fn is_figure(number: &str) -> bool {
+    let groups = Vec::from_iter(number.split(['.', ',', ' ', '\'', '’']));
+    let has_thousands = groups[0].len() <= 3 && groups[1..].iter().all(|group| group.len() == 3);
+    let digits = groups.concat();
+    (groups.len() == 1 || has_thousands)
+        && digits.len() >= NATIONAL_DIGITS_MIN
+        && !digits.starts_with(['0', '+'])
+        && digits.parse::<u64>().is_ok()
 }
 
 fn note(view: &mut ImportView, change: &str, contact: &Contact, details: Vec<String>) {
