@@ -12,7 +12,7 @@ from typing import Any
 
 from cases import answers, hangs_up, has_problem, is_refused
 from office import Office, shows
-from phone_systems import ADD, PHONES, A, Avaya, B, C, Cisco, Csta, D, E, Simulated
+from phone_systems import ADD, PHONES, A, Avaya, B, C, Cisco, Csta, D, E, Genesys, Simulated
 from rig import PROGRAM, until
 
 PIN = "2418"
@@ -134,7 +134,8 @@ def uncertain_result(office: Office) -> None:
     """The phone system dials, and then reports a failure without a reason."""
     system, user = office.system, office.lync[E]
     system.fail_after_dialling()
-    is_refused(lambda: user.do("call", number=office.lync[D].line))
+    # PureConnect's double refuses with a reason.
+    assert not is_refused(lambda: user.do("call", number=office.lync[D].line)) or isinstance(system, Genesys)
     system.allow_all()
     answers(office.lync[D])
     hangs_up(user)
@@ -185,3 +186,23 @@ def refused_events(office: Office) -> None:
     office.front_end.answer_to_events = "200 OK"
     office.lync[B].catch_up()
     until("the problem has ended", lambda: "front end" not in str(office.admin("GET", "health")["problems"]))
+
+
+def pickup_and_hunt_at_cisco(office: Office) -> None:
+    system, page = office.system, office.page
+    assert isinstance(system, Cisco)
+    system.ring(B, caller := next(office.callers))
+    shows(office.lync[B], "incoming")
+    system.ask("connect", system.ask("create"), f"SEP00000000{A}", f"{A};", "7100")
+    office.crm.gets("ended", B, number=caller, result="answered_elsewhere")
+    until("the page shows the caller", lambda: [(call["number"], call["others"]) for call in page.ask()["calls"]] == [(f"tel:{caller}", 1)])
+    hangs_up(page)
+    office.crm.gets("ended", A, number=caller, result="answered")
+    assert "7100" not in [call["number"][-4:] for call in office.crm.events("ended")]
+    system.ask("hunt-list", B, C)
+    system.ring("2000", caller := next(office.callers))
+    office.crm.gets("ringing", C, number=caller)
+    answers(office.lync[B])
+    office.crm.gets("ended", C, number=caller, result="answered_elsewhere")
+    hangs_up(office.lync[B])
+    system.ask("hunt-list")

@@ -35,6 +35,7 @@ CASES: dict[str, Callable[[Office], None]] = {
     "held_call_at_avaya": first_site.held_call_at_avaya,
     "setting_changes_without_a_link": first_site.setting_changes_without_a_link,
     "refused_events": first_site.refused_events,
+    "pickup_and_hunt_at_cisco": first_site.pickup_and_hunt_at_cisco,
     "lost_end": first_site.lost_end,
 }
 BASIC = ["link_tests", "exceptions", "from_lync", "parties", "acceptance", "recording", "kill"]
@@ -44,7 +45,7 @@ LONG = [*BASIC, "from_the_page", "freeze", "stop", "link_loss", "link_change", "
 OWN = {
     "csta": ["called_numbers", "uncertain_result", "acceptance_spares_other_calls", "setting_changes_without_a_link"],
     "avaya": ["uncertain_result", "one_monitor", "held_call_at_avaya", "refused_events"],
-    "cisco": ["uncertain_result"],
+    "cisco": ["uncertain_result", "pickup_and_hunt_at_cisco"],
     "genesys": ["uncertain_result"],
 }
 OWN_LONG = {"csta": ["lost_end", "acceptance_outlasts_its_node"]}

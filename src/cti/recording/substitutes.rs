@@ -17,14 +17,15 @@ const OF_PROTOCOL: &str = "__type action allow application autooriginate bridget
     subscribedresourceavailability supported systemresourceavailability systemresourceavailibility systemstatus \
     tlinkstatus type typeofnumber user-agent version";
 
-/// The words of addresses, channels and refusals.
-const VOCABULARY: &str = "a address alive allowed amp anonymous answer apos blind branch brief busy by call \
-    caller callerid cannot cdata channel conferences connected connectedline connection consult context database \
-    denied device digits disconnect does entry error events exist expired ext extension failed false for found from \
-    gt has hold iax2 in interactions internal invalid is join lent licence license local lr lt lyncpin messaging n \
-    name no not null num obeys of on or partition passed permission phone pickup pjsip plain pres prohib queue queues \
-    quot refused request restricted s screen screened send session sip sips state station status subscriptions \
-    success such switch tag tcp tel the tls to transfer transport true unavailable unknown user voice yes";
+/// The words of addresses, channels and refusals. Their case counts, so that a person named Call is replaced.
+const VOCABULARY: &str = "address Alive allowed amp anonymous answer apos blind branch brief busy call caller \
+    CALLERID cannot CDATA channel conferences connected CONNECTEDLINE connection consult context Database denied \
+    DEVICE device dialled digits disconnect does entry error events exist expired ext extension failed false for \
+    forwarding found from gt has hold holder IAX2 interactions internal invalid join lent licence license list listed \
+    Local login lr lt lyncpin messaging N name not null num number obeys own parking partition passed Permission \
+    phone pickup ping PJSIP plain pres prohib queue queues quot refused request restricted s screen screened send \
+    sent session SIP sip sips state station status subscriptions success such survey switch tag target TCP tcp tel \
+    TLS tls transfer transport true trust unavailable unknown user voice";
 
 /// A number is replaced in parts of this length from its end, so that its national and international forms stay alike.
 const PART_DIGITS: usize = 4;
@@ -37,7 +38,7 @@ pub(super) struct Substitutes {
 }
 
 fn is_among(list: &str, word: &str) -> bool {
-    list.split(' ').any(|listed| listed.eq_ignore_ascii_case(word))
+    list.split(' ').any(|listed| listed == word)
 }
 
 /// Replaces each run of such characters. `substitute` gets the text before it, and the run.

@@ -27,7 +27,7 @@ fn message(scheme: &str, field: &str, value: &str) -> Vec<u8> {
 
 #[test]
 fn substitutes_are_stable_and_keep_the_form() {
-    let xml = r#"<a typeOfNumber="other">N&lt;+4930555012&gt;Zoë Wei&#xdf;</a><b>030555012 Zoë T43#1:CM1::0</b><cause>busy</cause>"#;
+    let xml = r#"<a typeOfNumber="other">N&lt;+4930555012&gt;Zoë Call&#xdf;</a><b>030555012 Zoë T43#1:CM1::0</b><cause>busy</cause>"#;
     let kept = r#"<a typeOfNumber="other">N&lt;+6060006001&gt;word1 word2&#95;</a><b>060006001 word1 T61#6:word3::0</b><cause>busy</cause>"#;
     assert_eq!(Substitutes::default().in_xml(xml), kept);
 }

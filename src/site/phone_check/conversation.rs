@@ -278,6 +278,9 @@ impl NotDone {
             _ if value.starts_with("privilegeViolation") || value.starts_with("security") => {
                 "give the link's user the right to control this phone".to_owned()
             }
+            "resourceOutOfService" => {
+                "check that the link is up and the phone is registered, then try again".to_owned()
+            }
             _ if value.contains("OutOfService") => "connect the phone, and check whether it is registered".to_owned(),
             _ if value.contains("LimitExceeded") => {
                 "its licences or monitors are used up: end other applications, or add licences".to_owned()

@@ -18,6 +18,11 @@ export const finding = (level, title, problem) =>
   el(
     "li",
     {},
-    el("span.mark", { "data-level": level }, el("span.dot", { "aria-hidden": "true" }), sentence(title).slice(0, -1)),
+    el(
+      "span.mark",
+      { "data-level": level },
+      el("span.dot", { "aria-hidden": "true" }),
+      title[0].toUpperCase() + title.slice(1),
+    ),
     ...(problem ? trouble(problem) : []),
   );

@@ -298,11 +298,16 @@ impl Session {
                 let pending = self.asked.remove(at);
                 self.on_no_such_call(cx, &pending, failure, effects);
             }
+            // The call may have been placed all the same. Its events or a snapshot show that.
             Ok(Outcome::Failed(failure))
-                if failure.is_uncertain() && self.reported_call(cx, &self.asked[at]).is_some() =>
+                if failure.is_uncertain() && self.asked[at].number().is_some() && self.pbx.is_monitored() =>
             {
                 self.asked[at].is_unsettled = true;
+                self.pbx.failed_without_reason = Some(ask);
                 self.settle_by_events(cx, effects);
+                if self.asked.iter().any(|pending| pending.ask == ask) {
+                    self.on_missed(cx, effects);
+                }
             }
             // A late answer counts too: for an unsettled command, it is the most reliable information.
             Ok(outcome) => {

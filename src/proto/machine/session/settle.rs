@@ -154,7 +154,12 @@ impl Session {
             match verdict {
                 Verdict::Done(outcome) => self.answer_pending(cx, &pending, outcome, effects),
                 Verdict::NotDone => {
-                    let failure = Outcome::Failed(Failure::resource_out_of_service());
+                    let was_answered = self.pbx.failed_without_reason == Some(pending.ask);
+                    let failure = Outcome::Failed(if was_answered {
+                        Failure::generic()
+                    } else {
+                        Failure::resource_out_of_service()
+                    });
                     self.answer_service(cx, &pending.open, &pending.namespace, failure, effects);
                 }
                 Verdict::Undecided => self.answer_504(cx, &pending, effects),

@@ -104,7 +104,6 @@ impl Phone {
 impl Trial<'_> {
     pub(super) async fn try_setting(&self, name: &str, setting: Setting) -> Result<(), Break> {
         let [first, second, _] = &self.phones;
-        first.check_settings().await.map_err(Break::Test)?;
         // A setting that cannot be read could not be restored.
         if let Err(unreadable) = first.is_on(setting).await {
             return self.step(name, async { Err(unreadable) }).await;

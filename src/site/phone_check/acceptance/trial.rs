@@ -44,6 +44,11 @@ impl<'a> Trial<'a> {
             self.check_free(phone).await?;
         }
         for scene in SCENES {
+            for phone in &self.phones {
+                // Err: the next command fails too.
+                let _ = phone.client.refresh().await;
+                phone.check_settings().await?;
+            }
             let played = self.play(scene).await;
             let cleared = self.clear().await;
             if let Err(Break::Test(trouble)) = played {
@@ -64,7 +69,7 @@ impl<'a> Trial<'a> {
             ));
         }
         match snapshot {
-            Ok(Outcome::SnapshotDevice { calls, .. }) if calls.is_empty() => phone.check_settings().await,
+            Ok(Outcome::SnapshotDevice { calls, .. }) if calls.is_empty() => Ok(()),
             Ok(_) => Err(Trouble::new(format!("{} is in a call", phone.name()), AGAIN)),
             Err(Trouble { cause, .. }) => Err(Trouble::new(
                 format!("it is not known whether {} is in a call ({cause})", phone.name()),

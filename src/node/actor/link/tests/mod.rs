@@ -392,7 +392,7 @@ fn a_service_without_an_answer_times_out_and_its_late_answer_is_not_another_serv
 #[test]
 fn a_monitor_that_is_granted_after_its_time_out_is_stopped_unless_it_is_in_use() {
     in_stopped_time(async {
-        let (mut rig, mut pbx) = Rig::up(fast()).await;
+        let (mut rig, mut pbx) = Rig::up(Cti { request_timeout_ms: 300, ..fast() }).await;
         let mut alice = rig.bind_up("alice").await;
         let mut late = Vec::new();
         for ask in [1, 2] {
@@ -413,7 +413,7 @@ fn a_monitor_that_is_granted_after_its_time_out_is_stopped_unless_it_is_in_use()
 #[test]
 fn monitors_that_time_out_are_a_fault_until_one_is_granted() {
     in_stopped_time(async {
-        let (mut rig, mut pbx) = Rig::up(fast()).await;
+        let (mut rig, mut pbx) = Rig::up(Cti { request_timeout_ms: 300, ..fast() }).await;
         let mut alice = rig.bind_up("alice").await;
         rig.invoke_within("alice", 1, monitor("5101"), 300);
         let _unanswered = pbx.service().await;

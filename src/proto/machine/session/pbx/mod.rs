@@ -86,6 +86,8 @@ pub struct Pbx {
     is_first_sync: bool,
     /// Open commands that were sent over the present link and have timed out.
     pub(super) timed_out: Vec<ServiceId>,
+    /// The last call that the PBX has answered with an uncertain failure.
+    pub(super) failed_without_reason: Option<ServiceId>,
     /// The PBX answers no heartbeats either. So its silence shows nothing about a call.
     pub(super) is_link_silent: bool,
     /// The calls in the record that this session has resumed, until its first synchronisation ends.
@@ -256,6 +258,7 @@ impl Session {
             self.pbx.view = View::Down { since: cx.now };
         }
         self.pbx.may_lack_settings = true;
+        self.pbx.reading = Reading::Idle;
         self.pbx.xref = None;
         self.pbx.forget_events();
         self.fail_pending(cx, effects);
