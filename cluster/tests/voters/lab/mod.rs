@@ -16,7 +16,7 @@ use lyncpin_cluster::node::{FEATURE_LEVEL, Node, NodeOptions, StartError};
 use lyncpin_cluster::peer::{Relay, Security};
 use lyncpin_cluster::raft::{Role, Voter};
 use lyncpin_cluster::timers::Timers;
-use lyncpin_cluster::{Change, Claims, Command, FencedStore, Incarnation, Refusal, Reply};
+use lyncpin_cluster::{Change, Claims, Command, CommitError, FencedStore, Incarnation, Refusal, Reply};
 use openraft::Instant as _;
 use openraft::async_runtime::WatchReceiver;
 use tempfile::TempDir;
@@ -78,11 +78,24 @@ pub fn voter(id: u64) -> Voter {
 pub async fn put(node: &Node, writer: Incarnation, key: &str, expected: u64) -> Result<u64, Refusal> {
     let change =
         Change::Put { writer, key: key.into(), expected, claims: Claims::default(), body: vec![7; 300].into() };
-    match node.replica().propose(Command::Batch { changes: vec![change] }).await.expect("committed") {
-        Reply::Applied { versions } => Ok(versions[0]),
-        Reply::Refused { refusal, .. } => Err(refusal),
-        other => panic!("{other:?}"),
-    }
+    let settling = async {
+        loop {
+            match node.replica().propose(Command::Batch { changes: vec![change.clone()] }).await {
+                Ok(Reply::Applied { versions }) => return Ok(versions[0]),
+                Ok(Reply::Refused { refusal, .. }) => return Err(refusal),
+                // The leader has changed meanwhile. Only the record shows whether it was written.
+                Err(CommitError::Lost) => {}
+                other => panic!("{other:?}"),
+            }
+            while node.replica().catch_up().await.is_err() {
+                tokio::task::yield_now().await;
+            }
+            if let Some(record) = node.replica().read(key).filter(|one| one.owner == writer && one.version > expected) {
+                return Ok(record.version);
+            }
+        }
+    };
+    tokio::time::timeout(PATIENCE, settling).await.expect("it is settled")
 }
 
 impl Lab {
