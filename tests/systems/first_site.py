@@ -12,7 +12,20 @@ from typing import Any
 
 from cases import answers, hangs_up, has_problem, is_refused
 from office import Office, shows
-from phone_systems import ADD, PHONES, A, Avaya, B, C, Cisco, Csta, D, E, Genesys, Simulated
+from phone_systems import (
+    ADD,
+    PHONES,
+    A,
+    Avaya,
+    B,
+    C,
+    Cisco,
+    Csta,
+    D,
+    E,
+    Genesys,
+    Simulated,
+)
 from rig import PROGRAM, until
 
 PIN = "2418"

@@ -69,7 +69,7 @@ public final class Cucm {
     private List<String> forbidden = List.of();
     /** The library's settings at the last log-in. */
     private boolean hasHuntLists;
-    private int effectWithinS;
+    private int effectWithinS = 15;
     /** How long CUCM waits for further digits, in seconds that nobody waits for. */
     private int diallingS;
     private int lastCall = 1000;
