@@ -4,6 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use openraft::entry::RaftEntry;
 use openraft::storage::{RaftLogReader, RaftLogStorage};
@@ -68,7 +69,7 @@ pub async fn survey(folder: &Path) -> Result<Survey, RecoverError> {
         store_folder::take_place(&next, folder)?;
     }
     let identity = Identity::read(folder)?.ok_or_else(|| RecoverError::NoStore(folder.to_owned()))?;
-    let mut log = store_folder::open(folder, &identity)?;
+    let mut log = open_when_free(folder, &identity).await?;
     let loaded = log.snapshots().load().await?;
     let (mut machine, mut membership, mut last_id) = (Machine::default(), StoredMembership::default(), None);
     if let Some((meta, image)) = loaded {
@@ -126,4 +127,14 @@ pub async fn recover(folder: &Path, survey: &Survey) -> Result<(u64, PathBuf), R
 
 async fn close(log: Log) {
     log.close().await;
+}
+
+async fn open_when_free(folder: &Path, identity: &Identity) -> Result<Log, OpenError> {
+    for _ in 0..store_folder::IN_USE_TURNS {
+        match store_folder::open(folder, identity) {
+            Err(OpenError::InUse) => tokio::time::sleep(Duration::from_millis(10)).await,
+            opened => return opened,
+        }
+    }
+    Err(OpenError::InUse)
 }

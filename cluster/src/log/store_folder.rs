@@ -45,6 +45,9 @@ pub fn create_for(folder: &Path, identity: &Identity, feature_level: u32) -> Res
     open_log(folder, identity, disk, feature_level)
 }
 
+/// sled releases the lock of a closed store on another thread. So a store counts as in use only after these turns of 10 ms.
+pub(crate) const IN_USE_TURNS: u32 = 200;
+
 /// Opens the store of a folder. `Damaged`: its identity differs from the one beside it, or files are missing.
 pub fn open(folder: &Path, identity: &Identity) -> Result<Log, OpenError> {
     if !folder.join(STORE).join("db").exists() {

@@ -17,15 +17,13 @@ use tokio::time::sleep;
 
 use super::{FEATURE_LEVEL, StartError, exclusion};
 use crate::log::identity::Identity;
-use crate::log::store_folder;
+use crate::log::store_folder::{self, IN_USE_TURNS};
 use crate::log::{Log, OpenError};
 use crate::membership::node_number;
 use crate::peer::{Link, Links};
 use crate::raft::Voter;
 use crate::wire::Hello;
 
-/// Turns of 10 ms each.
-const IN_USE_TURNS: u32 = 200;
 const ROUNDS_MAX: u32 = 200;
 
 /// A store in a folder, opened or just made.

@@ -337,10 +337,12 @@ async fn a_recovered_node_starts_a_new_epoch_and_rejects_the_old_voters() {
     lab.until("all have it", || (lab.node(2).replica().scan("session/").len() == 20).then_some(())).await;
     let folder = lab.folders[&1].path().to_owned();
     assert!(matches!(recover::survey(&folder).await, Err(RecoverError::InUse)));
-    for id in 1..=3 {
+    for id in [2, 3] {
         lab.crash(id).await;
     }
-    let survey = recover::survey(&folder).await.unwrap();
+    // It waits for a store that is just being closed.
+    let (survey, ()) = tokio::join!(recover::survey(&folder), lab.crash(1));
+    let survey = survey.unwrap();
     assert_eq!((survey.voters.len(), survey.machine.records_count()), (3, 20));
     assert!(survey.last >= survey.committed && survey.last > Some(20), "{:?} {:?}", survey.committed, survey.last);
     let (epoch, aside) = recover::recover(&folder, &survey).await.unwrap();
