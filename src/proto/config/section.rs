@@ -154,8 +154,7 @@ settings! {
         /// human: text; json: one object a line; auto: text on a terminal, JSON for journald and files.
         format: LogFormat = LogFormat::Auto;
         /// error: an administrator must act; warn: the gateway has recovered by itself; info: sessions, links
-        /// and takeovers. Message bodies are only written at trace. `lyncpin ctl log-level` changes the level
-        /// while the node runs.
+        /// and takeovers. `lyncpin ctl log-level` changes the level while the node runs.
         level: LogLevel = LogLevel::Info;
     }
 }
