@@ -70,9 +70,10 @@ pub async fn the_guide_leads_from_no_phone_system_to_a_first_call(browser: &Brow
 async fn connect_the_phone_system(browser: &Browser, machine: &Machine, address: CtiAddress) {
     browser.click("guide-cti-0-test").await;
     browser.until_text("#guide-cti-0-host-problems", "Enter a host name").await;
-    browser.enter("guide-cti-0-user", "only for Asterisk").await;
+    browser.run("document.getElementById('guide-cti-0-front_desk').open = true").await;
+    browser.enter("guide-cti-0-queue_pause_code", "*46").await;
     browser.enter("guide-cti-0-kind", "csta").await;
-    assert_eq!(browser.value_of("guide-cti-0-user").await, Value::Null);
+    assert_eq!(browser.value_of("guide-cti-0-queue_pause_code").await, Value::Null, "only Asterisk has this key");
     browser.enter("guide-cti-0-host", &address.host).await;
     browser.enter("guide-cti-0-port", &address.port.to_string()).await;
     browser.enter("guide-cti-0-test-phone", "10001").await;
