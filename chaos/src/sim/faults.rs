@@ -43,7 +43,7 @@ impl Fault {
             Self::LinkSilent { node } => (Kind::LinkSilent, vec![node]),
             Self::LinkFlaps { node } => (Kind::LinkFlaps, vec![node]),
             Self::LinksFlapInTurn { .. } => (Kind::LinksFlapInTurn, DATA.to_vec()),
-            Self::CutLog { .. } | Self::LeaderMoves => return None,
+            Self::CutLog { .. } | Self::Import { .. } | Self::LeaderMoves => return None,
         };
         Some((kind, nodes.into_iter().map(|node| node as u32).collect()))
     }
@@ -120,6 +120,7 @@ impl World {
             Fault::LinkSilent { node } => return self.break_link(node, Way::Silent, lasts).await,
             Fault::LinkFlaps { node } => return self.flap(Kind::LinkFlaps, node, lasts).await,
             Fault::LinksFlapInTurn { node } => return self.flap(Kind::LinksFlapInTurn, node, lasts).await,
+            Fault::Import { records } => return self.import(records).await,
             Fault::Switchover => return self.switch_over().await,
             Fault::LeaderMoves => {
                 self.move_leadership().await;

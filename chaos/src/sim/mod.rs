@@ -17,6 +17,7 @@ mod gateway;
 mod healing;
 pub mod host;
 mod lasting_store;
+mod lines;
 mod link;
 mod link_faults;
 pub mod net;

@@ -5,7 +5,7 @@ use std::fmt;
 use clap::ValueEnum;
 use serde::{Deserialize, Serialize};
 
-use super::net::Conditions;
+use super::net::{Conditions, LineSpeed};
 use super::random::Random;
 
 /// A kind of simulated environment.
@@ -33,10 +33,12 @@ pub enum Profile {
     Trunk,
     /// Stores go back in time, or a replaced machine returns. Shows whether the other voters notice it.
     Reverts,
+    /// The witness is far away or has a narrow line, and users are mostly idle. Shows whether a loss is survived.
+    Lines,
 }
 
 impl Profile {
-    pub const ALL: [Self; 10] = [
+    pub const ALL: [Self; 11] = [
         Self::Mixed,
         Self::Fence,
         Self::Stores,
@@ -47,6 +49,7 @@ impl Profile {
         Self::Disks,
         Self::Trunk,
         Self::Reverts,
+        Self::Lines,
     ];
 
     /// The name on the command line.
@@ -62,6 +65,7 @@ impl Profile {
             Self::Disks => "disks",
             Self::Trunk => "trunk",
             Self::Reverts => "reverts",
+            Self::Lines => "lines",
         }
     }
 }
@@ -106,6 +110,8 @@ pub enum Fault {
     Switchover,
     /// The leader hands only its leadership over.
     LeaderMoves,
+    /// A large import is stored as this many records.
+    Import { records: u64 },
     /// The log is cut to a snapshot.
     CutLog { node: u64 },
     /// The PBX closes the node's link and refuses new ones.
@@ -154,6 +160,7 @@ impl fmt::Display for Fault {
             Self::ReplacedReturns { node } => write!(f, "node {node} is replaced, and returns"),
             Self::HoldLeader => write!(f, "packets from the leader to the other data node are held back"),
             Self::Switchover => write!(f, "a planned switchover"),
+            Self::Import { records } => write!(f, "an import of {records} records"),
             Self::CutLog { node } => write!(f, "node {node} cuts its log"),
             Self::LinkLost { node } => write!(f, "node {node} loses its link to the PBX"),
             Self::LinkSilent { node } => write!(f, "the link of node {node} goes silent"),
@@ -180,6 +187,9 @@ pub struct Plan {
     pub seed: u64,
     pub profile: Profile,
     pub conditions: Conditions,
+    /// The lines between machines at different sites.
+    pub lines: Vec<((u64, u64), LineSpeed)>,
+    pub are_users_idle: bool,
     pub faults: Vec<Planned>,
     /// Faults start before this time. At this time all are repaired.
     pub faults_until_ms: u64,
@@ -214,6 +224,7 @@ impl Plan {
             Profile::Disks => return Self::on_slow_disks(seed),
             Profile::Trunk => return Self::with_trunk_calls(seed),
             Profile::Reverts => return Self::with_a_revert(seed),
+            Profile::Lines => return Self::between_sites(seed),
             Profile::Links => return Self::without_a_link(seed),
             Profile::Mixed | Profile::Lease => seed,
             Profile::Fence => seed ^ 0xfe_4ce,
@@ -244,6 +255,8 @@ impl Plan {
             seed,
             profile,
             conditions,
+            lines: Vec::new(),
+            are_users_idle: false,
             faults,
             faults_until_ms,
             lan_timers: random.one_in(2),
@@ -287,6 +300,8 @@ impl Plan {
             seed,
             profile: Profile::Lease,
             conditions,
+            lines: Vec::new(),
+            are_users_idle: false,
             faults,
             faults_until_ms,
             lan_timers: false,

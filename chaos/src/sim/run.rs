@@ -122,6 +122,7 @@ impl World {
         let (run_log, notes) = (RunLog::new(keeps_log), Notes::new());
         node_log::copy_to(&run_log);
         let net = Net::new(plan.conditions.clone());
+        plan.lines.iter().for_each(|(ends, speed)| net.lay_line(*ends, *speed));
         let (ended, restarts) = mpsc::unbounded_channel();
         let timers = if plan.lan_timers { Timers::LAN } else { Timers::DEFAULT };
         let phones = (users::device(1), plan.users as usize);
@@ -186,6 +187,9 @@ impl World {
         if plan.profile == Profile::Reverts {
             spawn_local(self.clone().admit_voters());
         }
+        if plan.profile == Profile::Lines {
+            spawn_local(self.clone().check_survival());
+        }
         if let Some(at_ms) = plan.raises_at_ms {
             spawn_local(self.clone().raise_feature_level(at_ms));
         }
@@ -193,11 +197,11 @@ impl World {
         for (machine, node) in self.machines[..DATA.len()].iter().cloned().zip(1..) {
             let (writers, notes, run_log) = (writers.clone(), self.notes.clone(), self.run_log.clone());
             let client = Client { node, machine, writers, notes, run_log };
-            workloads.push(spawn_local(client.write_and_read(plan.clone(), until_ms + 500)));
+            workloads.push(spawn_local(client.write_and_read(plan.clone(), plan.idle_from_ms() + 500)));
         }
         workloads.extend(self.people.iter().map(|person| match plan.profile {
             Profile::Alone => spawn_local(self.clone().live_with_lost_dialogs(person.clone())),
-            _ => spawn_local(person.clone().live(until_ms, plan.pace_ms)),
+            _ => spawn_local(person.clone().live(plan.idle_from_ms(), plan.pace_ms)),
         }));
         workloads.extend(self.gateways.trunks.clone().map(|trunks| spawn_local(self.clone().use_trunk(trunks))));
         for (number, planned) in (1..).zip(&plan.faults) {

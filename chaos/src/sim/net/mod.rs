@@ -1,6 +1,7 @@
 //! The simulated network between nodes: packets are delayed, reordered, duplicated, lost, or held back
 //! and released long after.
 
+mod line;
 mod links;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -15,6 +16,7 @@ use lyncpin_cluster::replica::Proposed;
 use lyncpin_cluster::snapshot_transfer::SnapshotTransfer;
 use lyncpin_cluster::standings::Standing;
 use lyncpin_cluster::store::CommitError;
+use lyncpin_cluster::wire;
 use openraft::raft::{
     AppendEntriesRequest, SnapshotResponse, TransferLeaderRequest, TransferLeaderResponse, VoteRequest, VoteResponse,
 };
@@ -23,6 +25,8 @@ use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::{sleep, timeout};
 
+use self::line::Line;
+pub use self::line::LineSpeed;
 pub use self::links::Links;
 use super::random;
 
@@ -62,6 +66,18 @@ impl Question {
             Self::Probe(probe) => probe.is_large(),
             Self::Snapshot(..) | Self::Propose(_) | Self::PeerMessage(_) | Self::Standing(_) => true,
             Self::Heartbeat(_) | Self::Vote(_) | Self::PreVote(_) | Self::TransferLeader(_) | Self::ReadIndex => false,
+        }
+    }
+
+    /// Its size, if that may matter on a narrow line.
+    fn bytes(&self) -> usize {
+        match self {
+            Self::Append(request) => wire::encode(request).len(),
+            Self::Probe(probe) => wire::encode(probe).len(),
+            Self::Propose(command) => wire::encode(command).len(),
+            Self::Snapshot(_, snapshot) => snapshot.snapshot.chunks().flatten().map(|chunk| chunk.len()).sum(),
+            Self::PeerMessage(message) => message.len(),
+            _ => 0,
         }
     }
 
@@ -124,7 +140,7 @@ pub struct Reply {
 impl Reply {
     pub fn send(self, answer: Answer) {
         let Self { net, from, to, is_sent_again, reply_slot } = self;
-        net.carry(machine_of(from), machine_of(to), is_sent_again, move || settle(&reply_slot, Ok(answer)));
+        net.carry(machine_of(from), machine_of(to), 0, is_sent_again, move || settle(&reply_slot, Ok(answer)));
     }
 }
 
@@ -156,6 +172,8 @@ struct State {
     inboxes: BTreeMap<u64, (u64, mpsc::UnboundedSender<Arrived>)>,
     /// Routes (from, to) on which every packet is lost.
     cut: BTreeSet<(u64, u64)>,
+    /// Routes between sites. The others have any bandwidth.
+    lines: BTreeMap<(u64, u64), Line>,
     /// Routes on which large packets are lost.
     narrow: BTreeSet<(u64, u64)>,
     /// Routes on which packets are held back.
@@ -167,12 +185,26 @@ struct State {
 
 impl Net {
     pub fn new(conditions: Conditions) -> Self {
-        let (inboxes, cut, narrow, held) = Default::default();
-        Self(Arc::new(Mutex::new(State { conditions, inboxes, cut, narrow, held, asked: Vec::new(), packets: 0 })))
+        let (inboxes, cut, lines, narrow, held) = Default::default();
+        Self(Arc::new(Mutex::new(State {
+            conditions,
+            inboxes,
+            cut,
+            lines,
+            narrow,
+            held,
+            asked: Vec::new(),
+            packets: 0,
+        })))
     }
 
     fn lock(&self) -> MutexGuard<'_, State> {
         self.0.lock()
+    }
+
+    /// Puts two machines at different sites.
+    pub fn lay_line(&self, (one, other): (u64, u64), speed: LineSpeed) {
+        self.lock().lines.extend([(one, other), (other, one)].map(|route| (route, Line::new(speed))));
     }
 
     pub fn packets(&self) -> u64 {
@@ -234,7 +266,7 @@ impl Net {
     }
 
     /// Delivers a packet, loses it, or holds it back.
-    fn carry(&self, from: u64, to: u64, is_sent_again: bool, arrive: impl FnOnce() + Send + 'static) {
+    fn carry(&self, from: u64, to: u64, bytes: usize, is_sent_again: bool, arrive: impl FnOnce() + Send + 'static) {
         let delay = {
             let mut state = self.lock();
             state.packets += 1;
@@ -254,7 +286,14 @@ impl Net {
                 (false, false) => conditions.delay_us.clone(),
             })
         };
-        self.after(delay, from, to, Box::new(arrive));
+        let Some(line) = self.lock().lines.get(&(from, to)).cloned() else {
+            return self.after(delay, from, to, Box::new(arrive));
+        };
+        let net = self.clone();
+        tokio::spawn(async move {
+            line.carry(bytes).await;
+            net.after(delay, from, to, Box::new(arrive));
+        });
     }
 
     fn after(&self, delay_us: u64, from: u64, to: u64, arrive: Packet) {
@@ -293,14 +332,15 @@ impl Net {
             return;
         }
         let (net, is_sent_again) = (self.clone(), question.is_sent_again());
-        self.carry(machine_of(from), machine_of(to), is_sent_again, move || {
+        let bytes = if self.lock().lines.is_empty() { 0 } else { question.bytes() };
+        self.carry(machine_of(from), machine_of(to), bytes, is_sent_again, move || {
             // A request to a replaced voter must not reach the voter in its place.
             let inbox =
                 net.lock().inboxes.get(&machine_of(to)).filter(|(id, _)| *id == to).map(|(_, inbox)| inbox.clone());
             let reply = Reply { net: net.clone(), from: to, to: from, is_sent_again, reply_slot: reply_slot.clone() };
             let is_taken = inbox.is_some_and(|inbox| inbox.send(Arrived { from, question, reply }).is_ok());
             if !is_taken {
-                net.carry(machine_of(to), machine_of(from), is_sent_again, move || {
+                net.carry(machine_of(to), machine_of(from), 0, is_sent_again, move || {
                     settle(&reply_slot, Err(NoAnswer::Gone))
                 });
             }
