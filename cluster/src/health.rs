@@ -56,6 +56,10 @@ pub struct Report {
     /// The voters that receive none of its messages, although they answer the voter that shows this report.
     #[serde(default)]
     pub silent: BTreeSet<u64>,
+    /// The voters that are too far away for its pace, each with the round trip.
+    #[serde(default)]
+    #[doc(hidden)]
+    pub distant: BTreeMap<u64, Duration>,
 }
 
 /// A request that tests the way to another voter. Any answer proves that it has arrived, also `NotKnown`.
@@ -90,6 +94,7 @@ struct State {
     lossy: BTreeMap<u64, bool>,
     /// Whether each other voter answers any probe, and since when that is so.
     answers: BTreeMap<u64, (bool, Instant)>,
+    distant: BTreeMap<u64, Duration>,
     /// The last report of each other voter, and its arrival.
     reports: BTreeMap<u64, (Report, Instant)>,
 }
@@ -190,7 +195,10 @@ impl Health {
         let mut state = self.state.lock();
         state.set_answers(voter, false);
         state.lossy.entry(voter).and_modify(|answers| *answers = false);
-        state.reports.entry(voter).and_modify(|(report, _)| report.unreached.clear());
+        state.reports.entry(voter).and_modify(|(report, _)| {
+            report.unreached.clear();
+            report.distant.clear();
+        });
     }
 
     /// A large message has reached this voter.
@@ -203,10 +211,18 @@ impl Health {
         state.reports.retain(|from, (_, arrived)| *from != voter || arrived.elapsed() < REPORT_LASTS);
     }
 
+    /// `None`: this voter is near enough, or does not answer.
+    pub fn set_distant(&self, voter: u64, round_trip: Option<Duration>) {
+        let distant = &mut self.state.lock().distant;
+        distant.remove(&voter);
+        distant.extend(round_trip.map(|time| (voter, time)));
+    }
+
     /// Forgets the voters that are no longer members.
     pub fn keep_only(&self, voters: &BTreeSet<u64>) {
         let mut state = self.state.lock();
         state.lossy.retain(|voter, _| voters.contains(voter));
+        state.distant.retain(|voter, _| voters.contains(voter));
         state.answers.retain(|voter, _| voters.contains(voter));
         state.reports.retain(|voter, _| voters.contains(voter));
     }
@@ -216,7 +232,8 @@ impl Health {
         let state = self.state.lock();
         let unreached = state.lossy.iter().filter(|(_, answers)| **answers).map(|(voter, _)| *voter).collect();
         let silent = state.answers.iter().filter(|(_, (answers, since))| !answers && since.elapsed() >= SILENT_AFTER);
-        Report { obstacle: state.obstacle(), unreached, silent: silent.map(|(voter, _)| *voter).collect() }
+        let silent = silent.map(|(voter, _)| *voter).collect();
+        Report { obstacle: state.obstacle(), unreached, silent, distant: state.distant.clone() }
     }
 
     pub fn receive(&self, from: u64, report: Report) {

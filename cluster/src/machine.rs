@@ -33,6 +33,17 @@ pub enum Command {
     Group { batches: Vec<Vec<Change>> },
 }
 
+impl Command {
+    /// Approximate size of its changes.
+    pub(crate) fn bytes(&self) -> usize {
+        match self {
+            Self::Batch { changes } => changes.iter().map(Change::bytes).sum(),
+            Self::Group { batches } => batches.iter().flatten().map(Change::bytes).sum(),
+            Self::Join { .. } | Self::Fence { .. } | Self::Raise { .. } => 0,
+        }
+    }
+}
+
 /// The outcome of a command.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Reply {

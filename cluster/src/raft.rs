@@ -1,5 +1,6 @@
 //! openraft's type parameters and configuration.
 
+use std::time::Duration;
 use std::{fmt, io};
 
 use openraft::{Config, SnapshotPolicy};
@@ -72,6 +73,8 @@ impl fmt::Display for Command {
 
 /// Entries in one message of the leader.
 pub(crate) const APPEND_ENTRIES_MAX: u64 = 512;
+/// openraft's own time limit for an append is one heartbeat. After a slow fsync it would send the same entries again.
+pub(crate) const APPEND_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Whether this voter campaigns when its election time-out has passed.
 fn campaigns(role: Role) -> bool {

@@ -195,6 +195,13 @@ impl Log {
         }
     }
 
+    /// The size of the entries after `held`, up to `last`. `None`: some of them are purged.
+    pub(crate) fn bytes_between(&self, held: u64, last: u64) -> Option<u64> {
+        let tail = self.tail();
+        let missing = tail.entries.range(held.saturating_add(1)..).take_while(|(index, _)| **index <= last);
+        tail.purged.is_none_or(|purged| purged.index() <= held).then(|| missing.map(|(_, kept)| kept.bytes).sum())
+    }
+
     fn tail(&self) -> MutexGuard<'_, Tail> {
         self.0.tail.lock()
     }

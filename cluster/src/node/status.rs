@@ -8,6 +8,9 @@ use serde::{Deserialize, Serialize};
 use super::Node;
 use crate::raft::{Role, Voter};
 
+/// A line of 2 Mbit/s carries this in a second.
+const MISSING_BYTES_MAX: u64 = 256 * 1024;
+
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Status {
     pub id: u64,
@@ -31,6 +34,13 @@ pub struct Status {
 }
 
 impl Node {
+    /// Whether a commit could wait for seconds, if it needed the other voter. `own` must be read before `other`.
+    #[doc(hidden)]
+    pub fn is_far_behind(&self, other: &Status, own: &Status) -> bool {
+        let missing = self.0.log.bytes_between(other.last.unwrap_or_default(), own.applied.unwrap_or_default());
+        other.last < own.applied && missing.is_none_or(|bytes| bytes > MISSING_BYTES_MAX)
+    }
+
     pub fn status(&self) -> Status {
         let replica = self.0.local.replica();
         let metrics = replica.raft().metrics();

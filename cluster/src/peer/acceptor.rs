@@ -6,7 +6,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use parking_lot::Mutex;
-use socket2::SockRef;
 use tokio::io::BufReader;
 use tokio::net::TcpListener;
 use tokio::sync::{Semaphore, mpsc, watch};
@@ -14,7 +13,7 @@ use tokio::task::JoinSet;
 use tokio::time::{Instant, timeout};
 
 use super::channel::{Channel, OUTBOX_MAX};
-use super::link::UNACKNOWLEDGED_MS;
+use super::link::{UNACKNOWLEDGED_MS, configure};
 use super::security::{Security, Stream, node_name};
 use super::service::{Answering, Service, write_all};
 use crate::mutant::{Mutant, mutant};
@@ -103,9 +102,7 @@ impl Shared {
         let Ok(place) = self.strangers.try_acquire() else {
             return Err(io::Error::other("too many connections have not identified themselves"));
         };
-        socket.set_nodelay(true)?;
-        // A machine that loses its power does not close its connections.
-        SockRef::from(&socket).set_tcp_user_timeout(Some(Duration::from_millis(UNACKNOWLEDGED_MS)))?;
+        configure(&socket, UNACKNOWLEDGED_MS)?;
         let introduced = timeout(Duration::from_millis(STRANGER_MS), self.handshake(socket, peer)).await;
         let (stream, hello) = introduced.map_err(|_| io::Error::from(io::ErrorKind::TimedOut))??;
         drop(place);

@@ -3,11 +3,12 @@
 use std::io;
 use std::net::SocketAddr;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use futures_util::future::BoxFuture;
 use parking_lot::{Mutex, MutexGuard};
-use socket2::SockRef;
+use socket2::{SockRef, TcpKeepalive};
 use tokio::io::BufReader;
 use tokio::net::TcpStream;
 use tokio::sync::{mpsc, watch};
@@ -30,6 +31,8 @@ const CONNECT_TCP_MS: u64 = 300;
 /// A connection is closed if the peer's kernel acknowledges nothing for this long. After an outage the kernel waits
 /// longer before each retransmission, but a fenced node must learn of it at once.
 pub(super) const UNACKNOWLEDGED_MS: u64 = 500;
+/// A connection on which nothing is sent is probed after this time, and closed if the probe has no answer for as long.
+const KEEPALIVE: Duration = Duration::from_secs(3);
 const HELLO_BYTES_MAX: usize = 16 * 1024;
 /// The pause after a failed attempt. Requests fail at once during the pause.
 const RECONNECT: Backoff = Backoff { first_ms: 10, ceiling_ms: 100 };
@@ -66,6 +69,7 @@ struct Shared {
     /// The answer that has ended the last attempt to connect.
     mismatch: Mutex<Option<Hello>>,
     is_closed: watch::Sender<bool>,
+    unacknowledged_ms: AtomicU64,
 }
 
 /// The failed attempts to connect since the last success.
@@ -108,6 +112,7 @@ impl Link {
             tls_failure: Mutex::default(),
             mismatch: Mutex::default(),
             is_closed: watch::Sender::new(false),
+            unacknowledged_ms: AtomicU64::new(UNACKNOWLEDGED_MS),
         }))
     }
 
@@ -120,6 +125,11 @@ impl Link {
         if !addresses.is_empty() {
             *self.0.addresses.lock() = addresses.to_vec();
         }
+    }
+
+    /// Replaces [`UNACKNOWLEDGED_MS`] for the next connections.
+    pub(super) fn allow_unacknowledged_ms(&self, ms: u64) {
+        self.0.unacknowledged_ms.store(ms, Ordering::Relaxed);
     }
 
     pub fn is_up(&self) -> bool {
@@ -291,8 +301,7 @@ impl Shared {
     async fn connect(&self, addresses: &[SocketAddr]) -> io::Result<Channel> {
         let connecting = TcpStream::connect(addresses);
         let socket = timeout(Duration::from_millis(CONNECT_TCP_MS), connecting).await??;
-        socket.set_nodelay(true)?;
-        SockRef::from(&socket).set_tcp_user_timeout(Some(Duration::from_millis(UNACKNOWLEDGED_MS)))?;
+        configure(&socket, self.unacknowledged_ms.load(Ordering::Relaxed))?;
         let mut stream = self.options.security.connect(self.options.to, socket).await?;
         wire::write(&mut stream, &wire::frame(Kind::Hello, 0, &wire::encode(&self.options.hello))).await?;
         let answer = wire::read(&mut stream, HELLO_BYTES_MAX).await?.ok_or(io::ErrorKind::UnexpectedEof)?;
@@ -323,6 +332,14 @@ impl Shared {
         spawn_task(run_connection(to, stream, waiting, weak, channel.pending().clone(), inbound, is_closed));
         Ok(channel)
     }
+}
+
+/// For both ends of a connection. A peer that has lost its power or its line does not close it.
+pub(super) fn configure(socket: &TcpStream, unacknowledged_ms: u64) -> io::Result<()> {
+    socket.set_nodelay(true)?;
+    let socket = SockRef::from(socket);
+    socket.set_tcp_keepalive(&TcpKeepalive::new().with_time(KEEPALIVE).with_interval(KEEPALIVE))?;
+    socket.set_tcp_user_timeout(Some(Duration::from_millis(unacknowledged_ms)))
 }
 
 /// Sends requests and receives responses until the connection ends; pending requests then fail. Also answers the

@@ -24,16 +24,13 @@ use crate::health::{PROBE_TIMEOUT, Probe};
 use crate::machine::Command;
 use crate::membership::node_number;
 use crate::messages::{AppendAnswer, Candidacy};
-use crate::raft::{Snapshot, Types, Vote, Voter};
+use crate::raft::{APPEND_TIMEOUT, Snapshot, Types, Vote, Voter};
 use crate::replica::{PROPOSAL_MS, Peers, Proposed};
 use crate::snapshot_transfer::SnapshotTransfer;
 use crate::standings::{COMPARE_TIMEOUT, Standing};
 use crate::store::CommitError;
 use crate::wire::{self, Hello, Kind, StopNotice};
 
-/// openraft's own time limit for an append is one heartbeat. After a slow fsync it would send
-/// the same entries again.
-const APPEND_MS: u64 = 2_000;
 const CHUNK_MS: u64 = 10_000;
 const INSTALL_MS: u64 = 60_000;
 
@@ -192,6 +189,10 @@ impl Links {
                 epochs: Some(self.0.epochs.clone()),
             });
             link.set_addresses(&addresses);
+            if purpose == RequestKind::Snapshot {
+                // Its chunks fill a narrow line, which then loses packets. A new connection would begin the snapshot again.
+                link.allow_unacknowledged_ms(CHUNK_MS);
+            }
             if self.0.is_closed.load(Ordering::Relaxed) {
                 link.close();
             }
@@ -336,7 +337,7 @@ impl RaftNetworkV2<Types> for Network {
         request: AppendEntriesRequest<Types>,
         option: RPCOption,
     ) -> Result<AppendResult<Types>, RPCError<Types>> {
-        let within = option.hard_ttl().max(Duration::from_millis(APPEND_MS));
+        let within = option.hard_ttl().max(APPEND_TIMEOUT);
         let answer: AppendAnswer = self.ask(Kind::Append, &request, within).await?;
         Ok(answer.into_result(request.prev_log_id, request.last_log_id()))
     }

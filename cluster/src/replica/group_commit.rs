@@ -21,8 +21,7 @@ use crate::store::CommitError;
 
 /// The feature level that introduced [`Command::Group`].
 const GROUPS_SINCE: u32 = 3;
-/// An entry of this size takes no further batch. A voter that lags gets up to 512 entries in one message, which a slow
-/// line must carry within its time limit.
+/// An entry of this size takes no further batch. Heartbeats wait behind it on a narrow line.
 const ENTRY_BYTES: usize = 16 * 1024;
 
 /// Batches that wait for the next entry, in the order in which they came.

@@ -5,6 +5,7 @@ mod comparison;
 mod group_commit;
 mod peers;
 mod probes;
+mod slow_probes;
 mod votes;
 
 use std::any::Any;

@@ -12,6 +12,7 @@ use openraft::errors::{Fatal, RaftError};
 use openraft::{Instant as _, ServerState};
 use tokio::time::{Instant, sleep, timeout};
 
+use super::slow_probes::SlowProbes;
 use super::{PROPOSAL_MS, Replica};
 use crate::health::{LEADER_STALLS, Obstacle, PROBE_TIMEOUT, Probe, Report};
 use crate::log::Log;
@@ -138,12 +139,16 @@ impl Replica {
     async fn watch_voter(&self, voter: u64) {
         let health = &self.0.health;
         let mut lost_for = Duration::ZERO;
+        let mut slow_probes = SlowProbes::default();
         loop {
             let sent_at = Instant::now();
             let has_large_arrived = self.probe(voter, LARGE_BYTES).await;
             let took = sent_at.elapsed().min(PROBE_TIMEOUT);
             // Also after a success, to keep its connection open: a TLS handshake may need large packets.
+            let sent_at = Instant::now();
             let has_small_arrived = self.probe(voter, 0).await;
+            slow_probes.record(has_small_arrived.then(|| sent_at.elapsed()), self.0.timers);
+            health.set_distant(voter, slow_probes.round_trip());
             if has_large_arrived {
                 lost_for = Duration::ZERO;
                 health.set_reached(voter);
@@ -156,7 +161,7 @@ impl Replica {
                 lost_for = Duration::ZERO;
                 health.set_silent(voter);
             }
-            let is_in_doubt = !lost_for.is_zero() || health.is_lossy(voter);
+            let is_in_doubt = !lost_for.is_zero() || health.is_lossy(voter) || slow_probes.is_in_doubt();
             polls::pause(if is_in_doubt { TICK } else { PROBE_INTERVAL }).await;
         }
     }
@@ -201,15 +206,15 @@ impl Replica {
             }
             if idle_for >= IDLE_COMMIT_INTERVAL && known <= applied && self.has_current_state() {
                 idle_for = Duration::ZERO;
-                drop(self.propose(large_command()));
+                drop(self.propose(empty_command()));
             }
         }
     }
 }
 
 /// Every version stores this command and then refuses it, because no node has the incarnation 0.
-fn large_command() -> Command {
-    let body = vec![0; LARGE_BYTES].into();
+fn empty_command() -> Command {
+    let body = Vec::new().into();
     let change =
         Change::Put { writer: Incarnation(0), key: "probe".into(), expected: 1, claims: Claims::default(), body };
     Command::Batch { changes: vec![change] }

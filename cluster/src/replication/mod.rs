@@ -1,8 +1,9 @@
-//! Decides when the leader sends its entries. It wraps any network, real or simulated, and changes no message.
+//! Decides when the leader sends its entries. It wraps any network, real or simulated.
 //! It sends none to a voter from which [`Health`] has cut this one off.
 
 mod contact;
 mod distance;
+mod heartbeat;
 mod pipeline;
 
 use std::collections::BTreeMap;
@@ -71,6 +72,25 @@ impl Gate {
         Err(Unreachable::new(&io::Error::other("this voter cannot store with that one")).into())
     }
 
+    /// Sends one append or heartbeat, and returns its outcome.
+    async fn exchange<C: NetStreamAppend<Types>>(
+        &self,
+        lane: &mut C,
+        request: Request,
+        option: RPCOption,
+    ) -> Option<Outcome> {
+        if let Err(error) = self.check() {
+            return Some(Err(error));
+        }
+        let vote = request.vote;
+        let before = self.standings.lock().acknowledged(self.target, vote);
+        let outcome = match lane.stream_append(stream::iter([request]), option).await {
+            Ok(mut outcomes) => outcomes.next().await?,
+            Err(error) => Err(error),
+        };
+        Some(self.inspect(vote, before, outcome))
+    }
+
     /// Withholds a conflict at an entry that the voter had acknowledged `before` the append was sent.
     #[allow(clippy::result_large_err, reason = "the error is openraft's")]
     fn inspect(&self, vote: Vote, before: Option<LogId>, outcome: Outcome) -> Outcome {
@@ -128,8 +148,11 @@ impl<N: RaftNetworkFactory<Types>> RaftNetworkFactory<Types> for Replication<N> 
     }
 
     async fn new_heartbeat_client(&mut self, target: u64, voter: &Voter) -> Self::Network {
-        let lane = self.network.new_heartbeat_client(target, voter).await;
-        self.client(vec![lane], target, voter, true)
+        let mut lanes = Vec::with_capacity(heartbeat::COPIES_MAX);
+        for _ in 0..heartbeat::COPIES_MAX {
+            lanes.push(self.network.new_heartbeat_client(target, voter).await);
+        }
+        self.client(lanes, target, voter, true)
     }
 
     async fn new_snapshot_client(&mut self, target: u64, voter: &Voter) -> Self::Network {
@@ -141,12 +164,17 @@ impl<N: RaftNetworkFactory<Types>> RaftNetworkFactory<Types> for Replication<N> 
 impl<C: NetStreamAppend<Types>> NetStreamAppend<Types> for Client<C> {
     fn stream_append<'s, S>(
         &'s mut self,
-        requests: S,
+        mut requests: S,
         option: RPCOption,
     ) -> BoxFuture<'s, Result<BoxStream<'s, Outcome>, RPCError<Types>>>
     where
         S: Stream<Item = Request> + Send + Unpin + 'static,
     {
+        if self.route.gate.is_heartbeat {
+            let outcome =
+                async move { heartbeat::send(&mut self.lanes, &self.route, requests.next().await?, option).await };
+            return Box::pin(ready(Ok(stream::once(outcome).filter_map(ready).boxed())));
+        }
         let pipeline = Pipeline::new(&mut self.lanes, &self.route, requests.boxed(), option);
         let outcomes = stream::unfold(pipeline, |mut pipeline| async { Some((pipeline.next().await?, pipeline)) });
         Box::pin(ready(Ok(outcomes.boxed())))

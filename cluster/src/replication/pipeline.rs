@@ -6,6 +6,8 @@
 //! A witness serves no user. So it gets the commit index only with entries and heartbeats. And while the data nodes
 //! commit without it, its entries are collected for [`WITNESS_PAUSE`]. To Raft that is a slower network.
 //!
+//! An append that exceeds the budget of its [`Contact`] is shortened, and ends its pipeline.
+//!
 //! When a pipeline ends, openraft starts the next one after the last acknowledged entry.
 
 use std::collections::VecDeque;
@@ -16,7 +18,8 @@ use std::time::Duration;
 
 use futures_util::StreamExt;
 use futures_util::future::BoxFuture;
-use futures_util::stream::{self, BoxStream, Fuse, FuturesOrdered};
+use futures_util::stream::{BoxStream, Fuse, FuturesOrdered};
+use openraft::EntryPayload;
 use openraft::errors::{NetworkError, RPCError};
 use openraft::network::{NetStreamAppend, RPCOption};
 use openraft::raft::{AppendEntriesRequest, AppendError, AppendResult};
@@ -27,10 +30,14 @@ use super::Gate;
 use super::contact::Contact;
 use super::distance::Distance;
 use crate::log::LogProgress;
-use crate::raft::{LogId, Role, Types};
+use crate::raft::{APPEND_TIMEOUT, Entry, LogId, Role, Types};
 
 /// If a data node or its disk stalls, a commit waits this much longer for the witness.
 const WITNESS_PAUSE: Duration = Duration::from_millis(5);
+/// An entry cannot be divided. Its bytes beyond the budget get the time that they need at 1 Mbit/s.
+const BYTE_US: u64 = 8;
+/// For the id of an entry, and the names of its members.
+const ENTRY_HEAD_BYTES: usize = 150;
 
 pub(super) type Request = AppendEntriesRequest<Types>;
 pub(super) type Outcome = Result<AppendResult<Types>, RPCError<Types>>;
@@ -63,8 +70,29 @@ pub(super) struct Pipeline<'a, C> {
 struct Sent {
     at: Instant,
     entries: usize,
+    bytes: usize,
+    /// Its own bytes, and those that were unanswered when it was sent.
+    queued_bytes: usize,
+    is_shortened: bool,
     last: Option<LogId>,
     may_overtake: bool,
+}
+
+#[allow(clippy::result_large_err, reason = "the error is openraft's")]
+pub(super) fn timed_out() -> Outcome {
+    Err(NetworkError::new(&io::Error::from(io::ErrorKind::TimedOut)).into())
+}
+
+/// Keeps the entries up to the one that reaches the budget. Returns their size.
+fn shorten(entries: &mut Vec<Entry>, budget_bytes: usize) -> usize {
+    let mut bytes = 0;
+    let last = entries.iter().position(|entry| {
+        bytes +=
+            ENTRY_HEAD_BYTES + if let EntryPayload::Normal(command) = &entry.payload { command.bytes() } else { 0 };
+        bytes >= budget_bytes
+    });
+    entries.truncate(last.map_or(usize::MAX, |last| last + 1));
+    bytes
 }
 
 impl<'a, C: NetStreamAppend<Types>> Pipeline<'a, C> {
@@ -116,7 +144,7 @@ impl<'a, C: NetStreamAppend<Types>> Pipeline<'a, C> {
 
     /// The next request, when all earlier ones are answered.
     async fn next_when_idle(&mut self) -> Option<Request> {
-        // Heartbeats and probes are the first request of their pipeline.
+        // Probes are the first request of their pipeline.
         let may_wait =
             self.route.role == Role::Witness && self.was_bypassed.is_some() && self.route.distance.window() == 1;
         let has_prompt_node = self.route.prompt_at.lock().is_some_and(|at| at.elapsed() < WITNESS_PAUSE);
@@ -134,41 +162,40 @@ impl<'a, C: NetStreamAppend<Types>> Pipeline<'a, C> {
 
     fn has_room(&self) -> bool {
         let entries: usize = self.unanswered.iter().map(|sent| sent.entries.max(1)).sum();
-        !self.idle_lanes.is_empty() && entries < self.route.distance.window()
+        !self.idle_lanes.is_empty()
+            && entries < self.route.distance.window()
+            && self.unanswered_bytes() < self.route.contact.budget_bytes()
+            && self.unanswered.back().is_none_or(|sent| !sent.is_shortened)
     }
 
-    fn send(&mut self, request: Request) {
+    fn unanswered_bytes(&self) -> usize {
+        self.unanswered.iter().map(|sent| sent.bytes).sum()
+    }
+
+    fn send(&mut self, mut request: Request) {
+        let Route { gate, contact, .. } = self.route;
+        let offered = request.entries.len();
+        let bytes = shorten(&mut request.entries, contact.budget_bytes());
+        let queued_bytes = self.unanswered_bytes() + bytes;
         let lane = self.idle_lanes.pop().expect("a request is taken only while a lane is idle");
         self.was_bypassed = Some(request.leader_commit > request.prev_log_id);
         self.unanswered.push_back(Sent {
             at: Instant::now(),
             entries: request.entries.len(),
+            bytes,
+            queued_bytes,
+            is_shortened: request.entries.len() < offered,
             last: request.last_log_id(),
             may_overtake: !self.unanswered.is_empty(),
         });
-        let option = self.option.clone();
-        let Route { gate, contact, .. } = self.route;
+        let extra_time = Duration::from_micros(queued_bytes.saturating_sub(contact.budget_bytes()) as u64 * BYTE_US);
         self.answers.push_back(Box::pin(async move {
-            if let Err(error) = gate.check() {
-                return (lane, Some(Err(error)));
-            }
-            let vote = request.vote;
-            let before = gate.standings.lock().acknowledged(gate.target, vote);
-            let interval = option.hard_ttl();
-            // openraft sends the next heartbeat only when this one has ended.
-            let lost = async { if gate.is_heartbeat { sleep(interval).await } else { contact.append_is_lost().await } };
-            let answer = async {
-                match lane.stream_append(stream::iter([request]), option).await {
-                    Ok(mut outcomes) => outcomes.next().await,
-                    Err(error) => Some(Err(error)),
-                }
-            };
             let outcome = tokio::select! {
                 biased;
-                outcome = answer => outcome,
-                () = lost => Some(Err(NetworkError::new(&io::Error::from(io::ErrorKind::TimedOut)).into())),
+                outcome = gate.exchange(lane, request, RPCOption::new(APPEND_TIMEOUT + extra_time)) => outcome,
+                () = contact.append_is_lost(extra_time) => Some(timed_out()),
             };
-            (lane, outcome.map(|outcome| gate.inspect(vote, before, outcome)))
+            (lane, outcome)
         }));
     }
 
@@ -177,9 +204,11 @@ impl<'a, C: NetStreamAppend<Types>> Pipeline<'a, C> {
         let sent = self.unanswered.pop_front()?;
         if outcome.is_ok() {
             self.route.distance.record_answer(sent.at);
-            self.route.contact.record_answer(self.route.gate.is_heartbeat, sent.at.elapsed());
+            self.route.contact.record_append(sent.queued_bytes, sent.at.elapsed(), self.option.hard_ttl());
+        } else {
+            self.route.contact.record_failure();
         }
-        self.has_ended = !matches!(outcome, Ok(Ok(durable)) if durable == sent.last);
+        self.has_ended = sent.is_shortened || !matches!(outcome, Ok(Ok(durable)) if durable == sent.last);
         if self.route.role == Role::Data && !self.has_ended && sent.entries > 0 && sent.at.elapsed() < WITNESS_PAUSE {
             *self.route.prompt_at.lock() = Some(Instant::now());
         }
@@ -192,11 +221,12 @@ impl<'a, C: NetStreamAppend<Types>> Pipeline<'a, C> {
 mod tests {
     use std::ops::Range;
 
+    use futures_util::stream;
     use openraft::entry::RaftEntry;
 
     use super::*;
     use crate::messages::AppendAnswer::{self, Conflict, PartialSuccess, Success};
-    use crate::raft::{Entry, Vote};
+    use crate::raft::Vote;
 
     /// Answers after this many milliseconds.
     #[derive(Clone)]
@@ -258,6 +288,11 @@ mod tests {
         let lane = || Lane(|request| if request.prev_log_id == Some(id(1)) { (70, Conflict) } else { (80, Success) });
         assert_eq!(reported(80, [1..2, 2..3, 3..4], lane()).await, [(80, Some(1))]);
         assert_eq!(reported(80, [2..3, 3..4, 4..5], lane()).await, [(70, None)], "the first one overtakes none");
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_long_append_is_shortened_and_no_other_follows_it() {
+        assert_eq!(reported(80, [1..500, 500..501, 501..502], Lane(|_| (80, Success))).await, [(80, Some(219))]);
     }
 
     #[tokio::test(start_paused = true)]

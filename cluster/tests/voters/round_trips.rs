@@ -120,3 +120,38 @@ async fn an_append_that_a_short_outage_has_lost_is_repeated_before_its_time_limi
         sleep(Duration::from_secs(1)).await;
     }
 }
+
+#[tokio::test(start_paused = true)]
+async fn an_idle_pair_survives_with_a_witness_at_the_longest_round_trip() {
+    for timers in [Timers::LAN, Timers::DEFAULT, Timers::WAN] {
+        let mut lab = Simulated::start_with(timers).await;
+        lab.move_witness(Duration::from_millis(timers.round_trip_max_ms()));
+        lab.undisturbed(sleep(SECOND * 10)).await;
+        assert!(lab.replica(1).health_reports()[&1].distant.is_empty());
+        lab.fail(1).await;
+        sleep(SECOND * 3).await;
+        for waited in 0..400 {
+            assert!(lab.may_act(2), "{timers:?}, after {:?}", MS * 5 * waited);
+            sleep(MS * 5).await;
+        }
+        lab.write(2).await.unwrap();
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_node_whose_answers_are_late_for_a_while_is_not_fenced() {
+    let lab = Simulated::start().await;
+    lab.move_away(2, MS * 70);
+    lab.undisturbed(sleep(SECOND * 2)).await;
+    assert_eq!(lab.replica(1).members().len(), 2);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_voter_that_is_too_far_for_the_pace_is_reported_with_its_round_trip() {
+    let lab = Simulated::start().await;
+    let distant = || Vec::from_iter(lab.replica(1).health_reports()[&1].distant.clone());
+    lab.move_witness(MS * 160);
+    lab.until("it is reported", || distant() == [(WITNESS, MS * 160)]).await;
+    lab.move_witness(MS * 60);
+    lab.until("it is near enough", || distant().is_empty()).await;
+}

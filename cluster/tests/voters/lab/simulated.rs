@@ -144,7 +144,12 @@ impl Simulated {
 
     /// Sets the round trip between the witness and each data node.
     pub fn move_witness(&self, round_trip: Duration) {
-        *self.network.to_witness.lock().unwrap() = round_trip / 2 - STEP;
+        self.move_away(WITNESS, round_trip);
+    }
+
+    /// Sets the round trip between this voter and the other two, which are near each other.
+    pub fn move_away(&self, id: u64, round_trip: Duration) {
+        *self.network.away.lock().unwrap() = (id, round_trip / 2 - STEP);
     }
 
     /// The appends and heartbeats that were sent to this voter.
@@ -235,8 +240,8 @@ impl Drop for Simulated {
 #[derive(Clone, Default)]
 struct Network {
     voters: Arc<Mutex<BTreeMap<u64, Replica>>>,
-    /// Added to each way to and from the witness.
-    to_witness: Arc<Mutex<Duration>>,
+    /// Added to each way to and from this voter.
+    away: Arc<Mutex<(u64, Duration)>>,
     appends: Arc<Mutex<BTreeMap<u64, usize>>>,
     lossy: Arc<Mutex<BTreeSet<(u64, u64)>>>,
     stuck: Arc<Mutex<BTreeSet<(u64, u64)>>>,
@@ -250,7 +255,8 @@ impl Network {
     }
 
     fn distance(&self, to: u64) -> Duration {
-        if [self.from, to].contains(&WITNESS) { *self.to_witness.lock().unwrap() } else { Duration::ZERO }
+        let (id, distance) = *self.away.lock().unwrap();
+        if [self.from, to].contains(&id) { distance } else { Duration::ZERO }
     }
 
     /// The request is answered, even if its sender stops waiting.
@@ -290,8 +296,9 @@ impl Peers for Network {
 
     fn probe(&self, to: u64, probe: Probe) -> BoxFuture<'static, bool> {
         let arrives = self.voters.lock().unwrap().contains_key(&to) && !(probe.is_large() && self.is_lossy(to));
+        let round_trip = (STEP + self.distance(to)) * 2;
         Box::pin(async move {
-            sleep(if arrives { STEP } else { Duration::from_secs(2) }).await;
+            sleep(if arrives { round_trip } else { Duration::from_secs(2) }).await;
             arrives
         })
     }
