@@ -370,10 +370,13 @@ impl Driver for IcwsDriver {
                 return Ok(outputs);
             }
             Service::MonitorStop { xref } => self.monitor_stop(xref, now),
-            Service::SnapshotDevice { device } => match self.phones.get(&**device) {
-                Some(phone) if phone.queue.is_loaded => phone.snapshot(device),
-                _ => Outcome::Failed(Failure::invalid_device_id()),
-            },
+            Service::SnapshotDevice { device } => {
+                outputs.extend(self.check_calls(device, now));
+                match self.phones.get(&**device) {
+                    Some(phone) if phone.queue.is_loaded => phone.snapshot(device),
+                    _ => Outcome::Failed(Failure::invalid_device_id()),
+                }
+            }
             Service::SnapshotCall { call } => self.snapshot_call(call),
             service => {
                 self.begin(ticket, service, &mut outputs);

@@ -75,6 +75,8 @@ pub struct Phone {
     pub services: Vec<(Ticket, Service)>,
     pub xrefs: Vec<String>,
     pub queue: Queue,
+    /// When its calls were last checked for a snapshot, or when it began.
+    pub checked_at: Moment,
     pub status: UserStatus,
     /// The next action without a message: log in again, keep the session alive, or log out.
     pub due: Moment,
@@ -105,6 +107,7 @@ impl Phone {
             queue: Queue::default(),
             status: UserStatus::default(),
             due,
+            checked_at: due,
             leaves_at: None,
             reported: Legs::new(),
             endings: Endings::new(),

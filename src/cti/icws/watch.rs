@@ -15,6 +15,8 @@ use super::{IcwsDriver, Output, Received, RequestKind, is_value};
 
 /// Delay before a subscription that has worked is requested again. Later attempts have the keep-alive's interval.
 const AGAIN_AFTER_MS: u64 = 2_000;
+/// Several sessions of one phone cause one request in this time.
+const CHECK_EVERY_MS: u64 = 30_000;
 
 const NOT_WATCHED: &str = "the contact centre does not report a user's calls; in Interaction Administrator, let the \
     gateway's user view the queues of all Lync users";
@@ -70,6 +72,17 @@ impl IcwsDriver {
         }
         phone.leave_service(device, Stage::Unwatched, &Failure::resource_out_of_service(), outputs);
         self.schedule(device, now.after_ms(if was_in { AGAIN_AFTER_MS } else { KEEP_ALIVE_MS }));
+    }
+
+    /// A snapshot is answered from memory, so this requests the phone's calls again. Events report what differs.
+    pub(super) fn check_calls(&mut self, device: &str, now: Moment) -> Option<Output> {
+        let (device, phone) = self.phone(device)?;
+        if phone.stage != Stage::In || phone.legs().is_empty() || now.ms_from(phone.checked_at) < CHECK_EVERY_MS {
+            return None;
+        }
+        phone.checked_at = now;
+        let (path, queue) = subscription(&device, &phone.user);
+        Some(Output::Write(self.resource("", RequestKind::WatchQueue(device), Method::Put, &path, queue)))
     }
 
     /// Requests all calls and statuses again, because messages may be missing.

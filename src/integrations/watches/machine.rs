@@ -5,6 +5,9 @@ use std::collections::{BTreeMap, HashMap};
 use lyncpin_proto::id::{Moment, SessionId};
 use lyncpin_proto::machine::directory::Appearance;
 
+/// A watch continues for this long beside the page. A call that ends meanwhile may be unknown to the page's session.
+const OVERLAP_MS: u64 = 2_000;
+
 /// By [`Appearance::phone_hash`].
 pub(crate) type Phones = HashMap<u64, Appearance>;
 
@@ -52,14 +55,16 @@ impl Watches {
 
     /// A step is returned again until [`Self::set_monitor`] shows that it is done. At most `begin_max` watches begin, and
     /// only at phones that have needed one since `since`.
-    pub fn steps(&mut self, mut begin_max: usize, since: Moment) -> Vec<Step> {
+    pub fn steps(&mut self, mut begin_max: usize, since: Moment, now: Moment) -> Vec<Step> {
         let mut steps = Vec::new();
         self.unsettled.retain(|phone, unsettled_at| {
             let wanted = self.wanted.get(phone);
             let sessions = self.monitors.get(phone).map_or(&[][..], Vec::as_slice);
             match (wanted, sessions.iter().find(|(session, _)| session.is_watch())) {
                 (_, Some((watch, watched))) if wanted != Some(watched) || sessions.len() > 1 => {
-                    steps.push(Step::End(watch.clone()));
+                    if wanted != Some(watched) || now.ms_from(*unsettled_at) >= OVERLAP_MS {
+                        steps.push(Step::End(watch.clone()));
+                    }
                 }
                 (Some(wanted), None) if sessions.is_empty() => {
                     if begin_max > 0 && *unsettled_at <= since {
@@ -96,10 +101,11 @@ mod tests {
         let page = SessionId::new("2");
         let mut watches = Watches::default();
         watches.want([(alice.phone_hash(), alice.clone())].into(), NOW);
-        assert!(watches.steps(0, NOW).is_empty() && watches.steps(1, Moment(9)).is_empty());
+        assert!(watches.steps(0, NOW, NOW).is_empty() && watches.steps(1, Moment(9), NOW).is_empty());
         let mut after = |session: &SessionId, phone: Option<&Appearance>| {
             watches.set_monitor(session, phone.cloned(), NOW);
-            watches.steps(1, NOW)
+            assert!(!watches.steps(1, NOW, NOW).contains(&Step::End(watch.clone())), "both overlap at first");
+            watches.steps(1, NOW, NOW.after_ms(OVERLAP_MS))
         };
         assert_eq!(after(&page, None), [Step::Begin(alice.clone())]);
         assert_eq!(after(&watch, Some(&alice)), []);
@@ -108,7 +114,7 @@ mod tests {
         assert_eq!(after(&page, None), [Step::Begin(alice.clone())]);
         assert_eq!(after(&watch, Some(&alice)), []);
         watches.want([(bob.phone_hash(), bob)].into(), NOW);
-        assert_eq!(watches.steps(1, NOW), [Step::End(watch)], "the phone has another user");
+        assert_eq!(watches.steps(1, NOW, NOW), [Step::End(watch)], "the phone has another user");
     }
 
     #[test]

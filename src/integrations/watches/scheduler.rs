@@ -184,7 +184,8 @@ impl WatchScheduler {
         let since = Moment(node.clock.now().0.saturating_sub(if is_oldest { 0 } else { SECOND_CHOICE_MS }));
         let room = node.sessions_max.saturating_sub(node.routes.sessions_count()).min(AT_ONCE);
         let mut beginning = Vec::new();
-        for step in self.watches.steps(if node.may_act() && !node.takes_no_more_users() { room } else { 0 }, since) {
+        let room = if node.may_act() && !node.takes_no_more_users() { room } else { 0 };
+        for step in self.watches.steps(room, since, node.clock.now()) {
             match step {
                 Step::Begin(phone) => beginning.push(begin(&node, phone)),
                 Step::End(id) => {

@@ -76,3 +76,16 @@ fn a_new_status_is_reported_with_its_text() {
         matches!(&outputs[..], [Output::Centre(CentreReport::Shown { status, .. })] if status.text == "Schulung");
     assert!(is_reported, "{outputs:?}");
 }
+
+#[test]
+fn a_snapshot_of_a_long_call_requests_the_calls_again_and_so_ends_a_ghost() {
+    let (mut talk, stream) = Talk::monitored(json!([call("7", "C")]));
+    talk.requests.clear();
+    talk.now = talk.now.after_ms(55_000);
+    for ticket in [2, 3] {
+        talk.send(ticket, &Service::SnapshotDevice { device: "5101".into() });
+    }
+    talk.answer("", "Put /messaging/subscriptions/queues/5101", 200, Value::Null);
+    assert!(talk.requests.is_empty(), "two sessions cause one request");
+    assert!(format!("{:?}", talk.queue(stream, false, json!([]))).contains("ConnectionCleared"));
+}

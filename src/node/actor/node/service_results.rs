@@ -10,6 +10,7 @@ use parking_lot::Mutex;
 pub struct Results {
     pub done: u64,
     pub refused: u64,
+    /// Includes failures without a reason, after which the service may have been done.
     pub unanswered: u64,
     pub last_refusal: Option<Failure>,
 }
@@ -24,7 +25,11 @@ impl ServiceResults {
         let results = all.entry(service).or_default();
         match result {
             Ok(Outcome::Failed(failure)) => {
-                results.refused += 1;
+                if failure.is_uncertain() {
+                    results.unanswered += 1;
+                } else {
+                    results.refused += 1;
+                }
                 results.last_refusal = Some(failure.clone());
             }
             Ok(_) => results.done += 1,

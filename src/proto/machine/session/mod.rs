@@ -341,6 +341,7 @@ impl Session {
             pending.is_unsettled = true;
         }
         self.pbx.inherited = self.calls.0.keys().cloned().collect();
+        self.pbx.is_resumed = true;
         self.resume_keepalive(cx);
         #[cfg(feature = "mutants")]
         self.plant_bugs(cx, &mut effects);

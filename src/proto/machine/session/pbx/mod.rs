@@ -101,6 +101,8 @@ pub struct Pbx {
     failed_readings: u8,
     /// The client has had a monitor while the PBX had none, so it may have missed a change of a setting.
     may_lack_settings: bool,
+    /// The session was resumed from its record, and has had no monitor since.
+    pub(super) is_resumed: bool,
     last_service_id: u64,
 }
 

@@ -10,6 +10,8 @@ use crate::machine::service_request::ServiceId;
 
 /// Settings that were read before wait this long, so that the monitors of a takeover come first.
 const READ_AGAIN_AFTER_MS: u64 = 5_000;
+/// A takeover is short, but moves all sessions at once. Their readings are spread over this time.
+const SPREAD_MS: u64 = 50_000;
 
 /// ```text
 ///   Idle ──new monitor──▶ Due ──▶ DoNotDisturb ──▶ Forwarding ──▶ Idle
@@ -27,11 +29,17 @@ pub(super) enum Reading {
 impl Session {
     pub(super) fn plan_reading(&mut self, now: Moment) {
         let had_gap = std::mem::take(&mut self.pbx.may_lack_settings) || self.is_out_of_service;
-        if self.is_watch() || (had_gap && !self.monitors.is_empty()) {
-            self.pbx.reading =
-                Reading::Due(now.after_ms(if self.has_unread_settings { 0 } else { READ_AGAIN_AFTER_MS }));
-            self.pbx.failed_readings = 0;
-        }
+        let is_resumed = std::mem::take(&mut self.pbx.is_resumed);
+        let has_monitor = !self.monitors.is_empty();
+        let after_ms = if self.is_watch() || (had_gap && has_monitor) {
+            if self.has_unread_settings { 0 } else { READ_AGAIN_AFTER_MS }
+        } else if is_resumed && has_monitor {
+            READ_AGAIN_AFTER_MS + self.appearance.phone_hash() % SPREAD_MS
+        } else {
+            return;
+        };
+        self.pbx.reading = Reading::Due(now.after_ms(after_ms));
+        self.pbx.failed_readings = 0;
     }
 
     pub(in crate::machine::session) fn is_reading_due(&self) -> bool {
