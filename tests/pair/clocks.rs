@@ -45,6 +45,34 @@ fn a_node_with_a_wrong_clock_takes_over_and_ends_no_session_and_no_sign_in() {
     });
 }
 
+#[test]
+#[ignore = "needs libfaketime"]
+fn a_clock_that_jumps_a_year_ahead_deletes_no_history() {
+    require(Program::Faketime);
+    pair::run(async {
+        let pair = Pair::start(1).await;
+        let offset = pair.folder().join("offset");
+        fs::write(&offset, "+0").unwrap();
+        let mut environment = wrong_clock("");
+        environment.retain(|(name, _)| name != "FAKETIME");
+        let from_file = [("FAKETIME_TIMESTAMP_FILE", offset.to_str().unwrap()), ("FAKETIME_CACHE_DURATION", "1")];
+        environment.extend(from_file.map(|(name, value)| (name.to_owned(), value.to_owned())));
+        pair.kill(2);
+        pair.set_environment(2, environment);
+        pair.restart(2).await;
+        let history = || {
+            let files = fs::read_dir(pair.folder().join("data2/history")).into_iter().flatten().flatten();
+            files.filter_map(|file| fs::read_to_string(file.path()).ok()).collect::<String>()
+        };
+        POLL.until("the start is written", || history().contains("started")).await;
+        fs::write(&offset, "+400d").unwrap();
+        pair.until_ctl(1, &["status"], |status| status.to_string().contains("400 days ahead")).await;
+        pair.order(2, "reload").await;
+        POLL.until("the change is written", || history().contains("reloaded")).await;
+        assert!(history().contains("started"));
+    });
+}
+
 /// Gives a machine a certificate from the beginning of one year to that of another.
 fn certify(machine: &Machine, number: u64, years: [i32; 2], signer: &Machine) {
     let key = |machine: &Machine, name| KeyPair::from_pem(&machine.read(name)).unwrap();

@@ -22,6 +22,7 @@ pub mod record;
 pub mod router;
 // layer 5
 pub mod flow;
+pub mod hang_watch;
 // layer 6
 pub mod failover;
 pub mod session;

@@ -9,7 +9,7 @@ use super::entry::{Entry, Query};
 use crate::disk_space::require_space;
 
 const EXTENSION: &str = "jsonl";
-const DAY_MS: u64 = 24 * 3600 * 1000;
+pub(super) const DAY_MS: u64 = 24 * 3600 * 1000;
 /// A file has at most this part of the whole space, so that little is lost with the oldest one.
 const PARTS: u64 = 32;
 const FILE_BYTES_MAX: u64 = 8 * 1024 * 1024;

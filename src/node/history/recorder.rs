@@ -13,7 +13,7 @@ use super::figures::{Figures, Point, Slot, Span};
 use super::figures_file;
 use super::log::{self, Limits, Segment};
 use super::repeats::Repeats;
-use crate::clock::wall_ms;
+use crate::clock::{now_ms, wall_ms};
 
 /// Below the folder of the history.
 const METRICS_FOLDER: &str = "figures";
@@ -110,7 +110,7 @@ impl History {
 
     /// Returns at once, whatever the disk does.
     pub fn record(&self, mut entry: Entry) {
-        entry.at_ms = wall_ms();
+        entry.at_ms = recording_ms();
         let mut inner = self.shared.lock();
         if inner.is_closed || inner.repeats.has(&entry) {
             return;
@@ -135,12 +135,12 @@ impl History {
             Figure::Switchover => &mut slot.switchovers,
         };
         *counted = number as u64;
-        self.shared.lock().figures.count(wall_ms(), &slot);
+        self.shared.lock().figures.count(recording_ms(), &slot);
     }
 
     /// The present number of sessions. Called every few seconds.
     pub fn sample(&self, sessions: usize) {
-        let (now_ms, mut inner) = (wall_ms(), self.shared.lock());
+        let (now_ms, mut inner) = (recording_ms(), self.shared.lock());
         let from_ms = std::mem::replace(&mut inner.sampled_ms, now_ms);
         // The clock may have been set back, or the machine was suspended.
         if from_ms > 0 && from_ms < now_ms {
@@ -253,7 +253,7 @@ impl Writer {
                 }
                 log::append(&self.folder, &mut segments, self.shared.limits, newest.at_ms, &lines)
             }
-            None if is_due => log::prune(&mut segments, self.shared.limits, wall_ms(), 0),
+            None if is_due => log::prune(&mut segments, self.shared.limits, recording_ms(), 0),
             None => Ok(()),
         };
         if is_due {
@@ -302,4 +302,10 @@ impl Writer {
         }
         is_done && has_more
     }
+}
+
+/// The wall clock's time, unless that is over a day ahead of the pair's. Such a time would expire the history.
+fn recording_ms() -> u64 {
+    let (wall_ms, pair_ms) = (wall_ms(), now_ms());
+    if wall_ms > pair_ms.saturating_add(log::DAY_MS) { pair_ms } else { wall_ms }
 }

@@ -1,5 +1,7 @@
 //! Log lines on standard error: text, or one JSON object a line. The filter can be changed while the process runs.
 
+mod output;
+
 use std::io::{self, IsTerminal, Write};
 use std::sync::OnceLock;
 use std::time::{Duration, Instant};
@@ -10,6 +12,8 @@ use tracing::warn;
 use tracing_subscriber::layer::SubscriberExt;
 use tracing_subscriber::util::SubscriberInitExt;
 use tracing_subscriber::{EnvFilter, Registry, fmt, reload};
+
+use self::output::Output;
 
 /// Log target of administrators' actions. These lines are written whatever the filter is.
 pub const AUDIT: &str = "lyncpin::audit";
@@ -95,10 +99,11 @@ pub fn start(log: &Log) {
     let Ok(filter) = parsed(&configured) else { return };
     let (filter, handle) = reload::Layer::new(filter);
     let is_terminal = io::stderr().is_terminal();
+    let output = Output::new(io::stderr());
     // If the log's reader has gone, reporting the write error to standard error would panic.
     let lines = fmt::layer()
         .log_internal_errors(false)
-        .with_writer(|| OneLine(io::stderr()))
+        .with_writer(move || OneLine(output.clone()))
         .with_ansi(is_terminal)
         .with_target(false);
     let registry = tracing_subscriber::registry().with(filter);
