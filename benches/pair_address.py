@@ -117,7 +117,7 @@ def holder_of_redundant(nodes: list[Machine]) -> Machine:
         for node in nodes:
             if node.process.poll() is not None:
                 node.start()
-        return all("survives the loss" in node.status() for node in nodes) and sum(node.has_address() for node in nodes) == 1
+        return all("the loss of any one machine" in node.status() for node in nodes) and sum(node.has_address() for node in nodes) == 1
 
     until("the pair survives the loss of a machine", is_whole)
     time.sleep(2)

@@ -19,9 +19,13 @@ DOMAIN_PASSWORD = "Reader-Passw0rd"
 
 
 class Walk:
+    survivor: str
+
     def __init__(self, company: Company) -> None:
         self.company, self.asterisk = company, company.asterisk
         company.run("n1", INSTALL)
+        # As with a new disk.
+        company.operate("n1", "chown root:root /var/lib/lyncpin")
         self.welcome = company.run("n1", f"lyncpin init --name {NAME} --pair-address {PAIR_ADDRESS}")
         print(self.welcome)
         start_driver(company.work / "home", company.work / "n1/root/var/lib/lyncpin/pair/authority.pem")
@@ -120,14 +124,14 @@ class Walk:
 
     def rehearse_during_that_call(self) -> None:
         number = self.holder()
-        self.admin.click("#guide-link")
-        self.admin.click("#guide-step-rehearsal")
-        self.admin.click("#guide-rehearsal-start")
+        self.admin.sees("#verdict", "its failover is untested")
+        self.admin.click("#verdict-rehearsal-start")
         self.admin.click("#confirm-yes")
         self.admin.sees("#confirm-outcome[data-level=ok]", "begun")
         self.admin.click("#confirm-no")
-        self.admin.sees("#guide-rehearsal-state", "Last passed")
+        self.admin.sees("#rehearsal-state", "Last passed")
         assert self.holder() == number
+        self.admin.sees("#verdict", "The pair survives")
         self.bert.sees("#calls", "Hold")
 
     def drain_the_holder_on_the_page(self) -> None:
@@ -163,10 +167,30 @@ class Walk:
         for _ in range(10):
             self.company.operate(standby, "systemctl restart lyncpin")
 
+    def reinstall_the_standby(self) -> None:
+        standby = f"n{3 - int(self.holder())}"
+        for command in ("apt-get remove --yes lyncpin", INSTALL, "systemctl enable --now lyncpin"):
+            self.company.operate(standby, command)
+        until("it is ready again", lambda: "All is well" in self.company.operate("w", "lyncpin ctl status"))
+
+    def restore_after_a_total_loss(self) -> None:
+        """On the node that is left."""
+        node = self.survivor
+        self.company.operate(node, "lyncpin ctl backup /root/lyncpin.backup")
+        self.company.operate(node, "tar -C / -czf /root/lyncpin-files.tar.gz var/lib/lyncpin/settings")
+        for machine in ("w", node):
+            self.company.operate(machine, "apt-get purge --yes lyncpin")
+            self.company.operate(machine, INSTALL)
+        output = self.company.operate(node, "lyncpin init --restore /root/lyncpin.backup --key /root/lyncpin-files.tar.gz")
+        print(output, self.company.operate("w", re.findall(r"lyncpin join \S+", output)[1]))
+        assert f"https://{NAME}/" in output and f"https://{PAIR_ADDRESS}:8480/" in output
+        until("Asterisk accepts the password", lambda: '"links_up": 1' in self.company.operate(node, "lyncpin ctl --json status"))
+
     def kill_the_holder(self) -> None:
         """Both pages stay open, and neither signs in again."""
         number = self.holder()
         self.company.kill(f"n{number}")
+        self.survivor = f"n{3 - int(number)}"
         self.admin.sees("#verdict", f"node{number} does not answer")
         self.bert.sees("#own-status[data-status=ready]", "5102")
         self.bert_presses("Hang up")
@@ -190,7 +214,9 @@ def main() -> None:
             walk.drain_the_holder_on_the_page,
             walk.restart_and_stop_the_holder,
             walk.restart_the_standby_often,
+            walk.reinstall_the_standby,
             walk.kill_the_holder,
+            walk.restore_after_a_total_loss,
         ):
             step()
             print(f"{time.monotonic() - began:4.0f} s  done: {step.__name__.replace('_', ' ')}", flush=True)

@@ -42,6 +42,8 @@ pub struct Beside {
     /// More keys of `[cluster]`.
     pub cluster: String,
     pub has_no_witness: bool,
+    /// By default there are no keep-alives.
+    pub keepalive_s: u32,
 }
 
 pub struct Pair {
@@ -116,7 +118,7 @@ impl Pair {
             node: "stop_linger_s = 1".into(),
             cluster: format!("pace = \"{pace}\"\n{}", beside.cluster),
             has_witness: !beside.has_no_witness,
-            sip: "keepalive_s = 0".into(),
+            sip: format!("keepalive_s = {}", beside.keepalive_s),
             sections: Box::new(|id| match id {
                 WITNESS => tls(id),
                 id => tls(id) + &links(id) + beside.links.get(&id).map_or("", String::as_str),
@@ -158,14 +160,19 @@ impl Pair {
                 spread,
                 ..FrontEndOptions::front_end(&format!("fe{n:02}.contoso.com"))
             };
-            let front_end = FrontEnd::new(options);
-            self.front_ends.push(front_end.clone());
-            for id in [1, 2] {
-                tokio::task::spawn_local(stay_connected(front_end.clone(), self.sip[&id], id, self.open.clone()));
-            }
-            until("it is connected", || front_end.flows().len() == 2).await;
+            self.add_front_end(options).await;
         }
         (0..count).map(|n| self.front_ends[n % front_ends].user(account(n))).collect()
+    }
+
+    pub async fn add_front_end(&mut self, options: FrontEndOptions) -> FrontEnd {
+        let front_end = FrontEnd::new(options);
+        self.front_ends.push(front_end.clone());
+        for id in [1, 2] {
+            tokio::task::spawn_local(stay_connected(front_end.clone(), self.sip[&id], id, self.open.clone()));
+        }
+        until("it is connected", || front_end.flows().len() == 2).await;
+        front_end
     }
 
     /// One more user of the first front end.

@@ -13,15 +13,16 @@ import cases
 import interruptions
 import pair_address
 import scripted
+import sites
 import standby
 from customer import Site
 from suite import chosen, run_cases
 
-CASES = pair_address.CASES | standby.CASES | cases.CASES | interruptions.CASES | scripted.CASES
+CASES = pair_address.CASES | standby.CASES | sites.CASES | cases.CASES | interruptions.CASES | scripted.CASES
 # Only the long run has these variants of `unplugged` and `killed`. Other cases also freeze a node and cut it off.
 LONG = ["frozen", "cut_off"]
 # These cases wait 30 s or more for the timers of SIP. They start first, and the short ones run meanwhile.
-SLOW = ["pair_address", "standby", "without_update", "unplugged", "killed", "frozen", "cut_off", "old_connection", "lost_200", "lost_ack", "woken", "changes_of_mode"]
+SLOW = ["sites", "pair_address", "standby", "without_update", "unplugged", "killed", "frozen", "cut_off", "old_connection", "lost_200", "lost_ack", "woken", "changes_of_mode"]
 CASE_TIMEOUT = 600.0
 
 

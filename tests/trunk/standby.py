@@ -15,8 +15,9 @@ from guide import NODES, PAIR_ADDRESS, VOTERS
 from waiting import require, until, until_reported
 
 OTHER_NETWORK = "198.51.100"
-PROMISE = "survives the loss"
+PROMISE = "the loss of any one machine"
 PHONE_SYSTEM = '[lab]\nembedded_pbx = true\n[[cti]]\nname = "lab"\naddress = "csta://127.0.0.1:8800"\n'
+INIT = ["init", "--address", NODES[1], "--pair-address", PAIR_ADDRESS, "--allow", "192.0.2.0/24", "--allow", f"{OTHER_NETWORK}.0/24"]
 TRIAL_INIT = ["init", "--pair-address", PAIR_ADDRESS, "--allow", "192.0.2.0/24", "--no-start", "--dir"]
 
 
@@ -92,11 +93,10 @@ class Machines:
         require(is_done, f"the card in the address's network is chosen: {output}")
 
     async def init_succeeds_only_if_the_address_answers(self) -> None:
-        init = ["init", "--address", NODES[1], "--pair-address", PAIR_ADDRESS, "--allow", "192.0.2.0/24", "--allow", f"{OTHER_NETWORK}.0/24"]
-        await self.start(1, *init)
-        was_done, refusal = await self.set_up(1, *init)
+        await self.start(1, *INIT)
+        was_done, refusal = await self.set_up(1, *INIT)
         await self.start_agent(1)
-        _, welcome = (True, refusal) if was_done else await self.set_up(1, *init)
+        _, welcome = (True, refusal) if was_done else await self.set_up(1, *INIT)
         self.joins = [["join", token] for token in re.findall(r"lyncpin join (\S+)", welcome)]
         require(not was_done and "lyncpin-address.service does not answer" in refusal, f"it fails without its agent: {refusal}")
         require(network.has_pair_address(1) and len(self.joins) == 2, f"it succeeds with the address: {welcome}")

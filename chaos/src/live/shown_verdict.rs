@@ -48,7 +48,7 @@ impl ShownVerdict {
         VerdictSeen {
             node,
             headline: gravest.map_or(VerdictSeen::WELL, |problem| &problem.says).to_owned(),
-            promises_survival: self.says.contains("survives the loss of any one machine"),
+            promises_survival: self.says.contains("the loss of any one machine"),
         }
     }
 }

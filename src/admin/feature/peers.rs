@@ -32,10 +32,18 @@ pub enum PeerRequest {
     Settings { keys: KeyRing },
     /// Answered with a `Result<Done, NotDone>`.
     Execute { command: NodeCommand, author: Author },
-    /// One half of a rehearsal. Answered with a `Result` of the users' wait in milliseconds, or of a cause.
-    Rehearse { is_return: bool },
+    /// Answered with a `Result`. Only nodes of one version rehearse.
+    Rehearsal(RehearsalStep),
     /// Answered with the results of the services at each link.
     Services,
+}
+
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum RehearsalStep {
+    ReachFrontEnds,
+    ListClients,
+    MoveUsers { is_return: bool },
 }
 
 #[derive(Deserialize)]
@@ -61,7 +69,11 @@ pub async fn request_one<T: DeserializeOwned>(
     to: &str,
     request: &PeerRequest,
 ) -> Result<T, RequestError> {
-    let is_command = matches!(request, PeerRequest::Execute { .. } | PeerRequest::Rehearse { .. });
+    let is_command = matches!(
+        request,
+        PeerRequest::Execute { .. }
+            | PeerRequest::Rehearsal(RehearsalStep::ReachFrontEnds | RehearsalStep::MoveUsers { .. })
+    );
     let time_max = if is_command { COMMAND_TIMEOUT } else { READ_TIMEOUT };
     // Without the line break, an older version does not report that the request is unknown.
     let message = format!("{}\n", serde_json::json!({ "admin": request })).into_bytes();

@@ -1,6 +1,7 @@
 //! Serves the HTTP connections of one listener. Its limits apply to every route of the admin API and the phone page.
 
 use std::convert::Infallible;
+use std::net::SocketAddr;
 use std::pin::pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -23,6 +24,7 @@ use tokio::time::{sleep, timeout};
 
 use super::body_timeout::BodyTimeout;
 use super::connections::{Admitted, Connection, Connections, Standing};
+use super::open_pages::OpenPage;
 use super::write_timeout::WriteTimeout;
 use crate::http::response::problem;
 use crate::http::stream::{full, holding};
@@ -51,7 +53,8 @@ pub async fn serve(mut listener: Listener, app: Router, connections_max: usize, 
                 let admitted = connections.admit(peer.address.ip());
                 let app = TowerToHyperService::new(app.clone());
                 let streams = streams.clone();
-                let client = Arc::new(Client { app, caller: Caller(peer.address), admitted, streams });
+                let local = stream.local_address();
+                let client = Arc::new(Client { app, caller: Caller(peer.address), local, admitted, streams });
                 tasks.spawn(client.serve(stream, closed.clone()));
             }
             Some(_) = tasks.join_next() => {}
@@ -71,6 +74,7 @@ async fn until_closed(mut closed: watch::Receiver<bool>) {
 struct Client {
     app: TowerToHyperService<Router>,
     caller: Caller,
+    local: Option<SocketAddr>,
     admitted: Admitted,
     streams: Arc<StreamLimit>,
 }
@@ -133,6 +137,7 @@ impl Client {
         let connection = &self.admitted.connection;
         let in_progress = InProgress::at(connection.clone());
         let is_surplus = *connection.standing().borrow() != Standing::Served;
+        let is_page = OpenPage::is_stream(request.uri().path());
         let mut response = if is_surplus && !HEALTH_CHECKS.contains(&request.uri().path()) {
             let reason = "this port has reached its connections_max; close unused pages, or try again later";
             full(problem(StatusCode::SERVICE_UNAVAILABLE, reason))
@@ -148,7 +153,8 @@ impl Client {
             headers.insert(header::CONNECTION, HeaderValue::from_static("close"));
         }
         let is_stream = response.body().size_hint().exact().is_none();
-        Ok(if is_stream { holding(response, in_progress) } else { response })
+        let page = self.local.filter(|_| is_page && is_stream).map(|local| OpenPage::new(self.caller.0.ip(), local));
+        Ok(if is_stream { holding(response, (in_progress, page)) } else { response })
     }
 
     async fn route(&self, request: Request<Incoming>) -> Response {

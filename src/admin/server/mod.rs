@@ -3,6 +3,7 @@
 mod body_timeout;
 mod connections;
 pub mod listener;
+pub mod open_pages;
 mod pair_address;
 mod write_timeout;
 

@@ -42,7 +42,11 @@ fn machine_finding(site: Site<'_>, node: &SeenNode) -> Option<Finding> {
             ("serves_alone", format!("{name} serves alone"), remedy)
         }
         _ if report.voter.as_ref().is_some_and(|voter| !voter.may_act) => {
-            ("no_quorum", format!("{} does not reach a quorum", node.label()), RESTORE_QUORUM.to_owned())
+            let is_behind = node.lag > Some(0) && site.any(|service| service.is_ready);
+            let patience = "it lacks changes. Wait until it has caught up, which takes minutes over a narrow line";
+            let remedy =
+                if is_behind { format!("{patience}. Otherwise, {RESTORE_QUORUM}") } else { RESTORE_QUORUM.to_owned() };
+            ("no_quorum", format!("{} does not reach a quorum", node.label()), remedy)
         }
         Some(service) if !service.is_ready => {
             if let Some(view) = site.0.drained.as_ref().filter(|view| view.can_be_stopped == *name) {
@@ -51,7 +55,7 @@ fn machine_finding(site: Site<'_>, node: &SeenNode) -> Option<Finding> {
             let remedy = if service.is_draining {
                 "wait until it is empty, or undrain it"
             } else {
-                "see docs/operate/runbook.md#lyncpinnotready"
+                "see docs/operate/runbook.md#a-node-accepts-no-users"
             };
             ("not_ready", format!("{name} accepts no users: {}", listed(&service.not_ready)), remedy.to_owned())
         }

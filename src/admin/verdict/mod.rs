@@ -6,6 +6,7 @@ mod machines;
 pub(super) mod phones;
 mod reasons;
 mod reverts;
+mod runbook;
 mod steps;
 #[cfg(test)]
 mod tests;
@@ -22,6 +23,8 @@ use super::view::health::{Finding, Level, Verdict};
 use super::view::{ClusterView, NodeView, Revert, SeenNode, ServiceView, TroubleView};
 
 const PROMISE: &str = "The pair survives the loss of any one machine.";
+const UNTESTED: &str = "The pair should survive the loss of any one machine, but its failover is untested: run \
+    `lyncpin ctl rehearse` while people use it.";
 
 impl Verdict {
     /// Asks all nodes for their reports.
@@ -39,9 +42,9 @@ impl Verdict {
     }
 }
 
-/// Whether the verdict states that the pair survives the loss of any one machine.
+/// Whether the verdict knows no reason why the pair would not survive the loss of any one machine.
 pub fn promises_survival(cluster: &ClusterView) -> bool {
-    Site(cluster).outlook() == PROMISE
+    [PROMISE, UNTESTED].contains(&Site(cluster).outlook().as_str())
 }
 
 fn cluster_of_one(node: &NodeView) -> ClusterView {
@@ -74,6 +77,7 @@ impl<'a> Site<'a> {
         reasons::blame_clocks(&mut problems);
         reasons::explain(self, &mut problems);
         reasons::name_the_witness(self, &mut problems);
+        runbook::add_entries(&mut problems);
         if mutant(Mutant::VerdictAlwaysWell) {
             problems.clear();
         }
@@ -170,6 +174,8 @@ impl<'a> Site<'a> {
             "After a takeover, some users could not telephone.".to_owned()
         } else if self.0.nodes.iter().flat_map(|node| &node.says).any(|node| has_trouble(node, AlertName::DiskFull)) {
             "A machine with a full disk may fail when it is needed.".to_owned()
+        } else if self.any(|service| service.way_in.as_ref().is_some_and(|way| way.is_untested)) {
+            UNTESTED.to_owned()
         } else {
             PROMISE.to_owned()
         }

@@ -9,7 +9,7 @@ use super::machines::RESTORE_QUORUM;
 use crate::view::health::{Finding, Level};
 
 /// The kinds of findings that keep a machine out. Their texts name it. An earlier one may be the cause of a later one.
-const REASONS: [&str; 8] = [
+const REASONS: [&str; 9] = [
     "replaced",
     "other_data",
     "older_data",
@@ -18,6 +18,7 @@ const REASONS: [&str; 8] = [
     AlertName::CannotStore.as_str(),
     AlertName::WitnessCannotStore.as_str(),
     AlertName::VotersApart.as_str(),
+    AlertName::VotersFar.as_str(),
 ];
 
 /// Removes the findings that follow from a reason, and the remedies that it makes useless.
@@ -83,7 +84,7 @@ pub(super) fn name_the_witness(site: Site<'_>, problems: &mut [Finding]) {
     }
 }
 
-fn kind(finding: &Finding) -> &str {
+pub(super) fn kind(finding: &Finding) -> &str {
     finding.id.split_once('/').map_or(&finding.id, |(kind, _)| kind)
 }
 

@@ -12,9 +12,12 @@ use crate::view::{NodeView, TroubleView};
 
 /// The name of each trouble, and its level if all nodes that serve have it. People who are signed in can still
 /// telephone while sign-ins fail.
-const STEPS: [(AlertName, Level); 9] = [
+const STEPS: [(AlertName, Level); 12] = [
     (AlertName::PairAddress, Bad),
     (AlertName::WayIn, Bad),
+    (AlertName::AddressInUse, Warn),
+    (AlertName::NameOfOneNode, Warn),
+    (AlertName::EventsUndelivered, Warn),
     (AlertName::PortClosed, Warn),
     (AlertName::Rehearsal, Warn),
     (AlertName::PhonePage, Bad),

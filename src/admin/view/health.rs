@@ -60,11 +60,14 @@ pub struct Finding {
     pub node: Option<String>,
     pub says: String,
     pub remedy: String,
+    /// The place in the manual that has further steps.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub runbook: Option<String>,
 }
 
 impl Finding {
     pub fn new(level: Level, id: impl Into<String>, says: impl Into<String>, remedy: impl Into<String>) -> Self {
-        Self { id: id.into(), level, node: None, says: says.into(), remedy: remedy.into() }
+        Self { id: id.into(), level, node: None, says: says.into(), remedy: remedy.into(), runbook: None }
     }
 }
 

@@ -159,6 +159,10 @@ pub struct WayInView {
     /// The time between the last two of these requests.
     #[schema(required)]
     pub check_interval_ms: Option<u64>,
+    /// No rehearsal or takeover has shown yet that the standby serves real clients.
+    #[serde(default)]
+    #[schema(required)]
+    pub is_untested: bool,
 }
 
 /// A node's user list, for comparison with another node.

@@ -2,6 +2,7 @@
 
 use std::os::unix::fs::{MetadataExt, lchown};
 use std::path::{Path, PathBuf};
+use std::process::Command;
 use std::{fs, io};
 
 use lyncpin_site::setup::token::MachineRole;
@@ -28,6 +29,15 @@ pub fn usual_config() -> PathBuf {
     [here.clone()].into_iter().chain(configs()).find(|path| path.try_exists().unwrap_or(true)).unwrap_or(here)
 }
 
+/// The ids of the user and the group that the package has created.
+pub fn package_user() -> Option<(u32, u32)> {
+    let id = |option| {
+        let output = Command::new("id").args([option, "lyncpin"]).output().ok()?;
+        String::from_utf8_lossy(&output.stdout).trim().parse().ok()
+    };
+    id("-u").zip(id("-g"))
+}
+
 /// Gives all files to the owner of the folder. The node runs as that user and could not open files of root.
 pub fn restore_ownership(folder: &Path) -> io::Result<()> {
     let owner = match fs::metadata(folder) {
@@ -39,7 +49,11 @@ pub fn restore_ownership(folder: &Path) -> io::Result<()> {
     while let Some(next) = folders.pop() {
         for entry in fs::read_dir(next)? {
             let entry = entry?;
-            let found = entry.metadata()?;
+            let found = match entry.metadata() {
+                // A running node has just removed it.
+                Err(error) if error.kind() == io::ErrorKind::NotFound => continue,
+                found => found?,
+            };
             if (found.uid(), found.gid()) != owner {
                 lchown(entry.path(), Some(owner.0), Some(owner.1))?;
             }

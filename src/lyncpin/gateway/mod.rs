@@ -67,6 +67,7 @@ pub use self::backend::NodeBackend;
 use self::backend::cluster_status::NodeStatusSource;
 use self::backend::peer_requests::PeerRequests;
 pub use self::backend::starting::StartingBackend;
+pub(crate) use self::backend::store_troubles::distance_remedy;
 pub use self::backend::witness::WitnessBackend;
 use self::features::{Features, Prepared};
 use self::links::add_links;

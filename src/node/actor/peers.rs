@@ -13,6 +13,7 @@ use lyncpin_proto::machine::input::{FlowId, Retire};
 use lyncpin_proto::machine::routing::is_out_of_dialog;
 use lyncpin_proto::sip::Message;
 
+use crate::actor::failover::kept_flows::KeptFlow;
 use crate::actor::failover::{reports, successor};
 use crate::actor::messages::SessionNotice;
 use crate::actor::node::flows::FlowHandle;
@@ -83,7 +84,7 @@ impl PeerHandler for PeerReceiver {
                 }
                 PeerMessage::Prepare { sessions } => successor::prepare(&node, sessions).await,
                 PeerMessage::Take { session, version } => successor::take(&node, &[Offer { session, version }]).await,
-                PeerMessage::TakeAll { offers } => successor::take(&node, &offers).await,
+                PeerMessage::TakeAll { offers } => take_with_flows(&node, &from, &offers, &text).await,
                 PeerMessage::Supersede { endpoint, by, began: started_at } => {
                     if let Some(older) = node.routes.older_at_endpoint(&endpoint, &by, started_at) {
                         older.notify(SessionNotice::End(Retire::Superseded));
@@ -94,6 +95,17 @@ impl PeerHandler for PeerReceiver {
             serde_json::to_vec(&answer).map_err(|reason| reason.to_string())
         })
     }
+}
+
+async fn take_with_flows(node: &Arc<Node>, from: &str, offers: &[Offer], flows: &[u8]) -> PeerReply {
+    // Err: the sender has an older version.
+    let flows: Vec<KeptFlow> = serde_json::from_slice(flows).unwrap_or_default();
+    flows.iter().for_each(|flow| flow.adopt(node, from));
+    let reply = successor::take(node, offers).await;
+    if reply != PeerReply::Taken {
+        flows.iter().for_each(|flow| node.routes.forget_flow(&flow.session));
+    }
+    reply
 }
 
 fn take(node: &Arc<Node>, from: String, flow: u64, peer: SocketAddr, secure: bool, text: &Bytes) -> PeerReply {
@@ -118,7 +130,13 @@ fn take(node: &Arc<Node>, from: String, flow: u64, peer: SocketAddr, secure: boo
 }
 
 /// The flow of this node that represents a flow of another node.
-fn remote_flow(node: &Arc<Node>, from: String, flow: u64, peer: SocketAddr, secure: bool) -> Option<FlowHandle> {
+pub(super) fn remote_flow(
+    node: &Arc<Node>,
+    from: String,
+    flow: u64,
+    peer: SocketAddr,
+    secure: bool,
+) -> Option<FlowHandle> {
     let mut flows = node.far_flows.lock();
     if let Some(handle) = flows.get(&(from.clone(), flow)) {
         return Some(handle.clone());

@@ -50,6 +50,7 @@ use lyncpin_users::UserList;
 use lyncpin_users::feature::Users;
 
 use self::contents::Contents;
+pub use self::contents::missing_key;
 use self::nightly::NightlyBackups;
 use self::people::SavedPeople;
 use self::report::Report;

@@ -188,6 +188,18 @@ impl PageCertificate {
         folder.read(PairFile::Authority).map_err(NotDone::failed)
     }
 
+    /// The pair's name may have changed since the installation.
+    fn other_name(&self) -> Option<TroubleView> {
+        let certificate = self.shown.current().filter(|shown| !shown.covers(self.pair_name.as_str()))?;
+        let (names, pair_name) = (certificate.facts.names.join(", "), &self.pair_name);
+        Some(TroubleView {
+            what: AlertName::PageCertificate.into(),
+            says: format!("the pages' certificate is for {names}, but the pair's name is {pair_name}"),
+            remedy: "its renewal would be refused. Change the name back, or install a certificate with both names"
+                .to_owned(),
+        })
+    }
+
     fn left_s(&self) -> Option<i64> {
         Some(seconds_until(self.shown.current()?.facts.not_after_unix_s))
     }
@@ -202,7 +214,7 @@ impl PageCertificate {
                 says: format!("the installed certificate of the pages cannot be used: {reason}"),
                 remedy: "start the other node, or run `lyncpin ctl certificate install` again".to_owned(),
             });
-            self.alerts.set(AlertName::PageCertificate, alert);
+            self.alerts.set(AlertName::PageCertificate, alert.or_else(|| self.other_name()));
             if has_failed {
                 sleep(RETRY_DELAY).await;
             } else if changes.next().await.is_none() {

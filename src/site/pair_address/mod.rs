@@ -52,6 +52,7 @@ const HOLDERS: Roster<{ RecordType::AddressSeat as u8 }> = Roster { prefix: Reco
 const RELEASE_TIMEOUT: Duration = Duration::from_secs(3);
 /// An agent that restarts is no problem.
 const AGENT_MISSING_AFTER: Duration = Duration::from_secs(2);
+const SECOND_HOLDER_INTERVAL: Duration = Duration::from_secs(5);
 
 /// Why this machine cannot take the address.
 #[derive(Debug, thiserror::Error)]
@@ -74,6 +75,8 @@ pub struct PairAddress {
     port_test: Option<Arc<PortTest>>,
     /// Why this node could not take the address.
     problem: Mutex<Option<AgentError>>,
+    /// The agent's report of a foreign machine that has the address, too.
+    second_holder: Mutex<Option<String>>,
     /// `None`: this node does not have the address.
     held_since: Mutex<Option<Instant>>,
     /// See [`Order::is_quiet`].
@@ -103,6 +106,7 @@ impl Feature for PairAddress {
         children.extend(self.port_test.clone().map(|test| ChildSpec::task("port test", test, PortTest::run)));
         if let Some(address) = self.address {
             children.push(ChildSpec::task("holders of the address", self.clone(), Self::follow_holders));
+            children.push(ChildSpec::task("second holder", self.clone(), move |this| this.find_second_holder(address)));
             children.push(ChildSpec::task("pair address", self, move |this| this.send_orders(address)));
         }
         children
@@ -115,7 +119,12 @@ impl Feature for PairAddress {
             remedy: "see docs/install/address.md#if-it-fails".to_owned(),
         });
         let closed_ports = self.port_test.iter().flat_map(|test| test.alerts());
-        own.into_iter().chain(self.name_test.alert()).chain(closed_ports).collect()
+        let second_holder = self.second_holder.lock().clone().map(|says| TroubleView {
+            what: AlertName::AddressInUse.into(),
+            says,
+            remedy: "give that machine another address, and exclude this one from DHCP".to_owned(),
+        });
+        own.into_iter().chain(second_holder).chain(self.name_test.alert()).chain(closed_ports).collect()
     }
 
     fn describe(&self, service: &mut ServiceView) {
@@ -131,6 +140,7 @@ impl Feature for PairAddress {
             held_for_ms: self.held_since.lock().map(|since| ms(since.elapsed())),
             unchecked_for_ms: ms(checks.none_for),
             check_interval_ms: checks.interval.map(ms),
+            is_untested: false,
         });
     }
 }
@@ -150,6 +160,7 @@ impl PairAddress {
             pair,
             backend: context.backend.clone(),
             problem: Mutex::default(),
+            second_holder: Mutex::default(),
             held_since: Mutex::default(),
             is_quiet: AtomicBool::new(false),
             is_yielding: AtomicBool::new(false),
@@ -241,6 +252,19 @@ impl PairAddress {
         }
     }
 
+    /// Only the holder can find it for certain, because the holder does not answer its own probe.
+    async fn find_second_holder(self: Arc<Self>, address: IpAddr) -> Infallible {
+        loop {
+            polls::pause(SECOND_HOLDER_INTERVAL).await;
+            let found = if is_own_address(address) {
+                ask_agent(&self.socket, Request::FindSecondHolder(self.placement(address).await)).await
+            } else {
+                None
+            };
+            *self.second_holder.lock() = found;
+        }
+    }
+
     fn note_holding(&self, address: IpAddr) {
         let is_held = is_own_address(address);
         let mut held_since = self.held_since.lock();
@@ -277,7 +301,12 @@ impl PairAddress {
 
 /// Why the address could not move to a new node, which is the `peer` of `placement`. A silent agent refuses no node.
 pub(crate) async fn reason_against_peer(socket: &Path, placement: Placement) -> Option<String> {
-    AgentLink::open(socket).await.ok()?.ask(&Request::CheckPeer(placement)).await.ok()?
+    ask_agent(socket, Request::CheckPeer(placement)).await
+}
+
+/// The problem that the agent reports. An agent that is silent, or too old for the request, reports none.
+async fn ask_agent(socket: &Path, request: Request) -> Option<String> {
+    AgentLink::open(socket).await.ok()?.ask(&request).await.ok()?
 }
 
 fn other_node(pair: &ClusterNode, own_number: u32) -> Option<Machine> {

@@ -14,15 +14,17 @@ use futures_util::future::join_all;
 use hyper::Method;
 use lyncpin_admin::TroubleView;
 use lyncpin_admin::health_checks::{ALIVE, PAIR_QUERY, pair_answer};
+use lyncpin_cluster::dns;
 use lyncpin_node::store::cluster_node::ClusterNode;
 use lyncpin_node::transport::{HttpClient, Trust};
 use lyncpin_proto::alert_name::AlertName;
-use lyncpin_proto::config::{Config, HttpUrl, PairFolder};
+use lyncpin_proto::config::{Cluster, Config, HttpUrl, PairFolder};
 use parking_lot::Mutex;
 use tokio::time::{Instant, sleep};
 
 use super::other_node;
 use super::peer_report::node_reports;
+use crate::setup::host_and_port;
 
 const INTERVAL: Duration = Duration::from_secs(1);
 const TIMEOUT: Duration = Duration::from_secs(2);
@@ -34,6 +36,8 @@ const FOLLOW_INTERVAL: Duration = Duration::from_secs(3);
 pub struct NameTest {
     /// The address first, because it is the cause if both fail.
     targets: Mutex<Vec<Arc<Target>>>,
+    /// The problem that the name resolves to the own address of one node only.
+    of_one_node: Mutex<Option<String>>,
     is_witness: bool,
     http: HttpClient,
     pair: ClusterNode,
@@ -85,7 +89,14 @@ impl NameTest {
             targets.extend(target(name.to_owned(), false, must_work.is_some()));
         }
         let http = HttpClient::new(Trust::any(), None, TIMEOUT);
-        Self { targets: Mutex::new(targets), is_witness: config.is_witness(), http, pair, number: config.node.id }
+        Self {
+            targets: Mutex::new(targets),
+            of_one_node: Mutex::default(),
+            is_witness: config.is_witness(),
+            http,
+            pair,
+            number: config.node.id,
+        }
     }
 
     pub async fn run(self: Arc<Self>) -> Infallible {
@@ -99,7 +110,29 @@ impl NameTest {
     pub(super) async fn test_all(&self) -> Option<String> {
         let targets = self.targets.lock().clone();
         join_all(targets.iter().map(|target| self.test(target))).await;
-        targets.iter().find_map(|target| target.failure())
+        let name =
+            targets.iter().find(|target| !self.is_witness && !target.is_address && target.state.lock().must_work);
+        let of_one_node = match name {
+            Some(name) => self.leads_to_one_node(&name.url).await,
+            None => None,
+        };
+        self.of_one_node.lock().clone_from(&of_one_node);
+        of_one_node.or_else(|| targets.iter().find_map(|target| target.failure()))
+    }
+
+    /// Such a name answers every test, until that node fails.
+    async fn leads_to_one_node(&self, url: &HttpUrl) -> Option<String> {
+        other_node(&self.pair, self.number)?;
+        let name = url.host();
+        let of_name = dns::lookup_with_port(&host_and_port(name, 0)).await.ok()?;
+        let mut reached = Vec::new();
+        for node in self.pair.machines().into_iter().filter(|machine| !machine.is_witness) {
+            let of_node = dns::lookup_with_port(&node.address).await.ok()?;
+            let shared = of_node.iter().find(|own| of_name.iter().any(|address| address.ip() == own.ip()));
+            reached.extend(shared.map(|own| (Cluster::voter_name(node.number), own.ip())));
+        }
+        let [(node, address)] = &reached[..] else { return None };
+        Some(format!("the pair's name {name} leads to {address}, which only {node} has"))
     }
 
     /// At the witness: replaces the targets with those of the first node that serves.
@@ -129,6 +162,14 @@ impl NameTest {
     }
 
     pub fn alert(&self) -> Option<TroubleView> {
+        self.failed_target().or_else(|| {
+            let remedy =
+                "let the name resolve only to the pair's address or its balancer: docs/install/address.md".to_owned();
+            Some(TroubleView { what: AlertName::NameOfOneNode.into(), says: self.of_one_node.lock().clone()?, remedy })
+        })
+    }
+
+    fn failed_target(&self) -> Option<TroubleView> {
         self.targets.lock().iter().find_map(|target| {
             let says = target.failure().filter(|_| target.state.lock().worked_at.elapsed() > FAILS_AFTER)?;
             let remedy = if self.is_witness {

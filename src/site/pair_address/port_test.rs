@@ -31,7 +31,7 @@ const FAILURES_MIN: u32 = 3;
 /// Where users connect to one node.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct UserPort {
-    /// "the phone page" or "SIP".
+    /// "the phone page", "the admin page" or "SIP".
     purpose: String,
     host: String,
     port: u16,
@@ -50,15 +50,17 @@ impl PortTest {
     pub fn new(config: &Config, pair: ClusterNode) -> Option<Self> {
         let is_default = config.pair_address.ip.is_some() || PairFolder::of(config).is_some();
         let own = config.own_machine().filter(|_| config.pair_address.test_ports.unwrap_or(is_default))?;
-        let has_front_ends =
-            config.sip.trusted_peers != Sip::default().trusted_peers || !config.sip.balancers.is_empty();
-        let of_page = config.phone_page.listen.iter().map(|listener| ("the phone page", listener));
-        let of_sip = config.sip.listen.iter().filter(|_| has_front_ends).map(|listener| ("SIP", listener));
+        let redirect = config.phone_page.secure_listener().zip(config.phone_page.redirect_port);
+        let redirect = redirect.map(|(listener, port)| ListenAddress { port, ..listener.clone() });
+        let of_admin = config.admin.listen.iter().filter(|listener| listener.security.is_secure());
+        let of_page = config.phone_page.listen.iter().chain(&redirect).map(|listener| ("the phone page", listener));
+        let of_sip = config.sip.listen.iter().filter(|_| has_front_ends(config)).map(|listener| ("SIP", listener));
         let port = |(purpose, listener): (&str, &ListenAddress)| {
             let host = host_for_others(listener, own.host(), config.pair_address.ip)?.to_owned();
             Some(UserPort { purpose: purpose.to_owned(), host, port: listener.port })
         };
-        let own_ports = of_page.chain(of_sip).filter_map(port).collect();
+        let of_admin = of_admin.map(|listener| ("the admin page", listener));
+        let own_ports = of_page.chain(of_sip).chain(of_admin).filter_map(port).collect();
         Some(Self { own_ports, pair, number: config.node.id, alerts: Mutex::default() })
     }
 
@@ -85,6 +87,10 @@ impl PortTest {
         }
         closed
     }
+}
+
+pub(super) fn has_front_ends(config: &Config) -> bool {
+    config.sip.trusted_peers != Sip::default().trusted_peers || !config.sip.balancers.is_empty()
 }
 
 /// The host at which the other node finds this listener. `None`: it is not meant to find it.

@@ -57,6 +57,8 @@ pub(super) enum Request {
     Examine(Placement),
     /// For a node that wants to join.
     CheckPeer(Placement),
+    /// While this machine has the address.
+    FindSecondHolder(Placement),
 }
 
 /// Either end of the connection.

@@ -134,6 +134,7 @@ export function show({ service }, cluster, links) {
   void recovery_key.read();
   by("guide-offer").hidden = !is_new;
   mark("system", service.links_up > 0);
+  mark("balancer", Boolean(service.way_in?.address ?? service.way_in?.check_interval_ms));
   mark("pair", cluster.nodes.length >= 3);
   const down = links.filter(({ state, last_error }) => state !== "up" && last_error);
   fill(

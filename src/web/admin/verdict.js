@@ -39,13 +39,14 @@ export const headline = (verdict) => sentence(verdict.headline).replace(/\.$/, "
 export function show(level, title, says, problems) {
   by("verdict").dataset.level = level;
   set_text(by("verdict-title"), title);
-  set_text(by("verdict-says"), says);
+  fill(by("verdict-says"), [el("span", {}, ...with_code(says))]);
   fill(
     by("verdict-problems"),
-    problems.map(({ level, node, says, remedy }) => {
+    problems.map(({ level, node, says, remedy, runbook }) => {
       // A single problem is already in the title.
       const what = problems.length > 1 ? el("b", {}, sentence(node ? `${node}: ${says}` : says), " ") : null;
-      return el("li", { "data-level": level }, what, ...with_code(sentence(remedy)));
+      const more = runbook ? ` More steps: ${runbook}` : "";
+      return el("li", { "data-level": level }, what, ...with_code(sentence(remedy) + more));
     }),
   );
 }

@@ -154,6 +154,16 @@ fn a_wrong_certificate_is_refused_and_an_installed_one_can_be_removed() {
         node.operate(&["ctl", "certificate", "install", &wildcard]).await;
         until_shown(&[&node], &certificate, &certificate).await;
 
+        let mut sip = json!({ "fqdn": "rccgw.fabrikam.test", "listen": [format!("tcp://{}:5065", node.address)] });
+        node.configure(json!({ "sip": sip })).await;
+        let (_, problem) = node.until_problem("page_certificate").await;
+        assert_eq!(
+            problem["says"],
+            "the pages' certificate is for *.contoso.test, but the pair's name is rccgw.fabrikam.test"
+        );
+        sip["fqdn"] = NAME.into();
+        node.configure(json!({ "sip": sip })).await;
+
         node.operate(&["ctl", "certificate", "remove"]).await;
         let authority = node.until("/api/v1/authority", |_| true).await;
         until_shown(&[&node], &node.read("data/pair/page.pem"), authority.as_str().unwrap()).await;

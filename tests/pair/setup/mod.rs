@@ -7,6 +7,7 @@ pub mod machine;
 mod monitoring;
 mod outgoing;
 mod pair_name;
+mod repairs;
 mod reverts;
 mod tokens;
 

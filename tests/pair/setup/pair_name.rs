@@ -8,7 +8,7 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio_rustls::TlsAcceptor;
 use tokio_rustls::rustls::ServerConfig;
 
-use super::machine::{Machine, tokens_in};
+use super::machine::{Machine, POLL, tokens_in};
 use crate::support::voters::run;
 
 #[test]
@@ -43,5 +43,21 @@ fn the_name_must_lead_to_this_pair_and_may_have_any_certificate() {
             () = balancer => unreachable!(),
             node = first.until("/api/v1/node", is_reached) => assert!(!node["troubles"].to_string().contains("way_in")),
         }
+    });
+}
+
+#[test]
+fn a_name_that_leads_to_one_node_is_a_problem_and_prevents_a_rehearsal() {
+    run(async {
+        let (first, welcome) = Machine::set_up(&["init"]).await;
+        let _phones = super::add_phones(&first).await;
+        first.configure(serde_json::json!({ "pair_address": { "test_name": true } })).await;
+        let (_second, _) = Machine::set_up(&["join", &tokens_in(&welcome)[0]]).await;
+        let (witness, _) = Machine::set_up(&["join", &tokens_in(&welcome)[1]]).await;
+        let (verdict, _) = witness.until_problem("name_of_one_node/node2").await;
+        assert!(!verdict["says"].to_string().contains("any one machine"), "{verdict}");
+        let is_named =
+            async || first.try_to_operate(&["ctl", "rehearse"]).await.unwrap_err().stderr.contains("only node1 has");
+        POLL.until_async("the refusal names it", is_named).await;
     });
 }

@@ -78,7 +78,7 @@ fn init_starts_a_node_without_systemd_and_overwrites_nothing() {
         let welcome = machine.run(&["init"]).await.unwrap();
         let after = |word: &str| welcome.split_whitespace().skip_while(|one| *one != word).nth(1).unwrap();
         let _process = Detached(after("process").parse().unwrap());
-        assert!(machine.run(&["init"]).await.unwrap_err().stderr.contains("set up already"));
+        assert!(machine.run(&["init"]).await.unwrap().contains("set up already, and its service runs"));
         let credentials = json!({ "name": after("Name"), "password": after("Password") });
         let (status, me) =
             ask(SocketAddr::new(machine.address, 8481), "", "POST", "/api/v1/sign-in", credentials).await;

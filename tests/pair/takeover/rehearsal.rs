@@ -1,18 +1,22 @@
-//! Rehearsals of a pair without an address. The case `standby` of `tests/trunk` has one with the real keepalived.
+//! Rehearsals of a pair without an address. The cases `standby` and `sites` of `tests/trunk` have the real keepalived.
 
-use lyncpin::client::RccUser;
+use std::net::SocketAddr;
+
+use lyncpin::client::{FrontEnd, FrontEndOptions, RccUser};
 use lyncpin::lab::pbx::Request;
+use lyncpin::lab::ports::free_address;
 use serde_json::Value;
+use tokio::net::TcpListener;
 
 use super::talk;
 use crate::support::http::ask;
-use crate::support::pair::{Pair, device, run};
+use crate::support::pair::{Beside, Pair, account, device, run};
 use crate::support::retry::{insist, sign_in};
 use crate::support::voters::{FIRST, Phones};
 use crate::support::wait::{WAIT, accept_if};
 
 const PATH: &str = "/api/v1/rehearsal";
-const PROMISE: &str = "survives the loss";
+const PROMISE: &str = "the loss of any one machine";
 
 async fn until_verdict(pair: &Pair, id: u32, is_wanted: impl Fn(&str) -> bool) {
     pair.until_ctl(id, &["check"], |verdict| is_wanted(&verdict.to_string())).await;
@@ -30,11 +34,19 @@ async fn rehearse(pair: &Pair, id: u32) -> Value {
     pair.until_ctl(id, &["rehearse"], |output| !output.to_string().contains("a rehearsal needs")).await
 }
 
-/// The simulated front end accepts no connections, so a moved session needs a request before it can send events.
-async fn refresh(users: &[RccUser]) {
-    for user in users {
-        insist(user, async || user.refresh().await).await;
-    }
+/// Two users of a front end, whose route names the returned address. It does not listen there yet.
+async fn behind_a_firewall(pair: &mut Pair) -> (Vec<RccUser>, FrontEnd, SocketAddr) {
+    let address = free_address().unwrap();
+    let record_route = [format!("<sip:{address};transport=tcp;lr>")].into();
+    let options = FrontEndOptions { record_route, repeats_on_flow_loss: true, ..FrontEndOptions::front_end("fe01") };
+    let front_end = pair.add_front_end(options).await;
+    (Vec::from([0, 1].map(|n| front_end.user(account(n)))), front_end, address)
+}
+
+async fn reachable_users(pair: &mut Pair) -> Vec<RccUser> {
+    let (users, front_end, address) = behind_a_firewall(pair).await;
+    front_end.listen(TcpListener::bind(address).await.unwrap());
+    users
 }
 
 async fn until_node_1_has(pair: &Pair, sessions: u64) {
@@ -45,7 +57,7 @@ async fn until_node_1_has(pair: &Pair, sessions: u64) {
 fn a_call_continues_through_a_rehearsal_whose_result_outlasts_its_node() {
     run(async {
         let mut pair = Pair::start(2).await;
-        let users = pair.users(2, 1).await;
+        let users = reachable_users(&mut pair).await;
         for user in &users {
             sign_in(user).await;
         }
@@ -68,7 +80,6 @@ fn a_call_continues_through_a_rehearsal_whose_result_outlasts_its_node() {
         pair.restart(1).await;
         until_verdict(&pair, 1, |verdict| verdict.contains(PROMISE)).await;
         assert!(until_ended(&pair, 1).await["passed_at_ms"].is_u64());
-        refresh(&users).await;
         pair.ask_pbx(Request::Hangup { device: device(0), call: None }).await;
         pair.views_are_true(&users).await;
     });
@@ -80,7 +91,7 @@ fn users_return_from_a_standby_that_lacks_their_phone_and_the_verdict_names_the_
         let (whole, partial) = (Phones::start(2).await, Phones::start(1).await);
         let links = |id| if id == 1 { whole.links() } else { partial.links() };
         let mut pair = Pair::start_with("wan", 2, false, Some((&links, &|number| number.to_string()))).await;
-        let users = pair.users(2, 1).await;
+        let users = reachable_users(&mut pair).await;
         pair.order(2, "drain").await;
         for user in &users {
             sign_in(user).await;
@@ -89,7 +100,6 @@ fn users_return_from_a_standby_that_lacks_their_phone_and_the_verdict_names_the_
         let failure = rehearse(&pair, 1).await["error"].to_string();
         assert!(failure.contains("node2 failed the rehearsal") && failure.contains(&device(1)), "{failure}");
         until_node_1_has(&pair, 2).await;
-        refresh(&users).await;
         whole.ask(Request::Ring { device: device(1), from: None }).await;
         whole.views_are_true(&users).await;
         let is_named = |verdict: &str| verdict.contains("node2: it failed the last rehearsal");
@@ -98,5 +108,63 @@ fn users_return_from_a_standby_that_lacks_their_phone_and_the_verdict_names_the_
         partial.ask(Request::AddDevices { first: (FIRST + 1).to_string(), count: 1 }).await;
         assert!(rehearse(&pair, 1).await["passed_at_ms"].is_u64());
         until_verdict(&pair, 3, |verdict| verdict.contains(PROMISE)).await;
+    });
+}
+
+/// All sessions and their connection are at node 1.
+async fn sign_in_at_node_1(pair: &Pair, users: &[RccUser], front_end: &FrontEnd) {
+    pair.leave(2);
+    WAIT.until("one connection is left", || front_end.flows().len() == 1).await;
+    for user in users {
+        sign_in(user).await;
+    }
+    pair.order(2, "switchover").await;
+    until_node_1_has(pair, 2).await;
+}
+
+#[test]
+fn a_rehearsal_moves_no_user_until_the_nodes_reach_the_front_end_and_then_needs_its_answer() {
+    run(async {
+        let mut pair =
+            Pair::start_beside("wan", 2, false, None, Beside { keepalive_s: 600, ..Beside::default() }).await;
+        let (users, front_end, address) = behind_a_firewall(&mut pair).await;
+        sign_in_at_node_1(&pair, &users, &front_end).await;
+        until_verdict(&pair, 3, |verdict| verdict.contains("failover is untested") && verdict.contains("All is well"))
+            .await;
+        let failure = rehearse(&pair, 1).await["error"].to_string();
+        assert!(
+            failure.contains(&format!("node2 failed the rehearsal: it cannot connect to the front end {address}")),
+            "{failure}"
+        );
+        assert_eq!(pair.count_logged(1, "sessions handed over"), 0);
+
+        // Moved sessions keep the front end's own connection, in both directions.
+        for (from, phone) in [(1, 0), (2, 1)] {
+            pair.order(from, "switchover").await;
+            pair.ask_pbx(Request::Ring { device: device(phone), from: None }).await;
+            pair.views_are_true(&users).await;
+        }
+
+        front_end.listen(TcpListener::bind(address).await.unwrap());
+        let passed = rehearse(&pair, 1).await;
+        assert!(passed["untested"].to_string().contains("from Lync to the standby"), "{passed}");
+        until_verdict(&pair, 3, |verdict| verdict.contains("The pair survives")).await;
+    });
+}
+
+#[test]
+fn undelivered_events_are_a_problem_and_a_takeover_that_serves_clients_is_a_test() {
+    run(async {
+        let mut pair = Pair::start(2).await;
+        let (users, front_end, address) = behind_a_firewall(&mut pair).await;
+        sign_in_at_node_1(&pair, &users, &front_end).await;
+        pair.kill(1);
+        pair.ask_pbx(Request::Ring { device: device(0), from: None }).await;
+        let problem = format!("front end 127.0.0.1 at port {}, so the events of 1 session wait", address.port());
+        until_verdict(&pair, 3, |verdict| verdict.contains(&problem)).await;
+        front_end.connect(pair.sip[&2]).await.unwrap();
+        insist(&users[0], async || users[0].refresh().await).await;
+        pair.restart(1).await;
+        until_verdict(&pair, 3, |verdict| verdict.contains("The pair survives")).await;
     });
 }

@@ -9,7 +9,7 @@ mod crm_token;
 mod history;
 mod recover;
 mod rehearse;
-mod restore;
+pub(super) mod restore;
 mod setup;
 mod table;
 mod trace;
@@ -32,6 +32,7 @@ pub(super) use self::call::{Call, Method, NodeOptions, escaped};
 use self::certificate::Certificate;
 use self::check::Check;
 use self::config::ConfigCommand;
+pub(super) use self::config::until_newest_is_in_use;
 use self::crm_token::CrmToken;
 use self::history::History;
 use self::recover::Recover;
@@ -100,7 +101,7 @@ pub enum What {
     Undrain,
     /// Move all users and the leadership to the other node; both nodes keep running.
     Switchover,
-    /// Prove the standby: move the users and the pair's address there, test the way in, and move them back.
+    /// Test the failover: move the users and the pair's address to the standby, see that their clients follow, and move them back.
     Rehearse,
     /// Reload the users file and the certificates now.
     Reload,

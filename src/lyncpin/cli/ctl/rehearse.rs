@@ -7,6 +7,7 @@ use lyncpin_site::pair_address::rehearsal::RehearsalView;
 use serde_json::json;
 
 use super::call::{Call, Method};
+use super::table::printable;
 use super::{Failed, print_json, read};
 
 const PATH: &str = "/api/v1/rehearsal";
@@ -32,6 +33,9 @@ pub(super) fn run(call: &Call, as_json: bool, out: &mut impl Write) -> Result<()
         Some(failure) => Err(Failed::Reason(failure)),
         None if view.passed_at_ms.is_none() => Err(Failed::Reason("this node has no result; ask the other".to_owned())),
         None if as_json => print_json(out, &json!(view)),
-        None => Ok(writeln!(out, "the rehearsal has passed; users waited at most {} ms", view.waited_ms)?),
+        None => {
+            writeln!(out, "the rehearsal has passed; users waited at most {} ms", view.waited_ms)?;
+            Ok(view.untested.iter().try_for_each(|what| writeln!(out, "not tested: {}", printable(what)))?)
+        }
     }
 }

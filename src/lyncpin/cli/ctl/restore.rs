@@ -8,7 +8,7 @@ use lyncpin_admin::RestoredView;
 
 use super::{Call, Failed, print_json, read};
 
-pub(super) fn run(
+pub(in crate::cli) fn run(
     call: &Call,
     path: &Path,
     also_removed: bool,

@@ -176,9 +176,10 @@ fn backup(out: &mut impl Write, node: &NodeView) -> io::Result<()> {
 
 /// Lists the problems that an administrator must fix, with their remedies.
 fn problems(out: &mut impl Write, site: &str, problems: &[Finding]) -> io::Result<()> {
-    problems.iter().try_for_each(|Finding { node, says, remedy, .. }| {
+    problems.iter().try_for_each(|Finding { node, says, remedy, runbook, .. }| {
         let whose = node.as_deref().unwrap_or(site);
-        writeln!(out, "\nTO FIX at {whose}: {}\n  -> {}", printable(says), printable(remedy))
+        writeln!(out, "\nTO FIX at {whose}: {}\n  -> {}", printable(says), printable(remedy))?;
+        runbook.iter().try_for_each(|entry| writeln!(out, "     More steps: {entry}"))
     })
 }
 

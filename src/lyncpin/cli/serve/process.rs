@@ -5,15 +5,18 @@ use std::error::Error;
 use std::pin::pin;
 use std::process::ExitCode;
 use std::sync::Arc;
+use std::time::Duration;
 
+use actix_rt::Arbiter;
 use lyncpin_admin::{AdminCommand, AdminServer, Backend};
+use lyncpin_node::actor::hang_watch::HangWatch;
 use lyncpin_node::runtime::spawn_blocking;
 use lyncpin_proto::config::PhonePage;
 use lyncpin_proto::config::site::Merged;
 use lyncpin_site::phone_page::server::serve_phone_page;
 use lyncpin_site::settings::NodeSettings;
 use tokio::task::LocalSet;
-use tracing::{info, warn};
+use tracing::{error, info, warn};
 
 use super::{Prepared, chain, prepare};
 use crate::cli::opening::while_starting;
@@ -126,6 +129,7 @@ impl Process {
         let is_demo = settings.is_none();
         // For the watchdog, a node without a quorum is healthy. A node whose session threads hang is not.
         let mut watchdog = pin!(notify::while_healthy(async || backend.threads_answer().await));
+        let _hang_watch = node.peers.as_ref().and_then(|_| exit_at_a_hang(&backend));
         let mut mode_changes = pin!(self.membership.until_mode_changes(&node));
         let mut settings_change = pin!(next_trial(&backend, settings));
         loop {
@@ -175,6 +179,19 @@ impl Process {
             }
         }
     }
+}
+
+/// The other node can serve the users of a thread that hangs, but only when this process has given up its lease.
+fn exit_at_a_hang(backend: &NodeBackend) -> Option<HangWatch> {
+    let exit = || {
+        // The log may be what hangs. Err: the line is lost.
+        let _ = std::thread::Builder::new()
+            .spawn(|| error!("exiting: a thread hangs, so the other node takes over; check the disks, or report it"));
+        std::thread::sleep(Duration::from_millis(100));
+        end_at_once()
+    };
+    let watch = HangWatch::start(backend.threads().chain([Arbiter::current()]), exit);
+    watch.inspect_err(|reason| warn!(%reason, "a thread that hangs would not be noticed")).ok()
 }
 
 /// Waits for new settings, and reads the files that they need while the present gateway still serves.

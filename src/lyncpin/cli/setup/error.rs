@@ -22,9 +22,25 @@ pub(super) enum SetupError {
     #[error("this machine's address cannot be determined: name it with --address")]
     NoAddress,
     #[error(
-        "this machine was set up with the address {former}. Run `lyncpin set-address {new}`, then repeat the command"
+        "this machine has the files of {name}, but not its address {former}. If it is a copy of {name}, empty it \
+         (docs/operate/recovery.md#empty-a-machine). If {name} has moved here, run `lyncpin set-address {new}`. Then \
+         repeat the command"
     )]
-    OtherAddress { former: String, new: IpAddr },
+    OtherAddress { name: String, former: IpAddr, new: String },
+    #[error("{}: {source}", .file.display())]
+    Unreadable { file: PathBuf, source: io::Error },
+    #[error("{} is neither a recovery key nor an archive that contains one", .0.display())]
+    NoKey(PathBuf),
+    #[error(
+        "nothing was changed: the backup's passwords need the recovery key {id}.key. Name it with --key. If it is lost, \
+         add --without-key"
+    )]
+    KeyMissing { id: String },
+    #[error(
+        "nothing was changed: this machine is set up already. Empty it first (docs/operate/recovery.md#empty-a-machine), \
+         or add the backup to its data with `lyncpin ctl restore`"
+    )]
+    NotEmpty,
     #[error(
         "this machine was not set up by `lyncpin init` or `lyncpin join`: see \
          docs/operate/recovery.md#changing-an-address"
@@ -52,7 +68,7 @@ pub(super) enum SetupError {
     PairAddress(#[from] AddressError),
     #[error(
         "the service runs, but does not answer at the pair's address {address}: {reason}. See \
-         docs/install/address.md#if-it-fails, then repeat the command"
+         docs/install/address.md#if-it-fails, or change pair_address.ip with `lyncpin ctl config`. Then repeat the command"
     )]
     AddressSilent { address: IpAddr, reason: String },
     #[error(transparent)]
@@ -67,11 +83,11 @@ pub(super) enum SetupError {
     /// With the node's own text.
     #[error("{reason}")]
     Refused { reason: String },
-    #[error("the service does not start; see {log}, then repeat the command")]
+    #[error("the service does not start. Fix the cause, then repeat the command. {log}")]
     NotStarted { log: String },
     #[error(
-        "this machine does not vote yet; see {log}. All machines must reach each other on port 7400. \
-         Repeat the command to wait again"
+        "this machine does not vote yet. All machines must reach each other on port 7400. \
+         Repeat the command to wait again. {log}"
     )]
     NotVoting { log: String },
     #[error(transparent)]

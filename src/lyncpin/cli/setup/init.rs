@@ -24,8 +24,9 @@ use serde_json::{Map, Value, json};
 use super::error::SetupError;
 use super::installation::{Installation, MachineOptions};
 use super::machine_file::MachineFile;
+use super::restore::RestoreOptions;
 use super::service::Service;
-use crate::cli::ctl::{Call, Failed, Method, create_join_token, exit_status, read};
+use crate::cli::ctl::{Call, Failed, Method, create_join_token, exit_status, read, restore, until_newest_is_in_use};
 
 const ADMINISTRATOR: &str = "admin";
 const ACCOUNTS: &str = "/api/v1/accounts";
@@ -49,6 +50,8 @@ pub struct Init {
     #[arg(long, value_name = "NETWORK")]
     allow: Vec<Network>,
     #[command(flatten)]
+    restore: RestoreOptions,
+    #[command(flatten)]
     machine: MachineOptions,
 }
 
@@ -58,23 +61,43 @@ impl Init {
     }
 
     fn execute(&self, out: &mut impl Write) -> Result<(), Failed> {
+        let keys = self.restore.checked_keys()?;
         let installation = Installation::open(&self.machine, MachineRole::Node)?;
         if installation.earlier_authority()?.is_none() {
+            self.restore.mark(&installation)?;
             self.write_files(&installation)?;
         }
+        self.restore.check_mark(&installation)?;
         installation.check_address(&self.machine)?;
+        SettingsFolder::of(&installation.data_dir)
+            .add_keys(keys)
+            .and_then(|()| installation.repair())
+            .map_err(SetupError::Io)?;
         let service = Service::of(&installation);
         if self.machine.no_start {
             return service.print_how_to_start(out);
         }
         let call = service.start(out)?;
-        if !read::<Vec<AccountView>>(call.get(ACCOUNTS)?)?.is_empty() {
-            return Err(SetupError::IsSetUp(installation.config()).into());
+        let restored = match &self.restore.backup {
+            Some(backup) => restore::run(&call, backup, false, false, out),
+            None if has_accounts(&call)? => {
+                let message = "This machine is set up already, and its service runs. No setting was changed.";
+                return Ok(writeln!(out, "{message}\nTo begin again, see docs/operate/recovery.md#empty-a-machine.")?);
+            }
+            None => Ok(()),
+        };
+        // If parts of a backup were skipped, they are listed, and the pair still needs its other machines.
+        if !matches!(restored, Ok(()) | Err(Failed::Reported)) {
+            return restored;
+        }
+        if self.restore.backup.is_some() {
+            until_newest_is_in_use(&call)?;
+            service.start(out)?;
         }
         if let Some(address) = Merged::load(&installation.config()).checked.config.pair_address.ip {
             wait_for_address(address, &call)?;
         }
-        welcome(&installation, &call, out)
+        welcome(&installation, &call, out).and(restored)
     }
 
     fn write_files(&self, installation: &Installation) -> Result<(), SetupError> {
@@ -156,9 +179,15 @@ fn wait_for_address(address: IpAddr, call: &Call) -> Result<(), Failed> {
 fn welcome(installation: &Installation, call: &Call, out: &mut impl Write) -> Result<(), Failed> {
     let node = create_join_token(call, MachineRole::Node, None)?.command;
     let witness = create_join_token(call, MachineRole::Witness, None)?.command;
-    let password = (0..4).map(|_| readable_random::<5>()).collect::<io::Result<Vec<_>>>()?.join("-");
-    let account = json!({ "name": ADMINISTRATOR, "role": Role::Administrator, "password": password });
-    call.send(Method::Post, ACCOUNTS, account.to_string().as_bytes())?;
+    let (next, account) = if has_accounts(call)? {
+        ("Sign in with an account of the backup", String::new())
+    } else {
+        let password = create_administrator(call)?;
+        (
+            "Open its admin page to connect your phone system",
+            format!("\n  Name         {ADMINISTRATOR}\n  Password     {password}"),
+        )
+    };
     let config = Merged::load(&installation.config()).checked.config;
     let machine = config.own_machine();
     let own_host = machine.as_ref().map_or("localhost", |machine| machine.host());
@@ -170,11 +199,9 @@ fn welcome(installation: &Installation, call: &Call, out: &mut impl Write) -> Re
     let authority = installation.credentials.folder.path(PairFile::Authority);
     Ok(writeln!(
         out,
-        "Lyncpin is running. Open its admin page to connect your phone system:
+        "Lyncpin is running. {next}:
 
-  Admin page   {admin_page}
-  Name         {ADMINISTRATOR}
-  Password     {password}
+  Admin page   {admin_page}{account}
   Phone page   {phone_page}
 
 Browsers warn until they trust {}.
@@ -190,6 +217,18 @@ On the witness:
 Each command works once, within 24 hours. `lyncpin ctl join-token` creates new ones.",
         authority.display()
     )?)
+}
+
+fn has_accounts(call: &Call) -> Result<bool, Failed> {
+    Ok(!read::<Vec<AccountView>>(call.get(ACCOUNTS)?)?.is_empty())
+}
+
+/// Returns the password.
+fn create_administrator(call: &Call) -> Result<String, Failed> {
+    let password = (0..4).map(|_| readable_random::<5>()).collect::<io::Result<Vec<_>>>()?.join("-");
+    let account = json!({ "name": ADMINISTRATOR, "role": Role::Administrator, "password": password });
+    call.send(Method::Post, ACCOUNTS, account.to_string().as_bytes())?;
+    Ok(password)
 }
 
 /// Five random bits for each character. Characters that look alike are left out.

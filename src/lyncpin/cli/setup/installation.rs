@@ -3,22 +3,23 @@
 use std::fs::{self, DirBuilder, Permissions};
 use std::io::{self, Write};
 use std::net::{IpAddr, SocketAddr, TcpListener};
-use std::os::unix::fs::{DirBuilderExt, MetadataExt, PermissionsExt, fchown};
+use std::os::unix::fs::{DirBuilderExt, MetadataExt, PermissionsExt, chown, fchown};
 use std::path::{Path, PathBuf};
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use clap::Args;
 use lyncpin_node::transport::source_address;
-use lyncpin_proto::config::{Machine, PairFile, PairFolder, load, write_private_with};
+use lyncpin_proto::config::{Cluster, Machine, PairFile, PairFolder, load, write_private_with};
 use lyncpin_site::setup::credentials::{Credentials, page_names};
 use lyncpin_site::setup::token::MachineRole;
 use lyncpin_site::setup::{ADMIN_PORT, JOIN_PORT, PHONE_PAGE_PORT, SIP_PORT, VOTER_PORT, random_bytes};
 use rustix::fs::{Access, access};
+use rustix::process::geteuid;
 
 use super::error::SetupError;
 use super::machine_file::{ADMIN_TOKEN, MachineFile, ctl_address};
-use crate::cli::installed::{CONFIG_DIR, DATA_DIR, config_name, restore_ownership};
+use crate::cli::installed::{CONFIG_DIR, DATA_DIR, config_name, package_user, restore_ownership};
 
 /// One of these is in the data folder of a voter or a single node that has run.
 const STORES: [&str; 2] = ["identity.json", "site"];
@@ -123,26 +124,53 @@ impl Installation {
         key.map_or(Ok(()), |key| self.credentials.folder.write(PairFile::AuthorityKey, key))
     }
 
-    /// The last step: after it, the service can start.
+    /// The last step: after it and [`Self::repair`], the service can start.
     pub fn complete(&self, file: &MachineFile) -> Result<(), SetupError> {
         let draft = self.config().with_extension("new");
-        self.write_for_service(&self.config_dir.join(ADMIN_TOKEN), &URL_SAFE_NO_PAD.encode(random_bytes::<32>()?))?;
+        self.write_token()?;
         self.write_for_service(&draft, &file.text(&self.data_dir))?;
         if self.role == MachineRole::Node {
             self.credentials.renew_page(&page_names(&load(&draft).config, &file.address.to_string()))?;
         }
-        restore_ownership(&self.data_dir)?;
         Ok(fs::rename(draft, self.config())?)
     }
 
-    /// Refuses a repeated set-up that names another address: its files would stay as they are.
+    /// Refuses a repeated set-up at another address: its files would stay as they are, and may be a copy.
     pub fn check_address(&self, options: &MachineOptions) -> Result<(), SetupError> {
-        match (load(&self.config()).config.own_machine(), options.address) {
-            (Some(own), Some(new)) if own.host().parse() != Ok(new) => {
-                Err(SetupError::OtherAddress { former: own.host().to_owned(), new })
+        let Some(own) = load(&self.config()).config.own_machine() else { return Ok(()) };
+        match own.host().parse() {
+            Ok(former)
+                if TcpListener::bind(SocketAddr::new(former, 0)).is_err()
+                    || options.address.is_some_and(|new| new != former) =>
+            {
+                let new = options.address.map_or_else(|| "IP".to_owned(), |new| new.to_string());
+                Err(SetupError::OtherAddress { name: Cluster::voter_name(own.number), former, new })
             }
             _ => Ok(()),
         }
+    }
+
+    /// Lets the service use its folder and its files, and replaces a missing token. A new disk belongs to root.
+    pub fn repair(&self) -> io::Result<()> {
+        let token = self.config_dir.join(ADMIN_TOKEN);
+        if !token.exists() {
+            self.write_token()?;
+        }
+        if self.is_package && geteuid().is_root() {
+            if let (0, Some((user, group))) = (fs::metadata(&self.data_dir)?.uid(), package_user()) {
+                chown(&self.data_dir, Some(user), Some(group))?;
+            }
+            fs::set_permissions(&self.data_dir, Permissions::from_mode(0o700))?;
+            for (path, mode) in [(&self.config_dir, 0o750), (&self.config(), 0o640), (&token, 0o640)] {
+                chown(path, None, Some(fs::metadata(&self.data_dir)?.gid()))?;
+                fs::set_permissions(path, Permissions::from_mode(fs::metadata(path)?.mode() | mode))?;
+            }
+        }
+        restore_ownership(&self.data_dir)
+    }
+
+    fn write_token(&self) -> io::Result<()> {
+        self.write_for_service(&self.config_dir.join(ADMIN_TOKEN), &URL_SAFE_NO_PAD.encode(random_bytes::<32>()?))
     }
 
     /// Replaces the list of the machines and the configuration. A node's pages get a certificate for `names`.

@@ -1,15 +1,15 @@
 //! `lyncpin join`: sets up a further machine, or one that replaces a lost one.
 
 use std::io::{self, Write};
-use std::net::{SocketAddr, TcpListener};
+use std::net::{IpAddr, SocketAddr, TcpListener, TcpStream};
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
 use clap::Args;
 use lyncpin_admin::ClusterView;
-use lyncpin_node::store::cluster_node::FEATURE_LEVEL;
-use lyncpin_proto::config::PairFile;
+use lyncpin_node::store::cluster_node::{FEATURE_LEVEL, timers_of};
 use lyncpin_proto::config::site::SettingsFolder;
+use lyncpin_proto::config::{PairFile, load};
 use lyncpin_site::setup::admission::{AUTHORITY_PATH, Admission, JOIN_PATH, JoinRequest};
 use lyncpin_site::setup::token::{Fingerprint, JoinToken};
 use lyncpin_site::setup::{JOIN_PORT, VOTER_PORT};
@@ -23,6 +23,7 @@ use super::installation::{Installation, MachineOptions};
 use super::machine_file::MachineFile;
 use super::service::Service;
 use crate::cli::ctl::{Failed, exit_status, read};
+use crate::gateway::distance_remedy;
 
 /// The time limit of one request, and of the retries while the node starts or applies settings.
 const TIMEOUT: Duration = Duration::from_secs(30);
@@ -52,6 +53,10 @@ impl Join {
                 writeln!(out, "This machine has its files already.")?;
             }
             Some(_) => return Err(SetupError::IsSetUp(installation.config()).into()),
+        }
+        installation.repair().map_err(SetupError::Io)?;
+        if let Some(warning) = distance_warning(&installation, token.node) {
+            writeln!(out, "{warning}")?;
         }
         let service = Service::of(&installation);
         if self.machine.no_start {
@@ -94,6 +99,20 @@ impl Join {
         }
         installation.complete(&MachineFile { role: token.role, number, address, shared })
     }
+}
+
+/// A connection takes one round trip. The quickest of three counts.
+fn distance_warning(installation: &Installation, node: IpAddr) -> Option<String> {
+    let connect = |_| {
+        let started_at = Instant::now();
+        TcpStream::connect_timeout(&SocketAddr::new(node, VOTER_PORT), RETRY_DELAY * 2)
+            .ok()
+            .map(|_| started_at.elapsed())
+    };
+    let timers = timers_of(load(&installation.config()).config.cluster.pace);
+    let round_trip = (0..3).filter_map(connect).min().filter(|time| !timers.carry(*time))?;
+    let (ms, remedy) = (round_trip.as_millis(), distance_remedy(round_trip));
+    Some(format!("Warning: the round trip to {node} takes {ms} ms, which is too long for the pace; {remedy}."))
 }
 
 /// The server is not verified, so this sends nothing secret. The caller must compare the result with the token.
@@ -140,7 +159,9 @@ fn next_step(cluster: &ClusterView) -> &'static str {
     match (nodes, cluster.nodes.len() - nodes) {
         (..2, _) => "Join the second node next. Until then, no machine can take over.",
         (_, 0) => "Join the witness next. Until then, clients must sign in again if a node fails.",
-        _ if has_address => "All three machines have joined.",
+        _ if has_address => {
+            "All three machines have joined. Test the failover next: run `lyncpin ctl rehearse` on a node."
+        }
         _ => "All three machines have joined. The pair needs one address next: see docs/install/address.md.",
     }
 }

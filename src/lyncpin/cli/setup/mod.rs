@@ -1,13 +1,14 @@
 //! `lyncpin init` and `lyncpin join`: set up the machines of a pair without an edited or copied file.
 //!
-//! Both write the configuration last. If it is missing, a repeated command begins again; otherwise it only starts the
-//! service and completes the remaining steps.
+//! Both write the configuration last. If it is missing, a repeated command begins again; otherwise it repairs the owners
+//! of the files, starts the service, and completes the remaining steps.
 
 mod error;
 mod init;
 mod installation;
 mod join;
 mod machine_file;
+mod restore;
 mod service;
 mod set_address;
 

@@ -1,5 +1,6 @@
 //! Starts the service of a machine that was set up, and waits until it votes.
 
+use std::collections::BTreeSet;
 use std::fs::{self, OpenOptions};
 use std::io::{self, Write};
 use std::os::unix::fs::{MetadataExt, OpenOptionsExt};
@@ -22,6 +23,7 @@ use crate::cli::ctl::{Call, Failed, NodeOptions, read};
 const VOTING_TIMEOUT: Duration = Duration::from_secs(120);
 const PAGE_SOCKET: &str = "lyncpin-page.socket";
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
+const LINES_SHOWN: usize = 5;
 
 pub(super) struct Service<'a> {
     installation: &'a Installation,
@@ -59,10 +61,10 @@ impl<'a> Service<'a> {
         let started_at = Instant::now();
         while !status().is_some_and(|node| has_joined(&node)) {
             if child.as_mut().is_some_and(|child| !matches!(child.try_wait(), Ok(None))) {
-                return Err(SetupError::NotStarted { log: self.log() }.into());
+                return Err(SetupError::NotStarted { log: self.last_lines() }.into());
             }
             if started_at.elapsed() > VOTING_TIMEOUT {
-                return Err(SetupError::NotVoting { log: self.log() }.into());
+                return Err(SetupError::NotVoting { log: self.last_lines() }.into());
             }
             std::thread::sleep(POLL_INTERVAL);
         }
@@ -79,7 +81,7 @@ impl<'a> Service<'a> {
             .status()
             .is_ok_and(|status| status.success())
         {
-            return Err(SetupError::NotStarted { log: self.log() }.into());
+            return Err(SetupError::NotStarted { log: self.last_lines() }.into());
         }
         Ok(writeln!(out, "The service restarts. `lyncpin ctl status` shows the address when the pair has stored it.")?)
     }
@@ -91,7 +93,7 @@ impl<'a> Service<'a> {
                 if self.needs_page_socket() && !is_running && !enable(PAGE_SOCKET)?.success() {
                     return Err(SetupError::PagePortsTaken);
                 }
-                if enable(unit)?.success() { Ok(None) } else { Err(SetupError::NotStarted { log: self.log() }) }
+                if enable(unit)?.success() { Ok(None) } else { Err(SetupError::NotStarted { log: self.last_lines() }) }
             }
             None if is_running => Ok(None),
             None => {
@@ -127,6 +129,22 @@ impl<'a> Service<'a> {
     fn log_file(&self) -> PathBuf {
         let folder = if self.installation.is_package { Path::new("/var/log") } else { &self.installation.config_dir };
         folder.join("lyncpin.log")
+    }
+
+    /// What the service has printed last, without the repetitions of its restarts.
+    fn last_lines(&self) -> String {
+        let read = match self.unit {
+            // Not by unit: journald cannot name that of a process which has already exited.
+            Some(_) => Command::new("journalctl")
+                .args(["--quiet", "--output=cat", "--lines=100", "--identifier=lyncpin"])
+                .output(),
+            None => Command::new("tail").args(["-n", "100"]).arg(self.log_file()).output(),
+        };
+        let text = read.map(|read| String::from_utf8_lossy(&read.stdout).into_owned()).unwrap_or_default();
+        let mut seen = BTreeSet::new();
+        let lines = text.lines().rev().filter(|line| !line.contains(r#""level":"INFO""#) && !line.is_empty());
+        let lines = Vec::from_iter(lines.take_while(|line| seen.insert(*line)).take(LINES_SHOWN));
+        lines.iter().rfold(format!("Its log is {}:", self.log()), |text, line| format!("{text}\n  {line}"))
     }
 
     fn log(&self) -> String {

@@ -5,6 +5,22 @@ use lyncpin_node::actor::node::Node;
 use lyncpin_node::actor::node::recent_attempts::Attempt;
 use lyncpin_proto::alert_name::AlertName;
 use lyncpin_proto::machine::attempts::AllFailed;
+use lyncpin_proto::text::plural::counted;
+
+pub(super) fn undelivered_events(node: &Node) -> Option<TroubleView> {
+    let ((host, port), sessions) =
+        node.hops.front_ends.unreached().into_iter().max_by_key(|(_, sessions)| *sessions)?;
+    Some(TroubleView {
+        what: AlertName::EventsUndelivered.into(),
+        says: format!(
+            "it cannot connect to the front end {host} at port {port}, so the events of {} wait",
+            counted(sessions, "session")
+        ),
+        remedy: format!(
+            "check that the front end runs, its name in DNS, and that both nodes may connect to its port {port}. The log has the reason"
+        ),
+    })
+}
 
 pub(super) fn alerts(node: &Node) -> impl Iterator<Item = TroubleView> {
     const SEE_REFUSALS: &str = "`lyncpin ctl refusals` lists each reason with its remedy";

@@ -14,7 +14,7 @@ mod revert_troubles;
 mod session_summary;
 mod session_views;
 pub(super) mod starting;
-mod store_troubles;
+pub(super) mod store_troubles;
 mod trace_target;
 pub(super) mod witness;
 
@@ -121,6 +121,10 @@ impl NodeBackend {
         join_all(pending).await.into_iter().all(|answers| answers)
     }
 
+    pub(crate) fn threads(&self) -> impl Iterator<Item = ArbiterHandle> {
+        self.arbiters.iter().cloned()
+    }
+
     /// Resolves when it is this node's turn to replace its gateway by one with these settings.
     pub(crate) async fn next_settings(&self) -> Arc<Merged> {
         self.features.settings.next_settings().await
@@ -165,7 +169,7 @@ impl Backend for NodeBackend {
         alerts.extend(self.data_dir.as_deref().and_then(store_troubles::full_disk));
         alerts.extend(self.certificates.expiries().into_iter().filter_map(TroubleView::for_expiry));
         alerts.extend(node.pair.iter().flat_map(clocks::troubles));
-        alerts.extend(centre_alerts(node).chain(attempts::alerts(node)));
+        alerts.extend(centre_alerts(node).chain(attempts::alerts(node)).chain(attempts::undelivered_events(node)));
         for feature in self.features.iter() {
             feature.describe(&mut service);
             alerts.extend(feature.alerts());

@@ -64,11 +64,11 @@ impl PeerHandler for PeerRequests {
                     serde_json::to_vec(&executing.await.map_err(|error| error.to_string())?)
                 }
                 PeerRequest::Services => serde_json::to_vec(&backend.features.phone_check.own_services()),
-                PeerRequest::Rehearse { is_return } => {
+                PeerRequest::Rehearsal(step) => {
                     let rehearsal = (&*backend as &dyn Backend).feature::<Rehearsal>();
                     let rehearsal = rehearsal.map_err(|error| error.to_string())?;
-                    let moving = spawn_task(async move { rehearsal.move_users(is_return).await });
-                    serde_json::to_vec(&moving.await.map_err(|error| error.to_string())?)
+                    let answering = spawn_task(async move { rehearsal.answer(step).await });
+                    serde_json::to_vec(&answering.await.map_err(|error| error.to_string())?)
                 }
             };
             answer.map_err(|error| error.to_string())

@@ -2,8 +2,10 @@
 
 use std::io::ErrorKind;
 use std::path::Path;
+use std::time::Duration;
 
 use lyncpin_admin::TroubleView;
+use lyncpin_cluster::timers::Timers;
 use lyncpin_node::disk_space::require_space;
 use lyncpin_node::store::cluster_node::health::StoreProblem;
 use lyncpin_proto::alert_name::AlertName;
@@ -19,6 +21,7 @@ pub(super) fn store_troubles(problems: &[StoreProblem], witness: Option<&str>) -
     let mut troubles = Vec::new();
     let mut ways = Vec::new();
     let mut cuts = Vec::new();
+    let mut farthest = None;
     let mut spares_nodes = true;
     for problem in problems {
         let (name, reason, remedy) = match problem {
@@ -32,6 +35,10 @@ pub(super) fn store_troubles(problems: &[StoreProblem], witness: Option<&str>) -
             }
             StoreProblem::AllPacketsLost { from, to } => {
                 cuts.push(format!("from {from} to {to}"));
+                continue;
+            }
+            StoreProblem::TooFar { from, to, round_trip } => {
+                farthest = farthest.max(Some((*round_trip, from, to)));
                 continue;
             }
         };
@@ -49,7 +56,23 @@ pub(super) fn store_troubles(problems: &[StoreProblem], witness: Option<&str>) -
             remedy: "check the firewall, the routes and the MTU between them. Stop no machine until then".to_owned(),
         });
     }
+    troubles.extend(farthest.map(|(round_trip, from, to)| TroubleView {
+        what: AlertName::VotersFar.into(),
+        says: format!(
+            "the round trip between {from} and {to} takes {} ms, which is too long for the pace",
+            round_trip.as_millis()
+        ),
+        remedy: distance_remedy(round_trip),
+    }));
     troubles
+}
+
+pub(crate) fn distance_remedy(round_trip: Duration) -> String {
+    if Timers::WAN.carry(round_trip) {
+        "set pace = \"wan\" in [cluster] of all three machines, and restart them one at a time".to_owned()
+    } else {
+        format!("use a nearer machine, because even pace = \"wan\" allows only {} ms", Timers::WAN.round_trip_max_ms())
+    }
 }
 
 pub(super) fn full_disk(data_dir: &Path) -> Option<TroubleView> {
@@ -74,6 +97,18 @@ mod tests {
     fn two_machines_without_a_connection_are_named() {
         let apart = StoreProblem::AllPacketsLost { from: "node2".into(), to: "node3".into() };
         assert_eq!(worded(&[apart]), ["voters_apart: there is no connection from node2 to node3"]);
+    }
+
+    #[test]
+    fn the_longest_round_trip_is_named_with_the_setting() {
+        let far = |ms| StoreProblem::TooFar {
+            from: "node2".into(),
+            to: "node3".into(),
+            round_trip: Duration::from_millis(ms),
+        };
+        let [trouble] = &store_troubles(&[far(120), far(160)], None)[..] else { panic!("one trouble") };
+        assert!(trouble.says.contains("takes 160 ms") && trouble.remedy.starts_with("set pace = \"wan\""));
+        assert!(store_troubles(&[far(400)], None)[0].remedy.starts_with("use a nearer machine"));
     }
 
     #[test]

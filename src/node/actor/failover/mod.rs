@@ -1,6 +1,7 @@
 //! Moves sessions to another node, after a failure or as planned.
 
 pub mod handover;
+pub(super) mod kept_flows;
 mod lookouts;
 pub(crate) mod reports;
 pub mod successor;

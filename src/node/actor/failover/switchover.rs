@@ -15,16 +15,18 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use futures_util::{StreamExt, stream};
 use lyncpin_proto::id::SessionId;
+use lyncpin_proto::machine::input::FlowId;
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::Instant;
 use tracing::{info, warn};
 
+use crate::actor::failover::kept_flows::KeptFlow;
 use crate::actor::failover::takeover;
 use crate::actor::messages::StopOutcome;
 use crate::actor::node::Node;
 use crate::actor::node::call_service::Family;
 use crate::actor::node::last_takeover::Takeover;
-use crate::actor::router::relay::{Offer, PeerMessage, RelayError, Taking, send_to_successor};
+use crate::actor::router::relay::{self, Offer, PeerMessage, RelayError, Taking, send_to_successor};
 use crate::actor::{record, router};
 
 /// Sessions that move at the same time. With more, each waits longer for the others to start; with fewer, the switchover
@@ -125,8 +127,8 @@ pub async fn hand_over_some(
     all
 }
 
-/// A session that has stopped, and the receiver of the successor's answer.
-type Offered = (Offer, oneshot::Sender<Result<Taking, OfferError>>);
+/// A session that has stopped, its client's flow, and the receiver of the successor's answer.
+type Offered = (Offer, FlowId, oneshot::Sender<Result<Taking, OfferError>>);
 
 /// Why the successor has not confirmed an offer. The session's record shows which node owns it.
 #[derive(Debug, thiserror::Error)]
@@ -145,10 +147,10 @@ async fn offer_in_groups(node: &Arc<Node>, successor: &str, family: Family, mut 
     // Calls are offered singly, as every version with a trunk expects them.
     let (mut group, mut has_groups) = (Vec::new(), family == Family::Sessions);
     while offered.recv_many(&mut group, IN_FLIGHT_MAX).await > 0 {
-        let (offers, callers): (Vec<Offer>, Vec<_>) = group.drain(..).unzip();
+        let (offers, flows, callers): (Vec<Offer>, Vec<FlowId>, Vec<_>) = group.drain(..).collect();
         let mut answers = Vec::new();
         if has_groups {
-            match send_to_successor(node, successor, PeerMessage::TakeAll { offers: offers.clone() }).await {
+            match offer_all(node, successor, &offers, flows).await {
                 Ok(taking) => answers = offers.iter().map(|_| Ok(taking)).collect(),
                 // An older version. If the group was taken nevertheless, the offers below are refused.
                 Err(_) => has_groups = false,
@@ -164,6 +166,18 @@ async fn offer_in_groups(node: &Arc<Node>, successor: &str, family: Family, mut 
             let _ = caller.send(answer.map_err(OfferError::Relay));
         }
     }
+}
+
+async fn offer_all(
+    node: &Arc<Node>,
+    successor: &str,
+    offers: &[Offer],
+    flows: Vec<FlowId>,
+) -> Result<Taking, RelayError> {
+    let kept = offers.iter().zip(flows).filter_map(|(offer, flow)| KeptFlow::of(node, &offer.session, flow, successor));
+    let kept = serde_json::to_vec(&Vec::from_iter(kept)).map_err(|_| RelayError::Encode)?;
+    let message = PeerMessage::TakeAll { offers: offers.to_vec() }.with(&kept);
+    relay::send(node, successor, message.ok_or(RelayError::Encode)?).await
 }
 
 async fn switch_over_all(
@@ -213,13 +227,15 @@ async fn switch_over_one(
     is_wanted: impl Fn() -> bool,
 ) -> Option<Result<Duration, OfferError>> {
     let mut asks = 0;
-    let (switching_over, version, stopped) = loop {
+    let (switching_over, version, flow, stopped) = loop {
         let entry = node.routes_of(id).session(id)?;
         asks += 1;
         // Begins before the session stops: messages that arrive from then on must be queued.
         let switching_over = SwitchingOver::begin(node, id);
         match entry.stop_for_switchover(asks > STOP_ATTEMPTS).await {
-            StopOutcome::At { version } => break (switching_over, version, Instant::now()),
+            StopOutcome::At { version } => {
+                break (switching_over, version, entry.last_flows.received(), Instant::now());
+            }
             StopOutcome::Busy => {
                 switching_over.ends();
                 if !is_wanted() {
@@ -235,7 +251,7 @@ async fn switch_over_one(
     };
     let (caller, answer) = oneshot::channel();
     // Err: the switchover was dropped, and `answer` reports that.
-    let _ = offers.send((Offer { session: id.clone(), version }, caller)).await;
+    let _ = offers.send((Offer { session: id.clone(), version }, flow, caller)).await;
     let taken = answer.await.unwrap_or_else(|error| Err(error.into()));
     let delay = stopped.elapsed();
     let is_gone = matches!(taken, Ok(Taking::Taken)) && is_owned_elsewhere(node, id).await;
@@ -250,6 +266,9 @@ async fn switch_over_one(
         return Some(Ok(delay));
     }
     node.counters.count(counters, "kept");
+    if Family::of(id) == Family::Sessions {
+        node.routes.write().router.keep_flow(id, flow);
+    }
     router::start(node, id);
     Some(Err(match taken {
         Ok(taking) => OfferError::NotTaken(taking),

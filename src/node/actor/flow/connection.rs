@@ -42,6 +42,9 @@ pub(super) async fn run_connection(node: Arc<Node>, stream: Stream, handle: Flow
     let end = flow::run(&mut stream, &handle, node.flow_options, &node.tap, |message| {
         let counter = if message.method().is_some() { &node.counters.requests } else { &node.counters.responses };
         counter.fetch_add(1, Ordering::Relaxed);
+        if handle.local.is_some() && message.method() == Some("INFO") {
+            node.hops.front_ends.requests.fetch_add(1, Ordering::Relaxed);
+        }
         router::receive(&node, handle.id, message);
     })
     .await;

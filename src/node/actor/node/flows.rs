@@ -137,6 +137,12 @@ impl Flows {
         self.lock().accepted().count()
     }
 
+    /// Whether one of these connections has carried a message of a session. A test of the port carries none.
+    #[doc(hidden)]
+    pub fn is_used_by_a_client(&self) -> bool {
+        self.lock().accepted().any(|handle| handle.outgoing.is_used())
+    }
+
     /// The addresses that have opened these connections.
     #[doc(hidden)]
     pub fn accepted_from(&self) -> BTreeSet<IpAddr> {

@@ -11,6 +11,8 @@ use lyncpin_proto::machine::input::FlowId;
 use parking_lot::{Mutex, MutexGuard};
 use tokio::time::Instant;
 
+use super::front_ends::FrontEnds;
+
 /// Messages that can wait for one connection to be opened.
 const WAITING_MAX: usize = 4_096;
 /// After a failed attempt, a front end is not tried again for this long, even if many sessions need it.
@@ -41,7 +43,11 @@ pub struct Wanted {
 
 /// Hops to which no flow leads.
 #[derive(Default)]
-pub struct Hops(Mutex<HashMap<NextHop, Connecting>>);
+pub struct Hops {
+    connecting: Mutex<HashMap<NextHop, Connecting>>,
+    #[doc(hidden)]
+    pub front_ends: FrontEnds,
+}
 
 /// A hop to which no flow leads.
 #[derive(Default)]
@@ -56,7 +62,7 @@ struct Connecting {
 
 impl Hops {
     fn lock(&self) -> MutexGuard<'_, HashMap<NextHop, Connecting>> {
-        self.0.lock()
+        self.connecting.lock()
     }
 
     /// Queues a message until a connection is open. `Ok(true)`: the caller must open one. `Err`: no connection

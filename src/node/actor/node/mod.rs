@@ -4,6 +4,7 @@ pub mod call_service;
 pub mod dialog_services;
 pub mod far_flows;
 pub mod flows;
+pub mod front_ends;
 pub mod gates;
 pub mod hops;
 pub mod last_takeover;

@@ -12,7 +12,7 @@ pub const PAGE_AGENT: &str = "Lyncpin-phone-page/";
 pub const TEST_AGENT: &str = "Lyncpin-acceptance-test";
 
 /// Its sign-ins show nothing about those from Lync.
-pub(crate) fn is_own_client(user_agent: &str) -> bool {
+pub fn is_own_client(user_agent: &str) -> bool {
     user_agent.starts_with(PAGE_AGENT) || user_agent == TEST_AGENT
 }
 
@@ -37,6 +37,10 @@ impl RecentAttempts {
 
     pub fn failed(&self, kind: Attempt, person: &str, cause: &str, repeats: Repeats, now: Moment) {
         self.0.lock().entry(kind).or_default().failed(&person.to_lowercase(), cause, repeats, now);
+    }
+
+    pub(crate) fn has_refused_events(&self) -> bool {
+        self.0.lock().keys().any(|kind| matches!(kind, Attempt::Event { .. }))
     }
 
     /// The cause of the failures has ended.

@@ -230,7 +230,7 @@ pub fn supersede_elsewhere(node: &Arc<Node>, endpoint: String, by: SessionId, st
     });
 }
 
-async fn send(node: &Arc<Node>, to: &str, peer_message: Vec<u8>) -> Result<PeerReply, RelayError> {
+pub(crate) async fn send(node: &Arc<Node>, to: &str, peer_message: Vec<u8>) -> Result<PeerReply, RelayError> {
     let answer = node.send_to_peer(to, peer_message).await?;
     Ok(serde_json::from_slice(&answer)?)
 }

@@ -169,6 +169,7 @@ impl SessionActor {
     pub(super) fn received_over(&mut self, flow: FlowId) {
         self.answers.has_client_moved |= flow != self.last_flows.requested();
         self.last_flows.set(flow);
+        self.unreached = None;
         self.note_sent(flow);
         let now = self.now();
         for (since, answer) in std::mem::take(&mut self.answers.undelivered) {

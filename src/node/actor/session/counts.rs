@@ -58,16 +58,10 @@ impl SessionActor {
                     }
                 }
             }
-            Input::Response { message } if self.is_event_refused && message.status() == Some(200) => {
-                self.is_event_refused = false;
-                self.node.refusals.attempts.succeeded(&self.event_attempt(), &self.session.appearance.sip);
-            }
+            Input::Response { message } => self.count_answer(message.status().unwrap_or_default()),
+            Input::Undeliverable { .. } => self.count_undeliverable(),
             _ => {}
         }
-    }
-
-    fn event_attempt(&self) -> Attempt {
-        Attempt::Event { front_end: self.session.dialog.next_hop(true, false).host }
     }
 
     fn count_attempt(&self, result: &Result<Outcome, LinkFailed>) {
@@ -91,7 +85,6 @@ impl SessionActor {
         }
         self.node.counters.count("session", name);
         if let Note::NotTrusted { status } = note {
-            self.is_event_refused = true;
             let (person, cause) = (&self.session.appearance.sip, format!("status {status}"));
             self.node.refusals.attempts.failed(
                 self.event_attempt(),

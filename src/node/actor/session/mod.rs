@@ -5,6 +5,7 @@ mod answers;
 mod call_log;
 mod chosen;
 mod counts;
+mod front_end;
 mod handlers;
 mod mail;
 mod start;
@@ -88,8 +89,10 @@ pub struct SessionActor {
     call_log: CallLog,
     /// This session's entry in the node's list.
     refused_phone: Option<Arc<RefusedPhone>>,
-    /// The front end has refused the last event.
-    is_event_refused: bool,
+    /// Set while an event cannot be sent. See `FrontEnds::report_unreached`.
+    unreached: Option<Arc<tokio::time::Instant>>,
+    /// A rehearsal waits for the answer to this session's next request.
+    is_tester: bool,
     /// See `Links::note_use`.
     link_in_use: Option<Arc<str>>,
 }
@@ -140,7 +143,8 @@ impl SessionActor {
             calls: CallsOfOne::default(),
             call_log: CallLog::default(),
             refused_phone,
-            is_event_refused: false,
+            unreached: None,
+            is_tester: false,
             link_in_use: None,
         }
     }

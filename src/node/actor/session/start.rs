@@ -56,6 +56,7 @@ pub fn start(node: &Arc<Node>, id: &SessionId, starter: Starter) {
             // `older` can be this session, if this node inherited it together with its successor.
             older.notify(SessionNotice::End(Retire::Superseded));
         }
+        let is_resumed = accepted.is_none();
         let first = match accepted {
             Some(accepted) => {
                 last_flows.set(accepted.flow);
@@ -69,7 +70,11 @@ pub fn start(node: &Arc<Node>, id: &SessionId, starter: Starter) {
                 session.resume(Context { rules: &rules, now: node.clock.now() })
             }
         };
-        SessionActor::new(node, session, version, last_flows, first, Supervised { child, parked })
+        let mut actor = SessionActor::new(node, session, version, last_flows, first, Supervised { child, parked });
+        if is_resumed {
+            actor.test_front_end_if_wanted();
+        }
+        actor
     });
 }
 

@@ -1,6 +1,9 @@
 //! The voters' reports on whether they can store, by name.
 
+use std::time::Duration;
+
 use lyncpin_cluster::health::Obstacle;
+use lyncpin_cluster::node::Status;
 
 use super::ClusterNode;
 
@@ -19,9 +22,21 @@ pub enum StoreProblem {
         from: String,
         to: String,
     },
+    /// The lease would expire if one of them needed the other.
+    TooFar {
+        from: String,
+        to: String,
+        round_trip: Duration,
+    },
 }
 
 impl ClusterNode {
+    /// Whether a commit could wait for seconds, if it needed the other voter. `own` must be read before `other`.
+    #[doc(hidden)]
+    pub fn is_far_behind(&self, other: &Status, own: &Status) -> bool {
+        self.0.node.is_far_behind(other, own)
+    }
+
     /// The store problems of all voters. Their reports are small, so they also arrive if the answers to status requests
     /// do not.
     #[doc(hidden)]
@@ -40,6 +55,12 @@ impl ClusterNode {
             problems.extend(unreached.map(|to| StoreProblem::LargePacketsLost { from: from.clone(), to }));
             let silent = report.silent.iter().filter_map(name);
             problems.extend(silent.map(|to| StoreProblem::AllPacketsLost { from: from.clone(), to }));
+            let distant = report.distant.iter().filter_map(|(id, round_trip)| Some((name(id)?, *round_trip)));
+            problems.extend(distant.map(|(to, round_trip)| StoreProblem::TooFar {
+                from: from.clone(),
+                to,
+                round_trip,
+            }));
         }
         problems
     }

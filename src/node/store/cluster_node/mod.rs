@@ -118,6 +118,14 @@ impl Relay for PeerRequests {
     }
 }
 
+pub fn timers_of(pace: Pace) -> Timers {
+    match pace {
+        Pace::Default => Timers::DEFAULT,
+        Pace::Lan => Timers::LAN,
+        Pace::Wan => Timers::WAN,
+    }
+}
+
 impl ClusterNode {
     /// Starts the voter that this node is in the configuration. The first start waits until all voters are
     /// running.
@@ -145,11 +153,7 @@ impl ClusterNode {
             voters,
             folder: config.node.data_dir.clone(),
             security: security.clone(),
-            timers: match config.cluster.pace {
-                Pace::Default => Timers::DEFAULT,
-                Pace::Lan => Timers::LAN,
-                Pace::Wan => Timers::WAN,
-            },
+            timers: timers_of(config.cluster.pace),
             feature_level: FEATURE_LEVEL,
             runtime: threads.handle.clone(),
             relay: Arc::new(PeerRequests { handlers: handlers.clone(), names, clock: clock.clone() }),

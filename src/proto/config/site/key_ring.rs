@@ -30,6 +30,22 @@ impl KeyRing {
         self.0.iter().map(Key::id).collect()
     }
 
+    /// The keys in the text of one or more key files. `None`: it has none, or a line that is no key.
+    pub fn parse(text: &str) -> Option<Self> {
+        let is_key = |line: &str| BASE64_STANDARD.decode(line).is_ok_and(|bytes| bytes.len() == 32);
+        let keys = text.split_whitespace().map(|line| is_key(line).then(|| Key(line.to_owned())));
+        keys.collect::<Option<BTreeSet<Key>>>().filter(|keys| !keys.is_empty()).map(Self)
+    }
+
+    /// The id of the key that this secret needs, if that key is missing.
+    pub fn lacks<'a>(&self, sealed: &'a Sealed) -> Option<&'a str> {
+        (!self.ids().contains(&sealed.key)).then_some(&sealed.key)
+    }
+
+    pub fn add(&mut self, other: Self) {
+        self.0.extend(other.0);
+    }
+
     pub fn without(mut self, ids: &[String]) -> Self {
         self.0.retain(|key| !ids.contains(&key.id()));
         self

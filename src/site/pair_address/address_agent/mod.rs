@@ -77,6 +77,7 @@ async fn answer(mut link: AgentLink, shared: Arc<Shared>) {
                 shared.problem.lock().clone()
             }
             Request::Examine(placement) => problem_of(examine, placement).await,
+            Request::FindSecondHolder(placement) => problem_of(network::check_only_holder, placement).await,
             Request::CheckPeer(placement) => problem_of(network::check_peer, placement).await,
         };
         if link.write(&problem).await.is_err() {

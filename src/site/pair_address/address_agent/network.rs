@@ -38,6 +38,8 @@ pub enum AddressError {
         "{address} is in use: the machine {mac} answers for it. A cloud may answer for every address; use a balancer there"
     )]
     InUse { address: IpAddr, mac: String },
+    #[error("the machine {mac} also has the pair's address {address}, so clients may reach that one")]
+    SecondHolder { address: IpAddr, mac: String },
     #[error(
         "the network filters {address}: this machine reaches {partner} from its own address, but not from that one. \
          Permit the address for both nodes, or use a balancer"
@@ -61,6 +63,8 @@ pub enum AddressError {
 #[derive(Deserialize)]
 struct Interface {
     ifname: String,
+    /// Its MAC address.
+    address: Option<String>,
     flags: Vec<String>,
     addr_info: Vec<Assigned>,
 }
@@ -104,6 +108,36 @@ pub(super) fn check_peer(placement: Placement) -> Result<(), AddressError> {
         Err(error @ (AddressError::PeerElsewhere(_) | AddressError::OfNode(_))) => Err(error),
         _ => Ok(()),
     }
+}
+
+/// `Err`: only if a machine outside the pair answers for the address.
+pub(super) fn check_only_holder(placement: Placement) -> Result<(), AddressError> {
+    match second_holder(placement) {
+        Ok(Some(mac)) => Err(AddressError::SecondHolder { address: placement.address, mac }),
+        _ => Ok(()),
+    }
+}
+
+/// No datagram to an own address leaves the machine, but `use` makes the kernel ask all the same. It discards the
+/// answer for IPv6, where a second holder's own test for duplicates fails instead.
+fn second_holder(placement: Placement) -> Result<Option<String>, AddressError> {
+    let Placement { address, peer, .. } = placement;
+    let interfaces: Vec<Interface> = read("address show")?;
+    let interface = interface_for(Placement { peer: None, ..placement }, &interfaces)?;
+    run("ip", &format!("neighbour replace {address} dev {interface} use nud none"))?;
+    std::thread::sleep(PROBE_TIME);
+    let mac = known_mac(address, interface)?;
+    run("ip", &format!("neighbour delete {address} dev {interface}"))?;
+    // A switch may answer in this machine's name.
+    let Some(mac) = mac.filter(|mac| interfaces.iter().all(|own| own.address.as_ref() != Some(mac))) else {
+        return Ok(None);
+    };
+    // A peer that is silent now may have answered before.
+    let is_foreign = match peer {
+        Some(peer) => known_mac(peer, interface)?.is_some_and(|of_peer| of_peer != mac),
+        None => true,
+    };
+    Ok(is_foreign.then_some(mac))
 }
 
 /// Whether the interface with the node's address is up and connected.
@@ -216,12 +250,16 @@ fn mac_of(address: IpAddr, own: IpAddr, interface: &str) -> Result<Option<String
     let started_at = Instant::now();
     loop {
         std::thread::sleep(PROBE_POLL);
-        let neighbours: Vec<Neighbour> = read(&format!("neighbour show to {address} dev {interface}"))?;
-        let mac = neighbours.into_iter().find_map(|neighbour| neighbour.lladdr);
+        let mac = known_mac(address, interface)?;
         if mac.is_some() || started_at.elapsed() > PROBE_TIME {
             return Ok(mac);
         }
     }
+}
+
+fn known_mac(address: IpAddr, interface: &str) -> Result<Option<String>, AddressError> {
+    let neighbours: Vec<Neighbour> = read(&format!("neighbour show to {address} dev {interface}"))?;
+    Ok(neighbours.into_iter().find_map(|neighbour| neighbour.lladdr))
 }
 
 /// Resets the TCP connections to an address that this machine has just lost. The kernel sends a reset only from an own

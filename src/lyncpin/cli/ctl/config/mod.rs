@@ -208,3 +208,9 @@ fn print_changes(view: &SettingsChangedView, as_json: bool, out: &mut impl Write
 fn cell(value: &Option<String>) -> String {
     value.clone().unwrap_or_else(|| "(not set)".to_owned())
 }
+
+pub(in crate::cli) fn until_newest_is_in_use(call: &Call) -> Result<(), Failed> {
+    let is_in_use =
+        |view: &SettingsView| view.nodes.iter().all(|node| node.version.is_none_or(|in_use| in_use >= view.version));
+    until_in_use(call, 0, is_in_use).map(drop)
+}

@@ -12,6 +12,7 @@ use lyncpin_admin::{
 };
 use lyncpin_node::actor::node::last_takeover::Takeover;
 use lyncpin_node::memory_limit::MemoryLimit;
+use lyncpin_node::store::cluster_node::health::StoreProblem;
 use lyncpin_node::store::cluster_node::{ClusterNode, FEATURE_LEVEL, StatusSource};
 use lyncpin_proto::alert_name::AlertName;
 use lyncpin_proto::id::Moment;
@@ -83,8 +84,13 @@ pub(super) async fn cluster_view(pair: &ClusterNode, local_view: NodeView) -> Cl
     // A voter that has lost its disk gets a new id. Sorted by name, it keeps its place.
     nodes.sort_by(|one, other| one.name.cmp(&other.name));
     let witness = nodes.iter().find(|node| node.role != "data").map(|node| node.name.as_str());
-    let mut alerts = store_troubles(&pair.store_problems(), witness);
-    let spare_failures = if alerts.is_empty() { spare_failures(&nodes, &status.voting) } else { 0 };
+    let mut voters = nodes.iter().filter_map(|node| node.says.as_ref()?.voter.as_ref());
+    let is_one_behind = voters.any(|other| pair.is_far_behind(other, &status));
+    let mut problems = pair.store_problems();
+    // A machine that catches up fills its line, which then seems longer.
+    problems.retain(|problem| !(is_one_behind && matches!(problem, StoreProblem::TooFar { .. })));
+    let mut alerts = store_troubles(&problems, witness);
+    let spare_failures = if alerts.is_empty() && !is_one_behind { spare_failures(&nodes, &status.voting) } else { 0 };
     alerts.extend(users_differ(&nodes));
     ClusterView {
         name,
@@ -168,6 +174,7 @@ const NO_OBSTACLES: &[AlertName] = &[
     AlertName::Clock,
     AlertName::Restarts,
     AlertName::CallsFail,
+    AlertName::EventsUndelivered,
     AlertName::SignInsFail,
     AlertName::PhonesUnwatched,
     AlertName::SettingsDiffer,

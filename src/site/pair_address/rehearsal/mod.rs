@@ -1,16 +1,21 @@
-//! A rehearsal: a switchover with the address, a test of the way in from the other node, and the way back.
+//! A rehearsal: a switchover with the address, and the way back. This module plans it and keeps its result.
 //!
 //! No node is drained for it. A node yields the address only while its own half runs, so a lost node leaves nothing behind.
 
+mod clients;
+mod conduct;
+
 use std::convert::Infallible;
+use std::net::IpAddr;
+use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 
-use lyncpin_admin::feature::peers::{PeerRequest, request_one};
 use lyncpin_admin::feature::{Context, Feature};
 use lyncpin_admin::{
     AdminCommand, ClusterView, Done, NodeView, NotDone, ServiceView, TroubleView, Verdict, promises_survival,
 };
+use lyncpin_cluster::raft::Role;
 use lyncpin_node::history::{Entry, Kind};
 use lyncpin_node::store::kinds::RecordType;
 use lyncpin_node::store::site::Edit;
@@ -25,11 +30,15 @@ use tokio::time::{Instant, sleep};
 use tracing::{debug, warn};
 use utoipa::ToSchema;
 
+use self::clients::{Clients, Way};
+use self::conduct::Passed;
 use super::PairAddress;
 
 const KEY: &str = RecordType::Rehearsal.prefix();
 const HOUR_MS: u64 = 3_600_000;
-const WEEKLY_POLL: Duration = Duration::from_secs(30);
+const POLL_INTERVAL: Duration = Duration::from_secs(5);
+/// By then, undelivered events have been reported.
+const TAKEOVER_JUDGED_MS: Range<u64> = 5_000..60_000;
 /// A rehearsal whose result could not be stored blocks the next one for this long.
 const LENGTH_MS_MAX: u64 = 5 * 60_000;
 /// Users may be without service meanwhile.
@@ -45,8 +54,12 @@ pub struct RehearsalView {
     /// When the last successful one ended, in milliseconds since 1970.
     #[schema(required)]
     pub passed_at_ms: Option<u64>,
-    /// The longest wait of a user in that one: the whole move of the pair's address, and the pause of a session.
+    /// The longest wait of a user in that one: for a page to arrive, or for the address and a session to move.
     pub waited_ms: u64,
+    /// What that one could not test, each with the reason.
+    #[serde(default)]
+    #[schema(required)]
+    pub untested: Vec<String>,
     /// Why the last one has not passed.
     #[schema(required)]
     pub failure: Option<String>,
@@ -60,7 +73,19 @@ struct Stored {
     running_at: Option<Incarnation>,
     passed_at_ms: Option<u64>,
     waited_ms: u64,
+    untested: Vec<String>,
     failure: Option<Failure>,
+    /// The last failure with a way. No rehearsal passes until a client has taken that way.
+    blocked: Option<Failure>,
+    /// In this layout, a standby has served real clients.
+    proven: Option<Layout>,
+}
+
+/// A test of the failover says nothing about another address, or about a node that was replaced or moved.
+#[derive(Clone, PartialEq, Serialize, Deserialize)]
+struct Layout {
+    address: Option<IpAddr>,
+    nodes: Vec<(u64, String)>,
 }
 
 impl RecordBody for Stored {
@@ -72,6 +97,8 @@ struct Failure {
     /// The node that should have served.
     node: String,
     cause: String,
+    /// The way on which clients could not reach it.
+    way: Option<Way>,
 }
 
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
@@ -105,6 +132,7 @@ struct Roles {
 pub struct Rehearsal {
     way_in: Arc<PairAddress>,
     name: String,
+    ways: Vec<Way>,
     /// Since Monday, in UTC.
     weekly_hour: Option<u32>,
     /// Set by [`Rehearsal::begin`], for the task.
@@ -115,6 +143,13 @@ pub struct Rehearsal {
 impl Feature for Rehearsal {
     fn children(self: Arc<Self>) -> Vec<ChildSpec> {
         vec![ChildSpec::task("rehearsal", self, Self::run)]
+    }
+
+    /// Runs after [`PairAddress`] has described the way in.
+    fn describe(&self, service: &mut ServiceView) {
+        if self.is_untested() {
+            service.way_in.get_or_insert_default().is_untested = true;
+        }
     }
 
     fn alerts(&self) -> Vec<TroubleView> {
@@ -130,7 +165,8 @@ impl Feature for Rehearsal {
 impl Rehearsal {
     pub fn new(context: &Context<'_>, way_in: Arc<PairAddress>) -> Self {
         let weekly_hour = context.config.pair_address.rehearsal_hour_of_week();
-        Self { way_in, name: context.node_name(), weekly_hour, next: Mutex::default(), begun: Notify::new() }
+        let ways = Way::all_of(context.config);
+        Self { way_in, name: context.node_name(), ways, weekly_hour, next: Mutex::default(), begun: Notify::new() }
     }
 
     pub(super) fn view(&self) -> RehearsalView {
@@ -140,7 +176,8 @@ impl Rehearsal {
             Some(_) if !is_running => Some("the last rehearsal was interrupted, because its node stopped".to_owned()),
             _ => stored.failure.as_ref().map(Failure::text),
         };
-        RehearsalView { is_running, passed_at_ms: stored.passed_at_ms, waited_ms: stored.waited_ms, failure }
+        let Stored { passed_at_ms, waited_ms, untested, .. } = stored;
+        RehearsalView { is_running, passed_at_ms, waited_ms, untested, failure }
     }
 
     /// Returns before anything moves, because a move of the address resets the caller's connection. `unless_since_ms`:
@@ -170,7 +207,7 @@ impl Rehearsal {
         loop {
             tokio::select! {
                 () = self.begun.notified() => {}
-                () = sleep(WEEKLY_POLL) => {}
+                () = sleep(POLL_INTERVAL) => {}
             }
             let due_ms = self.weekly_hour.and_then(|hour| start_of(hour, self.now_ms()));
             if let Some(due_ms) = due_ms.filter(|due_ms| self.stored().began_at_ms < *due_ms)
@@ -180,45 +217,69 @@ impl Rehearsal {
             }
             let next = self.next.lock().take();
             if let Some(roles) = next {
-                self.conduct(roles).await;
+                self.record(&roles.standby, self.conduct(&roles).await).await;
+            } else if self.has_passed_a_takeover() && self.is_untested() {
+                self.change(|stored| Stored { proven: Some(self.layout()), ..stored }).await;
             }
         }
     }
 
-    async fn conduct(&self, Roles { serving, standby }: Roles) {
-        let failure = |node: &str, error: NotDone| Failure { node: node.to_owned(), cause: error.to_string() };
-        let there = self.move_users_from(&serving, false).await.map_err(|error| failure(&standby, error));
-        let back = self.move_users_from(&standby, true).await.map_err(|error| failure(&serving, error));
-        let result = there.and_then(|there_ms| Ok(there_ms.max(back?)));
-        let node = &self.way_in.node;
-        node.history.record(match &result {
-            Ok(ms) => Entry::new(Kind::Node, format!("{standby} passed a rehearsal; users waited at most {ms} ms")),
+    async fn record(&self, standby: &str, result: Result<Passed, Failure>) {
+        self.way_in.node.history.record(match &result {
+            Ok(Passed { waited_ms, .. }) => {
+                Entry::new(Kind::Node, format!("{standby} passed a rehearsal; users waited at most {waited_ms} ms"))
+            }
             Err(failure) => Entry::problem(Kind::Node, failure.text()),
         });
-        let passed_at_ms = Some(self.now_ms());
-        let end = |stored: Option<&Stored>| {
-            let stored = Stored { running_at: None, ..stored.cloned().unwrap_or_default() };
-            Ok::<_, Infallible>(Edit::Put(match result.clone() {
-                Ok(waited_ms) => Stored { passed_at_ms, waited_ms, failure: None, ..stored },
-                Err(failure) => Stored { failure: Some(failure), ..stored },
-            }))
-        };
-        if let Err(error) = node.records.edit(KEY, end).await {
-            warn!(reason = %error, "the result of the rehearsal is only in the history");
+        let (passed_at_ms, running_at) = (Some(self.now_ms()), None);
+        self.change(|stored| match result.clone() {
+            Ok(Passed { waited_ms, has_served, untested }) => {
+                let proven = has_served.then(|| self.layout()).or(stored.proven);
+                Stored { running_at, passed_at_ms, waited_ms, untested, proven, failure: None, blocked: None, ..stored }
+            }
+            Err(failure) => {
+                let blocked = failure.way.map(|_| failure.clone()).or(stored.blocked);
+                Stored { running_at, failure: Some(failure), blocked, proven: None, ..stored }
+            }
+        })
+        .await;
+    }
+
+    async fn change(&self, change: impl Fn(Stored) -> Stored + Send + Sync) {
+        let edit =
+            |stored: Option<&Stored>| Ok::<_, Infallible>(Edit::Put(change(stored.cloned().unwrap_or_default())));
+        if let Err(error) = self.way_in.node.records.edit(KEY, edit).await {
+            warn!(reason = %error, "the result of a test of the failover is not stored");
         }
     }
 
-    async fn move_users_from(&self, node: &str, is_return: bool) -> Result<u64, NotDone> {
-        if node == self.name {
-            return self.move_users(is_return).await;
+    fn layout(&self) -> Layout {
+        let nodes = self.way_in.pair.status().voters.into_iter().filter(|(_, voter)| voter.role == Role::Data);
+        Layout { address: self.way_in.address, nodes: nodes.map(|(id, voter)| (id, voter.address)).collect() }
+    }
+
+    fn is_untested(&self) -> bool {
+        self.way_in.pair.machines().len() >= 3 && self.stored().proven != Some(self.layout())
+    }
+
+    /// Whether this node has lately taken the users of the other one, with the address, and serves real clients.
+    fn has_passed_a_takeover(&self) -> bool {
+        let (way_in, now) = (&self.way_in, self.way_in.node.clock.now());
+        let has_taken_over = way_in.node.last_takeover.last().is_some_and(|last| {
+            let is_of_other = last.to == self.name && last.from.is_some_and(|from| from != self.name);
+            !last.is_planned && is_of_other && TAKEOVER_JUDGED_MS.contains(&now.ms_from(last.at))
+        });
+        let is_new = |since: Instant| since.elapsed() < Duration::from_millis(TAKEOVER_JUDGED_MS.end);
+        if !has_taken_over || (way_in.address.is_some() && !way_in.held_since.lock().is_some_and(is_new)) {
+            return false;
         }
-        let answer = request_one(&self.way_in.pair, node, &PeerRequest::Rehearse { is_return }).await;
-        answer.map_err(NotDone::failed)?
+        let clients = Clients::here(way_in);
+        (clients.is_reached_by_lync || !clients.pages.is_empty()) && way_in.node.hops.front_ends.unreached().is_empty()
     }
 
     /// One half of a rehearsal: gives the address and the users to the other node. Returns how long they waited, in
     /// milliseconds, or why that node does not serve them. On the way back, they move even if a test fails.
-    pub async fn move_users(&self, is_return: bool) -> Result<u64, NotDone> {
+    async fn move_users(&self, is_return: bool) -> Result<u64, NotDone> {
         let way_in = &self.way_in;
         let backend = way_in.backend.upgrade().ok_or_else(|| NotDone::failed(MoveFailure::Stopped))?;
         let before = self.cluster().await;
@@ -279,6 +340,10 @@ impl Rehearsal {
 }
 
 impl Failure {
+    fn new(node: &str, cause: String) -> Self {
+        Self { node: node.to_owned(), cause, way: None }
+    }
+
     fn text(&self) -> String {
         format!("{} failed the rehearsal: {}", self.node, self.cause)
     }

@@ -1,0 +1,138 @@
+//! What one node finds out about the real clients, for the node that conducts a rehearsal.
+
+use std::cmp::Reverse;
+use std::collections::{BTreeSet, HashMap};
+use std::io;
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+
+use futures_util::future::try_join_all;
+use lyncpin_admin::NotDone;
+use lyncpin_admin::server::open_pages::{Page, open_pages};
+use lyncpin_node::actor::node::Node;
+use lyncpin_node::actor::node::recent_attempts::is_own_client;
+use lyncpin_node::actor::record;
+use lyncpin_node::runtime::run_blocking;
+use lyncpin_node::store::part_of;
+use lyncpin_proto::config::Config;
+use lyncpin_proto::machine::dialog::Dialog;
+use lyncpin_proto::machine::effect::NextHop;
+use lyncpin_proto::machine::session::Session;
+use serde::{Deserialize, Serialize};
+use tokio::io::AsyncReadExt;
+use tokio::time::timeout;
+
+use crate::pair_address::PairAddress;
+use crate::pair_address::port_test::has_front_ends;
+use crate::setup::host_and_port;
+
+/// Those with the most sessions are tested.
+const FRONT_ENDS_MAX: usize = 64;
+/// With TLS 1.3, a front end rejects a certificate only after the handshake has ended here.
+const REJECTION_TIME: Duration = Duration::from_millis(300);
+
+/// A way on which clients reach a node.
+#[derive(Clone, Copy, PartialEq, Serialize, Deserialize)]
+pub(super) enum Way {
+    Page { port: u16 },
+    Lync,
+}
+
+impl Way {
+    pub fn all_of(config: &Config) -> Vec<Self> {
+        let pages =
+            config.phone_page.listen.iter().chain(&config.admin.listen).map(|one| Self::Page { port: one.port });
+        pages.chain(has_front_ends(config).then_some(Self::Lync)).collect()
+    }
+}
+
+/// The clients at one node.
+#[derive(Default, Serialize, Deserialize)]
+pub(super) struct Clients {
+    /// If the pair has an address, only those that have opened it.
+    pub pages: BTreeSet<Page>,
+    pub front_ends: Vec<FrontEnd>,
+    /// A front end, or its balancer, has opened a connection to this node.
+    pub is_reached_by_lync: bool,
+    /// Since this node has started.
+    pub lync_requests: u64,
+}
+
+#[derive(Serialize, Deserialize)]
+pub(super) struct FrontEnd {
+    pub address: String,
+    /// A session that has moved here has sent it a request.
+    pub is_asked: bool,
+    /// Its best answer.
+    pub status: Option<u16>,
+}
+
+#[derive(Debug, thiserror::Error)]
+#[error("it cannot connect to the front end {address}, so Lync would show no calls: {error}. No user was moved")]
+struct Unreachable {
+    address: String,
+    error: io::Error,
+}
+
+impl Clients {
+    pub fn here(way_in: &PairAddress) -> Self {
+        let mut pages = open_pages();
+        pages.retain(|page| way_in.address.is_none_or(|address| page.listener.ip() == address));
+        let front_ends = way_in.node.hops.front_ends.tests().into_iter().map(|(hop, test)| FrontEnd {
+            address: host_and_port(&hop.host, hop.port),
+            is_asked: test.testers > 0,
+            status: test.status,
+        });
+        Self {
+            pages,
+            front_ends: front_ends.collect(),
+            is_reached_by_lync: way_in.node.flows.is_used_by_a_client(),
+            lync_requests: way_in.node.hops.front_ends.requests.load(Ordering::Relaxed),
+        }
+    }
+
+    pub fn have_taken(&self, way: Way) -> bool {
+        match way {
+            Way::Page { port } => self.pages.iter().any(|page| page.listener.port() == port),
+            Way::Lync => self.is_reached_by_lync,
+        }
+    }
+}
+
+/// Connects to the front ends of both nodes' sessions. Sessions that then move here test the way of their events.
+pub(super) async fn reach_front_ends(node: &Arc<Node>) -> Result<(), NotDone> {
+    let reading = node.clone();
+    let hops = run_blocking(move || front_ends(&reading)).await;
+    let reach = async |hop: NextHop| {
+        let address = host_and_port(&hop.host, hop.port);
+        connect(node, hop).await.map_err(|error| NotDone::failed(Unreachable { address, error }))
+    };
+    try_join_all(Vec::from_iter(hops.iter().cloned().map(reach))).await?;
+    node.hops.front_ends.begin_tests(hops);
+    Ok(())
+}
+
+async fn connect(node: &Node, hop: NextHop) -> io::Result<()> {
+    let mut stream = (node.connect)(hop).await?;
+    timeout(REJECTION_TIME, stream.read_u8()).await.map_or(Ok(()), |read| read.map(drop))
+}
+
+fn front_ends(node: &Node) -> Vec<NextHop> {
+    #[derive(Deserialize)]
+    struct WithDialog {
+        dialog: Dialog,
+    }
+    let is_secure = node.rules.load().via_transport == "TLS";
+    let mut sessions: HashMap<NextHop, usize> = HashMap::new();
+    for record in node.records.store().scan(record::PREFIX).iter().filter(|one| !one.key.starts_with(record::WATCHES)) {
+        if let Ok(WithDialog { dialog }) = part_of::<Session, WithDialog>(record)
+            && !is_own_client(&dialog.user_agent)
+        {
+            *sessions.entry(dialog.next_hop(true, is_secure)).or_default() += 1;
+        }
+    }
+    let mut hops = Vec::from_iter(sessions);
+    hops.sort_by_key(|(_, sessions)| Reverse(*sessions));
+    hops.into_iter().take(FRONT_ENDS_MAX).map(|(hop, _)| hop).collect()
+}
