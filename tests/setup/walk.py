@@ -72,7 +72,9 @@ class Walk:
         self.admin.click(f"{form}-save")
 
     def choose_the_country(self) -> None:
-        self.admin.click("#guide-dial_plan-country [value=DE]")
+        # WebDriver's click on an option causes no input event.
+        self.admin.sees("#guide-dial_plan-country", "Germany")
+        self.admin.type("#guide-dial_plan-country", "Germany")
         self.admin.sees("#guide-dial_plan-test-result", "+49")
         self.admin.click("#guide-dial_plan-save")
 

@@ -34,7 +34,7 @@ fn one_command_and_two_joins_restore_a_lost_pair() {
         let (mut lost, welcome) = Machine::set_up(&["init"]).await;
         let _phones = add_phones(&lost).await;
         let link = &lost.until("/api/v1/links", |_| true).await[0];
-        let secret = json!({ "text": "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSwMfKQ9r8GKYq=" });
+        let secret = json!({ "text": "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw" });
         let receiver = json!({ "name": "crm", "url": format!("http://{}:9/", lost.address), "password_file": secret });
         lost.configure(json!({ "webhooks": { "receivers": [receiver] } })).await;
         let [backup, key, archive] =

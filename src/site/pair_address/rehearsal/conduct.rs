@@ -114,7 +114,8 @@ impl Rehearsal {
         let (moved_ms, followed) = tokio::try_join!(moving, following)?;
         let until = Instant::now() + PATIENCE;
         loop {
-            let clients = self.clients_at(standby).await?;
+            let mut clients = self.clients_at(standby).await?;
+            clients.is_reached_by_lync |= clients.lync_requests > requests;
             let unreached = (is_lync_busy && clients.lync_requests == requests).then(|| {
                 let cause = "Lync was busy, but no request reached it; check its firewall and routes".to_owned();
                 Failure { way: Some(Way::Lync), ..Failure::new(standby, cause) }
