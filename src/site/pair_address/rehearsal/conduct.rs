@@ -84,7 +84,9 @@ impl Rehearsal {
         {
             return Err(Failure::new(&node, format!("no client has tested the way that failed before, when {cause}")));
         }
-        let has_served = !clients.pages.is_empty() || clients.front_ends.iter().any(|one| one.status.is_some());
+        let has_served = !clients.pages.is_empty()
+            || clients.is_reached_by_lync
+            || clients.front_ends.iter().any(|one| one.status.is_some());
         Ok(Passed { waited_ms: there_ms.max(back_ms), has_served, untested: self.untested(&clients, closed.len()) })
     }
 
