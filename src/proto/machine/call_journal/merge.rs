@@ -39,7 +39,9 @@ impl OpenCall {
 
 impl PhoneCall {
     fn add_facts(&mut self, reported: &Self) {
-        if reported.changes() > self.changes() {
+        // A link that has missed the beginning may not know who has called.
+        let knows_no_caller = reported.whole.is_some() && reported.is_estimated && reported.number.is_empty();
+        if reported.changes() > self.changes() && !knows_no_caller {
             let is_other = self.number != reported.number || self.key != reported.key;
             self.change = if is_other { reported.change } else { self.change };
             self.is_outgoing = reported.is_outgoing;
@@ -149,7 +151,7 @@ impl Journal {
 mod tests {
     use proptest::prelude::*;
 
-    use super::super::{PartyChange, Source};
+    use super::super::{PartyChange, Source, Whole};
     use super::*;
 
     /// The reports of a call that rings, is answered, gets another party and ends.
@@ -198,6 +200,18 @@ mod tests {
             let events = journal.merge(&ended(false, CallResult::Missed), Moment(9));
             assert_eq!(events.iter().map(|event| event.call.result()).collect::<Vec<_>>(), [CallResult::Missed]);
         }
+    }
+
+    #[test]
+    fn a_link_that_has_missed_the_beginning_does_not_erase_the_caller() {
+        let [mut ringing, ..] = reports("a", false);
+        let [.., mut ended] = reports("a", true);
+        (ringing.call.whole, ended.call.whole) = (Some(Whole::default()), Some(Whole::default()));
+        (ended.call.number, ended.call.is_estimated) = (String::new(), true);
+        let mut journal = Journal::default();
+        journal.merge(&ringing, Moment(1));
+        let call = journal.merge(&ended, Moment(4)).pop().unwrap().call;
+        assert_eq!((call.number.as_str(), call.ended_ms), ("5101", Some(3)));
     }
 
     #[test]
