@@ -60,14 +60,19 @@ impl Machine {
     /// Runs `init` or `join` with the test as service manager. Returns the command's output, too.
     pub async fn set_up(command: &[&str]) -> (Self, String) {
         let mut machine = Self::new();
-        machine.run(&[command, &["--no-start"]].concat()).await.unwrap();
-        // For a busy machine. The others inherit it from the first.
-        let config = fs::read_to_string(machine.config()).unwrap();
-        fs::write(machine.config(), config.replace("pace = \"default\"", "pace = \"wan\"")).unwrap();
-        machine.start();
-        machine.until("/api/v1/node", |_| true).await;
+        machine.start_set_up(command).await;
         let output = machine.run(command).await.unwrap();
         (machine, output)
+    }
+
+    /// Lets the command write its files, and starts the service. Its repetition completes the set-up.
+    pub async fn start_set_up(&mut self, command: &[&str]) {
+        self.run(&[command, &["--no-start"]].concat()).await.unwrap();
+        // For a busy machine. The others inherit it from the first.
+        let config = fs::read_to_string(self.config()).unwrap();
+        fs::write(self.config(), config.replace("pace = \"default\"", "pace = \"wan\"")).unwrap();
+        self.start();
+        self.until("/api/v1/node", |_| true).await;
     }
 
     /// Runs `init` or `join`.

@@ -28,6 +28,23 @@ fn a_repeated_set_up_repairs_its_token_prints_the_services_error_and_recognises_
     });
 }
 
+async fn assert_is_refused(machine: &Machine, restore: &[&str]) {
+    let refusal = machine.run(restore).await.unwrap_err().stderr;
+    assert!(refusal.contains("nothing was changed: this machine is set up already"), "{refusal}");
+}
+
+async fn only_the_missing_key_continues_a_restore(mut machine: Machine, backup: &str, key: &str) {
+    let without_key = ["init", "--restore", backup, "--without-key"];
+    machine.start_set_up(&without_key).await;
+    assert_eq!(machine.run(&without_key).await.unwrap_err().stderr, "", "it only lists the skipped secret");
+    assert_is_refused(&machine, &without_key).await;
+
+    let with_key = ["init", "--restore", backup, "--key", key];
+    assert_eq!(tokens_in(&machine.run(&with_key).await.unwrap()).len(), 2);
+    assert_is_refused(&machine, &with_key).await;
+    machine.kill();
+}
+
 #[test]
 fn one_command_and_two_joins_restore_a_lost_pair() {
     run(async {
@@ -50,8 +67,8 @@ fn one_command_and_two_joins_restore_a_lost_pair() {
                 .unwrap()
                 .success()
         );
-        let refusal = lost.run(&["init", "--restore", &backup, "--key", &key]).await.unwrap_err().stderr;
-        assert!(refusal.contains("nothing was changed: this machine is set up already"), "{refusal}");
+        let with_key = ["init", "--restore", &backup, "--key", &key];
+        assert_is_refused(&lost, &with_key).await;
         lost.kill();
 
         let empty = Machine::new();
@@ -64,9 +81,12 @@ fn one_command_and_two_joins_restore_a_lost_pair() {
                 empty.run(&[&["init", "--no-start", "--restore"], &files[..]].concat()).await.unwrap_err().stderr;
             assert!(error.contains(reason) && !empty.config().exists(), "{error}");
         }
-        let (first, output) = Machine::set_up(&["init", "--restore", &backup, "--key", &key]).await;
+        only_the_missing_key_continues_a_restore(empty, &backup, &archive).await;
+
+        let (first, output) = Machine::set_up(&with_key).await;
         assert!(output.contains("2 entered users"), "{output}");
-        let tokens = tokens_in(&first.run(&["init", "--restore", &backup, "--key", &archive]).await.unwrap());
+        assert_is_refused(&first, &with_key).await;
+        let tokens = tokens_in(&output);
         let (second, _) = Machine::set_up(&["join", &tokens[0]]).await;
         let (_witness, _) = Machine::set_up(&["join", &tokens[1]]).await;
         second.until_redundant().await;

@@ -61,13 +61,15 @@ impl Init {
     }
 
     fn execute(&self, out: &mut impl Write) -> Result<(), Failed> {
-        let keys = self.restore.checked_keys()?;
+        let (keys, missing_key) = self.restore.checked_keys()?;
         let installation = Installation::open(&self.machine, MachineRole::Node)?;
         if installation.earlier_authority()?.is_none() {
-            self.restore.mark(&installation)?;
             self.write_files(&installation)?;
         }
-        self.restore.check_mark(&installation)?;
+        let mark = installation.restore_mark();
+        if self.restore.backup.is_some() {
+            mark.check(&keys)?;
+        }
         installation.check_address(&self.machine)?;
         SettingsFolder::of(&installation.data_dir)
             .add_keys(keys)
@@ -97,7 +99,9 @@ impl Init {
         if let Some(address) = Merged::load(&installation.config()).checked.config.pair_address.ip {
             wait_for_address(address, &call)?;
         }
-        welcome(&installation, &call, out).and(restored)
+        welcome(&installation, &call, out)?;
+        missing_key.map_or_else(|| mark.remove(), |id| mark.set(Some(&id))).map_err(SetupError::Io)?;
+        restored
     }
 
     fn write_files(&self, installation: &Installation) -> Result<(), SetupError> {
@@ -121,6 +125,9 @@ impl Init {
         let authority = Authority::create(&shared.cluster, AUTHORITY_DAYS)?;
         let credentials = &installation.credentials;
         installation.begin(&authority.certificate, Some(&authority.key))?;
+        if self.restore.backup.is_some() {
+            installation.restore_mark().set(None)?;
+        }
         let certificate = credentials.certify_voter(1, &credentials.create_key()?.public_key_pem())?;
         credentials.folder.write(PairFile::VoterCertificate, &certificate)?;
         credentials.folder.keep_machines(&[])?;

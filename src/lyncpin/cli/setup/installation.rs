@@ -19,6 +19,7 @@ use rustix::process::geteuid;
 
 use super::error::SetupError;
 use super::machine_file::{ADMIN_TOKEN, MachineFile, ctl_address};
+use super::restore::RestoreMark;
 use crate::cli::installed::{CONFIG_DIR, DATA_DIR, config_name, package_user, restore_ownership};
 
 /// One of these is in the data folder of a voter or a single node that has run.
@@ -101,6 +102,10 @@ impl Installation {
         self.config_dir.join(config_name(self.role))
     }
 
+    pub fn restore_mark(&self) -> RestoreMark {
+        RestoreMark::new(&self.data_dir)
+    }
+
     /// The authority of an earlier set-up for this role. `None`: a set-up may begin, because it would destroy nothing.
     pub fn earlier_authority(&self) -> Result<Option<String>, SetupError> {
         let authority = self.credentials.folder.read(PairFile::Authority).ok();
@@ -120,6 +125,7 @@ impl Installation {
     /// The first step: keeps a former configuration as `.old`, and stores the authority. A witness has no `key`.
     pub fn begin(&self, authority: &str, key: Option<&str>) -> io::Result<()> {
         self.present_configs().try_for_each(|config| fs::rename(&config, config.with_extension("toml.old")))?;
+        self.restore_mark().remove()?;
         self.credentials.folder.write(PairFile::Authority, authority)?;
         key.map_or(Ok(()), |key| self.credentials.folder.write(PairFile::AuthorityKey, key))
     }

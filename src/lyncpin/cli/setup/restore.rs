@@ -1,6 +1,6 @@
 //! `lyncpin init --restore`: the first machine of a pair that replaces a lost one.
 
-use std::fs::File;
+use std::fs::{self, File};
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -10,10 +10,7 @@ use lyncpin_proto::config::site::KeyRing;
 use lyncpin_site::backup::missing_key;
 
 use super::error::SetupError;
-use super::installation::Installation;
 
-/// In the data folder of a machine that was set up from a backup.
-const MARK: &str = "restored";
 const GZIP: &[u8] = b"\x1f\x8b";
 const KEY_FILE_BYTES_MAX: u64 = 64 * 1024;
 
@@ -31,26 +28,40 @@ pub(super) struct RestoreOptions {
     without_key: bool,
 }
 
+/// A file that exists while a restore is unfinished. It is empty, or has the id of the key that the restore still lacks.
+pub(super) struct RestoreMark(PathBuf);
+
+impl RestoreMark {
+    pub fn new(data_dir: &Path) -> Self {
+        Self(data_dir.join("restored"))
+    }
+
+    pub fn set(&self, missing_key: Option<&str>) -> io::Result<()> {
+        fs::write(&self.0, missing_key.unwrap_or_default())
+    }
+
+    pub fn remove(&self) -> io::Result<()> {
+        match fs::remove_file(&self.0) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
+            result => result,
+        }
+    }
+
+    /// A restore may be repeated after an interruption or with its missing key, but must change no other installation.
+    pub fn check(&self, keys: &KeyRing) -> Result<(), SetupError> {
+        match fs::read_to_string(&self.0) {
+            Ok(id) if id.is_empty() || keys.ids().contains(&id) => Ok(()),
+            Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error.into()),
+            _ => Err(SetupError::NotEmpty),
+        }
+    }
+}
+
 impl RestoreOptions {
-    pub fn mark(&self, installation: &Installation) -> Result<(), SetupError> {
-        if self.backup.is_some() {
-            File::create(installation.data_dir.join(MARK))?;
-        }
-        Ok(())
-    }
-
-    /// A restore can be repeated, but must not change another installation.
-    pub fn check_mark(&self, installation: &Installation) -> Result<(), SetupError> {
-        if self.backup.is_some() && !installation.data_dir.join(MARK).exists() {
-            return Err(SetupError::NotEmpty);
-        }
-        Ok(())
-    }
-
-    /// Reads the whole backup and its keys, before the machine is changed.
-    pub fn checked_keys(&self) -> Result<KeyRing, SetupError> {
+    /// Reads the whole backup and its keys, before the machine is changed. Also returns the id of a missing key.
+    pub fn checked_keys(&self) -> Result<(KeyRing, Option<String>), SetupError> {
         let mut keys = KeyRing::default();
-        let Some(backup) = &self.backup else { return Ok(keys) };
+        let Some(backup) = &self.backup else { return Ok((keys, None)) };
         let unreadable = |file: &Path, source| SetupError::Unreadable { file: file.to_owned(), source };
         for file in &self.key {
             let text = key_text(file).map_err(|error| unreadable(file, error))?;
@@ -58,7 +69,7 @@ impl RestoreOptions {
         }
         match File::open(backup).and_then(|file| missing_key(file, &keys)).map_err(|error| unreadable(backup, error))? {
             Some(id) if !self.without_key => Err(SetupError::KeyMissing { id }),
-            _ => Ok(keys),
+            missing => Ok((keys, missing)),
         }
     }
 }
