@@ -116,36 +116,39 @@ impl Cause {
         )
     }
 
+    /// Keys of `[active_directory]` are between backticks, so that the admin page can show their labels instead.
     pub fn remedy(&self) -> &'static str {
         match self {
-            Self::Password { .. } => "correct password_file or password_env in [active_directory]",
-            Self::Authorities { .. } => "name a PEM file in authorities in [active_directory]",
-            Self::Unreachable { .. } => "check the name in servers, and that the firewall permits the port",
+            Self::Password { .. } => "correct `password_file` or `password_env` in [active_directory]",
+            Self::Authorities { .. } => "choose a PEM file for `authorities` in [active_directory]",
+            Self::Unreachable { .. } => "check the name in `servers`, and that the firewall permits the port",
             Self::TimedOut | Self::Lost | Self::Busy => "check the domain controller; the node retries automatically",
-            Self::UnknownIssuer => "name the PEM file of the domain's certificate authority in authorities",
-            Self::OtherName { .. } => "write the name from the certificate in servers",
+            Self::UnknownIssuer => "set `authorities` to the PEM file of the domain's certificate authority",
+            Self::OtherName { .. } => "write the name from the certificate in `servers`",
             Self::CertificateExpired => "renew the domain controller's certificate",
             Self::Tls { .. } | Self::NoStartTls { .. } => {
                 "check that the domain controller has a certificate: docs/reference/active-directory.md#tls"
             }
-            Self::TlsRequired => "remove password_without_tls, or write ldaps:// in servers",
+            Self::TlsRequired => "set `password_without_tls = false`, or write ldaps:// in `servers`",
             Self::LogOn(reason) => reason.remedy(),
-            Self::NoRights => "check user in [active_directory], and that the account may read the domain",
+            Self::NoRights => "check `user` in [active_directory], and that the account may read the domain",
             Self::NoAccountVisible => {
-                "check base; else let the account read the people there: \
+                "check `base`; else let the account read the people there: \
                  docs/reference/active-directory.md#hardened-domains"
             }
             Self::WeakSignature => "issue a new certificate for the domain controller, signed with SHA-256",
-            Self::OtherDomain { .. } => "name a controller of that domain in servers, or a global catalogue: port 3269",
-            Self::NoBase => "copy distinguishedName from the attribute editor, or remove base",
-            Self::Filter => "correct it, or remove the line: filter = \"(company=Contoso)\"",
+            Self::OtherDomain { .. } => {
+                "name a controller of that domain in `servers`, or a global catalogue: port 3269"
+            }
+            Self::NoBase => "copy distinguishedName from the attribute editor, or leave `base` unset",
+            Self::Filter => "write a filter such as (company=Contoso), or leave `filter` unset",
             Self::NoGroup { .. } => "write the group's name as in Active Directory",
             Self::ManyGroups { .. } => "write the group's distinguishedName, or in a forest 'CONTOSO\\Name'",
             Self::TooMany { .. } => {
-                "read a part of them with line_server, base or filter, and the others with another pair"
+                "read a part of them with `line_server`, `base` or `filter`, and the others with another pair"
             }
             Self::Refused { .. } | Self::Unreadable => {
-                "check that servers names domain controllers of Active Directory"
+                "check that `servers` names domain controllers of Active Directory"
             }
         }
     }
@@ -171,7 +174,7 @@ impl LogOn {
     fn remedy(self) -> &'static str {
         match self {
             Self::Wrong => {
-                "correct user or the password; a new password is tried at once, the same one every 30 minutes"
+                "correct `user` or the password; a new password is tried at once, the same one every 30 minutes"
             }
             Self::Hours => "permit the account to log on at all hours",
             Self::Machine => "permit the account to log on to all computers",
@@ -207,7 +210,9 @@ pub struct NotRead(pub Vec<(String, Cause)>);
 impl NotRead {
     /// The remedy for the first server, which is the preferred one.
     pub fn remedy(&self) -> &'static str {
-        self.0.first().map_or("name a domain controller in servers in [active_directory]", |(_, cause)| cause.remedy())
+        self.0
+            .first()
+            .map_or("name a domain controller in `servers` in [active_directory]", |(_, cause)| cause.remedy())
     }
 }
 

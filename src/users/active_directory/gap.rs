@@ -72,11 +72,11 @@ impl Gap {
                 format!("if accounts have a value in {attribute}, let the gateway's account read it: {RIGHTS}")
             }
             Self::NoLyncUser => format!(
-                "check base, and let the gateway's account read the msRTCSIP attributes: {RIGHTS}. Without Lync, write \
-                 lync = false"
+                "check `base`, and let the gateway's account read the msRTCSIP attributes: {RIGHTS}. Without Lync, set \
+                 `lync = false`"
             ),
             Self::NoLyncSchema => {
-                "name a domain controller of the forest that Lync is in. Without Lync, write lync = false".to_owned()
+                "name a domain controller of the forest that Lync is in. Without Lync, set `lync = false`".to_owned()
             }
             Self::Group(cause) => cause.remedy().to_owned(),
             Self::NoMember { .. } => {

@@ -346,6 +346,18 @@ export function label_of(key) {
 }
 
 /**
+ * A message about Active Directory, with the form's label for each key between backticks.
+ * @param {string} text
+ */
+export const with_directory_labels = (text) =>
+  text.replace(" in [active_directory]", "").replace(/`(\w+)( = false)?`/g, (marked, name, is_off) => {
+    const key = `active_directory.${name}`;
+    const is_usual = rank_of(key) >= 0;
+    if (!is_usual && !Object.hasOwn(ADVANCED, name)) return marked;
+    return `"${label_of(key)}"${is_usual ? "" : " (under Advanced)"}${is_off ? " to off" : ""}`;
+  });
+
+/**
  * "Phone systems › link 1 › Password".
  * @param {string} key
  */

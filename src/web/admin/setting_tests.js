@@ -8,6 +8,7 @@ import { standard_codes } from "./freepbx.js";
 import { count, sentence } from "./labels.js";
 import { address_of } from "./link_address.js";
 import { labelled, text_control } from "./setting_fields.js";
+import { with_directory_labels } from "./setting_labels.js";
 import { phone_page_address, post } from "./site_settings.js";
 import { result } from "./systems.js";
 import { test_receiver } from "./webhooks.js";
@@ -38,7 +39,7 @@ async function test_link(form, link, phone) {
 async function test_directory(form) {
   /** @type {Api.DirectoryTestView} */
   const { users, left_out, trouble } = await post("/test-directory", form.change());
-  if (trouble) return note("bad", sentence(trouble.cause), sentence(trouble.remedy));
+  if (trouble) return note("bad", ...[trouble.cause, trouble.remedy].map(with_directory_labels).map(sentence));
   return note(
     users ? "ok" : "warn",
     `Connected. Found ${count(users, "user")}.`,

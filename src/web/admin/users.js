@@ -7,6 +7,7 @@ import { Refused } from "./http.js";
 import { addPerson } from "./person.js";
 import * as questions from "./questions.js";
 import * as refusals from "./refusals.js";
+import { with_directory_labels } from "./setting_labels.js";
 import { sortable } from "./sort.js";
 import * as card from "./user_card.js";
 import * as edit from "./user_edit.js";
@@ -32,15 +33,17 @@ let opened = "";
 /** Responses to earlier requests are dropped. */
 let requests = 0;
 
-/** @param {{ problem: string | null, remedy: string | null }} of */
-export function problem({ problem, remedy }) {
+/** @param {{ source: string, problem: string | null, remedy: string | null }} of */
+export function problem({ source, problem, remedy }) {
+  /** @param {string} text */
+  const worded = (text) => sentence(source === "active_directory" ? with_directory_labels(text) : text);
   return problem === null
     ? null
     : el(
         "p.why",
         {},
-        el("span.mark", { "data-level": "warn" }, sentence(problem)),
-        remedy ? el("span.remedy", {}, ...with_code(sentence(remedy))) : null,
+        el("span.mark", { "data-level": "warn" }, worded(problem)),
+        remedy ? el("span.remedy", {}, ...with_code(worded(remedy))) : null,
       );
 }
 

@@ -2,6 +2,7 @@
 
 import { by, el, fill, set_text, with_code } from "./dom.js";
 import { sentence } from "./labels.js";
+import { with_directory_labels } from "./setting_labels.js";
 
 /** @typedef {Api.HealthLevel} Level */
 /** @typedef {Api.ClusterView & { is_alone?: boolean }} Cluster */
@@ -27,8 +28,13 @@ export function as_cluster(node, cluster) {
   return { name: "", epoch: 0, feature_level: 0, leader: 0, nodes: [own], is_alone: true, ...judged };
 }
 
+const ABOUT_DIRECTORY = /^(active_directory|domain_controllers|domain_sign_ins)\b/;
+
+/** @type {(id: string | undefined, text: string) => string} */
+const problem_sentence = (id, text) => sentence(id && ABOUT_DIRECTORY.test(id) ? with_directory_labels(text) : text);
+
 /** @param {Api.Verdict} verdict */
-export const headline = (verdict) => sentence(verdict.headline).replace(/\.$/, "");
+export const headline = (verdict) => problem_sentence(verdict.problems[0]?.id, verdict.headline).replace(/\.$/, "");
 
 /**
  * @param {Level | "lost"} level
@@ -42,11 +48,12 @@ export function show(level, title, says, problems) {
   fill(by("verdict-says"), [el("span", {}, ...with_code(says))]);
   fill(
     by("verdict-problems"),
-    problems.map(({ level, node, says, remedy, runbook }) => {
+    problems.map(({ id, level, node, says, remedy, runbook }) => {
       // A single problem is already in the title.
-      const what = problems.length > 1 ? el("b", {}, sentence(node ? `${node}: ${says}` : says), " ") : null;
+      const what =
+        problems.length > 1 ? el("b", {}, problem_sentence(id, node ? `${node}: ${says}` : says), " ") : null;
       const more = runbook ? ` More steps: ${runbook}` : "";
-      return el("li", { "data-level": level }, what, ...with_code(sentence(remedy) + more));
+      return el("li", { "data-level": level }, what, ...with_code(problem_sentence(id, remedy) + more));
     }),
   );
 }

@@ -65,6 +65,7 @@ tests_with_a_fake_node! {
     users::the_columns_of_an_import_are_chosen,
     setting_forms::a_draft_is_rebased_on_the_changes_of_others,
     setting_forms::the_kinds_of_phone_systems_match_the_drivers,
+    setting_forms::the_status_names_the_fields_of_active_directory_by_their_labels,
     views::a_narrow_screen_has_a_menu,
     views::help_shows_every_guide_and_route,
     views::settings_show_certificates_before_they_expire,

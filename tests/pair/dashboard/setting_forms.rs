@@ -5,6 +5,7 @@ use std::net::TcpListener;
 use lyncpin::config::PhoneSystem;
 use lyncpin::lab::ports::free_address;
 use lyncpin::lab::webhook_receiver::{Behaviour, Receiver};
+use lyncpin_users::active_directory::Cause;
 use serde_json::{Value, json};
 
 use super::appearance::is_legible_everywhere;
@@ -53,6 +54,7 @@ pub async fn forms_keep_their_input_until_it_is_in_use(browser: &Browser) {
     browser.until_text("#me-name", "ada").await;
 
     every_section_has_a_form(browser, &pair).await;
+    a_remedy_names_the_label_of_its_field(browser).await;
     a_fault_is_shown_at_its_field(browser).await;
     a_conflict_loses_no_input(browser, &pair).await;
     a_password_is_kept_and_not_shown(browser, &pair).await;
@@ -70,6 +72,38 @@ async fn every_section_has_a_form(browser: &Browser, pair: &Pair) {
         let (topic, prefix) = if name == "pair_address" { ("machines", "way") } else { (name, "set") };
         browser.click(&format!("topic-{topic}")).await;
         browser.until(&format!("document.querySelector('#{prefix}-{name}-form:not([data-changed]) button')")).await;
+    }
+}
+
+async fn a_remedy_names_the_label_of_its_field(browser: &Browser) {
+    browser.click("topic-active_directory").await;
+    browser.enter("set-active_directory-servers", &format!("ldaps://{}", free_address().unwrap())).await;
+    browser.enter("set-active_directory-user", "reader@contoso.test").await;
+    browser.enter("set-active_directory-password_file", "a secret").await;
+    browser.click("set-active_directory-test").await;
+    browser.until_text("#set-active_directory-test-result", "Check the name in \"Domain controllers\", and").await;
+    browser.click("set-active_directory-discard").await;
+}
+
+pub async fn the_status_names_the_fields_of_active_directory_by_their_labels(browser: &Browser) {
+    let rig = AdminRig::open("", None).await;
+    browser.open(&rig.url()).await;
+    for (id, remedy, expected) in [
+        ("active_directory", Cause::UnknownIssuer.remedy(), r#"Set "Certificate authority" to the PEM file"#),
+        ("domain_controllers/node1", Cause::NoRights.remedy(), r#"Check "Account", and"#),
+        ("active_directory", Cause::TlsRequired.remedy(), r#""Send the password unencrypted" (under Advanced) to off"#),
+        ("active_directory", "read `memberOf`", "Read memberOf."),
+        ("users_file", "correct `user`", "Correct user."),
+    ] {
+        let problems = json!([{ "id": id, "level": "warn", "says": "it fails", "remedy": remedy }]);
+        let script = format!(
+            "return import('/page/verdict.js').then(({{ show }}) => {{
+                show('warn', '', '', {problems});
+                return document.getElementById('verdict-problems').textContent;
+            }})"
+        );
+        let shown = browser.run(&script).await;
+        assert!(shown.as_str().unwrap().contains(expected), "{shown}");
     }
 }
 
