@@ -1,5 +1,7 @@
 //! Leads from a problem to its entry in the runbook.
 
+use lyncpin_proto::alert_name::AlertName;
+
 use super::reasons::kind;
 use crate::view::health::Finding;
 
@@ -18,6 +20,9 @@ fn entry(kind: &str) -> Option<&'static str> {
         "webhook" | "webhook_dropped" => "docs/operate/runbook.md#a-webhook-fails",
         "certificate_expires" | "certificate_expired" => "docs/operate/runbook.md#a-certificate-expires-or-has-expired",
         "users_differ" => "docs/operate/runbook.md#the-nodes-have-different-users",
+        _ if AlertName::INPUTS.iter().any(|input| input.as_str() == kind) => {
+            "docs/operate/runbook.md#a-file-or-another-source-cannot-be-used"
+        }
         _ => return None,
     })
 }

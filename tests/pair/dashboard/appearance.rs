@@ -221,6 +221,7 @@ pub async fn problems_are_shown_first(browser: &Browser) {
     browser.open(&rig.url()).await;
     browser.until_text("#verdict-title", "node2: the users file is rejected").await;
     browser.until_text("#verdict-problems", "Give each line as many").await;
+    browser.until_text("#verdict-problems a", "docs/operate/runbook.md#a-file-or-another-source-cannot-be-used").await;
     browser.until_text("#pair-says", "not for an upgrade: node2: the users file").await;
     browser.pictures("users-file").await;
     rig.backend.change(|views| {
