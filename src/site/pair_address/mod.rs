@@ -3,12 +3,14 @@
 //! ```text
 //!   node, no privilege          agent, may change the network          the other machine
 //!     Order, every 200 ms  ──▶  rank file ──▶ keepalived  ◀── VRRP ──▶  keepalived
+//!     heartbeat, 100 ms    ──▶  resigns when the node is lost
 //!     its problem, if any  ◀──  checks the address; resets connections after a move
 //! ```
 //!
 //! The address is no fence. Only the lease decides who acts, so two holders cost time, but never a second call.
 
 pub mod address_agent;
+mod heartbeat;
 pub mod name_test;
 mod peer_report;
 pub mod port_test;
@@ -29,9 +31,10 @@ use lyncpin_admin::feature::{Context, Feature};
 use lyncpin_admin::view::WayInView;
 use lyncpin_admin::{Backend, ServiceView, TroubleView, health_checks};
 use lyncpin_cluster::dns;
+use lyncpin_cluster::timers::Timers;
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::runtime::polls;
-use lyncpin_node::store::cluster_node::ClusterNode;
+use lyncpin_node::store::cluster_node::{ClusterNode, timers_of};
 use lyncpin_node::store::job::Roster;
 use lyncpin_node::store::kinds::RecordType;
 use lyncpin_node::supervision::spec::ChildSpec;
@@ -67,6 +70,7 @@ pub struct PairAddress {
     /// `None`: the pair has no address of its own.
     address: Option<IpAddr>,
     number: u32,
+    timers: Timers,
     socket: PathBuf,
     node: Arc<Node>,
     pair: ClusterNode,
@@ -107,6 +111,7 @@ impl Feature for PairAddress {
         if let Some(address) = self.address {
             children.push(ChildSpec::task("holders of the address", self.clone(), Self::follow_holders));
             children.push(ChildSpec::task("second holder", self.clone(), move |this| this.find_second_holder(address)));
+            children.push(ChildSpec::task("heartbeat to the agent", self.clone(), Self::send_heartbeats));
             children.push(ChildSpec::task("pair address", self, move |this| this.send_orders(address)));
         }
         children
@@ -153,6 +158,7 @@ impl PairAddress {
         Some(Self {
             address: config.pair_address.ip,
             number: config.node.id,
+            timers: timers_of(config.cluster.pace),
             socket: config.node.address_socket.clone(),
             node: context.node.clone(),
             name_test: Arc::new(NameTest::new(config, pair.clone())),
@@ -233,6 +239,21 @@ impl PairAddress {
             }
             self.note_holding(address);
             polls::pause(ORDER_INTERVAL).await;
+        }
+    }
+
+    async fn send_heartbeats(self: Arc<Self>) -> Infallible {
+        let has_successor = Arc::<AtomicBool>::default();
+        let reading = async {
+            loop {
+                // The store may be locked for long, and the heartbeat must not wait for it.
+                has_successor.store(self.node.records.store().members().len() > 1, Ordering::Relaxed);
+                polls::pause(ORDER_INTERVAL).await;
+            }
+        };
+        tokio::select! {
+            never = reading => never,
+            never = heartbeat::run(self.socket.clone(), self.timers, has_successor.clone()) => never,
         }
     }
 

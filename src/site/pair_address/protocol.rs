@@ -48,11 +48,16 @@ pub(super) struct Order {
     pub is_quiet: bool,
 }
 
-/// Each is answered with null, or with the text of a problem.
+/// Each but the heartbeat is answered with null, or with the text of a problem.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum Request {
     Hold(Order),
+    /// If no other follows within this time, or its connection ends, the node is lost and the agent hands the address
+    /// over. `None`: it does not.
+    Heartbeat {
+        lost_after_ms: Option<u64>,
+    },
     /// For an address that the pair does not use yet. The machine has it only for the moment of a probe.
     Examine(Placement),
     /// For a node that wants to join.

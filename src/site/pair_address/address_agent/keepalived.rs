@@ -16,6 +16,8 @@ use crate::pair_address::protocol::{Placement, Rank};
 pub(super) const PROGRAM: &str = "keepalived";
 const CONFIG_FILE: &str = "keepalived.conf";
 const RANK_FILE: &str = "rank";
+/// With this number in that file, keepalived enters its fault state.
+const FAULT_BONUS: i32 = -254;
 /// A FIFO, to which keepalived writes a line for each new state.
 const STATES_FILE: &str = "states";
 const FAULT_LASTS_AFTER: Duration = Duration::from_secs(1);
@@ -99,6 +101,14 @@ impl Keepalived {
             self.loaded_at = Instant::now();
         }
         Ok(())
+    }
+
+    /// Releases the address with an advertisement of priority 0 (RFC 5798 §6.4.3). If the other node does not take it,
+    /// this one does so again.
+    pub fn resign_for(&self, time: Duration) -> std::io::Result<()> {
+        write_bonus(&self.folder, FAULT_BONUS)?;
+        std::thread::sleep(time);
+        write_rank(&self.folder, self.rank)
     }
 
     /// True once in each [`FAULT_LASTS_AFTER`] of its fault state, in which it never takes the address.
@@ -190,7 +200,6 @@ fn create_fifo(path: &Path) -> std::io::Result<File> {
     Ok(rustix::fs::open(path, OFlags::RDWR | OFlags::NONBLOCK | OFlags::CLOEXEC, Mode::empty())?.into())
 }
 
-/// keepalived adds the number to its priority.
 fn write_rank(folder: &Path, rank: Rank) -> std::io::Result<()> {
     let bonus = match rank {
         Rank::Absent => 0,
@@ -199,6 +208,11 @@ fn write_rank(folder: &Path, rank: Rank) -> std::io::Result<()> {
         Rank::AloneAndFirst => 30,
         Rank::Ready => 40,
     };
+    write_bonus(folder, bonus)
+}
+
+/// keepalived adds the number to its priority.
+fn write_bonus(folder: &Path, bonus: i32) -> std::io::Result<()> {
     let draft = folder.join(RANK_FILE).with_extension("new");
     fs::write(&draft, format!("{bonus}\n"))?;
     fs::rename(draft, folder.join(RANK_FILE))

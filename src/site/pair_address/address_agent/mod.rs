@@ -22,7 +22,9 @@ pub use self::network::{AddressError, examine};
 use super::protocol::{AgentLink, Order, Placement, Rank, Request};
 
 const STEP_INTERVAL: Duration = Duration::from_millis(25);
-/// A node that sends no order for this long is frozen.
+/// After a resignation, the other node waits for VRRP's skew time, which is at most 44 ms with our priorities.
+const HANDOVER_TIME: Duration = Duration::from_millis(50);
+/// A node that sends no order for this long cannot serve, also if its heartbeat continues.
 const FROZEN_AFTER: Duration = Duration::from_secs(1);
 /// After this time without an order, the address is released: it may have been removed from the settings.
 const ABANDONED_AFTER: Duration = Duration::from_secs(10);
@@ -35,8 +37,26 @@ const CONNECTIONS_MAX: usize = 16;
 #[derive(Default)]
 struct Shared {
     latest: Mutex<Option<(Order, Instant)>>,
+    /// The time until the node counts as lost. See [`Request::Heartbeat`].
+    lost_in: Mutex<Option<Duration>>,
     problem: Mutex<Option<String>>,
     is_stopping: AtomicBool,
+}
+
+impl Shared {
+    /// Returns whether the node has been lost since the last step. Steps are counted instead of time, so that a machine
+    /// that stood still does not blame its node.
+    fn count_step(&self) -> bool {
+        let mut lost_in = self.lost_in.lock();
+        let Some(left) = *lost_in else { return false };
+        *lost_in = left.checked_sub(STEP_INTERVAL);
+        if lost_in.is_none()
+            && let Some((order, _)) = self.latest.lock().as_mut()
+        {
+            order.rank = Rank::Absent;
+        }
+        lost_in.is_none()
+    }
 }
 
 /// Serves until `stop` resolves, and then releases the address. `folder` gets the files of keepalived.
@@ -67,14 +87,19 @@ async fn accept(listener: UnixListener, shared: &Arc<Shared>) -> io::Error {
     }
 }
 
-/// The end of a connection that has sent orders shows at once that the node's process has ended.
+/// The end of a connection shows at once that the node's gateway has ended, or its whole process.
 async fn answer(mut link: AgentLink, shared: Arc<Shared>) {
-    let mut ordered_at = None;
+    let (mut ordered_at, mut expects_heartbeat) = (None, false);
     while let Ok(request) = link.read().await {
         let problem = match request {
             Request::Hold(order) => {
                 *shared.latest.lock() = Some((order, *ordered_at.insert(Instant::now())));
                 shared.problem.lock().clone()
+            }
+            Request::Heartbeat { lost_after_ms } => {
+                *shared.lost_in.lock() = lost_after_ms.map(Duration::from_millis);
+                expects_heartbeat = lost_after_ms.is_some();
+                continue;
             }
             Request::Examine(placement) => problem_of(examine, placement).await,
             Request::FindSecondHolder(placement) => problem_of(network::check_only_holder, placement).await,
@@ -83,6 +108,9 @@ async fn answer(mut link: AgentLink, shared: Arc<Shared>) {
         if link.write(&problem).await.is_err() {
             break;
         }
+    }
+    if expects_heartbeat {
+        *shared.lost_in.lock() = Some(Duration::ZERO);
     }
     if let Some((order, _)) = shared.latest.lock().as_mut().filter(|(_, at)| Some(*at) == ordered_at) {
         order.rank = Rank::Absent;
@@ -124,9 +152,10 @@ impl Agent {
     fn run(mut self) {
         keepalived::stop_orphan(&self.folder);
         while !self.shared.is_stopping.load(Ordering::Relaxed) {
+            let is_lost = self.shared.count_step();
             let latest = *self.shared.latest.lock();
             let order = latest.and_then(|(order, at)| in_force(order, at.elapsed()));
-            if let Err(error) = self.step(order) {
+            if let Err(error) = self.step(order).and_then(|()| if is_lost { self.hand_over() } else { Ok(()) }) {
                 self.running = None;
                 self.failed = order.map(|order| (order.placement, Instant::now()));
                 self.report(Some(error.to_string()));
@@ -166,6 +195,14 @@ impl Agent {
         Ok(())
     }
 
+    /// A lower rank alone moves the address only after three of VRRP's intervals. The machine keeps the address until
+    /// the other one has it, because a client repeats an unanswered attempt to connect only after a second.
+    fn hand_over(&self) -> Result<(), AddressError> {
+        let (Some(running), Some(address)) = (&self.running, self.held) else { return Ok(()) };
+        info!("the node is lost, so the other one takes {address}");
+        network::with_address(address, "lo", || Ok(running.resign_for(HANDOVER_TIME)?))
+    }
+
     fn report(&self, problem: Option<String>) {
         let former = std::mem::replace(&mut *self.shared.problem.lock(), problem.clone());
         if let Some(problem) = problem.filter(|problem| Some(problem) != former.as_ref()) {
@@ -202,6 +239,30 @@ fn in_force(order: Order, age: Duration) -> Option<Order> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    /// The steps, out of 100, at which the node counts as lost.
+    fn losses(shared: &Shared) -> Vec<u32> {
+        (0..100).filter(|_| shared.count_step()).collect()
+    }
+
+    #[test]
+    fn a_node_without_a_heartbeat_is_lost_once() {
+        assert_eq!(losses(&Shared { lost_in: Mutex::new(Some(18 * STEP_INTERVAL)), ..Shared::default() }), [18]);
+    }
+
+    #[tokio::test]
+    async fn the_end_of_the_process_is_a_loss_but_not_that_of_its_gateway() {
+        for (last, expected) in [(Some(450), vec![0]), (None, vec![])] {
+            let (node, agent) = tokio::net::UnixStream::pair().unwrap();
+            let (mut node, shared) = (AgentLink::new(node), Arc::<Shared>::default());
+            for lost_after_ms in [Some(450), last] {
+                node.write(&Request::Heartbeat { lost_after_ms }).await.unwrap();
+            }
+            drop(node);
+            answer(AgentLink::new(agent), shared.clone()).await;
+            assert_eq!(losses(&shared), expected);
+        }
+    }
 
     #[test]
     fn a_silent_node_loses_its_rank_and_later_the_address() {

@@ -157,7 +157,7 @@ fn answers(peer: IpAddr, source: IpAddr) -> io::Result<bool> {
 }
 
 /// The interface has the address while `work` runs. If this process dies meanwhile, the address expires after 2 s.
-fn with_address<T>(
+pub(super) fn with_address<T>(
     address: IpAddr,
     interface: &str,
     work: impl FnOnce() -> Result<T, AddressError>,
