@@ -1,4 +1,4 @@
-//! Questions of the client, such as GetDoNotDisturb. They change nothing and can be asked again. So no record is
+//! Questions of the client, such as GetDoNotDisturb or OPTIONS. They change nothing and can be asked again. So no record is
 //! written for them, and none contains them: neither the request, nor its answer, nor its CSeq number.
 //!
 //! If a question has no answer yet when its session stops, its request is repeated:

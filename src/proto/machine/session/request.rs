@@ -74,6 +74,8 @@ impl Session {
                 effects.push(Effect::End(EndReason::SignedOut));
             }
             "OPTIONS" => {
+                is_question = cx.rules.cseq_tolerant;
+                let open = OpenRequest { is_question, ..open };
                 let mut response = self.dialog.answer(&open, 200, reason_of(200), cx.rules, None);
                 response.headers.push("Accept", CSTA_TYPE);
                 response.headers.push("Allow", ALLOW);
