@@ -46,10 +46,27 @@ pub struct Prepare {
 #[rtype(result = "()")]
 pub(crate) struct LookOut {
     pub purpose: Purpose,
-    /// Each session with its device.
-    pub phones: Vec<(SessionId, Arc<str>)>,
+    pub phones: Vec<Phone>,
     /// Dropped when the phone system has answered for all of them.
     pub pending: mpsc::Sender<Infallible>,
+}
+
+/// The phone that a session monitors.
+#[derive(Clone)]
+pub(crate) struct Phone {
+    pub session: SessionId,
+    /// The position of its link.
+    pub link: usize,
+    pub device: Arc<str>,
+    /// The phone system's id of the call in the session's record, if that is its only one and all parties talk.
+    pub call: Option<Arc<str>>,
+}
+
+/// Session → link: a request of the user waits for this session's recovery.
+#[derive(Message)]
+#[rtype(result = "()")]
+pub(crate) struct Hurry {
+    pub session: SessionId,
 }
 
 /// Why a phone is monitored before its session runs here.

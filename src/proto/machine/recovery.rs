@@ -21,7 +21,7 @@ pub struct Recovery {
 /// In the order of recovery.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Rank {
-    /// Its client does not show a call yet.
+    /// Its client does not show a call yet, or waits for an answer.
     Hurried,
     WithCalls,
     Idle,
@@ -47,7 +47,7 @@ impl Recovery {
         self.place(session, if has_calls { Rank::WithCalls } else { Rank::Idle });
     }
 
-    /// The session's phone has a new call. This only matters while it waits.
+    /// The session's phone has a new call, or its user has sent a request. This only matters while it waits.
     #[doc(hidden)]
     pub fn hurry(&mut self, session: &SessionId) {
         if self.places.contains_key(session) {

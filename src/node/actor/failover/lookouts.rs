@@ -7,8 +7,8 @@ use std::time::Duration;
 
 use tokio::sync::mpsc;
 
-use super::summaries::{Phone, SharedSummaries};
-use crate::actor::messages::{LookOut, Purpose};
+use super::summaries::SharedSummaries;
+use crate::actor::messages::{LookOut, Phone, Purpose};
 use crate::actor::node::Node;
 use crate::runtime;
 
@@ -23,7 +23,7 @@ pub(super) fn request<'a>(
 ) -> mpsc::Receiver<Infallible> {
     let mut by_link: Vec<Vec<_>> = node.links.iter().map(|_| Vec::new()).collect();
     for phone in phones {
-        by_link[phone.link].push((phone.session.clone(), phone.device.clone()));
+        by_link[phone.link].push(phone.clone());
     }
     let (pending, answered) = mpsc::channel(1);
     for (link, phones) in node.links.iter().zip(by_link) {

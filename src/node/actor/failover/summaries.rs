@@ -3,13 +3,17 @@
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 
+use lyncpin_proto::csta::LocalState;
 use lyncpin_proto::id::SessionId;
+use lyncpin_proto::machine::call::Calls;
 use lyncpin_proto::machine::directory::Appearance;
+use lyncpin_proto::machine::outbox::{InFlight, Lane, Outbox, Outgoing};
 use lyncpin_proto::machine::session::Session;
 use parking_lot::Mutex;
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 
+use crate::actor::messages::Phone;
 use crate::actor::node::Node;
 use crate::actor::record;
 use crate::store::{Body, Record, Unreadable, part_of};
@@ -20,17 +24,11 @@ pub(super) struct Outline {
     pub link: String,
     pub appearance: Appearance,
     monitors: Vec<IgnoredAny>,
-    calls: BTreeMap<String, IgnoredAny>,
+    calls: Calls,
+    natives: BTreeMap<String, String>,
     asked: Vec<IgnoredAny>,
     waiting: Vec<IgnoredAny>,
-}
-
-/// The phone that a session monitors.
-pub(super) struct Phone {
-    pub session: SessionId,
-    /// The position of its link.
-    pub link: usize,
-    pub device: Arc<str>,
+    outbox: Outbox,
 }
 
 impl Outline {
@@ -38,21 +36,34 @@ impl Outline {
         !self.monitors.is_empty()
     }
 
-    /// Whether the session has neither a call nor an open request.
-    fn is_idle(&self) -> bool {
-        self.calls.is_empty() && self.asked.is_empty() && self.waiting.is_empty()
+    /// Whether the session has nothing to do until its phone or its user acts.
+    fn can_wait(&self) -> bool {
+        let sends_event = matches!(self.outbox.lane, Lane::InFlight(InFlight { outgoing: Outgoing::Event { .. }, .. }));
+        let has_open_work = sends_event || !self.asked.is_empty() || !self.waiting.is_empty();
+        !has_open_work && (self.calls.is_empty() || self.plain_call().is_some())
+    }
+
+    /// See [`Phone::call`].
+    fn plain_call(&self) -> Option<&str> {
+        let (id, call) = self.calls.0.first_key_value().filter(|_| self.calls.0.len() == 1)?;
+        let all_talk = call.parties.values().chain([&call.local]).all(|state| *state == LocalState::Connected);
+        all_talk.then(|| self.natives.get(id).unwrap_or(id).as_str())
     }
 
     /// `None`: the session needs no monitor, or its link is not configured here.
     pub(super) fn phone(&self, node: &Node, session: &SessionId) -> Option<Phone> {
         let link = node.links.iter().position(|link| link.name == self.link).filter(|_| self.needs_monitor())?;
-        Some(Phone { session: session.clone(), link, device: node.rules.load().device_id(&self.appearance).into() })
+        Some(self.phone_at(link, session, node.rules.load().device_id(&self.appearance).into()))
+    }
+
+    pub(super) fn phone_at(&self, link: usize, session: &SessionId, device: Arc<str>) -> Phone {
+        Phone { session: session.clone(), link, device, call: self.plain_call().map(Arc::from) }
     }
 }
 
 /// The facts about a session that a takeover needs before it starts.
 pub(super) struct Summary {
-    pub is_idle: bool,
+    pub can_wait: bool,
     pub phone: Option<Phone>,
 }
 
@@ -76,7 +87,7 @@ impl Summaries {
             return Ok(summary);
         }
         let outline = part_of::<Session, Outline>(stored)?;
-        Ok(Summary { is_idle: outline.is_idle(), phone: phone_of(&outline) })
+        Ok(Summary { can_wait: outline.can_wait(), phone: phone_of(&outline) })
     }
 
     pub(super) fn read_other_node(&mut self, node: &Node) {
@@ -100,6 +111,7 @@ impl Summaries {
 
 #[cfg(test)]
 pub(super) mod tests {
+    use lyncpin_proto::machine::call::Call;
     use serde::Serialize;
     use serde_json::{Value, json};
 
@@ -120,6 +132,7 @@ pub(super) mod tests {
             let appearance = json!({ "sip": "", "line": "", "device": "5101", "partition": null, "licensed": true });
             Self(json!({
                 "link": "cm1", "appearance": appearance, "monitors": [], "calls": calls, "asked": asked, "waiting": waiting,
+                "natives": { "c1": "77" }, "outbox": Outbox::default(),
             }))
         }
     }
@@ -132,15 +145,15 @@ pub(super) mod tests {
         let version = records.commit(&key, 0, Claims::default(), &idle).await.unwrap();
         let stored = records.store().read(&key).unwrap();
         let known = || {
-            let summary = Summary { is_idle: true, phone: None };
+            let summary = Summary { can_wait: true, phone: None };
             Summaries(HashMap::from([(stored.key.clone(), (stored.body.clone(), summary))]))
         };
 
         let taken_over = Record { version: version + 1, ..stored.clone() };
-        assert!(known().take(&taken_over, |_| panic!("the record is decoded again")).unwrap().is_idle);
+        assert!(known().take(&taken_over, |_| panic!("the record is decoded again")).unwrap().can_wait);
 
-        let talking = PartialRecord::new(json!({ "c1": {} }), json!([]), json!([]));
-        records.commit(&key, version, Claims::default(), &talking).await.unwrap();
-        assert!(!known().take(&records.store().read(&key).unwrap(), |_| None).unwrap().is_idle);
+        let ringing = PartialRecord::new(json!({ "c1": Call::new(LocalState::Alerting) }), json!([]), json!([]));
+        records.commit(&key, version, Claims::default(), &ringing).await.unwrap();
+        assert!(!known().take(&records.store().read(&key).unwrap(), |_| None).unwrap().can_wait);
     }
 }

@@ -1,6 +1,6 @@
 //! Starts the sessions and trunk calls that this node owns and does not run: inherited from a failed node, or stopped
-//! while there was no quorum. Young calls start first, then all in which people talk. [Lookouts](super::lookouts) monitor the phones of
-//! idle sessions meanwhile, and a call makes such a session start at once.
+//! while there was no quorum. Young calls start first, then all with open work. The sessions of people who are idle or
+//! simply talk can wait: [lookouts](super::lookouts) monitor their phones, and a change starts such a session at once.
 
 use std::collections::BTreeMap;
 use std::convert::Infallible;
@@ -8,6 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::StreamExt;
+use futures_util::future::{join, join_all};
 use futures_util::stream::FuturesUnordered;
 use lyncpin_proto::id::{CALL_PREFIX, SessionId};
 use lyncpin_proto::machine::input::Retire;
@@ -15,8 +16,8 @@ use tokio::time::Instant;
 use tracing::{info, warn};
 
 use super::lookouts;
-use super::summaries::{Outline, Phone, SharedSummaries, Summaries};
-use crate::actor::messages::{Lease, Purpose, SessionNotice};
+use super::summaries::{Outline, SharedSummaries, Summaries, Summary};
+use crate::actor::messages::{Lease, Phone, Purpose, SessionNotice};
 use crate::actor::node::Node;
 use crate::actor::node::call_service::{CallReader, CallStage};
 use crate::actor::node::last_takeover::Takeover;
@@ -32,11 +33,11 @@ const AT_ONCE: usize = 16;
 /// Time-out for one group of [`AT_ONCE`] sessions. A session that cannot be served, or a busy machine, must not
 /// delay the next group.
 const GROUP_TIMEOUT: Duration = Duration::from_millis(50);
-/// Idle sessions leave the processor and the links to the lookouts for this long at most.
-const LOOKOUTS_TIMEOUT: Duration = Duration::from_secs(5);
-/// With standby monitors there is no lookout to wait for. Then more idle sessions than this would take the processor
+/// Sessions that can wait leave the processor and the links to the lookouts for this long at most.
+const LOOKOUTS_TIMEOUT: Duration = Duration::from_secs(10);
+/// With standby monitors there is no lookout to wait for. Then more sessions at a link than this would take the processor
 /// from the phone pages, which sign in again in the first moment. So they wait for [`PAGES_FIRST`].
-const MANY_IDLE: usize = 1_000;
+const MANY: usize = 1_000;
 const PAGES_FIRST: Duration = Duration::from_millis(300);
 /// After this time a session counts as unable to start. The log already contains the reason.
 const START_TIMEOUT: Duration = Duration::from_secs(30);
@@ -113,7 +114,7 @@ async fn take_over_with(node: &Arc<Node>, summaries: SharedSummaries) -> Vec<Ses
     unserved
 }
 
-/// Starts the sessions whose phones have a call, ahead of their turn.
+/// Starts the sessions whose calls have changed, ahead of their turn.
 async fn start_woken(node: &Arc<Node>) -> Infallible {
     loop {
         let mut woken = node.takeovers.woken(AT_ONCE, |id| is_own(node, id)).await;
@@ -126,33 +127,44 @@ async fn start_woken(node: &Arc<Node>) -> Infallible {
 async fn start_in_turn(node: &Arc<Node>, summaries: SharedSummaries) -> Vec<SessionId> {
     // On another thread, because this one also serves requests of users.
     let looking = node.clone();
-    let Unserved { urgent, idle, phones } = runtime::run_blocking(move || {
+    let Unserved { urgent, phones, last } = runtime::run_blocking(move || {
         let calls = looking.trunk().map(|trunk| trunk.record_reader());
         let is_served = |id: &SessionId| looking.routes_of(id).is_served(id);
         let summaries = &mut summaries.lock();
         unserved(&looking.records, summaries, calls, is_served, |id, outline| outline.phone(&looking, id))
     })
     .await;
-    let mut answered = lookouts::request(node, Purpose::Takeover, phones.iter());
-    let pages_until = Instant::now() + PAGES_FIRST;
     let starting = async {
-        start_all(node, &urgent).await;
-        let _ = tokio::time::timeout(LOOKOUTS_TIMEOUT, answered.recv()).await;
-        if idle.len() > MANY_IDLE {
-            tokio::time::sleep_until(pages_until).await;
-        }
-        start_all(node, &idle).await;
+        let links = node.links.iter().enumerate().map(|(at, link)| {
+            let has_standby_monitors = link.lookouts().is_some_and(|mail| mail.has_standby_monitors);
+            start_after_lookouts(node, phones.iter().filter(|phone| phone.link == at).collect(), has_standby_monitors)
+        });
+        join(start_all(node, &urgent), join_all(links)).await;
+        start_all(node, &last).await;
     };
     tokio::select! {
         biased;
-        () = starting => [urgent.as_slice(), &idle].concat(),
-        never = renew_lookouts(node, phones) => match never {},
+        () = starting => {}
+        never = renew_lookouts(node, &phones) => match never {},
     }
+    urgent.into_iter().chain(phones.into_iter().map(|phone| phone.session)).chain(last).collect()
 }
 
-async fn renew_lookouts(node: &Arc<Node>, mut phones: Vec<Phone>) -> Infallible {
+/// `phones`: those of one link. A slow phone system must not delay the sessions of another one.
+async fn start_after_lookouts(node: &Arc<Node>, phones: Vec<&Phone>, has_standby_monitors: bool) {
+    let pages_until = Instant::now() + PAGES_FIRST;
+    let mut answered = lookouts::request(node, Purpose::Takeover, phones.iter().copied());
+    let _ = tokio::time::timeout(LOOKOUTS_TIMEOUT, answered.recv()).await;
+    if has_standby_monitors && phones.len() > MANY {
+        tokio::time::sleep_until(pages_until).await;
+    }
+    start_all(node, &Vec::from_iter(phones.iter().map(|phone| phone.session.clone()))).await;
+}
+
+async fn renew_lookouts(node: &Arc<Node>, phones: &[Phone]) -> Infallible {
+    tokio::time::sleep(lookouts::RENEWAL).await;
+    let mut phones = phones.to_vec();
     loop {
-        tokio::time::sleep(lookouts::RENEWAL).await;
         let node = node.clone();
         phones = runtime::run_blocking(move || {
             phones.retain(|phone| is_unserved(&node, &phone.session));
@@ -160,6 +172,7 @@ async fn renew_lookouts(node: &Arc<Node>, mut phones: Vec<Phone>) -> Infallible 
             phones
         })
         .await;
+        tokio::time::sleep(lookouts::RENEWAL).await;
     }
 }
 
@@ -197,9 +210,10 @@ async fn record_when_served(node: &Node, peers: &dyn Peers, lost: Lost, unserved
 #[derive(Default)]
 struct Unserved {
     urgent: Vec<SessionId>,
-    idle: Vec<SessionId>,
-    /// The phones of the idle sessions.
+    /// Of the sessions that can wait, first those with a call.
     phones: Vec<Phone>,
+    /// Sessions without a monitor, and calls that have ended.
+    last: Vec<SessionId>,
 }
 
 /// `calls`: `None` at a node without a trunk, which leaves the calls to the other one.
@@ -217,28 +231,27 @@ fn unserved(
             continue;
         }
         let Some(id) = record::id_of(&stored.key).filter(|id| !is_served(id)) else { continue };
-        let is_idle = match (id.call(), calls) {
-            (None, _) => summaries.take(&stored, |outline| phone_of(&id, outline)).map(|summary| {
-                unserved.phones.extend(summary.phone.filter(|_| summary.is_idle));
-                summary.is_idle
-            }),
+        let summary = match (id.call(), calls) {
+            (None, _) => summaries.take(&stored, |outline| phone_of(&id, outline)),
             (Some(_), Some(calls)) => match (calls.stage)(&stored) {
                 Ok(CallStage::Young) => {
                     young.push(id);
                     continue;
                 }
-                stage => stage.map(|stage| stage == CallStage::Ended),
+                stage => stage.map(|stage| Summary { can_wait: stage == CallStage::Ended, phone: None }),
             },
             (Some(_), None) => continue,
         };
-        match is_idle {
-            Ok(true) => unserved.idle.push(id),
-            Ok(false) => unserved.urgent.push(id),
+        match summary {
+            Ok(Summary { can_wait: false, .. }) => unserved.urgent.push(id),
+            Ok(Summary { phone: Some(phone), .. }) => unserved.phones.push(phone),
+            Ok(_) => unserved.last.push(id),
             Err(error) => {
                 warn!(key = %error.key, reason = %error, "a session or call cannot be read and is not served")
             }
         }
     }
+    unserved.phones.sort_by_key(|phone| phone.call.is_none());
     young.append(&mut unserved.urgent);
     Unserved { urgent: young, ..unserved }
 }
@@ -380,6 +393,8 @@ pub mod planted {
 
 #[cfg(test)]
 mod tests {
+    use lyncpin_proto::csta::LocalState;
+    use lyncpin_proto::machine::call::Call;
     use serde_json::json;
 
     use super::*;
@@ -387,22 +402,26 @@ mod tests {
     use crate::store::{Claims, MemoryStore};
 
     #[tokio::test]
-    async fn sessions_with_calls_or_open_requests_are_taken_over_first() {
+    async fn sessions_with_open_work_are_taken_over_first_and_then_those_with_a_call() {
+        let [ringing, talking] = [LocalState::Alerting, LocalState::Connected].map(Call::new);
         let records = Records::join(Arc::new(MemoryStore::new()), "a").await.unwrap();
         for (id, calls, asked, waiting) in [
             ("1", json!({}), json!([]), json!([])),
-            ("2", json!({ "c1": {} }), json!([]), json!([])),
-            ("3", json!({}), json!([]), json!([])),
+            ("2", json!({ "c1": ringing }), json!([]), json!([])),
+            ("3", json!({ "c1": talking }), json!([]), json!([])),
             ("4", json!({}), json!([{}]), json!([])),
             ("5", json!({}), json!([]), json!([{}])),
-            ("served", json!({ "c2": {} }), json!([]), json!([])),
+            ("6", json!({ "c1": talking, "c2": talking }), json!([]), json!([])),
+            ("served", json!({ "c2": ringing }), json!([]), json!([])),
         ] {
             let body = PartialRecord::new(calls, asked, waiting);
             records.commit(&record::key(&SessionId::new(id)), 0, Claims::default(), &body).await.unwrap();
         }
         let is_served = |id: &SessionId| id.as_str() == "served";
-        let Unserved { urgent, idle, .. } = unserved(&records, &mut Summaries::default(), None, is_served, |_, _| None);
-        assert_eq!(urgent, ["2", "4", "5"].map(SessionId::new));
-        assert_eq!(idle, ["1", "3"].map(SessionId::new));
+        let phone_of = |id: &SessionId, outline: &Outline| Some(outline.phone_at(0, id, "5101".into()));
+        let Unserved { urgent, phones, .. } = unserved(&records, &mut Summaries::default(), None, is_served, phone_of);
+        assert_eq!(urgent, ["2", "4", "5", "6"].map(SessionId::new));
+        let waiting = Vec::from_iter(phones.iter().map(|phone| (phone.session.as_str(), phone.call.as_deref())));
+        assert_eq!(waiting, [("3", Some("77")), ("1", None)]);
     }
 }

@@ -10,7 +10,7 @@ use lyncpin_proto::machine::link::{Input, LinkState, Ticket, Trouble};
 
 use super::connection::{Arrived, Connection, Ended, Opened};
 use super::{LinkActor, Owner};
-use crate::actor::messages::{AskCentre, Bind, FromLink, HasCalls, Invoke, Lease, Recovered, Unbind};
+use crate::actor::messages::{AskCentre, Bind, FromLink, HasCalls, Hurry, Invoke, Lease, Recovered, Unbind};
 use crate::actor::node::link_status::{AskStatus, DrainLink, LinkStatus, StartLink};
 use crate::actor::node::links::LinkMail;
 use crate::supervision::child::Order;
@@ -85,6 +85,14 @@ impl Handler<HasCalls> for LinkActor {
             self.note_calls(&session, has_calls);
             self.after_step(ctx);
         }
+    }
+}
+
+impl Handler<Hurry> for LinkActor {
+    type Result = ();
+
+    fn handle(&mut self, Hurry { session }: Hurry, _: &mut Self::Context) {
+        self.recovery.hurry(&session);
     }
 }
 

@@ -1,5 +1,5 @@
-//! Lookouts: monitors for sessions that do not run here yet. A lookout costs far less than a session. If its phone has a
-//! call, it wakes the session. The session then continues with this monitor instead of starting one. If the phone has been
+//! Lookouts: monitors for sessions that do not run here yet. A lookout costs far less than a session. If its phone's calls
+//! change, it wakes the session. The session then continues with this monitor instead of starting one. If the phone has been
 //! idle since the lookout's snapshot, that snapshot also replaces the session's.
 //!
 //! ```text
@@ -15,13 +15,13 @@ use std::sync::Arc;
 
 use actix::prelude::*;
 use lyncpin_cti::{LinkFailed, ServiceId};
-use lyncpin_proto::csta::{Event, EventBody, MonitorObject, Outcome, Service};
+use lyncpin_proto::csta::{Event, EventBody, LocalState, MonitorObject, Outcome, Service};
 use lyncpin_proto::id::{Moment, SessionId};
 use lyncpin_proto::machine::link::LinkState;
 use tokio::sync::mpsc;
 
 use super::{LinkActor, Owner};
-use crate::actor::messages::{FromLink, LookOut, Prepare, Purpose};
+use crate::actor::messages::{FromLink, LookOut, Phone, Prepare, Purpose};
 
 /// Lookouts that a switchover may have at a time. Further sessions start their own monitors.
 const PREPARED_MAX: usize = 512;
@@ -53,6 +53,8 @@ struct Lookout {
     stage: Stage,
     /// A call may have begun while no node had a monitor.
     needs_snapshot: bool,
+    /// See [`Phone::call`].
+    recorded_call: Option<Arc<str>>,
     /// Its snapshot has shown no call.
     was_idle: bool,
     /// When the phone system last reported a call.
@@ -111,6 +113,7 @@ impl Lookouts {
                 device: device.clone(),
                 stage: Stage::Queued,
                 needs_snapshot: purpose == Purpose::Takeover,
+                recorded_call: None,
                 was_idle: false,
                 call_at: None,
                 is_for_standby: purpose == Purpose::Standby,
@@ -301,15 +304,22 @@ impl LinkActor {
     /// The result of a lookout's SnapshotDevice. If that has failed, the session's own snapshot shows the calls.
     pub(super) fn on_lookout_snapshot(&mut self, session: &SessionId, result: Result<Outcome, LinkFailed>) {
         let Ok(Outcome::SnapshotDevice { calls, service_xref }) = result else { return };
-        if !calls.is_empty() {
+        let Some(lookout) = self.lookouts.all.get_mut(session) else { return };
+        // With this id, the phone system would list the calls later.
+        lookout.was_idle = calls.is_empty() && service_xref.is_none();
+        let is_as_recorded = match (calls.as_slice(), &lookout.recorded_call) {
+            ([], None) => true,
+            ([call], Some(id)) => {
+                *call.connection.call == **id && call.states.iter().all(|state| *state == LocalState::Connected)
+            }
+            _ => false,
+        };
+        if !is_as_recorded {
             self.on_lookout_call(session);
-        } else if let Some(lookout) = self.lookouts.all.get_mut(session) {
-            // With this id, the phone system would list the calls later.
-            lookout.was_idle = service_xref.is_none();
         }
     }
 
-    /// The phone has a call. The event is not kept, because the session takes a snapshot.
+    /// The phone's calls have changed. The event is not kept, because the session takes a snapshot.
     fn on_lookout_call(&mut self, session: &SessionId) {
         let Some(lookout) = self.lookouts.all.get_mut(session) else { return };
         lookout.call_at = Some(self.clock.now());
@@ -386,8 +396,17 @@ impl Handler<LookOut> for LinkActor {
             return;
         }
         let now = self.clock.now();
-        for (session, device) in phones {
-            if !self.sessions.is_bound(&session) && self.lookouts.request(&session, &device, purpose, now) {
+        for Phone { session, device, call, .. } in phones {
+            if self.sessions.is_bound(&session) {
+                continue;
+            }
+            let is_new = self.lookouts.request(&session, &device, purpose, now);
+            if let Some(call) = call.filter(|_| purpose == Purpose::Takeover)
+                && let Some(lookout) = self.lookouts.all.get_mut(&session)
+            {
+                lookout.recorded_call = Some(call);
+            }
+            if is_new {
                 self.lookouts.queue.push_back(Errand { session, _pending: pending.clone() });
             }
         }

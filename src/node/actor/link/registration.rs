@@ -68,7 +68,8 @@ impl LinkActor {
         let addr = start(link);
         let link_handle = Arc::new(Self::mail(&addr));
         entry.register(link_handle.clone());
-        entry.register_lookouts(LookoutMail { recipient: addr.clone().recipient(), has_standby_monitors });
+        let (recipient, hurry) = (addr.clone().recipient(), addr.clone().recipient());
+        entry.register_lookouts(LookoutMail { recipient, hurry, has_standby_monitors });
         entry.register_checks(addr.recipient());
         if node.centre.is_read {
             // Ignores the mailbox's bound: sent once per run of the link.

@@ -17,7 +17,7 @@ use parking_lot::Mutex;
 
 use super::link_status::{AskStatus, LinkCheck};
 use super::service_results::ServiceResults;
-use crate::actor::messages::{AskCentre, Bind, HasCalls, Invoke, Lease, LookOut, Prepare, Recovered, Unbind};
+use crate::actor::messages::{AskCentre, Bind, HasCalls, Hurry, Invoke, Lease, LookOut, Prepare, Recovered, Unbind};
 
 /// The addresses of a link actor. New after each restart of the actor.
 pub struct LinkMail {
@@ -32,9 +32,10 @@ pub struct LinkMail {
     pub centre: Recipient<AskCentre>,
 }
 
-/// Where a link actor receives requests for lookouts.
+/// Where a link actor receives the requests that shorten a takeover.
 pub(crate) struct LookoutMail {
     pub recipient: Recipient<LookOut>,
+    pub hurry: Recipient<Hurry>,
     pub has_standby_monitors: bool,
 }
 

@@ -8,7 +8,7 @@ use tracing::info;
 
 use super::SessionActor;
 use super::mail::Mail;
-use crate::actor::messages::{FromLink, SessionNotice, StopForSwitchover, StopOutcome, Unbind};
+use crate::actor::messages::{FromLink, Hurry, SessionNotice, StopForSwitchover, StopOutcome, Unbind};
 use crate::actor::node::hops::DeliveryStatus;
 use crate::actor::node::session_handle::Inbound;
 use crate::actor::router;
@@ -79,9 +79,21 @@ impl SessionActor {
         let next_attempt = self.session.dialog.is_given_up_by(&message).then(|| message.clone());
         let input = if is_request { Input::Request { flow, message } } else { Input::Response { message } };
         self.step(input, ctx);
+        self.hurry_if_user_waits();
         if let Some(invite) = next_attempt {
             // The INVITE has ended this session. Now it begins another one.
             router::send_to(&self.node, &self.session.id, flow, invite);
+        }
+    }
+
+    /// A sign-in has no monitor yet, and keeps its place.
+    fn hurry_if_user_waits(&self) {
+        if self.session.waiting.is_empty() || self.session.monitors.is_empty() {
+            return;
+        }
+        if let Some(mail) = self.node.links.by_name(&self.session.link).and_then(|link| link.lookouts()) {
+            // Err: the link's mailbox is full. The session recovers in its turn.
+            let _ = mail.hurry.try_send(Hurry { session: self.session.id.clone() });
         }
     }
 }

@@ -3,7 +3,9 @@
 use std::time::Duration;
 
 use lyncpin_proto::config::Cti;
-use lyncpin_proto::csta::{ConnectionId, DeviceRef, Event, EventBody, Failure, Outcome, Service};
+use lyncpin_proto::csta::{
+    CallInSnapshot, ConnectionId, DeviceRef, Event, EventBody, Failure, LocalState, Outcome, Service,
+};
 use lyncpin_proto::id::SessionId;
 use tokio::sync::mpsc;
 use tokio::time::Instant;
@@ -11,7 +13,7 @@ use tokio::time::Instant;
 use super::rig::{self, PbxEnd, Probe, Rig, fast, in_stopped_time, monitor, snapshot};
 use super::{back_in_service, monitoring, settled};
 use crate::actor::link::lookouts::{REFUSED_MS, RETENTION_MS};
-use crate::actor::messages::{FromLink, LookOut, Prepare, Purpose};
+use crate::actor::messages::{FromLink, Hurry, LookOut, Phone, Prepare, Purpose};
 
 /// Alice's monitor is prepared, and has the cross-reference id 7.
 async fn prepared() -> (Rig, PbxEnd) {
@@ -24,9 +26,15 @@ async fn prepared() -> (Rig, PbxEnd) {
     (rig, pbx)
 }
 
-/// Each session's device has the name of the session.
+/// Each session's device has the name of the session. Only Carol's record has a call, with the id 1.
 async fn look_out(rig: &Rig, purpose: Purpose, sessions: &[&str]) {
-    let phones = sessions.iter().map(|name| (SessionId::new(*name), (*name).into())).collect();
+    let phone = |name: &str| Phone {
+        session: SessionId::new(name),
+        link: 0,
+        device: name.into(),
+        call: (name == "carol").then(|| "1".into()),
+    };
+    let phones = sessions.iter().copied().map(phone).collect();
     rig.link.send(LookOut { purpose, phones, pending: mpsc::channel(1).0 }).await.unwrap();
 }
 
@@ -257,6 +265,47 @@ fn after_a_takeover_a_call_moves_its_session_ahead_of_those_with_calls() {
         rig.recovered("first");
         assert_eq!(ringing.next().await, FromLink::Up { generation: 1 });
         assert!(!others.iter_mut().any(|other| other.has_mail()));
+    });
+}
+
+#[test]
+fn a_session_with_a_call_moves_ahead_only_if_the_snapshot_differs_from_its_record() {
+    use LocalState::{Alerting, Connected, Hold};
+    let call =
+        |id, state| CallInSnapshot { connection: ConnectionId::new(id, "carol"), states: vec![state, Connected] };
+    for (calls, differs) in [
+        (vec![call("1", Connected)], false),
+        (vec![], true),
+        (vec![call("1", Hold)], true),
+        (vec![call("2", Connected)], true),
+        (vec![call("1", Connected), call("2", Alerting)], true),
+    ] {
+        in_stopped_time(async {
+            let (mut rig, mut pbx) = Rig::up(Cti { recovery_window: 1, heartbeat_s: 600, ..fast() }).await;
+            look_out(&rig, Purpose::Takeover, &["carol", "bob"]).await;
+            pbx.answer_monitor("carol").await;
+            let (invoke, _) = pbx.service().await;
+            pbx.outcome(invoke, Outcome::SnapshotDevice { calls: calls.clone(), service_xref: None }).await;
+            rig.quiet().await;
+            let _earlier = [rig.bind("first").await, rig.bind_with("talking", true).await];
+            let mut carol = rig.bind_with("carol", true).await;
+            rig.recovered("first");
+            rig.quiet().await;
+            assert_eq!(carol.has_mail(), differs, "{calls:?}");
+        });
+    }
+}
+
+#[test]
+fn a_request_of_the_user_moves_its_session_ahead_of_those_with_calls() {
+    in_stopped_time(async {
+        let (mut rig, _pbx) = Rig::up(Cti { recovery_window: 1, heartbeat_s: 600, ..fast() }).await;
+        let _first = rig.bind("first").await;
+        let [mut talking, mut dialling] = [rig.bind_with("talking", true).await, rig.bind("bob").await];
+        rig.link.send(Hurry { session: SessionId::new("bob") }).await.unwrap();
+        rig.recovered("first");
+        assert_eq!(dialling.next().await, FromLink::Up { generation: 1 });
+        assert!(!talking.has_mail());
     });
 }
 
