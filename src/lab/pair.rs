@@ -115,6 +115,8 @@ pub struct Pair {
     pub addresses: Addresses,
     program: PathBuf,
     folder: PathBuf,
+    /// The network namespace of each voter. `None`: that of this process.
+    namespace: Option<fn(u32) -> String>,
 }
 
 /// A process and its name. The voters are the first three.
@@ -131,13 +133,28 @@ fn restart_the_ended(parts: &Mutex<Vec<Part>>) -> io::Result<()> {
 impl Pair {
     /// Starts `program`, which is `lyncpin`, once for each file that [`configure`] has written.
     pub fn start(program: &Path, folder: &Path, addresses: Addresses) -> io::Result<Self> {
+        Self::start_in(None, program, folder, addresses)
+    }
+
+    /// Starts the voters like [`Self::start`], each in the network namespace of this name.
+    #[doc(hidden)]
+    pub fn start_in(
+        namespace: Option<fn(u32) -> String>,
+        program: &Path,
+        folder: &Path,
+        addresses: Addresses,
+    ) -> io::Result<Self> {
         let (program, folder) = (program.to_owned(), folder.canonicalize()?);
-        let pair = Self { parts: Arc::default(), addresses, program, folder };
+        let pair = Self { parts: Arc::default(), addresses, program, folder, namespace };
         for id in 1..=WITNESS {
             let command = if id == WITNESS { "witness" } else { "serve" };
             let config = config_of(&pair.folder, id);
             match config.exists() {
-                true => pair.start_part(&name_of(id), [command, "--config", &config.display().to_string()])?,
+                true => {
+                    let (program, mut arguments) = pair.program_of(id);
+                    arguments.extend([command.to_owned(), "--config".to_owned(), config.display().to_string()]);
+                    pair.start_part_with(program, &name_of(id), arguments.iter().map(String::as_str))?;
+                }
                 false => {
                     let mut absent = Process::new(Launch::default());
                     absent.is_held_down = true;
@@ -146,6 +163,12 @@ impl Pair {
             }
         }
         Ok(pair)
+    }
+
+    /// The program and the first arguments that run `lyncpin` in the network of this voter.
+    fn program_of(&self, id: u32) -> (&Path, Vec<String>) {
+        let Some(namespace) = self.namespace else { return (&self.program, Vec::new()) };
+        (Path::new("nsenter"), vec![format!("--net=/run/netns/{}", namespace(id)), self.program.display().to_string()])
     }
 
     /// Starts `program` once more with these arguments. Its output goes to `NAME.log`.
@@ -246,8 +269,9 @@ impl Pair {
 
     /// `lyncpin ctl` for one voter, without its arguments.
     pub fn ctl_command(&self, id: u32) -> Command {
-        let mut command = Command::new(&self.program);
-        command.arg("ctl").stdin(Stdio::null());
+        let (program, arguments) = self.program_of(id);
+        let mut command = Command::new(program);
+        command.args(arguments).arg("ctl").stdin(Stdio::null());
         if let Some(admin) = self.addresses.admin {
             command.args(["--admin", &format!("http://{}", admin[id as usize - 1])]);
         }

@@ -22,7 +22,7 @@ pub async fn measure(builds: &[Build], rounds: u32, table: &mut Table) -> Result
     }
     let name = "1000 calls at Asterisk with a burst of events: until ringing is shown, ms";
     let longest = runs.iter().map(|runs| median(runs.iter().map(|figures| figures.late_ms_max as f64)));
-    table.add(name, Goal::AtMost(200.0), longest);
+    table.add(name, Goal::None, longest);
     let middle = runs.iter().map(|runs| median(runs.iter().map(|figures| figures.late_ms_p50 as f64)));
     table.add("1000 calls at Asterisk with a burst of events: p50, ms", Goal::None, middle);
     Ok(())

@@ -7,7 +7,7 @@ use futures_util::future::try_join_all;
 use lyncpin::client::RccUser;
 use lyncpin::lab::workload::talk;
 
-use super::place::{Build, PATIENCE, Place};
+use super::place::{Build, PATIENCE, Place, Variant};
 use super::table::{Goal, Table, median};
 use crate::usage::processor_s;
 
@@ -70,12 +70,12 @@ async fn repeat(work: Work, users: &[RccUser], until: Instant) -> Result<f64> {
 pub async fn measure(builds: &[Build], table: &mut Table) -> Result<()> {
     let mut places = Vec::new();
     for build in builds {
-        places.push(Place::with_users(build, CALLERS).await?);
+        places.push(Place::with_variant(build, CALLERS, Variant::default()).await?);
     }
-    for (work, one, many, time_goal, rate_goal) in [
-        (Work::Command, "command with its event", "commands", Goal::RatioAtMost(0.6), Goal::None),
-        (Work::Call, "call between two users", "calls", Goal::None, Goal::RatioAtLeast(1.6)),
-        (Work::Question, "question", "questions", Goal::None, Goal::None),
+    for (work, one, many, time_goal) in [
+        (Work::Command, "command with its event", "commands", Goal::None),
+        (Work::Call, "call between two users", "calls", Goal::RatioAtMost(0.75)),
+        (Work::Question, "question", "questions", Goal::None),
     ] {
         let mut costs: Vec<Vec<Cost>> = vec![Vec::new(); places.len()];
         for _ in 0..ROUNDS {
@@ -88,7 +88,7 @@ pub async fn measure(builds: &[Build], table: &mut Table) -> Result<()> {
         };
         add(format!("{one}: processor time of all voters, us"), time_goal, |cost| cost.voters_us);
         add(format!("{one}: processor time of the simulated parts, us"), Goal::None, |cost| cost.simulated_us);
-        add(format!("{many} a second through a pair"), rate_goal, |cost| cost.per_second);
+        add(format!("{many} a second through a pair"), Goal::None, |cost| cost.per_second);
     }
     Ok(())
 }

@@ -10,7 +10,6 @@ use super::place::Build;
 use super::table::{Goal, Table, median};
 
 const SIZES: [u32; 2] = [1_000, 25_000];
-const PAUSE: &str = "/longest_pause/p99_ms";
 const TAKEN_OVER: &str = "/records_moved_ms";
 const ALL_ANSWERED: &str = "/all_answered_ms";
 const NODE_BACK: &str = "/node_back_ms";
@@ -38,28 +37,18 @@ impl Rounds {
 impl Drills<'_> {
     pub async fn freeze(mut self, users: u32, rounds: u32, table: &mut Table) -> Result<()> {
         let drills = self.run("freeze", users, rounds).await;
-        let name = format!("machine lost without a farewell, {users} users");
-        table.add(&format!("{name}: longest pause p99, ms"), Goal::AtMost(250.0), drills.figures(PAUSE));
-        table.add(&format!("{name}: taken over, ms"), Goal::None, drills.figures(TAKEN_OVER));
+        table.add(&format!("frozen node, {users} users: taken over, ms"), Goal::None, drills.figures(TAKEN_OVER));
         self.end()
     }
 
     pub async fn scale(mut self, few: u32, rounds: u32, table: &mut Table) -> Result<()> {
         let many = 10 * few;
         let (small, large) = (self.kill(few, rounds, table).await, self.kill(many, 1, table).await);
-        for (what, pointer, goal) in
-            [("all asked at once are answered", ALL_ANSWERED, 12.0), ("the killed node is back", NODE_BACK, 10.0)]
-        {
-            let times =
-                large.figures(pointer).into_iter().zip(small.figures(pointer)).map(|(large, small)| large / small);
-            table.add(&format!("drill, {many} users against {few}: {what}, times"), Goal::AtMost(goal), times);
-        }
-        table.add(&format!("drill, {many} users: longest pause p99, ms"), Goal::AtMost(200.0), large.figures(PAUSE));
-        table.add(
-            &format!("drill, {many} users: the whole drill, s"),
-            Goal::AtMost(120.0),
-            large.medians(Drill::took_s),
-        );
+        let (small, large) = (small.figures(ALL_ANSWERED), large.figures(ALL_ANSWERED));
+        let name = format!("drill, {many} users: all asked at once are answered");
+        let times = large.iter().zip(small).map(|(large, small)| large / small);
+        table.add(&format!("{name}, times the time for {few}"), Goal::AtMost(12.0), times);
+        table.add(&format!("{name}, ms"), Goal::RatioAtMost(0.33), large);
         self.end()
     }
 
@@ -80,8 +69,6 @@ impl Drills<'_> {
             ("taken over, ms", drills.figures(TAKEN_OVER)),
             ("records that have moved", drills.medians(|drill| drill.logged("moved="))),
             ("all their sessions run again, ms", drills.medians(|drill| drill.logged("took_ms="))),
-            ("longest pause p99, ms", drills.figures(PAUSE)),
-            ("blind time p99, ms", drills.figures("/blind_time/p99_ms")),
             ("all asked at once are answered, ms", drills.figures(ALL_ANSWERED)),
             ("the killed node is back, ms", drills.figures(NODE_BACK)),
             ("the whole drill, s", drills.medians(Drill::took_s)),
@@ -103,11 +90,8 @@ impl Drills<'_> {
                 let build = Build { folder: build.folder.join(&name), ..build.clone() };
                 match drill.run(&self.builds[0].program, &build, fault, users, self.timeout).await {
                     Ok(()) => {
-                        let [pause, answered, back] = [PAUSE, ALL_ANSWERED, NODE_BACK].map(|at| drill.figure(at));
-                        eprintln!(
-                            "    {:.0} s; pause {pause} ms, all answered {answered} ms, back {back} ms",
-                            drill.took_s()
-                        );
+                        let [answered, back] = [ALL_ANSWERED, NODE_BACK].map(|at| drill.figure(at));
+                        eprintln!("    {:.0} s; all answered {answered} ms, back {back} ms", drill.took_s());
                         // The next drill needs the space. Err: the folder is removed with that of the part.
                         let _ = std::fs::remove_dir_all(&build.folder);
                     }

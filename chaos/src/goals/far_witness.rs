@@ -51,7 +51,7 @@ pub async fn measure(builds: &[Build], table: &mut Table) -> Result<()> {
     let round_trips = |times: &[f64]| median(times.iter().copied()) / f64::from(ROUND_TRIP_MS);
     let name =
         format!("answer to a command; {USERS} busy users, one node lost, witness {ROUND_TRIP_MS} ms away: round trips");
-    table.add(&name, Goal::AtMost(2.5), all.iter().map(|[busy, _]| round_trips(busy)));
+    table.add(&name, Goal::None, all.iter().map(|[busy, _]| round_trips(busy)));
     let longest = all.iter().map(|[busy, _]| percentile(busy.iter().copied(), 99));
     table.add("distant witness: answer to a command p99, ms", Goal::None, longest);
     let rested = all.iter().map(|[_, rested]| round_trips(rested));

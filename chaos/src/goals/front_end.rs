@@ -18,8 +18,8 @@ use crate::live::page::PageWay;
 pub const SIP_TLS: &str = "[sip.tls]\ncert = \"phone.pem\"\nkey = \"phone.key\"\nca = \"phone-ca.pem\"\n";
 
 /// `tls`: a way that trusts the certificate in `folder`.
-pub async fn start(folder: &Path, tls: Option<PageWay>) -> Result<FrontEnd> {
-    let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await?;
+pub async fn start(folder: &Path, host: Ipv4Addr, tls: Option<PageWay>) -> Result<FrontEnd> {
+    let listener = TcpListener::bind((host, 0)).await?;
     let address = listener.local_addr()?;
     let options = FrontEndOptions { repeats_on_flow_loss: true, ..FrontEndOptions::listening(address) };
     let Some(way) = tls else {

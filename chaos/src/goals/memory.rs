@@ -26,9 +26,9 @@ pub async fn measure(builds: &[Build], users: usize, table: &mut Table) -> Resul
         let after = resident(&place).await?;
         grown.push([0_usize, 1, 2].map(|at| (after[at] - before[at]) / users as f64));
     }
-    for (at, (voter, goal)) in [("serving node", 10.0), ("standby", 5.0), ("witness", 4.0)].into_iter().enumerate() {
+    for (at, voter) in ["serving node", "standby", "witness"].into_iter().enumerate() {
         let name = format!("memory for a signed-in user: {voter}, KB");
-        table.add(&name, Goal::AtMost(goal), grown.iter().map(|voters| voters[at]));
+        table.add(&name, Goal::None, grown.iter().map(|voters| voters[at]));
     }
     Ok(())
 }

@@ -1,14 +1,15 @@
 //! `chaos goals`: the goals for speed in one table, beside a released version. The builds take turns in each round.
 //! Clients, phone system and all voters share the machine's cores and its disk.
 
-mod blind;
 mod burst;
 mod busy;
 mod cost;
 mod drill;
 mod drills;
+mod failover;
 mod far_witness;
 mod front_end;
+mod machines;
 mod memory;
 mod place;
 mod relay;
@@ -22,12 +23,12 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result, ensure};
 use clap::{Args, ValueEnum};
 
-use self::blind::Case;
 use self::place::Build;
 use self::table::Table;
+use crate::live::shell;
 
 /// The version that the goals refer to.
-const RELEASED: &str = "6265e01";
+const RELEASED: &str = "8c5686a";
 
 /// Measure the goals for speed beside a released version, and print them as a table.
 #[derive(Args, Clone, Debug)]
@@ -35,56 +36,64 @@ const RELEASED: &str = "6265e01";
     after_help = "Exit status: 0 when everything was measured, also if a goal is missed; 1 when a measurement failed."
 )]
 pub struct Goals {
-    #[arg(value_enum, value_name = "PART", default_values = ["witness", "cost", "freeze", "scale"])]
+    /// [default: those with a goal, which are failover, failover-large, scale and cost; the first two only as root]
+    #[arg(value_enum, value_name = "PART")]
     parts: Vec<Part>,
     /// The build to measure [default: `lyncpin` beside this program]
     #[arg(long, env = "LYNCPIN", value_name = "FILE")]
     program: Option<PathBuf>,
-    /// The build to compare it with, or `none` [default: 6265e01, which `.ci/released` builds]
+    /// The build to compare it with, or `none` [default: 8c5686a, which `.ci/released` builds]
     #[arg(long, env = "BESIDE", value_name = "FILE")]
     beside: Option<PathBuf>,
-    /// Users of `freeze`, `memory`, `blind` and the small drill of `scale`. The large ones have ten times as many.
+    /// Users of `failover`, `freeze`, `memory`, `blind` and the small drill of `scale`. The large ones have ten times as many.
     #[arg(long, default_value_t = 10_000, value_parser = clap::value_parser!(u32).range(20..=10_000))]
     users: u32,
-    /// Rounds of the small drills, `blind` and the parts with Asterisk; the table has their median. The large ones run once.
+    /// Faults of each kind, and rounds of `burst`. The large ones run once.
     #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u32).range(1..))]
     rounds: u32,
     /// A drill that takes longer is stopped, and shown as failed.
     #[arg(long, default_value_t = 600, value_name = "SECONDS")]
     drill_timeout_s: u64,
-    /// Duration of `busy`.
+    /// Duration of `busy` for each build.
     #[arg(long, default_value_t = 3_600, value_name = "SECONDS")]
     busy_s: u64,
     /// Timing of elections, except in `witness`, which uses wan.
     #[arg(long, default_value = "default")]
     pace: String,
-    /// TLS between the voters and for SIP, as after `lyncpin init`. The drills have none.
+    /// TLS between the voters and for SIP, as after `lyncpin init`. The drills never have it, and `failover` and `busy` always.
     #[arg(long)]
     tls: bool,
     /// Folder for the pairs. Those of a part that has failed are kept.
     #[arg(long, value_name = "FOLDER", default_value = "chaos-runs")]
     dir: PathBuf,
+    /// This process has its own namespaces.
+    #[arg(long, hide = true)]
+    inside: bool,
 }
 
 #[derive(Clone, Copy, Debug, ValueEnum)]
 enum Part {
+    /// Commands, new calls and ends of calls when the recommended installation loses its node. Needs root and keepalived.
+    Failover,
+    /// The same with ten times as many users, and only with `kill -9`.
+    FailoverLarge,
     /// Round trips of a command while one node is lost and the witness is 80 ms away.
     Witness,
     /// Processor time and rate of commands, calls and questions.
     Cost,
-    /// The pause when a machine is lost without a farewell.
+    /// The time until a frozen node is taken over.
     Freeze,
     /// A drill with 100,000 users against one with 10,000.
     Scale,
     /// Memory, processor time and disk in drills with 1,000 and 25,000 users; this build only.
     Sizes,
-    /// False takeovers beside 40 busy processes, at the priority of the systemd units; this build only. Needs root.
+    /// False takeovers and moves of the address beside 40 busy processes. Needs root and keepalived.
     Busy,
     /// The pause at a planned switchover.
     Switchover,
     /// Memory for a signed-in user.
     Memory,
-    /// How long idle phones ring unseen after `kill -9`, without and with `standby_monitors`.
+    /// Like `failover` with `kill -9`, but with idle users and without the pair's address, so it needs no root.
     Blind,
     /// The same with ten times as many users.
     BlindLarge,
@@ -94,11 +103,31 @@ enum Part {
     Burst,
 }
 
+impl Part {
+    fn needs_machines(&self) -> bool {
+        matches!(self, Self::Failover | Self::FailoverLarge | Self::Busy)
+    }
+}
+
+fn can_have_machines() -> bool {
+    shell::is_root() && ["keepalived", "unshare", "ip"].into_iter().all(shell::has)
+}
+
 impl Goals {
     pub(crate) fn run(&self) -> Result<ExitCode> {
+        let parts = self.parts();
+        let needs_machines = parts.iter().any(Part::needs_machines);
+        ensure!(!needs_machines || can_have_machines(), "this needs root, keepalived and iproute2");
+        // A build may need the network, so it comes before the namespaces.
         let (programs, began) = (self.programs()?, Instant::now());
+        if self.inside {
+            machines::create_bridge()?;
+        } else if needs_machines {
+            let arguments = Vec::from_iter(std::env::args_os().skip(1).chain(["--inside".into()]));
+            return Ok(ExitCode::from(shell::in_namespaces(&arguments)));
+        }
         let (mut table, mut has_failed) = (Table::default(), false);
-        for part in &self.parts {
+        for part in &parts {
             let name = format!("{part:?}").to_lowercase();
             eprintln!("{name}, after {} s ...", began.elapsed().as_secs());
             let folder = self.dir.join(format!("goals-{}-{name}", std::process::id()));
@@ -128,27 +157,32 @@ impl Goals {
         Ok(ExitCode::from(u8::from(has_failed)))
     }
 
+    fn parts(&self) -> Vec<Part> {
+        if !self.parts.is_empty() {
+            return self.parts.clone();
+        }
+        let with_goals = [Part::Failover, Part::FailoverLarge, Part::Scale, Part::Cost];
+        with_goals.into_iter().filter(|part| !part.needs_machines() || can_have_machines()).collect()
+    }
+
     async fn measure(&self, part: Part, builds: &[Build], table: &mut Table) -> Result<()> {
         let timeout = Duration::from_secs(self.drill_timeout_s);
         let drills = drills::Drills { builds, timeout, failures: Vec::new() };
-        let case = Case { users: self.users as usize, has_asterisk: false, rounds: self.rounds, goal_ms: 300.0 };
+        let users = self.users as usize;
         match part {
+            Part::Failover => failover::RECOMMENDED.measure(builds, users, self.rounds, table).await,
+            Part::FailoverLarge => failover::ONLY_KILLS.measure(builds, 10 * users, 1, table).await,
             Part::Witness => far_witness::measure(builds, table).await,
             Part::Cost => cost::measure(builds, table).await,
             Part::Freeze => drills.freeze(self.users, self.rounds, table).await,
             Part::Scale => drills.scale(self.users, self.rounds, table).await,
             Part::Sizes => drills.sizes(table).await,
-            Part::Busy => busy::measure(&builds[0], Duration::from_secs(self.busy_s), table).await,
+            Part::Busy => busy::measure(builds, Duration::from_secs(self.busy_s), table).await,
             Part::Switchover => switchover::measure(builds, table).await,
-            Part::Memory => memory::measure(builds, self.users as usize, table).await,
-            Part::Blind => blind::measure(builds, case, table).await,
-            Part::BlindLarge => {
-                blind::measure(builds, Case { users: 10 * case.users, rounds: 1, goal_ms: 1_000.0, ..case }, table)
-                    .await
-            }
-            Part::BlindAsterisk => {
-                blind::measure(builds, Case { users: 2_000, has_asterisk: true, ..case }, table).await
-            }
+            Part::Memory => memory::measure(builds, users, table).await,
+            Part::Blind => failover::IDLE.measure(builds, users, self.rounds, table).await,
+            Part::BlindLarge => failover::IDLE.measure(builds, 10 * users, 1, table).await,
+            Part::BlindAsterisk => failover::ASTERISK.measure(builds, 2_000, self.rounds, table).await,
             Part::Burst => burst::measure(builds, self.rounds, table).await,
         }
     }
@@ -157,7 +191,7 @@ impl Goals {
     fn programs(&self) -> Result<Vec<PathBuf>> {
         let mut programs = vec![self.program.clone().unwrap_or(std::env::current_exe()?.with_file_name("lyncpin"))];
         match &self.beside {
-            _ if self.parts.iter().all(|part| matches!(part, Part::Sizes | Part::Busy)) => {}
+            _ if matches!(self.parts[..], [Part::Sizes]) => {}
             Some(beside) if beside.as_os_str() == "none" => {}
             Some(beside) => programs.push(beside.clone()),
             None => {

@@ -9,15 +9,17 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
 use futures_util::future::try_join_all;
-use lyncpin::client::{FrontEnd, RccUser};
+use lyncpin::client::{FLOWS_MAX, FrontEnd, RccUser};
 use lyncpin::lab::accounts::{account, users_csv};
 use lyncpin::lab::pair::{Addresses, Pair, Settings, WITNESS, configure, csta_links};
 use lyncpin::lab::pbx::{DeviceRange, PbxLab, PbxOptions};
 use tokio::time::sleep;
 
 use super::front_end;
+use super::machines::{self, Machines};
 use crate::live::branch_office::Exchange;
 use crate::live::config::{certificates, cluster_tls};
+use crate::live::network::{self, CLIENTS, PAIR};
 use crate::live::page::{self, PageWay};
 
 /// The longest wait for anything.
@@ -52,6 +54,15 @@ pub struct Variant {
     pub has_asterisk: bool,
     /// Further people, who have the phone page instead of Lync.
     pub page_users: usize,
+    /// The recommended installation: [`Machines`] with the pair's address, TLS, and keep-alives. Otherwise, loopback.
+    pub has_address: bool,
+}
+
+impl Variant {
+    /// The address of the clients and of the phone system.
+    fn own_host(self) -> Ipv4Addr {
+        if self.has_address { CLIENTS } else { Ipv4Addr::LOCALHOST }
+    }
 }
 
 pub enum PhoneSystem {
@@ -66,8 +77,9 @@ pub struct Place {
     pub phone_system: PhoneSystem,
     /// The extensions of the people with the phone page.
     pub page_users: Range<usize>,
-    /// To the phone page of each node.
-    pub pages: [PageWay; 2],
+    /// To the phone page: at the pair's address, or else at each node.
+    pub pages: Vec<PageWay>,
+    pub machines: Option<Machines>,
 }
 
 /// The page has a fixed port, so each node has an address of its own.
@@ -90,7 +102,8 @@ impl PhoneSystem {
         let devices = vec![DeviceRange { first: phones.start.to_string(), count: phones.len() }];
         let mut options = PbxOptions { devices, ..PbxOptions::with_links(2) };
         options.model.ring_timeout_ms = None;
-        options.monitors_max = options.monitors_max.max(3 * phones.len());
+        options.links.iter_mut().for_each(|link| link.address.set_ip(variant.own_host().into()));
+        options.monitors_max = usize::MAX;
         let pbx = PbxLab::start(options).await?;
         let links = csta_links(pbx.addresses(), variant.link_keys);
         Ok((Self::Simulated(pbx), links))
@@ -98,20 +111,26 @@ impl PhoneSystem {
 }
 
 impl Place {
-    /// Starts a pair whose node 1 leads and serves all users.
-    pub async fn with_users(build: &Build, count: usize) -> Result<Self> {
-        let place = Self::start(build, count, Addresses::free()?).await?;
-        place.sign_in(&place.pair.addresses.sip[..1]).await?;
+    /// Starts a pair whose node 1 leads. The users are not signed in.
+    pub async fn start(build: &Build, count: usize, addresses: Addresses) -> Result<Self> {
+        Self::start_at(build, count, addresses, Variant::default()).await
+    }
+
+    /// Starts a pair, and signs all users in at one node.
+    pub async fn with_variant(build: &Build, count: usize, variant: Variant) -> Result<Self> {
+        let addresses = if variant.has_address { machines::addresses() } else { Addresses::free()? };
+        let place = Self::start_at(build, count, addresses, variant).await?;
+        if variant.has_address {
+            place.sign_in(&[(PAIR, machines::SIP_PORT).into(); FLOWS_MAX]).await?;
+        } else {
+            place.front_end.keep_connected(addresses.sip.map(|node| node.to_string()).into(), 1);
+            place.sign_in_over(1).await?;
+        }
         Ok(place)
     }
 
-    /// Starts a pair whose node 1 leads. The users are not signed in.
-    pub async fn start(build: &Build, count: usize, addresses: Addresses) -> Result<Self> {
-        Self::start_variant(build, count, addresses, Variant::default()).await
-    }
-
-    pub async fn start_variant(build: &Build, count: usize, addresses: Addresses, variant: Variant) -> Result<Self> {
-        let Build { folder, has_tls, .. } = build;
+    async fn start_at(build: &Build, count: usize, addresses: Addresses, variant: Variant) -> Result<Self> {
+        let (folder, has_tls) = (&build.folder, build.has_tls || variant.has_address);
         let first = if variant.has_asterisk { FIRST_AT_ASTERISK } else { FIRST };
         let page_users = first + count..first + count + variant.page_users;
         std::fs::create_dir_all(folder)?;
@@ -120,32 +139,39 @@ impl Place {
         let way = PageWay::with_certificate(folder, page_host(1))?;
         certificates(folder, "voters", WITNESS)?;
         let sections = |id: u32| {
-            let mut text = if *has_tls { cluster_tls(id) } else { String::new() };
+            let mut text = if has_tls { cluster_tls(id) } else { String::new() };
             if id != WITNESS {
                 text += &links;
-                if *has_tls {
+                if has_tls {
                     text += front_end::SIP_TLS;
                 }
-                if variant.page_users > 0 {
+                if variant.has_address {
+                    text += page::SECTION;
+                } else if variant.page_users > 0 {
                     text += &page::SECTION.replace("0.0.0.0", &page_host(id).to_string());
                 }
             }
             text
         };
+        let sip =
+            if variant.has_address { format!("trusted_peers = [\"{CLIENTS}\"]") } else { "keepalive_s = 0".into() };
         let settings = Settings {
             cluster: format!("pace = \"{}\"", build.pace),
-            scheme: if *has_tls { "tls" } else { "tcp" },
-            sip: "keepalive_s = 0\nsessions_max = 200000".to_owned(),
+            scheme: if has_tls { "tls" } else { "tcp" },
+            sip: sip + "\nsessions_max = 200000",
             sections: Box::new(sections),
             ..Settings::default()
         };
         configure(folder, &addresses, &settings)?;
         drop(settings);
-        let pair = Pair::start(&build.program, folder, addresses)?;
-        let front_end = front_end::start(folder, has_tls.then(|| way.clone())).await?;
+        let machines = variant.has_address.then(|| Machines::start(&build.program, folder)).transpose()?;
+        let pair =
+            Pair::start_in(variant.has_address.then_some(network::namespace), &build.program, folder, addresses)?;
+        let front_end = front_end::start(folder, variant.own_host(), has_tls.then(|| way.clone())).await?;
         let users = (first..first + count).map(|extension| front_end.user(account(extension))).collect();
-        let pages = [1, 2].map(|node| way.to(page_host(node)));
-        let place = Self { pair, users, front_end, phone_system, page_users, pages };
+        let hosts = if variant.has_address { vec![PAIR] } else { vec![page_host(1), page_host(2)] };
+        let pages = hosts.into_iter().map(|host| way.to(host)).collect();
+        let place = Self { pair, users, front_end, phone_system, page_users, pages, machines };
         place.until_ready().await?;
         place.switch_over(2).await?;
         Ok(place)
@@ -156,7 +182,11 @@ impl Place {
         for node in nodes {
             self.front_end.keep_connected(vec![node.to_string()], 1);
         }
-        until("the nodes accept connections", async || self.front_end.flows().len() == nodes.len()).await?;
+        self.sign_in_over(nodes.len()).await
+    }
+
+    async fn sign_in_over(&self, flows: usize) -> Result<()> {
+        until("the nodes accept connections", async || self.front_end.flows().len() == flows).await?;
         for some in self.users.chunks(SIGN_INS_MAX) {
             try_join_all(some.iter().map(RccUser::sign_in)).await?;
         }

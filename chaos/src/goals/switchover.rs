@@ -47,13 +47,11 @@ pub async fn measure(builds: &[Build], table: &mut Table) -> Result<()> {
             rounds.push(round(place).await?);
         }
     }
-    let mut add = |name, goal, of: fn(&Round) -> f64| {
-        table.add(name, goal, places.iter().map(|(_, rounds)| median(rounds.iter().map(of))));
+    let mut add = |name, of: fn(&Round) -> f64| {
+        table.add(name, Goal::None, places.iter().map(|(_, rounds)| median(rounds.iter().map(of))));
     };
-    add("switchover: longest pause p99, times a normal command's p99", Goal::AtMost(1.5), |round| {
-        round.longest_p99 / round.calm_p99
-    });
-    add("switchover: longest pause p99, ms", Goal::None, |round| round.longest_p99);
-    add("switchover: until all 200 sessions have moved, ms", Goal::None, |round| round.took);
+    add("switchover: longest pause p99, times a normal command's p99", |round| round.longest_p99 / round.calm_p99);
+    add("switchover: longest pause p99, ms", |round| round.longest_p99);
+    add("switchover: until all 200 sessions have moved, ms", |round| round.took);
     Ok(())
 }

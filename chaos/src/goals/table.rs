@@ -8,7 +8,6 @@ pub enum Goal {
     AtMost(f64),
     /// This build's figure divided by that of the other.
     RatioAtMost(f64),
-    RatioAtLeast(f64),
 }
 
 /// Each row is also printed to standard error when it is added.
@@ -55,7 +54,6 @@ impl Table {
             Goal::None => None,
             Goal::AtMost(limit) => Some(("at most", limit, own.map(|own| own <= limit))),
             Goal::RatioAtMost(limit) => Some(("ratio at most", limit, ratio.map(|ratio| ratio <= limit))),
-            Goal::RatioAtLeast(limit) => Some(("ratio at least", limit, ratio.map(|ratio| ratio >= limit))),
         };
         if let Some((bound, limit, is_met)) = verdict {
             let result = is_met.map_or("unknown", |is_met| if is_met { "met" } else { "missed" });
@@ -94,14 +92,14 @@ mod tests {
     fn a_goal_is_met_only_by_figures_that_were_measured() {
         let mut table = Table::default();
         table.add("a", Goal::RatioAtMost(0.6), [300.0, 600.0]);
-        table.add("b", Goal::RatioAtLeast(1.6), [300.0, 200.0]);
-        table.add("c", Goal::RatioAtLeast(1.6), [300.0]);
+        table.add("b", Goal::RatioAtMost(0.6), [300.0, 200.0]);
+        table.add("c", Goal::RatioAtMost(0.6), [300.0]);
         table.add("d", Goal::AtMost(2.5), [median([1.0, f64::NAN, 1.0]), 11.0]);
         table.add("e", Goal::AtMost(2.5), [median([9.0, 1.0, 2.5]), median([])]);
         let rows = [
             "| a | 600 | 300 | 0.50 | ratio at most 0.6 | met |",
-            "| b | 200 | 300 | 1.50 | ratio at least 1.6 | missed |",
-            "| c |  | 300 |  | ratio at least 1.6 | unknown |",
+            "| b | 200 | 300 | 1.50 | ratio at most 0.6 | missed |",
+            "| c |  | 300 |  | ratio at most 0.6 | unknown |",
             "| d | 11 | failed |  | at most 2.5 | missed |",
             "| e | failed | 2.50 |  | at most 2.5 | met |",
         ];

@@ -102,7 +102,7 @@ pub fn write(folder: &Path, users: usize, addresses: &Addresses) -> Result<(), L
             text += if addresses.has_page { page::SECTION } else { "" };
             text += addresses.trunk.get(node as usize - 1).map_or("", String::as_str);
             if addresses.has_address {
-                text = text.replace(&format!("://{PAIR}:"), "://0.0.0.0:") + &pair_address::section();
+                text = text.replace(&format!("://{PAIR}:"), "://0.0.0.0:");
             }
         }
         if addresses.has_names { name_servers::with_names(text) } else { text }
@@ -127,10 +127,8 @@ pub fn write(folder: &Path, users: usize, addresses: &Addresses) -> Result<(), L
         listeners.sip.iter_mut().for_each(|sip| sip.set_ip(Ipv4Addr::UNSPECIFIED.into()));
     }
     pair::configure(folder, &listeners, &settings)?;
-    for node in [1, 2].into_iter().filter(|_| addresses.has_address) {
-        let path = pair::config_of(folder, node);
-        let text = fs::read_to_string(&path)?.replace("[sip]\n", &format!("[sip]\nfqdn = \"{PAIR}\"\n"));
-        fs::write(path, text.replace("[node]\n", &format!("[node]\n{}", pair_address::socket_key(node))))?;
+    if addresses.has_address {
+        pair_address::configure(folder)?;
     }
     Ok((1..=VOTERS).try_for_each(|node| fs::create_dir_all(data_dir(folder, node)))?)
 }

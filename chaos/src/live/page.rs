@@ -86,7 +86,7 @@ impl PageWay {
         authority.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
         authority.distinguished_name.push(DnType::CommonName, "Contoso");
         let ca = authority.self_signed(&ca_key)?;
-        let leaf = CertificateParams::new([NAME, "localhost"].map(str::to_owned))?
+        let leaf = CertificateParams::new([NAME, "localhost", &network::CLIENTS.to_string()].map(str::to_owned))?
             .signed_by(&key, &Issuer::new(authority, ca_key))?;
         for (name, text) in [("phone-ca.pem", ca.pem()), ("phone.pem", leaf.pem()), ("phone.key", key.serialize_pem())]
         {

@@ -1,9 +1,11 @@
 //! The pair's own address in place of a balancer: an agent with the real keepalived on each node.
 
-use std::io;
 use std::net::{SocketAddr, TcpStream};
 use std::path::Path;
 use std::time::{Duration, Instant};
+use std::{fs, io};
+
+use lyncpin::lab::pair::config_of;
 
 use super::network::{self, PAIR};
 use super::process::{Process, Product, Voter};
@@ -11,14 +13,16 @@ use super::process::{Process, Product, Voter};
 const START_TIMEOUT: Duration = Duration::from_secs(20);
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
-/// The section of both nodes.
-pub fn section() -> String {
-    format!("[pair_address]\nip = \"{PAIR}\"\n")
-}
-
-/// A key of `[node]`.
-pub fn socket_key(node: u32) -> String {
-    format!("address_socket = \"agent{node}/socket\"\n")
+/// Adds the address to the files of both nodes.
+pub fn configure(folder: &Path) -> io::Result<()> {
+    for node in [1, 2] {
+        let path = config_of(folder, node);
+        let text = fs::read_to_string(&path)?
+            .replace("[sip]\n", &format!("[sip]\nfqdn = \"{PAIR}\"\n"))
+            .replace("[node]\n", &format!("[node]\naddress_socket = \"agent{node}/socket\"\n"));
+        fs::write(path, format!("{text}[pair_address]\nip = \"{PAIR}\"\n"))?;
+    }
+    Ok(())
 }
 
 /// They run as long as the site, like units of their own.
