@@ -184,10 +184,12 @@ impl IcwsDriver {
     pub(super) fn polled(&mut self, arrival: Arrival, now: Moment, outputs: &mut Vec<Output>) {
         match arrival {
             Arrival::Answer { status: 200, body } => {
-                // No JSON is the page of a proxy.
-                outputs.extend((!body.is_null()).then_some(Output::Received(Received::Noise)));
                 self.login.poll_at = Some(now.after_ms(POLL_MS));
-                self.message(&body, now, outputs);
+                // No JSON is the page of a proxy.
+                if !body.is_null() {
+                    outputs.push(Output::Received(Received::Noise));
+                    self.message(&body, now, outputs);
+                }
             }
             Arrival::Answer { status: 500.., .. } => self.login.poll_at = Some(now.after_ms(POLL_MS)),
             _ => outputs.push(Output::Received(Received::Terminated)),

@@ -29,6 +29,7 @@ mod station;
 mod status;
 mod status_list;
 mod system;
+mod unreadable;
 mod user_watch;
 mod watch;
 pub mod wire;
@@ -58,6 +59,7 @@ use self::servers::Servers;
 use self::status::Statuses;
 use self::status_list::StatusList;
 pub use self::system::SYSTEM;
+use self::unreadable::Renewal;
 use self::user_watch::UserWatch;
 use self::wire::{ACCOUNTS_FILE, Arrival, LineReader, Method, Reply, Request, What};
 use super::centre::{CentreAsk, CentreFault};
@@ -79,6 +81,7 @@ pub struct IcwsDriver {
     last_xref: u64,
     user_watch: UserWatch,
     status_list: StatusList,
+    renewal: Renewal,
     jobs: BTreeMap<Ticket, Job>,
     people: People,
     names: Names,
@@ -132,6 +135,7 @@ impl IcwsDriver {
             last_xref: 0,
             user_watch: UserWatch::default(),
             status_list: StatusList::default(),
+            renewal: Renewal::default(),
             jobs: BTreeMap::new(),
             people: People::default(),
             names: Names::default(),
@@ -200,8 +204,11 @@ impl IcwsDriver {
     pub(crate) fn replay(&mut self, bytes: &[u8], now: Moment) -> Result<Vec<Output>, LinkBroken> {
         let mut outputs = Vec::new();
         for reply in self.lines.received(bytes)? {
-            let (Arrival::Message { message } | Arrival::Answer { body: message, .. }) = reply.arrival else {
-                continue;
+            let message = match reply.arrival {
+                Arrival::Message { message } => message,
+                // Only the answer to a request for messages is a list, or the text of a damaged one.
+                Arrival::Answer { status: 200, body } if body.is_array() || body.is_string() => body,
+                _ => continue,
             };
             let all = message.as_array().into_iter().flatten().chain([&message]);
             for device in all.filter_map(|one| one["subscriptionId"].as_str()) {
@@ -217,6 +224,8 @@ impl IcwsDriver {
         if let Some(all) = message.as_array() {
             return all.iter().for_each(|one| self.message(one, now, outputs));
         }
+        // Its readable parts still apply.
+        self.report_if_unreadable(message, now, outputs);
         match kind(message) {
             "queueContentsMessage" => {
                 let device = message["subscriptionId"].as_str().unwrap_or_default();
@@ -322,6 +331,7 @@ impl Driver for IcwsDriver {
         self.monitors.clear();
         self.forget_user_watch();
         self.status_list = StatusList::default();
+        self.renewal = Renewal::default();
         self.jobs.clear();
         self.people.forget_connection();
         self.names = Names::default();
@@ -414,13 +424,14 @@ impl Driver for IcwsDriver {
 
     fn deadline(&self) -> Option<Moment> {
         let of_phones = self.due.first().map(|(at, _)| *at);
-        let of_lists = [self.people.deadline(), self.names.deadline(), self.status_list.deadline()];
+        let of_lists = [self.people.deadline(), self.names.deadline(), self.status_list.deadline(), self.renewal.due];
         [of_phones, self.user_watch.deadline(), self.login.deadline()].into_iter().chain(of_lists).flatten().min()
     }
 
     fn tick(&mut self, now: Moment) -> Result<Vec<Output>, LinkBroken> {
         let mut outputs = Vec::new();
         self.login_tick(now, &mut outputs);
+        self.renew_if_due(now, &mut outputs);
         outputs.extend(self.user_watch_tick(now));
         if self.status_list.deadline().is_some_and(|at| at <= now) {
             outputs.extend(self.read_status_list());

@@ -64,7 +64,7 @@ pub enum Arrival {
     LoggedIn { body: Value, station: Option<String>, remote_number: Option<String> },
     /// Any other answer of the server. `body` is `null` if it has none.
     Answer { status: u16, body: Value },
-    /// A message of the session, or a list of them.
+    /// A message of the session, or a list of them. A text: it was no JSON.
     Message { message: Value },
     /// The server is alive, but has no message.
     Alive,

@@ -33,6 +33,8 @@ use crate::{BoxedStream, Connecting, Connector, CtiAddress};
 const PIPE_BYTES: usize = 256 * 1024;
 /// Replies that wait to be written.
 const REPLIES_MAX: usize = 1_024;
+/// The part of a damaged message that is passed on.
+const DAMAGED_BYTES_MAX: usize = 64 * 1024;
 
 /// How often the accounts file is checked for a change.
 const CHECK_EVERY: Duration = Duration::from_secs(2);
@@ -256,11 +258,10 @@ impl Client {
             };
             for event in events {
                 let arrival = match event {
-                    Event::Data(text) => match serde_json::from_str(&text) {
-                        Ok(message) => Arrival::Message { message },
-                        Err(_) => Arrival::Alive,
-                    },
-                    Event::Comment => Arrival::Alive,
+                    Event::Data(text) if !text.trim().is_empty() => {
+                        Arrival::Message { message: json_or_text(text.as_bytes()) }
+                    }
+                    Event::Data(_) | Event::Comment => Arrival::Alive,
                 };
                 is_read &= replies.send(Reply { id, arrival }).await.is_ok();
             }
@@ -310,7 +311,17 @@ fn request(method: Method, path: &str, body: &Value, accept: &'static str) -> Ca
     built.unwrap_or_default()
 }
 
+/// If messages are no JSON, the driver and a recording get the beginning of their text.
+fn json_or_text(messages: &[u8]) -> Value {
+    let beginning = &messages[..messages.len().min(DAMAGED_BYTES_MAX)];
+    serde_json::from_slice(messages).unwrap_or_else(|_| String::from_utf8_lossy(beginning).into())
+}
+
 fn json_of(answer: &Answer) -> Value {
+    // Only messages come as a list.
+    if answer.body.starts_with(b"[") {
+        return json_or_text(&answer.body);
+    }
     serde_json::from_slice(&answer.body).unwrap_or_default()
 }
 

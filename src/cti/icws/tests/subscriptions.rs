@@ -89,3 +89,35 @@ fn a_snapshot_of_a_long_call_requests_the_calls_again_and_so_ends_a_ghost() {
     assert!(talk.requests.is_empty(), "two sessions cause one request");
     assert!(format!("{:?}", talk.queue(stream, false, json!([]))).contains("ConnectionCleared"));
 }
+
+#[test]
+fn an_unreadable_message_is_reported_and_renews_the_subscriptions_at_a_bounded_rate() {
+    let queue = |member: &str, value: Value| {
+        let mut message = json!({"__type": "queueContentsMessage", "subscriptionId": "5101", "isDelta": true});
+        message[member] = value;
+        (message, format!("queueContentsMessage has no valid {member}"))
+    };
+    let renewals = |talk: &Talk| format!("{:?}", talk.requests).matches("/queues/5101").count();
+    for (message, why) in [
+        (json!("{torn"), "a message is no JSON object".to_owned()),
+        (json!([{}]), "a message has no valid __type".to_owned()),
+        queue("subscriptionId", Value::Null),
+        queue("isDelta", json!("yes")),
+        queue("interactionsAdded", json!([{"id": "7"}])),
+        queue("interactionsChanged", json!([{"interactionId": "7", "attributes": []}])),
+        queue("interactionsRemoved", json!("7")),
+    ] {
+        let (mut talk, stream) = Talk::monitored(json!([]));
+        let what = Unreadable { why: why.into(), is_well_formed: !message.is_string() };
+        let reported = [Output::EventUnreadable { xref: None, what }];
+        for _ in 0..3 {
+            assert_eq!(talk.message(stream, message.clone()), reported);
+        }
+        let next = talk.now.after_ms(30_000);
+        while talk.now < next {
+            assert_eq!(renewals(&talk), 1);
+            talk.tick();
+        }
+        assert_eq!(renewals(&talk), 2);
+    }
+}
