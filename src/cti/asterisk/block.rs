@@ -38,7 +38,7 @@ pub struct Block {
 }
 
 impl Block {
-    fn new(text: String) -> Self {
+    pub(super) fn new(text: String) -> Self {
         let mut fields = Vec::with_capacity(FIELDS_USUAL);
         let mut from = 0;
         for line in text.split_inclusive('\n') {

@@ -25,6 +25,7 @@ mod interruptions;
 mod job;
 mod jobs;
 mod login;
+mod lost_events;
 mod modules;
 mod monitors;
 mod number;
@@ -68,6 +69,7 @@ pub use self::examination::{Finding, effect};
 use self::interruptions::Interruptions;
 use self::job::{Answers, Job};
 use self::login::Login;
+use self::lost_events::MissingChannels;
 use self::monitors::Monitors;
 use self::originated::{Purpose, original};
 use self::phones::Phones;
@@ -99,6 +101,7 @@ pub struct AsteriskDriver {
     login: Login,
     channels: Channels,
     checks: Checks,
+    missing_channels: MissingChannels,
     stand_ins: StandIns,
     interruptions: Interruptions,
     monitors: Monitors,
@@ -122,6 +125,7 @@ impl AsteriskDriver {
             login: Login::default(),
             channels: Channels::default(),
             checks: Checks::default(),
+            missing_channels: MissingChannels::default(),
             stand_ins: StandIns::default(),
             interruptions: Interruptions::default(),
             monitors: Monitors::default(),
@@ -206,6 +210,8 @@ impl AsteriskDriver {
     }
 
     fn channel_event(&mut self, event: &str, block: &Block, now: Moment, outputs: &mut Vec<Output>) {
+        // Its readable parts still apply.
+        outputs.extend(lost_events::unreadable(event, block));
         if let ("DialEnd" | "BridgeLeave" | "Hangup", Some(whole_calls)) = (event, &mut self.whole_calls) {
             whole_calls.before_loss(block.get("Uniqueid"), event == "Hangup", &self.channels, now);
         }
@@ -213,6 +219,7 @@ impl AsteriskDriver {
         self.follow_up(event, block, &change, now, outputs);
         match event {
             "Newchannel" => self.on_new_channel(block, outputs),
+            "Hangup" => outputs.extend(self.note_hangup(block.get("Uniqueid"), now)),
             "DialEnd" if block.get("DialStatus") == "ANSWER" => {
                 outputs.extend(self.on_own_call_answered(block).into_iter().chain(self.on_answer(block)));
             }
@@ -359,6 +366,7 @@ impl AsteriskDriver {
             (Some((monitors::USER, device)), Ok(user)) => {
                 self.monitors.logged_in(device, user, &self.channels, now, outputs);
             }
+            (Some((lost_events::EXISTS, channel)), _) => outputs.extend(self.existence_answered(channel, block, now)),
             // The lamp reports the end of a forwarding.
             (Some((monitors::TARGET, _)), Ok("") | Err(_)) => {}
             (Some((monitors::FORWARDING | monitors::TARGET, device)), Ok(to)) => {
@@ -421,6 +429,7 @@ impl Driver for AsteriskDriver {
         self.login = self.login.again();
         self.channels = Channels::default();
         self.checks = Checks::default();
+        self.missing_channels = MissingChannels::default();
         self.interruptions = Interruptions::default();
         self.monitors.clear();
         self.survey.reset();
@@ -454,6 +463,7 @@ impl Driver for AsteriskDriver {
             self.interpret(&block, now, &mut outputs);
         }
         outputs.extend(self.survey.begin_if_due(now));
+        outputs.extend(self.ask_for_channels_if_due(now));
         Ok(outputs)
     }
 
@@ -499,7 +509,8 @@ impl Driver for AsteriskDriver {
         let of_calls = [of_jobs, self.monitors.deadline(), self.checks.deadline(), self.stand_ins.deadline()];
         let of_link = [self.login.deadline(), self.survey.deadline(), self.dial_context.deadline(), of_examination];
         let of_whole_calls = self.whole_calls.as_ref().and_then(WholeCalls::deadline);
-        of_calls.into_iter().chain(of_link).chain([of_whole_calls, self.interruptions.deadline()]).flatten().min()
+        let others = [of_whole_calls, self.interruptions.deadline(), self.missing_channels.deadline()];
+        of_calls.into_iter().chain(of_link).chain(others).flatten().min()
     }
 
     fn tick(&mut self, now: Moment) -> Result<Vec<Output>, LinkBroken> {
@@ -512,6 +523,7 @@ impl Driver for AsteriskDriver {
             whole_calls.tick(&self.link, &self.channels, now, &mut outputs);
         }
         self.check_channels(now, &mut outputs);
+        self.end_missing_channels(now, &mut outputs);
         self.resume_interrupted(now, &mut outputs);
         self.jobs_overdue(now, &mut outputs);
         if let Some(examination) = &mut self.examination {

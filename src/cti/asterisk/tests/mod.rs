@@ -334,6 +334,9 @@ fn phones_are_asked_for_their_names_one_after_the_other_and_again_after_an_hour(
     for (device, id, name) in [("5102", 2, "Eve Lang"), ("5101", 3, "Somebody"), ("trunk", 4, "The Board")] {
         assert_eq!(phones(receive(&mut driver, &call(device, id, name))), [], "{name}");
     }
+    for id in 1..=4 {
+        receive(&mut driver, &format!("Event: Hangup\nUniqueid: {id}\n\n"));
+    }
     // Hans's phone is removed from Asterisk.
     let outputs = survey(&mut driver, &caller_ids[..3], NOW.after_ms(2 * 3_600_000));
     assert_eq!(phones(outputs), [Output::Phones { phones: vec![anna, eve], is_all: true }]);
@@ -368,4 +371,23 @@ fn each_monitor_of_a_phone_stops_by_itself() {
     let outputs = site.receive("Event: DeviceStateChange\nDevice: Custom:DND5101\nState: BUSY\n\n");
     let body = EventBody::DoNotDisturb { device: DeviceRef::device("5101"), on: true };
     assert_eq!(outputs, [Output::Received(Received::Event(Event { xref: "2".into(), body }))]);
+}
+
+#[test]
+fn a_channel_whose_hangup_is_lost_ends_also_without_a_monitor() {
+    for (answer, has_ended) in [
+        ("Success\nValue: 7", false),
+        ("Error\nMessage: Permission denied", false),
+        ("Error\nMessage: No such channel", true),
+    ] {
+        let mut driver = driver();
+        driver.received(BANNER.as_bytes(), NOW).unwrap();
+        receive(&mut driver, "Event: Newchannel\nChannel: PJSIP/5101-1\nChannelState: 4\nExten: 5102\nUniqueid: 7\n\n");
+        let outputs = driver.received(b"Event: Other\r\n\r\n", NOW.after_ms(45_000)).unwrap();
+        assert!(written(&outputs).ends_with("ActionID: exists/7\r\n\r\n"), "{outputs:?}");
+        receive(&mut driver, &format!("Response: {answer}\nActionID: exists/7\n\n"));
+        assert!(driver.channels.get("7").is_some(), "its Hangup may still arrive");
+        driver.tick(driver.deadline().unwrap_or(NOW)).unwrap();
+        assert_eq!(driver.channels.get("7").is_none(), has_ended, "{answer}");
+    }
 }

@@ -1,0 +1,98 @@
+//! Events that cannot be read or never arrive, for example behind a proxy or an `eventfilter`.
+
+use std::collections::BTreeMap;
+
+use lyncpin_proto::id::Moment;
+use lyncpin_proto::machine::link::Unreadable;
+
+use super::actions::{NORMAL_CLEARING, read_on};
+use super::block::Block;
+use super::channel::ChannelId;
+use super::watch::ask;
+use super::{AsteriskDriver, Output};
+
+/// Prefix of an ActionID. The id of the channel follows.
+pub const EXISTS: &str = "exists";
+/// Shortest time between two regular rounds of questions.
+const ROUND_MS: u64 = 45_000;
+/// An answer can overtake the channel's last events, so they get this time to arrive.
+const HANGUP_WITHIN_MS: u64 = 10_000;
+
+/// Finds the channels whose `Hangup` was lost. A standby needs that too, or a takeover would show their calls again.
+#[derive(Debug, Default)]
+pub struct MissingChannels {
+    next_round: Option<Moment>,
+    /// The rest of this round. One question is open at a time, so that no service waits behind many.
+    unasked: Vec<ChannelId>,
+    is_asking: bool,
+    /// The channels that Asterisk no longer has, and when each ends.
+    ends_at: BTreeMap<ChannelId, Moment>,
+}
+
+impl MissingChannels {
+    pub fn deadline(&self) -> Option<Moment> {
+        self.ends_at.values().min().copied()
+    }
+
+    fn ask_next(&mut self) -> Option<Output> {
+        let next = self.unasked.pop();
+        self.is_asking = next.is_some();
+        next.map(|id| ask(read_on(&id, "UNIQUEID"), EXISTS, &id))
+    }
+}
+
+/// Reports an event that does not name the channel or bridge which it changes.
+pub fn unreadable(event: &str, block: &Block) -> Option<Output> {
+    let mandatory: &[&str] = match event {
+        "Newchannel" => &["Uniqueid", "Channel"],
+        "Newstate" => &["Uniqueid", "ChannelState"],
+        "Hangup" | "Hold" | "Unhold" | "NewCallerid" | "NewConnectedLine" => &["Uniqueid"],
+        "BridgeEnter" | "BridgeLeave" => &["Uniqueid", "BridgeUniqueid"],
+        "DialBegin" | "DialState" | "DialEnd" => &["DestUniqueid"],
+        _ => return None,
+    };
+    let field = mandatory.iter().find(|field| block.get(field).is_empty())?;
+    let what = Unreadable { why: format!("{event} lacks its mandatory {field}").into(), is_well_formed: true };
+    Some(Output::EventUnreadable { xref: None, what })
+}
+
+impl AsteriskDriver {
+    /// Called for all that arrives. On an idle link that is the heartbeat's answer.
+    pub(super) fn ask_for_channels_if_due(&mut self, now: Moment) -> Option<Output> {
+        let due = *self.missing_channels.next_round.get_or_insert(now.after_ms(ROUND_MS));
+        if now < due { None } else { self.ask_for_channels(now) }
+    }
+
+    fn ask_for_channels(&mut self, now: Moment) -> Option<Output> {
+        let missing = &mut self.missing_channels;
+        if missing.is_asking {
+            return None;
+        }
+        missing.next_round = Some(now.after_ms(ROUND_MS));
+        missing.unasked = self.channels.all().map(|channel| channel.id.clone()).collect();
+        missing.unasked.sort();
+        missing.ask_next()
+    }
+
+    /// A `Hangup` without an id begins a round at once.
+    pub(super) fn note_hangup(&mut self, id: &str, now: Moment) -> Option<Output> {
+        self.missing_channels.ends_at.remove(id);
+        if id.is_empty() { self.ask_for_channels(now) } else { None }
+    }
+
+    pub(super) fn existence_answered(&mut self, id: &str, block: &Block, now: Moment) -> Option<Output> {
+        if block.get("Message") == "No such channel" && self.channels.get(id).is_some() {
+            self.missing_channels.ends_at.entry(id.into()).or_insert(now.after_ms(HANGUP_WITHIN_MS));
+        }
+        self.missing_channels.ask_next()
+    }
+
+    pub(super) fn end_missing_channels(&mut self, now: Moment, outputs: &mut Vec<Output>) {
+        let due = self.missing_channels.ends_at.iter().filter(|(_, at)| **at <= now);
+        for id in Vec::from_iter(due.map(|(id, _)| id.clone())) {
+            let hangup = Block::new(format!("Event: Hangup\r\nUniqueid: {id}\r\nCause: {NORMAL_CLEARING}"));
+            self.missing_channels.ends_at.remove(&id);
+            self.channel_event("Hangup", &hangup, now, outputs);
+        }
+    }
+}
