@@ -100,7 +100,7 @@ public final class Bridge {
         this.login = login;
         lines = new Lines(wire, observer(), this::hasCall);
         calls = new Calls(lines, timer);
-        endings = new Endings(lines, calls, timer);
+        endings = new Endings(lines, calls, timer, this::read);
         pool = new ThreadPoolExecutor(THREADS_MAX, THREADS_MAX, 30, TimeUnit.SECONDS, new ArrayBlockingQueue<>(QUEUED_MAX));
         pool.allowCoreThreadTimeOut(true);
         session = new Session(wire, lines, new Services(lines, calls), pool, timer, login, over::countDown);
@@ -204,12 +204,7 @@ public final class Bridge {
             case "hashCode" -> System.identityHashCode(proxy);
             case "toString" -> "lyncpin";
             default -> {
-                try {
-                    happened((Ev[]) arguments[0]);
-                } catch (RuntimeException why) {
-                    Log.error("an event of CUCM cannot be understood, so the link begins again: " + why + " at " + why.getStackTrace()[0]);
-                    over.countDown();
-                }
+                happened((Ev[]) arguments[0]);
                 yield null;
             }
         };
@@ -217,21 +212,33 @@ public final class Bridge {
             MediaCallObserver.class, CallControlAddressObserver.class, Cisco.type("CiscoAddressObserver"), Cisco.type("CiscoTerminalObserver")}, handler);
     }
 
-    private void happened(Ev[] events) {
+    /** After an event that cannot be read the calls are uncertain, so the connection ends. */
+    private void read(Ev event, Runnable reading) {
         if (over.getCount() == 0) {
             return;
         }
+        try {
+            reading.run();
+        } catch (RuntimeException why) {
+            String place = why.getStackTrace().length == 0 ? "" : " at " + why.getStackTrace()[0];
+            Log.error("an event of CUCM cannot be understood, so the link begins again: " + why + place);
+            lines.libraryEvents.reportUnreadable(event, why);
+            over.countDown();
+        }
+    }
+
+    private void happened(Ev[] events) {
         if (events instanceof CallEv[] ofCalls) {
             endings.happened(ofCalls);
             return;
         }
         for (Ev event : events) {
             if (event instanceof ProvEv ofProvider) {
-                providerChanged(ofProvider);
+                read(event, () -> providerChanged(ofProvider));
             } else if (event instanceof AddrEv ofAddress) {
-                addressChanged(ofAddress);
+                read(event, () -> addressChanged(ofAddress));
             } else if (event instanceof TermEv ofTerminal) {
-                terminalChanged(ofTerminal);
+                read(event, () -> terminalChanged(ofTerminal));
             }
         }
     }

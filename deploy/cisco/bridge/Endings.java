@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import javax.telephony.Call;
 import javax.telephony.callcontrol.events.CallCtlConnDisconnectedEv;
 import javax.telephony.callcontrol.events.CallCtlTermConnDroppedEv;
@@ -25,20 +26,23 @@ final class Endings {
     private final Lines lines;
     private final Calls calls;
     private final ScheduledExecutorService timer;
+    /** Runs the reading of an event, and handles its failure. */
+    private final BiConsumer<CallEv, Runnable> reader;
     /** An ending without a cause, and the later events of its call. Guarded by {@link Lines}. */
     private final Map<Call, List<CallEv>> waiting = new LinkedHashMap<>();
 
-    Endings(Lines lines, Calls calls, ScheduledExecutorService timer) {
+    Endings(Lines lines, Calls calls, ScheduledExecutorService timer, BiConsumer<CallEv, Runnable> reader) {
         this.lines = lines;
         this.calls = calls;
         this.timer = timer;
+        this.reader = reader;
     }
 
     void happened(CallEv[] events) {
         synchronized (lines) {
             for (CallEv event : events) {
                 lines.libraryEvents.report(event);
-                happened(event);
+                reader.accept(event, () -> happened(event));
             }
             lines.notifyAll();
         }
@@ -82,11 +86,13 @@ final class Endings {
 
     private void release(Call call, boolean isLost) {
         for (CallEv event : waiting.containsKey(call) ? waiting.remove(call) : List.<CallEv>of()) {
-            if (isLost && isEnding(event) && Causes.isUnexplained(event)) {
-                calls.lost(event);
-            } else {
-                calls.happened(event);
-            }
+            reader.accept(event, () -> {
+                if (isLost && isEnding(event) && Causes.isUnexplained(event)) {
+                    calls.lost(event);
+                } else {
+                    calls.happened(event);
+                }
+            });
         }
     }
 

@@ -5,6 +5,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import javax.telephony.events.CallEv;
 import javax.telephony.events.ConnEv;
+import javax.telephony.events.Ev;
 import javax.telephony.events.TermConnEv;
 
 /** Sends the library's call events to the gateway as they are, while the gateway records its link. Its driver ignores them. */
@@ -26,6 +27,31 @@ final class LibraryEvents {
         if (until - System.nanoTime() <= 0) {
             return;
         }
+        String details;
+        try {
+            details = details(event);
+        } catch (RuntimeException why) {
+            // A recording must not end the link because of a part that only it reads.
+            details = Xml.text("exceptionClass", why.getClass().getSimpleName());
+        }
+        wire.send(Wire.EVENT, Xml.element("Jtapi", Xml.text("libraryEvent", types(event)), details));
+    }
+
+    /** Also without a recording: the driver counts and logs this one. The exception's message is left out, because it may have a number. */
+    void reportUnreadable(Ev event, RuntimeException why) {
+        wire.send(Wire.EVENT, Xml.element("UnreadableJtapi", Xml.text("libraryEvent", types(event).split(" ")[0]),
+            Xml.text("exceptionClass", why.getClass().getSimpleName())));
+    }
+
+    private static String types(Ev event) {
+        if (event == null) {
+            return "null";
+        }
+        String types = Arrays.stream(event.getClass().getInterfaces()).map(Class::getSimpleName).collect(Collectors.joining(" "));
+        return types.isEmpty() ? event.getClass().getSimpleName() : types;
+    }
+
+    private static String details(CallEv event) {
         String subject = "";
         if (event instanceof ConnEv at) {
             subject = Xml.text("party", Appearance.key(at.getConnection().getAddress()));
@@ -35,9 +61,7 @@ final class LibraryEvents {
         } else if (Cisco.is(event, "CiscoCallChangedEv")) {
             subject = Xml.text("survivingCall", Known.id(Cisco.get(event, "CiscoCallChangedEv.getSurvivingCall")));
         }
-        String types = Arrays.stream(event.getClass().getInterfaces()).map(Class::getSimpleName).collect(Collectors.joining(" "));
         String causes = event.getCause() + ", Cisco " + Causes.cause(event) + ", feature " + Causes.reason(event);
-        wire.send(Wire.EVENT, Xml.element("Jtapi", Xml.text("libraryEvent", types.isEmpty() ? event.getClass().getSimpleName() : types),
-            Xml.text("call", Known.id(event.getCall())), subject, Xml.text("cause", causes)));
+        return Xml.text("call", Known.id(event.getCall())) + subject + Xml.text("cause", causes);
     }
 }

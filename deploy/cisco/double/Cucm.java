@@ -150,6 +150,9 @@ public final class Cucm {
             case "dialling-takes":
                 diallingS = number(a[0]);
                 return "";
+            case "damage":
+                broadcast("!\tdamage\t" + a[0]);
+                return "";
             case "forbid":
                 forbidden = List.of(a);
                 return "";

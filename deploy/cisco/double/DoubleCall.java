@@ -42,6 +42,8 @@ final class DoubleCall implements CiscoCall, CallControlCall {
     boolean isSeen;
     /** Between the start and the end of a transfer or conference. */
     boolean isJoining;
+    /** Its next event has no connection. */
+    boolean isNextEventDamaged;
     /** The call has reached an observed line; the parties that were in it before are reported after that line's phone. */
     private List<String[]> earlier = List.of();
     private volatile String[] latest;
@@ -176,6 +178,11 @@ final class DoubleCall implements CiscoCall, CallControlCall {
                 return;
             }
             answers.put("getTerminalConnection", party.phones.computeIfAbsent(fields[4], phone -> new Phone(party, provider.terminal(phone))));
+        }
+        if (isNextEventDamaged) {
+            isNextEventDamaged = false;
+            answers.put("getConnection", null);
+            answers.put("getTerminalConnection", null);
         }
         emit(DoubleProvider.callEvent("javax.telephony.callcontrol.events.CallCtl" + fields[1] + "Ev", answers));
     }

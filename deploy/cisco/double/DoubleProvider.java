@@ -221,6 +221,10 @@ public final class DoubleProvider implements CiscoProvider {
     private void happened(String[] fields) {
         switch (fields[1]) {
             case "stopped" -> stopped();
+            case "damage" -> {
+                DoubleCall call = call(Integer.parseInt(fields[2]));
+                call.isNextEventDamaged = call.isSeen;
+            }
             case "restricted" -> terminal(fields[2]).isRestricted = true;
             case "fails-once" -> terminal(fields[2]).failsOnce = true;
             case "phone" -> {

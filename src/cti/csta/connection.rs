@@ -127,6 +127,7 @@ impl Connection {
             Payload::Unknown { root } if root == lab_front_desk::ROOT => {
                 lab_front_desk::read(&frame.body).map_or(Decoded::Noise, Decoded::FrontDesk)
             }
+            Payload::Unknown { root } if root == "UnreadableJtapi" => unreadable_at_cisco(&frame.body),
             Payload::Unknown { root } => match app_session::read(&frame.body) {
                 Ok(Some(AppSession::Terminated { .. })) => Decoded::Terminated,
                 Ok(Some(document)) if document.is_response() => self.answered(invoke, Content::Session(document)),
@@ -168,6 +169,13 @@ impl Connection {
             },
         })
     }
+}
+
+/// The Cisco connector's report of an event of its library that it cannot read. It then closes the connection.
+fn unreadable_at_cisco(body: &[u8]) -> Decoded {
+    let [event, exception] = ["libraryEvent", "exceptionClass"].map(|name| text_of(body, name).unwrap_or_default());
+    let why = format!("the Cisco connector cannot read {event}: {exception}").into();
+    Decoded::EventUnreadable { xref: None, what: Unreadable { why, is_well_formed: true } }
 }
 
 /// The text of the first element with this local name in a document that is not valid XML; `None` above 64 bytes.
