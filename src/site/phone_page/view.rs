@@ -70,7 +70,7 @@ impl PhonePage {
         };
         PhoneCallView {
             id: call.id.clone(),
-            state: state(call.phase()),
+            state: state(call),
             is_outgoing: call.is_outgoing,
             crm_url: self.crm_link(user, other_party(call), &name),
             name,
@@ -127,8 +127,10 @@ impl PhonePage {
     }
 }
 
-fn state(phase: Phase) -> PhoneCallState {
-    match phase {
+fn state(call: &Call) -> PhoneCallState {
+    match call.phase() {
+        // The other party has parked the call, or passed it to a queue. That looks like its hold.
+        Phase::Queued if call.events.contains(&"EstablishedEvent") => PhoneCallState::Talking,
         Phase::Alerting => PhoneCallState::Incoming,
         Phase::Initiated | Phase::Dialling | Phase::Queued => PhoneCallState::Dialling,
         Phase::Ringing => PhoneCallState::Ringing,
