@@ -11,6 +11,7 @@ mod link;
 mod operator;
 mod peers;
 mod presence;
+mod recording;
 mod sdp;
 mod session;
 mod sip;
@@ -31,6 +32,7 @@ pub const ALL: &[(&str, Property)] = &[
     ("link_ami", ami::conversation),
     ("link_icws", icws::conversation),
     ("icws_events", icws::events),
+    ("recording", recording::file),
     ("presence_documents", presence::documents),
     ("lync_pool", presence::conversation),
     ("proxy_header", peers::proxy_header),
