@@ -14,10 +14,11 @@ the Unix socket that the first line of output names; its answer is a line of JSO
   storm 5100 100, calm    hundred phones call each other at the same moment, later they hang up
   dialled                 how often each outside number was called
   relayed                 the actions, functions and applications that were sent to the manager's second port, see relay.py
+  damage Hangup 5101      at that port, the phone's next event of this kind lacks its channel's id
   states                  what every phone's calls are doing
   channels                Asterisk's state of every call
   variable DB(CF/5101)    the value of a dial plan function
-  unload res_pjsip_notify a module of Asterisk
+  unload res_pjsip_notify a module of Asterisk; `load` undoes it
   cli core show uptime    any command of Asterisk's own command line
   kill, stop, start, freeze, continue
   @2 5101 dial 5102       the same at the second node

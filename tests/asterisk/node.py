@@ -132,9 +132,9 @@ class Node:
             case "baresip", [name]:
                 self.softphones[name] = Softphone(name, self.host, self.folder / f"baresip-{name}")
                 return await self.softphones[name].start()
-            case "unload", [module]:
-                [answer] = await self.manager.ask("ModuleLoad", ("Module", f"{module}.so"), ("LoadType", "unload"))
-                return None if ("Response", "Success") in answer else f"{module} is still loaded: {answer}"
+            case (("load" | "unload"), [module]):
+                [answer] = await self.manager.ask("ModuleLoad", ("Module", f"{module}.so"), ("LoadType", word))
+                return None if ("Response", "Success") in answer else f"cannot {word} {module}: {answer}"
             case "variable", [name]:
                 [answer] = await self.manager.ask("Getvar", ("Variable", name))
                 return {"value": dict(answer).get("Value", "")}
@@ -150,6 +150,8 @@ class Node:
                 return self.wire.dialled
             case "relayed", []:
                 return {"names": sorted(self.relay.names), "without_channel": sorted(self.relay.without_channel)}
+            case "damage", [event, name]:
+                return self.relay.damage(event, name)
             case "cli", [*words]:
                 return await self.cli(" ".join(words))
             case "stop", []:

@@ -1,4 +1,7 @@
-"""A second port of the manager interface, which notes the actions, functions and applications that pass through it."""
+"""A second port of the manager interface, which notes the actions, functions and applications that pass through it.
+
+It can also damage an event, because Asterisk itself sends none that cannot be read.
+"""
 
 import asyncio
 import re
@@ -16,6 +19,13 @@ class Relay:
         self.names: set[str] = set()
         # The functions that Asterisk has run on a dummy channel, or on none.
         self.without_channel: set[str] = set()
+        # For each connection, how the event that it is to damage begins.
+        self.to_damage: dict[asyncio.StreamWriter, re.Pattern[bytes] | None] = {}
+
+    def damage(self, event: str, phone: str) -> None:
+        """At each open connection, the phone's next event of this kind has a misspelt `Uniqueid`."""
+        pattern = re.compile(rf"(Event: {event}\r\n(?:.+\r\n)*?Channel: PJSIP/{phone}-.+\r\n(?:.+\r\n)*?)Uniqueid:".encode())
+        self.to_damage = dict.fromkeys(self.to_damage, pattern)
 
     async def open(self) -> asyncio.Server:
         return await asyncio.start_server(self.connected, self.host, PORT)
@@ -42,12 +52,17 @@ class Relay:
             writer.close()
 
     async def connected(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        self.to_damage[writer] = None
         try:
             from_asterisk, asterisk = await asyncio.open_connection(self.host, 5038)
             async with asyncio.TaskGroup() as tasks:
                 tasks.create_task(self.to_asterisk(reader, asterisk))
                 while data := await from_asterisk.read(65_536):
+                    if (pattern := self.to_damage[writer]) and pattern.search(data):
+                        data, self.to_damage[writer] = pattern.sub(rb"\1ChannelId:", data, count=1), None
                     writer.write(data)
                 writer.close()
         except* ConnectionError:
             writer.close()
+        finally:
+            del self.to_damage[writer]

@@ -5,12 +5,12 @@ import os
 import re
 import shutil
 import subprocess
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
-from cases import answers, hangs_up, has_problem, is_refused
+from cases import answers, first_call, hangs_up, has_problem, is_refused
 from office import Office, shows
 from phone_systems import (
     ADD,
@@ -24,9 +24,10 @@ from phone_systems import (
     D,
     E,
     Genesys,
+    RealAsterisk,
     Simulated,
 )
-from rig import PROGRAM, until
+from rig import PASSWORD, PROGRAM, until
 
 PIN = "2418"
 
@@ -47,17 +48,22 @@ def named(view: Any, *results: str) -> set[str]:
 
 
 def acceptance(office: Office) -> None:
-    """Everything works that the manual promises. If a double refuses two services, the test names exactly these."""
+    """Everything works that the manual promises. The phone system refuses two services, and the test names exactly these."""
     system = office.system
     refused = system.forbid_two()
     view = accepts(office)
     system.allow_all()
-    assert named(view, "fails", "not_tried") == refused and view["has_passed"] == (not refused), view
+    assert named(view, "fails", "not_tried") == refused and not view["has_passed"], view
     assert named(view, "not_offered") == {ADD} & set(system.cannot) | ({"decline calls"} if isinstance(system, Avaya) else set()), view
     assert view["numbers"][0] == f"{B} sees {C} as {office.lync[C].line}", view
     counted = [row for row in office.admin("GET", "services", node=1 + office.front_end.node % 2) if row["service"] == "GenerateDigits"]
-    assert counted and any(row["refused"] and row["last_refusal"]["remedy"] for row in counted) == bool(refused), counted
+    assert any(row["refused"] and row["last_refusal"]["remedy"] for row in counted), counted
     until("the settings are restored", lambda: office.lync[B].settings() == (False, False))
+
+
+def acceptance_passes(office: Office) -> None:
+    view = accepts(office)
+    assert view["has_passed"] and not named(view, "fails", "not_tried"), view
 
 
 def acceptance_spares_other_calls(office: Office) -> None:
@@ -92,7 +98,9 @@ def recorded(office: Office, file: Path) -> Iterator[None]:
     office.gather()
     with subprocess.Popen(link(office, "record", "pbx", file), stdout=subprocess.DEVNULL) as command:
         try:
-            begun = "ReportLibraryEvents" if isinstance(office.system, Cisco) else "begun"
+            # The connector continues to report after a recording, so the next one does not ask it at once.
+            is_first = list(file.parent.glob("*.jsonl")) in ([], [file])
+            begun = "ReportLibraryEvents" if isinstance(office.system, Cisco) and is_first else "begun"
             until("it records", lambda: begun in file.read_text())
             yield
             until("the call's end is recorded", lambda: "ConnectionClearedEvent" in file.read_text().partition("<ClearConnection ")[2])
@@ -100,31 +108,68 @@ def recorded(office: Office, file: Path) -> Iterator[None]:
             command.terminate()
 
 
-def recording(office: Office) -> None:
-    """It has a call with a PIN. Where the double can, it also has an event that cannot be read."""
+@contextmanager
+def recorded_call(office: Office, file: Path) -> Iterator[Callable[[], None]]:
+    """A call with a PIN, which the block must hold. Yields the client's command for that. Afterwards the file is searched."""
     system, user, caller = office.system, office.lync[E], next(office.callers)
-    file, is_csta = office.services.folder / "recording.jsonl", isinstance(system, (Avaya, Csta))
     with recorded(office, file):
-        system.ring(E, caller)
+        if isinstance(system, Cisco):
+            system.ring(E, caller, "Person Outside")
+        else:
+            system.ring(E, caller)
         call = answers(user)
         user.do("digits", call=call, digits=PIN)
-        if isinstance(system, (Avaya, Csta)):
-            system.has_habits(spellings=[["heldConnection", "connectionOnHold"]])
-        user.do("hold", call=call)
+        yield lambda: user.do("hold", call=call)
         shows(user, "held")
         system.allow_all()
+        # If the link has restarted, the other node may have the sessions.
+        office.until_whole()
+        office.gather()
         hangs_up(user, "held")
     entries = [json.loads(line) for line in file.read_text().splitlines()]
     assert {entry["kind"] for entry in entries} >= {"from_pbx", "to_pbx", "from_client", "to_client"}
     text = "\n".join(entry["text"] for entry in entries)
-    found = re.findall(rf".{{0,40}}(?:\b(?:{'|'.join([PIN, *PHONES])})\b|{caller[3:]}|89123|Person|contoso|secret|Digit: \d)", text)
+    words = "|".join([PIN, *PHONES, "lab", "Outside", PASSWORD])
+    found = re.findall(rf".{{0,40}}(?:\b(?:{words})\b|{caller[3:]}|89123|Person|Phone \d|SEP0|contoso|secret|Digit: \d)", text)
     assert not found, found
     assert ("CallCtlTermConnHeldEv" in text) == isinstance(system, Cisco)
+
+
+def unreadable_in(file: Path) -> list[str]:
+    """The reasons that a replay gives. It must also show the call."""
     replayed = subprocess.run([PROGRAM, "link", "replay", file], check=False, capture_output=True, text=True)
     assert all(f": {event} " in replayed.stdout for event in ("Delivered", "Established", "ConnectionCleared")), replayed
-    assert replayed.returncode == is_csta == ("HeldEvent lacks its mandatory heldConnection" in replayed.stdout), replayed
+    reasons = re.findall(r"^UNREADABLE line \d+: (.*)", replayed.stdout, re.MULTILINE)
+    assert replayed.returncode == bool(reasons), replayed
+    return reasons
+
+
+def recording(office: Office) -> None:
+    file = office.services.folder / "recording.jsonl"
+    with recorded_call(office, file) as hold:
+        hold()
+    assert not (reasons := unreadable_in(file)), reasons
     if folder := os.environ.get("LYNCPIN_RECORDINGS"):
-        shutil.copy(file, Path(folder, system.guide).with_suffix(".jsonl"))
+        shutil.copy(file, Path(folder, office.system.guide).with_suffix(".jsonl"))
+
+
+def unreadable_event(office: Office) -> None:
+    """The client's view stays right, and the recording alone gives the same reason as the running link."""
+    file = office.services.folder / "unreadable.jsonl"
+    with recorded_call(office, file) as hold:
+        reason = office.system.hold_with_unreadable_event(E, hold)
+    assert (reasons := unreadable_in(file)) == [reason], reasons
+    log = office.services.folder / f"voter{office.front_end.node}.log"
+    until("the node has logged it", lambda: reason in log.read_text())
+
+
+def tests_need_no_login_at_cisco(office: Office) -> None:
+    system = office.system
+    assert isinstance(system, Cisco)
+    logins = system.ask("logins")
+    assert not (result := office.admin("POST", "links/pbx/test", {"phone": A}))["trouble"], result
+    first_call(office)
+    assert system.ask("logins") == logins
 
 
 def one_monitor(office: Office) -> None:
@@ -143,15 +188,25 @@ def one_monitor(office: Office) -> None:
     system.allow_all()
 
 
+def results_of(office: Office, service: str) -> list[int]:
+    """Done, refused and unanswered at both nodes, as `link services` prints them."""
+    table = subprocess.run(link(office, "services"), check=True, capture_output=True, text=True).stdout
+    rows = re.findall(rf"{service} .*?  +(\d+) +(\d+) +(\d+)(?: +[^\d ].*| *)$", table, re.MULTILINE)
+    return [sum(int(row[column]) for row in rows) for column in range(3)]
+
+
 def uncertain_result(office: Office) -> None:
     """The phone system dials, and then reports a failure without a reason."""
     system, user = office.system, office.lync[E]
+    done, refused, unanswered = results_of(office, "MakeCall")
     system.fail_after_dialling()
     # PureConnect's double refuses with a reason.
     assert not is_refused(lambda: user.do("call", number=office.lync[D].line)) or isinstance(system, Genesys)
     system.allow_all()
     answers(office.lync[D])
     hangs_up(user)
+    expected = [done, refused + 1, unanswered] if isinstance(system, Genesys) else [done, refused, unanswered + 1]
+    assert (counted := results_of(office, "MakeCall")) == expected, counted
 
 
 def held_call_at_avaya(office: Office) -> None:
@@ -160,6 +215,7 @@ def held_call_at_avaya(office: Office) -> None:
     system.has_habits(clears_only_active=True)
     system.ring(A, next(office.callers))
     assert is_refused(lambda: hangs_up(office.lync[A], "incoming"))
+    assert "Type of 3PCC Enabled" in str(counted := office.admin("GET", "services")), counted
     office.page.do("hold", call=answers(office.page))
     hangs_up(office.page, "held")
     system.allow_all()
@@ -178,12 +234,15 @@ def setting_changes_without_a_link(office: Office) -> None:
 
 
 def lost_end(office: Office) -> None:
-    """No event reports it. This takes a minute."""
+    """No event reports it. This takes up to a minute."""
     system = office.system
-    assert isinstance(system, Csta)
+    assert isinstance(system, (Csta, RealAsterisk))
     hang_up = system.ring(A, caller := next(office.callers))
     answers(office.page)
-    system.has_habits(spellings=[["ConnectionClearedEvent", "Unknown"]])
+    if isinstance(system, Csta):
+        system.has_habits(spellings=[["ConnectionClearedEvent", "Unknown"]])
+    else:
+        system.lab.ask(f"damage Hangup {A}")
     hang_up()
     system.allow_all()
     shows(office.lync[A])
@@ -191,14 +250,16 @@ def lost_end(office: Office) -> None:
 
 
 def refused_events(office: Office) -> None:
+    """Any accepted event ends the problem, also one for a user who had none refused."""
     office.gather()
-    office.front_end.answer_to_events = "403 Forbidden"
-    for phone in (B, C, D):
-        office.lync[phone].catch_up()
-    has_problem(office, "events for the front end 127.0.0.1")
-    office.front_end.answer_to_events = "200 OK"
-    office.lync[B].catch_up()
-    until("the problem has ended", lambda: "front end" not in str(office.admin("GET", "health")["problems"]))
+    for accepting in (E, B):
+        office.front_end.answer_to_events = "403 Forbidden"
+        for phone in (B, C, D):
+            office.lync[phone].catch_up()
+        has_problem(office, "events for the front end 127.0.0.1")
+        office.front_end.answer_to_events = "200 OK"
+        office.lync[accepting].catch_up()
+        until("the problem has ended", lambda: "front end" not in str(office.admin("GET", "health")["problems"]))
 
 
 def pickup_and_hunt_at_cisco(office: Office) -> None:
@@ -219,3 +280,13 @@ def pickup_and_hunt_at_cisco(office: Office) -> None:
     office.crm.gets("ended", C, number=caller, result="answered_elsewhere")
     hangs_up(office.lync[B])
     system.ask("hunt-list")
+
+
+def parked_at_cisco(office: Office) -> None:
+    system, page = office.system, office.page
+    assert isinstance(system, Cisco)
+    office.lync[B].do("call", number=office.lync[A].line)
+    answers(page)
+    system.ask("park", system.ask("calls").partition("[")[0], f"{B};")
+    until("the page shows the park number", lambda: "7000" in str([call["number"] for call in page.ask()["calls"]]))
+    hangs_up(page, "talking")

@@ -7,6 +7,7 @@ from collections.abc import Callable, Mapping
 from functools import partial
 from typing import Any
 
+from damaging_relay import DamagingRelay
 from rig import NODES, PROGRAM, TESTS, Asterisk, Processes, control, until
 
 PHONES = A, B, C, D, E, F = "5101", "5102", "5103", "5104", "5105", "5106"
@@ -44,19 +45,24 @@ class System(ABC):
     def answer_slowly(self) -> None:
         """From now on."""
 
+    @abstractmethod
     def forbid_two(self) -> set[str]:
         """Returns the two services, as the acceptance test names them."""
-        return set()
+
+    @abstractmethod
+    def hold_with_unreadable_event(self, phone: str, hold: Callable[[], None]) -> str:
+        """`hold`: the client's command. Returns the reason that the gateway must give."""
 
     def fail_after_dialling(self) -> None:
         """Without a reason. Only the doubles can."""
 
     def allow_all(self) -> None:
-        """Undoes these two."""
+        """Undoes these three."""
 
 
 class RealAsterisk(System):
     guide, cannot = "asterisk.md", (ADD,)
+    unloaded: tuple[str, ...] = ()
 
     def __init__(self, processes: Processes) -> None:
         self.lab = Asterisk(len(PHONES))
@@ -76,6 +82,24 @@ class RealAsterisk(System):
     def close_links(self) -> None:
         closed = subprocess.run(["ss", "--kill", "--tcp", "dport = :5040"], check=True, capture_output=True, text=True).stdout
         assert "ESTAB" in closed, "this kernel cannot close the sockets of other processes"
+
+    def forbid_two(self) -> set[str]:
+        """The link checks the modules only at its log-in, so it sends both services. A missing right would refuse the log-in."""
+        self.unloaded = ("app_senddtmf", "app_bridgeaddchan")
+        for module in self.unloaded:
+            self.lab.ask(f"unload {module}")
+        return {"send digits", "conference"}
+
+    def hold_with_unreadable_event(self, phone: str, hold: Callable[[], None]) -> str:
+        """No other event reports a hold, so the damage follows at the end of the call."""
+        hold()
+        self.lab.ask(f"damage BridgeLeave {phone}")
+        return "BridgeLeave lacks its mandatory Uniqueid"
+
+    def allow_all(self) -> None:
+        for module in self.unloaded:
+            self.lab.ask(f"load {module}")
+        self.unloaded = ()
 
 
 class Cisco(System):
@@ -120,6 +144,13 @@ class Cisco(System):
     def forbid_two(self) -> set[str]:
         self.ask("forbid", "dtmf", "conference")
         return {"send digits", "conference"}
+
+    def hold_with_unreadable_event(self, phone: str, hold: Callable[[], None]) -> str:
+        """At the phone, because the connector restarts, and may not answer a command."""
+        call = self.ask("calls").partition("[")[0]
+        self.ask("damage", call)
+        self.ask("hold", call, f"{phone};", f"SEP00000000{phone}")
+        return "the Cisco connector cannot read CallCtlTermConnHeldEv: NullPointerException"
 
     def fail_after_dialling(self) -> None:
         self.ask("dialling-takes", "60")
@@ -169,6 +200,11 @@ class Simulated(System):
         self.has_habits(forbidden=["GenerateDigits", "DeflectCall"])
         return {"send digits", "redirect a ringing call"}
 
+    def hold_with_unreadable_event(self, phone: str, hold: Callable[[], None]) -> str:
+        self.has_habits(spellings=[["heldConnection", "connectionOnHold"]])
+        hold()
+        return "HeldEvent lacks its mandatory heldConnection"
+
     def fail_after_dialling(self) -> None:
         self.has_habits(fails_afterwards=["MakeCall"])
 
@@ -193,10 +229,24 @@ class Genesys(Simulated):
     guide, cannot, server = "genesys.md", (FORWARD_IF_BUSY, LAMP, ADD), "ic1"
     calls: Mapping[str, object] = {"watch_contact_centre": True}
     link: Mapping[str, object] = {
-        "address": "icws://lyncpin@127.0.0.1:8018",
+        "address": "icws://lyncpin@127.0.0.1:8028",
         "password_file": {"text": "secret"},
         "accounts_file": {"text": "device,user,password\n" + "".join(f"{phone},{phone},secret\n" for phone in PHONES)},
     }
+
+    def __init__(self, processes: Processes) -> None:
+        super().__init__(processes)
+        self.relay = DamagingRelay(8028, 8018)
+
+    def hold_with_unreadable_event(self, phone: str, hold: Callable[[], None]) -> str:
+        """The message keeps its length, which HTTP has announced."""
+        self.relay.replacements[b'{"Eic_State":"H"}'] = b'{"Eic_State":"H"]'
+        hold()
+        return "a message is no JSON object"
+
+    def allow_all(self) -> None:
+        super().allow_all()
+        self.relay.replacements.clear()
 
 
 SYSTEMS: dict[str, type[System]] = {"asterisk": RealAsterisk, "cisco": Cisco, "avaya": Avaya, "genesys": Genesys, "csta": Csta}

@@ -27,28 +27,33 @@ CASES: dict[str, Callable[[Office], None]] = {
     "link_change": cases.link_change,
     "limits": cases.limits,
     "acceptance": first_site.acceptance,
+    "acceptance_passes": first_site.acceptance_passes,
     "acceptance_spares_other_calls": first_site.acceptance_spares_other_calls,
     "acceptance_outlasts_its_node": first_site.acceptance_outlasts_its_node,
     "recording": first_site.recording,
+    "unreadable_event": first_site.unreadable_event,
+    "tests_need_no_login_at_cisco": first_site.tests_need_no_login_at_cisco,
     "one_monitor": first_site.one_monitor,
     "uncertain_result": first_site.uncertain_result,
     "held_call_at_avaya": first_site.held_call_at_avaya,
     "setting_changes_without_a_link": first_site.setting_changes_without_a_link,
     "refused_events": first_site.refused_events,
     "pickup_and_hunt_at_cisco": first_site.pickup_and_hunt_at_cisco,
+    "parked_at_cisco": first_site.parked_at_cisco,
     "lost_end": first_site.lost_end,
 }
-BASIC = ["link_tests", "exceptions", "from_lync", "parties", "acceptance", "recording", "kill"]
+BASIC = ["link_tests", "exceptions", "from_lync", "parties", "acceptance", "recording", "unreadable_event", "kill"]
 # After the change of the link, the nodes have standby monitors.
 LONG = [*BASIC, "from_the_page", "freeze", "stop", "link_loss", "link_change", "kill", "freeze", "stop", "limits"]
 # These come first, and only at one system.
 OWN = {
+    "asterisk": ["acceptance_passes"],
     "csta": ["called_numbers", "uncertain_result", "acceptance_spares_other_calls", "setting_changes_without_a_link"],
     "avaya": ["uncertain_result", "one_monitor", "held_call_at_avaya", "refused_events"],
-    "cisco": ["uncertain_result", "pickup_and_hunt_at_cisco"],
+    "cisco": ["uncertain_result", "pickup_and_hunt_at_cisco", "parked_at_cisco", "tests_need_no_login_at_cisco"],
     "genesys": ["uncertain_result"],
 }
-OWN_LONG = {"csta": ["lost_end", "acceptance_outlasts_its_node"]}
+OWN_LONG = {"asterisk": ["lost_end"], "csta": ["lost_end", "acceptance_outlasts_its_node"]}
 
 
 def main() -> None:
