@@ -22,7 +22,7 @@ const INTERVAL: Duration = Duration::from_millis(INTERVAL_MS);
 pub(super) async fn run(socket: PathBuf, timers: Timers, has_successor: Arc<AtomicBool>) -> Infallible {
     // The other machines fence a node that is silent for this long, so it cannot use the address any more.
     let lost_after_ms = INTERVAL_MS + timers.election_max_ms + timers.heartbeat_ms;
-    let (_running, stopped) = mpsc::channel::<Infallible>();
+    let (_running, stopped) = mpsc::sync_channel::<Infallible>(0);
     let _thread = spawn_blocking(move || {
         let mut link = None;
         while stopped.recv_timeout(INTERVAL) == Err(RecvTimeoutError::Timeout) {
