@@ -1,6 +1,9 @@
 package lyncpin.cisco;
 
+import java.util.Arrays;
+import java.util.List;
 import javax.telephony.Address;
+import javax.telephony.Connection;
 import javax.telephony.Terminal;
 
 /**
@@ -46,6 +49,12 @@ record Appearance(Address address, Terminal terminal) {
     int countCalls() {
         Object counts = terminal == null ? null : Cisco.get(address, "CiscoAddress.getAddressCallInfo", terminal);
         return Cisco.number(counts, "CiscoAddressCallInfo.getNumActiveCalls") + Cisco.number(counts, "CiscoAddressCallInfo.getNumCallsOnHold");
+    }
+
+    /** The ids of the calls that the library has at this number now. Their events may still be on the way. */
+    List<String> callIds() {
+        Connection[] connections = address == null ? null : address.getConnections();
+        return connections == null ? List.of() : Arrays.stream(connections).map(connection -> Known.id(connection.getCall())).toList();
     }
 
     boolean isRegistered() {

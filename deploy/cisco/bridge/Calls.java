@@ -3,6 +3,7 @@ package lyncpin.cisco;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -176,6 +177,37 @@ final class Calls {
             line.isSettled = true;
             if (line.hasLostCalls || !lines.isProviderInService()) {
                 throw Refused.resource("deviceOutOfService");
+            }
+        }
+    }
+
+    /** Ends the calls of a line that the library no longer has, unless their events still arrive. */
+    void endMissingSoon(Line line) {
+        List<Known> missing = missingAt(line);
+        if (!missing.isEmpty()) {
+            timer.schedule(() -> missingAt(line).stream().filter(missing::contains).forEach(known -> end(known, line)), SETTLED_WITHIN_MS,
+                TimeUnit.MILLISECONDS);
+        }
+    }
+
+    private List<Known> missingAt(Line line) {
+        List<String> present = line.appearance().callIds();
+        synchronized (lines) {
+            return byCall.entrySet().stream().filter(one -> one.getValue().view(line).own() != State.NULL && !present.contains(Known.id(one.getKey())))
+                .map(Map.Entry::getValue).toList();
+        }
+    }
+
+    private void end(Known known, Line line) {
+        synchronized (lines) {
+            // Out of service, the library has no calls, although the people talk on.
+            if (line.isOut || line.hasLostCalls || !lines.isProviderInService() || known.view(line).own() == State.NULL) {
+                return;
+            }
+            known.phones.get(line.phoneKey()).state = State.NULL;
+            reports.news(known, line, null);
+            if (known.phones.values().stream().allMatch(phone -> phone.state == State.NULL && !phone.looksOn)) {
+                byCall.values().remove(known);
             }
         }
     }

@@ -111,6 +111,7 @@ final class Services {
         }
         Line line = lines.open(device);
         calls.settle(line);
+        calls.endMissingSoon(line);
         return calls.ofLine(line);
     }
 

@@ -153,6 +153,9 @@ public final class Cucm {
             case "damage":
                 broadcast("!\tdamage\t" + a[0]);
                 return "";
+            case "lose-events":
+                broadcast("!\tlose-events\t" + a[0]);
+                return "";
             case "forbid":
                 forbidden = List.of(a);
                 return "";

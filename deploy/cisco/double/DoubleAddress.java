@@ -94,7 +94,12 @@ class DoubleAddress implements CiscoAddress, CallControlAddress {
 
     @Override
     public Connection[] getConnections() {
-        throw new UnsupportedOperationException("Address.getConnections");
+        Set<Connection> all = new LinkedHashSet<>();
+        synchronized (provider) {
+            provider.eachCall(call -> all.add(call.connectionOf(this)));
+        }
+        all.remove(null);
+        return all.isEmpty() ? null : all.toArray(Connection[]::new);
     }
 
     @Override

@@ -44,6 +44,8 @@ final class DoubleCall implements CiscoCall, CallControlCall {
     boolean isJoining;
     /** Its next event has no connection. */
     boolean isNextEventDamaged;
+    /** Its objects change, but no observer gets an event. */
+    boolean losesEvents;
     /** The call has reached an observed line; the parties that were in it before are reported after that line's phone. */
     private List<String[]> earlier = List.of();
     private volatile String[] latest;
@@ -201,7 +203,15 @@ final class DoubleCall implements CiscoCall, CallControlCall {
         }
     }
 
+    /** Null: the library has no connection of this number in the call. */
+    Connection connectionOf(DoubleAddress address) {
+        return isSeen && !state(address, "").isEmpty() ? party(address.line) : null;
+    }
+
     void emit(CallEv event) {
+        if (losesEvents) {
+            return;
+        }
         Set<CallObserver> all = new LinkedHashSet<>();
         for (String line : new ArrayList<>(parties.keySet())) {
             all.addAll(provider.address(line).callObservers);

@@ -225,6 +225,7 @@ public final class DoubleProvider implements CiscoProvider {
                 DoubleCall call = call(Integer.parseInt(fields[2]));
                 call.isNextEventDamaged = call.isSeen;
             }
+            case "lose-events" -> call(Integer.parseInt(fields[2])).losesEvents = true;
             case "restricted" -> terminal(fields[2]).isRestricted = true;
             case "fails-once" -> terminal(fields[2]).failsOnce = true;
             case "phone" -> {

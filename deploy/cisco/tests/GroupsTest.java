@@ -21,6 +21,31 @@ final class GroupsTest {
         same("1-" + call + line + "connectedconnected", gateway.does("SnapshotDevice", "snapshotObject", line));
     }
 
+    void a_snapshot_ends_a_call_whose_end_had_no_event_and_keeps_a_merged_one() throws Exception {
+        try (Office office = office(); Gateway gateway = office.gateway()) {
+            String alice = monitor(gateway, "5101");
+            String carol = monitor(gateway, "5103");
+            String parked = office.does("call-from-outside", CUSTOMER, "", "5102");
+            office.does("answer", parked, "5102;", "SEP5102");
+            office.does("park", parked, "5102;");
+            String merged = office.dials("SEP5101", "5101;", "7000");
+            gateway.skipTo(alice, "ConnectionCleared 7000 connected callPickup");
+            talksToOne(gateway, "5101", merged);
+
+            String ghost = office.does("call-from-outside", CUSTOMER, "", "5103");
+            office.does("answer", ghost, "5103;", "SEP5103");
+            gateway.skipTo(carol, "Established 5103 connected normal");
+            office.does("lose-events", ghost);
+            office.does("drop", ghost);
+            // Its answer follows the end of the call.
+            gateway.does("GetDoNotDisturb", "device", "5103");
+            talksToOne(gateway, "5103", ghost);
+            gateway.expect(carol, "ConnectionCleared 5103 null normalClearing");
+            same("", gateway.does("SnapshotDevice", "snapshotObject", "5103"));
+            talksToOne(gateway, "5101", merged);
+        }
+    }
+
     void a_parked_colleague_is_fetched_without_ringing_or_a_second_call() throws Exception {
         try (Office office = office(); Gateway gateway = office.gateway()) {
             String alice = monitor(gateway, "5101");
