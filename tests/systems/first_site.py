@@ -23,7 +23,6 @@ from phone_systems import (
     Csta,
     D,
     E,
-    Genesys,
     RealAsterisk,
     Simulated,
 )
@@ -200,13 +199,11 @@ def uncertain_result(office: Office) -> None:
     system, user = office.system, office.lync[E]
     done, refused, unanswered = results_of(office, "MakeCall")
     system.fail_after_dialling()
-    # PureConnect's double refuses with a reason.
-    assert not is_refused(lambda: user.do("call", number=office.lync[D].line)) or isinstance(system, Genesys)
+    assert not is_refused(lambda: user.do("call", number=office.lync[D].line))
     system.allow_all()
     answers(office.lync[D])
     hangs_up(user)
-    expected = [done, refused + 1, unanswered] if isinstance(system, Genesys) else [done, refused, unanswered + 1]
-    assert (counted := results_of(office, "MakeCall")) == expected, counted
+    assert (counted := results_of(office, "MakeCall")) == [done, refused, unanswered + 1], counted
 
 
 def held_call_at_avaya(office: Office) -> None:

@@ -93,7 +93,7 @@ impl IcwsDriver {
         if let (Some(phone), Some(call)) = (self.phones.get_mut(&job.device), &job.ending) {
             phone.endings.remove(call);
         }
-        let outcome = Outcome::Failed(failure(status, &job.finish));
+        let outcome = Outcome::Failed(failure(status, &body, &job.finish));
         outputs.push(Output::Received(Received::Answer { ticket, outcome }));
         if matches!(status, 401 | 410) {
             // The session's last messages show whether it may be opened again.
@@ -104,7 +104,7 @@ impl IcwsDriver {
 
 fn finished(job: &Job, phone: &mut Phone, body: &Value, statuses: &super::Statuses) -> Outcome {
     let made = |id: &Value| id.as_str().map(|id| ConnectionId::new(id, &*job.device));
-    let unreadable = || Outcome::Failed(Failure::resource_generic());
+    let unreadable = || Outcome::Failed(Failure::generic());
     match &job.finish {
         Finish::Is(outcome) => outcome.clone(),
         Finish::MakeCall { existing: None } => {
@@ -145,9 +145,13 @@ fn consulted<'a>(phone: &mut Phone, existing: &str, body: &'a Value) -> &'a Valu
     &body["consultInteractionId"]
 }
 
-fn failure(status: u16, finish: &Finish) -> Failure {
-    match (status, finish) {
-        (400 | 404, Finish::MakeCall { .. } | Finish::ConsultationCall { .. }) => Failure::invalid_called_device_id(),
+/// Only an error about the request itself proves that nothing was dialled. After `generic`, the session looks for the call.
+fn failure(status: u16, body: &Value, finish: &Finish) -> Failure {
+    let dials = matches!(finish, Finish::MakeCall { .. } | Finish::ConsultationCall { .. });
+    let is_about_request = body["errorId"].as_str().is_some_and(|id| id.starts_with("error.request."));
+    match (status, dials) {
+        (400 | 404, true) if is_about_request => Failure::invalid_called_device_id(),
+        (400 | 404 | 500.., true) => Failure::generic(),
         (400, _) => Failure::invalid_connection_state(),
         (403, _) => Failure::privilege_violation_specified_device(),
         (404, _) => Failure::invalid_connection_id(),
