@@ -40,6 +40,15 @@ fn can_redial(call: &PhoneCall, plan: &DialPlan, is_colleague: impl Fn(&Tel) -> 
             .is_ok_and(|tel| call.has_origin || !plan.may_be_invented(&tel, origin) || is_colleague(&tel))
 }
 
+/// A call that stops ringing during a takeover has no known result, and its caller must not be forgotten. A call with a
+/// key has one, because both nodes follow it.
+pub(super) fn may_be_missed(call: &PhoneCall) -> bool {
+    match call.result() {
+        CallResult::Unknown => !call.is_outgoing && call.key.is_empty(),
+        result => result == CallResult::Missed,
+    }
+}
+
 /// Newest first.
 fn rows(journal: Vec<PhoneCall>, record: &PersonalPhone) -> Vec<Row> {
     let marks = &record.marks;
@@ -48,7 +57,7 @@ fn rows(journal: Vec<PhoneCall>, record: &PersonalPhone) -> Vec<Row> {
     for mut call in journal.into_iter().filter(|call| call.last_ms() > marks.cleared_ms && !marks.is_of_former_holder) {
         let ended_ms = call.last_ms();
         let mut entry = None;
-        if call.result() == CallResult::Missed {
+        if may_be_missed(&call) {
             // Version 0.3 has stored no ids in the journal.
             let is_it = |id: &str, at_ms: u64| {
                 ended_ms.abs_diff(at_ms) <= SAME_END_MS && (call.pbx_id.is_empty() || call.has_client_id(id))
@@ -82,7 +91,7 @@ fn rows(journal: Vec<PhoneCall>, record: &PersonalPhone) -> Vec<Row> {
         }
         // The record has every earlier call that is still open.
         let is_open = entry.map_or(listed.len() < RECENT_MAX, |entry| !record.is_settled(entry));
-        let is_pending = call.result() == CallResult::Missed && is_open && !talked_to.contains(&call.number);
+        let is_pending = may_be_missed(&call) && is_open && !talked_to.contains(&call.number);
         let is_seen = entry.map_or(call.last_ms() <= marks.seen_ms, |entry| entry.is_seen);
         listed.push(Row { call, entry_ms: entry.map(|entry| entry.at_ms), is_seen, is_pending });
     }
@@ -238,7 +247,7 @@ mod tests {
     use lyncpin_proto::machine::personal_phone::call_marks::HandledCall;
     use lyncpin_proto::machine::personal_phone::{DismissedCall, MissedCall, PhoneAccount, PhoneSignIn};
 
-    use super::CallResult::{AnsweredElsewhere, Declined, Missed};
+    use super::CallResult::{AnsweredElsewhere, Declined, Missed, Unknown};
     use super::*;
 
     #[test]
@@ -250,6 +259,22 @@ mod tests {
         assert!(!can_click(r#"{"is_outgoing": true, "number": "tel:+15123456789"}"#), "0 0151 23456789");
         assert!(can_click(r#"{"is_outgoing": true, "number": "tel:+15123456789", "has_origin": true}"#));
         assert!(can_click(r#"{"is_outgoing": false, "number": "tel:+4930555012"}"#));
+    }
+
+    #[test]
+    fn a_call_that_stopped_ringing_during_a_takeover_is_one_call_back() {
+        let (number, pbx_id) = ("tel:5102".to_owned(), "7".to_owned());
+        let call = PhoneCall { number, pbx_id, started_ms: 1_000, result: Some(Unknown), ..PhoneCall::default() };
+        let listed = |call: &PhoneCall, record: &PersonalPhone| {
+            Vec::from_iter(rows(vec![call.clone()], record).iter().map(|row| (row.call.result(), row.is_pending)))
+        };
+        let mut record = PersonalPhone::default();
+        assert_eq!(listed(&call, &record), [(Unknown, true)]);
+        assert_eq!(listed(&PhoneCall { is_outgoing: true, ..call.clone() }, &record), [(Unknown, false)]);
+        record.add_missed(MissedCall { id: "7".into(), number: call.number.clone(), at_ms: 1_200, is_seen: false });
+        assert_eq!(listed(&call, &record), [(Unknown, true)], "the person's page has noted it, too");
+        record.settle(|_| true);
+        assert_eq!(listed(&call, &record), [(Unknown, false)]);
     }
 
     #[test]

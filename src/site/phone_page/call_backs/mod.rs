@@ -19,14 +19,13 @@ use lyncpin_node::store::changes::Changed;
 use lyncpin_node::store::site::Edit;
 use lyncpin_proto::alert_name::AlertName;
 use lyncpin_proto::machine::call_back::{CallBack, Owner};
-use lyncpin_proto::machine::call_journal::result::CallResult;
 use lyncpin_proto::machine::person_id::Address;
 use lyncpin_proto::machine::personal_phone::{MissedCall, PersonalPhone};
 use tokio::time::sleep;
 use tracing::warn;
 
 pub(super) use self::index::TeamCallBacks;
-use super::recent::{Row, SAME_END_MS};
+use super::recent::{Row, SAME_END_MS, may_be_missed};
 use super::{PhonePage, not_stored};
 
 /// As often as a link reads its queues.
@@ -161,7 +160,7 @@ impl PhonePage {
             let is_meant = settlement.numbers.contains(&call.number) && call.started_ms <= settlement.until_ms;
             // Until then, the person's client may still add the call, or mark it as declined.
             let is_final = is_meant || now_ms.saturating_sub(call.last_ms()) > SAME_END_MS;
-            let is_in_journal = call.result() == CallResult::Missed && !call.users.is_empty();
+            let is_in_journal = may_be_missed(&call) && !call.users.is_empty();
             let at_ms = entry_ms.unwrap_or(call.last_ms());
             if is_in_journal && is_pending && call.has_origin {
                 let since_ms = record.marks.has_origin_since_ms.get_or_insert(at_ms);
