@@ -30,6 +30,10 @@ def holders() -> list[int]:
     return [node for node in NODES if network.has_pair_address(node)]
 
 
+def resignations(pair: Pair, node: int) -> int:
+    return (pair.folder / f"voter{node}.log").read_text().count("Entering FAULT STATE")
+
+
 def stop(pair: Pair, node: int) -> None:
     pair.processes[node].terminate()
 
@@ -40,8 +44,11 @@ async def calls_survive(site: Site, fail: Callable[[Pair, int], None]) -> None:
     other = 3 - lost
     calls = [await site.phone_calls(), await site.phone_calls(), await site.lync_calls(HOLDER), await site.lync_calls(HOLDER)]
     await asyncio.gather(*(call.settled() for call in calls))
+    before = resignations(site.pair, lost)
     fail(site.pair, lost)
     await until("the other node takes the address", lambda: other in holders())
+    if fail in (Pair.kill, Pair.freeze):
+        await until("keepalived has resigned", lambda: resignations(site.pair, lost) > before)
     await site.pair.until_calls(other, range(len(calls), len(calls) + 1))
     await site.lync.until_reset(HOLDER)
     await asyncio.sleep(LATER)
