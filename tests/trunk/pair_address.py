@@ -97,6 +97,22 @@ async def address_moves_before_the_calls(site: Site) -> None:
     await site.pair.ctl(drained, "undrain")
 
 
+async def short_second_holder_resets_nothing(site: Site) -> None:
+    """The former holder has the address like this while it resets its own connections."""
+    await until("one node has the address", lambda: len(holders()) == 1)
+    [holder] = holders()
+    call = await site.lync_calls(HOLDER)
+    await call.settled()
+    await asyncio.sleep(LATER)
+    flow = site.lync.flows[HOLDER]
+    network.run(f"ip -n voter{3 - holder} address add {PAIR_ADDRESS}/32 dev lo")
+    await asyncio.sleep(0.4)
+    network.run(f"ip -n voter{3 - holder} address flush dev lo to {PAIR_ADDRESS}/32")
+    await asyncio.sleep(LATER)
+    await held_then_ended_by_lync(call)
+    require(not flow.writer.is_closing(), "Lync keeps its connection")
+
+
 async def standby_without_its_own_address(site: Site) -> None:
     await until("one node has the address", lambda: len(holders()) == 1)
     [holder] = holders()
@@ -133,6 +149,7 @@ async def pair_address(site: Site) -> None:
     await start_with_asterisk(site, Settings(has_pair_address=True), at_pair_address)
     await site.checks(a_filtered_address_is_refused=filtered_address_is_refused(site))
     await site.checks(the_address_moves_before_the_calls=address_moves_before_the_calls(site))
+    await site.checks(a_short_second_holder_resets_nothing=short_second_holder_resets_nothing(site))
     for name, fail in {"unplugged": Pair.unplug, "killed": Pair.kill, "frozen": Pair.freeze, "stopped": stop}.items():
         if not site.has_failed:
             await site.checks(**{f"calls_continue_if_its_node_is_{name}": calls_survive(site, fail)})

@@ -55,6 +55,9 @@ const HOLDERS: Roster<{ RecordType::AddressSeat as u8 }> = Roster { prefix: Reco
 const RELEASE_TIMEOUT: Duration = Duration::from_secs(3);
 /// An agent that restarts is no problem.
 const AGENT_MISSING_AFTER: Duration = Duration::from_secs(2);
+/// After a move, the former holder has the address again for a moment, in order to reset its connections. If that
+/// counted, the new holder would give way, and reset its own.
+const HOLDER_AFTER: Duration = Duration::from_secs(1);
 const SECOND_HOLDER_INTERVAL: Duration = Duration::from_secs(5);
 
 /// Why this machine cannot take the address.
@@ -263,7 +266,7 @@ impl PairAddress {
         let records = &self.node.records;
         let mut was_only_holder = false;
         loop {
-            let is_held = self.held_since.lock().is_some();
+            let is_held = self.held_since.lock().is_some_and(|since| since.elapsed() > HOLDER_AFTER);
             HOLDERS.stand(records, is_held).await;
             let has_other =
                 HOLDERS.candidates(records).iter().any(|holder| holder.incarnation != records.incarnation());
