@@ -40,8 +40,8 @@ fn can_redial(call: &PhoneCall, plan: &DialPlan, is_colleague: impl Fn(&Tel) -> 
             .is_ok_and(|tel| call.has_origin || !plan.may_be_invented(&tel, origin) || is_colleague(&tel))
 }
 
-/// A call that stops ringing during a takeover has no known result, and its caller must not be forgotten. A call with a
-/// key has one, because both nodes follow it.
+/// A call that stops ringing during a takeover has no known result, and its caller must not be forgotten. Calls with a
+/// key are left out: both nodes follow them, so their result is unknown only after the loss of both links.
 pub(super) fn may_be_missed(call: &PhoneCall) -> bool {
     match call.result() {
         CallResult::Unknown => !call.is_outgoing && call.key.is_empty(),
