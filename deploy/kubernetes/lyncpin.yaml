@@ -181,7 +181,7 @@ spec:
         seccompProfile: { type: RuntimeDefault }
       containers:
         - name: lyncpin
-          image: lyncpin:0.6.0
+          image: lyncpin:0.7.0
           command: [sh, /config/start.sh, node]
           env:
             - name: POD_NAME
@@ -285,7 +285,7 @@ spec:
         seccompProfile: { type: RuntimeDefault }
       containers:
         - name: lyncpin
-          image: lyncpin:0.6.0
+          image: lyncpin:0.7.0
           command: [sh, /config/start.sh, witness]
           ports:
             - { name: cluster, containerPort: 7400 }
