@@ -1,7 +1,7 @@
 //! The CTI links of this node as sessions see them: by name, in configured order, with their last known state.
 
 use std::collections::{BTreeMap, HashMap};
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, Weak};
 
 use actix::Recipient;
@@ -59,6 +59,9 @@ pub struct LinkEntry {
     pub front_desk: ArcSwap<FrontDesk>,
     #[doc(hidden)]
     pub services: ServiceResults,
+    /// Phones of this node's sessions whose calls the link does not follow now. Refused ones have a list of their own.
+    #[doc(hidden)]
+    pub unmonitored_phones: Arc<AtomicUsize>,
 }
 
 impl LinkEntry {
@@ -193,6 +196,7 @@ impl Links {
                 times_up: Arc::default(),
                 front_desk: ArcSwap::default(),
                 services: ServiceResults::default(),
+                unmonitored_phones: Arc::default(),
             });
             entries.push(entry.clone());
             grouped.entry(system).or_default().push(entry);
