@@ -18,7 +18,7 @@ const RELAYED_MAX: usize = 65_536;
 pub const REPEAT_MS: u64 = 2_000;
 /// Timer F (RFC 3261 §17.1.2.2): after this time the client no longer waits.
 const REMEMBERED_MS: u64 = 32_000;
-/// How long to suppress a second response. A takeover takes no longer.
+/// How long to suppress the copy of a response. With [`REMEMBERED_MS`], a busy node would reach [`RELAYED_MAX`].
 const ANSWERED_MS: u64 = 4_000;
 /// Interval between checks for late requests.
 const SWEEP_MS: u64 = 250;
@@ -36,6 +36,8 @@ struct Relayed {
     /// When it was relayed last, or answered.
     since: Moment,
     stage: Stage,
+    /// It got 504. However long a takeover takes, the new owner must not add another result.
+    has_timed_out: bool,
 }
 
 #[derive(Debug)]
@@ -85,6 +87,7 @@ impl Relays {
                 first: now,
                 since: now,
                 stage: Stage::InHand,
+                has_timed_out: false,
             };
             self.by_session.entry(session.clone()).or_default().push(relayed);
             self.count += 1;
@@ -140,6 +143,7 @@ impl Relays {
     pub fn answered(&mut self, session: &SessionId, now: Moment, flow: FlowId, response: &Message) -> bool {
         let Some(relayed) = self.find(session, flow, response) else { return true };
         relayed.since = now;
+        relayed.has_timed_out |= response.status() == Some(504);
         !matches!(std::mem::replace(&mut relayed.stage, Stage::Answered), Stage::Answered)
     }
 
@@ -199,6 +203,7 @@ impl Relayed {
 
     fn is_forgotten(&self, now: Moment) -> bool {
         match self.stage {
+            Stage::Answered if self.has_timed_out => self.since.after_ms(REMEMBERED_MS) <= now,
             Stage::Answered => self.since.after_ms(ANSWERED_MS) <= now,
             Stage::InHand | Stage::WithOwner(_) => self.first.after_ms(REMEMBERED_MS) <= now,
         }

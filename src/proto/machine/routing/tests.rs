@@ -353,6 +353,20 @@ fn a_relayed_request_is_forgotten_when_its_client_waits_no_longer() {
 }
 
 #[test]
+fn a_request_that_got_504_gets_no_result_after_a_slow_takeover() {
+    let (mut router, mut known) = (Router::default(), Known::owned_by(Owner::Node(OWNER)));
+    receive(&mut router, &known, 1);
+    router.step(&known, &session(), taken(1, OWNER, true));
+    assert!(router.may_answer(known.now, FLOW, &answer(1, 504)));
+    known.passes(31_000);
+    router.tick(&known);
+    assert!(!router.may_answer(known.now, FLOW, &answer(1, 200)));
+    known.passes(32_000);
+    router.tick(&known);
+    assert!(router.is_idle());
+}
+
+#[test]
 fn a_task_that_reports_nothing_does_not_block_its_session() {
     let (mut router, mut known) = (Router::default(), Known::default());
     assert_eq!(receive(&mut router, &known, 1), [Effect::Confirm { session: session() }]);
