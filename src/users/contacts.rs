@@ -16,8 +16,8 @@ use super::records::{CONTACTS, CONTACTS_FILE, bucket_of};
 use super::sources::changed;
 use super::{UserList, UserRefused};
 
-/// Records in one change: about 300 kB.
-pub(super) const BATCH: usize = 32;
+/// Records in one change: about 200 of 50,000 contacts.
+pub(super) const BATCH: usize = 16;
 
 #[derive(Clone, Debug, Default, PartialEq, Hash, Serialize, Deserialize)]
 pub(super) struct ContactBucket {

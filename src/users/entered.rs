@@ -17,10 +17,10 @@ use super::records::{ENTERED, EnteredUser, OutlineOfEntered, entered_key, stable
 use super::{Difference, FaultyUser, UserList, UserRefused};
 
 pub const ID_BYTES_MAX: usize = 200;
-/// Users in one change of an import.
-pub(super) const BATCH: usize = 256;
-/// Users of an import that are written together.
-pub(super) const PART: usize = 16 * BATCH;
+/// Users in one change of an import: about 22 kB, which take 90 ms on the narrowest line to a witness.
+pub(super) const BATCH: usize = 64;
+/// Users of an import that are prepared together.
+pub(super) const PART: usize = 64 * BATCH;
 
 /// The result of an import.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

@@ -5,11 +5,10 @@ use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
 use arc_swap::ArcSwap;
-use futures_util::future::join_all;
 use lyncpin_node::clock::Clock;
 use lyncpin_node::runtime::spawn_blocking;
 use lyncpin_node::store::kinds::ENTERED_CONTACTS;
-use lyncpin_node::store::site::{Edit, EditError};
+use lyncpin_node::store::site::Edit;
 use lyncpin_node::store::{Notice, RecordBody, Records, Watched, job};
 use lyncpin_proto::config::Config;
 use lyncpin_proto::machine::dial_plan::DialPlan;
@@ -31,8 +30,6 @@ use super::sources::Compared;
 
 /// Changes that arrive within this time are merged together.
 const BURST: Duration = Duration::from_millis(100);
-/// Changes to the store in progress at once.
-const BATCHES_AT_ONCE: usize = 16;
 /// The other node has applied a change after this time.
 const NEW: Duration = Duration::from_secs(30);
 
@@ -48,6 +45,8 @@ pub struct UserList {
     in_use: ArcSwap<InUse>,
     /// Locked while the list is merged, and while an import is written.
     pub(super) building: tokio::sync::Mutex<()>,
+    /// Locked while a batch of [`Self::edit_many`] is written.
+    batch_turn: tokio::sync::Mutex<()>,
     /// The users of each record in the list in use. Empty: the list has the users of this node's file only.
     pub(super) index: Mutex<Index>,
     pub(super) compared: Compared,
@@ -131,6 +130,7 @@ impl UserList {
             local_file: Mutex::new(file),
             in_use: ArcSwap::from_pointee(nothing),
             building: Default::default(),
+            batch_turn: Default::default(),
             index: Default::default(),
             compared: Default::default(),
             file_changed: Notify::new(),
@@ -234,19 +234,18 @@ impl UserList {
     }
 
     /// Changes many records of the site, `batch` of them together.
+    ///
+    /// Users' commands share the log with these changes. This node writes one batch at a time, so that a command waits
+    /// for one batch at most.
     pub(super) async fn edit_many<T: RecordBody + PartialEq>(
         &self,
         keys: &[Arc<str>],
         batch: usize,
         decide: impl Fn(&str, Option<&T>) -> Edit<T> + Sync,
     ) -> Result<(), UserRefused> {
-        let batches: Vec<&[Arc<str>]> = keys.chunks(batch).collect();
-        for some in batches.chunks(BATCHES_AT_ONCE) {
-            let mut writing = Vec::new();
-            for keys in some {
-                writing.push(self.records.edit_all(keys, |key, value| Ok::<_, UserRefused>(decide(key, value))));
-            }
-            join_all(writing).await.into_iter().collect::<Result<(), EditError<UserRefused>>>()?;
+        for some in keys.chunks(batch) {
+            let _turn = self.batch_turn.lock().await;
+            self.records.edit_all(some, |key, value| Ok::<_, UserRefused>(decide(key, value))).await?;
         }
         Ok(())
     }

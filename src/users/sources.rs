@@ -16,8 +16,8 @@ use super::files::digest;
 use super::records::{Bucket, Head, SourceTrouble, SourceUser, bucket_key, head_key, prefix};
 use super::{UserList, UserRefused};
 
-/// Records in one change: about 300 kB.
-const BATCH: usize = 32;
+/// Records in one change: about 35 kB with 25,000 users.
+const BATCH: usize = 16;
 
 /// For each record that was as its source wanted it: the record's version, and a hash of what was wanted. If both are
 /// the same, the record need not be decoded to compare it again.
