@@ -12,7 +12,9 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 fn main() -> ExitCode {
     lyncpin_node::runtime::polls::align();
-    match cli::run_program() {
+    let ended = cli::run_program();
+    lyncpin_node::logging::flush();
+    match ended {
         Ok(code) => code,
         // The reader has closed the pipe (`| head`).
         Err(error) if error.kind() == ErrorKind::BrokenPipe => ExitCode::SUCCESS,

@@ -1,13 +1,11 @@
 //! The file with the rules: read at the start, and again when it changes. A faulty file changes nothing: the last good
 //! rules stay in force.
 
-use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::time::SystemTime;
 
 use arc_swap::ArcSwap;
-use lyncpin_proto::config::{LastGood, Presence, Problem, SAVE_AS_UTF8, Text};
+use lyncpin_proto::config::{LastGood, Presence, Problem, SAVE_AS_UTF8, Text, files};
 use parking_lot::Mutex;
 
 use super::machine::rules::{RULES_BYTES_MAX, Rules, read};
@@ -17,7 +15,7 @@ const COPY: &str = "presence.xml";
 const KEY: &str = "presence.rules";
 
 /// Time and size of the file. `None`: there is none.
-type Stamp = Option<(SystemTime, u64)>;
+type Stamp = Option<files::Stamp>;
 
 /// Rules that were read, their text, and warnings.
 struct Good {
@@ -56,16 +54,13 @@ fn load(path: &Path) -> Result<Good, Vec<Problem>> {
         let problem = Problem::fault(rule, KEY).value(format!("{:?}", path.display().to_string()));
         vec![problem.allowed(reason).remedy(hint)]
     };
-    let bytes = match fs::metadata(path) {
-        Ok(found) if found.len() > RULES_BYTES_MAX as u64 => {
-            let reason = format!("the file has more than {RULES_BYTES_MAX} bytes");
-            return Err(whole("too_long", reason, "check that it is the right file"));
-        }
-        _ => fs::read(path),
-    };
-    let bytes = bytes.map_err(|reason| {
+    let bytes = files::read_at_most(path, RULES_BYTES_MAX as u64 + 1).map_err(|reason| {
         whole("unreadable", format!("the file cannot be read: {reason}"), "check the path and its permissions")
     })?;
+    if bytes.len() > RULES_BYTES_MAX {
+        let reason = format!("the file has more than {RULES_BYTES_MAX} bytes");
+        return Err(whole("too_long", reason, "check that it is the right file"));
+    }
     let text = Text::of_xml(&bytes).map_err(|reason| whole("no_text", reason.to_string(), SAVE_AS_UTF8))?;
     if let Some(line) = doubtful_line(&text) {
         let reason = "the file's encoding is unknown, so this line may be misread".to_owned();
@@ -166,13 +161,14 @@ impl RulesFile {
     }
 
     fn file_stamp(&self) -> Stamp {
-        let found = fs::metadata(self.path.as_ref()?).ok()?;
-        Some((found.modified().ok()?, found.len()))
+        files::stamp(self.path.as_ref()?).ok()
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use std::fs;
+
     use lyncpin_proto::config::Config;
     use lyncpin_proto::machine::centre::CentreStatus;
 

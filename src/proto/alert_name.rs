@@ -54,6 +54,7 @@ alert_names! {
         SettingsDiffer = "settings_differ",
         SettingsUnusable = "settings_unusable",
         RestartNeeded = "restart_needed",
+        FileUnanswered = "file_unanswered",
     }
     others {
         CannotStore = "cannot_store",
@@ -61,6 +62,8 @@ alert_names! {
         VotersApart = "voters_apart",
         VotersFar = "voters_far",
         DiskFull = "disk_full",
+        StoreMissing = "store_missing",
+        StatusStale = "status_stale",
         ServesAlone = "serves_alone",
         CertificateExpires = "certificate_expires",
         CertificateExpired = "certificate_expired",

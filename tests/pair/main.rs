@@ -8,6 +8,7 @@ mod first_start;
 mod health;
 mod layouts;
 mod setup;
+mod side_work;
 #[path = "../support/mod.rs"]
 mod support;
 mod takeover;

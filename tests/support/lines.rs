@@ -5,7 +5,7 @@ use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::rc::Rc;
-use std::sync::atomic::{AtomicU8, Ordering};
+use std::sync::atomic::{AtomicU8, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -20,11 +20,13 @@ use tokio::sync::watch;
 pub struct Gate {
     open: watch::Sender<bool>,
     held: Mutex<Vec<u8>>,
+    /// The bandwidth of each connection of a cable. 0: it has no limit.
+    bits_per_s: AtomicU64,
 }
 
 impl Gate {
     fn new() -> Arc<Self> {
-        Arc::new(Self { open: watch::Sender::new(true), held: Mutex::default() })
+        Arc::new(Self { open: watch::Sender::new(true), held: Mutex::default(), bits_per_s: AtomicU64::new(0) })
     }
 
     pub fn shut(&self) {
@@ -267,6 +269,14 @@ impl Cables {
         self.0.borrow().iter().filter(|((a, b), _)| *a == node || *b == node).for_each(|(_, (_, gate))| gate.shut());
     }
 
+    pub fn narrow(&self, node: u32, bits_per_s: u64) {
+        for ((from, to), (_, gate)) in self.0.borrow().iter() {
+            if *from == node || *to == node {
+                gate.bits_per_s.store(bits_per_s, Ordering::Relaxed);
+            }
+        }
+    }
+
     pub fn heal(&self) {
         self.0.borrow().values().for_each(|(_, gate)| gate.open());
     }
@@ -284,17 +294,21 @@ async fn carry(listener: TcpListener, to: SocketAddr, gate: Arc<Gate>) {
             let _ = (near.set_nodelay(true), far.set_nodelay(true));
             let ((from_near, into_near), (from_far, into_far)) = (near.into_split(), far.into_split());
             tokio::select! {
-                () = pass(from_near, into_far, open.clone()) => {}
-                () = pass(from_far, into_near, open.clone()) => {}
+                () = pass(from_near, into_far, &gate) => {}
+                () = pass(from_far, into_near, &gate) => {}
             }
         });
     }
 }
 
-async fn pass(mut from: impl AsyncRead + Unpin, mut to: impl AsyncWrite + Unpin, mut open: watch::Receiver<bool>) {
+async fn pass(mut from: impl AsyncRead + Unpin, mut to: impl AsyncWrite + Unpin, gate: &Gate) {
+    let mut open = gate.open.subscribe();
     let mut bytes = [0; 64 * 1024];
     while let Ok(count @ 1..) = from.read(&mut bytes).await {
         let _ = open.wait_for(|is_open| *is_open).await;
+        if let Some(micros) = (count as u64 * 8_000_000).checked_div(gate.bits_per_s.load(Ordering::Relaxed)) {
+            tokio::time::sleep(Duration::from_micros(micros)).await;
+        }
         if to.write_all(&bytes[..count]).await.is_err() {
             return;
         }

@@ -273,6 +273,11 @@ impl Pair {
         self.cables.as_ref().expect("laid at the start").cut(id);
     }
 
+    /// Limits the bandwidth between a voter and the others.
+    pub fn narrow(&self, id: u32, bits_per_s: u64) {
+        self.cables.as_ref().expect("laid at the start").narrow(id, bits_per_s);
+    }
+
     pub fn heal(&self) {
         self.cables.as_ref().expect("laid at the start").heal();
     }

@@ -58,6 +58,31 @@ fn decisions_use_no_clock_randomness_io_or_log() {
     fail_if_any("pure code that is not", &found);
 }
 
+/// Any file that the configuration names may hang.
+#[test]
+fn features_read_files_only_with_a_time_limit() {
+    let features = [
+        "src/admin/",
+        "src/integrations/",
+        "src/presence/",
+        "src/trunk/",
+        "src/users/",
+        "src/cti/icws/",
+        "src/node/transport/",
+        "src/site/settings/",
+        "src/site/sign_on/",
+        "src/site/phone_page/",
+    ];
+    let direct = ["fs::read(", "fs::read_to_string(", "fs::metadata(", "File::open("];
+    let mut found = Vec::new();
+    for source in product().iter().filter(|source| source.is_under(&features)) {
+        for call in direct.iter().filter(|call| source.code.contains(**call)) {
+            found.push(format!("{}: {call}", source.path));
+        }
+    }
+    fail_if_any("use `config::files` instead", &found);
+}
+
 #[test]
 fn a_walk_over_an_unordered_map_is_seen() {
     let walks = |code: &str| source::unordered_walks(code).count();

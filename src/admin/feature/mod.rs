@@ -7,6 +7,7 @@
 //! | a job that one node does | [`Roster::while_chosen`](lyncpin_node::store::job::Roster::while_chosen) |
 //! | to follow its records | [`Records::follow`](lyncpin_node::store::Records::follow) |
 //! | routes and metrics | static lists, because the admin server outlives a gateway: see [`crate::Api`] |
+//! | a file | [`lyncpin_proto::config::files`], because any file may hang |
 //! | the other node | [`peers`] |
 
 pub mod alerts;
@@ -15,6 +16,7 @@ pub mod listen;
 pub mod peers;
 pub mod rules;
 pub mod start_error;
+pub mod status;
 pub mod tls;
 
 use std::any::Any;
@@ -33,13 +35,15 @@ use self::tls::Engines;
 use crate::{Backend, Figures, ServiceView, TroubleView};
 
 /// A running feature. It lasts as long as its gateway.
+///
+/// Only [`status`] calls the methods that report its state, and publishes their results.
 pub trait Feature: Any + Send + Sync {
     /// The tasks that the node supervises.
     fn children(self: Arc<Self>) -> Vec<ChildSpec> {
         Vec::new()
     }
 
-    /// The present problems. Each status request calls it, so it must not block.
+    /// The present problems.
     fn alerts(&self) -> Vec<TroubleView> {
         Vec::new()
     }

@@ -12,6 +12,7 @@ use super::audit::Audit;
 use super::state::{AdminState, Shared};
 use super::table::{Access, RouteTable};
 use crate::NotReady;
+use crate::feature::status::{LOCAL_WAIT, refresh};
 use crate::health_checks;
 use crate::metrics::Scrape;
 use crate::view::health::Verdict;
@@ -71,6 +72,7 @@ async fn health(State(state): Shared) -> Response {
     responses((status = 200, body = String, description = "Text format 0.0.4.")),
 )]
 async fn metrics(State(state): Shared) -> Response {
+    refresh(&*state.backend(), LOCAL_WAIT).await;
     let mut figures = state.backend().figures();
     figures.certificates.extend(state.expiries());
     figures.files = OpenFiles::now();

@@ -13,6 +13,7 @@ use super::audit::Audit;
 use super::state::{AdminState, Shared};
 use super::table::RouteTable;
 use crate::backend::Backend;
+use crate::feature::status::{LOCAL_WAIT, refresh};
 use crate::http::response::{Problem, problem};
 use crate::view::role::Role;
 use crate::view::{ClusterView, LinkView, NodeView, RefusalView, SessionColumn, SessionView};
@@ -35,7 +36,9 @@ pub(super) fn declare(table: &mut RouteTable<AdminState>) {
     responses((status = 200, body = NodeView, description = "The node's own status.")),
 )]
 async fn node(State(state): Shared) -> Response {
-    Json(state.backend().node()).into_response()
+    let backend = state.backend();
+    refresh(&*backend, LOCAL_WAIT).await;
+    Json(backend.node()).into_response()
 }
 
 /// The pair and its witness.

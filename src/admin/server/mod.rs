@@ -19,7 +19,7 @@ use lyncpin_node::transport::{
     ClientCertificates, Copies, KeptEngine, ListenOptions, Listener, PreferredCertificate, RustlsEngine, TlsEngine,
     TlsError, TlsFiles, TlsOptions,
 };
-use lyncpin_proto::config::{Admin, LastGood, Secret, SecretError, SecretSource};
+use lyncpin_proto::config::{Admin, LastGood, Secret, SecretError, SecretSource, files};
 use tokio::sync::{oneshot, watch};
 use tracing::{error, info};
 
@@ -130,6 +130,7 @@ impl AdminServer {
         let troubles = alerts_of(&state);
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(StartError::Thread)?;
         let serve = move || {
+            files::mark_serving_thread();
             runtime.block_on(async move {
                 let listeners = match bind(&config, certificate.as_ref()).await {
                     Ok(listeners) => listeners,

@@ -4,9 +4,8 @@ use std::collections::{BTreeMap, HashMap};
 use std::io;
 use std::path::PathBuf;
 use std::sync::Arc;
-use std::time::SystemTime;
 
-use lyncpin_proto::config::{NotText, Secret, Text};
+use lyncpin_proto::config::{NotText, Secret, Text, files};
 use lyncpin_proto::machine::centre::UserType;
 use parking_lot::Mutex;
 use serde::Deserialize;
@@ -90,7 +89,7 @@ pub enum AccountsError {
 type Table = HashMap<String, Option<Account>>;
 
 /// The time of a file's last change, and its size.
-type Version = (SystemTime, u64);
+type Version = files::Stamp;
 
 /// The file, read again when it has changed. While it cannot be used, the last good accounts stay in use.
 #[derive(Debug)]
@@ -134,16 +133,15 @@ impl Accounts {
     }
 
     fn read(&self) -> Result<(Version, Arc<Table>), AccountsError> {
-        let state = std::fs::metadata(&self.path)?;
-        let version = (state.modified()?, state.len());
+        let version @ (_, length) = files::stamp(&self.path)?;
         let mut read = self.read.lock();
         if let Some(cached) = read.as_ref().filter(|(cached, _)| *cached == version) {
             return Ok(cached.clone());
         }
-        if state.len() > FILE_BYTES_MAX {
+        if length > FILE_BYTES_MAX {
             return Err(AccountsError::TooLarge);
         }
-        Ok(read.insert((version, Arc::new(table(&std::fs::read(&self.path)?)?))).clone())
+        Ok(read.insert((version, Arc::new(table(&files::read(&self.path)?)?))).clone())
     }
 }
 

@@ -11,7 +11,7 @@ use lyncpin_node::runtime::spawn_blocking;
 use lyncpin_node::store::kinds::RecordType;
 use lyncpin_node::store::site::Edit;
 use lyncpin_node::store::{RecordBody, Records};
-use lyncpin_proto::config::write_private;
+use lyncpin_proto::config::{files, write_private};
 use serde::{Deserialize, Serialize};
 use tracing::{debug, warn};
 
@@ -47,7 +47,7 @@ pub(super) struct Ledger {
 impl Ledger {
     /// A file that is missing or damaged counts as empty.
     pub fn open(file: Option<PathBuf>) -> Self {
-        let reported = file.as_ref().and_then(|file| serde_json::from_slice(&std::fs::read(file).ok()?).ok());
+        let reported = file.as_ref().and_then(|file| serde_json::from_slice(&files::read(file).ok()?).ok());
         Self { reported: reported.unwrap_or_default(), file }
     }
 
@@ -68,7 +68,8 @@ impl Ledger {
         self.reported.sent_at_ms.truncate(BURST_MAX);
         self.reported.open = open;
         let (Some(file), Ok(bytes)) = (self.file.clone(), serde_json::to_vec(&self.reported)) else { return };
-        if let Ok(Err(error)) = spawn_blocking(move || write_private(&file, &bytes)).await {
+        let write = move || files::attempt(&file, files::WRITE_TIMEOUT, move |file| write_private(file, &bytes));
+        if let Ok(Err(error)) = spawn_blocking(write).await {
             warn!(reason = %error, "the last alert is not noted on disk; a restart may repeat it");
         }
     }

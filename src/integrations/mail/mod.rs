@@ -20,6 +20,7 @@ use lyncpin_admin::feature::{Context, Feature};
 use lyncpin_admin::{Backend, TroubleView, Verdict};
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::clock::now_ms;
+use lyncpin_node::runtime::run_blocking;
 use lyncpin_node::store::job::Roster;
 use lyncpin_node::store::kinds::RecordType;
 use lyncpin_node::supervision::spec::ChildSpec;
@@ -71,7 +72,9 @@ impl Mail {
 
     async fn run(self: Arc<Self>) {
         if let Some(backend) = self.backend.upgrade() {
-            follow(&self.mailer, &self.node, &*backend, Ledger::open(self.ledger_file.clone())).await;
+            let file = self.ledger_file.clone();
+            let ledger = run_blocking(move || Ledger::open(file)).await;
+            follow(&self.mailer, &self.node, &*backend, ledger).await;
         }
     }
 }

@@ -13,6 +13,7 @@ pub mod ctl;
 pub mod dial_plan;
 mod duration;
 pub mod exit_watch;
+mod hanging_files;
 mod installed;
 mod keep_address;
 pub mod lab;
@@ -201,6 +202,7 @@ pub fn run(cli: Cli) -> std::io::Result<ExitCode> {
 /// The other nodes continue as soon as this process has ended. An orderly stop would wait for commits that
 /// are never acknowledged, or for a disk that hangs.
 fn end_at_once() -> ! {
+    lyncpin_node::logging::flush();
     std::process::exit(1)
 }
 

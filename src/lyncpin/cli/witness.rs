@@ -11,6 +11,7 @@ use lyncpin_proto::config::{LastGood, load};
 use tracing::{error, info};
 
 use super::check_config::Report;
+use super::hanging_files::read_at_start;
 use super::opening::with_admin_api;
 use super::serve::{chain, report_problem};
 use super::signals::{self, Request, Signals};
@@ -28,15 +29,17 @@ pub struct Witness {
 impl Witness {
     /// Votes until a signal stops the witness. Returns exit status 1 if it did not start, or if its store failed.
     pub fn run(&self, err: &mut impl Write) -> io::Result<ExitCode> {
-        let report = Report::of_file(&self.config);
-        let checked = load(&self.config);
-        let copies = LastGood::of(&checked.config);
-        // The same rule as in `serve`.
-        if checked.has_faults() || !report.is_good() && !copies.has_started() {
-            writeln!(err, "{report}")?;
-            return Ok(ExitCode::FAILURE);
-        }
-        let config = checked.config;
+        let read = || {
+            let report = Report::of_file(&self.config);
+            let checked = load(&self.config);
+            let copies = LastGood::of(&checked.config);
+            // The same rule as in `serve`.
+            if checked.has_faults() || !report.is_good() && !copies.has_started() {
+                return Err(report);
+            }
+            Ok((report, checked.config, copies))
+        };
+        let Some((report, config, copies)) = read_at_start(err, read)? else { return Ok(ExitCode::FAILURE) };
         if !config.is_witness() {
             let id = config.node.id;
             writeln!(

@@ -13,6 +13,8 @@ use lyncpin_proto::config::Problem;
 use lyncpin_proto::text::plural::counted;
 use parking_lot::Mutex;
 
+use super::file_checks::unanswered_alert;
+
 #[derive(Default)]
 pub(super) struct MachineAlerts {
     /// The alerts that tasks report, including the tasks of features.
@@ -58,6 +60,12 @@ impl MachineAlerts {
         let _ = self.admin.set(source);
     }
 
+    /// The alerts of the admin API. It may read files, so only the published status calls it.
+    pub fn admin_alerts(&self) -> Vec<TroubleView> {
+        self.admin.get().map(|source| source()).unwrap_or_default()
+    }
+
+    /// All other alerts. They are values in memory.
     pub fn all(&self) -> Vec<TroubleView> {
         let mut all = Vec::from_iter(self.sip_alert());
         let as_client = self.sip.as_ref().filter(|_| self.is_sip_client).and_then(|engine| engine.facts());
@@ -68,7 +76,7 @@ impl MachineAlerts {
             remedy: "check that the service's user can read the file; the link comes up within seconds".to_owned(),
         }));
         all.extend(self.reported.all());
-        all.extend(self.admin.get().into_iter().flat_map(|source| source()));
+        all.extend(unanswered_alert());
         all.extend(name_servers_alert());
         all
     }

@@ -7,6 +7,7 @@ mod alerts;
 pub(crate) mod api;
 mod backend;
 mod features;
+pub(crate) mod file_checks;
 mod history;
 mod links;
 mod listeners;
@@ -70,6 +71,7 @@ pub use self::backend::starting::StartingBackend;
 pub(crate) use self::backend::store_troubles::distance_remedy;
 pub use self::backend::witness::WitnessBackend;
 use self::features::{Features, Prepared};
+use self::file_checks::FileChecks;
 use self::links::add_links;
 use self::listeners::{accept, network};
 pub(crate) use self::membership::Membership;
@@ -214,7 +216,7 @@ impl Gateway {
                 alerts: alerts.clone(),
                 certificates: certificates.clone(),
                 name,
-                data_dir: writes_files.then(|| config.node.data_dir.clone()),
+                status: Arc::default(),
                 started_at: membership.started_at(),
                 may_serve_alone: membership.may_serve_alone(),
                 drain_state: Default::default(),
@@ -222,6 +224,12 @@ impl Gateway {
                 link_report: Default::default(),
             }
         });
+        backend.status.start(&backend, NodeBackend::report);
+        if writes_files {
+            let data_dir = config.node.data_dir.clone();
+            let checks = FileChecks { data_dir, is_voter: node.pair.is_some(), alerts: alerts.reported.clone() };
+            plan = plan.child(ChildSpec::task("file_checks", checks, FileChecks::run));
+        }
         plan = plan.child(ChildSpec::task("history", node.clone(), history::follow));
         plan = plan.child(ChildSpec::task("restarts", (node.clone(), alerts.reported.clone()), restarts::report));
         plan = plan.child(ChildSpec::task("link_report", backend.clone(), NodeBackend::follow_links));

@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use actix_rt::{Arbiter, ArbiterHandle};
+use lyncpin_proto::config::files;
 use tracing::error;
 
 use crate::actor::flow::connection;
@@ -20,7 +21,10 @@ pub struct WorkerThreads {
 
 impl WorkerThreads {
     pub fn new(count: usize) -> Self {
-        let arbiters = (0..count).map(|_| Arbiter::new().handle()).collect();
+        let arbiters: Arc<[ArbiterHandle]> = (0..count).map(|_| Arbiter::new().handle()).collect();
+        for arbiter in arbiters.iter() {
+            arbiter.spawn_fn(files::mark_serving_thread);
+        }
         Self { arbiters, next: Arc::default() }
     }
 

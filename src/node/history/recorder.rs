@@ -1,11 +1,12 @@
 //! Records entries and figures without waiting for the disk, and reads them.
 
 use std::collections::VecDeque;
-use std::path::PathBuf;
+use std::io;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use lyncpin_proto::config::{self, CallRecords};
+use lyncpin_proto::config::{self, CallRecords, files};
 use parking_lot::{Condvar, Mutex, MutexGuard};
 
 use super::entry::{Entry, Kind, Query};
@@ -72,6 +73,29 @@ struct Inner {
     is_written: bool,
 }
 
+/// The history that earlier gateways have written.
+struct Stored {
+    segments: Vec<Segment>,
+    figures: io::Result<Figures>,
+}
+
+impl Stored {
+    fn read(folder: &Path) -> Self {
+        match log::segments(folder) {
+            Ok(segments) => Self { segments, figures: figures_file::read(&folder.join(METRICS_FOLDER)) },
+            Err(error) => Self { segments: Vec::new(), figures: Err(error) },
+        }
+    }
+
+    fn put_into(self, inner: &mut Inner) {
+        inner.segments = self.segments;
+        match self.figures {
+            Ok(figures) => inner.figures = figures,
+            Err(error) => inner.last_error = Some(error.to_string()),
+        }
+    }
+}
+
 impl Shared {
     fn lock(&self) -> MutexGuard<'_, Inner> {
         self.inner.lock()
@@ -84,18 +108,17 @@ impl History {
         let limits = Limits { days_max: config.days_max.into(), bytes_max: config.bytes_max as u64 };
         let folder = folder.filter(|_| limits.days_max > 0);
         let mut inner = Inner { is_closed: limits.days_max == 0, ..Inner::default() };
+        let mut is_unread = false;
         if let Some(folder) = &folder {
-            let read = log::segments(folder).map(|segments| inner.segments = segments);
-            let read = read.and_then(|()| figures_file::read(&folder.join(METRICS_FOLDER)));
-            match read {
-                Ok(figures) => inner.figures = figures,
-                Err(error) => inner.last_error = Some(error.to_string()),
+            match files::attempt(folder, files::READ_TIMEOUT, |folder| Ok(Stored::read(folder))) {
+                Ok(stored) => stored.put_into(&mut inner),
+                Err(_) => is_unread = true,
             }
         }
         let shared = Arc::new(Shared { folder, limits, inner: Mutex::new(inner), wake: Condvar::new() });
         if let Some(folder) = shared.folder.clone() {
             let writer = Writer { shared: shared.clone(), folder, pruned: None, metrics_written_at: None };
-            let begun = std::thread::Builder::new().name("history".into()).spawn(move || writer.run());
+            let begun = std::thread::Builder::new().name("history".into()).spawn(move || writer.run(is_unread));
             if let Err(error) = begun {
                 shared.lock().last_error = Some(format!("its thread cannot be started: {error}"));
             }
@@ -157,8 +180,11 @@ impl History {
         };
         let fitting = waiting.iter().rev().filter(|entry| query.fits(entry)).take(query.max);
         let mut found: Vec<Entry> = fitting.map(|entry| (**entry).clone()).collect();
-        let selected = log::select(&segments, query, &mut found);
-        selected.map(|()| found).map_err(|error| format!("its history cannot be read: {error}"))
+        let Some(folder) = &self.shared.folder else { return Ok(found) };
+        let query = query.clone();
+        let select = move |_: &Path| log::select(&segments, &query, &mut found).map(|()| found);
+        files::attempt(folder, files::BULK_TIMEOUT, select)
+            .map_err(|error| format!("its history cannot be read: {error}"))
     }
 
     /// The points of a graph that ends at `now_ms`, oldest first.
@@ -190,7 +216,7 @@ impl History {
         let mut inner = self.shared.lock();
         inner.is_closed = true;
         self.shared.wake.notify_all();
-        if self.shared.folder.is_some() {
+        if self.shared.folder.as_deref().is_some_and(|folder| !files::is_unanswered(folder)) {
             let is_open = |inner: &mut Inner| !inner.is_written;
             self.shared.wake.wait_while_for(&mut inner, is_open, CLOSE_TIMEOUT);
         }
@@ -213,12 +239,18 @@ struct Writer {
 }
 
 impl Writer {
-    fn run(mut self) {
+    /// `is_unread`: the folder did not answer at the start.
+    fn run(mut self, is_unread: bool) {
+        let folder = self.folder.clone();
+        if is_unread {
+            let stored = files::watch(&folder, files::READ_TIMEOUT, || Stored::read(&folder));
+            stored.put_into(&mut self.shared.lock());
+        }
         loop {
             let is_idle = |inner: &mut Inner| !inner.is_closed && inner.waiting.is_empty();
             self.wait(WRITE_EVERY, is_idle);
             let is_closed = self.shared.lock().is_closed;
-            while self.write() {}
+            while files::watch(&folder, files::WRITE_TIMEOUT, || self.write()) {}
             if is_closed {
                 self.shared.lock().is_written = true;
                 self.shared.wake.notify_all();

@@ -62,6 +62,7 @@ const CRATES: [(&str, &str); 9] = [
 
 /// One for the process, as there is one standard error.
 static FILTER: OnceLock<Filter> = OnceLock::new();
+static OUTPUT: OnceLock<Output<io::Stderr>> = OnceLock::new();
 
 /// Selects the log lines that are written. Levels are those of [`Log`]; a filter has the form of
 /// `tracing_subscriber::EnvFilter`, e.g. `info,lyncpin::actor=debug`.
@@ -99,7 +100,7 @@ pub fn start(log: &Log) {
     let Ok(filter) = parsed(&configured) else { return };
     let (filter, handle) = reload::Layer::new(filter);
     let is_terminal = io::stderr().is_terminal();
-    let output = Output::new(io::stderr());
+    let output = OUTPUT.get_or_init(|| Output::new(io::stderr()));
     // If the log's reader has gone, reporting the write error to standard error would panic.
     let lines = fmt::layer()
         .log_internal_errors(false)
@@ -121,6 +122,13 @@ pub fn start(log: &Log) {
         if is_wrong {
             warn!("LYNCPIN_LOG is rejected, the configured level applies: {BadFilter}");
         }
+    }
+}
+
+/// Writes the queued lines before the process exits. It gives up if the log hangs.
+pub fn flush() {
+    if let Some(output) = OUTPUT.get() {
+        output.wait_until_written();
     }
 }
 

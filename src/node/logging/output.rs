@@ -1,13 +1,17 @@
 //! The log's output, which never waits for its reader.
 //!
 //! A line is written at once while the reader has room, so an exit loses none. Otherwise lines are queued, and a thread
-//! of their own waits. A file always has room: if its disk hangs, the node gives way as for any thread that hangs.
+//! of their own waits. A file does not show whether a write would wait, so its lines are always queued.
 
+use std::fs::File;
 use std::io::{self, Write};
 use std::os::fd::AsFd;
+use std::path::Path;
 use std::sync::Arc;
+use std::time::Duration;
 
-use parking_lot::Mutex;
+use lyncpin_proto::config::files;
+use parking_lot::{Condvar, Mutex};
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use rustix::io::{Errno, retry_on_intr};
 
@@ -15,23 +19,43 @@ use rustix::io::{Errno, retry_on_intr};
 const QUEUED_BYTES_MAX: usize = 4 * 1024 * 1024;
 /// A pipe or socket that has room takes this much without waiting (`PIPE_BUF`).
 const AT_ONCE_BYTES: usize = 4096;
+/// The thread of a file waits this long for further lines before it ends.
+const LINGER: Duration = Duration::from_millis(200);
+/// The longest time that an exit waits for queued lines.
+const FLUSH_TIMEOUT: Duration = Duration::from_millis(500);
+/// The name of the log in the status.
+const PATH: &str = "/dev/stderr";
 
 pub(super) struct Output<F>(Arc<Shared<F>>);
 
 struct Shared<F> {
     reader: F,
-    /// `Some`: the thread is writing.
+    /// The reader, if it is a regular file.
+    file: Option<File>,
+    /// `Some`: the thread is running.
     queue: Mutex<Option<Queue>>,
+    /// Lines were queued, or written.
+    changed: Condvar,
 }
 
 struct Queue {
     bytes: Vec<u8>,
     dropped: u64,
+    /// The thread has written all lines.
+    is_written: bool,
 }
 
-impl<F> Output<F> {
+impl<F: AsFd> Output<F> {
     pub fn new(reader: F) -> Self {
-        Self(Arc::new(Shared { reader, queue: Mutex::default() }))
+        let copy = reader.as_fd().try_clone_to_owned().ok().map(File::from);
+        let file = copy.filter(|file| file.metadata().is_ok_and(|metadata| metadata.is_file()));
+        Self(Arc::new(Shared { reader, file, queue: Mutex::default(), changed: Condvar::new() }))
+    }
+
+    /// Waits for the queued lines, at most for [`FLUSH_TIMEOUT`].
+    pub fn wait_until_written(&self) {
+        let has_lines = |queue: &mut Option<Queue>| queue.as_ref().is_some_and(|queue| !queue.is_written);
+        self.0.changed.wait_while_for(&mut self.0.queue.lock(), has_lines, FLUSH_TIMEOUT);
     }
 }
 
@@ -46,13 +70,18 @@ impl<F: AsFd + Send + Sync + 'static> Write for Output<F> {
     fn write(&mut self, line: &[u8]) -> io::Result<usize> {
         match &mut *self.0.queue.lock() {
             Some(queue) if queue.bytes.len() + line.len() > QUEUED_BYTES_MAX => queue.dropped += 1,
-            Some(queue) => queue.bytes.extend(line),
+            Some(queue) => {
+                queue.bytes.extend(line);
+                queue.is_written = false;
+                self.0.changed.notify_all();
+            }
             queue @ None => {
-                let rest = self.0.write_within(line, Some(&Timespec::default()))?;
+                let rest =
+                    if self.0.file.is_some() { line } else { self.0.write_within(line, Some(&Timespec::default()))? };
                 if !rest.is_empty() {
                     let shared = self.0.clone();
                     std::thread::Builder::new().name("log".into()).spawn(move || shared.write_queue())?;
-                    *queue = Some(Queue { bytes: rest.to_vec(), dropped: 0 });
+                    *queue = Some(Queue { bytes: rest.to_vec(), dropped: 0, is_written: false });
                 }
             }
         }
@@ -78,19 +107,32 @@ impl<F: AsFd> Shared<F> {
     }
 
     fn write_queue(&self) {
-        let dropped = loop {
-            let mut queue = self.queue.lock();
-            if let Some(empty) = queue.take_if(|queue| queue.bytes.is_empty()) {
-                break empty.dropped;
-            }
-            let bytes = queue.as_mut().map(|queue| std::mem::take(&mut queue.bytes)).unwrap_or_default();
-            drop(queue);
+        while let Some((bytes, dropped)) = self.next_lines() {
             // Err: the reader has gone.
-            let _ = self.write_within(&bytes, None);
-        };
-        if dropped > 0 {
-            tracing::warn!(dropped, "log lines were dropped, because the log's reader did not read");
+            let _ = files::watch(Path::new(PATH), files::WRITE_TIMEOUT, || match self.file.as_ref() {
+                Some(mut file) => file.write_all(&bytes),
+                None => self.write_within(&bytes, None).map(drop),
+            });
+            if dropped > 0 {
+                tracing::warn!(dropped, "log lines were dropped, because the log's reader did not read");
+            }
         }
+    }
+
+    /// The queued lines, and the number of those that were dropped after them. `None`: the thread must end.
+    fn next_lines(&self) -> Option<(Vec<u8>, u64)> {
+        let mut slot = self.queue.lock();
+        let queue = slot.as_mut()?;
+        if queue.bytes.is_empty() {
+            queue.is_written = true;
+            self.changed.notify_all();
+            if self.file.is_some() {
+                self.changed.wait_for(&mut slot, LINGER);
+            }
+            slot.take_if(|queue| queue.bytes.is_empty());
+        }
+        let queue = slot.as_mut()?;
+        Some((std::mem::take(&mut queue.bytes), std::mem::take(&mut queue.dropped)))
     }
 }
 

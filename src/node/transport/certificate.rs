@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use lyncpin_proto::config::pem;
+use lyncpin_proto::config::{files, pem};
 use x509_parser::extensions::{GeneralName, ParsedExtension};
 use x509_parser::prelude::{FromDer, X509Certificate};
 
@@ -47,7 +47,7 @@ pub enum ClientPurpose {
 impl CertificateFacts {
     /// Reads the first certificate of a PEM file.
     pub fn of_file(path: &Path) -> Result<Self, TlsError> {
-        let bytes = std::fs::read(path).map_err(|source| TlsError::Read { path: path.to_owned(), source })?;
+        let bytes = files::read(path).map_err(|source| TlsError::Read { path: path.to_owned(), source })?;
         let chain = certificates(&pem(bytes), path)?;
         let facts = chain.first().and_then(|der| Self::parse(der));
         facts.ok_or_else(|| TlsError::BadCertificate { path: path.to_owned() })

@@ -2,14 +2,13 @@
 //! requests one.
 
 use std::fmt;
-use std::fs;
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use arc_swap::ArcSwap;
-use lyncpin_proto::config::pem;
+use lyncpin_proto::config::{files, pem};
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::client::{Resumption, WantsClientCert, WebPkiServerVerifier};
 use rustls::crypto::{WebPkiSupportedAlgorithms, ring, verify_tls12_signature, verify_tls13_signature};
@@ -156,7 +155,7 @@ impl Loaded {
 }
 
 pub(super) fn read_pem(path: &Path) -> Result<Vec<u8>, TlsError> {
-    let bytes = fs::read(path).map_err(|source| TlsError::Read { path: path.to_owned(), source })?;
+    let bytes = files::read(path).map_err(|source| TlsError::Read { path: path.to_owned(), source })?;
     Ok(pem(bytes))
 }
 

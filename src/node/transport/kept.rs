@@ -6,7 +6,7 @@ use std::io;
 use std::sync::Arc;
 
 use arc_swap::ArcSwapOption;
-use lyncpin_proto::config::LastGood;
+use lyncpin_proto::config::{LastGood, files};
 use tokio::net::TcpStream;
 
 use super::tls::Pending;
@@ -83,7 +83,7 @@ impl KeptEngine {
     fn copy(&self) {
         let Some(copies) = &self.copies else { return };
         for (what, path) in [("certificate", &self.files.certificate), ("authorities", &self.files.authorities)] {
-            let kept = std::fs::read(path).and_then(|bytes| copies.last_good.keep(&copies.file(what), &bytes));
+            let kept = files::read(path).and_then(|bytes| copies.last_good.keep(&copies.file(what), &bytes));
             if let Err(error) = kept {
                 tracing::warn!(reason = %error, what, "no copy can be kept for a start with broken files");
             }

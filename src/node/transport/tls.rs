@@ -1,7 +1,6 @@
 //! The TLS interface for listener and connector, and certificates that are reloaded while the gateway runs.
 
 use std::fmt;
-use std::fs;
 use std::future::Future;
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::io;
@@ -11,7 +10,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use arc_swap::ArcSwap;
-use lyncpin_proto::config::pem;
+use lyncpin_proto::config::{files, pem};
 use parking_lot::Mutex;
 use tokio::net::TcpStream;
 
@@ -239,7 +238,7 @@ pub(super) struct Pem {
 impl Pem {
     fn read(files: &TlsFiles) -> Result<Self, TlsError> {
         let read = |path: &Path| {
-            let bytes = fs::read(path).map_err(|source| TlsError::Read { path: path.to_owned(), source })?;
+            let bytes = files::read(path).map_err(|source| TlsError::Read { path: path.to_owned(), source })?;
             Ok::<_, TlsError>(pem(bytes))
         };
         Ok(Self {

@@ -6,6 +6,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use lyncpin_proto::config::files;
 use rustls::ClientConfig;
 use rustls::client::danger::ServerCertVerifier;
 use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
@@ -56,15 +57,20 @@ impl Trust {
         if self.accepts_any {
             return Ok(ServerVerifier::for_any_certificate());
         }
-        // An authority that cannot be read does not matter to servers of the others.
-        let of_machine =
-            if self.includes_machine { rustls_native_certs::load_native_certs().certs } else { Vec::new() };
+        let of_machine = if self.includes_machine { machine_authorities()? } else { Vec::new() };
         match &self.file {
             Some(path) => ServerVerifier::new(certificates(&read_pem(path)?, path)?, of_machine)
                 .ok_or_else(|| TlsError::BadCertificate { path: path.clone() }),
             None => ServerVerifier::new(Vec::new(), of_machine).ok_or(TlsError::NoAuthorities),
         }
     }
+}
+
+/// An authority that cannot be read is left out, because it does not matter to servers of the others.
+fn machine_authorities() -> Result<Vec<CertificateDer<'static>>, TlsError> {
+    let path = PathBuf::from(std::env::var_os("SSL_CERT_FILE").unwrap_or_else(|| "/etc/ssl/certs".into()));
+    let loaded = files::attempt(&path, files::READ_TIMEOUT, |_| Ok(rustls_native_certs::load_native_certs().certs));
+    loaded.map_err(|source| TlsError::Read { path, source })
 }
 
 /// Trusts the authorities in a PEM file, or without one those that this machine trusts. Blocks on the file system.

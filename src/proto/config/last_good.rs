@@ -6,7 +6,7 @@ use std::io::{self, Write};
 use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 
-use super::Config;
+use super::{Config, files};
 
 /// Below `[node] data_dir`.
 const FOLDER: &str = "last-good";
@@ -24,7 +24,8 @@ pub struct LastGood {
 impl LastGood {
     pub fn of(config: &Config) -> Self {
         let folder = config.node.data_dir.join(FOLDER);
-        let has_started = folder.join(STARTED).exists();
+        let has_started =
+            files::attempt(&folder, files::READ_TIMEOUT, |folder| fs::metadata(folder.join(STARTED))).is_ok();
         Self { folder, has_started }
     }
 
@@ -44,17 +45,21 @@ impl LastGood {
     }
 
     pub fn read(&self, name: &str) -> io::Result<Vec<u8>> {
-        fs::read(self.path(name))
+        let path = self.path(name);
+        files::attempt(&self.folder, files::READ_TIMEOUT, |_| fs::read(path))
     }
 
     /// Replaces a copy, unless it is the same already.
     pub fn keep(&self, name: &str, bytes: &[u8]) -> io::Result<()> {
         let path = self.path(name);
-        if fs::read(&path).is_ok_and(|stored| stored == bytes) {
-            return Ok(());
-        }
-        DirBuilder::new().recursive(true).mode(0o700).create(&self.folder)?;
-        write_private(&path, bytes)
+        let bytes = bytes.to_vec();
+        files::attempt(&self.folder, files::READ_TIMEOUT, move |folder| {
+            if fs::read(&path).is_ok_and(|stored| stored == bytes) {
+                return Ok(());
+            }
+            DirBuilder::new().recursive(true).mode(0o700).create(folder)?;
+            write_private(&path, &bytes)
+        })
     }
 }
 
@@ -76,6 +81,7 @@ pub fn write_private_with(path: &Path, write: impl FnOnce(&mut File) -> io::Resu
     let next = path.with_extension("partial");
     let mut file = create_private(&next)?;
     let written = write(&mut file).and_then(|()| file.sync_all()).and_then(|()| fs::rename(&next, path));
+    files::forget(path);
     // On a full disk, the part would take the last free space.
     written.inspect_err(|_| drop(fs::remove_file(&next)))
 }

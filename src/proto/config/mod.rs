@@ -18,6 +18,7 @@ mod cti;
 mod dial_plan;
 mod entra;
 mod field;
+pub mod files;
 pub mod front_desk;
 mod history;
 mod http_url;

@@ -2,7 +2,7 @@
 //!
 //! They are not beside the configuration, because the service renews them and cannot write there.
 
-use std::fs::{self, DirBuilder};
+use std::fs::DirBuilder;
 use std::io;
 use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
@@ -10,6 +10,7 @@ use std::path::{Path, PathBuf};
 use serde::{Deserialize, Serialize};
 
 use super::cluster::{Voter, VoterRole};
+use super::files;
 use super::last_good::write_private;
 use super::section::Config;
 
@@ -70,7 +71,8 @@ impl PairFolder {
     }
 
     pub fn read(&self, file: PairFile) -> io::Result<String> {
-        fs::read_to_string(self.path(file)).map_err(|error| self.with_path(file, &error))
+        let text = files::read(&self.path(file)).and_then(|bytes| io::read_to_string(bytes.as_slice()));
+        text.map_err(|error| self.with_path(file, &error))
     }
 
     /// Replaces the file completely or not at all. Only its owner can read it.

@@ -1,9 +1,9 @@
 //! Secrets: from a file or the environment, never from the configuration, never in a log.
 
 use std::fmt;
-use std::io::Read;
 use std::path::PathBuf;
 
+use super::files;
 use super::text::{NotText, Text};
 
 /// Bytes a secret may have.
@@ -62,9 +62,7 @@ impl SecretSource {
         let text = match self {
             Self::File(path) => {
                 let fail = |source| SecretError::File { path: path.clone(), source };
-                let mut bytes = Vec::new();
-                let file = std::fs::File::open(path).map_err(fail)?;
-                file.take(FILE_BYTES_MAX).read_to_end(&mut bytes).map_err(fail)?;
+                let bytes = files::read_at_most(path, FILE_BYTES_MAX).map_err(fail)?;
                 let text = Text::of(&bytes).map_err(|source| SecretError::NotText { path: path.clone(), source })?;
                 let line = text.text.lines().next().unwrap_or_default();
                 if !text.is_certain(line) {

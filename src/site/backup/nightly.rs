@@ -15,7 +15,7 @@ use lyncpin_node::runtime::spawn_blocking;
 use lyncpin_node::store::Records;
 use lyncpin_node::store::backup::{self, Snapshot};
 use lyncpin_proto::alert_name::AlertName;
-use lyncpin_proto::config::{Cluster, Config, create_private};
+use lyncpin_proto::config::{Cluster, Config, create_private, files};
 use parking_lot::{Mutex, MutexGuard};
 use tokio::time::sleep;
 use tracing::{error, info};
@@ -101,14 +101,17 @@ impl NightlyBackups {
 
     async fn write_if_due(self: &Arc<Self>, records: &Records) -> io::Result<()> {
         let this = self.clone();
-        if !spawn_blocking(move || this.is_due(wall_ms())).await?? {
+        let is_due = move || files::watch(&this.folder, files::WRITE_TIMEOUT, || this.is_due(wall_ms()));
+        if !spawn_blocking(is_due).await?? {
             return Ok(());
         }
         // Err: there is no quorum. This node's copy is the best there is.
         let _ = records.store().catch_up().await;
         let this = self.clone();
         let (snapshot, bytes) = super::snapshot(records).await;
-        let path = spawn_blocking(move || this.write(snapshot, bytes as u64, wall_ms())).await??;
+        let write =
+            move || files::watch(&this.folder, files::BULK_TIMEOUT, || this.write(snapshot, bytes as u64, wall_ms()));
+        let path = spawn_blocking(write).await??;
         info!(file = %path.display(), "the nightly backup is written");
         Ok(())
     }

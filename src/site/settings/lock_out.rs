@@ -9,7 +9,7 @@ use std::sync::Arc;
 use lyncpin_admin::NotDone;
 use lyncpin_cti::asterisk::CONTEXT_REMEDY;
 use lyncpin_proto::config::site::Merged;
-use lyncpin_proto::config::{Config, Cti, ListenAddress, Network, PeerName, PhonePage, Problem, Security, Sip};
+use lyncpin_proto::config::{Config, Cti, ListenAddress, Network, PeerName, PhonePage, Problem, Security, Sip, files};
 use lyncpin_proto::machine::user_list::Source;
 
 use super::peers::Report;
@@ -170,13 +170,8 @@ fn none_stays<T: PartialEq>(old: &[T], new: &[T]) -> bool {
 }
 
 fn authorities(sip: &Sip) -> Vec<Vec<u8>> {
-    let file = sip
-        .tls
-        .ca
-        .as_ref()
-        .and_then(|path| std::fs::read(path).ok())
-        .map(lyncpin_proto::config::pem)
-        .unwrap_or_default();
+    let file =
+        sip.tls.ca.as_ref().and_then(|path| files::read(path).ok()).map(lyncpin_proto::config::pem).unwrap_or_default();
     x509_parser::pem::Pem::iter_from_buffer(&file).map_while(Result::ok).map(|pem| pem.contents).collect()
 }
 

@@ -6,8 +6,9 @@ use std::time::Duration;
 
 use lyncpin_admin::NotDone;
 use lyncpin_admin::feature::peers::{PeerRequest, RequestError, request_all};
-use lyncpin_node::runtime::spawn_blocking;
+use lyncpin_node::runtime::{run_blocking, spawn_blocking};
 use lyncpin_node::store::peers::Peers;
+use lyncpin_proto::config::files;
 use lyncpin_proto::config::site::{KeyChange, KeyRing, Values, changes, is_within};
 use serde::{Deserialize, Serialize};
 use tokio::time::{Instant, sleep};
@@ -62,7 +63,7 @@ impl Settings {
             return Err(NotDone::refused(SettingsRefusal::NotANode { name: from.to_owned() }));
         }
         let settings = self.node_settings()?;
-        let missing = settings.folder.keys().without(&keys.ids());
+        let missing = own_keys(settings).await.without(&keys.ids());
         add_keys(settings, keys).await;
         Ok(Report { keys: missing, ..self.settings_report(settings).await })
     }
@@ -87,7 +88,7 @@ impl Settings {
     /// Afterwards, this node and each one that has answered have the same keys.
     pub(super) async fn settings_of_peers(&self, settings: &NodeSettings) -> Vec<Answer> {
         let Some(pair) = &self.node.pair else { return Vec::new() };
-        let answers: Vec<Answer> = request_all(pair, &PeerRequest::Settings { keys: settings.folder.keys() }).await;
+        let answers: Vec<Answer> = request_all(pair, &PeerRequest::Settings { keys: own_keys(settings).await }).await;
         for (_, answer) in &answers {
             if let Ok(report) = answer {
                 add_keys(settings, report.keys.clone()).await;
@@ -121,9 +122,17 @@ impl Settings {
     }
 }
 
+/// If their folder hangs, there are none to send. The next comparison sends them.
+async fn own_keys(settings: &NodeSettings) -> KeyRing {
+    let folder = settings.folder.clone();
+    let read = move || files::attempt(&folder.keys_path(), files::WRITE_TIMEOUT, move |_| Ok(folder.keys()));
+    run_blocking(read).await.unwrap_or_default()
+}
+
 async fn add_keys(settings: &NodeSettings, keys: KeyRing) {
     let folder = settings.folder.clone();
-    if let Ok(Err(error)) = spawn_blocking(move || folder.add_keys(keys)).await {
+    let add = move || files::attempt(&folder.keys_path(), files::WRITE_TIMEOUT, move |_| folder.add_keys(keys));
+    if let Ok(Err(error)) = spawn_blocking(add).await {
         warn!(reason = %error, "the key of the settings cannot be written to [node] data_dir; this is tried again");
     }
 }

@@ -8,6 +8,7 @@ use std::time::Duration;
 use lyncpin_node::clock::now_ms;
 use lyncpin_node::history::{Entry, Kind};
 use lyncpin_node::runtime::{polls, spawn_blocking};
+use lyncpin_proto::config::files;
 use lyncpin_proto::config::site::{ConfigFile, Merged, Version};
 use tokio::time::{Instant, sleep};
 
@@ -131,7 +132,8 @@ impl Settings {
         loop {
             polls::pause(FILE_INTERVAL).await;
             let in_use = settings.in_use();
-            let modified = tokio::fs::metadata(&in_use.file.path).await.and_then(|found| found.modified()).ok();
+            let file = in_use.file.clone();
+            let Ok(modified) = spawn_blocking(move || files::stamp(&file.path).ok()).await else { continue };
             let stamp = Some((modified, in_use.version.number));
             if std::mem::replace(&mut compared, stamp) == stamp {
                 continue;

@@ -1,9 +1,8 @@
 //! The attributes that the phone book shows, and the file that names others.
 
 use std::path::{Path, PathBuf};
-use std::time::SystemTime;
 
-use lyncpin_proto::config::{Config, LastGood, Problem, SAVE_AS_UTF8, Text};
+use lyncpin_proto::config::{Config, LastGood, Problem, SAVE_AS_UTF8, Text, files};
 use lyncpin_proto::machine::user_list::{PERSON_CHARS_MAX, Person};
 
 use super::entry::Entry;
@@ -132,14 +131,14 @@ fn read(path: &Path) -> Result<(Vec<u8>, Attributes), Vec<Problem>> {
         let problem = Problem::fault("attribute_file", "active_directory.attribute_file");
         vec![problem.value(path.display().to_string()).allowed(allowed).remedy(hint)]
     };
-    let bytes = match std::fs::metadata(path).and_then(|data| Ok((data.len(), std::fs::read(path)?))) {
-        Ok((length, _)) if length > FILE_BYTES_MAX => {
+    let bytes = match files::read_at_most(path, FILE_BYTES_MAX + 1) {
+        Ok(bytes) if bytes.len() as u64 > FILE_BYTES_MAX => {
             return Err(whole(
                 format!("the file has more than {FILE_BYTES_MAX} bytes"),
                 "check that it is the right one",
             ));
         }
-        Ok((_, bytes)) => bytes,
+        Ok(bytes) => bytes,
         Err(error) => {
             return Err(whole(format!("the file cannot be read: {error}"), "check the path and its permissions"));
         }
@@ -164,7 +163,7 @@ pub(super) struct AttributeFile {
     path: Option<PathBuf>,
     copies: Option<LastGood>,
     /// The file as it was last read.
-    seen: Option<(SystemTime, u64)>,
+    seen: Option<files::Stamp>,
     pub attributes: Attributes,
 }
 
@@ -188,7 +187,7 @@ impl AttributeFile {
     /// Reads the file if it has changed. Returns whether other attributes are in use.
     pub fn refresh(&mut self) -> bool {
         let Some(path) = &self.path else { return false };
-        let now = std::fs::metadata(path).ok().and_then(|data| Some((data.modified().ok()?, data.len())));
+        let now = files::stamp(path).ok();
         if now.is_some() && now == self.seen {
             return false;
         }

@@ -13,6 +13,7 @@ use ldap3::{
     Ldap, LdapConnAsync, LdapConnSettings, LdapError, LdapResult, Scope, SearchResult, StdStream, ldap_escape,
 };
 use lyncpin_cluster::dns;
+use lyncpin_node::runtime::run_blocking;
 use lyncpin_node::runtime::spawn_task;
 use lyncpin_proto::config::{ActiveDirectory, LdapAddress, Secret};
 use rustls::{CertificateError, ClientConfig};
@@ -263,7 +264,8 @@ fn deleted_objects(domain: &str) -> String {
 
 /// Connects without a log-on. `is_encrypted`: with ldap://, by StartTLS.
 async fn connect(server: &LdapAddress, tls: &LoadTls, is_encrypted: bool) -> Result<Ldap, Cause> {
-    let tls = tls().map_err(|reason| Cause::Authorities { why: reason })?;
+    let load = tls.clone();
+    let tls = run_blocking(move || load()).await.map_err(|reason| Cause::Authorities { why: reason })?;
     let has_start_tls = !server.secure && is_encrypted;
     let socket = open(server).await.map_err(|error| match error.kind() {
         io::ErrorKind::TimedOut => Cause::TimedOut,

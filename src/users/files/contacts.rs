@@ -21,7 +21,7 @@ use super::load::{PROBLEMS_MAX, content, fault_of_file, no_room, shortened, text
 use super::person::{self, with_company};
 use super::phone::split_cucm_line;
 use super::records::Record;
-use super::seen_file::{PollOutcome, SeenFile};
+use super::seen_file::{PollOutcome, SeenFile, pair_ms};
 use super::spreadsheet::Damage;
 use super::table::{Table, misread_name};
 use super::unread_columns::UnreadColumns;
@@ -329,7 +329,7 @@ impl ContactsFile {
         let read = || contacts_within(&self.config, &self.plan, Room::now().replacing(people));
         let polled = if is_ordered { self.seen.read(Some(path), read) } else { self.seen.poll(Some(path), read) };
         let PollOutcome::Read(content) = polled else { return None };
-        let modified_ms = self.seen.modified_ms().unwrap_or_default();
+        let modified_ms = self.seen.modified().and_then(pair_ms).unwrap_or_default();
         Some(content.map(|(loaded, text_digest)| {
             self.text_digest = text_digest;
             NewContacts { loaded, modified_ms }

@@ -1,9 +1,8 @@
 //! Builds the dial plan of a configuration. It compiles the patterns and reads the address-book rules of a Lync pool.
 
-use std::io::Read;
 use std::path::Path;
 
-use lyncpin_proto::config::{Config, DIAL_RULES_MAX, LastGood, Problem, SAVE_AS_UTF8, Text};
+use lyncpin_proto::config::{Config, DIAL_RULES_MAX, LastGood, Problem, SAVE_AS_UTF8, Text, files};
 use lyncpin_proto::machine::dial_plan::{DialPlan, Rule};
 
 use super::load::PROBLEMS_MAX;
@@ -24,7 +23,7 @@ pub fn dial_plan_at_start(
     let file = config.dial_plan.address_book_rules.as_deref();
     match (dial_plan(config), copies, file) {
         (Ok(plan), Some(copies), Some(file)) => {
-            if let Err(error) = std::fs::read(file).and_then(|bytes| copies.keep(COPY, &bytes)) {
+            if let Err(error) = files::read(file).and_then(|bytes| copies.keep(COPY, &bytes)) {
                 tracing::warn!(reason = %error, "no copy of the address-book rules can be kept for a start with broken ones");
             }
             Ok((plan, Vec::new()))
@@ -155,12 +154,9 @@ fn address_book(path: &Path) -> Result<Vec<Rule>, Vec<Problem>> {
         let problem = Problem::fault(rule, "dial_plan.address_book_rules").value(path.display().to_string());
         vec![problem.allowed(reason).remedy(hint)]
     };
-    let mut bytes = Vec::new();
-    std::fs::File::open(path).and_then(|file| file.take(FILE_BYTES_MAX + 1).read_to_end(&mut bytes)).map_err(
-        |reason| {
-            whole("unreadable", format!("the file cannot be read: {reason}"), "check the path and its permissions")
-        },
-    )?;
+    let bytes = files::read_at_most(path, FILE_BYTES_MAX + 1).map_err(|reason| {
+        whole("unreadable", format!("the file cannot be read: {reason}"), "check the path and its permissions")
+    })?;
     if bytes.len() as u64 > FILE_BYTES_MAX {
         return Err(whole(
             "too_long",

@@ -1,12 +1,11 @@
 //! Merges all sources into one user list, or reports the faults of all of them.
 
 use std::collections::BTreeSet;
-use std::io::Read;
 use std::path::Path;
 use std::sync::Arc;
 
 use lyncpin_node::memory_limit::{FILE_USER, ListSize, NoRoom, Room};
-use lyncpin_proto::config::{Config, Lines, Problem, SAVE_AS_UTF8, Text, sort};
+use lyncpin_proto::config::{Config, Lines, Problem, SAVE_AS_UTF8, Text, files, sort};
 use lyncpin_proto::machine::directory::{Directory, EntryFault, Fault};
 use lyncpin_proto::machine::user_list::People;
 
@@ -174,19 +173,18 @@ pub(super) fn content(
     room: Room,
 ) -> Result<Vec<u8>, Vec<Problem>> {
     // Err: opening it fails too, with the reason.
-    let length = std::fs::metadata(path).map_or(0, |file| file.len());
+    let length = files::stamp(path).map_or(0, |(_, length)| length);
     if length > bytes_max as u64 {
         return Err(vec![too_long(path, key, bytes_max, "")]);
     }
-    let mut bytes = room.buffer(length).map_err(|reason| no_room(path, key, reason))?;
-    let opened = std::fs::File::open(path);
-    if let Err(error) = opened.and_then(|file| file.take(bytes_max as u64 + 1).read_to_end(&mut bytes)) {
+    let buffer = room.buffer(length).map_err(|reason| no_room(path, key, reason))?;
+    let bytes = files::read_into(buffer, path, bytes_max as u64 + 1).map_err(|error| {
         let reason = match error.kind() {
             std::io::ErrorKind::NotFound => "there is no such file".to_owned(),
             _ => format!("the file cannot be read: {error}"),
         };
-        return Err(vec![fault_of_file(path, key, "unreadable", reason, "check the path and its permissions")]);
-    }
+        vec![fault_of_file(path, key, "unreadable", reason, "check the path and its permissions")]
+    })?;
     // A pipe has no length, and a file may have grown.
     if bytes.len() > bytes_max {
         return Err(vec![too_long(path, key, bytes_max, "")]);

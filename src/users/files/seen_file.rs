@@ -3,8 +3,10 @@
 use std::path::Path;
 use std::time::SystemTime;
 
+use lyncpin_proto::config::files;
+
 /// Modification time and length of a file; `None` if there is no file.
-type Stamp = Option<(SystemTime, u64)>;
+type Stamp = Option<files::Stamp>;
 
 /// A file that is checked from time to time.
 #[derive(Debug, Default)]
@@ -67,14 +69,18 @@ impl SeenFile {
         PollOutcome::Read(content)
     }
 
-    /// When the file that was read last was changed, in milliseconds since 1970 of the pair's time.
-    pub fn modified_ms(&self) -> Option<u64> {
-        let since_epoch = self.read?.0.duration_since(SystemTime::UNIX_EPOCH).ok()?;
-        u64::try_from(since_epoch.as_millis()).ok().map(lyncpin_node::clock::from_wall_ms)
+    /// When the file that was read last was changed.
+    pub fn modified(&self) -> Option<SystemTime> {
+        Some(self.read?.0)
     }
 }
 
+/// A file's time in milliseconds since 1970 of the pair's time.
+pub(super) fn pair_ms(modified: SystemTime) -> Option<u64> {
+    let since_epoch = modified.duration_since(SystemTime::UNIX_EPOCH).ok()?;
+    u64::try_from(since_epoch.as_millis()).ok().map(lyncpin_node::clock::from_wall_ms)
+}
+
 fn file_stamp(file: Option<&Path>) -> Stamp {
-    let data = std::fs::metadata(file?).ok()?;
-    Some((data.modified().ok()?, data.len()))
+    files::stamp(file?).ok()
 }

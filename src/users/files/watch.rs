@@ -3,7 +3,7 @@
 use std::io;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::time::{Duration, Instant};
+use std::time::{Duration, Instant, SystemTime};
 
 use arc_swap::ArcSwap;
 use lyncpin_node::memory_limit::Room;
@@ -16,7 +16,7 @@ use super::copy;
 use super::file_users::FileUsers;
 use super::load::{KEY, Loaded, load, load_within};
 use super::loss::Loss;
-use super::seen_file::{PollOutcome, SeenFile};
+use super::seen_file::{PollOutcome, SeenFile, pair_ms};
 
 /// Result of one check of the file.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -45,8 +45,6 @@ const NEW: Duration = Duration::from_secs(30);
 #[derive(Debug, Default)]
 struct Seen {
     file: SeenFile,
-    /// When the user list was last replaced while the node ran.
-    replaced: Option<Instant>,
     /// Number of users in the file, if it is held back for their loss.
     held: Option<usize>,
     /// Number of users in the file that all nodes use, if that is another node's.
@@ -75,7 +73,12 @@ pub struct DirectoryWatch {
     problems: ArcSwap<Vec<Problem>>,
     copies: Option<LastGood>,
     config: Config,
+    /// Locked while the file is read, so only the readers of the file use it.
     seen: Mutex<Seen>,
+    /// When the user list was last replaced while the node ran.
+    replaced: Mutex<Option<Instant>>,
+    /// When the file that was read last was changed.
+    modified: Mutex<Option<SystemTime>>,
 }
 
 impl DirectoryWatch {
@@ -176,6 +179,8 @@ impl DirectoryWatch {
             problems: ArcSwap::from_pointee(problems),
             copies: None,
             config: config.clone(),
+            replaced: Mutex::default(),
+            modified: Mutex::new(file.modified()),
             seen: Mutex::new(Seen { file, ..Seen::default() }),
         }
     }
@@ -209,12 +214,12 @@ impl DirectoryWatch {
     /// When the file was changed last, in milliseconds since 1970. `None`: the configuration has users itself, or
     /// the time is unknown.
     pub fn modified_ms(&self) -> Option<u64> {
-        let modified_ms = self.seen().file.modified_ms();
+        let modified_ms = self.modified.lock().and_then(pair_ms);
         if self.config.user.is_empty() { modified_ms } else { None }
     }
 
     pub fn list(&self) -> UsersList {
-        let replaced = self.seen().replaced;
+        let replaced = *self.replaced.lock();
         UsersList {
             count: self.current.load().directory.len(),
             digest: self.digest.load(Ordering::Relaxed),
@@ -251,6 +256,7 @@ impl DirectoryWatch {
             PollOutcome::Read(loaded) => loaded,
         };
         let loss = loaded.as_ref().ok().and_then(|loaded| self.loss(seen, loaded.users.directory.len()));
+        *self.modified.lock() = seen.file.modified();
         seen.held = None;
         seen.is_loss_accepted = false;
         match loaded {
@@ -265,7 +271,7 @@ impl DirectoryWatch {
                 self.current.store(Arc::new(read));
                 self.problems.store(Arc::default());
                 if self.digest.swap(digest, Ordering::Relaxed) != digest {
-                    seen.replaced = Some(Instant::now());
+                    *self.replaced.lock() = Some(Instant::now());
                 }
                 if let Err(error) = self.keep_copy() {
                     tracing::warn!(reason = %error, "no copy of the users can be kept for a start with a broken file");

@@ -13,7 +13,7 @@ use lyncpin_node::clock::seconds_until;
 use lyncpin_node::store;
 use lyncpin_node::transport::{CertificateFacts, TlsError, TlsFiles, library_tls};
 use lyncpin_proto::config::{
-    ActiveDirectory, Config, Cti, ListenAddress, MailSecurity, Problem, SecretError, SecretSource,
+    ActiveDirectory, Config, Cti, ListenAddress, MailSecurity, Problem, SecretError, SecretSource, files,
 };
 use rustix::fs::{Access, access};
 
@@ -100,7 +100,7 @@ impl Certificates<'_> {
         let named = self.keys.iter().zip(self.paths).filter(|(key, _)| !key.is_empty());
         let unread = named.filter_map(|(key, path)| {
             let path = path.as_ref()?;
-            std::fs::File::open(path).err().map(|error| unreadable((*key).to_owned(), path, error.kind()))
+            files::read_at_most(path, 0).err().map(|error| unreadable((*key).to_owned(), path, error.kind()))
         });
         let unread: Vec<Problem> = unread.collect();
         let [Some(certificate), Some(key), authorities] = self.paths else { return unread };
@@ -364,6 +364,10 @@ pub(crate) fn unreadable(key: String, path: &Path, kind: ErrorKind) -> Problem {
             .value(value)
             .allowed("there is no such file")
             .remedy("check the path; one that is not absolute starts at the configuration's folder"),
+        ErrorKind::TimedOut => Problem::fault("unreadable", key)
+            .value(value)
+            .allowed("the file does not answer")
+            .remedy("check its disk or file server"),
         kind => Problem::warning("unreadable", key)
             .value(value)
             .allowed(format!("this user cannot read the file: {kind}"))

@@ -21,6 +21,7 @@ use tracing::{error, info, warn};
 use self::process::Process;
 use super::check_config::Report;
 use super::exit_watch;
+use super::hanging_files::{ExitDeadline, read_at_start};
 use super::opening::open_admin_api;
 use super::signals::Signals;
 use crate::gateway::{self, Gateway, Membership, StartingBackend};
@@ -54,14 +55,12 @@ impl Serve {
     /// permanently.
     pub fn run(&self, out: &mut impl Write, err: &mut impl Write) -> io::Result<ExitCode> {
         take_inherited_sockets();
-        let merged = self.config.as_deref().map(Merged::load).map(Arc::new);
-        let mut prepared = match merged.as_deref().map_or_else(|| self.prepare(), prepare) {
-            Ok(prepared) => prepared,
-            Err(report) => {
-                writeln!(err, "{report}")?;
-                return Ok(ExitCode::FAILURE);
-            }
+        let read = || {
+            let merged = self.config.as_deref().map(Merged::load).map(Arc::new);
+            let prepared = merged.as_deref().map_or_else(|| self.prepare(), prepare)?;
+            Ok((merged, prepared))
         };
+        let Some((merged, mut prepared)) = read_at_start(err, read)? else { return Ok(ExitCode::FAILURE) };
         if prepared.config.is_witness() {
             writeln!(err, "lyncpin: node {} is a witness: start it with `lyncpin witness`", prepared.config.node.id)?;
             return Ok(ExitCode::FAILURE);
@@ -70,6 +69,7 @@ impl Serve {
         let threads = self.threads.unwrap_or_else(|| available_parallelism().map_or(1, usize::from));
         let is_demo = self.config.is_none();
         let flows_max = prepared.config.sip.limits.flows_max;
+        let mut exit_deadline = None;
         gateway::block_on(async {
             let signals = Signals::listen()?;
             prepared.problems.iter().for_each(report_problem);
@@ -116,6 +116,7 @@ impl Serve {
             if let Some(pbx) = pbx {
                 pbx.stop().await;
             }
+            exit_deadline.replace(ExitDeadline::start(*ended.as_ref().unwrap_or(&ExitCode::FAILURE)));
             ended.or_else(|error| writeln!(err, "lyncpin: {}", chain(&*error)).map(|()| ExitCode::FAILURE))
         })
     }

@@ -5,7 +5,6 @@ use std::error::Error;
 use std::pin::pin;
 use std::process::ExitCode;
 use std::sync::Arc;
-use std::time::Duration;
 
 use actix_rt::Arbiter;
 use lyncpin_admin::{AdminCommand, AdminServer, Backend};
@@ -184,10 +183,7 @@ impl Process {
 /// The other node can serve the users of a thread that hangs, but only when this process has given up its lease.
 fn exit_at_a_hang(backend: &NodeBackend) -> Option<HangWatch> {
     let exit = || {
-        // The log may be what hangs. Err: the line is lost.
-        let _ = std::thread::Builder::new()
-            .spawn(|| error!("exiting: a thread hangs, so the other node takes over; check the disks, or report it"));
-        std::thread::sleep(Duration::from_millis(100));
+        error!("exiting: a thread hangs, so the other node takes over; check the disks, or report it");
         end_at_once()
     };
     let watch = HangWatch::start(backend.threads().chain([Arbiter::current()]), exit);

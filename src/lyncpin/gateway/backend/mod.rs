@@ -19,7 +19,6 @@ mod trace_target;
 pub(super) mod witness;
 
 use std::any::{Any, TypeId};
-use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
@@ -28,6 +27,7 @@ use actix_rt::ArbiterHandle;
 use futures_util::future::{BoxFuture, join_all};
 use futures_util::stream;
 use lyncpin_admin::feature::certificates::Certificates;
+use lyncpin_admin::feature::status::{LOCAL_WAIT, PublishedStatus, Report};
 use lyncpin_admin::{
     AccountStore, AdminCommand, Author, Backend, BackupParts, ClusterView, DirectoryColumn, DirectoryEntryView,
     DomainCheck, Done, Figures, HistoryFiguresView, HistoryView, LinkTestView, LinkView, ListedUserView, NodeCommand,
@@ -71,8 +71,7 @@ pub struct NodeBackend {
     pub(super) alerts: Arc<MachineAlerts>,
     pub(super) certificates: Arc<Certificates>,
     pub(super) name: String,
-    /// `None`: this node writes no files.
-    pub(super) data_dir: Option<PathBuf>,
+    pub(super) status: Arc<PublishedStatus>,
     pub(super) started_at: Instant,
     pub(super) may_serve_alone: bool,
     pub(super) drain_state: Arc<DrainState>,
@@ -108,6 +107,19 @@ impl NodeBackend {
         reasons
     }
 
+    /// Collects the state of all features, for [`PublishedStatus`].
+    pub(super) fn report(&self) -> Report {
+        let mut service = ServiceView::default();
+        let mut alerts = self.alerts.admin_alerts();
+        let mut figures = Figures { certificates: self.certificates.expiries(), ..Figures::default() };
+        for feature in self.features.iter() {
+            feature.describe(&mut service);
+            alerts.extend(feature.alerts());
+            feature.measure(&mut figures);
+        }
+        Report { service, alerts, figures, memory_limit: MemoryLimit::own(&self.name, false) }
+    }
+
     /// Whether every session thread accepts work and answers.
     pub async fn threads_answer(&self) -> bool {
         let pending = self.arbiters.iter().map(|arbiter| {
@@ -141,7 +153,8 @@ impl Backend for NodeBackend {
         let not_ready = NotReady::texts(&self.reasons());
         let links_up = node.links.iter().filter(|link| link.is_up()).count();
         let LinkReport { link_states, unlinked_systems } = self.link_report.lock().clone();
-        let mut service = ServiceView {
+        let published = self.status.latest();
+        let service = ServiceView {
             is_ready: not_ready.is_empty(),
             not_ready,
             is_draining: node.is_draining(),
@@ -160,20 +173,16 @@ impl Backend for NodeBackend {
             unlinked_systems,
             refused_phones: self.refused_phones(),
             last_takeover: node.last_takeover.last().map(takeover_view),
-            ..ServiceView::default()
+            ..published.service
         };
         let mut alerts = self.alerts.all();
         alerts.extend(alone::alert(node));
         alerts.extend(node.pair.iter().flat_map(revert_troubles::revert_troubles));
         alerts.extend(history::alert(node));
-        alerts.extend(self.data_dir.as_deref().and_then(store_troubles::full_disk));
         alerts.extend(self.certificates.expiries().into_iter().filter_map(TroubleView::for_expiry));
         alerts.extend(node.pair.iter().flat_map(clocks::troubles));
         alerts.extend(centre_alerts(node).chain(attempts::alerts(node)).chain(attempts::undelivered_events(node)));
-        for feature in self.features.iter() {
-            feature.describe(&mut service);
-            alerts.extend(feature.alerts());
-        }
+        alerts.extend(published.alerts);
         NodeView {
             troubles: alerts,
             ..cluster_status::node_view(&self.name, self.started_at, node.pair.as_ref(), Some(service))
@@ -200,6 +209,7 @@ impl Backend for NodeBackend {
 
     fn cluster(&self) -> BoxFuture<'_, Option<ClusterView>> {
         Box::pin(async move {
+            self.status.refresh(LOCAL_WAIT).await;
             match &self.node.pair {
                 Some(pair) => {
                     let cluster = cluster_view(pair, self.node()).await;
@@ -334,6 +344,9 @@ impl Backend for NodeBackend {
     }
 
     fn find_feature(&self, kind: TypeId) -> Result<Arc<dyn Any + Send + Sync>, NotDone> {
+        if kind == TypeId::of::<PublishedStatus>() {
+            return Ok(self.status.clone());
+        }
         Ok(self.features.find(kind).ok_or(Refusal::FeatureOff)?)
     }
 
@@ -358,7 +371,7 @@ impl Backend for NodeBackend {
     fn figures(&self) -> Figures {
         let node = &self.node;
         let counters = &node.counters;
-        let mut figures = Figures {
+        Figures {
             services: counters.services(),
             events: counters.events.load(Ordering::Relaxed),
             takeover_last_ms: node
@@ -369,11 +382,8 @@ impl Backend for NodeBackend {
             traces: node.tap.traces() as u64,
             trace_lost: node.tap.lost(),
             link_reconnects: node.links.iter().map(|link| (link.name.clone(), link.reconnects())).collect(),
-            certificates: self.certificates.expiries(),
-            ..Figures::default()
-        };
-        self.features.iter().for_each(|feature| feature.measure(&mut figures));
-        figures
+            ..self.status.latest().figures
+        }
     }
 
     fn memory_limits(&self) -> BoxFuture<'_, Option<Vec<MemoryLimit>>> {

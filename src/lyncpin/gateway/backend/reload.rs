@@ -8,6 +8,7 @@ use lyncpin_node::runtime::spawn_blocking;
 use lyncpin_proto::alert_name::AlertName;
 
 use super::NodeBackend;
+use crate::gateway::file_checks::require_answers;
 
 impl NodeBackend {
     pub(super) async fn reload(&self) -> Result<Done, NotDone> {
@@ -18,6 +19,8 @@ impl NodeBackend {
         let files = users.reload().await?;
         self.features.people.settle().await;
         certificates?;
+        // A file that hangs has only given its last content.
+        require_answers().map_err(NotDone::failed)?;
         let files = if files.is_empty() { String::new() } else { files.join(", ") + " and " };
         let newer = users.list.newer_file();
         let newer = newer.map(|node| format!("; all nodes use the users file of {node}, which was changed last"));

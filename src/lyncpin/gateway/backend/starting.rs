@@ -20,6 +20,7 @@ use tokio::time::{sleep, timeout};
 
 use super::cluster_status::{NodeStatusSource, node_view};
 use super::revert_troubles::revert_troubles;
+use crate::gateway::file_checks::unanswered_alert;
 
 /// Interval between two polls of the other voters. A normal start is complete before the first one.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
@@ -98,7 +99,8 @@ impl Backend for StartingBackend {
         let waits_for = if let NotReady::WaitsForVoters(missing) = &reason { Some(missing.to_string()) } else { None };
         let service =
             ServiceView { not_ready: vec![reason.to_string()], waits_for, is_starting: true, ..ServiceView::default() };
-        let troubles = self.pair.get().map(revert_troubles).unwrap_or_default();
+        let mut troubles = self.pair.get().map(revert_troubles).unwrap_or_default();
+        troubles.extend(unanswered_alert());
         NodeView { troubles, ..node_view(&self.name, self.started_at, self.pair.get(), Some(service)) }
     }
 

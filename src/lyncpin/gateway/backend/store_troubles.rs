@@ -75,7 +75,7 @@ pub(crate) fn distance_remedy(round_trip: Duration) -> String {
     }
 }
 
-pub(super) fn full_disk(data_dir: &Path) -> Option<TroubleView> {
+pub(crate) fn full_disk(data_dir: &Path) -> Option<TroubleView> {
     let error = require_space(data_dir, 0).err()?;
     (error.kind() == ErrorKind::StorageFull).then(|| TroubleView {
         what: AlertName::DiskFull.into(),

@@ -10,12 +10,14 @@ use futures_util::future::BoxFuture;
 use lyncpin_admin::auth::read_tokens::ReadTokens;
 use lyncpin_admin::backend::refusal::Refusal;
 use lyncpin_admin::feature::certificates::Certificates;
+use lyncpin_admin::feature::status::{LOCAL_WAIT, PublishedStatus, Report};
 use lyncpin_admin::{
     AdminCommand, Author, Backend, ClusterView, Done, Figures, HistoryFiguresView, HistoryView, LinkView, NodeCommand,
     NodeView, NotDone, RefusalView, SessionColumn, SessionView, TroubleSource, TroubleView,
 };
 use lyncpin_admin::{Failure, NotReady};
 use lyncpin_node::history::{Query, Span};
+use lyncpin_node::memory_limit::MemoryLimit;
 use lyncpin_node::runtime::spawn_blocking;
 use lyncpin_node::store::cluster_node::ClusterNode;
 use lyncpin_node::store::peers::Peers;
@@ -29,8 +31,8 @@ use super::cluster_status::{self, NodeStatusSource, cluster_view, node_view};
 use super::history;
 use super::peer_requests::execute_at;
 use super::revert_troubles::revert_troubles;
-use super::store_troubles::full_disk;
 use crate::gateway::alerts::MachineAlerts;
+use crate::gateway::file_checks::{FileChecks, require_answers};
 
 /// After its start, a witness without a quorum still counts as ready for this long.
 const STARTING: Duration = Duration::from_secs(2);
@@ -44,6 +46,7 @@ pub struct WitnessBackend {
     renewal: Option<Renewal>,
     name_test: Arc<NameTest>,
     data_dir: PathBuf,
+    status: Arc<PublishedStatus>,
     started_at: Instant,
 }
 
@@ -55,19 +58,39 @@ impl WitnessBackend {
         let renewal = Renewal::new(config, Some(&pair), &certificates);
         let data_dir = config.node.data_dir.clone();
         let name_test = Arc::new(NameTest::new(config, pair.clone()));
-        let backend =
-            Arc::new(Self { pair, certificates, alerts, renewal, name_test, data_dir, started_at: Instant::now() });
+        let backend = Arc::new(Self {
+            pair,
+            certificates,
+            alerts,
+            renewal,
+            name_test,
+            data_dir,
+            status: Arc::default(),
+            started_at: Instant::now(),
+        });
+        backend.status.start(&backend, Self::report);
         backend.pair.set_status_source(Arc::new(NodeStatusSource(Arc::downgrade(&backend))));
         backend
     }
 
     /// The tasks of a witness beside its vote.
     pub(crate) async fn run(&self) -> Infallible {
+        let checks =
+            FileChecks { data_dir: self.data_dir.clone(), is_voter: true, alerts: self.alerts.reported.clone() };
         tokio::select! {
+            never = checks.run() => never,
             never = self.renew() => never,
             never = self.name_test.follow_nodes() => never,
             never = self.name_test.clone().run() => never,
         }
+    }
+
+    /// Collects the state of those tasks, for [`PublishedStatus`].
+    fn report(&self) -> Report {
+        let mut alerts = self.alerts.admin_alerts();
+        alerts.extend(self.renewal.iter().filter_map(Renewal::alert));
+        alerts.extend(self.name_test.alert());
+        Report { alerts, memory_limit: MemoryLimit::own(&self.pair.name(), true), ..Report::default() }
     }
 
     /// Renews the certificate of `lyncpin join` whenever it is due.
@@ -85,6 +108,7 @@ impl WitnessBackend {
         reloaded.map_err(Failure::VoterCertificates)?;
         self.certificates.cluster_reloaded();
         self.alerts.reported.set(AlertName::VoterCertificate, None);
+        require_answers().map_err(NotDone::failed)?;
         Ok(Done::new("the certificates are reloaded. Other changes to the configuration file need a restart"))
     }
 }
@@ -92,10 +116,8 @@ impl WitnessBackend {
 impl Backend for WitnessBackend {
     fn node(&self) -> NodeView {
         let mut alerts = self.alerts.all();
-        alerts.extend(self.renewal.iter().filter_map(Renewal::alert));
-        alerts.extend(self.name_test.alert());
+        alerts.extend(self.status.latest().alerts);
         alerts.extend(revert_troubles(&self.pair));
-        alerts.extend(full_disk(&self.data_dir));
         alerts.extend(self.certificates.expiries().into_iter().filter_map(TroubleView::for_expiry));
         alerts.extend(super::clocks::troubles(&self.pair));
         NodeView { troubles: alerts, ..node_view(&self.pair.name(), self.started_at, Some(&self.pair), None) }
@@ -111,7 +133,10 @@ impl Backend for WitnessBackend {
     }
 
     fn cluster(&self) -> BoxFuture<'_, Option<ClusterView>> {
-        Box::pin(async move { Some(cluster_view(&self.pair, self.node()).await) })
+        Box::pin(async move {
+            self.status.refresh(LOCAL_WAIT).await;
+            Some(cluster_view(&self.pair, self.node()).await)
+        })
     }
 
     fn sessions(&self, _: &str, _: Option<Order<SessionColumn>>, _: usize) -> (Vec<SessionView>, usize) {
@@ -143,6 +168,9 @@ impl Backend for WitnessBackend {
     }
 
     fn find_feature(&self, kind: TypeId) -> Result<Arc<dyn Any + Send + Sync>, NotDone> {
+        if kind == TypeId::of::<PublishedStatus>() {
+            return Ok(self.status.clone());
+        }
         if kind != TypeId::of::<ReadTokens>() {
             return Err(Refusal::ServesNoUsers.into());
         }

@@ -1,17 +1,19 @@
 //! The certificates between voters. If their files are broken at a start, copies of the last good ones are used.
 
 use std::path::PathBuf;
+use std::time::Duration;
 
 pub use lyncpin_cluster::peer::{Dates, TlsFailure, node_name};
 use lyncpin_cluster::peer::{ReadPem, Security};
-use lyncpin_proto::config::{Cluster, LastGood, pem};
+use lyncpin_proto::config::{Cluster, LastGood, files, pem};
 
 use super::{ClusterNodeError, tls_files};
 
 /// Names of the copies of certificate and authority. The private key is never copied.
 const COPIES: [&str; 2] = ["voter-certificate.pem", "voter-authority.pem"];
 
-const READ: ReadPem = |path| std::fs::read(path).map(pem);
+const KEY_RETRY_DELAY: Duration = Duration::from_millis(200);
+const READ: ReadPem = |path| files::read(path).map(pem);
 
 /// Certificate, key and authority. `None`: every voter is on this machine.
 pub(super) type Files = Option<[PathBuf; 3]>;
@@ -27,6 +29,14 @@ pub(super) fn load(files: &Files) -> Result<Security, ClusterNodeError> {
             Security::load(certificate, key, authority, READ).map_err(ClusterNodeError::Certificates)
         }
         None => Ok(Security::Loopback),
+    }
+}
+
+/// Waits while the file of the private key hangs. It has no copy, and a voter cannot start without it.
+pub(super) async fn until_key_answers(files: &Files) {
+    let Some([_, key, _]) = files else { return };
+    while files::stamp(key).is_err() && files::is_unanswered(key) {
+        tokio::time::sleep(KEY_RETRY_DELAY).await;
     }
 }
 
@@ -62,7 +72,7 @@ pub(super) fn at_start(
 pub(super) fn keep(files: &Files, copies: &LastGood) {
     let Some([certificate, _, authority]) = files else { return };
     for (name, path) in COPIES.into_iter().zip([certificate, authority]) {
-        if let Err(error) = std::fs::read(path).and_then(|bytes| copies.keep(name, &bytes)) {
+        if let Err(error) = files::read(path).and_then(|bytes| copies.keep(name, &bytes)) {
             tracing::warn!(reason = %error, name, "no copy can be kept for a start with broken files");
         }
     }

@@ -46,6 +46,12 @@ const STATUS_TIMEOUT_MS: u64 = 500;
 pub trait StatusSource: Send + Sync + 'static {
     /// The node's status, as JSON.
     fn status(&self) -> Vec<u8>;
+
+    /// Runs before [`Self::status`]. Neither may block, because they run on a thread of consensus.
+    #[doc(hidden)]
+    fn refresh(&self) -> BoxFuture<'_, ()> {
+        Box::pin(async {})
+    }
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -113,8 +119,11 @@ impl Relay for PeerRequests {
 
     fn status(&self) -> BoxFuture<'static, Vec<u8>> {
         let status_source = self.handlers.status_source.lock().clone();
-        let status = status_source.map(|source| source.status());
-        Box::pin(async move { status.unwrap_or_default() })
+        Box::pin(async move {
+            let Some(source) = status_source else { return Vec::new() };
+            source.refresh().await;
+            source.status()
+        })
     }
 }
 
@@ -134,6 +143,7 @@ impl ClusterNode {
             config.cluster.voter.iter().find(|voter| voter.id == config.node.id).ok_or(ClusterNodeError::NotAVoter)?;
         let tls = tls_files(&config.cluster);
         let copies = LastGood::of(config);
+        certificates::until_key_answers(&tls).await;
         let (security, failure) = certificates::at_start(&tls, u64::from(local_voter.id), &copies)?;
         let listen = address(&local_voter.address).await?;
         let threads = Threads::start().map_err(ClusterNodeError::Threads)?;

@@ -151,10 +151,7 @@ pub(super) fn load_file(path: &Path) -> (Checked, Option<String>) {
 
 /// Reads one byte more than allowed, which shows that a file is too long.
 pub(super) fn read_bounded(path: &Path, bytes_max: usize) -> std::io::Result<Vec<u8>> {
-    use std::io::Read;
-    let mut bytes = Vec::new();
-    std::fs::File::open(path)?.take(bytes_max as u64 + 1).read_to_end(&mut bytes)?;
-    Ok(bytes)
+    super::files::read_at_most(path, bytes_max as u64 + 1)
 }
 
 /// Every key with its meaning, its default and what is allowed, as a TOML file in which every key is commented out.

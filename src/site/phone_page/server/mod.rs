@@ -19,7 +19,7 @@ use lyncpin_admin::server::{AdminServer, RELOAD_EVERY, StartError, bind, engine}
 use lyncpin_admin::{health_checks, page};
 use lyncpin_node::runtime::spawn_task;
 use lyncpin_node::transport::{Listener, TlsError};
-use lyncpin_proto::config::{self, LastGood};
+use lyncpin_proto::config::{self, LastGood, files};
 use lyncpin_proto::machine::alone::LAST_RESORT;
 use tokio::sync::{oneshot, watch};
 use tracing::{error, info};
@@ -97,6 +97,7 @@ pub async fn serve_phone_page(
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(StartError::Thread)?;
     let mut stopped = server.phone_stop.insert(watch::Sender::new(false)).subscribe();
     let serving = move || {
+        files::mark_serving_thread();
         runtime.block_on(async {
             let binding = async {
                 if let Some((config, app)) = redirect {

@@ -3,9 +3,11 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::read_to_string;
-use std::sync::Weak;
+use std::sync::{LazyLock, Weak};
 use std::time::{Duration, Instant};
 
+use futures_util::future::BoxFuture;
+use lyncpin_admin::feature::status::{PEER_WAIT, PublishedStatus, refresh};
 use lyncpin_admin::{
     AdminCommand, Backend, ClusterView, Done, DrainedView, NodeView, NotDone, Readiness, Refusal, RefusalView, Revert,
     SeenNode, ServiceView, TakeoverView, TroubleView, missing_links,
@@ -37,7 +39,7 @@ pub(super) fn node_view(
 ) -> NodeView {
     NodeView {
         name: name.to_owned(),
-        host: host_name(),
+        host: HOST_NAME.clone(),
         version: env!("CARGO_PKG_VERSION").to_owned(),
         commit: Some(env!("LYNCPIN_COMMIT").to_owned()),
         feature_level_max: FEATURE_LEVEL,
@@ -47,6 +49,8 @@ pub(super) fn node_view(
         troubles: Vec::new(),
     }
 }
+
+static HOST_NAME: LazyLock<Option<String>> = LazyLock::new(host_name);
 
 /// The package's units hide the kernel's file.
 fn host_name() -> Option<String> {
@@ -337,11 +341,20 @@ pub(super) async fn memory_limits(pair: &ClusterNode) -> Vec<MemoryLimit> {
 pub(crate) struct NodeStatusSource<D>(pub Weak<D>);
 
 impl<D: Backend> StatusSource for NodeStatusSource<D> {
+    fn refresh(&self) -> BoxFuture<'_, ()> {
+        Box::pin(async {
+            if let Some(backend) = self.0.upgrade() {
+                refresh(&*backend, PEER_WAIT).await;
+            }
+        })
+    }
+
     fn status(&self) -> Vec<u8> {
         let Some(backend) = self.0.upgrade() else { return Vec::new() };
         let refusals = backend.refusals().into_iter().take(REFUSALS_MAX).collect();
         let node = backend.node();
-        let memory_limit = MemoryLimit::own(&node.name, node.service.is_none());
+        let published = (&*backend as &dyn Backend).feature::<PublishedStatus>();
+        let memory_limit = published.ok().and_then(|status| status.latest().memory_limit);
         let pair_address = (&*backend as &dyn Backend).feature::<PairAddress>();
         let user_ports = pair_address.map(|feature| feature.user_ports()).unwrap_or_default();
         // Err: never, every field can be written.

@@ -1,0 +1,84 @@
+//! Checks a machine's files and its data folder at intervals, so that the status need not touch them.
+
+use std::convert::Infallible;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Duration;
+
+use lyncpin_admin::TroubleView;
+use lyncpin_admin::feature::Alerts;
+use lyncpin_node::runtime::{polls, run_blocking};
+use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::config::files;
+use lyncpin_proto::text::plural::listed;
+
+use super::backend::store_troubles::full_disk;
+
+const INTERVAL: Duration = Duration::from_secs(3);
+/// Below `[node] data_dir`: the folder of a voter's store.
+const STORE: &str = "records";
+
+/// The task that checks them.
+#[derive(Clone)]
+pub(super) struct FileChecks {
+    pub data_dir: PathBuf,
+    pub is_voter: bool,
+    pub alerts: Arc<Alerts>,
+}
+
+impl FileChecks {
+    pub async fn run(self) -> Infallible {
+        loop {
+            let this = self.clone();
+            run_blocking(move || this.check()).await;
+            polls::pause(INTERVAL).await;
+        }
+    }
+
+    fn check(self) {
+        files::probe_all();
+        let Self { data_dir, is_voter, alerts } = self;
+        // Err: the folder hangs, which `unanswered_alert` reports.
+        let _ = files::attempt(&data_dir, files::READ_TIMEOUT, move |data_dir| {
+            alerts.set(AlertName::DiskFull, full_disk(data_dir));
+            if is_voter {
+                alerts.set(AlertName::StoreMissing, missing_store(data_dir));
+            }
+            Ok(())
+        });
+    }
+}
+
+/// A voter continues to write to its open files after they were deleted.
+fn missing_store(data_dir: &Path) -> Option<TroubleView> {
+    if data_dir.join(STORE).try_exists().ok()? {
+        return None;
+    }
+    Some(TroubleView {
+        what: AlertName::StoreMissing.into(),
+        says: format!("the files of its store are gone from {}", data_dir.display()),
+        remedy: "stop no other machine. Make a backup, then see docs/operate/recovery.md#replacing-a-machine"
+            .to_owned(),
+    })
+}
+
+/// Files that hang.
+#[derive(Debug, thiserror::Error)]
+#[error("{} {} not answer", listed(&self.0), if self.0.len() == 1 { "does" } else { "do" })]
+pub(crate) struct UnansweredFiles(Vec<String>);
+
+/// Fails if a file hangs at present. It touches no file.
+pub(crate) fn require_answers() -> Result<(), UnansweredFiles> {
+    let paths: Vec<String> = files::unanswered().iter().map(|path| path.display().to_string()).collect();
+    if paths.is_empty() { Ok(()) } else { Err(UnansweredFiles(paths)) }
+}
+
+pub(super) fn unanswered_alert() -> Option<TroubleView> {
+    Some(TroubleView {
+        what: AlertName::FileUnanswered.into(),
+        says: require_answers().err()?.to_string(),
+        remedy: "check that disk or file server. Until it answers, the last content stays in use, but a restart would \
+                 lose keys and passwords"
+            .to_owned(),
+    })
+}
