@@ -4,6 +4,7 @@ use lyncpin_proto::csta::{Failure, LocalState};
 use serde::{Deserialize, Serialize};
 
 use super::fault::Faults;
+use super::habits::Habits;
 use super::history::HistoryPage;
 use super::switch::Stats;
 use crate::lines::LINE_BYTES_MAX;
@@ -135,6 +136,17 @@ pub enum Request {
     AddDevices {
         first: String,
         count: usize,
+    },
+}
+
+/// The requests that choose what kind of phone system is simulated. They are not in [`Request`], which is frozen.
+#[derive(Deserialize)]
+#[serde(tag = "op", rename_all = "snake_case", deny_unknown_fields)]
+pub(super) enum Setting {
+    Habits(Habits),
+    /// 0 removes the limit.
+    Limit {
+        requests_per_s: u32,
     },
 }
 

@@ -28,18 +28,6 @@ pub struct Habits {
 }
 
 impl Habits {
-    /// `None`: the line is another request.
-    pub(super) fn read(line: &[u8]) -> Option<Self> {
-        #[derive(Deserialize)]
-        #[serde(tag = "op", rename_all = "snake_case")]
-        enum Line {
-            Habits(Habits),
-        }
-        serde_json::from_slice(line).ok().map(|Line::Habits(habits)| habits)
-    }
-}
-
-impl Habits {
     /// A document as this phone system writes it.
     pub(super) fn written(&self, document: Vec<u8>) -> Vec<u8> {
         if !self.has_types_of_numbers && self.spellings.is_empty() {

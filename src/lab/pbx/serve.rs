@@ -5,13 +5,24 @@ use lyncpin_proto::csta::writer::Writer;
 use lyncpin_proto::csta::{
     Failure, MonitorObject, Namespace, Outcome, Payload, Service, XmlError, decode, encode, namespace,
 };
+use tokio::time::Instant;
 
 use super::history::{Did, Occurrence};
 use super::model::Applied;
 use super::options::{Snapshots, Unknown};
 use super::session::Dialect;
-use super::switch::Switch;
+use super::switch::{FlowState, Switch, Task};
 use super::{aes, documents};
+
+/// Limit of waiting requests. A connection that sends a further one is closed.
+const WAITING_MAX: usize = 100_000;
+
+/// A request that the limit of requests delays.
+pub struct Waiting {
+    flow: u64,
+    invoke: u16,
+    arrived: Arrived,
+}
 
 /// A received document, interpreted as far as possible without the board.
 pub enum Arrived {
@@ -47,7 +58,34 @@ pub fn understand(frame: &Frame) -> Arrived {
 }
 
 impl Switch {
+    /// Handles a document as soon as the limit of requests allows it.
     pub fn arrived(&mut self, flow: u64, invoke: u16, arrived: Arrived) {
+        if matches!(arrived, Arrived::Ignored) {
+            return;
+        }
+        if self.waiting.len() >= WAITING_MAX {
+            self.stats.flows_overflowed += 1;
+            return self.close(flow, FlowState::Closing);
+        }
+        let now = Instant::now();
+        let delay = self.limit.reserve(now) - now;
+        if delay.is_zero() && self.waiting.is_empty() {
+            return self.handle(flow, invoke, arrived);
+        }
+        self.waiting.push_back(Waiting { flow, invoke, arrived });
+        self.set_timer(delay, Task::Request);
+    }
+
+    /// If the request's connection has closed meanwhile, it has used its time, but has no effect.
+    pub(super) fn handle_oldest(&mut self) {
+        if let Some(Waiting { flow, invoke, arrived }) = self.waiting.pop_front()
+            && self.flows.contains_key(&flow)
+        {
+            self.handle(flow, invoke, arrived);
+        }
+    }
+
+    fn handle(&mut self, flow: u64, invoke: u16, arrived: Arrived) {
         match arrived {
             Arrived::Service(service, namespace) => self.service(flow, invoke, *service, namespace),
             Arrived::Session(request) => self.on_session_request(flow, invoke, request),

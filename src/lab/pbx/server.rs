@@ -12,10 +12,9 @@ use tokio::sync::{Notify, watch};
 use tokio::task::{JoinHandle, JoinSet};
 use tokio::time::{sleep, sleep_until};
 
-use super::control::{self, Reply, Request, RequestError};
+use super::control::{self, Reply, Request, RequestError, Setting};
 use super::fault::Faults;
 use super::flow::{self, Shared, lock};
-use super::habits::Habits;
 use super::model::{AddDevicesError, Model};
 use super::options::PbxOptions;
 use super::shared::SharedPbx;
@@ -188,6 +187,11 @@ impl Drop for PbxLab {
     }
 }
 
+/// Sets the [`RequestLimit`](super::RequestLimit) of all CSTA and DMCC links together. 0 removes it.
+pub fn limit_requests(pbx: &PbxLab, requests_per_s: u32) {
+    lock(&pbx.control_port.switch).limit.set(requests_per_s);
+}
+
 async fn bind(address: SocketAddr) -> Result<(TcpListener, SocketAddr), StartError> {
     let bound = async {
         let listener = TcpListener::bind(address).await?;
@@ -298,8 +302,13 @@ async fn serve_control(control_port: ControlPort, listener: TcpListener, mut is_
 }
 
 async fn answer(control_port: ControlPort, line: Option<Vec<u8>>) -> Vec<u8> {
-    if let Some(habits) = line.as_deref().and_then(Habits::read) {
-        lock(&control_port.switch).habits = habits;
+    if let Some(line) = &line
+        && let Ok(setting) = serde_json::from_slice::<Setting>(line)
+    {
+        match setting {
+            Setting::Habits(habits) => lock(&control_port.switch).habits = habits,
+            Setting::Limit { requests_per_s } => lock(&control_port.switch).limit.set(requests_per_s),
+        }
         return control::write(&Reply::Done);
     }
     let request = line.ok_or(RequestError::TooLong).and_then(|line| control::read(&line));

@@ -2,7 +2,7 @@
 //! nothing waits while holding that lock.
 
 use std::cmp::Reverse;
-use std::collections::{BTreeMap, BinaryHeap, HashMap};
+use std::collections::{BTreeMap, BinaryHeap, HashMap, VecDeque};
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
@@ -18,6 +18,8 @@ use super::habits::Habits;
 use super::history::{History, Occurrence, SessionTurn};
 use super::model::{Applied, Due, Model};
 use super::options::{PbxOptions, Sessions};
+use super::request_limit::RequestLimit;
+use super::serve::Waiting;
 use super::session::{Dialect, Session};
 
 /// A frame to send. A fault may delay it until `not_before`.
@@ -87,11 +89,16 @@ pub(super) enum Task {
     Expire(u64),
     CleanUp(u64),
     FrontDesk,
+    /// The oldest waiting request is served.
+    Request,
 }
 
 pub struct Switch {
     pub(super) options: PbxOptions,
     pub(super) habits: Habits,
+    pub(super) limit: RequestLimit,
+    /// The requests that the limit delays, oldest first. Each has a timer.
+    pub(super) waiting: VecDeque<Waiting>,
     pub(super) model: Model,
     pub(super) links: Vec<Link>,
     pub(super) flows: HashMap<u64, FlowEnd>,
@@ -119,6 +126,8 @@ impl Switch {
             history: History::new(options.history_entries_max),
             options,
             habits: Habits::default(),
+            limit: RequestLimit::default(),
+            waiting: VecDeque::new(),
             model,
             links,
             flows: HashMap::new(),
@@ -278,7 +287,7 @@ impl Switch {
             let model = &self.model;
             self.timers.retain(|Reverse((_, _, task))| match task {
                 Task::Model(due) => model.is_still_due(due),
-                Task::Expire(_) | Task::CleanUp(_) | Task::FrontDesk => true,
+                Task::Expire(_) | Task::CleanUp(_) | Task::FrontDesk | Task::Request => true,
             });
             self.timers_purged_above = (self.timers.len() * 2).max(TIMERS_PURGED_ABOVE);
         }
@@ -310,6 +319,7 @@ impl Switch {
                 Task::Expire(session) => self.expire(session, now),
                 Task::CleanUp(session) => self.clean_up(session, now),
                 Task::FrontDesk => self.report_front_desk(),
+                Task::Request => self.handle_oldest(),
             }
         }
     }

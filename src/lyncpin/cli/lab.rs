@@ -91,6 +91,7 @@ The control port takes one JSON object a line:
   {\"op\":\"answer\",\"device\":\"5101\"}          hold, retrieve, hangup, dial, dnd
   {\"op\":\"calls\"}                           history, links, stats
   {\"op\":\"switch_over\"}                     the contact centre's backup server becomes active
+  {\"op\":\"limit\",\"requests_per_s\":200}      the speed of all CTI links together; 0: no limit
   {\"op\":\"freeze\",\"link\":\"pbx1\",\"on\":true}  drop, refuse, delay, restart, heal";
 
 /// Users `user10001@contoso.com`, ... with extensions counted upwards.

@@ -166,3 +166,31 @@ async fn a_terminated_session_gets_a_notice() {
     let frame = client.must().await;
     assert!(String::from_utf8(frame.body).unwrap().contains("<ApplicationSessionTerminated"));
 }
+
+#[tokio::test]
+async fn all_links_share_the_limit_of_requests_in_order_of_arrival() {
+    let options = PbxOptions { control: Some(([127, 0, 0, 1], 0).into()), ..PbxOptions::with_links(2) };
+    let pbx = PbxLab::start(options).await.unwrap();
+    let mut first = Client::logged_in(pbx.addresses()[0], "first").await;
+    let mut second = Client::logged_in(pbx.addresses()[1], "second").await;
+    let control = crate::pbx_control::PbxControl::at(pbx.control_address().unwrap());
+    let limit = serde_json::json!({ "op": "limit", "requests_per_s": 100 });
+    let reply: Reply = crate::lines::ControlClient::at(control.address()).ask(&limit).await.unwrap();
+    assert_eq!(reply, Reply::Done);
+    let (after, began) = (control.history_end().await.unwrap(), std::time::Instant::now());
+
+    // One write, so all ten have arrived when the first is answered.
+    let request = frame::encode(7, &encode(&Payload::Service(status()), ED3)).unwrap();
+    first.stream.write_all(&request.repeat(10)).await.unwrap();
+    first.must().await;
+    second.ask(status()).await;
+
+    assert!(began.elapsed() >= Duration::from_millis(100), "a busy machine can only take longer");
+    let mut senders = Vec::new();
+    for entry in control.history(after).await.unwrap() {
+        if let Occurrence::Service { application, .. } = entry.what {
+            senders.push(application);
+        }
+    }
+    assert_eq!(senders, [vec!["first"; 10], vec!["second"]].concat());
+}
