@@ -10,6 +10,7 @@ use super::app_session::{self, AppSession};
 use super::frame::{self, EVENT_ID, Frame, FrameReader};
 use super::invoke::InvokeTable;
 use super::lab_front_desk;
+use super::status::StatusReader;
 use crate::{EncodeError, LinkBroken, UNREADABLE_IN_A_ROW_MAX};
 
 /// The purpose of one of our open requests.
@@ -56,6 +57,7 @@ pub(crate) enum Content {
 pub(crate) struct Connection {
     frames: FrameReader,
     pub(crate) invokes: InvokeTable<RequestKind>,
+    pub(super) status: StatusReader,
     unreadable_in_a_row: u32,
     namespace: Namespace,
 }
@@ -65,6 +67,7 @@ impl Default for Connection {
         Self {
             frames: FrameReader::default(),
             invokes: InvokeTable::default(),
+            status: StatusReader::default(),
             unreadable_in_a_row: 0,
             namespace: csta::namespace(ED3),
         }

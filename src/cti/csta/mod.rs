@@ -6,6 +6,7 @@ pub mod frame;
 pub mod invoke;
 pub mod lab_front_desk;
 pub(super) mod parameters;
+mod status;
 mod system;
 
 use lyncpin_proto::config::{ApplicationSession, Cti, Secret};
@@ -17,6 +18,7 @@ use lyncpin_proto::machine::whole_call::CallNews;
 use self::app_session::{AppSession, LoginInfo};
 use self::connection::{Connection, Content, Decoded, RequestKind};
 use self::parameters::Parameters;
+use self::status::StatusReader;
 pub use self::system::SYSTEM;
 use super::{Driver, EncodeError, LinkBroken, Output};
 
@@ -70,7 +72,7 @@ impl CstaDriver {
                 self.news.push(CallNews::FrontDesk(desk));
                 Output::Received(Received::Noise)
             }
-            other => interpret(&self.connection, other)?,
+            other => interpret(&mut self.connection, other)?,
         }])
     }
 
@@ -196,13 +198,11 @@ pub(super) fn encode_own(
 }
 
 /// Interprets the documents that all CSTA drivers share. Answers to a driver's own requests are `Noise` here.
-pub(super) fn interpret(connection: &Connection, decoded: Decoded) -> Result<Output, LinkBroken> {
+pub(super) fn interpret(connection: &mut Connection, decoded: Decoded) -> Result<Output, LinkBroken> {
     let received = match decoded {
-        Decoded::Answer { purpose, content } => answered(purpose, content),
+        Decoded::Answer { purpose, content } => answered(&mut connection.status, purpose, content),
         Decoded::Service { invoke, service: Service::SystemStatus { system_status } } => {
-            // An unknown status does not mean "out of service".
-            let status = SystemStatus::named(&system_status).unwrap_or(SystemStatus::Usable);
-            Received::StatusReport { invoke, status }
+            Received::StatusReport { invoke, status: connection.status.report(&system_status) }
         }
         Decoded::Service { invoke, .. } => {
             let refusal = Outcome::Failed(Failure::Operation("serviceNotSupported".into()));
@@ -220,7 +220,10 @@ fn odd(reason: &str) -> Unreadable {
     Unreadable { why: reason.into(), is_well_formed: true }
 }
 
-fn answered(purpose: RequestKind, content: Content) -> Received {
+fn answered(status: &mut StatusReader, purpose: RequestKind, content: Content) -> Received {
+    if matches!(content, Content::Outcome(Outcome::MonitorStart { .. })) {
+        status.monitor_granted();
+    }
     match (purpose, content) {
         (RequestKind::Service(ticket), Content::Outcome(outcome)) => Received::Answer { ticket, outcome },
         (RequestKind::Service(ticket), Content::Unreadable(what)) => {
@@ -230,13 +233,7 @@ fn answered(purpose: RequestKind, content: Content) -> Received {
             Received::Unreadable { ticket: Some(ticket), what: odd("the answer belongs to another service") }
         }
         (RequestKind::Status, Content::Outcome(Outcome::RequestSystemStatus { system_status })) => {
-            match SystemStatus::named(&system_status) {
-                Some(status) => Received::Status(status),
-                None => {
-                    let what = odd(&format!("{system_status:?} is not a systemStatus of ECMA-323"));
-                    Received::Unreadable { ticket: None, what }
-                }
-            }
+            Received::Status(status.answer(&system_status))
         }
         // An answer without a status still proves that the system responds.
         (RequestKind::Status, Content::Unreadable(what)) if what.is_well_formed => {
@@ -317,7 +314,7 @@ mod tests {
     }
 
     #[test]
-    fn an_answer_without_a_status_is_one_and_an_unreadable_one_is_not() {
+    fn an_answer_without_a_known_status_is_one_and_an_unreadable_one_is_not() {
         let mut driver = logged_in();
         let mut ask = |body: &str| {
             let (invoke, _) = document(&driver.send_own(LinkRequest::AskStatus, NOW).unwrap());
@@ -330,10 +327,10 @@ mod tests {
             assert_eq!(ask(empty), Output::Received(Received::Status(SystemStatus::Usable)), "{empty}");
         }
         let word = "<RequestSystemStatusResponse><systemStatus>fine</systemStatus></RequestSystemStatusResponse>";
-        for (body, is_well_formed) in [(word, true), ("<RequestSystemStatusResponse>", false)] {
-            let Output::Received(Received::Unreadable { ticket: None, what }) = ask(body) else { panic!("{body}") };
-            assert_eq!(what.is_well_formed, is_well_formed, "{}", what.why);
-        }
+        assert_eq!(ask(word), Output::Received(Received::Status(SystemStatus::Usable)));
+        let torn = ask("<RequestSystemStatusResponse>");
+        let Output::Received(Received::Unreadable { ticket: None, what }) = &torn else { panic!("{torn:?}") };
+        assert!(!what.is_well_formed, "{}", what.why);
     }
 
     #[test]

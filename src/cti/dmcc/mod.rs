@@ -185,7 +185,7 @@ impl DmccDriver {
                 Ok(vec![Output::Received(Received::Terminated)])
             }
             other => {
-                let mut what = interpret(&self.connection, other)?;
+                let mut what = interpret(&mut self.connection, other)?;
                 match &mut what {
                     Output::Received(Received::Answer { outcome, .. }) => self.devices.show_outcome(outcome),
                     Output::Received(Received::Event(event)) => {

@@ -137,7 +137,7 @@ pub struct Unreadable {
 /// ECMA-269 systemStatus, grouped by its effect on a link.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SystemStatus {
-    /// normal, enabled, and the overload levels: it serves.
+    /// normal, enabled, partiallyDisabled, and the overload levels: it serves.
     Usable,
     /// messagesLost: it serves, and events are missing.
     Lossy,
@@ -152,9 +152,8 @@ impl SystemStatus {
     /// system answers and does not report a fault. `None`: the standard has no such name.
     pub fn named(name: &str) -> Option<Self> {
         match name {
-            "" | "normal" | "enabled" | "overloadImminent" | "overloadReached" | "overloadRelieved" => {
-                Some(Self::Usable)
-            }
+            "" | "normal" | "enabled" | "partiallyDisabled" | "overloadImminent" | "overloadReached"
+            | "overloadRelieved" => Some(Self::Usable),
             "messagesLost" | "messageLost" => Some(Self::Lossy),
             "disabled" | "initializing" => Some(Self::Unusable),
             _ => None,
