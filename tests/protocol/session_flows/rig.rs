@@ -394,6 +394,8 @@ impl Rig {
     fn pbx(&mut self, rest: &str) {
         let (verb, words) = rest.split_once(' ').unwrap_or((rest, ""));
         let pairs: Vec<(&str, &str)> = words.split(' ').filter_map(|word| word.split_once('=')).collect();
+        // `-`: the snapshot omits this state.
+        let stated = |word: &str| (word != "-").then(|| state_of(word));
         let outcome = match verb {
             "monitor" => {
                 self.generation += 1;
@@ -402,7 +404,7 @@ impl Rig {
             "calls" => {
                 let of = |(call, state): &(&str, &str)| CallInSnapshot {
                     connection: ConnectionId::new(*call, "5101"),
-                    states: vec![state_of(state)],
+                    states: state.split(',').filter_map(stated).collect(),
                 };
                 Outcome::SnapshotDevice { calls: pairs.iter().map(of).collect(), service_xref: None }
             }
@@ -412,7 +414,7 @@ impl Rig {
                 let party = |(device, state): &(&str, &str)| PartyInSnapshot {
                     device: if device.starts_with('?') { DeviceRef::NotKnown } else { DeviceRef::device(*device) },
                     connection: ConnectionId::new("", device.trim_start_matches('?')),
-                    state: Some(state_of(state)),
+                    state: stated(state),
                 };
                 Outcome::SnapshotCall {
                     parties: pairs.iter().filter(is_party).map(party).collect(),

@@ -1,4 +1,4 @@
-//! Gives the parties of a snapshot the names that the client has from events.
+//! Gives the parties of a snapshot the names, states and roles that the client has from events.
 //!
 //! A phone system may name an outside party by its number in events, and by its trunk in a snapshot. Without this, each
 //! takeover would report that one party has left and that another one has answered.
@@ -9,6 +9,9 @@ use super::connections::hide_trunk;
 use crate::csta::{DeviceRef, LocalState};
 use crate::machine::call::Call;
 use crate::machine::device::{is_address, is_same_number};
+
+/// Marks a party whose state the snapshot omits, until [`keep_states`]. A party that has left is not listed at all.
+pub(super) const UNSTATED: LocalState = LocalState::Null;
 
 /// `known`: the same call before the snapshot. `unnamed`: the parties for which the snapshot has only a connection.
 pub(super) fn keep_names(line: &str, call: &mut Call, known: Option<&Call>, unnamed: &[String]) {
@@ -42,12 +45,35 @@ pub(super) fn keep_names(line: &str, call: &mut Call, known: Option<&Call>, unna
             let state = call.parties.remove(&stranger);
             call.parties.extend(state.map(|state| (name, state)));
         } else if has_hidden_caller && (is_unnamed || call.calling == DeviceRef::Restricted) {
-            call.parties.retain(|_, state| *state != LocalState::Connected);
+            call.parties.retain(|_, state| !matches!(*state, LocalState::Connected | UNSTATED));
         }
     }
     // Events may have named one party twice: by its trunk, and then by its number.
     if known.is_some_and(|known| known.parties.keys().any(|party| is_address(party))) && !call.parties.is_empty() {
         call.parties.extend(names.into_iter().filter(|(name, _)| !is_address(name)));
+    }
+}
+
+/// A party without a state keeps that of its last event. If there was none, it counts as connected.
+pub(super) fn keep_states(call: &mut Call, known: Option<&Call>) {
+    for (party, state) in &mut call.parties {
+        if *state == UNSTATED {
+            let earlier = known.and_then(|known| known.parties.get(party));
+            *state = earlier.copied().unwrap_or(LocalState::Connected);
+        }
+    }
+}
+
+/// A conference or a transfer joins two calls, and a snapshot may have the calling and called device of either. So an
+/// answered call keeps both, unless it has a new party.
+pub(super) fn keep_ends(call: &mut Call, known: Option<&Call>) {
+    let Some(known) = known else { return };
+    let is_answered = matches!(known.local, LocalState::Connected | LocalState::Hold) && !known.parties.is_empty();
+    let has_both_ends = known.calling != DeviceRef::NotKnown && known.called != DeviceRef::NotKnown;
+    let has_new_party = call.parties.keys().any(|party| !known.parties.contains_key(party));
+    if is_answered && has_both_ends && !has_new_party {
+        call.calling = known.calling.clone();
+        call.called = known.called.clone();
     }
 }
 

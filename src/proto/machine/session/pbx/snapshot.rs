@@ -1,8 +1,11 @@
 //! Reads a snapshot, and reports the differences to the client.
+//!
+//! A snapshot overrules the events only with what it states. A connection has the state that SnapshotCall gives it, or else
+//! that of SnapshotDevice, or else that of the last event.
 
 use super::super::{Context, Session};
 use super::events::Early;
-use super::parties::keep_names;
+use super::parties::{UNSTATED, keep_ends, keep_names, keep_states};
 use super::{Pbx, Snapshot, Sync, View};
 use crate::csta::{CallInSnapshot, ConnectionId, DeviceRef, EventBody, Failure, LocalState, Outcome, Service};
 use crate::machine::call::{CALLS_MAX, Call, Calls};
@@ -75,7 +78,12 @@ impl Session {
         snapshot: &mut Snapshot,
     ) {
         let id = self.client_call(&found.connection.call);
-        let mut call = Call::new(found.states.first().copied().unwrap_or(LocalState::Connected));
+        let own_state = match (found.states.first(), self.calls.0.get(&id)) {
+            (Some(stated), _) => *stated,
+            (None, Some(existing)) => existing.local,
+            (None, None) => LocalState::Connected,
+        };
+        let mut call = Call::new(own_state);
         if snapshot.is_from_memory {
             match &answer {
                 // The parties include the monitored device, unless its connection was cleared.
@@ -115,6 +123,11 @@ impl Session {
             let is_incoming = call.calling.as_device().is_some_and(|calling| calling != self.line);
             is_stranger &= correlator.is_none() && !is_incoming;
             let (mut unnamed, mut listed, mut display_names) = (Vec::new(), Vec::new(), Vec::new());
+            // SnapshotDevice does not name the parties, so its second state is certain only in a call of two.
+            let far_state = match found.states[..] {
+                [_, far] if parties.len() == 2 && far != LocalState::Null => Some(far),
+                _ => None,
+            };
             for party in parties {
                 let device = match party.device {
                     DeviceRef::Device(device) => device,
@@ -123,12 +136,15 @@ impl Session {
                         party.connection.device.clone()
                     }
                 };
-                let state = party.state.unwrap_or(LocalState::Connected);
                 if self.is_own_device(&device) {
-                    call.local = state;
-                } else if !device.is_empty() && state != LocalState::Null {
-                    // To the client, another party's connection that is being set up is ringing.
-                    let state = if state == LocalState::Initiated { LocalState::Alerting } else { state };
+                    call.local = party.state.unwrap_or(own_state);
+                } else if !device.is_empty() && party.state != Some(LocalState::Null) {
+                    let state = match party.state.or(far_state) {
+                        // To the client, another party's connection that is being set up is ringing.
+                        Some(LocalState::Initiated) => LocalState::Alerting,
+                        Some(state) => state,
+                        None => UNSTATED,
+                    };
                     let shown = names.text(&device, Origin::Unknown);
                     let connection = names.text(&party.connection.device, Origin::Unknown);
                     let shown = self.parties.party_at(&id, &connection).map_or(shown, str::to_owned);
@@ -138,7 +154,10 @@ impl Session {
                 }
             }
             is_stranger &= !self.settle_by_intent(cx, correlator.as_deref(), &call, &found.connection);
-            keep_names(&self.line, &mut call, self.calls.0.get(&id), &unnamed);
+            let known = self.calls.0.get(&id);
+            keep_names(&self.line, &mut call, known, &unnamed);
+            keep_states(&mut call, known);
+            keep_ends(&mut call, known);
             self.parties.note_snapshot(&id, &call, &listed);
             for (party, name) in display_names {
                 self.parties.note_name(&party, name);
