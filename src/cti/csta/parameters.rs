@@ -68,8 +68,11 @@ impl Parameters {
         match outcome {
             Outcome::Failed(failure) if failure.is_uncertain() => {
                 // Some systems refuse a parameter in this way, so the user's next attempt goes without it.
-                let suspected = self.next_unknown(&mut service);
-                self.refused.extend(left_out.into_iter().chain(suspected));
+                // A suspicion is not enough to omit a parameter that users notice.
+                self.refused.extend(left_out);
+                if let Some(suspected @ (Parameter::Correlator | Parameter::Reason)) = self.next_unknown(&mut service) {
+                    self.refused.push(suspected);
+                }
                 None
             }
             Outcome::Failed(failure) if failure.may_mean_a_parameter() => {
@@ -133,13 +136,15 @@ mod tests {
     }
 
     #[test]
-    fn an_uncertain_failure_is_never_repeated() {
+    fn an_uncertain_failure_is_never_repeated_and_omits_nothing_that_users_notice() {
         for failure in [Failure::generic(), Failure::Unspecified] {
             let mut parameters = Parameters::default();
             let whole = make_call(Some("33"), Some("doNotPrompt"));
             parameters.first(Ticket(1), whole.clone());
-            assert_eq!(parameters.again(Ticket(1), &Outcome::Failed(failure)), None);
-            assert_eq!(parameters.first(Ticket(2), whole), make_call(None, Some("doNotPrompt")));
+            for ticket in 1..=3 {
+                assert_eq!(parameters.again(Ticket(ticket), &Outcome::Failed(failure.clone())), None);
+                assert_eq!(parameters.first(Ticket(ticket + 1), whole.clone()), make_call(None, Some("doNotPrompt")));
+            }
         }
     }
 
