@@ -9,6 +9,7 @@ use serde_json::Value;
 
 use super::phone::{Consultation, Phone, Stage};
 use super::plan::{Finish, Plan, Planner, Step};
+use super::refusal::message_of;
 use super::status::Setting;
 use super::wire::{Arrival, Method};
 use super::{IcwsDriver, Output, Received, RequestKind};
@@ -93,6 +94,7 @@ impl IcwsDriver {
         if let (Some(phone), Some(call)) = (self.phones.get_mut(&job.device), &job.ending) {
             phone.endings.remove(call);
         }
+        self.warnings.push(format!("PureConnect reports for phone {}: {}", job.device, message_of(status, &body)));
         let outcome = Outcome::Failed(failure(status, &body, &job.finish));
         outputs.push(Output::Received(Received::Answer { ticket, outcome }));
         if matches!(status, 401 | 410) {

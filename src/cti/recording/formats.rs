@@ -9,17 +9,26 @@ impl Substitutes {
         let mut pieces = xml.split('<');
         let mut replaced = self.in_text(pieces.next().unwrap_or_default().trim_start_matches('\u{feff}'));
         let mut element = "";
+        // The end of the CDATA section or comment that is open. Until then, a bracket begins no tag.
+        let mut text_until = None;
         for piece in pieces {
             replaced.push('<');
-            let is_tag = piece.starts_with(|c: char| c.is_ascii_alphabetic() || "/?".contains(c));
-            match piece.split_once('>').filter(|_| is_tag) {
-                Some((tag, text)) => {
+            if text_until.is_none() && piece.starts_with("![CDATA[") {
+                text_until = Some("]]>");
+            } else if text_until.is_none() && piece.starts_with("!--") {
+                text_until = Some("-->");
+            }
+            let is_tag =
+                text_until.is_none() && piece.starts_with(|c: char| c.is_ascii_alphabetic() || "/?".contains(c));
+            text_until.take_if(|end| piece.contains(*end));
+            match piece.split_once('>') {
+                Some((tag, text)) if is_tag => {
                     let is_closed = tag.starts_with('/') || tag.ends_with('/');
                     element = tag.split_whitespace().next().filter(|_| !is_closed).unwrap_or_default();
                     replaced += &format!("{}>{}", self.in_tag(tag), self.in_field(element, text));
                 }
                 // CDATA, a comment, or a bracket that is not escaped.
-                None => replaced += &self.in_field(element, piece),
+                _ => replaced += &self.in_field(element, piece),
             }
         }
         replaced

@@ -17,6 +17,9 @@ const OF_PROTOCOL: &str = "__type action allow application autooriginate bridget
     subscribedresourceavailability supported systemresourceavailability systemresourceavailibility systemstatus \
     tlinkstatus type typeofnumber user-agent version";
 
+/// Lync's headers that begin with the code of an error. The rest may name users and servers.
+const DIAGNOSTICS: &str = "ms-client-diagnostics ms-diagnostics ms-diagnostics-public";
+
 /// The words of addresses, channels and refusals. Their case counts, so that a person named Call is replaced.
 const VOCABULARY: &str = "address Alive allowed amp anonymous answer apos blind branch brief busy call caller \
     CALLERID cannot CDATA channel conferences connected CONNECTEDLINE connection consult context Database denied \
@@ -62,6 +65,10 @@ impl Substitutes {
             value.to_owned()
         } else if SECRET.split(' ').any(|part| local_name.contains(part)) {
             "hidden".to_owned()
+        } else if is_among(DIAGNOSTICS, &local_name) {
+            let reason = value.trim_start_matches(|c: char| c.is_ascii_digit());
+            let code = &value[..value.len() - reason.len()];
+            format!("{code}{}", self.in_text(reason))
         } else if is_among(OF_PROTOCOL, &local_name) {
             self.in_protocol(value)
         } else {

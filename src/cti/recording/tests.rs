@@ -33,6 +33,18 @@ fn substitutes_are_stable_and_keep_the_form() {
 }
 
 #[test]
+fn the_code_of_lyncs_diagnostics_stays() {
+    let replaced = Substitutes::default().in_headers("ms-diagnostics: 1003;user=\"anna\"");
+    assert_eq!(replaced, "ms-diagnostics: 1003;user=\"word1\"");
+}
+
+#[test]
+fn a_bracket_in_cdata_or_a_comment_begins_no_tag() {
+    let replaced = Substitutes::default().in_xml("<a><![CDATA[<sip:anna@example>]]></a><!-- <anna> --><b/>");
+    assert_eq!(replaced, "<a><![CDATA[<sip:word1@word2>]]></a><!-- <word1> --><b/>");
+}
+
+#[test]
 fn passwords_and_keys_leave_no_trace() {
     for scheme in SCHEMES {
         for field in ["password", "Secret", "Digit", "charactersToSend", "dtmfDigits", "digitGeneratedList"] {
