@@ -7,6 +7,7 @@ import shutil
 import subprocess
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -23,6 +24,7 @@ from phone_systems import (
     Csta,
     D,
     E,
+    Genesys,
     RealAsterisk,
     Simulated,
 )
@@ -57,12 +59,23 @@ def acceptance(office: Office) -> None:
     assert view["numbers"][0] == f"{B} sees {C} as {office.lync[C].line}", view
     counted = [row for row in office.admin("GET", "services", node=1 + office.front_end.node % 2) if row["service"] == "GenerateDigits"]
     assert any(row["refused"] and row["last_refusal"]["remedy"] for row in counted), counted
+    if isinstance(system, Genesys):
+        assert any("PureConnect reports for phone" in log.read_text() for log in office.services.folder.glob("voter*.log"))
     until("the settings are restored", lambda: office.lync[B].settings() == (False, False))
 
 
 def acceptance_passes(office: Office) -> None:
     view = accepts(office)
     assert view["has_passed"] and not named(view, "fails", "not_tried"), view
+
+
+def acceptance_finds_empty_snapshots(office: Office) -> None:
+    system = office.system
+    assert isinstance(system, Csta)
+    system.has_habits(spellings=[["snapshotDeviceResponseInfo", "unknown"]])
+    view = accepts(office)
+    system.allow_all()
+    assert named(view, "fails", "not_tried") == {"see calls"} and "lists no held call" in str(view), view
 
 
 def acceptance_spares_other_calls(office: Office) -> None:
@@ -228,6 +241,24 @@ def setting_changes_without_a_link(office: Office) -> None:
     system.ask("dnd", device=E, on=False)
     system.ask("heal")
     user.has_do_not_disturb(False)
+
+
+def system_statuses(office: Office) -> None:
+    """`enabled` ends all monitors, and a system that is `partiallyDisabled` serves, also on a new connection."""
+    system = office.system
+    assert isinstance(system, Simulated)
+    log = office.services.folder / f"voter{office.front_end.node}.log"
+    for status in ("enabled", "partiallyDisabled"):
+        before = log.read_text().count("link up")
+        system.ask("status", link=system.server, status=status)
+        if status == "partiallyDisabled":
+            system.ask("drop", link=system.server)
+        until("the link is up again", partial(lambda count: log.read_text().count("link up") > count, before))
+        office.until_whole()
+        system.ring(A, next(office.callers))
+        answers(office.lync[A])
+        hangs_up(office.lync[A])
+    system.ask("heal")
 
 
 def lost_end(office: Office) -> None:

@@ -30,6 +30,8 @@ CASES: dict[str, Callable[[Office], None]] = {
     "acceptance_passes": first_site.acceptance_passes,
     "acceptance_spares_other_calls": first_site.acceptance_spares_other_calls,
     "acceptance_outlasts_its_node": first_site.acceptance_outlasts_its_node,
+    "acceptance_finds_empty_snapshots": first_site.acceptance_finds_empty_snapshots,
+    "system_statuses": first_site.system_statuses,
     "recording": first_site.recording,
     "unreadable_event": first_site.unreadable_event,
     "tests_need_no_login_at_cisco": first_site.tests_need_no_login_at_cisco,
@@ -48,8 +50,15 @@ LONG = [*BASIC, "from_the_page", "freeze", "stop", "link_loss", "link_change", "
 # These come first, and only at one system.
 OWN = {
     "asterisk": ["acceptance_passes"],
-    "csta": ["called_numbers", "uncertain_result", "acceptance_spares_other_calls", "setting_changes_without_a_link"],
-    "avaya": ["uncertain_result", "one_monitor", "held_call_at_avaya", "refused_events"],
+    "csta": [
+        "called_numbers",
+        "uncertain_result",
+        "acceptance_finds_empty_snapshots",
+        "acceptance_spares_other_calls",
+        "setting_changes_without_a_link",
+        "system_statuses",
+    ],
+    "avaya": ["uncertain_result", "one_monitor", "held_call_at_avaya", "refused_events", "system_statuses"],
     "cisco": ["uncertain_result", "pickup_and_hunt_at_cisco", "parked_at_cisco", "tests_need_no_login_at_cisco"],
     "genesys": ["uncertain_result"],
 }

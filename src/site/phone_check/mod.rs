@@ -6,6 +6,7 @@ mod asterisk;
 pub mod conversation;
 mod function;
 mod phone_systems;
+pub(crate) mod question;
 pub mod routes;
 mod services;
 mod trial;

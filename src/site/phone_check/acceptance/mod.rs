@@ -5,6 +5,7 @@
 mod phone;
 mod scenes;
 mod settings;
+mod snapshot;
 mod trial;
 mod view;
 

@@ -72,7 +72,14 @@ impl Trial<'_> {
         };
         match scene {
             Scene::End => self.command(name, first, client.hang_up(&self.talk().await?), has_left()).await,
-            Scene::Resume => self.command(name, first, client.retrieve(&self.held().await?), is_back()).await,
+            Scene::Resume => {
+                let call = self.held().await?;
+                // Resuming can be tried even if the snapshot is wrong.
+                if let Err(ended @ Break::Test(_)) = self.step(SEE, self.compare_snapshot(first)).await {
+                    return Err(ended);
+                }
+                self.command(name, first, client.retrieve(&call), is_back()).await
+            }
             Scene::EndHeld => self.command(name, first, client.hang_up(&self.held().await?), has_left()).await,
             Scene::Digits => {
                 self.step(name, first.does(client.send_digits(&self.talk().await?, "5"))).await?;

@@ -1,12 +1,10 @@
 //! Carries out the requests of the phone page.
 
 mod listing;
-mod question;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use actix::{Actor, Context};
 use futures_util::future::{BoxFuture, join_all};
 use futures_util::stream::BoxStream;
 use lyncpin_admin::{
@@ -15,13 +13,11 @@ use lyncpin_admin::{
     TokensChange,
 };
 use lyncpin_node::actor::link::phone_probe::{PhoneProbe, Registered};
-use lyncpin_node::actor::node::links::LinkMail;
 use lyncpin_node::actor::node::recent_attempts::Attempt;
 use lyncpin_node::actor::record;
 use lyncpin_node::runtime::spawn_blocking;
 use lyncpin_proto::config::Secret;
 use lyncpin_proto::csta::{Features, Outcome, Service};
-use lyncpin_proto::id::SessionId;
 use lyncpin_proto::machine::api_token::Tokens;
 use lyncpin_proto::machine::appearance::split_phone;
 use lyncpin_proto::machine::attempts::Repeats;
@@ -32,11 +28,11 @@ use lyncpin_proto::machine::personal_phone::{Choice, PersonalPhone};
 use lyncpin_proto::machine::session::Session;
 use lyncpin_users::active_directory::{LogOn, NotSignedIn, Person, Refusal};
 use serde::Deserialize;
-use tokio::sync::{oneshot, watch};
+use tokio::sync::watch;
 
 use self::listing::{ListedPhone, Listing};
-use self::question::Question;
 use super::{PhonePage, USER_AGENT};
+use crate::phone_check::question::{ask_about, ask_link};
 
 /// Phones of one person that are asked whether they are registered.
 const PROBED_MAX: usize = 16;
@@ -289,7 +285,8 @@ impl PhonePage {
     }
 
     async fn probe(&self, system: Option<&str>, devices: Vec<String>) -> Option<Registered> {
-        self.ask_link(system, move |id, link_handle, answer| PhoneProbe::new(id, link_handle, devices, answer)).await
+        let probe = move |id, link_handle, answer| PhoneProbe::new(id, link_handle, devices, answer);
+        ask_link(&self.node, &self.threads, system, probe).await
     }
 
     /// The phones with the number of this entry. `None`: the phone system does not answer now.
@@ -299,7 +296,7 @@ impl PhonePage {
             return Some(Listing::default());
         }
         let device = rules.device_id(&entry.at_phone("*"));
-        Some(match self.ask_about(entry, Service::SnapshotDevice { device }).await? {
+        Some(match ask_about(&self.node, &self.threads, entry, Service::SnapshotDevice { device }).await? {
             Outcome::SnapshotDevice { calls, .. } => Listing::read(calls),
             _ => Listing::default(),
         })
@@ -309,29 +306,9 @@ impl PhonePage {
     pub(super) async fn features_of(&self, phone: &Appearance) -> Option<Features> {
         self.systems.get(&phone.system).filter(|link| link.has_features_by_phone())?;
         let line = Some(self.node.rules.load().device_id(phone));
-        match self.ask_about(phone, Service::GetCstaFeatures { line }).await? {
+        match ask_about(&self.node, &self.threads, phone, Service::GetCstaFeatures { line }).await? {
             Outcome::GetCstaFeatures { features } => Some(features),
             _ => None,
         }
-    }
-
-    async fn ask_about(&self, phone: &Appearance, service: Service) -> Option<Outcome> {
-        let question = |id, link_handle, answer| Question { id, link_handle, service, answer: Some(answer) };
-        self.ask_link(phone.system.as_deref(), question).await
-    }
-
-    /// Starts an actor that uses a link of this phone system as a session does, and waits for its answer.
-    async fn ask_link<A: Actor<Context = Context<A>>, T: Send + 'static>(
-        &self,
-        system: Option<&str>,
-        actor: impl FnOnce(SessionId, Arc<LinkMail>, oneshot::Sender<T>) -> A + Send + 'static,
-    ) -> Option<T> {
-        let link = self.node.links.pick(system).filter(|link| link.is_up())?;
-        let link_handle = link.mail()?;
-        let id = SessionId::new(format!("phones@{:016x}", getrandom::u64().ok()?));
-        let (answer, answered) = oneshot::channel();
-        let start = move || drop(actor(id, link_handle, answer).start());
-        self.threads.arbiters.first().filter(|arbiter| arbiter.spawn_fn(start))?;
-        answered.await.ok()
     }
 }

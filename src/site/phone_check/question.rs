@@ -6,20 +6,52 @@ use std::time::Duration;
 use actix::{Actor, ActorContext, AsyncContext, Context, Handler};
 use lyncpin_cti::ServiceId;
 use lyncpin_node::actor::messages::{Bind, FromLink, Invoke, Recovered, Unbind};
+use lyncpin_node::actor::node::Node;
 use lyncpin_node::actor::node::links::LinkMail;
+use lyncpin_node::actor::worker_threads::WorkerThreads;
 use lyncpin_proto::csta::{Outcome, Service};
 use lyncpin_proto::id::SessionId;
+use lyncpin_proto::machine::directory::Appearance;
 use tokio::sync::oneshot;
 
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(3);
 
+/// `None`: the phone's system does not answer now.
+pub(crate) async fn ask_about(
+    node: &Node,
+    threads: &WorkerThreads,
+    phone: &Appearance,
+    service: Service,
+) -> Option<Outcome> {
+    let question = |id, link_handle, answer| Question { id, link_handle, service, answer: Some(answer) };
+    ask_link(node, threads, phone.system.as_deref(), question).await
+}
+
+/// Starts an actor that uses a link of this phone system as a session does, and waits for its answer.
+pub(crate) async fn ask_link<A: Actor<Context = Context<A>>, T: Send + 'static>(
+    node: &Node,
+    threads: &WorkerThreads,
+    system: Option<&str>,
+    actor: impl FnOnce(SessionId, Arc<LinkMail>, oneshot::Sender<T>) -> A + Send + 'static,
+) -> Option<T> {
+    let link = node.links.pick(system).filter(|link| link.is_up())?;
+    let link_handle = link.mail()?;
+    let id = SessionId::new(format!("phones@{:016x}", getrandom::u64().ok()?));
+    let (answer, answered) = oneshot::channel();
+    let start = move || drop(actor(id, link_handle, answer).start());
+    if !threads.arbiters.first()?.spawn_fn(start) {
+        return None;
+    }
+    answered.await.ok()
+}
+
 /// Sends one service to a link, and ends. It drops `answer` if the link does not answer.
-pub(super) struct Question {
+struct Question {
     /// One that no session has.
-    pub id: SessionId,
-    pub link_handle: Arc<LinkMail>,
-    pub service: Service,
-    pub answer: Option<oneshot::Sender<Outcome>>,
+    id: SessionId,
+    link_handle: Arc<LinkMail>,
+    service: Service,
+    answer: Option<oneshot::Sender<Outcome>>,
 }
 
 impl Actor for Question {
