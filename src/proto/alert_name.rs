@@ -62,6 +62,7 @@ alert_names! {
         VotersApart = "voters_apart",
         VotersFar = "voters_far",
         DiskFull = "disk_full",
+        FileWithoutCopy = "file_without_copy",
         StoreMissing = "store_missing",
         StatusStale = "status_stale",
         ServesAlone = "serves_alone",

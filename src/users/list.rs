@@ -5,6 +5,7 @@ use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
 use arc_swap::ArcSwap;
+use futures_util::future::join_all;
 use lyncpin_node::clock::Clock;
 use lyncpin_node::runtime::spawn_blocking;
 use lyncpin_node::store::kinds::ENTERED_CONTACTS;
@@ -30,6 +31,9 @@ use super::sources::Compared;
 
 /// Changes that arrive within this time are merged together.
 const BURST: Duration = Duration::from_millis(100);
+/// Batches that a single node writes together. It has no log in which commands would wait, and it saves its whole file
+/// after each write.
+const SINGLE_NODE_BATCHES: usize = 64;
 /// The other node has applied a change after this time.
 const NEW: Duration = Duration::from_secs(30);
 
@@ -235,17 +239,24 @@ impl UserList {
 
     /// Changes many records of the site, `batch` of them together.
     ///
-    /// Users' commands share the log with these changes. This node writes one batch at a time, so that a command waits
-    /// for one batch at most.
+    /// In a pair, users' commands share the log with these changes. A node writes one batch at a time, so that a command
+    /// waits for one batch at most.
     pub(super) async fn edit_many<T: RecordBody + PartialEq>(
         &self,
         keys: &[Arc<str>],
         batch: usize,
         decide: impl Fn(&str, Option<&T>) -> Edit<T> + Sync,
     ) -> Result<(), UserRefused> {
-        for some in keys.chunks(batch) {
+        let batches_at_once = if self.is_shared { 1 } else { SINGLE_NODE_BATCHES };
+        for some in keys.chunks(batch * batches_at_once) {
             let _turn = self.batch_turn.lock().await;
-            self.records.edit_all(some, |key, value| Ok::<_, UserRefused>(decide(key, value))).await?;
+            let mut writing = Vec::new();
+            for keys in some.chunks(batch) {
+                writing.push(self.records.edit_all(keys, |key, value| Ok::<_, UserRefused>(decide(key, value))));
+            }
+            for written in join_all(writing).await {
+                written?;
+            }
         }
         Ok(())
     }

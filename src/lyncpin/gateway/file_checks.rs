@@ -7,12 +7,14 @@ use std::time::Duration;
 
 use lyncpin_admin::TroubleView;
 use lyncpin_admin::feature::Alerts;
+use lyncpin_node::logging;
 use lyncpin_node::runtime::{polls, run_blocking};
 use lyncpin_proto::alert_name::AlertName;
-use lyncpin_proto::config::files;
+use lyncpin_proto::config::{Config, files};
 use lyncpin_proto::text::plural::listed;
 
 use super::backend::store_troubles::full_disk;
+use super::history;
 
 const INTERVAL: Duration = Duration::from_secs(3);
 /// Below `[node] data_dir`: the folder of a voter's store.
@@ -21,12 +23,35 @@ const STORE: &str = "records";
 /// The task that checks them.
 #[derive(Clone)]
 pub(super) struct FileChecks {
-    pub data_dir: PathBuf,
-    pub is_voter: bool,
-    pub alerts: Arc<Alerts>,
+    data_dir: PathBuf,
+    is_voter: bool,
+    /// The files and folders that a start does not need, most of them because it has a copy.
+    dispensable: Vec<PathBuf>,
+    alerts: Arc<Alerts>,
 }
 
 impl FileChecks {
+    pub fn new(config: &Config, alerts: Arc<Alerts>) -> Self {
+        let data_dir = config.node.data_dir.clone();
+        let named = [
+            &config.users.file,
+            &config.users.contacts_file,
+            &config.dial_plan.address_book_rules,
+            &config.active_directory.attribute_file,
+            &config.presence.rules,
+            &config.sip.tls.cert,
+            &config.sip.tls.ca,
+            &config.cluster.tls.cert,
+            &config.cluster.tls.ca,
+            &config.admin.cert,
+            &config.phone_page.cert,
+            &config.backup.folder,
+        ];
+        let mut dispensable = vec![data_dir.join(history::FOLDER), PathBuf::from(logging::PATH)];
+        dispensable.extend(named.into_iter().flatten().cloned());
+        Self { data_dir, is_voter: !config.cluster.voter.is_empty(), dispensable, alerts }
+    }
+
     pub async fn run(self) -> Infallible {
         loop {
             let this = self.clone();
@@ -37,7 +62,8 @@ impl FileChecks {
 
     fn check(self) {
         files::probe_all();
-        let Self { data_dir, is_voter, alerts } = self;
+        let Self { data_dir, is_voter, dispensable, alerts } = self;
+        alerts.set(AlertName::FileWithoutCopy, without_copy(&dispensable));
         // Err: the folder hangs, which `unanswered_alert` reports.
         let _ = files::attempt(&data_dir, files::READ_TIMEOUT, move |data_dir| {
             alerts.set(AlertName::DiskFull, full_disk(data_dir));
@@ -47,6 +73,15 @@ impl FileChecks {
             Ok(())
         });
     }
+}
+
+fn without_copy(dispensable: &[PathBuf]) -> Option<TroubleView> {
+    let path = files::unanswered().into_iter().find(|path| !dispensable.contains(path))?;
+    Some(TroubleView {
+        what: AlertName::FileWithoutCopy.into(),
+        says: format!("a start needs {}, which does not answer and has no copy", path.display()),
+        remedy: "do not restart this machine until the file answers".to_owned(),
+    })
 }
 
 /// A voter continues to write to its open files after they were deleted.
@@ -77,8 +112,6 @@ pub(super) fn unanswered_alert() -> Option<TroubleView> {
     Some(TroubleView {
         what: AlertName::FileUnanswered.into(),
         says: require_answers().err()?.to_string(),
-        remedy: "check that disk or file server. Until it answers, the last content stays in use, but a restart would \
-                 lose keys and passwords"
-            .to_owned(),
+        remedy: "check that disk or file server. Until it answers, the last content stays in use".to_owned(),
     })
 }

@@ -13,7 +13,7 @@ use tokio::time::sleep;
 use super::restarts::start_entry;
 
 /// Below `[node] data_dir`.
-const FOLDER: &str = "history";
+pub(super) const FOLDER: &str = "history";
 const POLL_INTERVAL: Duration = Duration::from_secs(5);
 /// A node that has not answered this many times in a row is lost.
 const SILENT_MAX: u32 = 2;

@@ -226,8 +226,7 @@ impl Gateway {
         });
         backend.status.start(&backend, NodeBackend::report);
         if writes_files {
-            let data_dir = config.node.data_dir.clone();
-            let checks = FileChecks { data_dir, is_voter: node.pair.is_some(), alerts: alerts.reported.clone() };
+            let checks = FileChecks::new(&config, alerts.reported.clone());
             plan = plan.child(ChildSpec::task("file_checks", checks, FileChecks::run));
         }
         plan = plan.child(ChildSpec::task("history", node.clone(), history::follow));

@@ -14,6 +14,7 @@ use tracing_subscriber::util::SubscriberInitExt;
 use tracing_subscriber::{EnvFilter, Registry, fmt, reload};
 
 use self::output::Output;
+pub use self::output::PATH;
 
 /// Log target of administrators' actions. These lines are written whatever the filter is.
 pub const AUDIT: &str = "lyncpin::audit";

@@ -24,7 +24,7 @@ const LINGER: Duration = Duration::from_millis(200);
 /// The longest time that an exit waits for queued lines.
 const FLUSH_TIMEOUT: Duration = Duration::from_millis(500);
 /// The name of the log in the status.
-const PATH: &str = "/dev/stderr";
+pub const PATH: &str = "/dev/stderr";
 
 pub(super) struct Output<F>(Arc<Shared<F>>);
 

@@ -8,7 +8,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
 use lyncpin_cluster::{SITE, backup};
-use lyncpin_proto::config::write_private_with;
+use lyncpin_proto::config::{files, write_private_with};
 use tokio::runtime::Handle;
 use tokio::sync::Mutex;
 use tokio::time::{Instant, sleep, sleep_until};
@@ -98,7 +98,9 @@ impl SiteFile {
         // Counted after they were applied, so the records that are read next contain them.
         let latest = self.changes.load(Ordering::Acquire);
         let file = self.clone();
-        let written = spawn_blocking(move || file.write()).await.map_err(io::Error::other);
+        let written = spawn_blocking(move || files::watch(&file.path, files::BULK_TIMEOUT, || file.write()))
+            .await
+            .map_err(io::Error::other);
         match written.flatten() {
             Ok(()) => *saved = latest,
             Err(error) => tracing::error!(

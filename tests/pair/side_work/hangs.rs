@@ -81,6 +81,7 @@ fn users_call_while_all_files_and_services_hang_through_a_reload_a_setting_a_sto
         let changing = async {
             save_a_setting(pair).await;
             site.until_named(&all).await;
+            pair.until_status(2, |status| status.to_string().contains("file_without_copy")).await;
         };
         callers.call_during(changing).await;
 

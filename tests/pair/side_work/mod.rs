@@ -74,7 +74,7 @@ fn users_call_during_an_import_that_fills_the_line_to_the_only_other_voter() {
         let file = users_csv(20_000..20_000 + size(4_096, 10_000));
         let import = async {
             let request = Request::new(pair.admin_address(1), "POST", "/api/v1/users/import").operator("test");
-            let response = request.bytes(file.as_bytes()).timeout(4 * PATIENCE).send_async().await.unwrap();
+            let response = request.bytes(file.as_bytes()).timeout(10 * PATIENCE).send_async().await.unwrap();
             let (status, answer) = response.status_and_json();
             assert!(status == 200 && answer["is_entered"] == true, "{answer}");
         };

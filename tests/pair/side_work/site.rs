@@ -90,7 +90,8 @@ impl Site {
 
     /// Waits until no machine has an alert about a file.
     pub async fn until_files_are_well(&self) {
-        let alerts = ["file_unanswered", "users_file", "contacts_file", "presence_rules", "link_password"];
+        let alerts =
+            ["file_unanswered", "file_without_copy", "users_file", "contacts_file", "presence_rules", "link_password"];
         self.pair.until_status(1, |status| !alerts.iter().any(|alert| status.to_string().contains(alert))).await;
     }
 }

@@ -2,7 +2,6 @@
 
 use std::any::{Any, TypeId};
 use std::convert::Infallible;
-use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -45,7 +44,7 @@ pub struct WitnessBackend {
     /// `None`: the administrator provides the certificates.
     renewal: Option<Renewal>,
     name_test: Arc<NameTest>,
-    data_dir: PathBuf,
+    file_checks: FileChecks,
     status: Arc<PublishedStatus>,
     started_at: Instant,
 }
@@ -56,7 +55,7 @@ impl WitnessBackend {
         let certificates = Arc::new(Certificates::new(config, None));
         let alerts = MachineAlerts::new(None, false, Some(&pair));
         let renewal = Renewal::new(config, Some(&pair), &certificates);
-        let data_dir = config.node.data_dir.clone();
+        let file_checks = FileChecks::new(config, alerts.reported.clone());
         let name_test = Arc::new(NameTest::new(config, pair.clone()));
         let backend = Arc::new(Self {
             pair,
@@ -64,7 +63,7 @@ impl WitnessBackend {
             alerts,
             renewal,
             name_test,
-            data_dir,
+            file_checks,
             status: Arc::default(),
             started_at: Instant::now(),
         });
@@ -75,10 +74,8 @@ impl WitnessBackend {
 
     /// The tasks of a witness beside its vote.
     pub(crate) async fn run(&self) -> Infallible {
-        let checks =
-            FileChecks { data_dir: self.data_dir.clone(), is_voter: true, alerts: self.alerts.reported.clone() };
         tokio::select! {
-            never = checks.run() => never,
+            never = self.file_checks.clone().run() => never,
             never = self.renew() => never,
             never = self.name_test.follow_nodes() => never,
             never = self.name_test.clone().run() => never,
