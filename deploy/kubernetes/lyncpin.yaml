@@ -349,6 +349,8 @@ data:
     global
         log stdout format raw local0
         maxconn 4000
+        # After a reload, the old process checks no node. So it must close its connections, which clients then open again.
+        hard-stop-after 2s
     resolvers cluster
         parse-resolv-conf
         # If DNS fails, the last address stays in use. The health check decides.

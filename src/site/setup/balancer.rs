@@ -12,6 +12,8 @@ const HEAD: &str = "\
 
 global
     log /dev/log local0
+    # After a reload, the old process checks no node. So it must close its connections, which clients then open again.
+    hard-stop-after 2s
     stats socket /run/haproxy/lyncpin.sock mode 660 level operator
     user haproxy
 

@@ -1,6 +1,6 @@
 //! Behind HAProxy, with the files of `deploy/haproxy`.
 
-use std::io::{Read, Write};
+use std::io::Write;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::os::unix::net::UnixStream;
 use std::path::Path;
@@ -17,6 +17,8 @@ use super::pair::{self, NodeOptions, Pair, free_address};
 use super::part::{Part, shipped};
 use super::scenario::{Proxy, Site, behind};
 use crate::support::programs::{Program, require};
+use crate::support::signal;
+use crate::support::wait::until;
 
 struct Haproxy {
     part: Part,
@@ -48,13 +50,32 @@ impl Haproxy {
         );
         std::fs::write(folder.path().join("haproxy.cfg"), text).unwrap();
         let part = Part::start("haproxy", folder, |folder| {
-            vec!["-db".into(), "-f".into(), folder.join("haproxy.cfg").display().to_string()]
+            // As in Debian's unit, a master process starts the one that serves.
+            vec!["-W".into(), "-db".into(), "-f".into(), folder.join("haproxy.cfg").display().to_string()]
         });
         let haproxy = Self { part, address };
         for id in 1..=2 {
             haproxy.until_up(id).await;
         }
         haproxy
+    }
+
+    /// As `systemctl reload haproxy`. Returns when a new process serves.
+    async fn reload(&self) {
+        let pid = || self.command("show info").lines().find(|line| line.starts_with("Pid:")).map(str::to_owned);
+        let former = until("a process serves", pid).await;
+        signal(self.part.pid().unwrap(), "USR2");
+        until("another process serves", || pid().is_some_and(|pid| pid != former)).await;
+    }
+
+    /// The answer is empty while HAProxy starts.
+    fn command(&self, line: &str) -> String {
+        let ask = || {
+            let mut stream = UnixStream::connect(socket(self.part.folder()))?;
+            stream.write_all(format!("{line}\n").as_bytes())?;
+            std::io::read_to_string(stream)
+        };
+        ask().unwrap_or_default()
     }
 }
 
@@ -90,10 +111,7 @@ impl Proxy for Haproxy {
     }
 
     fn is_up(&self, id: u32) -> bool {
-        let Ok(mut stream) = UnixStream::connect(socket(self.part.folder())) else { return false };
-        stream.write_all(b"show stat\n").unwrap();
-        let mut csv = String::new();
-        stream.read_to_string(&mut csv).unwrap();
+        let csv = self.command("show stat");
         let row = csv.lines().find(|row| row.starts_with(&format!("pair,node{id},")));
         // Column 17 is the status, 36 the last check's result. Before the first check, HAProxy assumes
         // that its servers are up.
@@ -123,6 +141,25 @@ fn behind_haproxy_a_frozen_nodes_users_continue_at_the_other_one() {
         assert!(!site.proxy.is_up(1), "HAProxy has found it out and ended the connections");
         site.thaw(1).await;
     });
+}
+
+#[test]
+#[ignore = "needs HAProxy"]
+fn behind_haproxy_connections_from_before_a_reload_leave_a_frozen_node() {
+    behind::<Haproxy>(async |site| {
+        site.proxy.reload().await;
+        site.freeze(1).await;
+        site.thaw(1).await;
+    });
+}
+
+#[test]
+fn every_file_for_haproxy_ends_the_old_process_after_a_reload() {
+    let deploy = Path::new(env!("CARGO_MANIFEST_DIR")).join("deploy");
+    let examples = std::fs::read_dir(deploy.join("haproxy")).unwrap().map(|entry| entry.unwrap().path());
+    for file in examples.chain([deploy.join("kubernetes/lyncpin.yaml")]) {
+        assert!(std::fs::read_to_string(&file).unwrap().contains(" hard-stop-after 2s\n"), "{}", file.display());
+    }
 }
 
 #[test]

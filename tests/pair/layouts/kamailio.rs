@@ -3,7 +3,7 @@
 
 use std::fs;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
-use std::process::Command;
+use std::process::{Command, Output};
 use std::time::Duration;
 
 use futures_util::future::join_all;
@@ -16,7 +16,7 @@ use super::part::{Part, shipped};
 use super::scenario::{Proxy, behind};
 use crate::support::http::Request;
 use crate::support::programs::{Program, require};
-use crate::support::wait::{until, until_async};
+use crate::support::wait::{WAIT, until, until_async};
 
 /// Kamailio distinguishes front ends from nodes by their addresses.
 const FRONT_ENDS: IpAddr = IpAddr::V4(Ipv4Addr::new(127, 0, 0, 2));
@@ -119,8 +119,13 @@ fn behind_kamailio_a_node_is_killed_and_no_user_signs_in_again() {
 
 #[test]
 #[ignore = "needs Kamailio"]
-fn behind_kamailio_a_frozen_nodes_users_continue_at_the_other_one() {
+fn behind_kamailio_a_frozen_nodes_users_continue_at_the_other_one_also_after_a_reload() {
     behind::<Kamailio>(async |site| {
+        let socket = format!("unix:{}", site.proxy.part.folder().join("ctl").display());
+        // Kamailio refuses a reload in its first seconds.
+        let reload = || Command::new("kamcmd").args(["-s", &socket, "dispatcher.reload"]).output().unwrap();
+        let is_done = |reply: Output| reply.status.success() && !reply.stdout.starts_with(b"error");
+        WAIT.every_ms(200).until("it reloads its list", || is_done(reload())).await;
         site.freeze(1).await;
         site.thaw(1).await;
     });
