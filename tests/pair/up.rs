@@ -4,15 +4,20 @@ use std::io::{BufRead, BufReader, Read, Write};
 use std::net::{SocketAddr, TcpStream};
 use std::process::{Child, Command, ExitStatus, Stdio};
 
-use lyncpin::lab::pbx::{PbxLab, PbxOptions};
+use lyncpin::lab::lines::ControlClient;
+use lyncpin::lab::load_generator::{self, LoadGeneratorOptions};
+use lyncpin::lab::pbx::{self, PbxLab, PbxOptions};
+use lyncpin::lab::ports::free_address;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 use tokio::sync::SemaphorePermit;
 
 use crate::support::http::Request;
 use crate::support::load::Load;
-use crate::support::wait::{WAIT, Wait};
-use crate::support::{asterisk, signal};
+use crate::support::pair::Pair;
+use crate::support::voters::{FIRST, Phones, device, run};
+use crate::support::wait::{WAIT, Wait, accept_if};
+use crate::support::{asterisk, signal, size};
 
 const WAIT_FOR_PARTS: Wait = WAIT.every_ms(20).at_most_s(180);
 /// Slower than the rate limit of the API.
@@ -396,6 +401,50 @@ fn a_killed_process_is_started_again() {
     let wrong = up.ask("users", "{\"op\":\"wrong_views\",\"within_ms\":30000}").expect("an answer");
     assert_eq!(wrong["Ok"], json!([]));
     assert!(up.parts().iter().all(|pid| !runs(pid)), "they are new ones");
+}
+
+#[test]
+fn simulated_users_repeat_a_failed_sign_in_and_a_failed_call() {
+    run(async {
+        let phones = Phones::start(1).await;
+        let links = |_| phones.links();
+        let pair = Pair::start_with("wan", 2, false, Some((&links, &|number| number.to_string()))).await;
+        let control = ControlClient::at(free_address().unwrap());
+        tokio::task::spawn_local(load_generator::run(LoadGeneratorOptions {
+            gateway: pair.sip[&1],
+            nodes: Vec::new(),
+            pbx: phones.pbx.control_address().unwrap(),
+            control: control.address(),
+            users: 2,
+            first_extension: FIRST,
+            front_ends: 1,
+            calls: 1,
+        }));
+        let until_status = async |words: &str| {
+            let status = async || control.ask::<Value>(&json!({ "op": "status" })).await.unwrap_or_default();
+            let has_words = async || accept_if(status().await, |status| status.to_string().contains(words));
+            WAIT_FOR_PARTS.until_async(words, has_words).await
+        };
+        until_status("cannot sign in").await;
+        phones.ask(pbx::Request::AddDevices { first: device(1), count: 1 }).await;
+        // The caller waits a minute for this phone to ring.
+        for _ in 0..size(0, 1) {
+            phones.ask(pbx::Request::Dnd { device: device(1), on: true }).await;
+            until_status("a demo call").await;
+            phones.ask(pbx::Request::Dnd { device: device(1), on: false }).await;
+        }
+        assert_eq!(until_status(r#""is_open":true"#).await["Ok"]["signed_in"], 2);
+    });
+}
+
+#[test]
+fn a_node_that_cannot_run_ends_the_start() {
+    let folder = tempfile::tempdir().unwrap();
+    std::fs::write(folder.path().join("data1"), "a file in the place of its folder").unwrap();
+    let mut up = Up::start(&format!("--users 2 --dir {}", folder.path().display()));
+    assert_eq!(up.ended().code(), Some(1));
+    let error = std::io::read_to_string(up.child.stderr.take().unwrap()).unwrap();
+    assert!(error.contains("node1 has exited") && error.contains("see the logs"), "{error}");
 }
 
 #[test]

@@ -32,7 +32,7 @@ pub struct LoadGeneratorStatus {
     pub signed_in: usize,
     /// All have signed in, and their calls are placed.
     pub is_open: bool,
-    /// Why the sign-ins or calls have failed.
+    /// Until then, the last failure of a sign-in or a call. It is repeated.
     pub failed: Option<String>,
     pub wire: Counted,
 }

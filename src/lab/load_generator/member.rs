@@ -1,8 +1,10 @@
 //! One simulated user, with a phone.
 
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use lyncpin_node::client::{RccUser, SignInError, Unanswered, Violation};
+use lyncpin_node::supervision::intensity::Backoff;
 use lyncpin_proto::csta::Failure;
 use parking_lot::Mutex;
 
@@ -11,7 +13,8 @@ use crate::workload::{CallFailure, talk};
 /// Time-out for sign-ins that are refused temporarily and repeated. On a busy machine the quorum or a CTI
 /// link may be missing for a moment.
 const SIGN_IN_TIMEOUT: Duration = Duration::from_secs(30);
-const REFUSED_DELAY: Duration = Duration::from_millis(50);
+/// Repeated sign-ins must leave a busy machine the time to recover.
+const REFUSED: Backoff = Backoff { first_ms: 50, ceiling_ms: 2_000 };
 /// The longest wait for an event of a placed call.
 const CALL_TIMEOUT: Duration = Duration::from_secs(60);
 
@@ -20,6 +23,8 @@ pub struct Member {
     pub device: String,
     /// The dialog at sign-in.
     dialog: Mutex<Dialog>,
+    /// The last sign-in has succeeded.
+    has_signed_in: AtomicBool,
 }
 
 /// Gateway's tag and cross-reference id, which identify a user's dialog and monitor.
@@ -46,7 +51,11 @@ fn is_for_now(reason: &SignInError) -> bool {
 
 impl Member {
     pub fn new(user: RccUser, device: String) -> Self {
-        Self { user, device, dialog: Mutex::default() }
+        Self { user, device, dialog: Mutex::default(), has_signed_in: AtomicBool::new(false) }
+    }
+
+    pub fn has_signed_in(&self) -> bool {
+        self.has_signed_in.load(Ordering::Relaxed)
     }
 
     fn dialog(&self) -> Dialog {
@@ -56,11 +65,14 @@ impl Member {
     pub async fn sign_in(&self) -> Result<(), SignInError> {
         let started_at = Instant::now();
         let mut result = self.user.sign_in().await;
+        let mut refusals = 0;
         while result.as_ref().is_err_and(is_for_now) && started_at.elapsed() < SIGN_IN_TIMEOUT {
-            tokio::time::sleep(REFUSED_DELAY).await;
+            refusals += 1;
+            tokio::time::sleep(REFUSED.delay(refusals)).await;
             result = self.user.sign_in().await;
         }
         *self.dialog.lock() = self.dialog();
+        self.has_signed_in.store(result.is_ok(), Ordering::Relaxed);
         result.map(drop)
     }
 
@@ -70,7 +82,7 @@ impl Member {
     }
 
     pub fn is_to_refresh(&self) -> bool {
-        self.user.refresh_in().is_some_and(|left| left.is_zero())
+        self.has_signed_in() && self.user.refresh_in().is_some_and(|left| left.is_zero())
     }
 
     /// Refreshes the session. If the dialog was refused with 481, the user signs in again, as Lync does.
@@ -78,7 +90,7 @@ impl Member {
     pub async fn refresh(&self) -> Result<(), Unanswered> {
         let refreshed = self.user.refresh().await;
         if !self.user.is_signed_in() || matches!(refreshed, Err(Unanswered::Sip { status: 481, .. })) {
-            // If this fails, the next refresh reports it.
+            // If this fails, the generator repeats it.
             let _ = self.sign_in().await;
         }
         refreshed.map(drop)

@@ -1,4 +1,6 @@
 //! `lyncpin lab office`: users who sign in, keep calls up, and place load and measure it on request of a control port.
+//!
+//! On a busy machine any request may fail. So a sign-in or a first call is repeated until it succeeds.
 
 mod control;
 mod load;
@@ -8,13 +10,13 @@ mod traffic;
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr};
-use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Arc, OnceLock};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use clap::Args;
 use futures_util::future::join_all;
-use futures_util::{StreamExt, TryStreamExt, stream};
+use futures_util::{StreamExt, stream};
 use lyncpin_node::client::{FrontEnd, FrontEndOptions, Phase, RccUser, SignInError};
 use lyncpin_node::runtime::spawn_task;
 use serde::Serialize;
@@ -35,6 +37,9 @@ use super::{balancer, lines};
 
 /// Limit of concurrent sign-ins, refreshes and calls.
 const OPEN_MAX: usize = 512;
+/// Limit of concurrent sign-ins that are repeated. The first ones may have failed because they were too many.
+const REPEATED_MAX: usize = 16;
+const RETRY_DELAY: Duration = Duration::from_secs(1);
 /// Limit of concurrent requests when all users send one. With more, some would wait longer than a client does.
 const IN_FLIGHT_MAX: usize = 10_000;
 /// Idle phones that ring in a drill.
@@ -75,13 +80,13 @@ pub struct LoadGeneratorOptions {
     pub calls: usize,
 }
 
-/// Why the users and their calls could not be set up.
+/// Why a step of the start must be repeated.
 #[derive(Debug, thiserror::Error)]
 enum StartError {
     #[error("a demo user cannot sign in: {0}")]
     SignIn(SignInError),
     #[error(transparent)]
-    Pbx(#[from] io::Error),
+    Pbx(io::Error),
     #[error("a demo call: {0}")]
     Call(CallFailure),
 }
@@ -92,9 +97,9 @@ struct LoadGenerator {
     members: Arc<[Member]>,
     pbx: PbxControl,
     traffic: Arc<TrafficCounter>,
-    /// Users whose first sign-in is done.
-    arrived: Arc<AtomicUsize>,
-    opened: Arc<OnceLock<Result<(), StartError>>>,
+    /// See [`LoadGeneratorStatus::is_open`].
+    is_open: Arc<AtomicBool>,
+    last_failure: Arc<parking_lot::Mutex<Option<StartError>>>,
     load: Arc<Mutex<Option<Load>>>,
     /// Users without a call who take no part in the last load.
     idle: Arc<Mutex<Vec<RccUser>>>,
@@ -174,43 +179,69 @@ impl LoadGenerator {
             members,
             pbx: PbxControl::at(options.pbx),
             traffic,
-            arrived: Arc::default(),
-            opened: Arc::default(),
+            is_open: Arc::default(),
+            last_failure: Arc::default(),
             load: Arc::default(),
             idle: Arc::default(),
         })
     }
 
+    /// Signs the users in and places their calls. Afterwards it repeats each later sign-in that has failed.
     async fn open(self, calls: usize) {
-        let all = stream::iter(self.members.iter()).map(Ok);
-        let signed_in = all.try_for_each_concurrent(OPEN_MAX, |member| self.sign_in(member)).await;
-        let opened = match signed_in {
-            Ok(()) => self.place_calls(calls).await,
-            Err(error) => Err(StartError::SignIn(error)),
-        };
-        // Cannot fail: it is set only here.
-        let _ = self.opened.set(opened);
+        self.sign_in_the_rest(OPEN_MAX).await;
+        while !self.members.iter().all(Member::has_signed_in) {
+            tokio::time::sleep(RETRY_DELAY).await;
+            self.sign_in_the_rest(REPEATED_MAX).await;
+        }
+        while let Err(error) = self.place_calls(calls).await {
+            self.report(StartError::Pbx(error));
+            tokio::time::sleep(RETRY_DELAY).await;
+        }
+        self.is_open.store(true, Ordering::Relaxed);
+        loop {
+            tokio::time::sleep(RETRY_DELAY).await;
+            self.sign_in_the_rest(REPEATED_MAX).await;
+        }
     }
 
-    async fn sign_in(&self, member: &Member) -> Result<(), SignInError> {
-        member.sign_in().await?;
-        self.arrived.fetch_add(1, Ordering::Relaxed);
-        Ok(())
+    fn report(&self, error: StartError) {
+        *self.last_failure.lock() = Some(error);
+    }
+
+    async fn sign_in_the_rest(&self, open_max: usize) {
+        let rest: Vec<&Member> = self.members.iter().filter(|member| !member.has_signed_in()).collect();
+        stream::iter(rest).for_each_concurrent(open_max, |member| self.sign_in(member)).await;
+    }
+
+    async fn sign_in(&self, member: &Member) {
+        if let Err(error) = member.sign_in().await {
+            self.report(StartError::SignIn(error));
+        }
     }
 
     /// Places calls between pairs of users, spread over all users. If a call exists from before a restart of
     /// this process, it continues.
-    async fn place_calls(&self, calls: usize) -> Result<(), StartError> {
+    async fn place_calls(&self, calls: usize) -> io::Result<()> {
         let talking = self.calls_at_pbx().await?;
         let pairs = self.members.len() / 2;
         let apart = (pairs / calls.max(1)).max(1);
         let chosen = self.members.chunks_exact(2).step_by(apart).take(calls);
         let free = chosen.filter(|two| two.iter().all(|member| !talking.contains_key(&member.device)));
-        stream::iter(free)
-            .map(Ok)
-            .try_for_each_concurrent(OPEN_MAX, |two| two[0].call(&two[1]))
-            .await
-            .map_err(StartError::Call)
+        stream::iter(free).for_each_concurrent(OPEN_MAX, |two| self.place_call(&two[0], &two[1])).await;
+        Ok(())
+    }
+
+    async fn place_call(&self, caller: &Member, callee: &Member) {
+        while let Err(error) = caller.call(callee).await {
+            self.report(StartError::Call(error));
+            for member in [caller, callee] {
+                // This replaces a lost session. The next attempt reports any other failure.
+                let _ = member.refresh().await;
+                // The failed attempt may have left a call.
+                self.pbx.hang_up(&member.device, None).await;
+            }
+            tokio::time::sleep(RETRY_DELAY).await;
+        }
     }
 
     /// Refreshes each session in time.
@@ -228,17 +259,15 @@ impl LoadGenerator {
     }
 
     fn status(&self) -> LoadGeneratorStatus {
-        let opened = self.opened.get();
-        LoadGeneratorStatus {
-            signed_in: match opened {
-                // The status is polled often meanwhile, and a count locks every user.
-                None => self.arrived.load(Ordering::Relaxed),
-                Some(_) => self.members.iter().filter(|member| member.user.is_signed_in()).count(),
-            },
-            is_open: matches!(opened, Some(Ok(()))),
-            failed: opened.and_then(|opened| opened.as_ref().err()).map(ToString::to_string),
-            wire: self.traffic.counts(),
+        let wire = self.traffic.counts();
+        if self.is_open.load(Ordering::Relaxed) {
+            let signed_in = self.members.iter().filter(|member| member.user.is_signed_in()).count();
+            return LoadGeneratorStatus { signed_in, is_open: true, failed: None, wire };
         }
+        // The status is polled often meanwhile, so this count locks no user.
+        let signed_in = self.members.iter().filter(|member| member.has_signed_in()).count();
+        let failed = self.last_failure.lock().as_ref().map(ToString::to_string);
+        LoadGeneratorStatus { signed_in, is_open: false, failed, wire }
     }
 
     /// Users who give commands have no call. They come from the end of the list, and users who send requests

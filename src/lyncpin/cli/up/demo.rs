@@ -23,13 +23,15 @@ use lyncpin_proto::csta::LocalState;
 use lyncpin_site::accounts::routes::accounts::AccountView;
 use serde_json::json;
 
+use super::screen::Screen;
 use super::{crm, first_calls};
 use crate::cli::ctl::{Call, Failed, Method, NodeOptions, read};
 
 /// The password of every account. It is no secret: the pair listens on loopback only, and its phones are simulated.
 const PASSWORD: &str = "lyncpin-demo";
 const ACCOUNTS_PATH: &str = "/api/v1/accounts";
-const ACCOUNTS_TIMEOUT: Duration = Duration::from_secs(60);
+/// After this time, the reason for the delay of the accounts is shown.
+const EXPLAIN_AFTER: Duration = Duration::from_secs(60);
 const RETRY_DELAY: Duration = Duration::from_millis(100);
 
 /// A person without Lync.
@@ -146,19 +148,20 @@ list = "full"
     }
 
     /// Returns when both nodes accept the accounts. Restarts parts that end meanwhile.
-    pub async fn add_accounts(&self, pair: &Pair) -> io::Result<()> {
+    pub async fn add_accounts(&self, pair: &Pair, out: &mut Screen<'_>) -> io::Result<()> {
         let started_at = Instant::now();
         let nodes = self.admin_pages;
         loop {
             match spawn_blocking(move || store_accounts(nodes)).await? {
                 Ok(()) => return Ok(()),
-                Err(Failed::Reason(reason)) if started_at.elapsed() > ACCOUNTS_TIMEOUT => {
-                    return Err(io::Error::other(format!("the accounts cannot be added: {reason}")));
+                Err(Failed::Reason(reason)) if started_at.elapsed() > EXPLAIN_AFTER => {
+                    out.show(format!("Adding the accounts; trying again ({reason})"))?;
                 }
                 Err(Failed::Output(error)) => return Err(error),
                 // On a busy machine the quorum may be missing for a moment.
-                Err(_) => pair.restart_the_ended()?,
+                Err(_) => {}
             }
+            pair.restart_the_ended()?;
             tokio::time::sleep(RETRY_DELAY).await;
         }
     }

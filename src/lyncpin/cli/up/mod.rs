@@ -11,6 +11,7 @@ mod report;
 mod run_folder;
 mod screen;
 mod site;
+mod start;
 mod terminal;
 mod trunk;
 mod users;

@@ -6,7 +6,6 @@ use std::net::SocketAddr;
 use std::os::unix::process::CommandExt;
 use std::path::PathBuf;
 use std::process::{Command, ExitCode};
-use std::time::Duration;
 
 use clap::Args;
 use lyncpin_lab::pair::{Addresses, Pair};
@@ -18,14 +17,13 @@ use super::Up;
 use super::run_folder::RunFolder;
 use super::screen::Screen;
 use super::site::{addresses, configure_with};
+use super::start::until_started;
 use super::terminal::Terminal;
 use crate::cli::check_phones::CheckPhones;
 use crate::cli::password;
 
 /// Environment variable with the password, for runs without a password file.
 const PASSWORD_ENV: &str = "LYNCPIN_CTI_PASSWORD";
-/// Time-out for the start of the nodes. On a busy machine the first election takes long.
-const START_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Address of the phone system, and the phones to try.
 #[derive(Debug, Args)]
@@ -186,7 +184,7 @@ impl OwnSite {
         let Addresses { sip: [one, two], admin, .. } = self.addresses;
         let balancer = format!("lab balancer --listen {} --node {one} --node {two}", self.front);
         pair.start_part("balancer", balancer.split(' '))?;
-        if let Err(error) = pair.until_both_serve(START_TIMEOUT).await {
+        if let Err(error) = until_started(&pair).await {
             let logs = self.folder.keep().display();
             return Err(io::Error::other(format!("{error}; see the logs in {logs}")));
         }
@@ -197,18 +195,16 @@ impl OwnSite {
             "\nA pair serves these phones. Admin page: http://{admin}/\nTo try a failure, kill node1 during a call: kill -9 {pid}\n\
              The call continues, and node1 is started again.\n"
         )?;
-        let mut terminal = Terminal::open(&self.phones, self.front, out).await?;
-        let mut ticks = tokio::time::interval(Duration::from_millis(300));
-        loop {
-            tokio::select! {
-                _ = ticks.tick() => pair.restart_the_ended()?,
-                goes_on = terminal.next(out) => {
-                    if !goes_on? {
-                        return Ok(ExitCode::SUCCESS);
-                    }
-                }
-            }
+        let conversation = async {
+            let mut terminal = Terminal::open(&self.phones, self.front, out).await?;
+            while terminal.next(out).await? {}
+            io::Result::Ok(())
+        };
+        tokio::select! {
+            ended = conversation => ended?,
+            failed = pair.keep_running() => failed?,
         }
+        Ok(ExitCode::SUCCESS)
     }
 }
 

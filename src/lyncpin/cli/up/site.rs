@@ -21,6 +21,7 @@ use super::Up;
 use super::demo::Demo;
 use super::run_folder::RunFolder;
 use super::screen::Screen;
+use super::start::until_started;
 use super::trunk::Trunk;
 use super::users::Users;
 
@@ -30,9 +31,12 @@ const FIRST: usize = 100_001;
 const AVAILABLE: u32 = 3_500;
 /// For the progress line: a view must be wrong for this long to count, because an event may still be on its way.
 const GHOST_AFTER: Duration = Duration::from_millis(300);
-const START_TIMEOUT: Duration = Duration::from_secs(60);
+/// A script may wait for the result of `--drill` or `--kills`, so only their start has a limit.
+const TRIAL_START_TIMEOUT: Duration = Duration::from_secs(900);
+/// For a node that such a trial has stopped.
+const RESTART_TIMEOUT: Duration = Duration::from_secs(60);
 /// Added for each user, because a restarted node receives all records.
-const START_TIMEOUT_PER_USER: Duration = Duration::from_millis(2);
+const RESTART_TIMEOUT_PER_USER: Duration = Duration::from_millis(2);
 /// Interval of the progress line during the sign-ins.
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(1);
 
@@ -110,7 +114,9 @@ impl Site {
             trunk,
             demo,
         };
-        match site.begin(options, &links, phones, out).await {
+        let limit = if options.is_trial() { TRIAL_START_TIMEOUT } else { Duration::MAX };
+        let begun = tokio::time::timeout(limit, site.begin(options, &links, phones, out)).await;
+        match begun.unwrap_or_else(|_| Err(io::Error::other("the users have not signed in"))) {
             Ok(()) => Ok(site),
             Err(error) => {
                 Err(io::Error::new(error.kind(), format!("{error}; see the logs in {}", site.keep().display())))
@@ -155,13 +161,13 @@ impl Site {
                 out.show("Starting two nodes and a witness ...".to_owned())?;
             }
             // The sign-ins must work as soon as they are printed.
-            self.until_both_serve().await?;
-            demo.add_accounts(&self.pair).await?;
+            until_started(&self.pair).await?;
+            demo.add_accounts(&self.pair, out).await?;
             out.clear()?;
             demo.print_invitation(self.pid(1), out)?;
         }
         self.print(links, options, out)?;
-        self.until_both_serve().await?;
+        until_started(&self.pair).await?;
         self.until_signed_in(out).await?;
         self.trunk.iter_mut().for_each(Trunk::begin);
         let calls = counted(self.pbx_control.calls().await?.len(), "call");
@@ -219,7 +225,7 @@ impl Site {
     }
 
     pub async fn until_both_serve(&self) -> io::Result<()> {
-        self.pair.until_both_serve(START_TIMEOUT + START_TIMEOUT_PER_USER * self.users_count as u32).await
+        self.pair.until_both_serve(RESTART_TIMEOUT + RESTART_TIMEOUT_PER_USER * self.users_count as u32).await
     }
 
     async fn until_signed_in(&mut self, out: &mut Screen<'_>) -> io::Result<()> {
@@ -227,14 +233,13 @@ impl Site {
         loop {
             // Fails while the process starts or restarts.
             let status = self.users.status().await.unwrap_or_default();
-            match status.failed {
-                Some(reason) => return Err(io::Error::other(reason)),
-                None if status.is_open => return Ok(()),
-                None => {}
+            if status.is_open {
+                return Ok(());
             }
             if reported_at.elapsed() > PROGRESS_INTERVAL {
                 reported_at = Instant::now();
-                out.show(format!("{} of {} users are signed in", status.signed_in, self.users_count))?;
+                let failure = status.failed.map(|reason| format!("; trying again ({reason})")).unwrap_or_default();
+                out.show(format!("{} of {} users are signed in{failure}", status.signed_in, self.users_count))?;
             }
             self.pair.restart_the_ended()?;
             tokio::time::sleep(Duration::from_millis(100)).await;

@@ -2,7 +2,7 @@
 
 use std::io::{self, BufRead, Write};
 use std::net::SocketAddr;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use lyncpin_node::client::{Call, CallView, FrontEnd, FrontEndOptions, Phase, RccUser, Reply, Unanswered};
 use lyncpin_node::runtime::spawn_task;
@@ -23,7 +23,6 @@ Type a phone and what it should do:
 
 /// Limit of typed lines and events that wait to be handled.
 const INPUTS_MAX: usize = 256;
-const SIGN_IN_TIMEOUT: Duration = Duration::from_secs(30);
 /// Pause between two attempts to sign in, and between two checks for a due refresh.
 const PAUSE: Duration = Duration::from_secs(1);
 /// Time-out of one wait for a change. The wait is then repeated.
@@ -83,20 +82,15 @@ impl Terminal {
         let mut users = Vec::new();
         for phone in phones {
             let user = front_end.user(phone.account());
-            let started_at = Instant::now();
             while let Err(error) = user.sign_in().await {
-                if started_at.elapsed() > SIGN_IN_TIMEOUT {
-                    return Err(io::Error::other(format!(
-                        "the user of phone {} cannot sign in: {error}",
-                        phone.number
-                    )));
-                }
+                out.show(format!("Signing phone {} in; trying again ({error})", phone.number))?;
                 tokio::time::sleep(PAUSE).await;
             }
             spawn_task(watch(phone.number.clone(), user.clone(), sender.clone()));
             spawn_task(keep_signed_in(user.clone()));
             users.push((phone.number.clone(), user));
         }
+        out.clear()?;
         // A thread and not a task of the runtime, whose end would wait for the next line.
         let typed = sender.clone();
         std::thread::spawn(move || {
