@@ -7,14 +7,17 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Stdio};
 use std::time::{Duration, Instant};
 
+use lyncpin_node::transport::is_own_address;
 use rustix::fs::{CWD, FileType, Mode, OFlags, mknodat};
 use rustix::process::{Pid, Signal, kill_process};
 
-use super::network::{AddressError, program};
+use super::network::{AddressError, bits, program};
 use crate::pair_address::protocol::{Placement, Rank};
 
 pub(super) const PROGRAM: &str = "keepalived";
 const CONFIG_FILE: &str = "keepalived.conf";
+/// For `ip -batch`: removes the address that a killed keepalived has left. The unit runs it too, after the agent's end.
+const RELEASE_FILE: &str = "release";
 const RANK_FILE: &str = "rank";
 /// With this number in that file, keepalived enters its fault state.
 const FAULT_BONUS: i32 = -254;
@@ -56,6 +59,9 @@ impl Keepalived {
     pub fn start(folder: &Path, instance: Instance, rank: Rank) -> Result<Self, AddressError> {
         write_rank(folder, rank)?;
         fs::write(folder.join(CONFIG_FILE), instance.config(folder))?;
+        let address = instance.placement.address;
+        let release = format!("address delete {address}/{} dev {}\n", bits(address).1, instance.interface);
+        fs::write(folder.join(RELEASE_FILE), release)?;
         let states = create_fifo(&folder.join(STATES_FILE))?;
         let mut command = program(PROGRAM);
         command
@@ -157,6 +163,9 @@ impl Drop for Keepalived {
             // Err: it is gone.
             let _ = self.child.wait();
         }
+        if !is_own_address(self.instance.placement.address) {
+            clear_release_file(&self.folder);
+        }
     }
 }
 
@@ -171,6 +180,18 @@ pub(super) fn stop_orphan(folder: &Path) {
             std::thread::sleep(super::STEP_INTERVAL);
         }
     }
+}
+
+/// If keepalived was killed together with an earlier agent, both nodes would keep the address. This removes it here.
+pub(super) fn release_left_address(folder: &Path) {
+    // It fails if no address was left.
+    let _ = program("ip").arg("-batch").arg(folder.join(RELEASE_FILE)).output();
+    clear_release_file(folder);
+}
+
+fn clear_release_file(folder: &Path) {
+    // Err: `ip` later reports that there is no such address.
+    let _ = fs::write(folder.join(RELEASE_FILE), "");
 }
 
 /// The process that this file names. `None`: also if another process has its number by now.

@@ -151,6 +151,7 @@ impl Agent {
 
     fn run(mut self) {
         keepalived::stop_orphan(&self.folder);
+        keepalived::release_left_address(&self.folder);
         while !self.shared.is_stopping.load(Ordering::Relaxed) {
             let is_lost = self.shared.count_step();
             let latest = *self.shared.latest.lock();

@@ -3,6 +3,7 @@
 use std::io;
 use std::net::{IpAddr, SocketAddr, UdpSocket};
 use std::process::{Command, ExitStatus, Stdio};
+use std::sync::Once;
 use std::time::{Duration, Instant};
 
 use lyncpin_node::transport::DISCARD_PORT;
@@ -10,6 +11,7 @@ use lyncpin_proto::config::is_shareable;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use socket2::{Domain, Socket, Type};
+use tracing::warn;
 
 use super::keepalived;
 use crate::pair_address::protocol::Placement;
@@ -110,11 +112,19 @@ pub(super) fn check_peer(placement: Placement) -> Result<(), AddressError> {
     }
 }
 
-/// `Err`: only if a machine outside the pair answers for the address.
+/// `Err`: only if a machine outside the pair answers for the address. A search that fails harms no user, so it is only
+/// logged, and only once.
 pub(super) fn check_only_holder(placement: Placement) -> Result<(), AddressError> {
+    static LOGGED: Once = Once::new();
     match second_holder(placement) {
         Ok(Some(mac)) => Err(AddressError::SecondHolder { address: placement.address, mac }),
-        _ => Ok(()),
+        Ok(None) => Ok(()),
+        Err(error) => {
+            LOGGED.call_once(|| {
+                warn!(reason = %error, "the search for a second holder was not done; it needs iproute2 5.16 or later");
+            });
+            Ok(())
+        }
     }
 }
 
@@ -235,7 +245,7 @@ fn interface_for(Placement { address, own, peer }: Placement, interfaces: &[Inte
 }
 
 /// An address as a number, and its width.
-fn bits(address: IpAddr) -> (u128, u32) {
+pub(super) fn bits(address: IpAddr) -> (u128, u32) {
     match address {
         IpAddr::V4(address) => (address.to_bits().into(), 32),
         IpAddr::V6(address) => (address.to_bits(), 128),
