@@ -134,7 +134,7 @@ def missing_row_and_corrected_preset(site: Site) -> None:
         assert anna.callers() == [CALLER]
     sign_ins[0].dials_from(site, "5101")
     site.configure(settings(provider, "entra"))
-    at_phone(provider, "anna", "5101")
+    assert at_phone(provider, "anna", "5101").page("GET", "/renewal")["login_hint"] == "anna@contoso.com"
 
 
 def open_users(site: Site) -> Browser:

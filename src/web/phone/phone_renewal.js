@@ -29,7 +29,7 @@ const is_idle = () =>
   !document.querySelector("dialog[open]");
 
 async function check() {
-  const { due_ms, ends_ms, needs_provider } = await fetch_json(RENEWAL);
+  const { due_ms, ends_ms, needs_provider, login_hint } = await fetch_json(RENEWAL);
   const half_ms = ends_ms - due_ms;
   next_check_ms = Math.max(due_ms, now_ms() + Math.min(half_ms / 10, CHECK_MS_MAX));
   // It outlasts its end while the provider is down.
@@ -44,7 +44,7 @@ async function check() {
   if (!is_idle()) return void (has_visit_due = true);
   sessionStorage.setItem(TRIED, String(ends_ms));
   // The provider returns at once, with a code or an error (OpenID Connect Core §3.1.2.1).
-  location.replace(`${url}&prompt=none`);
+  location.replace(`${url}&prompt=none${login_hint ? `&login_hint=${encodeURIComponent(login_hint)}` : ""}`);
 }
 
 /** Call it whenever the node sends its time. Browsers delay the timers of a hidden page. */

@@ -15,6 +15,7 @@ use lyncpin_node::clock::now_ms;
 use lyncpin_node::logging::AUDIT;
 use lyncpin_proto::machine::person_id::Address;
 use lyncpin_proto::machine::personal_phone::{PersonalPhone, PhoneAccount, SIGN_IN_MAX_MS};
+use lyncpin_users::active_directory::NameKind;
 use serde::{Deserialize, Serialize};
 use tracing::info;
 use utoipa::ToSchema;
@@ -24,7 +25,8 @@ use super::identity::Owner;
 use super::state::{PhoneState, Shared};
 use crate::accounts::routes::sign_in::run_detached;
 use crate::phone_page::PhonePage;
-use crate::sign_on::SignOnReturn;
+use crate::sign_on::account::name_kind;
+use crate::sign_on::{SignOn, SignOnReturn};
 
 pub(super) fn declare(table: &mut RouteTable<PhoneState>) {
     table.add(routes!(term), Role::User, Audit::None);
@@ -39,6 +41,9 @@ struct RenewalView {
     ends_ms: u64,
     /// Only another sign-in at the provider of single sign-on renews it.
     needs_provider: bool,
+    /// The name with which this person signs in at the provider, if it is known. A browser may have several accounts there.
+    #[schema(required)]
+    login_hint: Option<String>,
 }
 
 impl RenewalView {
@@ -53,8 +58,16 @@ impl RenewalView {
             proved_ms = proved_ms.max(phone.provided.as_ref().map_or(0, |provided| provided.confirmed_ms));
             ends_ms = ends_ms.min(proved_ms + sign_on.access_ms());
         }
-        Ok(Self { due_ms: proved_ms.midpoint(ends_ms), ends_ms, needs_provider: sign_on.is_some() })
+        let login_hint = sign_on.and_then(|sign_on| login_hint(page, sign_on, owner));
+        Ok(Self { due_ms: proved_ms.midpoint(ends_ms), ends_ms, needs_provider: sign_on.is_some(), login_hint })
     }
+}
+
+/// A mail address is no hint, because the provider may know the account by another name.
+fn login_hint(page: &PhonePage, sign_on: &SignOn, owner: &Owner) -> Option<String> {
+    let binding = page.people.register.address_record(&Address::of(&owner.user)).holder.binding?;
+    let is_log_on_name = matches!(name_kind(sign_on.settings()), NameKind::LogOn) && !binding.name.is_empty();
+    (is_log_on_name && binding.registration == sign_on.registration).then_some(binding.name)
 }
 
 #[derive(Deserialize, ToSchema)]
