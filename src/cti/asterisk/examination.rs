@@ -61,11 +61,8 @@ impl Examination {
     }
 
     /// The link has logged in.
-    pub fn begin(&mut self, missing: &BTreeSet<Module>, side_effects: &[SideEffect], now: Moment) -> Output {
+    pub fn begin(&mut self, missing: &BTreeSet<Module>, now: Moment) -> Output {
         missing.iter().for_each(|module| self.report(Finding::Advice(module.advice().to_owned())));
-        for side_effect in [SideEffect::Redirect, SideEffect::Transfer] {
-            self.report(Finding::Advice(describe(side_effect, side_effects)));
-        }
         let id = check_id(now.0);
         let steps = [("Ringing", ""), ("Answer", ""), ("Wait", "0.1")];
         let (writes, originate) = local_pair(&id, ("Dial", &local_channel("check")), "check", &steps);
@@ -122,6 +119,9 @@ impl Examination {
             self.report(Finding::Advice(WHO_MAY_FORWARD.to_owned()));
         }
         self.report(Finding::Advice(if bills_ring_time { RING_TIME_IS_BILLED } else { CHANNEL_IS_HIDDEN }.to_owned()));
+        for side_effect in [SideEffect::Redirect, SideEffect::Transfer] {
+            self.report(Finding::Advice(describe(side_effect, &planner.link.side_effects)));
+        }
         if !obeys && let Some(plain) = contacts.first() {
             advise(
                 "it is not known to have remote control. While the client holds a call, the phone shows it as active"

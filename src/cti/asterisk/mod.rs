@@ -416,7 +416,7 @@ impl AsteriskDriver {
         match (id, &mut self.examination) {
             (login::LISTED, _) if self.link.read_names || self.survey.is_requested => self.survey.begin(now),
             (login::MODULES_CHECKED, Some(examination)) => {
-                outputs.push(examination.begin(&self.login.missing_modules, &self.link.side_effects, now));
+                outputs.push(examination.begin(&self.login.missing_modules, now));
             }
             _ => {}
         }

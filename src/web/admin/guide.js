@@ -133,6 +133,8 @@ export function show({ service }, cluster, links) {
   is_first_status = false;
   void recovery_key.read();
   by("guide-offer").hidden = !is_new;
+  const is_asterisk = links.length > 0 && links.every((link) => link.address.startsWith("ami"));
+  by("guide-numbers").toggleAttribute("data-asterisk", is_asterisk);
   mark("system", service.links_up > 0);
   mark("balancer", Boolean(service.way_in?.address ?? service.way_in?.check_interval_ms));
   mark("pair", cluster.nodes.length >= 3);

@@ -154,7 +154,7 @@ const USUAL = {
   "phone_page.cert": ["Certificate", "With its chain (PEM). Without one, that of the admin page is used."],
   "phone_page.key": ["Private key"],
   "pair_address.ip": ["Address", "A free one in the network of both nodes, outside the range of DHCP."],
-  "pair_address.rehearsal_day": ["Weekly rehearsal", "Its day, in UTC. By default there is none."],
+  "pair_address.rehearsal_day": ["Weekly rehearsal", "Its day, in UTC."],
   "pair_address.rehearsal_hour_utc": ["Its hour, in UTC", "Choose a quiet one."],
   "sip.fqdn": ["Host name of the pair", "Its name in DNS. Browsers and Lync's static route use it."],
   "sip.listen": ["Listen on", "Such as `mtls://0.0.0.0:5061` or `tcp://0.0.0.0:5060`."],
@@ -304,12 +304,16 @@ const ENTRIES = { cti: "link", pools: "pool", peers: "peer", receivers: "receive
 
 /** @type {Record<string, Record<string, string>>} */
 const CHOICES = {
-  rehearsal_day: Object.fromEntries(
-    ["Monday", "Tuesday", "Wednesday", "Thursday", "Friday", "Saturday", "Sunday"].map((day) => [
-      day.toLowerCase(),
-      day,
-    ]),
-  ),
+  rehearsal_day: {
+    "": "Never",
+    monday: "Monday",
+    tuesday: "Tuesday",
+    wednesday: "Wednesday",
+    thursday: "Thursday",
+    friday: "Friday",
+    saturday: "Saturday",
+    sunday: "Sunday",
+  },
   provider: { entra: "Microsoft Entra ID", adfs: "AD FS", keycloak: "Keycloak", other: "Another one" },
   called_numbers: {
     unknown: "Not known yet",
