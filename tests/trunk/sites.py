@@ -2,19 +2,26 @@
 
 import asyncio
 import ctypes
+import json
 import os
 import re
+import signal
 import ssl
 import subprocess
 from collections.abc import AsyncIterator, Callable, Coroutine
-from contextlib import asynccontextmanager, closing, suppress
+from contextlib import (
+    AbstractAsyncContextManager,
+    asynccontextmanager,
+    closing,
+    suppress,
+)
 from pathlib import Path
 from typing import Any
 
 import network
 from customer import Site
 from guide import NODES, PAIR_ADDRESS, PHONE_SYSTEM, VOTERS
-from standby import INIT, OTHER_NETWORK, Machines
+from standby import INIT, OTHER_NETWORK, PROMISE, Machines
 from waiting import require, until, until_reported
 
 DESK = f"{OTHER_NETWORK}.9"
@@ -25,6 +32,12 @@ PTRACE_ATTACH, WAIT_FOR_THREADS = 16, 0x40000000
 
 def listed(voter: int, *command: str) -> str:
     return subprocess.run([*network.on_machine(voter), *command], check=True, capture_output=True, text=True).stdout
+
+
+def post(url: str, body: dict[str, str], token: str = "") -> Any:
+    """Sends it from node 1."""
+    headers = ["-H", "lyncpin-operator: test", *(["-H", f"Authorization: Bearer {token}"] if token else [])]
+    return json.loads(listed(1, "curl", "--silent", "--insecure", "--noproxy", "*", "--json", json.dumps(body), *headers, url))
 
 
 async def send_requests() -> None:
@@ -45,16 +58,19 @@ async def send_requests() -> None:
 class Sites(Machines):
     token: str
 
+    def admin_page(self) -> AbstractAsyncContextManager[None]:
+        return self.page(8480, "/api/v1/events", self.token)
+
     @asynccontextmanager
-    async def admin_page(self) -> AsyncIterator[None]:
+    async def page(self, port: int, path: str, token: str) -> AsyncIterator[None]:
         """Follows the events from the office, and connects again as the page does."""
         trust, is_open = ssl.create_default_context(cafile=self.folder / "m1/data/pair/authority.pem"), asyncio.Event()
-        request = f"GET /api/v1/events HTTP/1.1\r\nHost: {PAIR_ADDRESS}\r\nAuthorization: Bearer {self.token}\r\n\r\n"
+        request = f"GET {path} HTTP/1.1\r\nHost: {PAIR_ADDRESS}\r\nAuthorization: Bearer {token}\r\n\r\n"
 
         async def follow() -> None:
             while True:
                 with suppress(OSError):
-                    reader, writer = await asyncio.wait_for(asyncio.open_connection(PAIR_ADDRESS, 8480, ssl=trust, local_addr=(DESK, 0)), 2.5)
+                    reader, writer = await asyncio.wait_for(asyncio.open_connection(PAIR_ADDRESS, port, ssl=trust, local_addr=(DESK, 0)), 2.5)
                     with closing(writer):
                         writer.write(request.encode())
                         while line := await asyncio.wait_for(reader.readline(), 5):
@@ -91,13 +107,12 @@ class Sites(Machines):
         _, welcome = await self.set_up(1, *INIT)
         self.joins = [["join", token] for token in re.findall(r"lyncpin join (\S+)", welcome)]
         await self.the_others_join()
-        credentials = f'{{"name": "admin", "password": "{re.findall("Password +(.*)", welcome)[0]}"}}'
-        signed_in = listed(1, "curl", "--silent", "--noproxy", "*", "--json", credentials, "-H", "lyncpin-operator: test", "http://127.0.0.1:8480/api/v1/sign-in")
-        [self.token] = re.findall(r'"token":"(.*?)"', signed_in)
+        credentials = {"name": "admin", "password": re.findall("Password +(.*)", welcome)[0]}
+        self.token = post("http://127.0.0.1:8480/api/v1/sign-in", credentials)["token"]
         await self.until_well(UNTESTED)
 
     async def a_rehearsal_without_clients_proves_nothing(self) -> None:
-        require("not tested: the way from the office" in await self.rehearse(), "it names what it has not tested")
+        require("not tested: the phone page\nnot tested: the admin page" in await self.rehearse(), "it names what it has not tested")
         await self.until_well(UNTESTED)
 
     async def a_standby_without_a_route_to_the_office_fails(self) -> None:
@@ -107,9 +122,20 @@ class Sites(Machines):
         require(network.has_pair_address(1), "the address is back")
         require("no client has tested the way that failed" in await self.rehearse(), "a rehearsal without the page does not end that")
 
-    async def a_page_that_follows_proves_the_standby(self) -> None:
+    async def the_admin_page_proves_nothing_about_the_phone_page(self) -> None:
         network.run(f"ip -n voter2 route add default via {ROUTER}")
+        network.drop(2, "inet", f"ip saddr {DESK} tcp dport 8443")
         async with self.admin_page():
+            output = await self.rehearse()
+        network.run("ip netns exec voter2 nft flush ruleset")
+        require("has passed" in output and re.findall("not tested: (.*)", output) == ["the phone page"], "it names the other page")
+        await self.until_well(f"{UNTESTED} for the phone page:")
+
+    async def a_phone_page_that_follows_completes_the_proof(self) -> None:
+        password = "a-long-secret-4711"
+        post("http://127.0.0.1:8480/api/v1/people", {"name": "Anna", "device": "5101", "password": password}, self.token)
+        token = post(f"https://{PAIR_ADDRESS}:8443/api/v1/phone/sign-in", {"name": "5101", "password": password})["token"]
+        async with self.page(8443, "/api/v1/phone/events", token):
             output = await self.rehearse()
         require("has passed" in output and "not tested" not in output, "it passes")
         await self.until_well("The pair survives")
@@ -118,7 +144,7 @@ class Sites(Machines):
         settings = self.folder / "settings.txt"
         settings.write_text((await self.ctl(1, "config", "show"))[1].replace("[sip]\n", f'[sip]\ntrusted_peers = ["{DESK}"]\n'))
         require(*await self.ctl(1, "config", "apply", str(settings)))
-        await self.until_well("The pair survives")
+        await self.until_well(f"{UNTESTED} for requests from Lync and connections to Lync:")
         standby = 2 if network.has_pair_address(1) else 1
         network.drop(standby, "inet", f"ip saddr {DESK} tcp dport 5065")
         asking = asyncio.create_task(send_requests())
@@ -126,6 +152,7 @@ class Sites(Machines):
             require("Lync was busy, but no request reached it" in await self.rehearse(), "it fails")
             network.run(f"ip netns exec voter{standby} nft flush ruleset")
             require("has passed" in await self.rehearse(), "it passes without the firewall")
+            await self.until_well(f"{UNTESTED} for connections to Lync:")
         finally:
             asking.cancel()
 
@@ -151,7 +178,7 @@ class Sites(Machines):
         require(is_done, f"the import works without the witness: {output}")
         network.run("tc qdisc add dev cable3 root tbf rate 2mbit burst 16k latency 100ms")
         network.plug_in(3)
-        await self.until_verdict(1, "the witness has caught up", lambda verdict: "The pair survives" in verdict["says"])
+        await self.until_verdict(1, "the witness has caught up", lambda verdict: PROMISE in verdict["says"])
 
     async def a_node_whose_session_thread_hangs_gives_way(self) -> None:
         threads = Path(f"/proc/{self.pair.processes[1].pid}/task").iterdir()
@@ -161,6 +188,16 @@ class Sites(Machines):
         require("a thread hangs" in (self.folder / "voter1.log").read_text(), "its log has the reason")
         await self.until_verdict(2, "the other one serves", lambda verdict: "node2 has taken over" in str(verdict["problems"]))
 
+    async def a_new_agent_removes_the_address_of_a_killed_keepalived(self) -> None:
+        await until("node 2 has the address", lambda: network.has_pair_address(2))
+        of_keepalived = [int((self.folder / f"m2/keeper/{name}.pid").read_text()) for name in ("vrrp", "keepalived")]
+        for sent in (signal.SIGSTOP, signal.SIGKILL):
+            for pid in (self.agent_pids[2], *of_keepalived, self.pair.processes[2].pid):
+                os.kill(pid, sent)
+        require(network.has_pair_address(2), "the address is left")
+        await self.start_agent(2)
+        await until("the address is removed", lambda: not network.has_pair_address(2))
+
 
 async def sites(site: Site) -> None:
     machines = Sites(site)
@@ -168,12 +205,14 @@ async def sites(site: Site) -> None:
         machines.a_new_pair_is_untested,
         machines.a_rehearsal_without_clients_proves_nothing,
         machines.a_standby_without_a_route_to_the_office_fails,
-        machines.a_page_that_follows_proves_the_standby,
+        machines.the_admin_page_proves_nothing_about_the_phone_page,
+        machines.a_phone_page_that_follows_completes_the_proof,
         machines.busy_front_ends_must_reach_the_standby,
         machines.a_second_holder_and_a_closed_admin_port_are_named,
         machines.the_connections_of_a_lost_line_are_closed,
         machines.the_witness_catches_up_over_two_megabits,
         machines.a_node_whose_session_thread_hangs_gives_way,
+        machines.a_new_agent_removes_the_address_of_a_killed_keepalived,
     ):
         await site.checks(**{step.__name__: step()})
 

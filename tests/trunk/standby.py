@@ -25,6 +25,7 @@ class Machines:
     def __init__(self, site: Site) -> None:
         self.folder, self.pair = site.folder, site.pair
         self.joins: list[list[str]] = []
+        self.agent_pids: dict[int, int] = {}
 
     def config(self, voter: int) -> Path:
         [config] = (self.folder / f"m{voter}").glob("*.toml")
@@ -43,7 +44,8 @@ class Machines:
         await self.until_verdict(voter, "the machine answers", bool)
 
     async def start_agent(self, node: int) -> None:
-        await self.pair.spawn(node, "keep-address", "--dir", f"{self.folder}/m{node}/keeper")
+        agent = await self.pair.spawn(node, "keep-address", "--dir", f"{self.folder}/m{node}/keeper")
+        self.agent_pids[node] = agent.pid
 
     async def ctl(self, voter: int, *arguments: str) -> tuple[bool, str]:
         return await self.pair.command(voter, "ctl", "--config", str(self.config(voter)), *arguments)

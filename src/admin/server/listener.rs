@@ -24,7 +24,7 @@ use tokio::time::{sleep, timeout};
 
 use super::body_timeout::BodyTimeout;
 use super::connections::{Admitted, Connection, Connections, Standing};
-use super::open_pages::OpenPage;
+use super::open_pages::{OpenPage, Page};
 use super::write_timeout::WriteTimeout;
 use crate::http::response::problem;
 use crate::http::stream::{full, holding};
@@ -137,7 +137,7 @@ impl Client {
         let connection = &self.admitted.connection;
         let in_progress = InProgress::at(connection.clone());
         let is_surplus = *connection.standing().borrow() != Standing::Served;
-        let is_page = OpenPage::is_stream(request.uri().path());
+        let page = self.local.and_then(|local| Page::asking(&request, self.caller.0.ip(), local));
         let mut response = if is_surplus && !HEALTH_CHECKS.contains(&request.uri().path()) {
             let reason = "this port has reached its connections_max; close unused pages, or try again later";
             full(problem(StatusCode::SERVICE_UNAVAILABLE, reason))
@@ -153,8 +153,7 @@ impl Client {
             headers.insert(header::CONNECTION, HeaderValue::from_static("close"));
         }
         let is_stream = response.body().size_hint().exact().is_none();
-        let page = self.local.filter(|_| is_page && is_stream).map(|local| OpenPage::new(self.caller.0.ip(), local));
-        Ok(if is_stream { holding(response, (in_progress, page)) } else { response })
+        Ok(if is_stream { holding(response, (in_progress, page.map(OpenPage::new))) } else { response })
     }
 
     async fn route(&self, request: Request<Incoming>) -> Response {

@@ -3,6 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, SocketAddr};
 
+use axum::http::uri::Authority;
+use axum::http::{Request, header};
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 
@@ -12,24 +14,36 @@ const STREAMS: [&str; 2] = ["/api/v1/events", "/api/v1/phone/events"];
 static OPEN: Mutex<BTreeMap<Page, usize>> = Mutex::new(BTreeMap::new());
 
 /// The pages of one computer at one listener.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Page {
     pub client: IpAddr,
     pub listener: SocketAddr,
+    /// The name or address under which the browser has opened them.
+    #[serde(default)]
+    pub host: String,
+}
+
+impl Page {
+    /// `None`: the request does not ask for the events of a page.
+    pub(super) fn asking<B>(request: &Request<B>, client: IpAddr, listener: SocketAddr) -> Option<Self> {
+        if !STREAMS.contains(&request.uri().path()) {
+            return None;
+        }
+        let authority = Authority::try_from(request.headers().get(header::HOST)?.as_bytes()).ok()?;
+        Some(Self {
+            client: client.to_canonical(),
+            listener: SocketAddr::new(listener.ip().to_canonical(), listener.port()),
+            host: authority.host().trim_matches(['[', ']']).to_owned(),
+        })
+    }
 }
 
 /// Counts as open until it is dropped.
 pub(super) struct OpenPage(Page);
 
 impl OpenPage {
-    pub fn is_stream(path: &str) -> bool {
-        STREAMS.contains(&path)
-    }
-
-    pub fn new(client: IpAddr, listener: SocketAddr) -> Self {
-        let listener = SocketAddr::new(listener.ip().to_canonical(), listener.port());
-        let page = Page { client: client.to_canonical(), listener };
-        *OPEN.lock().entry(page).or_default() += 1;
+    pub fn new(page: Page) -> Self {
+        *OPEN.lock().entry(page.clone()).or_default() += 1;
         Self(page)
     }
 }
@@ -45,5 +59,5 @@ impl Drop for OpenPage {
 }
 
 pub fn open_pages() -> BTreeSet<Page> {
-    OPEN.lock().keys().copied().collect()
+    OPEN.lock().keys().cloned().collect()
 }

@@ -22,10 +22,6 @@ use super::backend::Backend;
 use super::view::health::{Finding, Level, Verdict};
 use super::view::{ClusterView, NodeView, Revert, SeenNode, ServiceView, TroubleView};
 
-const PROMISE: &str = "The pair survives the loss of any one machine.";
-const UNTESTED: &str = "The pair should survive the loss of any one machine, but its failover is untested: run \
-    `lyncpin ctl rehearse` while people use it.";
-
 impl Verdict {
     /// Asks all nodes for their reports.
     pub async fn ask(backend: &dyn Backend) -> Self {
@@ -44,7 +40,7 @@ impl Verdict {
 
 /// Whether the verdict knows no reason why the pair would not survive the loss of any one machine.
 pub fn promises_survival(cluster: &ClusterView) -> bool {
-    [PROMISE, UNTESTED].contains(&Site(cluster).outlook().as_str())
+    Site(cluster).outlook() == way_in::promise(Site(cluster))
 }
 
 fn cluster_of_one(node: &NodeView) -> ClusterView {
@@ -174,10 +170,8 @@ impl<'a> Site<'a> {
             "After a takeover, some users could not telephone.".to_owned()
         } else if self.0.nodes.iter().flat_map(|node| &node.says).any(|node| has_trouble(node, AlertName::DiskFull)) {
             "A machine with a full disk may fail when it is needed.".to_owned()
-        } else if self.any(|service| service.way_in.as_ref().is_some_and(|way| way.is_untested)) {
-            UNTESTED.to_owned()
         } else {
-            PROMISE.to_owned()
+            way_in::promise(self)
         }
     }
 

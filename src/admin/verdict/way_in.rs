@@ -3,9 +3,9 @@
 use lyncpin_proto::text::plural::listed;
 
 use super::Site;
-use crate::view::WayInView;
 use crate::view::health::Finding;
 use crate::view::health::Level::Warn;
+use crate::view::{WayInView, WayView};
 
 /// During a move, both nodes may report the address.
 const MOVE_MS_MAX: u64 = 3_000;
@@ -31,6 +31,31 @@ pub(super) fn holder_sentence(site: Site<'_>) -> String {
         [(name, address)] => format!(" The address {address} is at {name}."),
         _ => String::new(),
     }
+}
+
+/// The summary's sentence about a pair without a known obstacle. It promises only the ways that clients have proven.
+pub(super) fn promise(site: Site<'_>) -> String {
+    // A node before version 0.7.0 lists no ways.
+    let reports = ways(site).map(|(_, way_in)| way_in).filter(|way_in| way_in.is_untested);
+    let Some(report) = reports.max_by_key(|way_in| way_in.ways.len()) else {
+        return "The pair survives the loss of any one machine.".to_owned();
+    };
+    let untested: Vec<String> = report.ways.iter().filter_map(WayView::untested_text).collect();
+    let proven: Vec<&str> = report.ways.iter().filter(|way| way.is_proven()).map(|way| way.name.as_str()).collect();
+    let mut says = "The pair should survive the loss of any one machine, but its failover is untested".to_owned();
+    if !untested.is_empty() {
+        says += &format!(" for {}", listed(&untested));
+    }
+    says += ": run `lyncpin ctl rehearse`";
+    if report.address.is_none() {
+        // A rehearsal does not make a balancer move its connections.
+        says += ", and drain each node in turn,";
+    }
+    says += " while people use it.";
+    if !proven.is_empty() {
+        says += &format!(" It is proven for {}.", listed(&proven));
+    }
+    says
 }
 
 pub(super) fn findings(site: Site<'_>) -> Vec<Finding> {

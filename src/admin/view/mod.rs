@@ -159,10 +159,38 @@ pub struct WayInView {
     /// The time between the last two of these requests.
     #[schema(required)]
     pub check_interval_ms: Option<u64>,
-    /// No rehearsal or takeover has shown yet that the standby serves real clients.
+    /// One of the `ways` is not proven.
     #[serde(default)]
     #[schema(required)]
     pub is_untested: bool,
+    /// The configured ways between clients and nodes. Empty with fewer than three machines, and before version 0.7.0.
+    #[serde(default)]
+    #[schema(required)]
+    pub ways: Vec<WayView>,
+}
+
+/// A way between clients and nodes. It is proven when it has worked with real clients at both nodes.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct WayView {
+    /// Such as "the phone page".
+    pub name: String,
+    /// The nodes at which it has not worked yet.
+    pub untested_at: Vec<String>,
+}
+
+impl WayView {
+    pub fn is_proven(&self) -> bool {
+        self.untested_at.is_empty()
+    }
+
+    /// Its name, with the node if only one is untested. `None`: it is proven.
+    pub fn untested_text(&self) -> Option<String> {
+        match self.untested_at.as_slice() {
+            [] => None,
+            [node] => Some(format!("{} at {node}", self.name)),
+            _ => Some(self.name.clone()),
+        }
+    }
 }
 
 /// A node's user list, for comparison with another node.

@@ -148,7 +148,7 @@ impl Feature for PairAddress {
             held_for_ms: self.held_since.lock().map(|since| ms(since.elapsed())),
             unchecked_for_ms: ms(checks.none_for),
             check_interval_ms: checks.interval.map(ms),
-            is_untested: false,
+            ..WayInView::default()
         });
     }
 }

@@ -2,22 +2,61 @@
 
 use std::fs;
 
-use serde_json::json;
-use ureq::Agent;
+use serde_json::{Value, json};
 use ureq::tls::{Certificate, RootCerts, TlsConfig};
+use ureq::{Agent, Body};
 
 use super::machine::{Machine, POLL, tokens_in, unused_address};
 use super::{Callers, add_phones};
 use crate::layouts::part::Part;
 use crate::support::pair::answers;
 use crate::support::programs::{Program, require};
+use crate::support::signal;
 use crate::support::voters::{PATIENCE, run};
+
+const EVENTS: &str = "/api/v1/events";
+
+/// A client that trusts only this authority.
+fn browser(authority: &str) -> Agent {
+    let roots = RootCerts::new_with_certs(&[Certificate::from_pem(authority.as_bytes()).unwrap()]);
+    let config = Agent::config_builder().tls_config(TlsConfig::builder().root_certs(roots).build());
+    config.proxy(None).timeout_global(Some(PATIENCE)).build().into()
+}
+
+/// Opens a route of the admin API at `host`. A stream stays open until the result is dropped.
+async fn open(host: &str, path: &str, node: &Machine) -> Body {
+    let agent = browser(&node.read("data/pair/authority.pem"));
+    let bearer = format!("Bearer {}", node.read("admin-token").trim());
+    let open = async || {
+        let request = agent.get(format!("https://{host}:8480{path}")).header("Authorization", &bearer);
+        tokio::task::spawn_blocking(|| request.call()).await.unwrap()
+    };
+    POLL.until_async("the admin page opens", open).await.into_body()
+}
+
+/// HAProxy prefers the first node for the admin page, and a rehearsal does not change that.
+async fn the_admin_page_is_proven_only_through_the_balancer(name: &str, first: &Machine, second: &Machine) {
+    let until_says = async |words: &str| {
+        first.until("/api/v1/health", |verdict| verdict["says"].to_string().contains(words)).await;
+    };
+    let _pages = [open(name, EVENTS, first).await, open(&second.address.to_string(), EVENTS, second).await];
+    POLL.until_async("a rehearsal passes", async || first.try_to_operate(&["ctl", "rehearse"]).await).await;
+    until_says("untested for the phone page, the admin page at node2").await;
+    first.operate(&["ctl", "drain"]).await;
+    let has_moved = async || {
+        let node = open(name, "/api/v1/node", second).await.read_to_string().unwrap();
+        serde_json::from_str::<Value>(&node).unwrap()["name"] == "node2"
+    };
+    POLL.until_async("the balancer leads to the second node", has_moved).await;
+    let _moved = open(name, EVENTS, second).await;
+    first.operate(&["ctl", "undrain"]).await;
+    until_says("It is proven for the admin page").await;
+    until_says("untested for the phone page").await;
+}
 
 /// Waits until both pages load from `name`, with a certificate for it from `authority`.
 async fn pages_load(name: &str, authority: &str) {
-    let roots = RootCerts::new_with_certs(&[Certificate::from_pem(authority.as_bytes()).unwrap()]);
-    let config = Agent::config_builder().tls_config(TlsConfig::builder().root_certs(roots).build());
-    let agent: Agent = config.proxy(None).timeout_global(Some(PATIENCE)).build().into();
+    let agent = browser(authority);
     for port in [8480, 8443] {
         let load = async || {
             let request = agent.get(format!("https://{name}:{port}/"));
@@ -49,7 +88,7 @@ fn one_address_serves_both_pages_and_sip_down_to_the_last_node() {
         let start_haproxy = |text: String| {
             let file = second.path("haproxy.cfg");
             fs::write(&file, text).unwrap();
-            let arguments = ["-db", "-n", "100", "-f", file.to_str().unwrap()].map(str::to_owned);
+            let arguments = ["-W", "-db", "-n", "100", "-f", file.to_str().unwrap()].map(str::to_owned);
             Part::start("haproxy", tempfile::tempdir().unwrap(), |_| arguments.to_vec())
         };
         // The silence of the second node counts from here, which also gives the witness time to see that the name works.
@@ -64,11 +103,17 @@ fn one_address_serves_both_pages_and_sip_down_to_the_last_node() {
         assert!(verdict["says"].as_str().unwrap().contains("some users could not telephone"), "{verdict}");
         first.until_problem("way_in/node3").await;
 
-        let _haproxy = start_haproxy(printed);
+        let haproxy = start_haproxy(printed);
         first.until("/api/v1/health", |verdict| verdict["headline"] == "All is well").await;
         pages_load(&name, &authority).await;
         POLL.until_async("SIP is answered", async || answers((address, 5065).into()).await).await;
+        the_admin_page_is_proven_only_through_the_balancer(&name, &first, &second).await;
         let callers = Callers::sign_in(address).await;
+
+        signal(haproxy.pid().unwrap(), "USR2");
+        POLL.until("no connection stays with the process before the reload", || callers.front_end.flows().is_empty())
+            .await;
+        callers.continue_at(address).await;
 
         first.kill();
         pages_load(&name, &authority).await;

@@ -5,7 +5,7 @@ use std::net::SocketAddr;
 use lyncpin::client::{FrontEnd, FrontEndOptions, RccUser};
 use lyncpin::lab::pbx::Request;
 use lyncpin::lab::ports::free_address;
-use serde_json::Value;
+use serde_json::{Value, json};
 use tokio::net::TcpListener;
 
 use super::talk;
@@ -147,17 +147,23 @@ fn a_rehearsal_moves_no_user_until_the_nodes_reach_the_front_end_and_then_needs_
 
         front_end.listen(TcpListener::bind(address).await.unwrap());
         let passed = rehearse(&pair, 1).await;
-        assert!(passed["untested"].to_string().contains("from Lync to the standby"), "{passed}");
+        assert_eq!(passed["untested"], json!(["requests from Lync at node2"]));
+        let (untested, proven) = ("untested for requests from Lync at node2:", "It is proven for connections to Lync.");
+        until_verdict(&pair, 3, |verdict| verdict.contains(untested) && verdict.contains(proven)).await;
+
+        users[0].use_flow(front_end.connect(pair.sip[&2]).await.unwrap());
+        insist(&users[0], async || users[0].refresh().await).await;
         until_verdict(&pair, 3, |verdict| verdict.contains("The pair survives")).await;
     });
 }
 
 #[test]
-fn undelivered_events_are_a_problem_and_a_takeover_that_serves_clients_is_a_test() {
+fn undelivered_events_are_a_problem_and_a_takeover_proves_only_the_way_that_clients_took() {
     run(async {
         let mut pair = Pair::start(2).await;
         let (users, front_end, address) = behind_a_firewall(&mut pair).await;
         sign_in_at_node_1(&pair, &users, &front_end).await;
+        until_verdict(&pair, 3, |verdict| verdict.contains("untested for requests from Lync at node2")).await;
         pair.kill(1);
         pair.ask_pbx(Request::Ring { device: device(0), from: None }).await;
         let problem = format!("front end 127.0.0.1 at port {}, so the events of 1 session wait", address.port());
@@ -165,6 +171,7 @@ fn undelivered_events_are_a_problem_and_a_takeover_that_serves_clients_is_a_test
         front_end.connect(pair.sip[&2]).await.unwrap();
         insist(&users[0], async || users[0].refresh().await).await;
         pair.restart(1).await;
-        until_verdict(&pair, 3, |verdict| verdict.contains("The pair survives")).await;
+        let (untested, proven) = ("untested for connections to Lync:", "It is proven for requests from Lync.");
+        until_verdict(&pair, 3, |verdict| verdict.contains(untested) && verdict.contains(proven)).await;
     });
 }

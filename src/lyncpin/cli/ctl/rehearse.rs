@@ -24,7 +24,8 @@ pub(super) fn run(call: &Call, as_json: bool, out: &mut impl Write) -> Result<()
         match call.get(PATH).and_then(read::<RehearsalView>) {
             Ok(view) if view.is_running => answered_at = Instant::now(),
             // The node is starting.
-            Ok(view) if view == RehearsalView::default() && answered_at.elapsed() < SILENCE_MAX => {}
+            Ok(view)
+                if view.passed_at_ms.is_none() && view.failure.is_none() && answered_at.elapsed() < SILENCE_MAX => {}
             Err(_) if answered_at.elapsed() < SILENCE_MAX => {}
             ended => break ended?,
         }

@@ -15,7 +15,6 @@ use lyncpin_node::actor::node::recent_attempts::is_own_client;
 use lyncpin_node::actor::record;
 use lyncpin_node::runtime::run_blocking;
 use lyncpin_node::store::part_of;
-use lyncpin_proto::config::Config;
 use lyncpin_proto::machine::dialog::Dialog;
 use lyncpin_proto::machine::effect::NextHop;
 use lyncpin_proto::machine::session::Session;
@@ -24,28 +23,12 @@ use tokio::io::AsyncReadExt;
 use tokio::time::timeout;
 
 use crate::pair_address::PairAddress;
-use crate::pair_address::port_test::has_front_ends;
 use crate::setup::host_and_port;
 
 /// Those with the most sessions are tested.
 const FRONT_ENDS_MAX: usize = 64;
 /// With TLS 1.3, a front end rejects a certificate only after the handshake has ended here.
 const REJECTION_TIME: Duration = Duration::from_millis(300);
-
-/// A way on which clients reach a node.
-#[derive(Clone, Copy, PartialEq, Serialize, Deserialize)]
-pub(super) enum Way {
-    Page { port: u16 },
-    Lync,
-}
-
-impl Way {
-    pub fn all_of(config: &Config) -> Vec<Self> {
-        let pages =
-            config.phone_page.listen.iter().chain(&config.admin.listen).map(|one| Self::Page { port: one.port });
-        pages.chain(has_front_ends(config).then_some(Self::Lync)).collect()
-    }
-}
 
 /// The clients at one node.
 #[derive(Default, Serialize, Deserialize)]
@@ -91,17 +74,11 @@ impl Clients {
             lync_requests: way_in.node.hops.front_ends.requests.load(Ordering::Relaxed),
         }
     }
-
-    pub fn have_taken(&self, way: Way) -> bool {
-        match way {
-            Way::Page { port } => self.pages.iter().any(|page| page.listener.port() == port),
-            Way::Lync => self.is_reached_by_lync,
-        }
-    }
 }
 
 /// Connects to the front ends of both nodes' sessions. Sessions that then move here test the way of their events.
-pub(super) async fn reach_front_ends(node: &Arc<Node>) -> Result<(), NotDone> {
+/// Returns the number of front ends.
+pub(super) async fn reach_front_ends(node: &Arc<Node>) -> Result<usize, NotDone> {
     let reading = node.clone();
     let hops = run_blocking(move || front_ends(&reading)).await;
     let reach = async |hop: NextHop| {
@@ -109,8 +86,9 @@ pub(super) async fn reach_front_ends(node: &Arc<Node>) -> Result<(), NotDone> {
         connect(node, hop).await.map_err(|error| NotDone::failed(Unreachable { address, error }))
     };
     try_join_all(Vec::from_iter(hops.iter().cloned().map(reach))).await?;
+    let count = hops.len();
     node.hops.front_ends.begin_tests(hops);
-    Ok(())
+    Ok(count)
 }
 
 async fn connect(node: &Node, hop: NextHop) -> io::Result<()> {

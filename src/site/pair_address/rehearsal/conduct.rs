@@ -13,7 +13,8 @@ use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 use tokio::time::{Instant, sleep};
 
-use super::clients::{Clients, FrontEnd, Way, reach_front_ends};
+use super::clients::{Clients, FrontEnd, reach_front_ends};
+use super::ways::Way;
 use super::{Failure, Rehearsal, Roles};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
@@ -24,22 +25,21 @@ const RETURN_PATIENCE: Duration = Duration::from_secs(15);
 /// A front end connects only for a request. If it has sent one in each of these seconds, it is expected at the standby.
 const BUSY_SECONDS: usize = 3;
 
-#[derive(Clone)]
-pub(super) struct Passed {
-    pub waited_ms: u64,
-    /// At least one real client was served by the standby.
-    pub has_served: bool,
-    pub untested: Vec<String>,
-}
-
 impl Rehearsal {
     /// Carries out one step at this node. The answer is a `Result` of what the step returns.
     pub async fn answer(&self, step: RehearsalStep) -> Value {
         match step {
-            RehearsalStep::ReachFrontEnds => json!(reach_front_ends(&self.way_in.node).await),
-            RehearsalStep::ListClients => json!(Ok::<_, NotDone>(Clients::here(&self.way_in))),
+            RehearsalStep::ReachFrontEnds => json!(self.test_way_to_lync().await),
+            RehearsalStep::ListClients => json!(Ok::<_, NotDone>(self.observe_clients().await)),
             RehearsalStep::MoveUsers { is_return } => json!(self.move_users(is_return).await),
         }
+    }
+
+    async fn test_way_to_lync(&self) -> Result<(), NotDone> {
+        if reach_front_ends(&self.way_in.node).await? > 0 {
+            self.store_successes(&[Way::ToLync]).await;
+        }
+        Ok(())
     }
 
     /// `judged`: the node that fails the rehearsal if this step fails.
@@ -56,7 +56,8 @@ impl Rehearsal {
         self.ask(node, RehearsalStep::ListClients, node).await
     }
 
-    pub(super) async fn conduct(&self, Roles { serving, standby }: &Roles) -> Result<Passed, Failure> {
+    /// Returns the longest wait of a user in milliseconds.
+    pub(super) async fn conduct(&self, Roles { serving, standby }: &Roles) -> Result<u64, Failure> {
         // The move of an address resets connections, so the way back needs new ones too.
         for node in [standby, serving] {
             self.ask::<()>(node, RehearsalStep::ReachFrontEnds, node).await?;
@@ -64,30 +65,31 @@ impl Rehearsal {
         let has_address = self.way_in.address.is_some();
         let is_lync_busy = has_address && self.is_lync_busy_at(serving).await?;
         let before = self.clients_at(serving).await?;
-        let mut missing = if has_address { before.pages.clone() } else { BTreeSet::new() };
+        let mut missing = if has_address { before.pages } else { BTreeSet::new() };
         let there = self.serve_at_standby(serving, standby, &mut missing, is_lync_busy).await;
         let back = self.ask::<u64>(standby, RehearsalStep::MoveUsers { is_return: true }, serving).await;
-        let ((there_ms, clients), back_ms) = (there?, back?);
+        let waited_ms = there?.max(back?);
         let mut closed = missing.clone();
         self.await_pages(serving, &mut closed, RETURN_PATIENCE).await;
-        if let Some(Page { client, listener }) = missing.difference(&closed).next() {
+        if let Some(Page { client, listener, .. }) = missing.difference(&closed).next() {
             let pages = counted(missing.len() - closed.len(), "page");
             let cause = format!(
                 "{pages} could not reach it, such as from {client} to {listener}; check its firewall and routes"
             );
-            return Err(Failure { way: Some(Way::Page { port: listener.port() }), ..Failure::new(standby, cause) });
+            let blocked_ways = missing.difference(&closed).filter_map(|page| self.ways.taken_by(page)).collect();
+            return Err(Failure { blocked_ways, ..Failure::new(standby, cause) });
         }
-        if let Some(Failure { node, cause, way: Some(way) }) = self.stored().blocked
-            && has_address
-            && self.ways.contains(&way)
-            && !(if node == *standby { &clients } else { &before }).have_taken(way)
-        {
-            return Err(Failure::new(&node, format!("no client has tested the way that failed before, when {cause}")));
+        let results = self.stored().ways;
+        for node in [standby, serving] {
+            // Without an address, a rehearsal leads no client to that node.
+            if has_address && let Some(cause) = results.cause_of_block(node) {
+                return Err(Failure::new(
+                    node,
+                    format!("no client has tested the way that failed before, when {cause}"),
+                ));
+            }
         }
-        let has_served = !clients.pages.is_empty()
-            || clients.is_reached_by_lync
-            || clients.front_ends.iter().any(|one| one.status.is_some());
-        Ok(Passed { waited_ms: there_ms.max(back_ms), has_served, untested: self.untested(&clients, closed.len()) })
+        Ok(waited_ms)
     }
 
     async fn is_lync_busy_at(&self, node: &str) -> Result<bool, Failure> {
@@ -109,22 +111,21 @@ impl Rehearsal {
         standby: &str,
         missing: &mut BTreeSet<Page>,
         is_lync_busy: bool,
-    ) -> Result<(u64, Clients), Failure> {
+    ) -> Result<u64, Failure> {
         let requests = self.clients_at(standby).await?.lync_requests;
         let moving = self.ask::<u64>(serving, RehearsalStep::MoveUsers { is_return: false }, standby);
         let following = async { Ok(self.await_pages(standby, missing, PATIENCE).await) };
         let (moved_ms, followed) = tokio::try_join!(moving, following)?;
         let until = Instant::now() + PATIENCE;
         loop {
-            let mut clients = self.clients_at(standby).await?;
-            clients.is_reached_by_lync |= clients.lync_requests > requests;
+            let clients = self.clients_at(standby).await?;
             let unreached = (is_lync_busy && clients.lync_requests == requests).then(|| {
                 let cause = "Lync was busy, but no request reached it; check its firewall and routes".to_owned();
-                Failure { way: Some(Way::Lync), ..Failure::new(standby, cause) }
+                Failure { blocked_ways: vec![Way::FromLync], ..Failure::new(standby, cause) }
             });
             let unanswered = clients.front_ends.iter().find_map(failure_of).map(|cause| Failure::new(standby, cause));
             match unreached.or(unanswered) {
-                None => return Ok((moved_ms.max(followed.as_millis() as u64), clients)),
+                None => return Ok(moved_ms.max(followed.as_millis() as u64)),
                 Some(failure) if Instant::now() > until => return Err(failure),
                 Some(_) => sleep(POLL_INTERVAL).await,
             }
@@ -144,28 +145,6 @@ impl Rehearsal {
             }
         }
         waited
-    }
-
-    fn untested(&self, clients: &Clients, closed_pages: usize) -> Vec<String> {
-        let mut untested = Vec::new();
-        if closed_pages > 0 {
-            untested.push(format!("{} that arrived at neither node again", counted(closed_pages, "page")));
-        } else if clients.pages.is_empty() {
-            let reason = match self.way_in.address {
-                Some(_) => "no page was open at the pair's address",
-                None => "no balancer has led a page there",
-            };
-            untested.push(format!("the way from the office to the standby, because {reason}"));
-        }
-        for FrontEnd { address, .. } in clients.front_ends.iter().filter(|one| !one.is_asked) {
-            untested.push(format!("events for {address}, because none of its sessions with keep-alives has moved"));
-        }
-        if clients.front_ends.is_empty() && self.ways.contains(&Way::Lync) {
-            untested.push("the ways to and from Lync, because no client was signed in".to_owned());
-        } else if !clients.front_ends.is_empty() && !clients.is_reached_by_lync {
-            untested.push("the way from Lync to the standby, because no front end has sent a request there".to_owned());
-        }
-        untested
     }
 }
 

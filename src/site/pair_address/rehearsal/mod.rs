@@ -4,24 +4,26 @@
 
 mod clients;
 mod conduct;
+mod ways;
 
 use std::convert::Infallible;
-use std::net::IpAddr;
-use std::ops::Range;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use lyncpin_admin::feature::{Context, Feature};
+use lyncpin_admin::view::WayView;
 use lyncpin_admin::{
     AdminCommand, ClusterView, Done, NodeView, NotDone, ServiceView, TroubleView, Verdict, promises_survival,
 };
-use lyncpin_cluster::raft::Role;
 use lyncpin_node::history::{Entry, Kind};
 use lyncpin_node::store::kinds::RecordType;
-use lyncpin_node::store::site::Edit;
+use lyncpin_node::store::site::{Edit, EditError};
 use lyncpin_node::store::{Incarnation, RecordBody};
 use lyncpin_node::supervision::spec::ChildSpec;
+use lyncpin_node::transport::is_own_address;
 use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::config::Cluster;
 use lyncpin_proto::text::plural::counted;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
@@ -30,15 +32,14 @@ use tokio::time::{Instant, sleep};
 use tracing::{debug, warn};
 use utoipa::ToSchema;
 
-use self::clients::{Clients, Way};
-use self::conduct::Passed;
+use self::clients::Clients;
+use self::ways::{Way, WayResults, Ways};
 use super::PairAddress;
 
 const KEY: &str = RecordType::Rehearsal.prefix();
 const HOUR_MS: u64 = 3_600_000;
-const POLL_INTERVAL: Duration = Duration::from_secs(5);
-/// By then, undelivered events have been reported.
-const TAKEOVER_JUDGED_MS: Range<u64> = 5_000..60_000;
+/// A page that stays open for this long proves its way.
+const POLL_INTERVAL: Duration = Duration::from_secs(2);
 /// A rehearsal whose result could not be stored blocks the next one for this long.
 const LENGTH_MS_MAX: u64 = 5 * 60_000;
 /// Users may be without service meanwhile.
@@ -56,7 +57,7 @@ pub struct RehearsalView {
     pub passed_at_ms: Option<u64>,
     /// The longest wait of a user in that one: for a page to arrive, or for the address and a session to move.
     pub waited_ms: u64,
-    /// What that one could not test, each with the reason.
+    /// The ways that no client has proven yet, each with its nodes.
     #[serde(default)]
     #[schema(required)]
     pub untested: Vec<String>,
@@ -65,6 +66,7 @@ pub struct RehearsalView {
     pub failure: Option<String>,
 }
 
+/// Version 0.6.0 has stored one proof for all ways. It is not read, because it does not show which way had worked.
 #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 struct Stored {
@@ -73,32 +75,23 @@ struct Stored {
     running_at: Option<Incarnation>,
     passed_at_ms: Option<u64>,
     waited_ms: u64,
-    untested: Vec<String>,
     failure: Option<Failure>,
-    /// The last failure with a way. No rehearsal passes until a client has taken that way.
-    blocked: Option<Failure>,
-    /// In this layout, a standby has served real clients.
-    proven: Option<Layout>,
-}
-
-/// A test of the failover says nothing about another address, or about a node that was replaced or moved.
-#[derive(Clone, PartialEq, Serialize, Deserialize)]
-struct Layout {
-    address: Option<IpAddr>,
-    nodes: Vec<(u64, String)>,
+    ways: WayResults,
 }
 
 impl RecordBody for Stored {
     const KIND: u8 = RecordType::Rehearsal as u8;
 }
 
+/// Why a rehearsal has not passed.
 #[derive(Clone, PartialEq, Serialize, Deserialize)]
 struct Failure {
     /// The node that should have served.
     node: String,
     cause: String,
-    /// The way on which clients could not reach it.
-    way: Option<Way>,
+    /// The ways on which clients could not reach it. They are stored in [`WayResults`].
+    #[serde(skip)]
+    blocked_ways: Vec<Way>,
 }
 
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
@@ -132,7 +125,9 @@ struct Roles {
 pub struct Rehearsal {
     way_in: Arc<PairAddress>,
     name: String,
-    ways: Vec<Way>,
+    ways: Ways,
+    /// [`Clients::lync_requests`] at the last look.
+    lync_requests: AtomicU64,
     /// Since Monday, in UTC.
     weekly_hour: Option<u32>,
     /// Set by [`Rehearsal::begin`], for the task.
@@ -147,8 +142,12 @@ impl Feature for Rehearsal {
 
     /// Runs after [`PairAddress`] has described the way in.
     fn describe(&self, service: &mut ServiceView) {
-        if self.is_untested() {
+        let ways = self.way_views();
+        if !ways.iter().all(WayView::is_proven) {
             service.way_in.get_or_insert_default().is_untested = true;
+        }
+        if let Some(way_in) = &mut service.way_in {
+            way_in.ways = ways;
         }
     }
 
@@ -165,8 +164,16 @@ impl Feature for Rehearsal {
 impl Rehearsal {
     pub fn new(context: &Context<'_>, way_in: Arc<PairAddress>) -> Self {
         let weekly_hour = context.config.pair_address.rehearsal_hour_of_week();
-        let ways = Way::all_of(context.config);
-        Self { way_in, name: context.node_name(), ways, weekly_hour, next: Mutex::default(), begun: Notify::new() }
+        let ways = Ways::new(context.config, way_in.pair.status().id);
+        Self {
+            way_in,
+            name: context.node_name(),
+            ways,
+            lync_requests: AtomicU64::new(0),
+            weekly_hour,
+            next: Mutex::default(),
+            begun: Notify::new(),
+        }
     }
 
     pub(super) fn view(&self) -> RehearsalView {
@@ -176,7 +183,8 @@ impl Rehearsal {
             Some(_) if !is_running => Some("the last rehearsal was interrupted, because its node stopped".to_owned()),
             _ => stored.failure.as_ref().map(Failure::text),
         };
-        let Stored { passed_at_ms, waited_ms, untested, .. } = stored;
+        let untested = self.way_views().iter().filter_map(WayView::untested_text).collect();
+        let Stored { passed_at_ms, waited_ms, .. } = stored;
         RehearsalView { is_running, passed_at_ms, waited_ms, untested, failure }
     }
 
@@ -218,63 +226,90 @@ impl Rehearsal {
             let next = self.next.lock().take();
             if let Some(roles) = next {
                 self.record(&roles.standby, self.conduct(&roles).await).await;
-            } else if self.has_passed_a_takeover() && self.is_untested() {
-                self.change(|stored| Stored { proven: Some(self.layout()), ..stored }).await;
             }
+            self.observe_clients().await;
         }
     }
 
-    async fn record(&self, standby: &str, result: Result<Passed, Failure>) {
+    /// `result`: the longest wait of a user in milliseconds.
+    async fn record(&self, standby: &str, result: Result<u64, Failure>) {
         self.way_in.node.history.record(match &result {
-            Ok(Passed { waited_ms, .. }) => {
+            Ok(waited_ms) => {
                 Entry::new(Kind::Node, format!("{standby} passed a rehearsal; users waited at most {waited_ms} ms"))
             }
             Err(failure) => Entry::problem(Kind::Node, failure.text()),
         });
-        let (passed_at_ms, running_at) = (Some(self.now_ms()), None);
-        self.change(|stored| match result.clone() {
-            Ok(Passed { waited_ms, has_served, untested }) => {
-                let proven = has_served.then(|| self.layout()).or(stored.proven);
-                Stored { running_at, passed_at_ms, waited_ms, untested, proven, failure: None, blocked: None, ..stored }
+        let now_ms = self.now_ms();
+        let end = |stored: &mut Stored| {
+            stored.running_at = None;
+            stored.failure = result.clone().err();
+            match &result {
+                Ok(waited_ms) => (stored.passed_at_ms, stored.waited_ms) = (Some(now_ms), *waited_ms),
+                Err(failure) => {
+                    stored.ways.forget_successes(&failure.node);
+                    for way in &failure.blocked_ways {
+                        stored.ways.block(&failure.node, *way, &failure.cause);
+                    }
+                }
             }
-            Err(failure) => {
-                let blocked = failure.way.map(|_| failure.clone()).or(stored.blocked);
-                Stored { running_at, failure: Some(failure), blocked, proven: None, ..stored }
-            }
-        })
-        .await;
-    }
-
-    async fn change(&self, change: impl Fn(Stored) -> Stored + Send + Sync) {
-        let edit =
-            |stored: Option<&Stored>| Ok::<_, Infallible>(Edit::Put(change(stored.cloned().unwrap_or_default())));
-        if let Err(error) = self.way_in.node.records.edit(KEY, edit).await {
+        };
+        if let Err(error) = self.change(end).await {
             warn!(reason = %error, "the result of a test of the failover is not stored");
         }
     }
 
-    fn layout(&self) -> Layout {
-        let nodes = self.way_in.pair.status().voters.into_iter().filter(|(_, voter)| voter.role == Role::Data);
-        Layout { address: self.way_in.address, nodes: nodes.map(|(id, voter)| (id, voter.address)).collect() }
+    async fn change(&self, change: impl Fn(&mut Stored) + Send + Sync) -> Result<(), EditError<Infallible>> {
+        let edit = |stored: Option<&Stored>| {
+            let mut stored = stored.cloned().unwrap_or_default();
+            change(&mut stored);
+            Ok(Edit::Put(stored))
+        };
+        self.way_in.node.records.edit(KEY, edit).await
     }
 
-    fn is_untested(&self) -> bool {
-        self.way_in.pair.machines().len() >= 3 && self.stored().proven != Some(self.layout())
-    }
-
-    /// Whether this node has lately taken the users of the other one, with the address, and serves real clients.
-    fn has_passed_a_takeover(&self) -> bool {
-        let (way_in, now) = (&self.way_in, self.way_in.node.clock.now());
-        let has_taken_over = way_in.node.last_takeover.last().is_some_and(|last| {
-            let is_of_other = last.to == self.name && last.from.is_some_and(|from| from != self.name);
-            !last.is_planned && is_of_other && TAKEOVER_JUDGED_MS.contains(&now.ms_from(last.at))
-        });
-        let is_new = |since: Instant| since.elapsed() < Duration::from_millis(TAKEOVER_JUDGED_MS.end);
-        if !has_taken_over || (way_in.address.is_some() && !way_in.held_since.lock().is_some_and(is_new)) {
-            return false;
+    /// Lists the clients of this node, and stores the ways that they have taken.
+    async fn observe_clients(&self) -> Clients {
+        let clients = Clients::here(&self.way_in);
+        let has_new_requests =
+            self.lync_requests.swap(clients.lync_requests, Ordering::Relaxed) < clients.lync_requests;
+        let mut worked = Vec::new();
+        // The clients of a node without the pair's address have come on another way, or have already left.
+        if self.way_in.address.is_none_or(is_own_address) {
+            worked.extend(clients.pages.iter().filter_map(|page| self.ways.taken_by(page)));
+            if clients.is_reached_by_lync || has_new_requests {
+                worked.push(Way::FromLync);
+            }
         }
-        let clients = Clients::here(way_in);
-        (clients.is_reached_by_lync || !clients.pages.is_empty()) && way_in.node.hops.front_ends.unreached().is_empty()
+        self.store_successes(&worked).await;
+        clients
+    }
+
+    /// Commits only if a result changes.
+    async fn store_successes(&self, worked: &[Way]) {
+        if !self.has_failover() || self.way_in.node.serves_alone {
+            return;
+        }
+        let before = self.stored().ways;
+        let mut after = before.clone();
+        self.ways.update(&mut after, worked);
+        if after != before
+            && let Err(error) = self.change(|stored| self.ways.update(&mut stored.ways, worked)).await
+        {
+            debug!(reason = %error, "the ways of this node's clients are not stored");
+        }
+    }
+
+    fn has_failover(&self) -> bool {
+        self.way_in.pair.machines().len() >= 3
+    }
+
+    fn way_views(&self) -> Vec<WayView> {
+        if !self.has_failover() {
+            return Vec::new();
+        }
+        let nodes = self.way_in.pair.machines().into_iter().filter(|machine| !machine.is_witness);
+        let names: Vec<String> = nodes.map(|node| Cluster::voter_name(node.number)).collect();
+        self.ways.views(self.stored().ways, &names)
     }
 
     /// One half of a rehearsal: gives the address and the users to the other node. Returns how long they waited, in
@@ -341,7 +376,7 @@ impl Rehearsal {
 
 impl Failure {
     fn new(node: &str, cause: String) -> Self {
-        Self { node: node.to_owned(), cause, way: None }
+        Self { node: node.to_owned(), cause, blocked_ways: Vec::new() }
     }
 
     fn text(&self) -> String {
@@ -418,6 +453,18 @@ mod tests {
         let sunday_ms = 1_704_596_400_000;
         let times = [sunday_ms - 1, sunday_ms + HOUR_MS - 1, sunday_ms + HOUR_MS, sunday_ms + 24 * HOUR_MS];
         assert_eq!(times.map(|now_ms| start_of(6 * 24 + 3, now_ms)), [None, Some(sunday_ms), None, None]);
+    }
+
+    #[test]
+    fn the_record_of_version_0_6_keeps_its_result_and_proves_no_way() {
+        let failure = serde_json::json!({ "node": "node2", "cause": "a firewall", "way": { "Page": { "port": 443 } } });
+        let record = serde_json::json!({
+            "began_at_ms": 9, "running_at": null, "passed_at_ms": 7, "waited_ms": 300, "untested": ["Lync"],
+            "failure": failure, "blocked": failure, "proven": { "address": null, "nodes": [[1, "10.0.0.1:7400"]] },
+        });
+        let stored: Stored = serde_json::from_value(record).unwrap();
+        assert_eq!((stored.passed_at_ms, stored.waited_ms, stored.ways), (Some(7), 300, WayResults::default()));
+        assert_eq!(stored.failure.unwrap().text(), "node2 failed the rehearsal: a firewall");
     }
 
     #[test]
