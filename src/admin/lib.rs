@@ -11,7 +11,7 @@
 //! | `page` | the files of both pages |
 //! | `backend` | the traits that a node implements |
 //! | `metrics` | the Prometheus text, and the metrics of the core |
-//! | `verdict` | whether all is well |
+//! | `verdict` | whether all is well, and whether a machine may stop |
 //! | `http` | error responses, bodies, streams, limits, masking |
 //! | `auth` | tokens, passwords, lock-out |
 //! | `backend_slot` | the active backend |
@@ -59,7 +59,7 @@ pub use self::routes::Api;
 pub use self::routes::log_level::{LogLevelRequest, LogLevelView};
 pub use self::server::{AdminServer, StartError, check_certificate, check_secret};
 pub use self::verdict::phones::missing_links;
-pub use self::verdict::promises_survival;
+pub use self::verdict::{promises_survival, stop};
 pub use self::view::backup::{BackupView, RestoredView, SkippedView};
 pub use self::view::figures::Figures;
 pub use self::view::health::{Finding, Level, RefusedPhoneView, RefusedPhonesView, Verdict};

@@ -5,6 +5,7 @@
 //! | feature | holds |
 //! |---|---|
 //! | [`setup`], [`pair_address`], [`page_certificate`] | joining machines, their one address, and the pages' certificate |
+//! | [`turn`] | which machine may stop or apply settings next |
 //! | [`accounts`], [`phone_check`] | who may sign in; the tests of links and phones |
 //! | [`people`], [`settings`] | which person has each address; the site's stored settings |
 //! | [`sign_on`] | single sign-on by OpenID Connect |
@@ -25,3 +26,4 @@ pub mod phone_page;
 pub mod settings;
 pub mod setup;
 pub mod sign_on;
+pub mod turn;

@@ -5,18 +5,7 @@
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 package=${1:-target/lyncpin.deb}
-case ${2:-13} in
-    12) suite=bookworm ;;
-    13) suite=trixie ;;
-    *) echo "$0: the release of Debian is 12 or 13" >&2 && exit 2 ;;
-esac
-# The containers reach no mirror, so they already have the packages that ours depends on or recommends.
-system=$PWD/target/debian-$suite
-if [ ! -e "$system" ]; then
-    rm -rf "$system.new"
-    debootstrap --variant=minbase --include=systemd,systemd-sysv,dbus,ca-certificates,iproute2,keepalived,procps "$suite" "$system.new" >/dev/null
-    mv "$system.new" "$system"
-fi
+system=$(tests/setup/debian.sh "${2:-13}")
 booted='n1 n2 w'
 unbooted=site
 # shellcheck source=tests/setup/machines.sh

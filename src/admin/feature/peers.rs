@@ -36,6 +36,16 @@ pub enum PeerRequest {
     Rehearsal(RehearsalStep),
     /// Answered with the results of the services at each link.
     Services,
+    /// Answered with a `Result<(), NotDone>`.
+    Turn(TurnRequest),
+}
+
+/// A change of the pair's turn to stop. `process` identifies the process that is to stop.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum TurnRequest {
+    Take { process: u64, hold_s: u64 },
+    End { process: u64 },
 }
 
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]

@@ -3,10 +3,10 @@
 use lyncpin_proto::alert_name::AlertName;
 use lyncpin_proto::text::plural::listed;
 
-use super::Site;
+use super::{Site, stop};
 use crate::view::health::Finding;
 use crate::view::health::Level::{Bad, Warn};
-use crate::view::{DrainedView, SeenNode, ServiceView};
+use crate::view::{SeenNode, ServiceView};
 
 pub(super) const RESTORE_QUORUM: &str = "start the missing machines, or check the network between them";
 
@@ -48,10 +48,10 @@ fn machine_finding(site: Site<'_>, node: &SeenNode) -> Option<Finding> {
                 if is_behind { format!("{patience}. Otherwise, {RESTORE_QUORUM}") } else { RESTORE_QUORUM.to_owned() };
             ("no_quorum", format!("{} does not reach a quorum", node.label()), remedy)
         }
+        Some(service) if stop::is_drained(service) && site.any(|other| other.is_ready) => {
+            return Some(drained(site, name));
+        }
         Some(service) if !service.is_ready => {
-            if let Some(view) = site.0.drained.as_ref().filter(|view| view.can_be_stopped == *name) {
-                return Some(drained(site, view));
-            }
             let remedy = if service.is_draining {
                 "wait until it is empty, or undrain it"
             } else {
@@ -88,19 +88,22 @@ fn successors<'a>(site: Site<'a>, missing: &str) -> Vec<&'a str> {
     site.nodes_where(|service| service.is_ready)
 }
 
-fn drained(site: Site<'_>, view: &DrainedView) -> Finding {
-    let DrainedView { can_be_stopped: name, served_by } = view;
+fn drained(site: Site<'_>, name: &str) -> Finding {
     let id = format!("drained/{name}");
-    if has_spare(site) {
-        let remedy = format!("do not stop {served_by}. If you do not stop {name}, undrain it");
+    if let Some(view) = stop::stoppable_node(site.0) {
+        let remedy = format!("do not stop {}. If you do not stop {name}, undrain it", view.served_by);
         return Finding::new(Warn, id, view.to_string(), remedy);
     }
-    let message = format!("{name} is drained, but stopping it {}", site.next_loss());
-    Finding::new(Warn, id, message, "keep it running until three machines answer, or undrain it")
+    Finding::new(
+        Warn,
+        id,
+        stop::judge(site.0, name).after_drain_of(name),
+        "keep it running until that is fixed, or undrain it",
+    )
 }
 
 /// Two nodes without a witness never have a spare vote. They rely on serving alone.
-fn has_spare(site: Site<'_>) -> bool {
+pub(super) fn has_spare(site: Site<'_>) -> bool {
     let may_serve_alone = site.nodes_where(|service| service.may_serve_alone);
     site.0.spare_failures > 0 || (site.0.nodes.len() == 2 && may_serve_alone.len() == 2)
 }

@@ -8,6 +8,7 @@ mod reasons;
 mod reverts;
 mod runbook;
 mod steps;
+pub mod stop;
 #[cfg(test)]
 mod tests;
 mod way_in;
@@ -86,7 +87,7 @@ impl<'a> Site<'a> {
             problems,
             sessions,
             calls: self.services().map(|(_, service)| service.calls).sum(),
-            node_to_upgrade: self.node_to_upgrade(),
+            node_to_upgrade: stop::stoppable_node(self.0).map(|node| node.can_be_stopped),
         }
     }
 
@@ -173,11 +174,5 @@ impl<'a> Site<'a> {
         } else {
             way_in::promise(self)
         }
-    }
-
-    fn node_to_upgrade(self) -> Option<String> {
-        let name = &self.0.drained.as_ref()?.can_be_stopped;
-        // Its own drain is always one of the reasons.
-        (self.0.ready_for_upgrade.reasons.len() <= 1).then(|| name.clone())
     }
 }

@@ -29,11 +29,19 @@ pub(super) fn depends_on_one_node(site: Site<'_>) -> bool {
 
 /// Whether a node has no link that answers to one of the phone systems.
 pub(super) fn lacks_a_system(site: Site<'_>) -> bool {
-    let is_silent = |service: &ServiceView, link: &LinkView| {
-        let mut own = links(service).filter(|own| own.system == link.system);
-        link.is_silent && own.all(|own| own.is_silent || service.links_down.contains(&own.name))
-    };
-    site.any(|service| links(service).any(|link| !reaches(service, link) || is_silent(service, link)))
+    site.any(|service| links(service).any(|link| !gets_answers(service, link)))
+}
+
+/// The names of a node's links whose phone system answers it, and not the other node.
+pub(super) fn links_only_at<'a>(node: &'a ServiceView, other: &ServiceView) -> Vec<&'a str> {
+    let only_here = links(node).filter(|link| gets_answers(node, link) && !gets_answers(other, link));
+    only_here.map(|link| link.name.as_str()).collect()
+}
+
+/// Whether any link to the phone system of `link` is up and not silent.
+fn gets_answers(service: &ServiceView, link: &LinkView) -> bool {
+    let Some(own) = &service.link_states else { return reaches(service, link) };
+    own.iter().any(|own| own.system == link.system && !own.is_silent && !service.links_down.contains(&own.name))
 }
 
 fn links(service: &ServiceView) -> impl Iterator<Item = &LinkView> {

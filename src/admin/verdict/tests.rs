@@ -1,10 +1,10 @@
 use lyncpin_proto::alert_name::AlertName;
 
 use super::*;
-use crate::view::{DrainedView, LinkView, Readiness, WayInView};
+use crate::view::{LinkView, WayInView};
 
 /// Two nodes with a link to each of two phone systems, and a witness.
-fn pair() -> ClusterView {
+pub(super) fn pair() -> ClusterView {
     let link = |name: &str| LinkView { name: name.into(), system: Some(name.into()), ..LinkView::default() };
     let link_states = Some(vec![link("pbx1"), link("pbx2")]);
     let service = ServiceView { is_ready: true, sessions: 2, links: 2, links_up: 2, link_states, ..Default::default() };
@@ -18,7 +18,7 @@ fn pair() -> ClusterView {
     ClusterView { nodes, spare_failures: 1, ..ClusterView::default() }
 }
 
-fn pair_with(ids: &[usize], change: impl Fn(&mut ServiceView)) -> ClusterView {
+pub(super) fn pair_with(ids: &[usize], change: impl Fn(&mut ServiceView)) -> ClusterView {
     let mut cluster = pair();
     for id in ids {
         change(cluster.nodes[id - 1].says.as_mut().unwrap().service.as_mut().unwrap());
@@ -129,19 +129,19 @@ fn a_drained_node_may_be_stopped_only_while_the_witness_answers() {
     let mut cluster = pair_with(&[1], |service| {
         service.is_ready = false;
         service.is_draining = true;
+        service.sessions = 0;
     });
-    cluster.drained = Some(DrainedView { can_be_stopped: "node1".into(), served_by: "node2".into() });
-    cluster.ready_for_upgrade = Readiness::of(vec!["node1: it is draining".into()]);
     assert_eq!(problems(&cluster), ["WARNING node1 can be stopped now; node2 serves its users"]);
-    assert_eq!(Site(&cluster).node_to_upgrade().as_deref(), Some("node1"));
+    assert_eq!(Site(&cluster).verdict().node_to_upgrade.as_deref(), Some("node1"));
 
     cluster.nodes[2].says = None;
     cluster.spare_failures = 0;
-    cluster.ready_for_upgrade.reasons.push("the witness does not answer".into());
-    let expected =
-        ["WARNING node1 is drained, but stopping it would stop the pair", "WARNING the witness does not answer"];
+    let expected = [
+        "WARNING node1 is drained, but must not be stopped: the witness does not answer",
+        "WARNING the witness does not answer",
+    ];
     assert_eq!(problems(&cluster), expected);
-    assert_eq!(Site(&cluster).node_to_upgrade(), None);
+    assert_eq!(Site(&cluster).verdict().node_to_upgrade, None);
 }
 
 #[test]
@@ -157,7 +157,7 @@ fn a_certificate_warns_two_weeks_before_it_is_critical() {
     assert_eq!(problems(&cluster), expected);
 }
 
-fn with_trouble(mut cluster: ClusterView, id: usize, what: &str, says: &str) -> ClusterView {
+pub(super) fn with_trouble(mut cluster: ClusterView, id: usize, what: &str, says: &str) -> ClusterView {
     let trouble = TroubleView { what: what.into(), says: says.into(), remedy: "fix it".into() };
     cluster.nodes[id - 1].says.as_mut().unwrap().troubles.push(trouble);
     cluster

@@ -275,7 +275,7 @@ pub struct ClusterView {
     pub spare_failures: usize,
     pub ready_for_switchover: Readiness,
     pub ready_for_upgrade: Readiness,
-    /// `None`: no node is empty after a drain, or no other node serves.
+    /// `None`: no node is empty after a drain, or that node must not be stopped.
     #[serde(default)]
     #[schema(required)]
     pub drained: Option<DrainedView>,
@@ -484,7 +484,7 @@ pub struct Done {
     #[serde(default)]
     #[schema(required)]
     pub pause_max_ms: Option<u64>,
-    /// Set after a drain that left no session behind.
+    /// Set after a drain that left no session behind, if the node may stop.
     #[serde(default)]
     #[schema(required)]
     pub drained: Option<DrainedView>,

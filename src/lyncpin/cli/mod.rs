@@ -35,6 +35,7 @@ use std::process::ExitCode;
 use clap::error::{ContextKind, ContextValue};
 use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 
+use self::ctl::prepare_stop::PrepareStop;
 use self::users::questions::QuestionCommand;
 
 /// Control desk phones from Lync or a browser. Users stay signed in when a node fails.
@@ -124,8 +125,10 @@ pub enum Command {
 
 /// All commands of the program: those of [`Cli`], which is frozen, and the later ones.
 fn program() -> clap::Command {
-    let extend = |command: clap::Command| {
-        if command.get_name() == "users" { QuestionCommand::augment_subcommands(command) } else { command }
+    let extend = |command: clap::Command| match command.get_name() {
+        "users" => QuestionCommand::augment_subcommands(command),
+        "ctl" => command.subcommand(PrepareStop::command()),
+        _ => command,
     };
     Cli::command().mut_subcommands(extend).subcommands([contacts::Contacts::command(), link::Link::command()])
 }
@@ -141,6 +144,9 @@ pub fn run_program() -> std::io::Result<ExitCode> {
     if let Some(matches) = matches.subcommand_matches("link") {
         let command = link::Link::from_arg_matches(matches).unwrap_or_else(|error| error.exit());
         return command.run(&mut std::io::stdout(), &mut std::io::stderr());
+    }
+    if let Some(status) = matches.subcommand_matches("ctl").and_then(PrepareStop::run) {
+        return status;
     }
     let later = matches.subcommand_matches("users").and_then(QuestionCommand::run);
     later.unwrap_or_else(|| run(Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit())))

@@ -18,6 +18,7 @@ use lyncpin_site::phone_page;
 use lyncpin_site::settings;
 use lyncpin_site::setup;
 use lyncpin_site::sign_on;
+use lyncpin_site::turn;
 use lyncpin_trunk as trunk;
 use lyncpin_users as users;
 
@@ -31,6 +32,7 @@ pub(crate) static API: Api = Api {
         pair_address::routes::declare,
         page_certificate::routes::declare,
         settings::routes::declare,
+        turn::routes::declare,
         users::routes::declare,
         phone_check::routes::declare,
         backup::routes::declare,

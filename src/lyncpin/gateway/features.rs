@@ -25,6 +25,7 @@ use lyncpin_site::phone_page::{InnerFrontEnd, PhoneChoices};
 use lyncpin_site::settings::{NodeSettings, Settings};
 use lyncpin_site::setup::feature::Setup;
 use lyncpin_site::sign_on::SignOn;
+use lyncpin_site::turn::StopTurn;
 use lyncpin_trunk::feature::{Listeners, Trunk};
 use lyncpin_trunk::machine::AnsweredInLync;
 use lyncpin_users::UserList;
@@ -83,6 +84,7 @@ impl Features {
         let pair_address = all.add_if_on(PairAddress::new(context));
         all.add_if_on(pair_address.clone().map(|way_in| Rehearsal::new(context, way_in)));
         let settings = all.add(Settings::new(context, settings, &users.list, &phone_check, pair_address.clone()));
+        all.add_if_on(StopTurn::new(context));
         let sign_on = all.add_if_on(SignOn::new(context));
         let phone_page = all.add(PhoneChoices::new(context, &users, &accounts, &people, sign_on, inner_front_end));
         all.add(SiteTokens::new(context.node));

@@ -19,7 +19,6 @@ mod number_trial;
 mod peers;
 mod rollout;
 pub mod routes;
-mod turn;
 pub(super) mod versions;
 pub mod view;
 mod visitors;

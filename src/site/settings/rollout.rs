@@ -13,14 +13,13 @@ use lyncpin_proto::config::site::{ConfigFile, Merged, Version};
 use tokio::time::{Instant, sleep};
 
 use super::node_settings::{Failure, NodeSettings};
-use super::{Settings, turn, versions};
+use super::{Settings, versions};
+use crate::turn::{self, BALANCER_DELAY};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 const FILE_INTERVAL: Duration = Duration::from_secs(1);
 /// A version that cannot be used is tried again after this time: its key may have arrived.
 const RETRY_DELAY: Duration = Duration::from_secs(1);
-/// A load balancer needs this long to use a node again. Only then may the other node leave.
-const BALANCER_DELAY: Duration = Duration::from_secs(3);
 /// Older changes are not rolled back: a node that returns after a week must not undo that week.
 const ROLLBACK_WITHIN_MS: u64 = 10 * 60_000;
 
@@ -48,7 +47,7 @@ impl Settings {
             if self.node.links.are_awaited(self.node.clock.now()) {
                 ready_since = Instant::now();
             }
-            if ready_since.elapsed() > BALANCER_DELAY && turn::is_at(records, &self.name) {
+            if ready_since.elapsed() > BALANCER_DELAY {
                 turn::pass_on(records, &self.name).await;
             }
             let in_use = settings.in_use();
@@ -72,7 +71,7 @@ impl Settings {
                     settings.set_in_use(next).await;
                 }
                 key_in_use = Some(record.key);
-            } else if turn::take(records, &self.name).await
+            } else if turn::take_for_settings(records, &self.name).await
                 && versions::newest_record(records).is_some_and(|newest| newest.key == record.key)
             {
                 let message = format!("stops and starts its parts for version {} of the settings", next.version.number);

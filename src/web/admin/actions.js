@@ -87,7 +87,7 @@ function choices_of(cluster, own) {
             text: `${other} takes over ${sessions}, one by one. Calls continue, and users stay signed in. Each session pauses for a few milliseconds.`,
           },
           {
-            text: `${own} then accepts no users until you let it accept users again. You may stop ${own} then, but not ${other}.`,
+            text: `${own} then accepts no users until you let it accept users again. The result shows whether you may stop ${own}. Do not stop ${other}.`,
           },
           {
             text: `Until then ${other} is alone: its loss would stop the service. If it is lost or stopped, the drain ends by itself.`,
@@ -185,7 +185,8 @@ async function execute() {
       await sleep(MOVE_MS);
       return send(method, path, body);
     });
-    outcome("ok", done ?? (use ?? done_words)(answer));
+    const must_keep_running = method === "POST" && path.endsWith("/drain") && !answer.drained;
+    outcome(must_keep_running ? "bad" : "ok", done ?? (use ?? done_words)(answer));
     by("confirm-yes").hidden = true;
   } catch (error) {
     outcome("bad", error_text(error, "Not done"));

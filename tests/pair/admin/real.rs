@@ -105,8 +105,6 @@ fn calls_refusals_a_broken_users_file_and_a_start_without_a_quorum_are_reported(
         let (says, remedy) = (trouble["says"].as_str().unwrap(), trouble["remedy"].as_str().unwrap());
         assert!(says.contains("the last good one with 4 users") && says.contains("line 6"), "{trouble:#}");
         assert!(remedy.contains("check-config"), "{trouble:#}");
-        let upgrade = &status["cluster"]["ready_for_upgrade"];
-        assert!(upgrade["is_so"] == false && upgrade["reasons"].to_string().contains("users file"), "{upgrade:#}");
         assert_eq!(pair.metric(1, "lyncpin_input_broken{input=\"users_file\"}"), 1.0);
         assert!(
             pair.count_logged(1, "starting with the last good copy") > 0 && pair.count_logged(1, "csv_fields") == 0
@@ -129,10 +127,7 @@ fn calls_refusals_a_broken_users_file_and_a_start_without_a_quorum_are_reported(
         let status = pair.until_status(1, differ).await;
         let says = status["cluster"]["troubles"][0]["says"].as_str().unwrap();
         assert!(says.contains("node1 has 4 users, node2 has 5 users"), "{says}");
-        assert_eq!(
-            (&status["node"]["troubles"], &status["cluster"]["ready_for_upgrade"]["is_so"]),
-            (&json!([]), &json!(false))
-        );
+        assert_eq!(status["node"]["troubles"], json!([]));
         intrude(pair.sip_address(1)).await;
         for asked in [1, 2, 3] {
             let refusals = pair.until_ctl(asked, &["refusals"], |refusals| refusals[0].is_object()).await;
@@ -223,8 +218,9 @@ fn the_history_of_both_nodes_is_shown_by_either_and_commands_reach_the_other_one
     });
 }
 
+/// A node starts with the last good copy, so its stop makes nothing worse.
 #[test]
-fn a_broken_users_file_forbids_an_upgrade() {
+fn a_broken_users_file_is_no_obstacle_to_an_upgrade() {
     run(async {
         let pair = Pair::start(2).await;
         let is_ready = |status: &Value| status["cluster"]["ready_for_upgrade"]["is_so"] == true;
@@ -232,8 +228,7 @@ fn a_broken_users_file_forbids_an_upgrade() {
         let file = pair.folder().join("users.csv");
         std::fs::write(&file, std::fs::read_to_string(&file).unwrap() + "x\n").unwrap();
         assert!(!pair.ctl(1, &["reload"]).await.0);
-        let status = pair.until_status(1, |status| !is_ready(status)).await;
-        assert!(status["cluster"]["ready_for_upgrade"]["reasons"].to_string().contains("users file"), "{status:#}");
+        pair.until_status(1, |status| is_ready(status) && status["node"]["troubles"][0]["what"] == "users_file").await;
         pair.stop();
     });
 }

@@ -9,6 +9,7 @@ mod handover;
 mod icws;
 mod lookouts;
 mod operator;
+mod prepare_stop;
 mod presence;
 mod questions;
 mod rehearsal;

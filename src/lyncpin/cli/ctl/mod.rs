@@ -7,6 +7,7 @@ mod check;
 mod config;
 mod crm_token;
 mod history;
+pub(super) mod prepare_stop;
 mod recover;
 mod rehearse;
 pub(super) mod restore;
@@ -64,7 +65,7 @@ Examples:
   lyncpin ctl history alice --since 24h    what happened to her since yesterday
   lyncpin ctl trace alice --pcap FILE      her SIP and CSTA messages, and a file for Wireshark
   lyncpin ctl log-level debug --for 10m    log more for a while
-  lyncpin ctl drain                        before this node is stopped: moves its users
+  lyncpin ctl prepare-stop && reboot       waits until this machine may stop, and moves its users
   lyncpin ctl config apply site.toml       change the settings of both nodes
   lyncpin ctl backup pair.bak              save settings, accounts, users and sessions
   lyncpin ctl account add grace --role operator    asks for her password
@@ -95,7 +96,7 @@ pub enum What {
     /// Follow one user's SIP and CSTA live, numbers masked.
     Trace(Trace),
     History(History),
-    /// Before a stop of this node: move its users to the other node, accept no new ones, and fail health checks.
+    /// Move this node's users to the other node, accept no new ones, and fail health checks. Before a stop, use prepare-stop.
     Drain,
     /// Accept users again after a drain.
     Undrain,

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
+use lyncpin_admin::stop::{self, Stop};
 use lyncpin_admin::{
     AdminCommand, Backend, ClusterView, Done, DrainEndedView, DrainedView, NotDone, Refusal, SeenNode, ServiceView,
 };
@@ -15,6 +16,7 @@ use lyncpin_node::actor::tasks::has_panicked;
 use lyncpin_node::runtime::spawn_task;
 use lyncpin_node::store::cluster_node::ClusterNode;
 use lyncpin_proto::text::plural::counted;
+use lyncpin_site::turn::StopTurn;
 use parking_lot::Mutex;
 use tracing::warn;
 
@@ -133,6 +135,9 @@ impl NodeBackend {
             _ => {
                 takes_users(&self.node, true);
                 self.drain_state.set_ended(None);
+                if let Ok(turn) = (self as &dyn Backend).feature::<StopTurn>() {
+                    turn.give_back().await;
+                }
                 Ok(Done::new("takes users again"))
             }
         }
@@ -260,8 +265,27 @@ impl NodeBackend {
                 all,
             ));
         }
+        if self.drain_state.is_stopping() {
+            return Ok(summary(format!("{name} is being stopped"), all));
+        }
+        let judged = self.judge_stop(pair).await;
+        if judged != Stop::Harmless {
+            return Ok(summary(judged.after_drain_of(name), all));
+        }
         let drained = DrainedView { can_be_stopped: name.clone(), served_by: successor };
         Ok(Done { drained: Some(drained.clone()), ..summary(drained.to_string(), all) })
+    }
+
+    /// Judges a stop of this node. The leadership has just moved, so a machine may lack its lease for a moment.
+    async fn judge_stop(&self, pair: &ClusterNode) -> Stop {
+        let started_at = Instant::now();
+        loop {
+            let judged = stop::judge(&cluster_view(pair, self.node()).await, &self.name);
+            if judged == Stop::Harmless || started_at.elapsed() >= TRANSIENT_MAX {
+                return judged;
+            }
+            tokio::time::sleep(POLL_INTERVAL).await;
+        }
     }
 }
 

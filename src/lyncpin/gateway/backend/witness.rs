@@ -25,6 +25,7 @@ use lyncpin_proto::config::Config;
 use lyncpin_proto::machine::sort_order::Order;
 use lyncpin_site::pair_address::name_test::NameTest;
 use lyncpin_site::setup::renewal::Renewal;
+use lyncpin_site::turn::StopTurn;
 
 use super::cluster_status::{self, NodeStatusSource, cluster_view, node_view};
 use super::history;
@@ -45,6 +46,7 @@ pub struct WitnessBackend {
     renewal: Option<Renewal>,
     name_test: Arc<NameTest>,
     file_checks: FileChecks,
+    turn: Arc<StopTurn>,
     status: Arc<PublishedStatus>,
     started_at: Instant,
 }
@@ -57,6 +59,7 @@ impl WitnessBackend {
         let renewal = Renewal::new(config, Some(&pair), &certificates);
         let file_checks = FileChecks::new(config, alerts.reported.clone());
         let name_test = Arc::new(NameTest::new(config, pair.clone()));
+        let turn = Arc::new(StopTurn::for_witness(pair.clone()));
         let backend = Arc::new(Self {
             pair,
             certificates,
@@ -64,6 +67,7 @@ impl WitnessBackend {
             renewal,
             name_test,
             file_checks,
+            turn,
             status: Arc::default(),
             started_at: Instant::now(),
         });
@@ -79,6 +83,7 @@ impl WitnessBackend {
             never = self.renew() => never,
             never = self.name_test.follow_nodes() => never,
             never = self.name_test.clone().run() => never,
+            never = self.turn.clone().run() => never,
         }
     }
 
@@ -167,6 +172,9 @@ impl Backend for WitnessBackend {
     fn find_feature(&self, kind: TypeId) -> Result<Arc<dyn Any + Send + Sync>, NotDone> {
         if kind == TypeId::of::<PublishedStatus>() {
             return Ok(self.status.clone());
+        }
+        if kind == TypeId::of::<StopTurn>() {
+            return Ok(self.turn.clone());
         }
         if kind != TypeId::of::<ReadTokens>() {
             return Err(Refusal::ServesNoUsers.into());

@@ -9,17 +9,17 @@ use std::time::{Duration, Instant};
 use futures_util::future::BoxFuture;
 use lyncpin_admin::feature::status::{PEER_WAIT, PublishedStatus, refresh};
 use lyncpin_admin::{
-    AdminCommand, Backend, ClusterView, Done, DrainedView, NodeView, NotDone, Readiness, Refusal, RefusalView, Revert,
-    SeenNode, ServiceView, TakeoverView, TroubleView, missing_links,
+    AdminCommand, Backend, ClusterView, Done, NodeView, NotDone, Readiness, Refusal, RefusalView, Revert, SeenNode,
+    ServiceView, TakeoverView, missing_links, stop,
 };
 use lyncpin_node::actor::node::last_takeover::Takeover;
 use lyncpin_node::memory_limit::MemoryLimit;
 use lyncpin_node::store::cluster_node::health::StoreProblem;
 use lyncpin_node::store::cluster_node::{ClusterNode, FEATURE_LEVEL, StatusSource};
-use lyncpin_proto::alert_name::AlertName;
 use lyncpin_proto::id::Moment;
 use lyncpin_site::pair_address::PairAddress;
 use lyncpin_site::pair_address::port_test::UserPort;
+use lyncpin_site::turn;
 use lyncpin_users::alerts::{correct_refusal_advice, users_differ};
 use serde::{Deserialize, Serialize};
 
@@ -96,27 +96,19 @@ pub(super) async fn cluster_view(pair: &ClusterNode, local_view: NodeView) -> Cl
     let mut alerts = store_troubles(&problems, witness);
     let spare_failures = if alerts.is_empty() && !is_one_behind { spare_failures(&nodes, &status.voting) } else { 0 };
     alerts.extend(users_differ(&nodes));
-    ClusterView {
+    alerts.extend(turn::trouble(pair));
+    let cluster = ClusterView {
         name,
         epoch,
         feature_level: status.feature_level,
         leader: status.leader,
         ready_for_switchover: Readiness::of(against_switchover(&nodes)),
-        ready_for_upgrade: Readiness::of(against_upgrade(&nodes, &alerts, spare_failures)),
         spare_failures,
-        drained: drained(&nodes),
         troubles: alerts,
         nodes,
-    }
-}
-
-/// The node that a drain has emptied, if another one serves.
-fn drained(nodes: &[SeenNode]) -> Option<DrainedView> {
-    let is_empty = |service: &ServiceView| service.is_draining && service.sessions == 0 && !service.is_stopping;
-    let of = |is_so: &dyn Fn(&ServiceView) -> bool| nodes.iter().find(|node| service(node).is_some_and(is_so));
-    let empty = of(&is_empty)?;
-    let serving = of(&|service| service.is_ready && !service.is_stopping)?;
-    Some(DrainedView { can_be_stopped: empty.name.clone(), served_by: serving.name.clone() })
+        ..ClusterView::default()
+    };
+    ClusterView { ready_for_upgrade: stop::readiness(&cluster), drained: stop::stoppable_node(&cluster), ..cluster }
 }
 
 /// The refused sign-ins of all nodes that answer, newest first.
@@ -171,41 +163,6 @@ fn against_switchover(nodes: &[SeenNode]) -> Vec<String> {
         }
     }
     reasons
-}
-
-/// Alerts that a restart of a node does not make worse, or that may be intended.
-const NO_OBSTACLES: &[AlertName] = &[
-    AlertName::Clock,
-    AlertName::Restarts,
-    AlertName::CallsFail,
-    AlertName::EventsUndelivered,
-    AlertName::SignInsFail,
-    AlertName::PhonesUnwatched,
-    AlertName::SettingsDiffer,
-    AlertName::SignOn,
-    AlertName::Teams,
-    AlertName::TeamsCertificate,
-    AlertName::Webhook,
-    AlertName::WebhookDropped,
-];
-
-fn against_upgrade(nodes: &[SeenNode], alerts: &[TroubleView], spare_failures: usize) -> Vec<String> {
-    let mut reasons = against_switchover(nodes);
-    for node in nodes {
-        let local = node.says.iter().flat_map(|status| &status.troubles);
-        let local = local.filter(|alert| NO_OBSTACLES.iter().all(|name| alert.what != *name));
-        reasons.extend(local.map(|alert| format!("{}: {}", node.label(), alert.says)));
-    }
-    reasons.extend(alerts.iter().map(|alert| alert.says.clone()));
-    for node in nodes.iter().filter(|node| node.role != "data" && node.says.is_none()) {
-        reasons.push(format!("{} does not answer", node.label()));
-    }
-    // Two machines never have a spare voter. They rely on the other node to serve alone.
-    let may_serve_alone = |node: &SeenNode| service(node).is_some_and(|service| service.may_serve_alone);
-    if spare_failures == 0 && !(nodes.len() == 2 && nodes.iter().all(may_serve_alone)) {
-        reasons.push("no voter may be lost now: a node that is stopped for its upgrade would stop the pair".to_owned());
-    }
-    reasons.into_iter().map(|reason| nodes.iter().fold(reason, |reason, node| node.labelled_in(&reason))).collect()
 }
 
 /// Whether a successor's CTI links suffice. A node with a trunk and no link that is up has only calls to lose, so its

@@ -13,12 +13,12 @@ fn node(id: u64, role: &str, lag: Option<u64>, not_ready: &[&str]) -> SeenNode {
 }
 
 #[test]
-fn a_healthy_cluster_is_redundant_and_ready_for_switchover_and_upgrade() {
+fn a_healthy_cluster_is_redundant_and_ready_for_a_switchover() {
     let nodes = [node(1, "data", Some(0), &[]), node(2, "data", Some(3), &[]), node(3, "witness", Some(9), &[])];
     assert_eq!(spare_failures(&nodes, &BTreeSet::from([1, 2, 3])), 1);
     let voting = BTreeSet::from([1, 2]);
     assert_eq!(spare_failures(&nodes, &voting), 0, "one that is being taken in has no vote yet");
-    assert_eq!((against_switchover(&nodes), against_upgrade(&nodes, &[], 1)), (vec![], vec![]));
+    assert_eq!(against_switchover(&nodes), [""; 0]);
 }
 
 #[test]
@@ -61,52 +61,10 @@ fn a_successor_without_a_quorum_for_a_moment_is_waited_for() {
 }
 
 #[test]
-fn the_machine_that_may_be_stopped_is_named_and_so_is_the_one_that_may_not() {
-    let mut nodes = [node(1, "data", Some(0), &[]), node(2, "data", Some(0), &["it is draining"])];
-    assert_eq!(drained(&nodes), None, "it is not ready for another reason");
-    let is = |node: &mut SeenNode, change: fn(&mut ServiceView)| {
-        change(node.says.as_mut().and_then(|status| status.service.as_mut()).unwrap());
-    };
-    is(&mut nodes[1], |service| service.is_draining = true);
-    let text = drained(&nodes).map(|drained| drained.to_string());
-    assert_eq!(text.as_deref(), Some("node2 can be stopped now; node1 serves its users"));
-    is(&mut nodes[1], |service| service.sessions = 1);
-    assert_eq!(drained(&nodes), None, "a user is still there");
-    is(&mut nodes[1], |service| service.sessions = 0);
-    is(&mut nodes[0], |service| service.is_ready = false);
-    assert_eq!(drained(&nodes), None, "no other node serves");
-}
-
-#[test]
-fn a_silent_witness_leaves_the_switchover_and_forbids_the_upgrade() {
+fn a_silent_witness_leaves_the_switchover_but_no_spare() {
     let nodes = [node(1, "data", Some(0), &[]), node(2, "data", Some(0), &[]), node(3, "witness", None, &[])];
     assert_eq!(spare_failures(&nodes, &BTreeSet::from([1, 2, 3])), 0);
     assert_eq!(against_switchover(&nodes), Vec::<String>::new());
-    let reasons = against_upgrade(&nodes, &[], 0);
-    assert_eq!(reasons.len(), 2, "{reasons:?}");
-    assert!(reasons[0].contains("the witness does not answer"), "{reasons:?}");
-}
-
-#[test]
-fn two_machines_are_ready_for_an_upgrade_if_both_may_serve_alone() {
-    let mut nodes = [node(1, "data", Some(0), &[]), node(2, "data", Some(0), &[])];
-    for at in 0..2 {
-        assert_eq!(against_upgrade(&nodes, &[], 0).len(), 1);
-        nodes[at].says.as_mut().and_then(|status| status.service.as_mut()).unwrap().may_serve_alone = true;
-    }
-    assert_eq!(against_upgrade(&nodes, &[], 0), [""; 0]);
-}
-
-#[test]
-fn troubles_and_differing_user_lists_forbid_an_upgrade() {
-    let mut nodes = [node(1, "data", Some(0), &[]), node(2, "data", Some(0), &[])];
-    let alert = |message: &str| TroubleView { what: String::new(), says: message.into(), remedy: String::new() };
-    nodes[1].says.as_mut().unwrap().troubles = vec![alert("the users file is rejected")];
-    let reasons = against_upgrade(&nodes, &[alert("they differ")], 1);
-    assert_eq!(reasons, ["node2: the users file is rejected", "they differ"]);
-    assert_eq!(against_switchover(&nodes), [""; 0], "both serve");
-    nodes[1].says.as_mut().unwrap().troubles[0].what = "settings_differ".into();
-    assert_eq!(against_upgrade(&nodes, &[], 1), [""; 0], "each node may have its own way to a phone system");
 }
 
 #[test]

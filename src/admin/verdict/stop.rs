@@ -1,0 +1,306 @@
+//! Whether a machine may stop. The drain, the page, the status and `lyncpin ctl prepare-stop` all ask [`judge`].
+//!
+//! A machine may stop if all of this holds:
+//!
+//! 1. The other machines run, will keep running, and have a quorum without it.
+//! 2. The other node can do for users what this one does.
+//! 3. The machine would work again after its start.
+//!
+//! A problem that the stop does not make worse is no obstacle.
+
+use lyncpin_proto::alert_name::AlertName;
+
+use super::{Site, has_trouble, machines, phones, way_in};
+use crate::view::{ClusterView, DrainedView, NodeView, Readiness, SeenNode, ServiceView, TroubleView};
+
+/// Begins the name of the trouble that shows the pair's turn. The machine's name follows.
+pub const TURN_PREFIX: &str = "turn/";
+
+/// A node with one of these alerts serves users worse than a node without it.
+const WORSE_SERVICE: [AlertName; 6] = [
+    AlertName::PairAddress,
+    AlertName::Rehearsal,
+    AlertName::PhonePage,
+    AlertName::DomainControllers,
+    AlertName::DialContext,
+    AlertName::MonitorsUnanswered,
+];
+
+/// A machine with one of these alerts works only with what its process has in memory.
+const LOST_BY_RESTART: [AlertName; 5] = [
+    AlertName::FileWithoutCopy,
+    AlertName::AccountsFile,
+    AlertName::NameServers,
+    AlertName::SipCertificate,
+    AlertName::AdminCertificate,
+];
+
+/// If any machine has one of these alerts, a machine may fail meanwhile, or may be unable to rejoin.
+const ENDANGERS_QUORUM: [AlertName; 4] =
+    [AlertName::DiskFull, AlertName::StoreMissing, AlertName::VoterCertificate, AlertName::VoterTls];
+
+/// The effect of stopping a machine now.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Stop {
+    Harmless,
+    /// With every obstacle, in plain words.
+    Harmful(Vec<String>),
+    /// The site has no other machine. The stop ends its service, and waiting does not change that.
+    OfOnlyMachine,
+}
+
+impl Stop {
+    /// Words the judgement for a drained node.
+    pub fn after_drain_of(&self, name: &str) -> String {
+        match self {
+            Self::Harmful(obstacles) => format!("{name} is drained, but must not be stopped: {}", obstacles.join("; ")),
+            Self::Harmless | Self::OfOnlyMachine => format!("{name} is drained"),
+        }
+    }
+}
+
+/// Judges a stop of the machine with this name. A node must still be drained before it.
+pub fn judge(cluster: &ClusterView, name: &str) -> Stop {
+    let site = Site(cluster);
+    let Some(machine) = cluster.nodes.iter().find(|machine| machine.name == name) else {
+        return Stop::Harmful(vec![format!("{name} is not a member of the pair")]);
+    };
+    if site.is_single() {
+        return Stop::OfOnlyMachine;
+    }
+    let mut obstacles = against_quorum(site, machine);
+    if let Some(report) = &machine.says {
+        obstacles.extend(against_users(site, report));
+        obstacles.extend(troubles_among(report, &LOST_BY_RESTART));
+    }
+    if obstacles.is_empty() {
+        return Stop::Harmless;
+    }
+    for machine in &cluster.nodes {
+        for obstacle in &mut obstacles {
+            *obstacle = machine.labelled_in(obstacle);
+        }
+    }
+    Stop::Harmful(obstacles)
+}
+
+/// A pair is ready for an upgrade if any one of its machines may stop.
+pub fn readiness(cluster: &ClusterView) -> Readiness {
+    let mut reasons = Vec::new();
+    for machine in &cluster.nodes {
+        match judge(cluster, &machine.name) {
+            Stop::Harmless => {}
+            Stop::OfOnlyMachine => reasons.push("there is no other machine".to_owned()),
+            Stop::Harmful(mut obstacles) => {
+                obstacles.retain(|obstacle| !reasons.contains(obstacle));
+                reasons.extend(obstacles);
+            }
+        }
+    }
+    Readiness::of(reasons)
+}
+
+/// The node that a drain has emptied, if it may stop.
+pub fn stoppable_node(cluster: &ClusterView) -> Option<DrainedView> {
+    let (name, _) = Site(cluster).services().find(|(_, service)| is_drained(service))?;
+    let (other, _) = Site(cluster).services().find(|(other, _)| *other != name)?;
+    if judge(cluster, name) != Stop::Harmless {
+        return None;
+    }
+    Some(DrainedView { can_be_stopped: name.to_owned(), served_by: other.to_owned() })
+}
+
+pub(super) fn is_drained(service: &ServiceView) -> bool {
+    let has_calls = service.trunk.as_ref().is_some_and(|trunk| trunk.calls > 0);
+    service.is_draining && service.sessions == 0 && !has_calls && !service.is_stopping
+}
+
+/// The obstacles of rule 1.
+fn against_quorum(site: Site<'_>, machine: &SeenNode) -> Vec<String> {
+    let mut obstacles = Vec::new();
+    for other in site.0.nodes.iter().filter(|other| other.name != machine.name) {
+        obstacles.extend(absence(other).map(|absence| format!("{} {absence}", other.name)));
+    }
+    let mut is_out_already = false;
+    for trouble in &site.0.troubles {
+        let of_store =
+            [AlertName::CannotStore, AlertName::WitnessCannotStore, AlertName::VotersApart, AlertName::VotersFar];
+        let is_others_turn = trouble.what.strip_prefix(TURN_PREFIX).is_some_and(|holder| holder != machine.name);
+        if trouble.what == AlertName::WitnessCannotStore && machine.role == "witness" {
+            is_out_already = true;
+        } else if is_others_turn || is_among(trouble, &of_store) {
+            obstacles.push(trouble.says.clone());
+        }
+    }
+    // Any obstacle so far is the better explanation of a missing spare.
+    if obstacles.is_empty() && machine.says.is_some() && !is_out_already && !machines::has_spare(site) {
+        let cause = if site.0.nodes.len() == 2 { "there are only two machines" } else { "a machine has not caught up" };
+        obstacles.push(format!("{cause}, so a stop {}", site.next_loss()));
+    }
+    for report in site.0.nodes.iter().flat_map(|any| &any.says) {
+        obstacles.extend(troubles_among(report, &ENDANGERS_QUORUM));
+        obstacles.extend(expired_certificate(report, "cluster"));
+    }
+    obstacles
+}
+
+/// Why the pair cannot rely on this machine. A drained node may be stopped at any moment.
+fn absence(machine: &SeenNode) -> Option<&'static str> {
+    let Some(report) = &machine.says else { return Some("does not answer") };
+    match &report.service {
+        Some(service) if service.is_stopping => Some("is being stopped"),
+        Some(service) if service.is_starting => Some("is starting"),
+        Some(service) if service.is_draining => Some("is drained"),
+        Some(service) if service.serves_alone => Some("serves alone"),
+        _ if report.voter.as_ref().is_some_and(|voter| !voter.may_act) => Some("does not reach a quorum"),
+        _ => None,
+    }
+}
+
+/// The obstacles of rule 2. A witness has none.
+fn against_users(site: Site<'_>, node: &NodeView) -> Vec<String> {
+    if node.service.is_none() {
+        return Vec::new();
+    }
+    let others = Vec::from_iter(site.0.nodes.iter().filter(|other| other.role == "data" && other.name != node.name));
+    if others.is_empty() {
+        return vec!["there is no other node that serves users".to_owned()];
+    }
+    // Each node tests the ports of the other one.
+    let mut obstacles = troubles_among(node, &[AlertName::PortClosed]);
+    for other in others {
+        if let (Some(successor), None) = (&other.says, absence(other)) {
+            obstacles.extend(shortcomings(successor, node));
+            let id = format!("not_balanced/{}", other.name);
+            obstacles.extend(way_in::findings(site).into_iter().find(|found| found.id == id).map(|found| found.says));
+        }
+    }
+    obstacles
+}
+
+/// What users would lose by moving from this node to its successor.
+fn shortcomings(successor: &NodeView, node: &NodeView) -> Vec<String> {
+    let (Some(there), Some(here)) = (&successor.service, &node.service) else { return Vec::new() };
+    let name = &successor.name;
+    let mut found = Vec::from_iter(there.not_ready.iter().map(|reason| format!("{name}: {reason}")));
+    // Sessions move only to a node with a link. The trunk's calls need none.
+    if there.links > 0 && there.links_up == 0 && (here.links_up > 0 || here.trunk.is_none()) {
+        found.push(format!("{name} has no CTI link that is up"));
+    } else {
+        for link in phones::links_only_at(here, there) {
+            found.push(format!("{name} does not reach the phone system of {link}"));
+        }
+    }
+    for peer in reached_peers(here) {
+        if !reached_peers(there).contains(&peer) {
+            found.push(format!("{name} does not reach {peer} on the trunk"));
+        }
+    }
+    for alert in WORSE_SERVICE {
+        if !has_trouble(node, alert) {
+            found.extend(troubles_among(successor, &[alert]));
+        }
+    }
+    for section in ["sip", "phone_page"] {
+        if expired_certificate(node, section).is_none() {
+            found.extend(expired_certificate(successor, section));
+        }
+    }
+    found
+}
+
+fn reached_peers(service: &ServiceView) -> Vec<&str> {
+    let peers = service.trunk.iter().flat_map(|trunk| &trunk.peers);
+    peers.filter(|peer| peer.is_up).map(|peer| peer.name.as_str()).collect()
+}
+
+fn is_among(trouble: &TroubleView, alerts: &[AlertName]) -> bool {
+    alerts.iter().any(|alert| trouble.what == *alert)
+}
+
+fn troubles_among(machine: &NodeView, alerts: &[AlertName]) -> Vec<String> {
+    let found = machine.troubles.iter().filter(|trouble| is_among(trouble, alerts));
+    found.map(|trouble| format!("{}: {}", machine.name, trouble.says)).collect()
+}
+
+/// All sections share one alert name, so the whole trouble is compared.
+fn expired_certificate(machine: &NodeView, section: &str) -> Option<String> {
+    let expired = TroubleView::for_expiry((section, -1))?;
+    machine.troubles.contains(&expired).then(|| format!("{}: {}", machine.name, expired.says))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::verdict::tests::{pair, pair_with, with_trouble};
+    use crate::view::trunk::{TrunkPeerView, TrunkView};
+
+    /// The ids of the machines that may stop.
+    fn free(cluster: &ClusterView) -> Vec<u64> {
+        let free = cluster.nodes.iter().filter(|machine| judge(cluster, &machine.name) == Stop::Harmless);
+        free.map(|machine| machine.id).collect()
+    }
+
+    #[test]
+    fn an_alert_of_node1_keeps_only_the_machines_running_whose_stop_it_makes_harmful() {
+        for (alert, expected) in [
+            ("certificate_expires", &[1, 2, 3][..]),
+            ("users_file", &[1, 2, 3]),
+            ("restart_needed", &[1, 2, 3]),
+            ("of_a_later_version", &[1, 2, 3]),
+            ("name_servers", &[2, 3]),
+            ("port_closed", &[2, 3]),
+            ("pair_address", &[1, 3]),
+            ("disk_full", &[]),
+        ] {
+            assert_eq!(free(&with_trouble(pair(), 1, alert, "")), expected, "{alert}");
+        }
+        let at_both = with_trouble(with_trouble(pair(), 1, "dial_context", ""), 2, "dial_context", "");
+        assert_eq!(free(&at_both), [1, 2, 3]);
+    }
+
+    #[test]
+    fn an_expired_certificate_counts_by_its_use() {
+        for (section, expected) in [("admin", &[1, 2, 3][..]), ("sip", &[1, 3]), ("cluster", &[])] {
+            let mut cluster = pair();
+            cluster.nodes[0].says.as_mut().unwrap().troubles.extend(TroubleView::for_expiry((section, -9)));
+            assert_eq!(free(&cluster), expected, "{section}");
+        }
+    }
+
+    #[test]
+    fn the_only_node_that_reaches_a_phone_system_or_a_peer_keeps_running() {
+        let down = |service: &mut ServiceView| service.links_down = vec!["pbx2".into()];
+        assert_eq!(free(&pair_with(&[2], down)), [2, 3]);
+        assert_eq!(free(&pair_with(&[1, 2], down)), [1, 2, 3]);
+        assert_eq!(free(&pair_with(&[2], |service| service.link_states.as_mut().unwrap()[0].is_silent = true)), [2, 3]);
+        let trunk = TrunkView { calls: 0, peers: vec![TrunkPeerView { is_up: true, ..TrunkPeerView::default() }] };
+        assert_eq!(free(&pair_with(&[1], |service| service.trunk = Some(trunk.clone()))), [2, 3]);
+    }
+
+    #[test]
+    fn no_machine_stops_beside_one_that_is_away_or_about_to_leave() {
+        assert_eq!(free(&pair_with(&[2], |service| service.is_draining = true)), [2]);
+        assert_eq!(free(&pair_with(&[2], |service| service.is_starting = true)), [2]);
+        for (what, spare_failures) in [("turn/node3", 1), ("witness_cannot_store", 0)] {
+            let troubles = vec![TroubleView { what: what.into(), says: String::new(), remedy: String::new() }];
+            assert_eq!(free(&ClusterView { troubles, spare_failures, ..pair() }), [3], "{what}");
+        }
+        let mut cluster = ClusterView { spare_failures: 0, ..pair() };
+        assert_eq!(readiness(&cluster).reasons, ["a machine has not caught up, so a stop would stop the pair"]);
+        cluster.nodes[2].says = None;
+        assert_eq!(readiness(&cluster).reasons, ["the witness does not answer"]);
+    }
+
+    #[test]
+    fn one_of_two_machines_may_stop_if_both_may_serve_alone() {
+        for (ids, expected) in [(&[1][..], &[][..]), (&[1, 2], &[1, 2])] {
+            let mut cluster = pair_with(ids, |service| service.may_serve_alone = true);
+            cluster.spare_failures = 0;
+            cluster.nodes.pop();
+            assert_eq!(free(&cluster), expected);
+            cluster.nodes.pop();
+            assert_eq!(judge(&cluster, "node1"), Stop::OfOnlyMachine);
+        }
+    }
+}

@@ -1,0 +1,233 @@
+//! `lyncpin ctl prepare-stop`: exits with 0 only if this machine may stop, and no other one will.
+//!
+//! ```text
+//! check ─▶ take the turn ─▶ check ─▶ drain ─▶ check ─▶ keep the turn for --hold ─▶ check
+//!   ▲                                                                                │
+//!   └────────────────────── after any obstacle, until --timeout ─────────────────────┘
+//! ```
+//!
+//! Until the last step, the turn is a short lease that this process renews. So however the command is ended, the turn and
+//! the drain end soon after it.
+
+use std::io::{self, Write};
+use std::process::ExitCode;
+use std::sync::mpsc::{self, RecvTimeoutError};
+use std::thread::{self, sleep};
+use std::time::{Duration, Instant};
+
+use clap::{ArgMatches, FromArgMatches, Parser};
+use lyncpin_admin::stop::{self, Stop};
+use lyncpin_admin::{ClusterView, Done, NodeView, SeenNode};
+use lyncpin_site::turn::{BALANCER_DELAY, HOLD_MAX, TurnError};
+use serde_json::json;
+
+use super::{Call, Failed, Method, NodeOptions, exit_status, print_json, printable, read};
+use crate::cli::duration;
+
+const NAME: &str = "prepare-stop";
+const TURN: &str = "/api/v1/turn";
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
+const LEASE: Duration = Duration::from_secs(10);
+const RENEWAL_INTERVAL: Duration = Duration::from_secs(2);
+
+/// Before a reboot or an upgrade: wait until this machine may stop, take the pair's turn, and drain.
+#[derive(Debug, Parser)]
+#[command(name = NAME, after_help = "Example, also on all machines at once:\n  lyncpin ctl prepare-stop && reboot")]
+pub(in crate::cli) struct PrepareStop {
+    /// Fail if the machine may still not stop after this time.
+    #[arg(long, value_name = "TIME", value_parser = duration::parse, default_value = "1h")]
+    timeout: Duration,
+    /// If the machine has not restarted after this time, its turn and its drain end. At most 24h.
+    #[arg(long, value_name = "TIME", value_parser = duration::parse, default_value = "30m")]
+    hold: Duration,
+    /// End the turn of this machine, or of one that does not answer.
+    #[arg(long, conflicts_with_all = ["timeout", "hold"])]
+    cancel: bool,
+}
+
+impl PrepareStop {
+    /// `ctl`: the arguments of `lyncpin ctl`. `None`: they name another command.
+    pub fn run(ctl: &ArgMatches) -> Option<io::Result<ExitCode>> {
+        let command = Self::from_arg_matches(ctl.subcommand_matches(NAME)?).ok()?;
+        let node = NodeOptions::from_arg_matches(ctl).ok()?;
+        let (as_json, mut out) = (ctl.get_flag("json"), io::stdout());
+        Some(exit_status(command.execute(&node, as_json, &mut out), "ctl", as_json, &mut out, &mut io::stderr()))
+    }
+
+    fn execute(&self, node: &NodeOptions, as_json: bool, out: &mut impl Write) -> Result<(), Failed> {
+        if self.hold > HOLD_MAX {
+            return Err(Failed::Reason(TurnError::Length.to_string()));
+        }
+        let call = Call::of(node)?;
+        let done = if self.cancel { read(call.send(Method::Delete, TURN, &[])?)? } else { self.wait(call)? };
+        if as_json {
+            return print_json(out, &json!(done));
+        }
+        Ok(writeln!(out, "{}", printable(&done.done))?)
+    }
+
+    fn wait(&self, call: Call) -> Result<Done, Failed> {
+        // A wrong address or token fails here. Later errors may pass, as when the node applies new settings.
+        let NodeView { name, .. } = read(call.get("/api/v1/node")?)?;
+        let machine = Machine { call, name };
+        let started_at = Instant::now();
+        let mut shown = String::new();
+        loop {
+            let obstacle = match machine.prepare(self.hold) {
+                Err(Failed::Reason(obstacle)) => printable(&obstacle),
+                ended => return ended,
+            };
+            if started_at.elapsed() >= self.timeout {
+                let waited_s = started_at.elapsed().as_secs();
+                return Err(Failed::Reason(format!(
+                    "gave up after {waited_s} s; do not stop this machine: {obstacle}"
+                )));
+            }
+            if obstacle != shown {
+                writeln!(io::stderr(), "waiting: {obstacle}")?;
+                shown = obstacle;
+            }
+            sleep(POLL_INTERVAL);
+        }
+    }
+}
+
+/// The machine that is to stop. Each step returns its obstacle as [`Failed::Reason`].
+struct Machine {
+    call: Call,
+    name: String,
+}
+
+impl Machine {
+    fn prepare(&self, hold: Duration) -> Result<Done, Failed> {
+        let Some(cluster) = self.check()? else {
+            let name = &self.name;
+            return Ok(Done::new(format!("{name} is the only machine: its users have no service while it is stopped")));
+        };
+        if let Some(first) = first_without_turn(&cluster) {
+            if first.name != self.name {
+                let first = first.label();
+                return Err(Failed::Reason(format!("{first} runs a version before 0.7.0, and must be upgraded first")));
+            }
+            return self.drain();
+        }
+        let drained = self.with_lease(|| self.drain())?;
+        self.take_turn(hold)?;
+        self.confirm(drained)
+    }
+
+    /// Returns the pair if this machine may stop. `None`: it is the only machine.
+    fn check(&self) -> Result<Option<ClusterView>, Failed> {
+        let name = &self.name;
+        let cluster = self.call.get_if_any("/api/v1/cluster")?;
+        let node: NodeView = read(self.call.get("/api/v1/node")?)?;
+        if node.name != *name {
+            return Err(Failed::Reason(format!("{} answers in place of {name}; use its own address", node.name)));
+        }
+        let Some(cluster) = cluster else {
+            return match node.service {
+                Some(service) if service.serves_alone => Err(Failed::Reason(format!("{name} serves alone"))),
+                Some(service) if !service.is_starting && node.voter.is_none() => Ok(None),
+                _ => Err(Failed::Reason(format!("{name} is starting"))),
+            };
+        };
+        let cluster: ClusterView = read(cluster)?;
+        match stop::judge(&cluster, name) {
+            Stop::Harmless => Ok(Some(cluster)),
+            Stop::OfOnlyMachine => Ok(None),
+            Stop::Harmful(obstacles) => Err(Failed::Reason(obstacles.join("; "))),
+        }
+    }
+
+    fn take_turn(&self, hold: Duration) -> Result<(), Failed> {
+        self.call.send(Method::Post, TURN, json!({ "hold_s": hold.as_secs() }).to_string().as_bytes()).map(drop)
+    }
+
+    /// Takes the turn, and renews it during this work.
+    fn with_lease(&self, work: impl FnOnce() -> Result<Done, Failed>) -> Result<Done, Failed> {
+        self.take_turn(LEASE)?;
+        thread::scope(|scope| {
+            let (_working, ended) = mpsc::sync_channel::<()>(0);
+            scope.spawn(move || {
+                while ended.recv_timeout(RENEWAL_INTERVAL) == Err(RecvTimeoutError::Timeout) {
+                    // Err: if the lease expires, the drain ends, which the last check finds.
+                    let _ = self.take_turn(LEASE);
+                }
+            });
+            work()
+        })
+    }
+
+    fn drain(&self) -> Result<Done, Failed> {
+        // The other node may have become ready just now.
+        sleep(BALANCER_DELAY);
+        if !self.has_users(&self.check()?.unwrap_or_default()) {
+            return self.confirm(Done::default());
+        }
+        let done: Done = read(self.call.send(Method::Post, "/api/v1/drain", &[])?)?;
+        if done.stayed > 0 {
+            return Err(Failed::Reason(done.done));
+        }
+        self.confirm(done)
+    }
+
+    /// Checks that the machine still may stop and is still drained, and words the result.
+    fn confirm(&self, done: Done) -> Result<Done, Failed> {
+        let cluster = self.check()?.unwrap_or_default();
+        if !self.has_users(&cluster) {
+            let label = self.among(&cluster).map_or(self.name.as_str(), SeenNode::label);
+            return Ok(Done::new(format!("{label} can be stopped now")));
+        }
+        match stop::stoppable_node(&cluster) {
+            Some(drained) => Ok(Done { done: drained.to_string(), drained: Some(drained), ..done }),
+            None => Err(Failed::Reason(format!("{} has users again", self.name))),
+        }
+    }
+
+    /// The witness needs no drain, and neither does a node that has no phone system yet.
+    fn has_users(&self, cluster: &ClusterView) -> bool {
+        let service = self.among(cluster).and_then(|machine| machine.says.as_ref()?.service.as_ref());
+        service.is_some_and(|service| service.links > 0 || service.trunk.is_some())
+    }
+
+    fn among<'a>(&self, cluster: &'a ClusterView) -> Option<&'a SeenNode> {
+        cluster.nodes.iter().find(|machine| machine.name == self.name)
+    }
+}
+
+/// Versions before 0.7.0 have no turn to stop. Their machines go in a fixed order instead: the witness, then the nodes by
+/// name. All commands find the same first one, and it stays the first until it is upgraded.
+fn first_without_turn(cluster: &ClusterView) -> Option<&SeenNode> {
+    let is_older = |report: &NodeView| (1..7).any(|minor| report.version.starts_with(&format!("0.{minor}.")));
+    let older = cluster.nodes.iter().filter(|machine| machine.says.as_ref().is_some_and(is_older));
+    older.min_by_key(|machine| (machine.role == "data", machine.name.clone()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn older_machines_go_in_a_fixed_order() {
+        let first = |versions: [&str; 3]| {
+            let mut cluster = ClusterView::default();
+            for (id, version) in (1..).zip(versions) {
+                let role = if id == 3 { "witness" } else { "data" }.to_owned();
+                let says = Some(NodeView { version: version.into(), ..NodeView::default() });
+                cluster.nodes.push(SeenNode {
+                    id,
+                    name: format!("node{id}"),
+                    role,
+                    address: String::new(),
+                    lag: None,
+                    says,
+                });
+            }
+            first_without_turn(&cluster).map(|machine| machine.id)
+        };
+        assert_eq!(first(["0.6.0", "0.6.0", "0.6.0"]), Some(3));
+        assert_eq!(first(["0.6.0", "0.5.0", "0.7.0"]), Some(1));
+        assert_eq!(first(["0.7.0", "0.6.0", "0.7.0"]), Some(2));
+        assert_eq!(first(["0.7.0", "0.10.0", "1.0.0"]), None);
+    }
+}

@@ -1,0 +1,201 @@
+//! The pair's turn: one machine at a time stops, or replaces its gateway for new settings.
+//!
+//! | a turn for | ends when |
+//! |---|---|
+//! | settings | the node serves again, or is fenced |
+//! | a stop | the machine's next process works, an administrator cancels it, or its time is over |
+//!
+//! A node whose turn ends before it has stopped accepts users again. The turn only excludes the other machines.
+//! Whether a stop is harmless is decided by [`lyncpin_admin::stop`], also after a machine has not come back.
+
+mod record;
+pub mod routes;
+
+use std::convert::Infallible;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Weak};
+use std::time::Duration;
+
+use lyncpin_admin::feature::peers::{PeerRequest, TurnRequest, request_one};
+use lyncpin_admin::feature::{Context, Feature};
+use lyncpin_admin::stop::TURN_PREFIX;
+use lyncpin_admin::{AdminCommand, Backend, Done, NotDone, TroubleView};
+use lyncpin_node::clock::{now_ms, utc};
+use lyncpin_node::history::{Entry, Kind};
+use lyncpin_node::runtime::polls;
+use lyncpin_node::store::Records;
+use lyncpin_node::store::cluster_node::ClusterNode;
+use lyncpin_node::store::peers::Peers;
+use lyncpin_node::store::site::EditError;
+use lyncpin_node::store::voter::LocalVoter;
+use lyncpin_node::supervision::spec::ChildSpec;
+
+use self::record::{PlannedStop, THIS_PROCESS, planned_stop};
+pub(crate) use self::record::{pass_on, take_for_settings};
+
+/// A load balancer needs this long to use a node again. Only then may the other node leave.
+pub const BALANCER_DELAY: Duration = Duration::from_secs(3);
+/// The longest turn that one request can take.
+pub const HOLD_MAX: Duration = Duration::from_secs(24 * 3_600);
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
+
+/// Why a request has not changed the turn.
+#[derive(Debug, thiserror::Error)]
+pub enum TurnError {
+    #[error("no node answers")]
+    NoNode,
+    #[error("{0} has the turn, and is running; cancel it there")]
+    OfRunningMachine(String),
+    #[error("a turn lasts at least a second, and at most 24 hours")]
+    Length,
+}
+
+/// One machine's access to the turn for a stop.
+pub struct StopTurn {
+    pair: ClusterNode,
+    /// `None`: this is the witness. It writes no records, so it sends its requests to a node.
+    node: Option<(Records, Weak<dyn Backend>)>,
+    /// This node has taken the turn, and must accept users again if it loses the turn.
+    is_held: AtomicBool,
+}
+
+impl Feature for StopTurn {
+    fn children(self: Arc<Self>) -> Vec<ChildSpec> {
+        vec![ChildSpec::task("turn", self, Self::run)]
+    }
+}
+
+impl StopTurn {
+    /// `None`: the node is single, or serves alone.
+    pub fn new(context: &Context<'_>) -> Option<Self> {
+        let node = Some((context.node.records.clone(), context.backend.clone()));
+        Some(Self { pair: context.node.pair.clone()?, node, is_held: AtomicBool::new(false) })
+    }
+
+    pub fn for_witness(pair: ClusterNode) -> Self {
+        Self { pair, node: None, is_held: AtomicBool::new(false) }
+    }
+
+    async fn take(&self, hold_s: u64) -> Result<Done, NotDone> {
+        if !(1..=HOLD_MAX.as_secs()).contains(&hold_s) {
+            return Err(NotDone::refused(TurnError::Length));
+        }
+        self.request(TurnRequest::Take { process: *THIS_PROCESS, hold_s }).await?;
+        Ok(Done::new("this machine has the turn to stop"))
+    }
+
+    /// Ends the turn of this machine, or of one that does not answer.
+    async fn cancel(&self, backend: &dyn Backend) -> Result<Done, NotDone> {
+        let mut process = *THIS_PROCESS;
+        if let Some((holder, stop)) = planned_stop(self.pair.replica()) {
+            for machine in backend.cluster().await.unwrap_or_default().nodes {
+                if machine.name == holder && holder != self.pair.name() && machine.says.is_some() {
+                    return Err(NotDone::refused(TurnError::OfRunningMachine(machine.label().to_owned())));
+                }
+            }
+            process = stop.process;
+        }
+        self.request(TurnRequest::End { process }).await?;
+        Ok(Done::new("no machine has the turn to stop"))
+    }
+
+    /// Ends this node's turn, because its drain has been cancelled.
+    pub async fn give_back(&self) {
+        if self.is_here() {
+            // Err: the turn ends when its time is over.
+            let _ = self.request(TurnRequest::End { process: *THIS_PROCESS }).await;
+            self.is_held.store(false, Ordering::Relaxed);
+        }
+    }
+
+    fn is_here(&self) -> bool {
+        planned_stop(self.pair.replica()).is_some_and(|(_, stop)| stop.process == *THIS_PROCESS)
+    }
+
+    async fn request(&self, request: TurnRequest) -> Result<(), NotDone> {
+        if self.node.is_some() {
+            return self.answer(&self.pair.name(), request).await;
+        }
+        for node in self.pair.other_data_nodes() {
+            // Err: the next node is asked. Both requests can be repeated.
+            if let Ok(answer) = request_one(&self.pair, &node, &PeerRequest::Turn(request)).await {
+                return answer;
+            }
+        }
+        Err(NotDone::failed(TurnError::NoNode))
+    }
+
+    /// Carries out a request of this node or of the witness.
+    pub async fn answer(&self, machine: &str, request: TurnRequest) -> Result<(), NotDone> {
+        let Some((records, _)) = &self.node else { return Err(NotDone::failed(TurnError::NoNode)) };
+        let edited = match request {
+            TurnRequest::Take { process, hold_s } => {
+                let until_ms = now_ms().saturating_add(hold_s.saturating_mul(1_000));
+                record::take_for_stop(records, machine, PlannedStop { process, until_ms }).await
+            }
+            TurnRequest::End { process } => record::end_stop(records, move |stop| stop.process == process).await,
+        };
+        edited.map_err(|error| match error {
+            EditError::Rejected(taken) => NotDone::refused(taken),
+            error => NotDone::failed(error),
+        })
+    }
+
+    /// Ends turns that are over. If a change fails, the next round repeats it.
+    pub async fn run(self: Arc<Self>) -> Infallible {
+        loop {
+            polls::pause(POLL_INTERVAL).await;
+            match &self.node {
+                Some((records, backend)) => {
+                    self.end_if_expired(records).await;
+                    self.undrain_if_lost(backend).await;
+                }
+                None => self.end_if_restarted().await,
+            }
+        }
+    }
+
+    async fn end_if_expired(&self, records: &Records) {
+        let has_expired = |stop: PlannedStop| stop.until_ms <= now_ms();
+        if planned_stop(self.pair.replica()).is_some_and(|(_, stop)| has_expired(stop)) {
+            let _ = record::end_stop(records, has_expired).await;
+        }
+    }
+
+    async fn undrain_if_lost(&self, backend: &Weak<dyn Backend>) {
+        let is_here = self.is_here();
+        let was_here = self.is_held.swap(is_here, Ordering::Relaxed);
+        // Err: the process is being stopped.
+        if was_here
+            && !is_here
+            && let Some(backend) = backend.upgrade()
+            && backend.execute(AdminCommand::Undrain).await.is_ok()
+        {
+            backend.record(Entry::new(Kind::Node, "takes users, because its turn has ended without a stop"));
+        }
+    }
+
+    /// Only for the witness. A node calls [`pass_on`] once it serves.
+    async fn end_if_restarted(&self) {
+        if let Some((holder, PlannedStop { process, .. })) = planned_stop(self.pair.replica())
+            && holder == self.pair.name()
+            && process != *THIS_PROCESS
+        {
+            let _ = self.request(TurnRequest::End { process }).await;
+        }
+    }
+}
+
+/// Shows in the status which machine has the turn to stop.
+pub fn trouble(pair: &ClusterNode) -> Option<TroubleView> {
+    let (holder, stop) = planned_stop(pair.replica())?;
+    Some(TroubleView {
+        what: format!("{TURN_PREFIX}{holder}"),
+        says: format!("{holder} has the turn to stop"),
+        remedy: format!(
+            "other machines and new settings wait until it has restarted, at most until {} UTC. `lyncpin ctl \
+             prepare-stop --cancel` ends the turn",
+            utc(stop.until_ms)
+        ),
+    })
+}

@@ -1,0 +1,58 @@
+//! `/api/v1/turn`.
+
+use axum::extract::State;
+use axum::response::Response;
+use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
+use lyncpin_admin::http::response::answer;
+use lyncpin_admin::routes::audit::Audit;
+use lyncpin_admin::routes::responses::{Executed, Failed, Refused};
+use lyncpin_admin::routes::state::{AdminState, Shared};
+use lyncpin_admin::routes::table::RouteTable;
+use lyncpin_admin::view::role::Role;
+use serde::Deserialize;
+use utoipa::ToSchema;
+use utoipa_axum::routes;
+
+use super::StopTurn;
+
+pub fn declare(table: &mut RouteTable<AdminState>) {
+    // Renewals would fill the history. They are in the audit log.
+    table.add(routes!(take_turn), Role::Operator, Audit::None);
+    table.add(routes!(cancel_turn), Role::Operator, Audit::Change("cancelled the turn to stop"));
+}
+
+/// A request for the turn.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct NewTurn {
+    /// The turn ends by itself after this many seconds, at most 86400.
+    hold_s: u64,
+}
+
+impl RequestBody for NewTurn {
+    const EXAMPLE: &str = r#"{"hold_s": 1800}"#;
+}
+
+/// Take or renew the pair's turn to stop. This is one step of `lyncpin ctl prepare-stop`: it neither checks the pair nor drains.
+#[utoipa::path(
+    post, path = "/api/v1/turn", operation_id = "takeTurn", tag = "Act",
+    request_body = NewTurn,
+    responses(Executed, Refused, Failed),
+)]
+async fn take_turn(State(state): Shared, JsonBody(turn): JsonBody<NewTurn>) -> Response {
+    let backend = state.backend();
+    answer(async { backend.feature::<StopTurn>()?.take(turn.hold_s).await }.await)
+}
+
+/// End the turn of this machine, or of one that does not answer.
+#[utoipa::path(
+    delete,
+    path = "/api/v1/turn",
+    operation_id = "cancelTurn",
+    tag = "Act",
+    responses(Executed, Refused, Failed)
+)]
+async fn cancel_turn(State(state): Shared) -> Response {
+    let backend = state.backend();
+    answer(async { backend.feature::<StopTurn>()?.cancel(&*backend).await }.await)
+}

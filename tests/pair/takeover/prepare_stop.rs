@@ -1,0 +1,163 @@
+//! `lyncpin ctl prepare-stop`, and the words of a drain.
+
+use std::cell::Cell;
+use std::process::Stdio;
+
+use futures_util::future::join_all;
+use lyncpin::lab::pbx::Request;
+use serde_json::{Value, json};
+
+use super::{all_go_on, all_sign_in, identities, talk};
+use crate::admin::single_node::SingleNode;
+use crate::support::http::ask;
+use crate::support::pair::{Beside, Pair, run};
+use crate::support::wait::WAIT;
+
+async fn until_ready(pair: &Pair, id: u32) {
+    pair.until_status(id, |status| status["cluster"]["ready_for_upgrade"]["is_so"] == true).await;
+}
+
+async fn prepare(pair: &Pair, id: u32, hold: &str) {
+    let (is_done, output) = pair.ctl(id, &["prepare-stop", "--timeout", "3m", "--hold", hold]).await;
+    assert!(is_done && output["done"].as_str().unwrap().contains("can be stopped now"), "{output}");
+}
+
+/// The command must fail each time, and in the end for this reason.
+async fn is_refused(pair: &Pair, id: u32, reason: &str) {
+    let has_reason = |output: &Value| output["error"].as_str().expect("it fails").contains(reason);
+    pair.until_ctl(id, &["prepare-stop", "--timeout", "1s"], has_reason).await;
+}
+
+fn shows_turn(status: &Value) -> bool {
+    status["cluster"]["troubles"].to_string().contains("has the turn")
+}
+
+/// Runs the command and a restart on these machines at once.
+async fn restart_at_once(pair: &Pair, ids: &[u32]) {
+    let away = Cell::new(None);
+    let restart = async |id: u32| {
+        prepare(pair, id, "1h").await;
+        assert_eq!(away.replace(Some(id)), None, "machine {id} may stop, too");
+        pair.end(id).await;
+        away.set(None);
+        pair.spawn(id);
+    };
+    join_all(ids.iter().map(|id| restart(*id))).await;
+    until_ready(pair, 1).await;
+}
+
+#[test]
+fn three_machines_that_are_restarted_at_once_take_turns_and_lose_no_dialog() {
+    run(async {
+        let mut pair = Pair::start(6).await;
+        let users = pair.users(6, 2).await;
+        all_sign_in(&users).await;
+        talk(&users[0], &users[1]).await;
+        let were = identities(&users);
+        restart_at_once(&pair, &[1, 2, 3]).await;
+        all_go_on(&pair, &users, &were).await;
+    });
+}
+
+#[test]
+fn two_machines_without_a_witness_take_turns() {
+    run(async {
+        let cluster = "without_quorum = \"serve_alone\"".to_owned();
+        let beside = Beside { has_no_witness: true, cluster, ..Beside::default() };
+        restart_at_once(&Pair::start_beside("wan", 1, false, None, beside).await, &[1, 2]).await;
+    });
+}
+
+#[test]
+fn without_the_witness_a_drain_succeeds_but_nothing_permits_the_stop() {
+    run(async {
+        let pair = Pair::start(1).await;
+        until_ready(&pair, 1).await;
+        pair.end(3).await;
+        let (is_done, output) = pair.ctl(1, &["drain"]).await;
+        let words = "node1 is drained, but must not be stopped: the witness does not answer";
+        assert!(is_done && output["drained"].is_null() && output["done"].to_string().contains(words), "{output}");
+        let status = pair.until_ctl(2, &["status"], |status| status["health"]["headline"] == words).await;
+        assert!(status["cluster"]["drained"].is_null() && status["health"]["node_to_upgrade"].is_null(), "{status}");
+        is_refused(&pair, 1, "the witness does not answer").await;
+        pair.spawn(3);
+        prepare(&pair, 1, "1h").await;
+        pair.order(1, "undrain").await;
+        until_ready(&pair, 2).await;
+    });
+}
+
+#[test]
+fn a_node_that_is_not_back_or_has_no_link_yet_keeps_the_other_one_running() {
+    run(async {
+        let pair = Pair::start(1).await;
+        prepare(&pair, 2, "1h").await;
+        pair.until_status(1, shows_turn).await;
+        assert!(!pair.ctl(1, &["prepare-stop", "--cancel"]).await.0, "node2 may still stop");
+        pair.end(2).await;
+        assert!(pair.ctl(1, &["prepare-stop", "--cancel"]).await.0);
+        pair.until_status(1, |status| !shows_turn(status)).await;
+        tokio::join!(is_refused(&pair, 1, "node2 does not answer"), is_refused(&pair, 3, "node2 does not answer"));
+        for link in ["pbx1", "pbx2"] {
+            pair.ask_pbx(Request::Refuse { link: link.into(), on: true }).await;
+        }
+        pair.spawn(2);
+        is_refused(&pair, 1, "node2 has no CTI link that is up").await;
+    });
+}
+
+#[test]
+fn a_turn_outlasts_a_repeated_command_and_excludes_machines_and_settings() {
+    run(async {
+        let pair = Pair::start(1).await;
+        let at = pair.admin_address(1);
+        prepare(&pair, 3, "1h").await;
+        let turn = pair.until_status(1, shows_turn).await;
+        let change = json!({ "base": 0, "sections": { "history": { "days_max": 7 } } });
+        assert_eq!(ask(at, "", "POST", "/api/v1/settings", change).await.0, 200);
+        prepare(&pair, 3, "1s").await;
+        is_refused(&pair, 1, "the witness has the turn to stop").await;
+        assert_eq!(ask(at, "", "POST", "/api/v1/turn", json!({ "hold_s": 60 })).await.0, 409);
+        let end = |status: &Value| status["cluster"]["troubles"][0]["remedy"].to_string();
+        pair.until_status(1, |status| shows_turn(status) && end(status) >= end(&turn)).await;
+        let both_use = async |version: u64| {
+            let (_, view) = ask(at, "", "GET", "/api/v1/settings", Value::Null).await;
+            view["nodes"][0]["version"] == version && view["nodes"][1]["version"] == version
+        };
+        WAIT.every_ms(200).until_async("the settings wait", async || both_use(0).await).await;
+        assert!(pair.ctl(3, &["prepare-stop", "--cancel"]).await.0);
+        WAIT.every_ms(200).until_async("the settings are in use", async || both_use(1).await).await;
+    });
+}
+
+#[test]
+fn an_abandoned_turn_ends_by_itself_and_so_does_its_drain() {
+    run(async {
+        let pair = Pair::start(1).await;
+        prepare(&pair, 1, "1s").await;
+        until_ready(&pair, 2).await;
+    });
+}
+
+#[test]
+fn a_command_that_is_killed_does_not_keep_the_turn() {
+    run(async {
+        let pair = Pair::start(1).await;
+        until_ready(&pair, 1).await;
+        let mut command = pair.ctl_command(1).arg("prepare-stop").stderr(Stdio::null()).spawn().unwrap();
+        pair.until_status(1, shows_turn).await;
+        command.kill().unwrap();
+        command.wait().unwrap();
+        until_ready(&pair, 1).await;
+    });
+}
+
+#[test]
+fn a_single_node_has_nothing_to_wait_for_and_keeps_accepting_users() {
+    run(async {
+        let node = SingleNode::start("", "").await;
+        let (is_done, output) = node.ctl(&["prepare-stop"]);
+        assert!(is_done && output.contains("its users have no service while it is stopped"), "{output}");
+        assert_eq!(node.ask("GET", "/api/v1/node", Value::Null).await.1["service"]["is_draining"], false);
+    });
+}

@@ -1,0 +1,17 @@
+#!/usr/bin/env bash
+# Prints the folder with the files of an empty Debian machine, and creates it the first time. Usage: tests/setup/debian.sh 12|13
+set -euo pipefail
+cd "$(dirname "$0")/../.."
+case ${1:-} in
+    12) suite=bookworm ;;
+    13) suite=trixie ;;
+    *) echo "$0: the release of Debian is 12 or 13" >&2 && exit 2 ;;
+esac
+# The containers reach no mirror, so they already have the packages that ours depends on or recommends.
+system=$PWD/target/debian-$suite
+if [ ! -e "$system" ]; then
+    rm -rf "$system.new"
+    debootstrap --variant=minbase --include=systemd,systemd-sysv,dbus,ca-certificates,iproute2,keepalived,procps "$suite" "$system.new" >/dev/null
+    mv "$system.new" "$system"
+fi
+echo "$system"
