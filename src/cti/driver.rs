@@ -67,7 +67,7 @@ pub enum EncodeError {
     NoSession,
 }
 
-/// The driver of one link. It is kept across connections, so it can resume the last session of a phone system.
+/// The driver of one link. It is kept across connections.
 ///
 /// `Received::Answer` with the ticket of a service completes that service. It may come at once from `send`, if
 /// the driver has the answer itself, or after several exchanges with the phone system.
@@ -109,7 +109,8 @@ pub trait Driver: Send {
         None
     }
 
-    /// While a monitor is a lookout, another node may serve its phone. The driver must change nothing because of it.
+    /// A lookout is a monitor that no session of this node uses, so another node may serve its phone.
+    /// The driver must change nothing because of it.
     #[doc(hidden)]
     fn set_lookout(&mut self, _xref: &str, _is_lookout: bool) {}
 

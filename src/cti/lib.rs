@@ -23,7 +23,6 @@ pub mod driver;
 #[macro_use]
 mod registry;
 pub mod recording;
-mod shared_monitors;
 
 // The phone systems.
 pub mod asterisk;

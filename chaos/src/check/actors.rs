@@ -62,6 +62,7 @@ pub fn check(history: &History) -> Checked {
     let on_its_way_us = if history.run.is_simulated { ON_ITS_WAY_US } else { 0 };
     let mut sessions: BTreeMap<(&str, Option<&str>), BTreeMap<Actor, Acts>> = BTreeMap::new();
     let (mut observed, mut breaches) = check_writers(history);
+    let mut preparing = BTreeSet::new();
     let faults = history.faults();
     let has_watches = watched::observations(history).next().is_some();
     let mut only_watched: BTreeSet<&str> = watched::phones(history).collect();
@@ -102,8 +103,12 @@ pub fn check(history: &History) -> Checked {
             }
         }
         let actors = sessions.entry((user, asked.session.as_deref())).or_default();
-        // At a switchover the next owner starts its monitor first. That monitor has no session yet.
+        // At a switchover the next owner first starts its monitor and takes one snapshot. These have no session yet.
         if is_monitor && asked.session.is_none() && !actors.contains_key(&actor) {
+            preparing.insert((user, actor));
+            continue;
+        }
+        if preparing.remove(&(user, actor)) && asked.session.is_none() && asked.service == "SnapshotDevice" {
             continue;
         }
         let own = actors.entry(actor).or_insert(Acts { first_us: at_us, last_us: at_us });

@@ -41,7 +41,7 @@ use super::users::Hub;
 /// The data nodes of one run.
 pub struct Gateways {
     rules: Arc<Rules>,
-    has_lookouts: bool,
+    has_small_window: bool,
     pub clocks: Rc<Clocks>,
     net: Net,
     pbx: Pbx,
@@ -58,7 +58,7 @@ impl Gateways {
     pub fn new(seed: u64, rules: Arc<Rules>, net: Net, pbx: Pbx, hub: Hub) -> Self {
         Self {
             rules,
-            has_lookouts: seed % 3 == 2,
+            has_small_window: seed % 3 == 2,
             clocks: Rc::new(Clocks::new(seed, net.clone())),
             net,
             pbx,
@@ -92,7 +92,7 @@ impl Gateways {
         let alone =
             Node::new(self.rules.clone(), self.clocks.at(machine).clock(), records, links, self.connect(machine, mode));
         let node = Arc::new(alone::in_mode(mode, Node { peers: Some(peers.clone()), ..alone }));
-        link::start(&node, self.pbx.port.clone(), origin, self.has_lookouts);
+        link::start(&node, self.pbx.port.clone(), origin, self.has_small_window);
         if mode == Mode::Paired {
             spawn_local(handover::run(node.clone()));
         }

@@ -26,7 +26,7 @@ use super::pbx::{Caller, Connection, Origin, Port, ToPbx};
 pub const NAME: &str = "cm1";
 
 /// Starts a link on the node's task set. Its heartbeat is the default; its other times are those of a run.
-pub fn start(node: &Arc<Node>, port: Port, origin: Origin, has_lookouts: bool) {
+pub fn start(node: &Arc<Node>, port: Port, origin: Origin, has_small_window: bool) {
     let request_timeout_ms = node.rules.load().request_timeout_ms;
     let (connect_timeout_ms, backoff_min_ms, backoff_max_ms) = (request_timeout_ms, 200, 400);
     let config = Cti {
@@ -35,8 +35,8 @@ pub fn start(node: &Arc<Node>, port: Port, origin: Origin, has_lookouts: bool) {
         connect_timeout_ms,
         backoff_min_ms,
         backoff_max_ms,
-        // A takeover has lookouts only if more sessions are idle than recover at a time.
-        recovery_window: if has_lookouts { 2 } else { Cti::default().recovery_window },
+        // A takeover follows phones ahead of their sessions only if there are more than this.
+        recovery_window: if has_small_window { 2 } else { Cti::default().recovery_window },
         ..Cti::default()
     };
     let wire = Wire::default();

@@ -25,7 +25,6 @@ pub(crate) enum RequestKind {
     Aside,
     /// Registration for reports of the state of the switch.
     Register,
-    TransferMonitors,
     DeviceId {
         device: String,
     },

@@ -3,10 +3,9 @@
 use lyncpin_proto::config::built_in;
 
 use super::CstaDriver;
-use crate::shared_monitors::SharedMonitors;
 
 register_phone_system! {
     facts: built_in::CSTA,
-    driver: |link, password| Box::new(SharedMonitors::new(link, CstaDriver::new(link).with_login(link, password))),
+    driver: |link, password| Box::new(CstaDriver::new(link).with_login(link, password)),
     connector: None,
 }

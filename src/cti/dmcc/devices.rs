@@ -33,15 +33,6 @@ pub(super) struct Devices {
 }
 
 impl Devices {
-    pub(super) fn clear(&mut self) {
-        *self = Self::default();
-    }
-
-    /// Drops the open questions of a lost connection: they get no answer.
-    pub(super) fn forget_questions(&mut self) {
-        self.requested.clear();
-    }
-
     pub(super) fn forget_question(&mut self, device: &str) {
         self.requested.remove(device);
     }

@@ -12,7 +12,7 @@ const RELEASE_AFTER_MS: u64 = 5_000;
 #[derive(Debug, Default)]
 pub(super) struct InUse {
     services: HashMap<Ticket, Open>,
-    /// By cross-reference id. They outlast a connection whose session is resumed.
+    /// By cross-reference id.
     monitors: HashMap<String, String>,
     release_at: Option<Moment>,
 }
@@ -51,10 +51,6 @@ impl InUse {
     pub(super) fn monitor_stopped(&mut self, xref: &str, now: Moment) {
         self.monitors.remove(xref);
         self.release_later(now);
-    }
-
-    pub(super) fn forget_services(&mut self) {
-        self.services.clear();
     }
 
     pub(super) fn release_later(&mut self, now: Moment) {

@@ -13,29 +13,6 @@ fn private(writer: &mut Writer, root: &str, fill: impl FnOnce(&mut Writer)) {
     });
 }
 
-/// A monitor on the session itself: a device without a name, and the services whose events are wanted
-/// (`invertFilter`). Without it, the session's objects cannot be moved to another session later.
-pub(super) fn session_monitor(namespace: &str) -> Vec<u8> {
-    Writer::document("MonitorStart", namespace, |writer| {
-        writer.element("monitorObject", |writer| writer.empty("deviceObject"));
-        private(writer, "avaya:AvayaEvents", |writer| {
-            writer.flag("avaya:invertFilter", true);
-            writer.element("avaya:deviceServices", |writer| {
-                writer.flag("avaya:getDeviceIdList", true);
-                writer.flag("avaya:getMonitorList", true);
-                writer.flag("avaya:transferMonitorObjects", true);
-            });
-        });
-    })
-}
-
-pub(super) fn transfer_monitor_objects(from: &str, to: &str) -> Vec<u8> {
-    Writer::document("TransferMonitorObjects", AVAYA, |writer| {
-        writer.text("fromSessionID", from);
-        writer.text("toSessionID", to);
-    })
-}
-
 pub(super) fn device_question(switch: &str, extension: &str) -> Vec<u8> {
     Writer::document("GetThirdPartyDeviceId", AVAYA, |writer| {
         writer.text("switchName", switch);

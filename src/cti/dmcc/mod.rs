@@ -1,4 +1,4 @@
-//! Driver for Avaya AES (Device, Media and Call Control), with a log-in, resumable sessions and its own device ids.
+//! Driver for Avaya AES (Device, Media and Call Control), with a log-in and its own device ids.
 
 mod devices;
 mod ending;
@@ -37,27 +37,13 @@ const WAITING_MAX: usize = 1_000;
 /// Limit of device ids that are released at a time.
 const RELEASES_MAX: usize = 200;
 
-/// After a loss, the log-in resumes the old session. If that is refused, it starts a new one and moves the
-/// monitors there.
-///
-/// ```text
-/// old id ─▶ Start(old) ──Pos──▶ granted, resumed
-///             │Neg
-/// no old ─▶ Start() ──Pos──▶ MonitorStart(session) ──no old──▶ granted
-///             │Neg             └─old─▶ TransferMonitorObjects ──ok──▶ granted, resumed
-///          refused                                            └─else─▶ granted
-/// ```
+/// Each connection has a new session. A resumed one would not show which monitors the switch has ended meanwhile.
 #[derive(Debug)]
 pub struct DmccDriver {
     link: Cti,
     password: Secret,
     connection: Connection,
     session_id: Option<String>,
-    /// The session of the previous connection, while it can be resumed or its monitors can be moved.
-    old_session: Option<String>,
-    resumptions: u32,
-    step: LoginStep,
-    granted_ms: u64,
     devices: Devices,
     in_use: InUse,
     waiting: Vec<Waiting>,
@@ -78,13 +64,6 @@ enum Register {
     Granted(String),
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum LoginStep {
-    Resuming,
-    Fresh,
-    Settled,
-}
-
 /// A service that cannot be sent before its devices have ids.
 #[derive(Debug)]
 struct Waiting {
@@ -99,10 +78,6 @@ impl DmccDriver {
             password: password.clone(),
             connection: Connection::default(),
             session_id: None,
-            old_session: None,
-            resumptions: 0,
-            step: LoginStep::Settled,
-            granted_ms: 0,
             devices: Devices::default(),
             in_use: InUse::default(),
             waiting: Vec::new(),
@@ -166,10 +141,8 @@ impl DmccDriver {
             return Ok(vec![self.send_service(*ticket, service, now)?, Output::Received(Received::Noise)]);
         }
         match decoded {
-            Decoded::Answer { purpose: RequestKind::Login, content } => self.logged_in(content, now),
-            Decoded::Answer { purpose: RequestKind::TransferMonitors, content } => {
-                let moved = matches!(&content, Content::Other(body) if is_root(body, "TransferMonitorObjectsResponse"));
-                Ok(vec![self.granted(moved, now)])
+            Decoded::Answer { purpose: RequestKind::Login, content } => {
+                Ok(vec![Output::Received(self.logged_in(content))])
             }
             Decoded::Answer { purpose: RequestKind::DeviceId { device }, content } => {
                 self.device_named(&device, &content, now)
@@ -315,16 +288,12 @@ impl Driver for DmccDriver {
     fn connected(&mut self) {
         self.connection = Connection::default();
         self.waiting.clear();
-        self.in_use.forget_services();
+        self.in_use = InUse::default();
         self.parameters = Parameters::default();
         self.endings = Endings::default();
         self.register = Register::default();
-        self.devices.forget_questions();
-        if let Some(session_id) = self.session_id.take() {
-            self.old_session = Some(session_id);
-            self.resumptions = 0;
-        }
-        self.step = LoginStep::Settled;
+        self.devices = Devices::default();
+        self.session_id = None;
     }
 
     fn received(&mut self, bytes: &[u8], now: Moment) -> Result<Vec<Output>, LinkBroken> {
@@ -348,7 +317,7 @@ impl Driver for DmccDriver {
 
     fn send_own(&mut self, request: LinkRequest, now: Moment) -> Result<Vec<Output>, EncodeError> {
         let bytes = match request {
-            LinkRequest::Login => self.begin_login(now),
+            LinkRequest::Login => self.login(now),
             LinkRequest::AskStatus => self.request_status(now),
             request => {
                 encode_own(&mut self.connection, request, self.session_id.as_deref(), self.link.session_duration_s, now)
@@ -404,7 +373,7 @@ impl Driver for DmccDriver {
     }
 
     fn deadline(&self) -> Option<Moment> {
-        self.in_use.deadline().filter(|_| self.session_id.is_some() && self.step == LoginStep::Settled)
+        self.session_id.as_ref().and(self.in_use.deadline())
     }
 
     /// Releases the device ids that are no longer in use.
@@ -422,8 +391,4 @@ impl Driver for DmccDriver {
         }
         Ok(if bytes.is_empty() { Vec::new() } else { vec![Output::Write(bytes)] })
     }
-}
-
-fn is_root(body: &[u8], name: &str) -> bool {
-    Tree::parse(body).is_ok_and(|tree| tree.root().name() == name)
 }

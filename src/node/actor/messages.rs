@@ -11,8 +11,11 @@ use lyncpin_proto::id::SessionId;
 use lyncpin_proto::machine::input::{FlowId, Retire};
 use tokio::sync::mpsc;
 
+/// The id under which the test of a phone binds. The phone system itself must confirm its monitors.
+pub const PHONE_TEST: &str = "check-phones";
+
 /// Session → link: bind this session to the link. If the link is down, it answers [`FromLink::Down`] at once.
-/// If it is up, it answers [`FromLink::Up`] as soon as the recovery window has room. A second `Bind` of the
+/// If it is up, it answers [`FromLink::Up`]. A second `Bind` of the
 /// same session replaces the first (restart, takeover).
 #[derive(Message)]
 #[rtype(result = "()")]
@@ -23,32 +26,32 @@ pub struct Bind {
     pub has_calls: bool,
 }
 
-/// Session → link: remove the session. The link sends MonitorStop for its monitors and drops the results of its
-/// pending services.
+/// Session → link: remove the session. The link stops the monitors that only it has used, and drops the
+/// results of its pending services.
 #[derive(Message)]
 #[rtype(result = "()")]
 pub struct Unbind {
     pub session: SessionId,
 }
 
-/// Node → link: start the monitor of a session that is about to come from another node.
+/// Node → link: follow the phone of a session that is about to come from another node.
 #[derive(Message)]
 #[rtype(result = "()")]
 pub struct Prepare {
     pub session: SessionId,
     pub device: String,
-    /// Dropped when the phone system has answered, or if it is not asked.
+    /// Dropped when the phone has a monitor and a snapshot, or is refused, or if the phone system is not asked.
     pub pending: mpsc::Sender<Infallible>,
 }
 
-/// Node → link: monitor these phones for sessions that do not run here. Must be repeated every few seconds.
+/// Node → link: follow these phones for sessions that do not run here. Must be repeated every few seconds.
 #[derive(Message)]
 #[rtype(result = "()")]
-pub(crate) struct LookOut {
+pub(crate) struct Follow {
     pub purpose: Purpose,
     pub phones: Vec<Phone>,
     /// Dropped when the phone system has answered for all of them.
-    pub pending: mpsc::Sender<Infallible>,
+    pub pending: Option<mpsc::Sender<Infallible>>,
 }
 
 /// The phone that a session monitors.
@@ -89,7 +92,7 @@ pub struct HasCalls {
 }
 
 /// Session → link: the recovery after an `Up` or `Missed` is done or has failed: monitors restarted, snapshot
-/// taken. The link then lets the next session recover.
+/// taken. The link ends the subscriptions that the session has not renewed.
 #[derive(Message)]
 #[rtype(result = "()")]
 pub struct Recovered {
@@ -98,7 +101,7 @@ pub struct Recovered {
 
 /// Session → link: send this service to the PBX. A bound session always receives exactly one
 /// [`FromLink::Settled`], at the latest after `deadline_ms` or the link's `request_timeout_ms`, whichever is
-/// shorter.
+/// shorter. Only a MonitorStart first waits for its turn, and then has the link's time-out.
 #[derive(Message)]
 #[rtype(result = "()")]
 pub struct Invoke {
@@ -106,6 +109,18 @@ pub struct Invoke {
     pub ask: ServiceId,
     pub service: Service,
     pub deadline_ms: u64,
+}
+
+/// Session → link: a monitor, a snapshot or a setting that the session needs for itself. The link answers from its table
+/// of phones if it can. Otherwise the service waits for its turn. One [`FromLink::Settled`] follows.
+#[derive(Debug, Message)]
+#[rtype(result = "()")]
+pub(crate) struct Synchronise {
+    pub session: SessionId,
+    pub ask: ServiceId,
+    pub service: Service,
+    /// Whether the setting is on in the session's record.
+    pub recorded: Option<bool>,
 }
 
 /// Node → link: a request about the statuses of people at a contact centre. Lost if the link is down.
@@ -126,7 +141,7 @@ pub enum Lease {
 #[rtype(result = "()")]
 pub enum FromLink {
     /// The link is up in this generation: restart the monitors, take a snapshot, reconcile, then send
-    /// [`Recovered`]. Only a limited number of sessions recover at a time, those with live calls first.
+    /// [`Recovered`]. After an interruption, it arrives when the link follows the session's phone again.
     Up { generation: u64 },
     /// The link is down. Pending services have already been settled as failed.
     Down,

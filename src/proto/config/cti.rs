@@ -106,8 +106,8 @@ settings! {
         leave_after_s: u32 = 30, 0 to 86400;
         /// Most unanswered services at a time. The next one is refused.
         outstanding_max: usize = 1_000, 1 to 5000;
-        /// Sessions that recover at the same time after the link has come up: each starts its monitor and takes
-        /// a snapshot.
+        /// The link adapts the number of its open monitor and snapshot requests to the phone system's delay. A value
+        /// below the default is a fixed upper limit. Otherwise this limit grows with the phone system's distance.
         recovery_window: usize = 64, 1 to 1000;
         /// Each node also monitors the phones of the other node's users, so that a call is shown at once after a
         /// takeover. The phone system must allow two monitors for each phone (csta and dmcc only). With ami this is
@@ -118,8 +118,8 @@ settings! {
         application_session: ApplicationSession = ApplicationSession::Auto;
         /// Requested duration of the application session. It is renewed after half of this time.
         session_duration_s: u32 = 180, 10 to 86400;
-        /// How long the call manager keeps a lost session's monitors (dmcc only).
-        cleanup_delay_s: u32 = 60, 0 to 7200;
+        /// How long the call manager keeps a lost session's monitors (dmcc only). The link never uses them again.
+        cleanup_delay_s: u32 = 0, 0 to 7200;
         /// Dial-plan context in which clients dial, transfer and forward (ami only). auto: each in the context of
         /// its own phone. Any other context gives its rights to all users.
         dial_context: String = AUTO_CONTEXT.to_owned();

@@ -48,7 +48,8 @@ impl Failure {
     }
 
     /// Whether the switch has too much work at present, so that the same request may soon succeed.
-    pub(crate) fn means_busy(&self) -> bool {
+    #[doc(hidden)]
+    pub fn means_busy(&self) -> bool {
         let busy = [
             Self::resource_busy(),
             Self::internal_resource_busy(),

@@ -10,7 +10,7 @@ use lyncpin_cti::icws::Refusal;
 use lyncpin_cti::{Driver, LinkFailed, ServiceId, dmcc, driver};
 use lyncpin_node::actor::link::LinkActor;
 use lyncpin_node::actor::link::connector::link_connector;
-use lyncpin_node::actor::messages::{Bind, FromLink, Invoke, Recovered, Unbind};
+use lyncpin_node::actor::messages::{Bind, FromLink, Invoke, PHONE_TEST, Recovered, Unbind};
 use lyncpin_node::actor::node::link_status::{AskStatus, DrainLink};
 use lyncpin_node::actor::node::links::LinkMail;
 use lyncpin_proto::config::{Cti, Secret};
@@ -125,7 +125,7 @@ impl Conversation {
 
     fn bind(config: &Cti, link: Arc<LinkMail>) -> Self {
         let (inbox_sender, from_link) = mpsc::channel(INBOX_MAX);
-        let session = SessionId::new("check-phones");
+        let session = SessionId::new(PHONE_TEST);
         link.bind.do_send(Bind {
             session: session.clone(),
             inbox: Inbox(inbox_sender).start().recipient(),

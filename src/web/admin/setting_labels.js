@@ -276,7 +276,7 @@ const ADVANCED = {
   password_without_tls: "Send the password unencrypted",
   poll_s: "Read changes every",
   read_names: "Read names for the phone book",
-  recovery_window: "Sessions that recover at once",
+  recovery_window: "Most requests at once for a recovery",
   reload_s: "Check files every",
   require_client_eku: "Require client authentication usage",
   same_call_ms: "Window for calls answered in Lync",

@@ -1,4 +1,4 @@
-//! CTI links: several links, their features, and a DMCC session that outlives its connection.
+//! CTI links: several links, their features, and their recovery after a lost connection.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock};
@@ -76,7 +76,7 @@ async fn turns(rig: &super::rig::Rig, wanted: SessionTurn) -> usize {
 }
 
 #[test]
-fn a_dmcc_session_outlives_its_connection_and_nothing_is_monitored_twice() {
+fn a_lost_dmcc_connection_renews_each_monitor_once() {
     run(dmcc(), credentials, with_password(), async |rig| {
         let front_end = rig.front_end(FrontEndOptions::front_end("fe01.contoso.com")).await;
         let (alice, bob) = (front_end.user(account(0)), front_end.user(account(1)));
@@ -89,12 +89,11 @@ fn a_dmcc_session_outlives_its_connection_and_nothing_is_monitored_twice() {
         let ups = rig.gateway.node().counters.value("link", "up");
         rig.ask_pbx(Request::Drop { link: rig.pbx_link(0) }).await;
         until("the link went and came", || rig.gateway.node().counters.value("link", "up") > ups).await;
-        // An event of the monitor that existed before.
         rig.ask_pbx(Request::Hangup { device: "5102".into(), call: None }).await;
         for (user, id) in [(&alice, &call), (&bob, &theirs)] {
             user.until(PATIENCE, |view| view.phase(id).is_none().then_some(())).await.expect("the call ends");
         }
-        assert_eq!(rig.asked("MonitorStart").await, monitors, "the session was resumed with its monitors");
+        assert_eq!(rig.asked("MonitorStart").await, 2 * monitors);
         one_call(&bob, &alice).await;
         is_clean(&[&alice, &bob]);
     });
@@ -132,15 +131,18 @@ fn changes_during_a_dmcc_disconnection_are_reported_afterwards() {
             rig.ask_pbx(Request::Hangup { device: "5101".into(), call: Some(rings) }).await;
             alice.until(PATIENCE, |view| view.calls().is_empty().then_some(())).await.expect("the event of its end");
             one_call(&bob, &alice).await;
-            assert_eq!((turns(rig, SessionTurn::Started).await, turns(rig, SessionTurn::Resumed).await), (1, round));
-            assert_eq!(rig.asked("MonitorStart").await, 2, "the earlier monitors report it");
+            assert_eq!(
+                (turns(rig, SessionTurn::Started).await, turns(rig, SessionTurn::Resumed).await),
+                (1 + round, 0)
+            );
+            assert_eq!(rig.asked("MonitorStart").await, 2 * (1 + round));
         }
         is_clean(&[&alice, &bob]);
     });
 }
 
 #[test]
-fn a_dmcc_session_that_cannot_be_resumed_is_replaced_with_all_its_monitors() {
+fn clients_keep_their_sessions_through_a_restart_of_the_aes() {
     run(dmcc(), credentials, with_password(), async |rig| {
         let front_end = rig.front_end(FrontEndOptions::front_end("fe01.contoso.com")).await;
         let (alice, bob) = (front_end.user(account(0)), front_end.user(account(1)));
@@ -157,6 +159,29 @@ fn a_dmcc_session_that_cannot_be_resumed_is_replaced_with_all_its_monitors() {
         assert_eq!((turns(rig, SessionTurn::Started).await, rig.asked("MonitorStart").await), (2, 4));
         is_clean(&[&alice, &bob]);
     });
+}
+
+#[test]
+fn a_command_is_carried_out_while_its_phone_waits_for_its_turn_after_a_lost_link() {
+    let cti = "address = \"csta://ADDRESS\"\nrecovery_window = 1\nbackoff_min_ms = 20\n";
+    run(
+        Wanted { cti, ..Wanted::default() },
+        |_| {},
+        Files::new(),
+        async |rig| {
+            let front_end = rig.front_end(FrontEndOptions::front_end("fe01.contoso.com")).await;
+            let users = Vec::from_iter((0..8).map(|n| front_end.user(account(n))));
+            for user in &users {
+                user.sign_in().await.unwrap();
+            }
+            let ups = rig.gateway.node().counters.value("link", "up");
+            rig.ask_pbx(Request::Delay { link: rig.pbx_link(0), ms: 100 }).await;
+            rig.ask_pbx(Request::Drop { link: rig.pbx_link(0) }).await;
+            until("the link went and came", || rig.gateway.node().counters.value("link", "up") > ups).await;
+            one_call(&users[7], &users[6]).await;
+            is_clean(&Vec::from_iter(&users));
+        },
+    );
 }
 
 #[test]

@@ -5,9 +5,9 @@
 mod boundaries;
 mod cisco;
 mod dialogs;
+mod followed_phones;
 mod handover;
 mod icws;
-mod lookouts;
 mod operator;
 mod prepare_stop;
 mod presence;

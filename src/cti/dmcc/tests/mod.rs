@@ -4,7 +4,7 @@ mod private;
 
 use lyncpin_proto::csta::{Event, LocalState, MonitorObject};
 
-use super::login::{PROTOCOL_BASE, RESUMPTIONS_MAX};
+use super::login::PROTOCOL_BASE;
 use super::*;
 use crate::csta::app_session;
 use crate::csta::frame::{self, FrameReader};
@@ -62,14 +62,14 @@ fn refused() -> String {
     String::from_utf8(app_session::write(&AppSession::StartRefused(LoginRefusal::InvalidApplicationInfo))).unwrap()
 }
 
-fn granted(resumed: bool) -> Output {
-    Output::Received(Received::Granted { duration_ms: 60_000, resumed })
+fn granted() -> Output {
+    Output::Received(Received::Granted { duration_ms: 60_000, resumed: false })
 }
 
 fn logged_in(session_id: &str) -> DmccDriver {
     let mut driver = driver();
     let (invoke, _) = one(&driver.send_own(LinkRequest::Login, NOW).unwrap());
-    assert_eq!(reply(&mut driver, invoke, &started(session_id)).last(), Some(&granted(false)));
+    assert_eq!(reply(&mut driver, invoke, &started(session_id)).last(), Some(&granted()));
     driver
 }
 
@@ -82,99 +82,24 @@ fn named(driver: &mut DmccDriver, device: &str, opaque: &str) {
 }
 
 #[test]
-fn a_first_login_names_user_and_password_and_puts_a_monitor_on_the_session() {
-    let mut driver = driver();
+fn each_login_names_user_and_password_and_begins_a_new_session_without_device_ids() {
+    let mut driver = logged_in("S1");
+    named(&mut driver, "5101", "5101:CM1::0");
+    driver.connected();
     let (invoke, login) = one(&driver.send_own(LinkRequest::Login, NOW).unwrap());
     assert!(login.contains("<avaya:userName>gateway</avaya:userName><avaya:password>secret</avaya:password>"));
-    assert!(login.contains("<avaya:sessionID/>"), "{login}");
-    let outputs = reply(&mut driver, invoke, &started("S1"));
-    let (_, monitor) = written(&outputs).remove(0);
-    let expected = concat!(
-        r#"<?xml version="1.0" encoding="UTF-8"?>"#,
-        r#"<MonitorStart xmlns="http://www.ecma-international.org/standards/ecma-323/csta/ed3/priv5">"#,
-        "<monitorObject><deviceObject/></monitorObject><extensions><privateData><private>",
-        r#"<avaya:AvayaEvents xmlns:avaya="http://www.avaya.com/csta"><avaya:invertFilter>true</avaya:invertFilter>"#,
-        "<avaya:deviceServices><avaya:getDeviceIdList>true</avaya:getDeviceIdList>",
-        "<avaya:getMonitorList>true</avaya:getMonitorList>",
-        "<avaya:transferMonitorObjects>true</avaya:transferMonitorObjects></avaya:deviceServices>",
-        "</avaya:AvayaEvents></private></privateData></extensions></MonitorStart>",
-    );
-    assert_eq!(monitor, expected);
-    assert_eq!(outputs[1], granted(false));
+    assert!(login.contains(">0</avaya:sessionCleanupDelay><avaya:sessionID/>"), "{login}");
+    assert_eq!(reply(&mut driver, invoke, &started("S2")), [granted()]);
+    let snapshot = Service::SnapshotDevice { device: "5101".into() };
+    assert!(one(&driver.send(Ticket(1), &snapshot, NOW).unwrap()).1.contains("<GetThirdPartyDeviceId "));
 }
 
 #[test]
-fn a_lost_session_is_resumed_by_its_id() {
-    let mut driver = logged_in("S1");
-    driver.connected();
-    let (invoke, login) = one(&driver.send_own(LinkRequest::Login, NOW).unwrap());
-    assert!(login.contains("<avaya:sessionID>S1</avaya:sessionID>"));
-    assert_eq!(reply(&mut driver, invoke, &started("S1")), [granted(true)]);
-}
-
-#[test]
-fn a_session_that_is_gone_is_replaced_and_its_monitors_are_moved() {
-    let mut driver = logged_in("S1");
-    driver.connected();
+fn a_refused_login_is_not_repeated() {
+    let mut driver = driver();
     let (invoke, _) = one(&driver.send_own(LinkRequest::Login, NOW).unwrap());
-    let (invoke, login) = written(&reply(&mut driver, invoke, &refused())).remove(0);
-    assert!(login.contains("<avaya:sessionID/>"));
-    let outputs = reply(&mut driver, invoke, &started("S2"));
-    let [(_, monitor), (invoke, transfer)] = written(&outputs).try_into().unwrap();
-    assert!(monitor.contains("<MonitorStart") && monitor.contains("<deviceObject/>"), "{monitor}");
-    assert_eq!(
-        transfer,
-        "<?xml version=\"1.0\" encoding=\"UTF-8\"?><TransferMonitorObjects xmlns=\"http://www.avaya.com/csta\">\
-         <fromSessionID>S1</fromSessionID><toSessionID>S2</toSessionID></TransferMonitorObjects>"
-    );
-    assert_eq!(reply(&mut driver, invoke, "<TransferMonitorObjectsResponse/>"), [granted(true)]);
-}
-
-#[test]
-fn monitors_that_cannot_be_moved_leave_a_fresh_session() {
-    let mut driver = logged_in("S1");
-    driver.connected();
-    let (invoke, _) = one(&driver.send_own(LinkRequest::Login, NOW).unwrap());
-    let (invoke, _) = written(&reply(&mut driver, invoke, &refused())).remove(0);
-    let (invoke, _) = written(&reply(&mut driver, invoke, &started("S2"))).remove(1);
-    let failed = "<CSTAErrorCode><operation>invalidSessionID</operation></CSTAErrorCode>";
-    assert_eq!(reply(&mut driver, invoke, failed), [granted(false)]);
-    // After the next loss, the driver resumes the new session.
-    driver.connected();
-    assert!(
-        one(&driver.send_own(LinkRequest::Login, NOW).unwrap()).1.contains("<avaya:sessionID>S2</avaya:sessionID>")
-    );
-}
-
-#[test]
-fn a_fresh_login_that_is_refused_is_refused() {
-    let mut driver = logged_in("S1");
-    driver.connected();
-    let (invoke, _) = one(&driver.send_own(LinkRequest::Login, NOW).unwrap());
-    let (invoke, _) = written(&reply(&mut driver, invoke, &refused())).remove(0);
     let refusal = Output::Received(Received::LoginRefused(LoginRefusal::InvalidApplicationInfo));
     assert_eq!(reply(&mut driver, invoke, &refused()), [refusal]);
-}
-
-#[test]
-fn an_old_session_is_requested_only_a_few_times() {
-    let mut driver = logged_in("S1");
-    for _ in 0..RESUMPTIONS_MAX {
-        driver.connected();
-        assert!(one(&driver.send_own(LinkRequest::Login, NOW).unwrap()).1.contains("<avaya:sessionID>S1<"));
-    }
-    driver.connected();
-    assert!(one(&driver.send_own(LinkRequest::Login, NOW).unwrap()).1.contains("<avaya:sessionID/>"));
-}
-
-#[test]
-fn a_session_that_was_ended_is_not_resumed() {
-    let mut driver = logged_in("S1");
-    let (invoke, _) = one(&driver.send_own(LinkRequest::Logout, NOW).unwrap());
-    let stopped = String::from_utf8(app_session::write(&AppSession::Stopped)).unwrap();
-    assert_eq!(reply(&mut driver, invoke, &stopped), [Output::Received(Received::LoggedOut)]);
-    driver.connected();
-    assert!(one(&driver.send_own(LinkRequest::Login, NOW).unwrap()).1.contains("<avaya:sessionID/>"));
 }
 
 #[test]

@@ -130,11 +130,7 @@ fn an_id_is_released_when_no_monitor_and_no_service_needs_it() {
     driver.send(Ticket(2), &Service::SnapshotDevice { device: "5102".into() }, NOW).unwrap();
     assert_eq!(released(&mut driver), ["5103:CM1::0"]);
 
-    // The monitor outlasts the connection, and the service does not.
-    driver.connected();
-    let (invoke, _) = one(&driver.send_own(LinkRequest::Login, NOW).unwrap());
-    assert_eq!(driver.deadline(), None);
-    reply(&mut driver, invoke, &started("S1"));
+    driver.abandon(Ticket(2), NOW);
     assert_eq!(released(&mut driver), ["5102:CM1::0"]);
     reply(&mut driver, 9999, "<MonitorStop><monitorCrossRefID>3</monitorCrossRefID></MonitorStop>");
     assert_eq!(released(&mut driver), ["5101:CM1::0"]);

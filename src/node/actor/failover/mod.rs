@@ -2,8 +2,8 @@
 
 pub mod handover;
 pub(super) mod kept_flows;
-mod lookouts;
 pub(crate) mod reports;
+mod standby;
 pub mod successor;
 mod summaries;
 pub mod switchover;

@@ -1,6 +1,6 @@
 //! Starts the sessions and trunk calls that this node owns and does not run: inherited from a failed node, or stopped
 //! while there was no quorum. Young calls start first, then all with open work. The sessions of people who are idle or
-//! simply talk can wait: [lookouts](super::lookouts) monitor their phones, and a change starts such a session at once.
+//! simply talk can wait: the links [follow](super::standby) their phones, and a change starts such a session at once.
 
 use std::collections::BTreeMap;
 use std::convert::Infallible;
@@ -15,7 +15,7 @@ use lyncpin_proto::machine::input::Retire;
 use tokio::time::Instant;
 use tracing::{info, warn};
 
-use super::lookouts;
+use super::standby;
 use super::summaries::{Outline, SharedSummaries, Summaries, Summary};
 use crate::actor::messages::{Lease, Phone, Purpose, SessionNotice};
 use crate::actor::node::Node;
@@ -33,9 +33,9 @@ const AT_ONCE: usize = 16;
 /// Time-out for one group of [`AT_ONCE`] sessions. A session that cannot be served, or a busy machine, must not
 /// delay the next group.
 const GROUP_TIMEOUT: Duration = Duration::from_millis(50);
-/// Sessions that can wait leave the processor and the links to the lookouts for this long at most.
-const LOOKOUTS_TIMEOUT: Duration = Duration::from_secs(10);
-/// With standby monitors there is no lookout to wait for. Then more sessions at a link than this would take the processor
+/// Sessions that can wait leave the processor to the links' tables of phones for this long at most.
+const FOLLOW_TIMEOUT: Duration = Duration::from_secs(10);
+/// With standby monitors there is no phone to wait for. Then more sessions at a link than this would take the processor
 /// from the phone pages, which sign in again in the first moment. So they wait for [`PAGES_FIRST`].
 const MANY: usize = 1_000;
 const PAGES_FIRST: Duration = Duration::from_millis(300);
@@ -62,7 +62,7 @@ pub async fn run(node: &Arc<Node>, peers: &dyn Peers, notices: Watch) -> Stopped
         biased;
         never = take_over_always(node, peers, &summaries) => match never {},
         stopped = follow_cluster(node, peers, notices) => stopped,
-        never = lookouts::keep_as_standby(node, &summaries) => match never {},
+        never = standby::follow_other_node(node, &summaries) => match never {},
     }
 }
 
@@ -136,8 +136,8 @@ async fn start_in_turn(node: &Arc<Node>, summaries: SharedSummaries) -> Vec<Sess
     .await;
     let starting = async {
         let links = node.links.iter().enumerate().map(|(at, link)| {
-            let has_standby_monitors = link.lookouts().is_some_and(|mail| mail.has_standby_monitors);
-            start_after_lookouts(node, phones.iter().filter(|phone| phone.link == at).collect(), has_standby_monitors)
+            let has_standby_monitors = link.table().is_some_and(|mail| mail.has_standby_monitors);
+            start_when_followed(node, phones.iter().filter(|phone| phone.link == at).collect(), has_standby_monitors)
         });
         join(start_all(node, &urgent), join_all(links)).await;
         start_all(node, &last).await;
@@ -145,34 +145,35 @@ async fn start_in_turn(node: &Arc<Node>, summaries: SharedSummaries) -> Vec<Sess
     tokio::select! {
         biased;
         () = starting => {}
-        never = renew_lookouts(node, &phones) => match never {},
+        never = keep_following(node, &phones) => match never {},
     }
     urgent.into_iter().chain(phones.into_iter().map(|phone| phone.session)).chain(last).collect()
 }
 
 /// `phones`: those of one link. A slow phone system must not delay the sessions of another one.
-async fn start_after_lookouts(node: &Arc<Node>, phones: Vec<&Phone>, has_standby_monitors: bool) {
+async fn start_when_followed(node: &Arc<Node>, phones: Vec<&Phone>, has_standby_monitors: bool) {
     let pages_until = Instant::now() + PAGES_FIRST;
-    let mut answered = lookouts::request(node, Purpose::Takeover, phones.iter().copied());
-    let _ = tokio::time::timeout(LOOKOUTS_TIMEOUT, answered.recv()).await;
+    let (pending, mut answered) = tokio::sync::mpsc::channel(1);
+    standby::follow(node, Purpose::Takeover, phones.iter().copied(), Some(pending));
+    let _ = tokio::time::timeout(FOLLOW_TIMEOUT, answered.recv()).await;
     if has_standby_monitors && phones.len() > MANY {
         tokio::time::sleep_until(pages_until).await;
     }
     start_all(node, &Vec::from_iter(phones.iter().map(|phone| phone.session.clone()))).await;
 }
 
-async fn renew_lookouts(node: &Arc<Node>, phones: &[Phone]) -> Infallible {
-    tokio::time::sleep(lookouts::RENEWAL).await;
+async fn keep_following(node: &Arc<Node>, phones: &[Phone]) -> Infallible {
+    tokio::time::sleep(standby::RENEWAL).await;
     let mut phones = phones.to_vec();
     loop {
         let node = node.clone();
         phones = runtime::run_blocking(move || {
             phones.retain(|phone| is_unserved(&node, &phone.session));
-            lookouts::request(&node, Purpose::Takeover, phones.iter());
+            standby::follow(&node, Purpose::Takeover, phones.iter(), None);
             phones
         })
         .await;
-        tokio::time::sleep(lookouts::RENEWAL).await;
+        tokio::time::sleep(standby::RENEWAL).await;
     }
 }
 

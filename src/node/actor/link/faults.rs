@@ -8,6 +8,7 @@ use lyncpin_proto::id::{Moment, SessionId};
 use lyncpin_proto::machine::session::SILENCE_RETRY_MS;
 
 use super::LinkActor;
+use super::phones::{REFUSED_MS, RETENTION_MS};
 
 const STANDBY_REMEDY: &str = "allow two monitors for each phone at the phone system, or turn `standby_monitors` off; \
     the node tries again every five minutes";
@@ -31,7 +32,13 @@ impl LinkActor {
         self.publish_faults();
     }
 
-    pub(super) fn report_standby_refusal(&mut self, result: &Result<Outcome, LinkFailed>, until: Moment) {
+    pub(super) fn report_standby_refusal(&mut self, result: &Result<Outcome, LinkFailed>) {
+        // Where monitors cost nothing, a refusal is no limit of the phone system. The serving node reports the phone.
+        if self.config.has_whole_calls() {
+            return;
+        }
+        // By then the monitor has been requested again.
+        let until = self.clock.now().after_ms(REFUSED_MS + RETENTION_MS + self.config.request_timeout_ms);
         let what = match result {
             Ok(Outcome::Failed(failure)) => format!("refused a standby monitor ({failure})"),
             _ => "not answered the request for a standby monitor".to_owned(),

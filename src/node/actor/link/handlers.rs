@@ -3,14 +3,19 @@
 use std::time::Duration;
 
 use actix::prelude::*;
-use lyncpin_cti::Output;
 use lyncpin_cti::centre::CentreAsk;
-use lyncpin_proto::csta::{MonitorObject, Outcome, Service};
+use lyncpin_cti::{LinkFailed, Output, ServiceId};
+use lyncpin_proto::csta::{Failure, MonitorObject, Outcome, Service};
+use lyncpin_proto::id::SessionId;
 use lyncpin_proto::machine::link::{Input, LinkState, Ticket, Trouble};
 
+use super::LinkActor;
 use super::connection::{Arrived, Connection, Ended, Opened};
-use super::{LinkActor, Owner};
-use crate::actor::messages::{AskCentre, Bind, FromLink, HasCalls, Hurry, Invoke, Lease, Recovered, Unbind};
+use super::phones::Occasion;
+use crate::actor::messages::{
+    AskCentre, Bind, Follow, FromLink, HasCalls, Hurry, Invoke, Lease, PHONE_TEST, Phone, Prepare, Purpose, Recovered,
+    Synchronise, Unbind,
+};
 use crate::actor::node::link_status::{AskStatus, DrainLink, LinkStatus, StartLink};
 use crate::actor::node::links::LinkMail;
 use crate::supervision::child::Order;
@@ -32,6 +37,23 @@ impl LinkActor {
             centre: addr.clone().recipient(),
         }
     }
+
+    /// Whether the table takes requests of this session. Otherwise the session has sent them before the link was lost.
+    fn is_up_for(&self, session: &SessionId) -> bool {
+        self.machine.state() == LinkState::Up && self.sessions.is_notified_up(session)
+    }
+
+    fn subscribe(&mut self, session: &SessionId, ask: ServiceId, object: &MonitorObject, occasion: Occasion) {
+        let result = match object {
+            _ if !self.is_up_for(session) => Err(LinkFailed::NotSent),
+            MonitorObject::Call(_) => Ok(Outcome::Failed(Failure::invalid_monitor_object())),
+            MonitorObject::Device(device) => {
+                let has_calls = self.sessions.of_mut(session).is_some_and(|bound| bound.has_calls);
+                return self.phones.subscribe(session, ask, device, occasion, has_calls, self.clock.now());
+            }
+        };
+        self.deliver(session, FromLink::Settled { ask, result });
+    }
 }
 
 impl Handler<Bind> for LinkActor {
@@ -42,12 +64,7 @@ impl Handler<Bind> for LinkActor {
         self.sessions.bind(session.clone(), inbox, has_calls);
         self.note_calls(&session, has_calls);
         if self.machine.state() == LinkState::Up {
-            let now = self.clock.now();
-            self.recovery.wait(session.clone(), has_calls);
-            if self.lookouts.has_recent_call(&session, now) {
-                self.recovery.hurry(&session);
-            }
-            self.admit(now);
+            self.notify_up(&session);
         } else {
             self.deliver(&session, FromLink::Down);
         }
@@ -60,17 +77,14 @@ impl Handler<Unbind> for LinkActor {
 
     fn handle(&mut self, Unbind { session }: Unbind, ctx: &mut Self::Context) {
         for pending in self.asks.values_mut() {
-            if matches!(&pending.owner, Owner::Session { session: owner, .. } if *owner == session) {
-                pending.owner = Owner::Abandoned;
+            if pending.session.as_ref() == Some(&session) {
+                pending.ask = None;
             }
         }
-        self.recovery.leave(&session);
         self.stuck.remove(&session);
         self.note_calls(&session, false);
-        self.to_stop.extend(self.sessions.unbind(&session));
-        self.to_stop.extend(self.lookouts.end(&session));
-        self.stop_monitors(ctx);
-        self.admit(self.clock.now());
+        self.sessions.unbind(&session);
+        self.phones.leave(&session, self.clock.now());
         self.after_step(ctx);
     }
 }
@@ -81,7 +95,7 @@ impl Handler<HasCalls> for LinkActor {
     fn handle(&mut self, HasCalls { session, has_calls }: HasCalls, ctx: &mut Self::Context) {
         if let Some(bound) = self.sessions.of_mut(&session) {
             bound.has_calls = has_calls;
-            self.recovery.has_calls(&session, has_calls);
+            self.phones.set_has_calls(&session, has_calls, self.clock.now());
             self.note_calls(&session, has_calls);
             self.after_step(ctx);
         }
@@ -91,8 +105,15 @@ impl Handler<HasCalls> for LinkActor {
 impl Handler<Hurry> for LinkActor {
     type Result = ();
 
-    fn handle(&mut self, Hurry { session }: Hurry, _: &mut Self::Context) {
-        self.recovery.hurry(&session);
+    fn handle(&mut self, Hurry { session }: Hurry, ctx: &mut Self::Context) {
+        if self.machine.state() == LinkState::Up {
+            self.notify_up(&session);
+            self.phones.hurry(&session, self.clock.now());
+        } else if !self.sessions.is_notified_up(&session) {
+            // The link was lost again before this session's turn.
+            self.deliver(&session, FromLink::Down);
+        }
+        self.after_step(ctx);
     }
 }
 
@@ -100,11 +121,7 @@ impl Handler<Recovered> for LinkActor {
     type Result = ();
 
     fn handle(&mut self, Recovered { session }: Recovered, ctx: &mut Self::Context) {
-        self.recovery.recovered(&session);
-        self.to_stop.extend(self.sessions.drop_inherited(&session));
-        self.to_stop.extend(self.lookouts.end(&session));
-        self.stop_monitors(ctx);
-        self.admit(self.clock.now());
+        self.phones.recovered(&session, self.clock.now());
         self.after_step(ctx);
     }
 }
@@ -117,22 +134,73 @@ impl Handler<Invoke> for LinkActor {
         if !self.sessions.is_bound(&session) {
             return tracing::debug!(link = %self.config.name, %session, "service of an unbound session dropped");
         }
-        if self.hand_over_snapshot(&session, ask, &service) {
-            return self.after_step(ctx);
-        }
-        if self.machine.state() == LinkState::Up
-            && let Service::MonitorStart { object: MonitorObject::Device(device), .. } = &service
-        {
-            if let Some(xref) = self.sessions.take_up(&session, device) {
-                let result = Ok(Outcome::MonitorStart { xref, existing_calls: None });
-                self.deliver(&session, FromLink::Settled { ask, result });
-                return self.after_step(ctx);
+        let now = self.clock.now();
+        match service {
+            Service::MonitorStart { object, .. } => {
+                let occasion = if session.as_str() == PHONE_TEST { Occasion::Test } else { Occasion::SignIn };
+                self.subscribe(&session, ask, &object, occasion);
             }
-            if self.hand_over_lookout(&session, ask, device) {
-                return self.after_step(ctx);
+            Service::MonitorStop { xref } => {
+                self.phones.unsubscribe(&session, &xref, now);
+                self.deliver(&session, FromLink::Settled { ask, result: Ok(Outcome::MonitorStop) });
+            }
+            service => {
+                // A missing monitor goes first, so that it reports what the service does.
+                self.phones.hurry(&session, now);
+                self.send_queued(ctx);
+                let request = self.phones.pass(session, ask, service, now);
+                self.ask(request, None, deadline_ms, ctx);
             }
         }
-        self.ask(Owner::Session { session, ask }, service, deadline_ms, ctx);
+        self.after_step(ctx);
+    }
+}
+
+impl Handler<Synchronise> for LinkActor {
+    type Result = ();
+
+    fn handle(&mut self, request: Synchronise, ctx: &mut Self::Context) {
+        if let Service::MonitorStart { object, .. } = &request.service {
+            self.subscribe(&request.session, request.ask, object, Occasion::Recovery);
+        } else if self.is_up_for(&request.session) {
+            self.phones.ask(request);
+        } else {
+            self.deliver(&request.session, FromLink::Settled { ask: request.ask, result: Err(LinkFailed::NotSent) });
+        }
+        self.after_step(ctx);
+    }
+}
+
+impl Handler<Prepare> for LinkActor {
+    type Result = ();
+
+    fn handle(&mut self, Prepare { session, device, pending }: Prepare, ctx: &mut Self::Context) {
+        let phones = vec![Phone { session, link: 0, device: device.into(), call: None }];
+        Handler::handle(self, Follow { purpose: Purpose::Switchover, phones, pending: Some(pending) }, ctx);
+    }
+}
+
+impl Handler<Follow> for LinkActor {
+    type Result = ();
+
+    fn handle(&mut self, Follow { purpose, phones, mut pending }: Follow, ctx: &mut Self::Context) {
+        // So few sessions start at once and ask for themselves. Waiting for the table would only delay them.
+        let are_few = purpose == Purpose::Takeover && pending.is_some() && phones.len() <= self.config.recovery_window;
+        if !self.may_follow_unasked() || are_few {
+            return;
+        }
+        if self.machine.state() != LinkState::Up {
+            pending = None;
+        }
+        let features = self.in_pair.as_ref().and_then(|entry| entry.features());
+        self.phones.set_features(features.as_deref());
+        let now = self.clock.now();
+        for phone in phones {
+            if !self.sessions.is_bound(&phone.session) {
+                self.phones.expect(phone, purpose, pending.clone(), now);
+            }
+        }
+        self.after_step(ctx);
     }
 }
 
@@ -148,10 +216,12 @@ impl Handler<Lease> for LinkActor {
                 // The PBX itself works, as far as is known here.
                 self.step(Input::Start, ctx);
             }
-            return;
+            return self.after_step(ctx);
         }
         let generation = self.machine.generation();
-        let open: Vec<Ticket> = self.asks.keys().copied().collect();
+        // A standby's requests are harmless, and it is about to need its monitors.
+        let of_sessions = self.asks.iter().filter(|(_, pending)| pending.session.is_some());
+        let open: Vec<Ticket> = of_sessions.map(|(ticket, _)| *ticket).collect();
         ctx.run_later(Duration::from_millis(LAST_ANSWERS_MS), move |link, ctx| {
             if (link.may_act)() {
                 return;
@@ -197,9 +267,9 @@ impl Handler<AskStatus> for LinkActor {
             advice: self.advice,
             next_try_in_ms: self.machine.next_try().map(|next_try| next_try.ms_from(now)),
             sessions: self.sessions.len(),
-            monitors: self.sessions.monitors() + self.lookouts.monitors(),
-            recovering: self.recovery.recovering(),
-            waiting: self.recovery.waiting(),
+            monitors: self.phones.monitors(),
+            recovering: if self.has_served { self.phones.unmonitored() } else { 0 },
+            waiting: self.sessions.to_notify.len(),
             outstanding: self.machine.outstanding(),
             heartbeat_rtt_ms: self.machine.heartbeat_rtt_ms(),
             stray_events: self.stray_events,

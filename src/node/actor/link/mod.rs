@@ -1,8 +1,9 @@
 //! The actor of one CTI link: runs its connection and serves its sessions. It decides nothing by itself.
 //!
-//! [`machine::link`](lyncpin_proto::machine::link) decides what the link does, [`machine::recovery`](lyncpin_proto::machine::recovery)
-//! which session recovers next, and a [`Driver`] encodes and decodes the bytes. Start the actor on an arbiter or in a
-//! local set. Sessions bind to it with [`Bind`](crate::actor::messages::Bind). After a restart it has no sessions: its
+//! [`machine::link`](lyncpin_proto::machine::link) decides what the link does, `phones` which
+//! request comes next, `pace` when it is sent, and a [`Driver`] encodes and decodes the bytes.
+//! Start the actor on an arbiter or in a local set.
+//! Sessions bind to it with [`Bind`](crate::actor::messages::Bind). After a restart it has no sessions: its
 //! owner must make them bind again.
 
 mod connection;
@@ -13,11 +14,12 @@ mod handlers;
 mod in_pair;
 mod inbox;
 mod long_calls;
-mod lookouts;
 mod outputs;
+mod pace;
 mod party_origins;
 mod password;
 pub mod phone_probe;
+mod phones;
 mod registration;
 mod services;
 mod sessions;
@@ -30,28 +32,27 @@ mod tests;
 
 use std::collections::{BTreeMap, BTreeSet, HashSet, VecDeque};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 
 use actix::prelude::*;
 use lyncpin_cti::centre::{CentreFault, CentreReport};
 use lyncpin_cti::recording::Kind;
 use lyncpin_cti::{Connector, Driver, LinkFailed};
 use lyncpin_proto::config::{Cti, Secret};
-use lyncpin_proto::csta::{Event, EventBody};
+use lyncpin_proto::csta::Event;
 use lyncpin_proto::id::{Moment, SessionId};
 use lyncpin_proto::machine::link::{Effect, Input, Link, LinkRequest, LinkState, LinkTiming, Ticket, Trouble};
-use lyncpin_proto::machine::recovery::Recovery;
 use lyncpin_proto::machine::whole_call::CallNews;
 use tokio::sync::watch;
 
 use self::connection::Connection;
 use self::faults::Faults;
-use self::inbox::Delivery;
 use self::long_calls::LongCalls;
-use self::lookouts::Lookouts;
 use self::outputs::OnPhones;
+use self::pace::Pace;
 use self::party_origins::PartyOrigins;
-use self::services::{OnSent, Owner, Pending};
+use self::phones::Phones;
+use self::services::{OnSent, Pending};
 use self::sessions::Sessions;
 use crate::actor::messages::FromLink;
 use crate::actor::node::gates::QueuedCommands;
@@ -76,14 +77,14 @@ pub struct LinkActor {
     chance: u64,
     connection: Option<Connection>,
     sessions: Sessions,
-    lookouts: Lookouts,
+    phones: Phones,
+    /// The link has been up since the table was last interrupted.
+    has_served: bool,
+    pace: Pace,
+    unmonitored_phones: Arc<AtomicUsize>,
     long_calls: LongCalls,
-    recovery: Recovery,
     asks: BTreeMap<Ticket, Pending>,
     last_request_id: u64,
-    /// Monitors that no session needs any more. At most as many as the PBX runs for this link.
-    to_stop: VecDeque<Arc<str>>,
-    stops_open: usize,
     /// MonitorStarts that have timed out, oldest first. The phone system may still grant them.
     late_monitors: VecDeque<Ticket>,
     stuck: BTreeSet<SessionId>,
@@ -110,7 +111,7 @@ pub struct LinkActor {
     party_origins: PartyOrigins,
     on_sent: OnSent,
     on_status_ids: Box<dyn Fn(Vec<String>) + Send>,
-    /// Called if a lookout's phone has a call.
+    /// Called if the calls of a session that does not run here have changed.
     wake_session: Box<dyn Fn(&SessionId) + Send>,
     /// Advice for the phone system's administrator. The link works without it.
     advice: Option<&'static str>,
@@ -122,7 +123,10 @@ impl LinkActor {
     pub fn new(config: Cti, driver: Box<dyn Driver>, connector: Arc<dyn Connector>) -> Self {
         Self {
             machine: Link::new(LinkTiming::of(&config)),
-            recovery: Recovery::new(config.recovery_window, recovery_guard_ms(&config)),
+            phones: Phones::new(config.has_whole_calls() || config.address.system.facts().is_contact_centre),
+            has_served: false,
+            pace: Pace::new(&config),
+            unmonitored_phones: Arc::default(),
             config,
             connector,
             driver,
@@ -131,12 +135,9 @@ impl LinkActor {
             chance: seed(),
             connection: None,
             sessions: Sessions::default(),
-            lookouts: Lookouts::default(),
             long_calls: LongCalls::default(),
             asks: BTreeMap::new(),
             last_request_id: 0,
-            to_stop: VecDeque::new(),
-            stops_open: 0,
             late_monitors: VecDeque::new(),
             stuck: BTreeSet::new(),
             flush_armed: false,
@@ -240,11 +241,11 @@ impl LinkActor {
             }
             Effect::Send { ticket } => return self.send(ticket, now),
             Effect::Settle { ticket, result } => self.settle(ticket, result, now),
-            Effect::Report(event) => self.report(event),
-            Effect::Up { generation, resumed } => self.come_up(generation, resumed, now),
+            Effect::Report(event) => self.report(event, now),
+            Effect::Up { generation, resumed } => self.come_up(generation, resumed),
             Effect::EventsLost => {
-                self.lookouts.lose_events();
-                self.recover_all(now);
+                self.phones.lose_events(now);
+                self.notify_all();
             }
             Effect::Waiting { trouble: error } => {
                 tracing::warn!(link = %self.config.name, trouble = %error, "logged in, but the link cannot serve yet");
@@ -271,53 +272,25 @@ impl LinkActor {
         }
     }
 
-    fn report(&mut self, mut event: Event) {
+    fn report(&mut self, mut event: Event, now: Moment) {
         self.party_origins.note_event(&mut event);
-        if event.body == EventBody::MonitorStopped {
-            self.to_stop.retain(|stopped| **stopped != *event.xref);
-        }
-        let Some(session) = self.sessions.routed(&event.xref).cloned() else {
-            let is_stray = !self.on_lookout_event(event);
-            self.stray_events += u64::from(is_stray);
-            return;
-        };
-        trace::reported(&self.tap, &self.config.name, &session, &event);
-        if event.body == EventBody::MonitorStopped {
-            self.sessions.unroute(&event.xref);
-        }
-        // A session that waits for its recovery takes a snapshot then.
-        if self.sessions.of_mut(&session).is_some_and(|bound| bound.is_notified_up) {
-            self.party_origins.mark_event(&mut event.body, &*self.driver);
-            self.deliver(&session, FromLink::Event(event));
-        }
+        self.party_origins.mark_event(&mut event.body, &*self.driver);
+        let is_stray = !self.phones.report(&event, now);
+        self.stray_events += u64::from(is_stray);
+        self.execute_notices();
     }
 
-    fn come_up(&mut self, generation: u64, resumed: bool, now: Moment) {
+    fn come_up(&mut self, generation: u64, resumed: bool) {
         tracing::info!(link = %self.config.name, generation, resumed, sessions = self.sessions.len(), "link up");
         self.times_up.fetch_add(1, Ordering::Relaxed);
-        self.sessions.begin_generation(resumed);
-        if !resumed {
-            self.to_stop.clear();
-        }
-        self.recover_all(now);
+        self.has_served = true;
+        self.pace.restart();
+        self.notify_all();
     }
 
-    fn recover_all(&mut self, now: Moment) {
-        for (session, bound) in self.sessions.all_mut() {
-            self.recovery.wait(session.clone(), bound.has_calls);
-        }
-        self.admit(now);
-    }
-
-    /// Lets sessions recover while the window has room.
-    fn admit(&mut self, now: Moment) {
-        while let Some(session) = self.recovery.admit(now) {
-            let generation = self.machine.generation();
-            let Some(bound) = self.sessions.of_mut(&session) else { continue };
-            let message = if bound.is_notified_up { FromLink::Missed } else { FromLink::Up { generation } };
-            bound.is_notified_up = true;
-            self.deliver(&session, message);
-        }
+    /// At a contact centre, a monitor logs the user on to a station that another node may still use.
+    fn may_follow_unasked(&self) -> bool {
+        !self.config.address.system.facts().is_contact_centre
     }
 
     fn go_down(&mut self, failure: &Trouble) {
@@ -328,36 +301,16 @@ impl LinkActor {
             }
             _ => tracing::warn!(link = %self.config.name, trouble = %failure, "link down"),
         }
-        self.recovery.clear();
+        if !std::mem::take(&mut self.has_served) {
+            return;
+        }
+        let now = self.clock.now();
         for ticket in std::mem::take(&mut self.late_monitors) {
-            self.driver.abandon(ticket, self.clock.now());
+            self.driver.abandon(ticket, now);
         }
-        self.to_stop.extend(self.lookouts.clear());
-        let notified: Vec<_> = self
-            .sessions
-            .all_mut()
-            .filter_map(|(session, bound)| std::mem::take(&mut bound.is_notified_up).then(|| session.clone()))
-            .collect();
-        for session in notified {
-            self.deliver(&session, FromLink::Down);
-        }
-    }
-
-    fn deliver(&mut self, session: &SessionId, message: FromLink) {
-        let Some(bound) = self.sessions.of_mut(session) else { return };
-        let is_event = matches!(message, FromLink::Event(_));
-        bound.is_known_idle &= matches!(message, FromLink::Settled { .. });
-        match bound.inbox.deliver(message) {
-            Delivery::Done => {}
-            Delivery::Stuck => {
-                self.missed_events += u64::from(is_event);
-                if !self.stuck.contains(session) {
-                    self.stuck.insert(session.clone());
-                }
-            }
-            // No actor recovers there until the next bind.
-            Delivery::Gone => self.recovery.leave(session),
-        }
+        self.phones.interrupt(now);
+        self.execute_notices();
+        self.notify_down(now);
     }
 
     fn arrived(&mut self, generation: u64, bytes: &[u8], ctx: &mut Context<Self>) {
@@ -367,16 +320,8 @@ impl LinkActor {
         self.record_received(bytes);
         let outputs = self.driver.received(bytes, self.clock.now());
         self.driven(outputs, ctx);
-        self.stop_monitors(ctx);
-        self.start_lookouts(ctx);
         self.after_step(ctx);
     }
-}
-
-/// Time-out for a session's recovery, after which the next one is admitted: one monitor and one snapshot, each
-/// with its full time-out.
-fn recovery_guard_ms(link: &Cti) -> u64 {
-    link.request_timeout_ms.saturating_mul(2)
 }
 
 fn seed() -> u64 {
@@ -397,7 +342,7 @@ impl Actor for LinkActor {
     fn stopped(&mut self, _: &mut Self::Context) {
         self.connection = None;
         for (_, pending) in std::mem::take(&mut self.asks) {
-            if let Owner::Session { session, ask } = pending.owner {
+            if let (Some(session), Some(ask)) = (pending.session, pending.ask) {
                 let result = Err(if pending.service.is_some() { LinkFailed::NotSent } else { LinkFailed::Lost });
                 self.deliver(&session, FromLink::Settled { ask, result });
             }

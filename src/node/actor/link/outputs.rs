@@ -9,8 +9,7 @@ use lyncpin_cti::{LinkBroken, Output};
 use lyncpin_proto::machine::link::{Input, Received, Ticket, Trouble};
 use lyncpin_proto::machine::phone_book::NamedPhone;
 
-use super::{Connection, LinkActor, Owner};
-use crate::actor::messages::FromLink;
+use super::{Connection, LinkActor};
 
 /// Error texts remembered, so that each is logged once. If there are more, no further one is logged.
 const UNREADABLE_KINDS_MAX: usize = 100;
@@ -67,7 +66,12 @@ impl LinkActor {
         let is_written = match output {
             Output::Received(received) => {
                 match &received {
-                    Received::Unreadable { what, .. } => self.not_understood(&what.why),
+                    Received::Unreadable { what, ticket } => {
+                        self.not_understood(&what.why);
+                        if ticket.is_none() {
+                            self.phones.miss_message();
+                        }
+                    }
                     Received::Answer { ticket, outcome } => self.stop_if_late(*ticket, outcome),
                     _ => {}
                 }
@@ -91,8 +95,9 @@ impl LinkActor {
             }
             Output::EventUnreadable { xref, what } => {
                 self.not_understood(&what.why);
-                if let Some(session) = xref.and_then(|xref| self.sessions.routed(&xref).cloned()) {
-                    self.deliver(&session, FromLink::Missed);
+                match xref {
+                    Some(xref) => self.phones.miss_event(&xref),
+                    None => self.phones.miss_message(),
                 }
                 return Some(Input::Received { generation, received: Received::Unreadable { ticket: None, what } });
             }
@@ -103,7 +108,7 @@ impl LinkActor {
     /// Services of sessions are sent to the phone system only while this node may act. The link's own services
     /// are always sent.
     pub(super) fn may_serve(&self, ticket: Ticket) -> bool {
-        let is_of_session = self.asks.get(&ticket).is_some_and(|ask| matches!(ask.owner, Owner::Session { .. }));
+        let is_of_session = self.asks.get(&ticket).is_some_and(|ask| ask.session.is_some());
         !is_of_session || self.may_command()
     }
 
@@ -127,7 +132,6 @@ impl LinkActor {
     /// Counts everything that cannot be decoded, and logs each kind once.
     fn not_understood(&mut self, reason: &str) {
         (self.on_unreadable)();
-        self.lookouts.lose_events();
         if self.unreadable.len() < UNREADABLE_KINDS_MAX && self.unreadable.insert(reason.into()) {
             tracing::warn!(link = %self.config.name, why = reason, "the PBX sent something that cannot be read; logged once");
         }

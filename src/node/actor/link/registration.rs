@@ -14,7 +14,7 @@ use super::features::FeatureProbe;
 use crate::actor::messages::AskCentre;
 use crate::actor::node::Node;
 use crate::actor::node::link_status::AskStatus;
-use crate::actor::node::links::{LinkEntry, LookoutMail};
+use crate::actor::node::links::{LinkEntry, TableMail};
 use crate::actor::node::recent_attempts::Attempt;
 use crate::actor::tasks::has_panicked;
 use crate::runtime::spawn_local;
@@ -56,6 +56,7 @@ impl LinkActor {
             let node = node.clone();
             move |session| node.takeovers.wake(session)
         });
+        self.unmonitored_phones = entry.unmonitored_phones.clone();
         let has_standby_monitors = self.config.has_standby_monitors();
         entry.set_features_by_phone(self.config.has_features_by_phone());
         let leave_after = Some(Duration::from_secs(self.config.leave_after_s.into())).filter(|after| !after.is_zero());
@@ -67,9 +68,14 @@ impl LinkActor {
         let state = link.watch_state();
         let addr = start(link);
         let link_handle = Arc::new(Self::mail(&addr));
+        // First, because a session that finds the new addresses must find these too.
+        entry.register_table(TableMail {
+            follow: addr.clone().recipient(),
+            synchronise: addr.clone().recipient(),
+            hurry: addr.clone().recipient(),
+            has_standby_monitors,
+        });
         entry.register(link_handle.clone());
-        let (recipient, hurry) = (addr.clone().recipient(), addr.clone().recipient());
-        entry.register_lookouts(LookoutMail { recipient, hurry, has_standby_monitors });
         entry.register_checks(addr.recipient());
         if node.centre.is_read {
             // Ignores the mailbox's bound: sent once per run of the link.

@@ -2,58 +2,40 @@
 
 use actix::prelude::*;
 use lyncpin_cti::{LinkFailed, ServiceId, dmcc};
-use lyncpin_proto::csta::{Failure, MonitorObject, Outcome, Service};
+use lyncpin_proto::csta::{Failure, Outcome, Service};
 use lyncpin_proto::id::{Moment, SessionId};
 use lyncpin_proto::machine::link::{Input, LinkState, ServiceKind, Ticket};
 
-use super::lookouts::Errand;
-use super::{Connection, LinkActor, trace};
+use super::pace::Sent;
+use super::phones::{Priority, Receipt, Request};
+use super::{Connection, FLUSH_MS, LinkActor, trace};
 use crate::actor::messages::FromLink;
 
-/// Monitors of ended sessions that are stopped at the same time. The limit leaves room for services when a
-/// thousand users sign out.
-const STOPS_OPEN_MAX: usize = 16;
 /// Timed-out MonitorStarts whose answers are still read. Each keeps one of a CSTA connection's 9,998 invoke ids.
 const LATE_MONITORS_MAX: usize = 1_024;
 
 pub(super) type OnSent = Box<dyn Fn(Ticket, &SessionId) + Send>;
 
-/// The owner of a ticket, and what its answer changes.
+/// An open [`Request`].
 pub(super) struct Pending {
-    pub owner: Owner,
     /// `None` after it has been sent.
     pub service: Option<Service>,
-    effect: OnSuccess,
+    /// A service for a session needs the lease.
+    pub session: Option<SessionId>,
+    /// `None`: no session waits for the result.
+    pub ask: Option<ServiceId>,
+    receipt: Option<Receipt>,
+    paced: Option<Sent>,
+    subject: Subject,
 }
 
-pub(super) enum Owner {
-    Session {
-        session: SessionId,
-        ask: ServiceId,
-    },
-    /// The session does not run here yet.
-    Lookout(Errand),
-    /// The session has unbound.
-    Abandoned,
-    /// The link itself, to stop a monitor.
-    Link,
-}
-
-/// How an answer changes the link's own tables.
-enum OnSuccess {
-    Nothing,
-    /// A monitor runs on this device.
-    Monitor {
-        device: String,
-    },
-    /// This monitor has stopped.
-    MonitorStop {
-        xref: String,
-    },
-    /// The phone system lists a device's calls.
+/// The services whose failures the link reports.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Subject {
+    Monitor,
     Snapshot,
-    /// A phone has dialled.
     Call,
+    Other,
 }
 
 impl LinkActor {
@@ -63,47 +45,52 @@ impl LinkActor {
         Self { on_sent, ..self }
     }
 
-    pub(super) fn ask(&mut self, owner: Owner, service: Service, timeout_ms: u64, ctx: &mut Context<Self>) {
+    /// Sends a request now. `priority`: `None` if it has not waited in the queue. The caller must call `after_step`.
+    pub(super) fn ask(
+        &mut self,
+        request: Request,
+        priority: Option<Priority>,
+        timeout_ms: u64,
+        ctx: &mut Context<Self>,
+    ) {
+        let Request { service, session, ask, receipt } = request;
         self.last_request_id += 1;
         let ticket = Ticket(self.last_request_id);
-        let effect = match &service {
-            Service::MonitorStart { object: MonitorObject::Device(device), .. } => {
-                OnSuccess::Monitor { device: device.clone() }
-            }
-            Service::MonitorStart { object: MonitorObject::Call(call), .. } => {
-                OnSuccess::Monitor { device: call.device.clone() }
-            }
-            Service::MonitorStop { xref } => {
-                self.sessions.is_stopping(xref, true);
-                OnSuccess::MonitorStop { xref: xref.clone() }
-            }
-            Service::SnapshotDevice { .. } => OnSuccess::Snapshot,
-            Service::MakeCall { .. } => OnSuccess::Call,
-            _ => OnSuccess::Nothing,
+        let subject = match &service {
+            Service::MonitorStart { .. } => Subject::Monitor,
+            Service::SnapshotDevice { .. } => Subject::Snapshot,
+            Service::MakeCall { .. } => Subject::Call,
+            _ => Subject::Other,
         };
         let kind = ServiceKind::of(&service);
-        self.asks.insert(ticket, Pending { owner, service: Some(service), effect });
-        self.step(Input::Ask { ticket, kind, timeout_ms }, ctx);
+        let paced = priority.map(|priority| self.pace.sent(ticket, priority, service.name(), self.clock.now()));
+        self.asks.insert(ticket, Pending { service: Some(service), session, ask, receipt, paced, subject });
+        self.decide(Input::Ask { ticket, kind, timeout_ms }, ctx);
     }
 
-    /// The session gets the answer to its lookout's MonitorStart. False: none is pending.
-    pub(super) fn redirect_monitor_start(&mut self, session: &SessionId, ask: ServiceId, device: &str) -> bool {
-        let found = self.asks.values_mut().find(|pending| {
-            matches!(&pending.owner, Owner::Lookout(errand) if errand.session == *session)
-                && matches!(&pending.effect, OnSuccess::Monitor { device: started } if started == device)
-        });
-        let Some(pending) = found else { return false };
-        pending.owner = Owner::Session { session: session.clone(), ask };
-        true
-    }
-
-    pub(super) fn stop_monitors(&mut self, ctx: &mut Context<Self>) {
-        while self.machine.state() == LinkState::Up && self.stops_open < STOPS_OPEN_MAX {
-            let Some(xref) = self.to_stop.pop_front() else { return };
-            self.stops_open += 1;
-            let stop = Service::MonitorStop { xref: xref.as_ref().into() };
-            self.ask(Owner::Link, stop, self.config.request_timeout_ms, ctx);
+    /// Sends queued requests as far as the pace allows. Returns when to continue, unless an answer arrives earlier.
+    pub(super) fn send_queued(&mut self, ctx: &mut Context<Self>) -> Option<Moment> {
+        while self.machine.state() == LinkState::Up {
+            let priority = self.phones.next_priority()?;
+            let now = self.clock.now();
+            // The other half is left for the users.
+            if priority != Priority::Command && self.asks.len() >= self.config.outstanding_max.div_ceil(2) {
+                return None;
+            }
+            if let Some(until) = self.pace.wait_until(priority, now) {
+                return Some(until);
+            }
+            // Without the lease, these phones may be the other node's by now.
+            if !(self.may_act)() || self.connection.as_ref().and_then(Connection::room).is_none() {
+                return Some(now.after_ms(FLUSH_MS));
+            }
+            if let Some(request) = self.phones.next_request(now)
+                && request.session.as_ref().is_none_or(|session| self.sessions.is_bound(session))
+            {
+                self.ask(request, Some(priority), self.config.request_timeout_ms, ctx);
+            }
         }
+        None
     }
 
     pub(super) fn send(&mut self, ticket: Ticket, now: Moment) -> Vec<Input> {
@@ -114,7 +101,7 @@ impl LinkActor {
         };
         match self.driver.send(ticket, &service, now) {
             Ok(outputs) => {
-                if let Some(Pending { owner: Owner::Session { session, .. }, .. }) = self.asks.get(&ticket) {
+                if let Some(Pending { session: Some(session), .. }) = self.asks.get(&ticket) {
                     (self.on_sent)(ticket, session);
                     trace::sent(&self.tap, &self.config.name, session, service);
                 }
@@ -129,8 +116,8 @@ impl LinkActor {
 
     /// Abandons a service that has timed out. A MonitorStart stays open, because only its answer shows which monitor
     /// must be stopped. At a contact centre it is abandoned too, because it would log the user on.
-    fn give_up(&mut self, ticket: Ticket, effect: &OnSuccess, now: Moment) {
-        if !matches!(effect, OnSuccess::Monitor { .. }) || self.config.address.system.facts().is_contact_centre {
+    fn give_up(&mut self, ticket: Ticket, subject: Subject, now: Moment) {
+        if subject != Subject::Monitor || self.config.address.system.facts().is_contact_centre {
             return self.driver.abandon(ticket, now);
         }
         if self.late_monitors.len() >= LATE_MONITORS_MAX
@@ -141,73 +128,49 @@ impl LinkActor {
         self.late_monitors.push_back(ticket);
     }
 
-    /// Stops a monitor that was granted after its time-out. It would use a licence, and could block the next request.
+    /// Stops a monitor that was granted after its time-out.
     pub(super) fn stop_if_late(&mut self, ticket: Ticket, outcome: &Outcome) {
         let Some(at) = self.late_monitors.iter().position(|late| *late == ticket) else { return };
         self.late_monitors.remove(at);
-        // A phone system may answer two requests for one device with the same monitor.
-        if let Outcome::MonitorStart { xref, .. } = outcome
-            && self.sessions.routed(xref).is_none()
-            && !self.lookouts.has(xref)
-            && !self.to_stop.iter().any(|queued| **queued == **xref)
-        {
-            self.to_stop.push_back(xref.as_str().into());
+        if let Outcome::MonitorStart { xref, .. } = outcome {
+            self.phones.stop_stray(xref.as_str().into());
         }
     }
 
-    pub(super) fn settle(&mut self, ticket: Ticket, result: Result<Outcome, LinkFailed>, now: Moment) {
+    pub(super) fn settle(&mut self, ticket: Ticket, mut result: Result<Outcome, LinkFailed>, now: Moment) {
         let Some(pending) = self.asks.remove(&ticket) else { return };
         if result == Err(LinkFailed::TimedOut) {
-            self.give_up(ticket, &pending.effect, now);
+            self.give_up(ticket, pending.subject, now);
         }
-        match (&pending.effect, &result) {
-            (OnSuccess::Monitor { device }, Ok(Outcome::MonitorStart { xref, .. })) => {
-                // The PBX has reused the id of a former monitor, which is therefore gone.
-                self.to_stop.retain(|gone| **gone != **xref);
-                self.lookouts.forget(xref);
-                match &pending.owner {
-                    Owner::Session { session, .. } => self.sessions.route(session, xref, device),
-                    Owner::Lookout(_) => {}
-                    Owner::Abandoned | Owner::Link => self.to_stop.push_back(xref.as_str().into()),
-                }
-            }
-            // Even if the PBX refuses because it has no such monitor.
-            (OnSuccess::MonitorStop { xref }, Ok(_)) => self.sessions.unroute(xref),
-            (OnSuccess::MonitorStop { xref }, Err(LinkFailed::NotSent))
-                if matches!(pending.owner, Owner::Abandoned) =>
-            {
-                self.to_stop.push_back(xref.as_str().into());
-            }
-            (OnSuccess::MonitorStop { xref }, Err(LinkFailed::NotSent)) => self.sessions.is_stopping(xref, false),
-            _ => {}
+        if let Some(sent) = pending.paced {
+            self.pace.settled(sent, result.as_ref().is_ok_and(|outcome| !outcome.is_failure()), now);
         }
-        if let Owner::Session { session, .. } = &pending.owner {
+        if let Some(receipt) = pending.receipt {
+            self.phones.settle(receipt, &result, now);
+        }
+        if let Some(session) = &pending.session {
             trace::received(&self.tap, &self.config.name, session, &result);
-            match (&pending.effect, &result) {
-                (OnSuccess::Monitor { .. }, _) => self.judge_monitor_start(&result, now),
-                (OnSuccess::Snapshot, Ok(outcome)) => self.judge_snapshot(session, outcome, now),
-                (OnSuccess::Call, Ok(Outcome::Failed(failure @ Failure::StateIncompatibility(_))))
-                    if self.config.address.system == dmcc::SYSTEM =>
-                {
-                    tracing::warn!(link = %self.config.name, %session, %failure, "a phone cannot dial; {}", dmcc::STATION_REMEDY);
-                }
-                _ => {}
-            }
+            self.judge(session, pending.subject, &result, now);
         }
-        match pending.owner {
-            Owner::Session { session, ask } => {
-                let mut result = result;
-                if let Ok(outcome) = &mut result {
-                    self.party_origins.mark_snapshot(outcome, &*self.driver);
-                }
-                self.deliver(&session, FromLink::Settled { ask, result });
+        self.execute_notices();
+        if let (Some(session), Some(ask)) = (pending.session, pending.ask) {
+            if let Ok(outcome) = &mut result {
+                self.party_origins.mark_snapshot(outcome, &*self.driver);
             }
-            Owner::Lookout(errand) => match pending.effect {
-                OnSuccess::Monitor { device } => self.on_lookout_started(errand, &device, result),
-                _ => self.on_lookout_snapshot(&errand.session, result),
-            },
-            Owner::Abandoned => {}
-            Owner::Link => self.stops_open -= 1,
+            self.deliver(&session, FromLink::Settled { ask, result });
+        }
+    }
+
+    fn judge(&mut self, session: &SessionId, subject: Subject, result: &Result<Outcome, LinkFailed>, now: Moment) {
+        match (subject, result) {
+            (Subject::Monitor, _) => self.judge_monitor_start(result, now),
+            (Subject::Snapshot, Ok(outcome)) => self.judge_snapshot(session, outcome, now),
+            (Subject::Call, Ok(Outcome::Failed(failure @ Failure::StateIncompatibility(_))))
+                if self.config.address.system == dmcc::SYSTEM =>
+            {
+                tracing::warn!(link = %self.config.name, %session, %failure, "a phone cannot dial; {}", dmcc::STATION_REMEDY);
+            }
+            _ => {}
         }
     }
 }

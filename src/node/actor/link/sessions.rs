@@ -1,212 +1,154 @@
-//! The sessions bound to one link, and the session of each monitor.
+//! The sessions that are bound to one link, and when each is notified that the link is up.
+//!
+//! After an interruption, a session is notified when the table follows its phone again, or as soon as its user waits.
 
-use std::collections::HashMap;
-use std::hash::{DefaultHasher, Hash, Hasher};
-use std::sync::Arc;
+use std::collections::{HashMap, VecDeque};
 
 use actix::Recipient;
-use lyncpin_proto::id::SessionId;
+use lyncpin_proto::id::{Moment, SessionId};
 
-use super::inbox::Inbox;
+use super::inbox::{Delivery, Inbox};
+use super::phones::Notice;
+use super::{LinkActor, trace};
 use crate::actor::messages::FromLink;
 
-/// Bound sessions and their monitors. The PBX assigns cross-reference ids. They are unique only within one
-/// generation of its connection: measured, they start at `0` again each time.
+/// Sessions that are notified together. The requests of many more would overflow the link's mailbox.
+const NOTIFIED_AT_ONCE: usize = 256;
+
+/// The bound sessions by their ids.
 #[derive(Debug, Default)]
 pub(super) struct Sessions {
     /// Boxed: a hash table reserves up to twice as many places as it has entries, and an idle user should need
     /// little memory.
     bound: HashMap<SessionId, Box<Bound>>,
-    routes: HashMap<Arc<str>, SessionId>,
+    /// Sessions that must synchronise, and do not wait for the table.
+    pub(super) to_notify: VecDeque<SessionId>,
 }
 
+/// One bound session.
 #[derive(Debug)]
 pub(super) struct Bound {
     pub(super) inbox: Inbox,
     pub(super) has_calls: bool,
     /// The session was notified that the link is up in this generation.
     pub(super) is_notified_up: bool,
-    /// The snapshot of the session's lookout was empty, and neither an event nor a command has followed.
-    pub(super) is_known_idle: bool,
-    monitors: Monitors,
-}
-
-/// Nearly every session has one.
-#[derive(Debug, Default)]
-enum Monitors {
-    #[default]
-    None,
-    One(Monitor),
-    Several(Vec<Monitor>),
-}
-
-#[derive(Debug)]
-struct Monitor {
-    xref: Arc<str>,
-    /// A hash, compared only within one session.
-    device: u64,
-    /// Started for an earlier run of the session or of the connection, and still running.
-    inherited: bool,
-    /// The session has requested MonitorStop. A second one must not follow: the PBX may already have reused the
-    /// cross-reference id.
-    is_stopping: bool,
-}
-
-impl Monitors {
-    fn as_mut_slice(&mut self) -> &mut [Monitor] {
-        match self {
-            Self::None => &mut [],
-            Self::One(monitor) => std::slice::from_mut(monitor),
-            Self::Several(monitors) => monitors,
-        }
-    }
-
-    fn take(&mut self) -> Vec<Monitor> {
-        match std::mem::take(self) {
-            Self::None => Vec::new(),
-            Self::One(monitor) => vec![monitor],
-            Self::Several(monitors) => monitors,
-        }
-    }
-
-    fn put(&mut self, monitor: Monitor) {
-        *self = match std::mem::take(self) {
-            Self::None => Self::One(monitor),
-            Self::One(first) => Self::Several(vec![first, monitor]),
-            Self::Several(mut monitors) => {
-                monitors.push(monitor);
-                Self::Several(monitors)
-            }
-        };
-    }
-
-    /// Removes and returns the matching monitors.
-    fn extract(&mut self, is_meant: impl Fn(&Monitor) -> bool) -> Vec<Monitor> {
-        let (meant, retained): (Vec<_>, Vec<_>) = self.take().into_iter().partition(is_meant);
-        retained.into_iter().for_each(|monitor| self.put(monitor));
-        meant
-    }
-}
-
-fn fingerprint(device: &str) -> u64 {
-    let mut hasher = DefaultHasher::new();
-    device.hash(&mut hasher);
-    hasher.finish()
 }
 
 impl Sessions {
-    /// A second bind replaces the first. Running monitors are kept until the session takes them up again.
+    /// A second bind replaces the first.
     pub(super) fn bind(&mut self, session: SessionId, inbox: Recipient<FromLink>, has_calls: bool) {
         match self.bound.get_mut(&session) {
             Some(bound) => {
                 bound.inbox.replace(inbox);
                 bound.has_calls = has_calls;
                 bound.is_notified_up = false;
-                bound.is_known_idle = false;
-                bound.monitors.as_mut_slice().iter_mut().for_each(|monitor| monitor.inherited = true);
             }
             None => {
-                let inbox = Inbox::new(inbox);
-                let bound =
-                    Bound { inbox, has_calls, is_notified_up: false, is_known_idle: false, monitors: Monitors::None };
+                let bound = Bound { inbox: Inbox::new(inbox), has_calls, is_notified_up: false };
                 self.bound.insert(session, Box::new(bound));
             }
         }
     }
 
-    /// Removes the session. Returns the cross-reference ids of its monitors, which the caller must stop.
-    pub(super) fn unbind(&mut self, session: &SessionId) -> Vec<Arc<str>> {
-        let Some(mut bound) = self.bound.remove(session) else { return Vec::new() };
-        let monitors = bound.monitors.take().into_iter().inspect(|monitor| drop(self.routes.remove(&monitor.xref)));
-        monitors.filter(|monitor| !monitor.is_stopping).map(|monitor| monitor.xref).collect()
-    }
-
-    /// MonitorStop was sent for this monitor. False: it could not be sent after all.
-    pub(super) fn is_stopping(&mut self, xref: &str, is_stopping: bool) {
-        let bound = self.routes.get(xref).and_then(|session| self.bound.get_mut(session));
-        let monitors = bound.into_iter().flat_map(|bound| bound.monitors.as_mut_slice());
-        monitors.filter(|monitor| &*monitor.xref == xref).for_each(|monitor| monitor.is_stopping = is_stopping);
+    pub(super) fn unbind(&mut self, session: &SessionId) {
+        self.bound.remove(session);
     }
 
     pub(super) fn of_mut(&mut self, session: &SessionId) -> Option<&mut Bound> {
         self.bound.get_mut(session).map(Box::as_mut)
     }
 
-    /// Sorted by id, so that the simulator can repeat a run.
-    pub(super) fn all_mut(&mut self) -> impl Iterator<Item = (&SessionId, &mut Bound)> {
-        let mut all: Vec<_> = self.bound.iter_mut().map(|(session, bound)| (session, bound.as_mut())).collect();
-        all.sort_unstable_by_key(|(session, _)| *session);
-        all.into_iter()
+    /// Those with calls come first. Then they are sorted by id, so that the simulator can repeat a run.
+    pub(super) fn in_order(&self, is_meant: impl Fn(&SessionId, &Bound) -> bool) -> Vec<SessionId> {
+        let mut meant = Vec::from_iter(self.bound.iter().filter(|(session, bound)| is_meant(session, bound)));
+        meant.sort_unstable_by_key(|(session, bound)| (!bound.has_calls, *session));
+        meant.into_iter().map(|(session, _)| session.clone()).collect()
     }
 
     pub(super) fn is_bound(&self, session: &SessionId) -> bool {
         self.bound.contains_key(session)
     }
 
-    /// Routes all later messages with this cross-reference id to the session.
-    pub(super) fn route(&mut self, session: &SessionId, xref: &str, device: &str) {
-        self.unroute(xref);
-        let Some(bound) = self.bound.get_mut(session) else { return };
-        let xref: Arc<str> = xref.into();
-        self.routes.insert(xref.clone(), session.clone());
-        bound.monitors.put(Monitor { xref, device: fingerprint(device), inherited: false, is_stopping: false });
-    }
-
-    pub(super) fn routed(&self, xref: &str) -> Option<&SessionId> {
-        self.routes.get(xref)
-    }
-
-    pub(super) fn unroute(&mut self, xref: &str) {
-        if let Some(session) = self.routes.remove(xref)
-            && let Some(bound) = self.bound.get_mut(&session)
-        {
-            bound.monitors.extract(|monitor| &*monitor.xref == xref);
-        }
-    }
-
-    /// Returns a running monitor of an earlier run on this device, each only once.
-    pub(super) fn take_up(&mut self, session: &SessionId, device: &str) -> Option<String> {
-        let device = fingerprint(device);
-        let monitors = self.bound.get_mut(session)?.monitors.as_mut_slice();
-        let is_running = |monitor: &&mut Monitor| monitor.inherited && !monitor.is_stopping && monitor.device == device;
-        let monitor = monitors.iter_mut().find(is_running)?;
-        monitor.inherited = false;
-        Some(monitor.xref.as_ref().to_owned())
-    }
-
-    /// Removes the running monitors that the session has not taken up again. The caller must stop them.
-    pub(super) fn drop_inherited(&mut self, session: &SessionId) -> Vec<Arc<str>> {
-        let Some(bound) = self.bound.get_mut(session) else { return Vec::new() };
-        let dropped = bound.monitors.extract(|monitor| monitor.inherited && !monitor.is_stopping);
-        let dropped: Vec<_> = dropped.into_iter().map(|monitor| monitor.xref).collect();
-        for xref in &dropped {
-            self.routes.remove(xref);
-        }
-        dropped
-    }
-
-    /// A new generation begins. Unless `resumed`, the PBX has removed all earlier monitors.
-    pub(super) fn begin_generation(&mut self, resumed: bool) {
-        if !resumed {
-            self.routes.clear();
-        }
-        for bound in self.bound.values_mut() {
-            bound.is_notified_up = false;
-            if resumed {
-                // A MonitorStop may have been lost with the connection, so the monitor counts as running.
-                let monitors = bound.monitors.as_mut_slice().iter_mut();
-                monitors.for_each(|monitor| (monitor.inherited, monitor.is_stopping) = (true, false));
-            } else {
-                bound.monitors = Monitors::None;
-            }
-        }
+    pub(super) fn is_notified_up(&self, session: &SessionId) -> bool {
+        self.bound.get(session).is_some_and(|bound| bound.is_notified_up)
     }
 
     pub(super) fn len(&self) -> usize {
         self.bound.len()
     }
+}
 
-    pub(super) fn monitors(&self) -> usize {
-        self.routes.len()
+impl LinkActor {
+    /// Notifies a session that the link is up, once in each generation.
+    pub(super) fn notify_up(&mut self, session: &SessionId) {
+        let Some(bound) = self.sessions.of_mut(session) else { return };
+        if std::mem::replace(&mut bound.is_notified_up, true) {
+            return;
+        }
+        let now = self.clock.now();
+        self.phones.notified(session, now);
+        if self.deliver(session, FromLink::Up { generation: self.machine.generation() }) == Delivery::Gone {
+            self.phones.leave(session, now);
+        }
+    }
+
+    /// Makes the sessions synchronise, except those that wait for the table.
+    pub(super) fn notify_all(&mut self) {
+        let is_due =
+            |session: &SessionId, bound: &Bound| bound.is_notified_up || !self.phones.has_subscription(session);
+        self.sessions.to_notify = self.sessions.in_order(is_due).into();
+        self.notify_some();
+    }
+
+    pub(super) fn notify_some(&mut self) {
+        for _ in 0..NOTIFIED_AT_ONCE {
+            let Some(session) = self.sessions.to_notify.pop_front() else { return };
+            if self.sessions.is_notified_up(&session) {
+                self.deliver(&session, FromLink::Missed);
+            } else {
+                self.notify_up(&session);
+            }
+        }
+    }
+
+    pub(super) fn notify_down(&mut self, now: Moment) {
+        self.sessions.to_notify.clear();
+        for session in self.sessions.in_order(|_, bound| bound.is_notified_up) {
+            if let Some(bound) = self.sessions.of_mut(&session) {
+                bound.is_notified_up = false;
+            }
+            if self.deliver(&session, FromLink::Down) == Delivery::Gone || !self.may_follow_unasked() {
+                self.phones.leave(&session, now);
+            }
+        }
+    }
+
+    /// Carries out what the table has decided.
+    pub(super) fn execute_notices(&mut self) {
+        for notice in self.phones.take_notices() {
+            match notice {
+                Notice::Deliver(session, message) => {
+                    if let FromLink::Event(event) = &message {
+                        trace::reported(&self.tap, &self.config.name, &session, event);
+                    }
+                    self.deliver(&session, message);
+                }
+                Notice::Resume(session) => self.notify_up(&session),
+                Notice::Wake(session) => (self.wake_session)(&session),
+                Notice::Served { xref, is_served } => self.driver.set_lookout(&xref, !is_served),
+                Notice::StandbyRefused(result) => self.report_standby_refusal(&result),
+            }
+        }
+    }
+
+    pub(super) fn deliver(&mut self, session: &SessionId, message: FromLink) -> Delivery {
+        let Some(bound) = self.sessions.of_mut(session) else { return Delivery::Gone };
+        let is_event = matches!(message, FromLink::Event(_));
+        let delivery = bound.inbox.deliver(message);
+        if delivery == Delivery::Stuck {
+            self.missed_events += u64::from(is_event);
+            self.stuck.insert(session.clone());
+        }
+        delivery
     }
 }

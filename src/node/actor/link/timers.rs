@@ -1,5 +1,6 @@
 //! Publishes a link's state and arms its timers after each step. Also draws random delays.
 
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use actix::prelude::*;
@@ -11,36 +12,33 @@ use super::{FLUSH_MS, LinkActor};
 use crate::actor::messages::FromLink;
 
 impl LinkActor {
-    /// Publishes the link's state and arms its timers.
+    /// Sends what the queue has ready, publishes the link's state and arms its timers.
     pub(super) fn after_step(&mut self, ctx: &mut Context<Self>) {
+        let send_at = self.send_queued(ctx);
+        self.execute_notices();
         self.publish_contact(ctx);
+        self.unmonitored_phones.store(self.phones.unmonitored(), Ordering::Relaxed);
         let state = self.machine.state();
         self.state.send_if_modified(|current| std::mem::replace(current, state) != state);
         self.arm_flush(ctx);
-        self.arm_wake(ctx);
+        self.arm_wake(send_at, ctx);
     }
 
     pub(super) fn wake(&mut self, ctx: &mut Context<Self>) {
         self.wake = None;
         let now = self.clock.now();
-        for session in self.recovery.expire(now) {
-            tracing::debug!(link = %self.config.name, %session, "a session has not recovered in time");
-        }
-        self.admit(now);
         for session in self.long_calls.take_due(now) {
-            if self.sessions.of_mut(&session).is_some_and(|bound| bound.is_notified_up) {
+            if self.sessions.is_notified_up(&session) {
                 self.deliver(&session, FromLink::Missed);
             }
         }
         self.end_faults(|_, ends_at| ends_at <= now);
-        self.to_stop.extend(self.lookouts.expire(now, |session| self.sessions.is_bound(session)));
+        self.phones.tick(now);
         self.step(Input::Tick, ctx);
         if self.driver_deadline().is_some_and(|deadline| deadline <= now) {
             let outputs = self.driver.tick(now);
             self.driven(outputs, ctx);
         }
-        self.stop_monitors(ctx);
-        self.start_lookouts(ctx);
         self.after_step(ctx);
     }
 
@@ -55,8 +53,8 @@ impl LinkActor {
     }
 
     /// A timer that fires too early costs one turn. Moving it with every message would cost more.
-    fn arm_wake(&mut self, ctx: &mut Context<Self>) {
-        let all = [self.machine.deadline(), self.recovery.deadline(), self.lookouts.deadline(), self.driver_deadline()];
+    fn arm_wake(&mut self, send_at: Option<Moment>, ctx: &mut Context<Self>) {
+        let all = [self.machine.deadline(), send_at, self.phones.deadline(), self.driver_deadline()];
         let Some(deadline) = all.into_iter().chain([self.long_calls.deadline()]).flatten().min() else { return };
         match self.wake {
             Some((armed, _)) if armed <= deadline => return,
@@ -68,7 +66,7 @@ impl LinkActor {
     }
 
     fn arm_flush(&mut self, ctx: &mut Context<Self>) {
-        if self.flush_armed || self.stuck.is_empty() {
+        if self.flush_armed || (self.stuck.is_empty() && self.sessions.to_notify.is_empty()) {
             return;
         }
         self.flush_armed = true;
@@ -77,6 +75,7 @@ impl LinkActor {
             let Self { stuck, sessions, .. } = link;
             stuck
                 .retain(|session| sessions.of_mut(session).is_some_and(|bound| bound.inbox.flush() == Delivery::Stuck));
+            link.notify_some();
             link.arm_flush(ctx);
         });
     }

@@ -56,9 +56,9 @@ pub struct LinkStatus {
     pub next_try_in_ms: Option<u64>,
     pub sessions: usize,
     pub monitors: usize,
-    /// Sessions that are recovering now.
+    /// Phones of sessions that wait for their monitor or its snapshot, while the link is up.
     pub recovering: usize,
-    /// Sessions that wait for their recovery.
+    /// Further sessions that are about to recover.
     pub waiting: usize,
     /// Services the PBX has not answered yet.
     pub outstanding: usize,

@@ -17,7 +17,9 @@ use parking_lot::Mutex;
 
 use super::link_status::{AskStatus, LinkCheck};
 use super::service_results::ServiceResults;
-use crate::actor::messages::{AskCentre, Bind, HasCalls, Hurry, Invoke, Lease, LookOut, Prepare, Recovered, Unbind};
+use crate::actor::messages::{
+    AskCentre, Bind, Follow, HasCalls, Hurry, Invoke, Lease, Prepare, Recovered, Synchronise, Unbind,
+};
 
 /// The addresses of a link actor. New after each restart of the actor.
 pub struct LinkMail {
@@ -32,9 +34,10 @@ pub struct LinkMail {
     pub centre: Recipient<AskCentre>,
 }
 
-/// Where a link actor receives the requests that shorten a takeover.
-pub(crate) struct LookoutMail {
-    pub recipient: Recipient<LookOut>,
+/// Where a link actor receives the requests to its table of phones.
+pub(crate) struct TableMail {
+    pub follow: Recipient<Follow>,
+    pub synchronise: Recipient<Synchronise>,
     pub hurry: Recipient<Hurry>,
     pub has_standby_monitors: bool,
 }
@@ -46,7 +49,7 @@ pub struct LinkEntry {
     pub system: Option<String>,
     handle: ArcSwapOption<LinkMail>,
     checks: ArcSwapOption<Recipient<LinkCheck>>,
-    lookouts: ArcSwapOption<LookoutMail>,
+    table: ArcSwapOption<TableMail>,
     is_up: AtomicBool,
     contact: Mutex<Option<Contact>>,
     /// It has been down for so long that its sessions move to another link.
@@ -79,12 +82,12 @@ impl LinkEntry {
         self.checks.store(Some(Arc::new(checks)));
     }
 
-    pub(crate) fn register_lookouts(&self, mail: LookoutMail) {
-        self.lookouts.store(Some(Arc::new(mail)));
+    pub(crate) fn register_table(&self, mail: TableMail) {
+        self.table.store(Some(Arc::new(mail)));
     }
 
-    pub(crate) fn lookouts(&self) -> Option<Arc<LookoutMail>> {
-        self.lookouts.load_full()
+    pub(crate) fn table(&self) -> Option<Arc<TableMail>> {
+        self.table.load_full()
     }
 
     /// Returns when the link has handled the check, or has no actor.
@@ -187,7 +190,7 @@ impl Links {
                 system: system.clone(),
                 handle: ArcSwapOption::empty(),
                 checks: ArcSwapOption::empty(),
-                lookouts: ArcSwapOption::empty(),
+                table: ArcSwapOption::empty(),
                 is_up: AtomicBool::new(false),
                 contact: Mutex::default(),
                 is_given_up: AtomicBool::new(false),

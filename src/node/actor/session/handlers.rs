@@ -78,6 +78,7 @@ impl SessionActor {
         }
         let next_attempt = self.session.dialog.is_given_up_by(&message).then(|| message.clone());
         let input = if is_request { Input::Request { flow, message } } else { Input::Response { message } };
+        self.check_link();
         self.step(input, ctx);
         self.hurry_if_user_waits();
         if let Some(invite) = next_attempt {
@@ -86,12 +87,12 @@ impl SessionActor {
         }
     }
 
-    /// A sign-in has no monitor yet, and keeps its place.
-    fn hurry_if_user_waits(&self) {
+    /// Moves this session's phone to the front of the link's queue if a request waits. A sign-in keeps its place.
+    pub(super) fn hurry_if_user_waits(&self) {
         if self.session.waiting.is_empty() || self.session.monitors.is_empty() {
             return;
         }
-        if let Some(mail) = self.node.links.by_name(&self.session.link).and_then(|link| link.lookouts()) {
+        if let Some(mail) = &self.table {
             // Err: the link's mailbox is full. The session recovers in its turn.
             let _ = mail.hurry.try_send(Hurry { session: self.session.id.clone() });
         }

@@ -16,7 +16,8 @@ use std::sync::Arc;
 
 use actix::{Actor, ActorContext, ActorFutureExt, Addr, AsyncContext, Context, SpawnHandle, WrapFuture};
 use lyncpin_cluster::mutant::{Mutant, mutant};
-use lyncpin_cti::LinkFailed;
+use lyncpin_cti::{LinkFailed, ServiceId};
+use lyncpin_proto::csta::Service;
 use lyncpin_proto::id::Moment;
 use lyncpin_proto::machine::directory::Appearance;
 use lyncpin_proto::machine::effect::{Effect, EndReason};
@@ -28,9 +29,9 @@ use tracing::{error, info};
 use self::answers::Answers;
 use self::call_log::CallLog;
 use self::mail::Mail;
-use crate::actor::messages::{Bind, HasCalls, Invoke, Recovered, Unbind};
+use crate::actor::messages::{Bind, HasCalls, Invoke, Recovered, Synchronise, Unbind};
 use crate::actor::node::Node;
-use crate::actor::node::links::LinkMail;
+use crate::actor::node::links::{LinkMail, TableMail};
 use crate::actor::node::live_calls::CallsOfOne;
 use crate::actor::node::refused_phones::RefusedPhone;
 #[doc(hidden)]
@@ -60,6 +61,7 @@ pub struct SessionActor {
     last_flows: LastFlows,
     answers: Answers,
     link: Option<Arc<LinkMail>>,
+    table: Option<Arc<TableMail>>,
     timer: Option<(Moment, SpawnHandle)>,
     /// Duration of the last commit that sent a request. Timers are this much later: the wait for the client's answer
     /// was measured from before the commit.
@@ -127,6 +129,7 @@ impl SessionActor {
             last_flows,
             answers: Answers::default(),
             link: None,
+            table: None,
             timer: None,
             send_delay_ms: 0,
             commit_ms: 0,
@@ -288,18 +291,13 @@ impl SessionActor {
             Effect::Respond { flow, message, others } => self.respond(flow, &message, &others, ctx),
             Effect::Send { message, next_hop } => self.send(message, next_hop, ctx),
             Effect::Invoke { ask, service, deadline } => {
-                let session = self.session.id.clone();
-                let is_late = deadline <= self.now();
-                let invoke = Invoke { session, ask, service, deadline_ms: deadline.ms_from(self.now()) };
-                let is_taken = !is_late && self.link.as_ref().is_some_and(|link| link.invoke.try_send(invoke).is_ok());
-                if !is_taken {
+                if !self.invoke(ask, service, deadline) {
                     self.inputs.push_back(Input::Settled { ask, result: Err(LinkFailed::NotSent) });
                 }
             }
             Effect::Recovered => {
                 if let Some(link) = &self.link {
-                    // Lost if the link's mailbox is full: the link's guard timer then lets the next session
-                    // recover.
+                    // Lost if the link's mailbox is full: a needless monitor then runs until the next recovery.
                     let _ = link.recovered.try_send(Recovered { session: self.session.id.clone() });
                 }
             }
@@ -314,9 +312,34 @@ impl SessionActor {
         }
     }
 
+    /// Passes a service to the link. It may wait in the link's queue, unless the user waits for it. False: it is not sent.
+    fn invoke(&self, ask: ServiceId, service: Service, deadline: Moment) -> bool {
+        let (session, now) = (self.session.id.clone(), self.now());
+        let Session { asked, waiting, monitors, .. } = &self.session;
+        let is_own = !asked.iter().any(|pending| pending.ask == ask);
+        let has_command = asked.iter().any(|pending| !pending.open.is_question);
+        let may_wait = match &service {
+            Service::MonitorStart { .. } => !monitors.is_empty(),
+            Service::SnapshotDevice { .. } | Service::SnapshotCall { .. } => {
+                is_own && !has_command && waiting.is_empty()
+            }
+            Service::GetDoNotDisturb { .. } | Service::GetForwarding { .. } => is_own,
+            _ => false,
+        };
+        if may_wait && let Some(table) = &self.table {
+            let recorded = self.session.recorded_setting(&service);
+            let is_taken = table.synchronise.try_send(Synchronise { session, ask, service, recorded }).is_ok();
+            self.hurry_if_user_waits();
+            return is_taken;
+        }
+        let invoke = Invoke { session, ask, service, deadline_ms: deadline.ms_from(now) };
+        now < deadline && self.link.as_ref().is_some_and(|link| link.invoke.try_send(invoke).is_ok())
+    }
+
     fn bind(&mut self, ctx: &mut Context<Self>) {
         self.link_in_use = self.node.links.note_use(&self.session.appearance, &self.session.link);
         self.link = self.node.links.by_name(&self.session.link).and_then(|entry| entry.mail());
+        self.table = self.node.links.by_name(&self.session.link).and_then(|entry| entry.table());
         match &self.link {
             // Ignores the mailbox's bound: sent once per start of either actor. Without it the session would
             // receive nothing from its link.

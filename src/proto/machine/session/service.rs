@@ -145,7 +145,7 @@ impl Session {
         let coverage = self.coverage_for(&request.service);
         let is_next = self.waiting.iter().all(|waiting| self.is_answered_from_view(&waiting.service));
         let is_ready = is_next && self.pbx.is_ready() && coverage != Coverage::Pending;
-        if !is_ready && !self.pbx.is_down() {
+        if !is_ready && !self.pbx.is_unreachable() {
             return self.wait(cx, request, effects);
         }
         let Waiting { open, namespace, service, until } = request;

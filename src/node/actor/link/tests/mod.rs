@@ -1,7 +1,7 @@
 //! The link against a scripted PBX at the other end of an in-memory stream, with paused time.
 
 mod drivers;
-mod lookouts;
+mod followed;
 mod registered;
 mod rig;
 
@@ -13,7 +13,7 @@ use tokio::time::{Instant, sleep};
 
 use self::rig::{Rig, fast, in_stopped_time, monitor, snapshot};
 use super::*;
-use crate::actor::messages::Lease;
+use crate::actor::messages::{Hurry, Lease};
 use crate::actor::node::link_status::{DrainLink, StartLink};
 
 fn settled(ask: u64, result: Result<Outcome, LinkFailed>) -> FromLink {
@@ -108,7 +108,7 @@ fn late_messages_of_a_thawed_pbx_are_dropped() {
         let mut pbx = rig.accept().await;
         frozen.try_outcome(invoke, monitoring("0").unwrap()).await;
         pbx.log_in().await;
-        assert_eq!(alice.next().await, FromLink::Up { generation: 2 });
+        assert_eq!(pbx.service().await.1, monitor("5101"));
         alice.is_silent().await;
         assert_eq!(rig.status().await.monitors, 0);
     });
@@ -133,6 +133,7 @@ fn an_end_of_file_settles_open_services_before_link_down() {
         assert_eq!(alice.next().await, settled(3, Err(LinkFailed::NotSent)));
         let mut pbx = rig.accept().await;
         pbx.log_in().await;
+        pbx.let_follow("0").await;
         assert_eq!(alice.next().await, FromLink::Up { generation: 2 });
         assert_eq!(bob.next().await, FromLink::Up { generation: 2 });
     });
@@ -166,6 +167,7 @@ fn the_same_cross_reference_id_in_another_generation_is_another_monitor() {
 
         let mut pbx = rig.accept().await;
         pbx.log_in().await;
+        pbx.let_follow("1").await;
         let up = FromLink::Up { generation: 2 };
         assert_eq!((alice.next().await, bob.next().await), (up.clone(), up));
         pbx.event(rig::back_in_service("0")).await;
@@ -182,64 +184,28 @@ fn the_same_cross_reference_id_in_another_generation_is_another_monitor() {
 }
 
 #[test]
-fn sessions_recover_in_a_window_those_with_calls_first() {
+fn a_waiting_user_does_not_wait_for_the_other_phones_after_a_lost_link() {
     in_stopped_time(async {
-        let config = Cti { recovery_window: 4, ..fast() };
-        let mut rig = Rig::start(config).await;
+        let (mut rig, mut pbx) = Rig::up(Cti { recovery_window: 1, ..fast() }).await;
         let mut probes = Vec::new();
-        for number in 0..20 {
-            let mut probe = rig.bind_with(&format!("s{number:02}"), number % 3 == 0).await;
-            assert_eq!(probe.next().await, FromLink::Down);
+        for name in ["alice", "bob", "carol"] {
+            let mut probe = rig.bind_up(name).await;
+            rig.invoke(name, 1, monitor(name));
+            pbx.answer_monitor(name).await;
+            assert_eq!(probe.next().await, settled(1, monitoring(name)));
             probes.push(probe);
         }
+        drop(pbx);
         let mut pbx = rig.accept().await;
         pbx.log_in().await;
-        let mut waiting: Vec<usize> = (0..20).collect();
-        while !waiting.is_empty() {
-            rig.quiet().await;
-            let reported: Vec<usize> = waiting.extract_if(.., |number| probes[*number].has_mail()).collect();
-            let status = rig.status().await;
-            assert!(reported.len() <= 4 && status.recovering <= 4, "{} notified, {status:?}", reported.len());
-            assert_eq!(status.waiting, waiting.len());
-            let is_live = |number: &usize| number.is_multiple_of(3);
-            let idle_were_notified = reported.iter().any(|number| !is_live(number));
-            assert!(!idle_were_notified || !waiting.iter().any(is_live), "{reported:?} before {waiting:?}");
-            for number in reported {
-                assert_eq!(probes[number].next().await, FromLink::Up { generation: 1 });
-                rig.recovered(&format!("s{number:02}"));
-            }
-        }
-    });
-}
-
-#[test]
-fn a_session_that_never_recovers_delays_the_others_only_for_a_while() {
-    in_stopped_time(async {
-        let config = Cti { recovery_window: 1, request_timeout_ms: 1_000, ..fast() };
-        let (mut rig, mut pbx) = Rig::up(config).await;
-        let mut hung = rig.bind("hung").await;
-        let mut next = rig.bind("next").await;
-        assert_eq!(hung.next().await, FromLink::Up { generation: 1 });
-        let waited = Instant::now();
-        let (up, ()) = tokio::join!(next.next(), pbx.answer_heartbeats_for(Duration::from_secs(5)));
-        assert_eq!(up, FromLink::Up { generation: 1 });
-        assert!(waited.elapsed() >= Duration::from_secs(2));
-    });
-}
-
-#[test]
-fn a_call_that_begins_moves_a_waiting_session_forward() {
-    in_stopped_time(async {
-        let (mut rig, _pbx) = Rig::up(Cti { recovery_window: 1, ..fast() }).await;
-        let mut first = rig.bind("first").await;
-        let mut idle = rig.bind("idle").await;
-        let mut calling = rig.bind("calling").await;
-        assert_eq!(first.next().await, FromLink::Up { generation: 1 });
-        rig.has_calls("calling", true);
-        rig.recovered("first");
-        assert_eq!(calling.next().await, FromLink::Up { generation: 1 });
-        rig.quiet().await;
-        assert!(!idle.has_mail());
+        assert_eq!(pbx.service().await.1, monitor("alice"));
+        assert_eq!(rig.status().await.recovering, 3);
+        rig.link.send(Hurry { session: SessionId::new("carol") }).await.unwrap();
+        assert_eq!([probes[2].next().await, probes[2].next().await], [FromLink::Down, FromLink::Up { generation: 2 }]);
+        let command = Service::SetDoNotDisturb { device: "carol".into(), on: true };
+        rig.synchronise("carol", 2, monitor("carol"));
+        rig.invoke("carol", 3, command.clone());
+        assert_eq!([pbx.service().await.1, pbx.service().await.1], [monitor("carol"), command]);
     });
 }
 
@@ -442,7 +408,10 @@ fn a_departed_session_leaves_no_monitor_behind() {
         pbx.outcome(stop, Outcome::MonitorStop).await;
         // A monitor whose start was still unanswered.
         pbx.outcome(invoke, monitoring("8").unwrap()).await;
-        assert_eq!(pbx.service().await.1, Service::MonitorStop { xref: "8".into() });
+        let (stop, service) = pbx.service().await;
+        assert_eq!(service, Service::MonitorStop { xref: "8".into() });
+        pbx.outcome(stop, Outcome::MonitorStop).await;
+        rig.quiet().await;
         assert_eq!(rig.status().await.monitors, 0);
         alice.is_silent().await;
     });
@@ -511,28 +480,34 @@ fn a_monitor_that_is_not_taken_up_again_is_stopped() {
 }
 
 #[test]
-fn a_resumed_dmcc_session_keeps_its_monitors() {
+fn each_phone_gets_a_new_monitor_after_a_restart_of_an_avaya_switch() {
     in_stopped_time(async {
         let address = "dmcc://gateway@aes".parse().unwrap();
         let config = Cti { address, switch_name: Some("CM1".into()), ..fast() };
         let mut rig = Rig::start(config).await;
         let mut pbx = rig.accept().await;
-        pbx.log_in_dmcc("", "S1").await;
+        pbx.log_in_dmcc("S1").await;
         let mut alice = rig.bind_up("alice").await;
         rig.invoke("alice", 1, monitor("5101"));
         pbx.name_device("5101:CM1").await;
         pbx.answer_monitor("41").await;
         assert_eq!(alice.next().await, settled(1, monitoring("41")));
-        drop(pbx);
+        // The AES first reports the loss of its switch, and then ends the monitors.
+        let lost = b"<SystemStatus><systemStatus>disabled</systemStatus></SystemStatus>";
+        let ended = b"<MonitorStop><monitorCrossRefID>41</monitorCrossRefID></MonitorStop>";
+        pbx.document(1, lost).await;
+        pbx.document(9999, ended).await;
         assert_eq!(alice.next().await, FromLink::Down);
 
         let mut pbx = rig.accept().await;
-        pbx.log_in_dmcc("S1", "S1").await;
+        pbx.log_in_dmcc("S2").await;
+        pbx.name_device("5101:CM1").await;
+        pbx.let_follow("42").await;
         assert_eq!(alice.next().await, FromLink::Up { generation: 2 });
-        rig.invoke("alice", 2, monitor("5101"));
-        assert_eq!(alice.next().await, settled(2, monitoring("41")), "without asking the PBX again");
-        pbx.event(rig::back_in_service("41")).await;
-        assert_eq!(alice.next().await, back_in_service("41"));
+        rig.synchronise("alice", 2, monitor("5101"));
+        assert_eq!(alice.next().await, settled(2, monitoring("42")));
+        pbx.event(rig::back_in_service("42")).await;
+        assert_eq!(alice.next().await, back_in_service("42"));
     });
 }
 

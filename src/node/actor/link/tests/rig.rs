@@ -9,7 +9,7 @@ use lyncpin_cti::csta::app_session::{self, AppSession};
 use lyncpin_cti::csta::frame::{self, Frame, FrameReader};
 use lyncpin_cti::{BoxedStream, Connecting, CtiAddress, ServiceId};
 use lyncpin_proto::config::Secret;
-use lyncpin_proto::csta::{self, DeviceRef, Document, ED3, MonitorObject, Outcome, Payload, Service};
+use lyncpin_proto::csta::{self, DeviceRef, Document, ED3, EventBody, MonitorObject, Outcome, Payload, Service};
 use lyncpin_proto::machine::link::LoginRefusal;
 use tokio::io::{AsyncReadExt, AsyncWriteExt, DuplexStream};
 use tokio::sync::{Notify, mpsc};
@@ -17,7 +17,7 @@ use tokio::task::LocalSet;
 use tokio::time::{Instant, timeout};
 
 use super::*;
-use crate::actor::messages::{Bind, HasCalls, Invoke, Recovered, Unbind};
+use crate::actor::messages::{Bind, HasCalls, Invoke, Recovered, Synchronise, Unbind};
 use crate::actor::node::link_status::{AskStatus, LinkStatus};
 
 /// Time-out for everything that a test awaits, in virtual time.
@@ -61,6 +61,7 @@ pub(super) struct Rig {
     pub(super) link: Addr<LinkActor>,
     pub(super) state: watch::Receiver<LinkState>,
     pub(super) faults: watch::Receiver<Vec<CentreFault>>,
+    pub(super) woken: watch::Receiver<Vec<SessionId>>,
     connections: mpsc::Receiver<DuplexStream>,
 }
 
@@ -91,8 +92,10 @@ impl Rig {
         let mut link = LinkActor::new(config, driver, Arc::new(connector)).while_it_may(may_act);
         let (published, faults) = watch::channel(Vec::new());
         link.on_faults = Box::new(move |all| drop(published.send_replace(all)));
+        let (wakes, woken) = watch::channel(Vec::new());
+        link.wake_session = Box::new(move |session| wakes.send_modify(|all| all.push(session.clone())));
         let state = link.watch_state();
-        Self { link: link.start(), state, faults, connections }
+        Self { link: link.start(), state, faults, woken, connections }
     }
 
     pub(super) async fn up(config: Cti) -> (Self, PbxEnd) {
@@ -135,6 +138,11 @@ impl Rig {
     pub(super) fn invoke_within(&self, session: &str, ask: u64, service: Service, deadline_ms: u64) {
         let invoke = Invoke { session: SessionId::new(session), ask: ServiceId(ask), service, deadline_ms };
         self.link.try_send(invoke).unwrap();
+    }
+
+    pub(super) fn synchronise(&self, session: &str, ask: u64, service: Service) {
+        let request = Synchronise { session: SessionId::new(session), ask: ServiceId(ask), service, recorded: None };
+        self.link.try_send(request).unwrap();
     }
 
     pub(super) fn recovered(&self, session: &str) {
@@ -356,6 +364,14 @@ impl PbxEnd {
         self.outcome(invoke, Outcome::MonitorStart { xref: xref.into(), existing_calls: None }).await;
     }
 
+    /// Answers the monitor and the snapshot of an idle phone.
+    pub(super) async fn let_follow(&mut self, xref: &str) {
+        self.answer_monitor(xref).await;
+        let (invoke, service) = self.service().await;
+        assert!(matches!(service, Service::SnapshotDevice { .. }), "{service:?}");
+        self.outcome(invoke, Outcome::SnapshotDevice { calls: Vec::new(), service_xref: None }).await;
+    }
+
     async fn answer_status(&mut self) {
         let frame = self.frame().await;
         let document = csta::decode(&frame.body).unwrap();
@@ -376,19 +392,11 @@ impl PbxEnd {
         self.document(invoke, &app_session::write(&started)).await;
     }
 
-    pub(super) async fn log_in_dmcc(&mut self, asked: &str, granted: &str) {
+    pub(super) async fn log_in_dmcc(&mut self, granted: &str) {
         let (invoke, start) = self.app_session().await;
         let AppSession::Start { login: Some(login), .. } = start else { panic!("{start:?}") };
-        assert_eq!(login.session_id, asked);
+        assert_eq!(login.session_id, "");
         self.grant(invoke, granted).await;
-        if asked != granted {
-            let monitor = self.frame().await;
-            self.document(
-                monitor.invoke,
-                b"<MonitorStartResponse><monitorCrossRefID>1</monitorCrossRefID></MonitorStartResponse>",
-            )
-            .await;
-        }
         let register = self.frame().await;
         assert!(String::from_utf8_lossy(&register.body).contains("<SystemRegister "));
         let granted = b"<SystemRegisterResponse><sysStatRegisterID>50001</sysStatRegisterID></SystemRegisterResponse>";

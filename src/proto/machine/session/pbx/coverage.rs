@@ -17,7 +17,7 @@ pub(in crate::machine::session) enum Coverage {
 impl Session {
     pub(in crate::machine::session) fn coverage(&self) -> Coverage {
         match self.pbx.view {
-            View::Down { .. } if self.is_out_of_service => Coverage::Failed,
+            View::Down { .. } if self.is_out_of_service && self.pbx.is_unreachable() => Coverage::Failed,
             View::Unknown | View::Down { .. } | View::Syncing(_) => Coverage::Pending,
             View::Up if !self.pbx.has_snapshot => Coverage::Failed,
             View::Up if self.pbx.has_hidden || self.pbx.has_early() => Coverage::Pending,

@@ -59,6 +59,8 @@ const TURN_TIMEOUT_MS: u64 = 20_000;
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Pbx {
     view: View,
+    /// The link is up again, although `view` is still `Down`.
+    is_link_back: bool,
     /// The PBX's cross-reference id, of this generation.
     xref: Option<String>,
     features: Option<Arc<Features>>,
@@ -155,6 +157,11 @@ impl Pbx {
         matches!(self.view, View::Down { .. })
     }
 
+    /// Whether a service is refused at once. If the link is back, the service waits for `LinkUp` instead.
+    pub(super) fn is_unreachable(&self) -> bool {
+        self.is_down() && !self.is_link_back
+    }
+
     pub(super) fn is_down_longer_than(&self, ms: u64, now: Moment) -> bool {
         matches!(self.view, View::Down { since } if since.after_ms(ms) <= now)
     }
@@ -224,8 +231,9 @@ impl Session {
     }
 
     /// The link is up again, and this session still waits for its recovery. Its client is not notified of a loss
-    /// that is over: reports to thousands of clients would delay the other sessions.
+    /// that is over: reports to thousands of clients would delay the other sessions. Its commands wait for `LinkUp`.
     pub fn awaits_its_turn(&mut self, cx: Context<'_>) {
+        self.pbx.is_link_back = self.pbx.is_down();
         if let View::Down { since } = self.pbx.view
             && since.after_ms(TURN_TIMEOUT_MS) > cx.now
             && self.pbx.retry_at.is_some()
@@ -259,6 +267,7 @@ impl Session {
         if !self.pbx.is_down() {
             self.pbx.view = View::Down { since: cx.now };
         }
+        self.pbx.is_link_back = false;
         self.pbx.may_lack_settings = true;
         self.pbx.reading = Reading::Idle;
         self.pbx.xref = None;

@@ -27,6 +27,17 @@ pub(super) enum Reading {
 }
 
 impl Session {
+    /// Whether the setting that this service reads is on in the record. `None`: the record has no such value.
+    #[doc(hidden)]
+    pub fn recorded_setting(&self, service: &Service) -> Option<bool> {
+        match service {
+            _ if self.has_unread_settings => None,
+            Service::GetDoNotDisturb { .. } => Some(self.is_do_not_disturb),
+            Service::GetForwarding { .. } => Some(self.is_forwarded),
+            _ => None,
+        }
+    }
+
     pub(super) fn plan_reading(&mut self, now: Moment) {
         let had_gap = std::mem::take(&mut self.pbx.may_lack_settings) || self.is_out_of_service;
         let is_resumed = std::mem::take(&mut self.pbx.is_resumed);

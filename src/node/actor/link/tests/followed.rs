@@ -1,4 +1,4 @@
-//! Monitors that are started before their session runs here.
+//! Phones that are followed before their session runs here.
 
 use std::time::Duration;
 
@@ -12,8 +12,8 @@ use tokio::time::Instant;
 
 use super::rig::{self, PbxEnd, Probe, Rig, fast, in_stopped_time, monitor, snapshot};
 use super::{back_in_service, monitoring, settled};
-use crate::actor::link::lookouts::{REFUSED_MS, RETENTION_MS};
-use crate::actor::messages::{FromLink, Hurry, LookOut, Phone, Prepare, Purpose};
+use crate::actor::link::phones::{REFUSED_MS, RETENTION_MS, SWITCHOVER_RETENTION_MS};
+use crate::actor::messages::{Follow, FromLink, Phone, Prepare, Purpose};
 
 /// Alice's monitor is prepared, and has the cross-reference id 7.
 async fn prepared() -> (Rig, PbxEnd) {
@@ -21,13 +21,13 @@ async fn prepared() -> (Rig, PbxEnd) {
     let (pending, mut answered) = mpsc::channel(1);
     rig.link.send(Prepare { session: SessionId::new("alice"), device: "5101".into(), pending }).await.unwrap();
     assert!(!answered.is_closed(), "the phone system has not answered yet");
-    pbx.answer_monitor("7").await;
+    pbx.let_follow("7").await;
     assert_eq!(answered.recv().await, None);
     (rig, pbx)
 }
 
 /// Each session's device has the name of the session. Only Carol's record has a call, with the id 1.
-async fn look_out(rig: &Rig, purpose: Purpose, sessions: &[&str]) {
+async fn follow(rig: &Rig, purpose: Purpose, sessions: &[&str]) {
     let phone = |name: &str| Phone {
         session: SessionId::new(name),
         link: 0,
@@ -35,13 +35,18 @@ async fn look_out(rig: &Rig, purpose: Purpose, sessions: &[&str]) {
         call: (name == "carol").then(|| "1".into()),
     };
     let phones = sessions.iter().copied().map(phone).collect();
-    rig.link.send(LookOut { purpose, phones, pending: mpsc::channel(1).0 }).await.unwrap();
+    rig.link.send(Follow { purpose, phones, pending: None }).await.unwrap();
 }
 
 fn call_event(xref: &str) -> Event {
     Event {
         xref: xref.into(),
-        body: EventBody::CallCleared { call: ConnectionId::new("1", "5101"), cause: "normal".into() },
+        body: EventBody::ServiceInitiated {
+            connection: ConnectionId::new("1", "5101"),
+            device: DeviceRef::device("5101"),
+            local: None,
+            cause: "normal".into(),
+        },
     }
 }
 
@@ -62,10 +67,10 @@ fn no_calls() -> Outcome {
     Outcome::SnapshotDevice { calls: Vec::new(), service_xref: None }
 }
 
-/// A takeover has begun. The lookouts of Alice and Bob have their monitors, and this answer to their snapshots.
-async fn looked_out(answer: Outcome) -> (Rig, PbxEnd) {
+/// A takeover has begun. The phones of Alice and Bob have their monitors, and this answer to their snapshots.
+async fn taken_over(answer: Outcome) -> (Rig, PbxEnd) {
     let (rig, mut pbx) = Rig::up(Cti { recovery_window: 1, heartbeat_s: 600, ..fast() }).await;
-    look_out(&rig, Purpose::Takeover, &["alice", "bob"]).await;
+    follow(&rig, Purpose::Takeover, &["alice", "bob"]).await;
     for name in ["alice", "bob"] {
         pbx.answer_monitor(name).await;
         let (invoke, service) = pbx.service().await;
@@ -76,11 +81,11 @@ async fn looked_out(answer: Outcome) -> (Rig, PbxEnd) {
     (rig, pbx)
 }
 
-/// Alice's session starts, and takes over the monitor of her lookout.
+/// Alice's session starts, and gets the running monitor.
 async fn start_alice(rig: &mut Rig, has_calls: bool) -> Probe {
     let mut alice = rig.bind_with("alice", has_calls).await;
     assert_eq!(alice.next().await, FromLink::Up { generation: 1 });
-    rig.invoke("alice", 1, monitor("alice"));
+    rig.synchronise("alice", 1, monitor("alice"));
     assert_eq!(alice.next().await, settled(1, monitoring("alice")));
     alice
 }
@@ -88,15 +93,15 @@ async fn start_alice(rig: &mut Rig, has_calls: bool) -> Probe {
 /// Whether Alice's next snapshot is sent to the phone system.
 async fn is_snapshot_sent(rig: &Rig, pbx: &mut PbxEnd) -> bool {
     rig.quiet().await;
-    rig.invoke("alice", 9, snapshot("alice"));
+    rig.synchronise("alice", 9, snapshot("alice"));
     rig.quiet().await;
     !pbx.has_nothing_to_read().await
 }
 
 #[test]
-fn an_idle_phone_needs_one_snapshot_for_its_lookout_and_its_session() {
+fn an_idle_phone_needs_one_snapshot_for_the_table_and_its_session() {
     in_stopped_time(async {
-        let (mut rig, mut pbx) = looked_out(no_calls()).await;
+        let (mut rig, mut pbx) = taken_over(no_calls()).await;
         let mut alice = start_alice(&mut rig, false).await;
         rig.invoke("alice", 2, Service::GetDoNotDisturb { device: "alice".into() });
         let _question = pbx.service().await;
@@ -107,7 +112,7 @@ fn an_idle_phone_needs_one_snapshot_for_its_lookout_and_its_session() {
 }
 
 #[test]
-fn a_session_takes_its_own_snapshot_if_a_call_may_have_begun_since_that_of_its_lookout() {
+fn a_session_takes_its_own_snapshot_if_a_call_may_have_begun_since_that_of_the_table() {
     #[derive(Clone, Copy, Debug)]
     enum Doubt {
         Call,
@@ -122,10 +127,14 @@ fn a_session_takes_its_own_snapshot_if_a_call_may_have_begun_since_that_of_its_l
     for doubt in [Call, BackInService, UnreadableEvent, LostEvents, RecordedCommand, CallAfterStart, CommandAfterStart]
     {
         in_stopped_time(async {
-            let (mut rig, mut pbx) = looked_out(no_calls()).await;
+            let (mut rig, mut pbx) = taken_over(no_calls()).await;
             match doubt {
                 Call => pbx.event(call_event("alice")).await,
-                BackInService => pbx.event(rig::back_in_service("alice")).await,
+                BackInService => {
+                    let body = EventBody::OutOfService { device: DeviceRef::device("alice"), cause: None };
+                    pbx.event(Event { xref: "alice".into(), body }).await;
+                    pbx.event(rig::back_in_service("alice")).await;
+                }
                 UnreadableEvent => pbx.document(9999, b"<DeliveredEvent><connection>").await,
                 LostEvents => pbx.report_status("messageLost").await,
                 RecordedCommand | CallAfterStart | CommandAfterStart => {}
@@ -148,9 +157,9 @@ fn a_session_takes_its_own_snapshot_if_a_call_may_have_begun_since_that_of_its_l
 #[test]
 fn a_refused_or_partial_snapshot_is_not_handed_over() {
     let in_parts = Outcome::SnapshotDevice { calls: Vec::new(), service_xref: Some("1".into()) };
-    for answer in [Outcome::Failed(Failure::service_not_supported()), in_parts] {
+    for answer in [Outcome::Failed(Failure::resource_busy()), in_parts] {
         in_stopped_time(async {
-            let (mut rig, mut pbx) = looked_out(answer.clone()).await;
+            let (mut rig, mut pbx) = taken_over(answer.clone()).await;
             let _alice = start_alice(&mut rig, false).await;
             assert!(is_snapshot_sent(&rig, &mut pbx).await, "{answer:?}");
         });
@@ -166,7 +175,7 @@ fn a_session_continues_with_the_monitor_that_was_prepared_for_it() {
         rig.invoke("alice", 1, monitor("5101"));
         assert_eq!(alice.next().await, settled(1, monitoring("7")), "without asking the PBX again");
         rig.recovered("alice");
-        tokio::time::sleep(Duration::from_millis(2 * RETENTION_MS)).await;
+        tokio::time::sleep(Duration::from_millis(2 * SWITCHOVER_RETENTION_MS)).await;
         pbx.event(rig::back_in_service("7")).await;
         assert_eq!(alice.next().await, back_in_service("7"));
     });
@@ -178,7 +187,7 @@ fn a_monitor_whose_session_does_not_come_is_stopped() {
         let started_at = Instant::now();
         let (mut rig, mut pbx) = prepared().await;
         is_stopped(&mut pbx).await;
-        assert!(Instant::now() >= started_at + Duration::from_millis(RETENTION_MS), "in stopped time");
+        assert!(Instant::now() >= started_at + Duration::from_millis(SWITCHOVER_RETENTION_MS), "in stopped time");
         starts_her_own(&mut rig, &mut pbx).await;
     });
 }
@@ -206,8 +215,8 @@ fn a_session_receives_the_last_state_of_its_phone() {
 fn a_standby_repeats_no_state_that_the_other_node_has_reported() {
     in_stopped_time(async {
         let (mut rig, mut pbx) = Rig::up(Cti { recovery_window: 1, heartbeat_s: 600, ..fast() }).await;
-        look_out(&rig, Purpose::Standby, &["alice"]).await;
-        pbx.answer_monitor("alice").await;
+        follow(&rig, Purpose::Standby, &["alice"]).await;
+        pbx.let_follow("alice").await;
         let of_alice = |body| Event { xref: "alice".into(), body };
         let device = DeviceRef::device("alice");
         let unplugged = of_alice(EventBody::OutOfService { device: device.clone(), cause: None });
@@ -215,7 +224,7 @@ fn a_standby_repeats_no_state_that_the_other_node_has_reported() {
         pbx.event(unplugged.clone()).await;
         rig.quiet().await;
 
-        look_out(&rig, Purpose::Takeover, &["alice", "bob"]).await;
+        follow(&rig, Purpose::Takeover, &["alice", "bob"]).await;
         let _monitor_of_bob = pbx.service().await;
         let quiet = of_alice(EventBody::DoNotDisturb { device, on: true });
         pbx.event(quiet.clone()).await;
@@ -241,11 +250,11 @@ fn a_monitor_of_a_lost_connection_is_forgotten() {
 fn a_session_that_comes_before_the_answer_starts_no_second_monitor() {
     in_stopped_time(async {
         let (mut rig, mut pbx) = Rig::up(Cti { heartbeat_s: 600, ..fast() }).await;
-        look_out(&rig, Purpose::Standby, &["alice"]).await;
+        follow(&rig, Purpose::Standby, &["alice"]).await;
         let (invoke, _) = pbx.service().await;
         let mut alice = rig.bind("alice").await;
         assert_eq!(alice.next().await, FromLink::Up { generation: 1 });
-        rig.invoke("alice", 1, monitor("alice"));
+        rig.synchronise("alice", 1, monitor("alice"));
         rig.quiet().await;
         pbx.outcome(invoke, monitoring("7").unwrap()).await;
         assert_eq!(alice.next().await, settled(1, monitoring("7")));
@@ -254,17 +263,12 @@ fn a_session_that_comes_before_the_answer_starts_no_second_monitor() {
 }
 
 #[test]
-fn after_a_takeover_a_call_moves_its_session_ahead_of_those_with_calls() {
+fn a_call_wakes_a_session_that_waits_for_its_turn() {
     in_stopped_time(async {
-        let (mut rig, mut pbx) = looked_out(no_calls()).await;
-        let _first = rig.bind("first").await;
-        let mut others = [rig.bind("alice").await, rig.bind_with("talking", true).await];
-        let mut ringing = rig.bind("bob").await;
+        let (rig, mut pbx) = taken_over(no_calls()).await;
         pbx.event(call_event("bob")).await;
         rig.quiet().await;
-        rig.recovered("first");
-        assert_eq!(ringing.next().await, FromLink::Up { generation: 1 });
-        assert!(!others.iter_mut().any(|other| other.has_mail()));
+        assert_eq!(*rig.woken.borrow(), [SessionId::new("bob")]);
     });
 }
 
@@ -281,46 +285,33 @@ fn a_session_with_a_call_moves_ahead_only_if_the_snapshot_differs_from_its_recor
         (vec![call("1", Connected), call("2", Alerting)], true),
     ] {
         in_stopped_time(async {
-            let (mut rig, mut pbx) = Rig::up(Cti { recovery_window: 1, heartbeat_s: 600, ..fast() }).await;
-            look_out(&rig, Purpose::Takeover, &["carol", "bob"]).await;
+            let (rig, mut pbx) = Rig::up(Cti { recovery_window: 1, heartbeat_s: 600, ..fast() }).await;
+            follow(&rig, Purpose::Takeover, &["carol", "bob"]).await;
             pbx.answer_monitor("carol").await;
             let (invoke, _) = pbx.service().await;
             pbx.outcome(invoke, Outcome::SnapshotDevice { calls: calls.clone(), service_xref: None }).await;
             rig.quiet().await;
-            let _earlier = [rig.bind("first").await, rig.bind_with("talking", true).await];
-            let mut carol = rig.bind_with("carol", true).await;
-            rig.recovered("first");
-            rig.quiet().await;
-            assert_eq!(carol.has_mail(), differs, "{calls:?}");
+            assert_eq!(rig.woken.borrow().len(), usize::from(differs), "{calls:?}");
         });
     }
-}
-
-#[test]
-fn a_request_of_the_user_moves_its_session_ahead_of_those_with_calls() {
-    in_stopped_time(async {
-        let (mut rig, _pbx) = Rig::up(Cti { recovery_window: 1, heartbeat_s: 600, ..fast() }).await;
-        let _first = rig.bind("first").await;
-        let [mut talking, mut dialling] = [rig.bind_with("talking", true).await, rig.bind("bob").await];
-        rig.link.send(Hurry { session: SessionId::new("bob") }).await.unwrap();
-        rig.recovered("first");
-        assert_eq!(dialling.next().await, FromLink::Up { generation: 1 });
-        assert!(!talking.has_mail());
-    });
 }
 
 #[test]
 fn a_standby_keeps_its_monitors_and_repeats_a_refused_one_rarely() {
     in_stopped_time(async {
         let (rig, mut pbx) = Rig::up(Cti { heartbeat_s: 600, ..fast() }).await;
-        look_out(&rig, Purpose::Standby, &["alice", "bob"]).await;
+        follow(&rig, Purpose::Standby, &["alice", "bob"]).await;
         pbx.answer_monitor("7").await;
         let (invoke, _) = pbx.service().await;
         pbx.outcome(invoke, Outcome::Failed(Failure::object_monitor_limit_exceeded())).await;
+        for _snapshot_or_setting in 0..3 {
+            let (invoke, _) = pbx.service().await;
+            pbx.outcome(invoke, Outcome::Failed(Failure::service_not_supported())).await;
+        }
         let renewing = async {
             loop {
                 tokio::time::sleep(Duration::from_millis(RETENTION_MS / 2)).await;
-                look_out(&rig, Purpose::Standby, &["alice", "bob"]).await;
+                follow(&rig, Purpose::Standby, &["alice", "bob"]).await;
             }
         };
         let listening = async {
@@ -340,7 +331,7 @@ fn a_standby_keeps_its_monitors_and_repeats_a_refused_one_rarely() {
 fn a_missing_standby_monitor_is_a_fault_until_it_is_granted() {
     in_stopped_time(async {
         let (mut rig, mut pbx) = Rig::up(Cti { standby_monitors: true, heartbeat_s: 600, ..fast() }).await;
-        look_out(&rig, Purpose::Standby, &["alice"]).await;
+        follow(&rig, Purpose::Standby, &["alice"]).await;
         let _unanswered = pbx.service().await;
         let faults = rig.faults.wait_for(|faults| !faults.is_empty()).await.unwrap().clone();
         assert!(faults[0].name == "standby_monitors" && faults[0].text.contains("not answered"), "{faults:?}");
@@ -349,7 +340,7 @@ fn a_missing_standby_monitor_is_a_fault_until_it_is_granted() {
         let renewing = async {
             loop {
                 tokio::time::sleep(Duration::from_millis(RETENTION_MS / 2)).await;
-                look_out(&rig, Purpose::Standby, &["alice"]).await;
+                follow(&rig, Purpose::Standby, &["alice"]).await;
             }
         };
         let granting = async {

@@ -64,7 +64,7 @@ fn each_phone_gets_one_monitor_after_a_takeover() {
         let before = history_end(&pair).await;
         assert_eq!(monitors_for_takeover(&pair, &users).await, USERS);
         let snapshots = count(&pair, before, |service| matches!(service, Service::SnapshotDevice { .. })).await;
-        assert!(snapshots > USERS, "the lookouts have taken snapshots too: {snapshots}");
+        assert!(snapshots > USERS, "the links have taken snapshots too: {snapshots}");
         pair.stop();
     });
 }

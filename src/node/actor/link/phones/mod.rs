@@ -1,0 +1,685 @@
+//! The link's table of phones. It decides without I/O, and never in the order of a hash table.
+//!
+//! * A phone has one monitor, however many sessions subscribe to it. The monitor stops after the last one has left.
+//! * A phone is *followed* when it has a monitor and a snapshot. Events then keep its [`picture`] current.
+//! * No monitor outlasts an interruption of the link. The subscriptions do, so the table follows their phones again.
+//! * Every request that no user has sent waits in one [`queue`].
+//!
+//! After each call, the link carries out [`Phones::take_notices`]. It sends [`Phones::next_request`] at its own pace.
+
+mod phone;
+mod picture;
+mod queue;
+mod subscriber;
+
+#[cfg(test)]
+mod tests;
+
+use std::collections::{BTreeSet, HashMap};
+use std::convert::Infallible;
+use std::sync::Arc;
+
+use lyncpin_cti::{LinkFailed, ServiceId};
+use lyncpin_proto::csta::{Event, EventBody, Features, MonitorObject, Outcome, Service};
+use lyncpin_proto::id::{Moment, SessionId};
+use tokio::sync::mpsc;
+
+use self::phone::{Phone, Step, Trust};
+use self::picture::{Part, Picture, Validity};
+pub use self::queue::Priority;
+use self::queue::{Job, Queue};
+use self::subscriber::{Expectation, Stage, Subscriber};
+use crate::actor::messages::{self, FromLink, Purpose, Synchronise};
+
+/// The subscription of a session that does not run here ends after this time, unless it is repeated.
+pub const RETENTION_MS: u64 = 10_000;
+/// The same for a switchover, from the time at which the phone is followed.
+pub const SWITCHOVER_RETENTION_MS: u64 = 60_000;
+/// The table asks for a refused monitor again after this time.
+pub const REFUSED_MS: u64 = 300_000;
+/// The same if the phone system was only busy, or has ended the monitor.
+const RETRY_MS: u64 = 2_000;
+/// A monitor's start or event proves for this long that it runs.
+const TRUST_MS: u64 = 60_000;
+/// Events may be this much later than a snapshot that shows their result.
+const EVENT_DELAY_MAX_MS: u64 = 2_000;
+/// Shortest interval between two searches for expired subscriptions.
+const SWEEP_MS: u64 = 1_000;
+
+fn retention_ms(purpose: Purpose) -> u64 {
+    if purpose == Purpose::Switchover { SWITCHOVER_RETENTION_MS } else { RETENTION_MS }
+}
+
+/// Why a session asks for a monitor. That decides whether a running one is good enough.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Occasion {
+    /// The session has had a monitor before, or is a watch. It shares a running one.
+    Recovery,
+    /// Users sign in again if they see no calls. So the monitor is renewed if it has long been silent.
+    SignIn,
+    /// The monitor is renewed, unless it is reporting a call.
+    Test,
+}
+
+/// What the link must do for the table.
+#[derive(Debug, PartialEq)]
+pub enum Notice {
+    Deliver(SessionId, FromLink),
+    /// Notify this session that the link is back.
+    Resume(SessionId),
+    /// The calls of a session that does not run here have changed.
+    Wake(SessionId),
+    /// Whether a session of this node uses the monitor.
+    Served {
+        xref: Arc<str>,
+        is_served: bool,
+    },
+    StandbyRefused(Result<Outcome, LinkFailed>),
+}
+
+/// A service for the phone system.
+#[derive(Debug)]
+pub struct Request {
+    pub service: Service,
+    /// The session of this node for which it is sent.
+    pub session: Option<SessionId>,
+    /// Set if that session receives the result.
+    pub ask: Option<ServiceId>,
+    /// Must be returned to [`Phones::settle`] with the result.
+    pub receipt: Option<Receipt>,
+}
+
+/// What the result of a request means to the table.
+#[derive(Debug)]
+pub enum Receipt {
+    Start {
+        device: Arc<str>,
+    },
+    /// `device`: `None` for a monitor that belongs to no phone.
+    Stop {
+        device: Option<Arc<str>>,
+        xref: Arc<str>,
+    },
+    /// `seq`: the table's sequence number at the request. `is_own`: no session has asked.
+    Read {
+        device: Arc<str>,
+        part: Part,
+        seq: u64,
+        is_own: bool,
+    },
+}
+
+/// The facts about the phone system that change the table's requests.
+#[derive(Debug, Default)]
+pub struct Abilities {
+    /// The driver derives all events from a picture of its own, so its monitors cost nothing and cannot get lost.
+    has_monitors_in_driver: bool,
+    /// The settings that can be read.
+    settings: Vec<Part>,
+}
+
+/// See the rules above.
+#[derive(Debug, Default)]
+pub struct Phones {
+    abilities: Abilities,
+    /// By device. Boxed, because a hash table has up to twice as many places as entries.
+    all: HashMap<Arc<str>, Box<Phone>>,
+    /// The device of each monitor. A phone system uses a cross-reference id again as soon as its monitor has ended.
+    by_xref: HashMap<Arc<str>, Arc<str>>,
+    /// The devices of each session that runs here.
+    by_session: HashMap<SessionId, Vec<Arc<str>>>,
+    queue: Queue,
+    timers: BTreeSet<(Moment, Arc<str>)>,
+    sweep_at: Option<Moment>,
+    /// Counts starts of monitors and events, to order them against requests.
+    seq: u64,
+    unmonitored: usize,
+    notices: Vec<Notice>,
+}
+
+/// The subscribers' side.
+impl Phones {
+    pub fn new(has_monitors_in_driver: bool) -> Self {
+        Self { abilities: Abilities { has_monitors_in_driver, settings: Vec::new() }, ..Self::default() }
+    }
+
+    /// `None`: the phone system does not list its features.
+    pub fn set_features(&mut self, features: Option<&Features>) {
+        self.abilities.settings.clear();
+        for (part, service) in [(Part::DoNotDisturb, "getDoNotDisturb"), (Part::Forwarding, "getForwarding")] {
+            if features.is_none_or(|features| features.offers(service)) {
+                self.abilities.settings.push(part);
+            }
+        }
+    }
+
+    /// Follows a phone for a session that does not run here. `pending` is dropped when it is followed or refused.
+    pub fn expect(
+        &mut self,
+        wanted: messages::Phone,
+        purpose: Purpose,
+        pending: Option<mpsc::Sender<Infallible>>,
+        now: Moment,
+    ) {
+        let until = now.after_ms(retention_ms(purpose));
+        self.sweep_by(until);
+        let phone = self.entry(&wanted.device);
+        let subscriber = phone.subscribe(&wanted.session);
+        let mut expected = Expectation { purpose, until, recorded_call: wanted.call, pending: Vec::from_iter(pending) };
+        let is_repeated = subscriber.purpose() == Some(purpose) && expected.pending.is_empty();
+        if let Stage::Expected(former) = &mut subscriber.stage {
+            if purpose == Purpose::Standby && (former.is_awaited() || former.until > until) {
+                return;
+            }
+            expected.pending.extend(former.pending.drain(..).filter(|pending| !pending.is_closed()));
+        }
+        subscriber.has_calls = expected.recorded_call.is_some();
+        subscriber.stage = Stage::Expected(expected);
+        if is_repeated {
+            return;
+        }
+        if purpose == Purpose::Standby {
+            subscriber.undelivered = Vec::new();
+        } else {
+            phone.retry_at = None;
+            // The phone pages of the other node are about to sign in here, and not because they miss calls.
+            phone.trusted_until = now.after_ms(TRUST_MS);
+        }
+        self.update(&wanted.device, now);
+    }
+
+    /// Handles a session's MonitorStart. It is answered when the phone has a monitor, or that has failed.
+    pub fn subscribe(
+        &mut self,
+        session: &SessionId,
+        ask: ServiceId,
+        device: &str,
+        occasion: Occasion,
+        has_calls: bool,
+        now: Moment,
+    ) {
+        let is_free = self.abilities.has_monitors_in_driver;
+        let phone = self.entry(&device.into());
+        let (is_idle, is_silent) = (phone.picture.calls.is_empty(), phone.trusted_until <= now);
+        let needs_proof = match occasion {
+            Occasion::Recovery => false,
+            Occasion::SignIn => is_free || (is_idle && is_silent),
+            Occasion::Test => is_free || is_idle || is_silent,
+        };
+        if needs_proof && phone.xref.is_some() {
+            phone.trust = Trust::Renewing;
+        }
+        let device = phone.device.clone();
+        let subscriber = phone.subscribe(session);
+        subscriber.has_calls = has_calls;
+        subscriber.is_new = occasion != Occasion::Recovery;
+        subscriber.awaits_first_snapshot = true;
+        if let Stage::Asking(ask) = std::mem::replace(&mut subscriber.stage, Stage::Asking(ask)) {
+            self.answer(session.clone(), ask, Err(LinkFailed::NotSent));
+        }
+        let devices = self.by_session.entry(session.clone()).or_default();
+        if !devices.contains(&device) {
+            devices.reserve_exact(1);
+            devices.push(device.clone());
+        }
+        self.update(&device, now);
+    }
+
+    /// Handles a session's MonitorStop.
+    pub fn unsubscribe(&mut self, session: &SessionId, stopped: &str, now: Moment) {
+        self.remove_if(session, now, |stage| matches!(stage, Stage::Served { xref } if **xref == *stopped));
+    }
+
+    /// The session has ended, or has left this link.
+    pub fn leave(&mut self, session: &SessionId, now: Moment) {
+        self.remove_if(session, now, |_| true);
+    }
+
+    /// The session has been notified that the link is up, and will ask for the monitors that it still needs.
+    pub fn notified(&mut self, session: &SessionId, now: Moment) {
+        self.change_subscriptions(session, now, |subscriber| subscriber.stage = Stage::Notified);
+    }
+
+    /// The session has asked for all monitors that it needs.
+    pub fn recovered(&mut self, session: &SessionId, now: Moment) {
+        self.remove_if(session, now, |stage| matches!(stage, Stage::Notified));
+    }
+
+    pub fn set_has_calls(&mut self, session: &SessionId, has_calls: bool, now: Moment) {
+        self.change_subscriptions(session, now, |subscriber| subscriber.has_calls = has_calls);
+    }
+
+    /// The session's user has sent a request. A missing monitor is requested at once.
+    pub fn hurry(&mut self, session: &SessionId, now: Moment) {
+        for device in self.devices_of(session) {
+            if let Some(phone) = self.all.get_mut(&device) {
+                phone.is_hurried = true;
+            }
+            self.update(&device, now);
+        }
+    }
+
+    /// Answers a session's question from the picture, or queues it.
+    pub fn ask(&mut self, mut question: Synchronise) {
+        let mut priority = Priority::Calls;
+        match Part::read_by(&question.service) {
+            Some((Part::Calls, device)) => {
+                if let Some(phone) = self.all.get_mut(device)
+                    && let Some(subscriber) = phone.subscriber(&question.session)
+                {
+                    let is_first = std::mem::take(&mut subscriber.awaits_first_snapshot);
+                    // A later snapshot checks the events, and so does that of a sign-in. The picture cannot do that.
+                    question.recorded = (is_first && !subscriber.is_new && !subscriber.has_calls).then_some(false);
+                    if !is_first && !subscriber.has_calls {
+                        priority = Priority::Unmonitored;
+                    }
+                }
+            }
+            Some(_) => priority = Priority::Settings,
+            None => {}
+        }
+        match self.confirm(&question) {
+            Some(outcome) => self.answer(question.session, question.ask, Ok(outcome)),
+            None => self.queue.push_back(priority, Job::Question(Box::new(question))),
+        }
+    }
+
+    /// The request for a session's service that goes to the phone system now. The picture learns from its result.
+    pub fn pass(&mut self, session: SessionId, ask: ServiceId, service: Service, now: Moment) -> Request {
+        let read = Part::read_by(&service);
+        if service.changes_world() || matches!(read, Some((Part::Calls, _))) {
+            self.change_subscriptions(&session, now, |subscriber| subscriber.awaits_first_snapshot = false);
+        }
+        let receipt =
+            read.map(|(part, device)| Receipt::Read { device: device.into(), part, seq: self.seq, is_own: false });
+        Request { service, session: Some(session), ask: Some(ask), receipt }
+    }
+
+    pub fn has_subscription(&self, session: &SessionId) -> bool {
+        self.by_session.contains_key(session)
+    }
+
+    pub fn monitors(&self) -> usize {
+        self.by_xref.len()
+    }
+
+    /// Phones that are not followed, although their users rely on this node.
+    pub fn unmonitored(&self) -> usize {
+        self.unmonitored
+    }
+
+    pub fn take_notices(&mut self) -> Vec<Notice> {
+        std::mem::take(&mut self.notices)
+    }
+}
+
+/// The phone system's side.
+impl Phones {
+    /// `None`: the queue is empty.
+    pub fn next_priority(&self) -> Option<Priority> {
+        self.queue.next_priority()
+    }
+
+    /// Takes the first job of the queue. `None`: it needs no request any more.
+    pub fn next_request(&mut self, now: Moment) -> Option<Request> {
+        match self.queue.pop()? {
+            (priority, Job::Phone(device)) => self.request_for(device, priority),
+            (_, Job::Question(question)) => {
+                if let Some(outcome) = self.confirm(&question) {
+                    self.answer(question.session, question.ask, Ok(outcome));
+                    return None;
+                }
+                Some(self.pass(question.session, question.ask, question.service, now))
+            }
+            (_, Job::Stop(xref)) if self.by_xref.contains_key(&xref) => None,
+            (_, Job::Stop(xref)) => {
+                let service = Service::MonitorStop { xref: xref.to_string() };
+                Some(Request { service, session: None, ask: None, receipt: Some(Receipt::Stop { device: None, xref }) })
+            }
+        }
+    }
+
+    fn request_for(&mut self, device: Arc<str>, priority: Priority) -> Option<Request> {
+        let phone = self.all.get_mut(&device)?;
+        phone.queued.take_if(|queued| *queued == priority)?;
+        let (service, receipt) = match phone.next_step(&self.abilities)?.1 {
+            Step::Start => {
+                let object = MonitorObject::Device(device.to_string());
+                (Service::MonitorStart { object, line: None }, Receipt::Start { device })
+            }
+            Step::Read(part) => {
+                (part.service(device.to_string()), Receipt::Read { device, part, seq: self.seq, is_own: true })
+            }
+            Step::Stop => {
+                let xref = phone.xref.clone()?;
+                // A session that subscribes from now on must wait for the next monitor.
+                phone.trust = Trust::Renewing;
+                (Service::MonitorStop { xref: xref.to_string() }, Receipt::Stop { device: Some(device), xref })
+            }
+        };
+        phone.has_open_request = true;
+        Some(Request { service, session: phone.requester(), ask: None, receipt: Some(receipt) })
+    }
+
+    /// Handles the result of a request. [`Phones::interrupt`] must follow a lost one.
+    pub fn settle(&mut self, receipt: Receipt, result: &Result<Outcome, LinkFailed>, now: Moment) {
+        if *result == Err(LinkFailed::Lost) {
+            return;
+        }
+        let device = match receipt {
+            Receipt::Start { device } => {
+                match result {
+                    Ok(Outcome::MonitorStart { xref, .. }) => self.started(&device, xref.as_str().into(), now),
+                    _ => self.refused(&device, result, now),
+                }
+                device
+            }
+            Receipt::Stop { device: Some(device), .. } if *result == Err(LinkFailed::NotSent) => {
+                self.refused(&device, result, now);
+                self.retry_at(&device, now.after_ms(RETRY_MS));
+                device
+            }
+            Receipt::Stop { device, xref } => {
+                if let Some(device) = &device {
+                    self.end_monitor(device);
+                }
+                // The id belongs to another monitor by now, which the request may have stopped.
+                if let Some(other) = self.by_xref.get(&xref).cloned() {
+                    self.suspect(&other, now);
+                }
+                let Some(device) = device else { return };
+                device
+            }
+            Receipt::Read { device, part, seq, is_own } => {
+                self.read(&device, part, seq, result, now);
+                if !is_own {
+                    return self.update(&device, now);
+                }
+                device
+            }
+        };
+        let Some(phone) = self.all.get_mut(&device) else { return };
+        phone.has_open_request = false;
+        // A phone is finished before the next one begins, because only its snapshot shows a call that already rings.
+        self.update_with(&device, now, Queue::push_front);
+    }
+
+    fn started(&mut self, device: &Arc<str>, xref: Arc<str>, now: Moment) {
+        if let Some(other) = self.by_xref.insert(xref.clone(), device.clone())
+            && other != *device
+            && let Some(phone) = self.all.get_mut(&other)
+        {
+            // The id was free, so the other phone's monitor has ended without a message.
+            (phone.xref, phone.trust, phone.picture) = (None, Trust::Trusted, Picture::default());
+            self.suspect(&other, now);
+            self.retry_at(&other, now.after_ms(RETRY_MS));
+            self.update(&other, now);
+        }
+        let Some(phone) = self.all.get_mut(device) else { return };
+        if phone.xref.is_none() {
+            phone.end_monitor(&mut self.notices);
+            self.seq += 1;
+            phone.started_seq = self.seq;
+        }
+        (phone.trust, phone.trusted_until) = (Trust::Trusted, now.after_ms(TRUST_MS));
+        (phone.retry_at, phone.is_served) = (None, None);
+        if let Some(former) = phone.xref.replace(xref.clone())
+            && former != xref
+        {
+            self.by_xref.remove(&former);
+            self.stop_stray(former);
+        }
+    }
+
+    fn refused(&mut self, device: &Arc<str>, result: &Result<Outcome, LinkFailed>, now: Moment) {
+        let Some(phone) = self.all.get_mut(device) else { return };
+        let retry_at = phone.refuse(result, now, &mut self.notices);
+        if phone.xref.is_none() {
+            phone.end_monitor(&mut self.notices);
+            self.retry_at(device, retry_at);
+        }
+        self.sweep_by(now.after_ms(RETENTION_MS));
+    }
+
+    fn read(&mut self, device: &Arc<str>, part: Part, seq: u64, result: &Result<Outcome, LinkFailed>, now: Moment) {
+        let Some(phone) = self.all.get_mut(device) else { return };
+        if phone.xref.is_none() || seq < phone.started_seq {
+            return;
+        }
+        let is_overtaken = seq < phone.event_seq;
+        let is_contradicted = !is_overtaken && phone.is_contradicted_by(result);
+        phone.picture.read(part, result, is_overtaken);
+        if let Ok(Outcome::SnapshotDevice { calls, .. }) = result {
+            for subscriber in &phone.subscribers {
+                if matches!(&subscriber.stage, Stage::Expected(expected) if !expected.is_as_recorded(calls)) {
+                    self.notices.push(Notice::Wake(subscriber.session.clone()));
+                }
+            }
+        }
+        if is_contradicted && !self.abilities.has_monitors_in_driver {
+            self.suspect(device, now);
+        }
+    }
+
+    /// Stops a monitor, unless a phone has it. It would use a licence, and could block its phone's next monitor.
+    pub fn stop_stray(&mut self, xref: Arc<str>) {
+        self.queue.push_back(Priority::Calls, Job::Stop(xref));
+    }
+
+    /// Passes an event to the subscribers of its phone. False: its monitor is unknown.
+    pub fn report(&mut self, event: &Event, now: Moment) -> bool {
+        let Some(device) = self.by_xref.get(event.xref.as_str()).cloned() else { return false };
+        if event.body == EventBody::MonitorStopped {
+            self.end_monitor(&device);
+            self.retry_at(&device, now.after_ms(RETRY_MS));
+        } else if let Some(phone) = self.all.get_mut(&device) {
+            self.seq += 1;
+            phone.event_seq = self.seq;
+            phone.report(&event.body, now, &mut self.notices);
+        }
+        self.update(&device, now);
+        true
+    }
+
+    /// An event of this monitor could not be read.
+    pub fn miss_event(&mut self, xref: &str) {
+        let Some(phone) = self.by_xref.get(xref).and_then(|device| self.all.get_mut(device)) else { return };
+        phone.picture.outdate(Validity::Uncertain);
+        for subscriber in &phone.subscribers {
+            if matches!(subscriber.stage, Stage::Served { .. }) {
+                self.notices.push(Notice::Deliver(subscriber.session.clone(), FromLink::Missed));
+            }
+        }
+    }
+
+    /// A message could not be read. It may have been an event of any phone.
+    pub fn miss_message(&mut self) {
+        for phone in self.all.values_mut() {
+            phone.picture.outdate(Validity::Uncertain);
+        }
+    }
+
+    /// The phone system reports that it has dropped events. The caller must make the sessions take snapshots.
+    pub fn lose_events(&mut self, now: Moment) {
+        for device in self.sorted_devices() {
+            if let Some(phone) = self.all.get_mut(&device) {
+                phone.picture.outdate(Validity::Unread);
+            }
+            self.update(&device, now);
+        }
+    }
+
+    /// The link is lost, with all monitors and open requests. The queue is filled for its return.
+    pub fn interrupt(&mut self, now: Moment) {
+        while let Some((_, job)) = self.queue.pop() {
+            if let Job::Question(question) = job {
+                self.answer(question.session, question.ask, Err(LinkFailed::Lost));
+            }
+        }
+        self.by_xref.clear();
+        self.timers.clear();
+        for device in self.sorted_devices() {
+            if let Some(phone) = self.all.get_mut(&device) {
+                phone.interrupt(&mut self.notices);
+            }
+            self.update(&device, now);
+        }
+    }
+}
+
+/// Timers, and the bookkeeping after each change.
+impl Phones {
+    /// When to call [`Phones::tick`].
+    pub fn deadline(&self) -> Option<Moment> {
+        self.timers.first().map(|(at, _)| *at).into_iter().chain(self.sweep_at).min()
+    }
+
+    pub fn tick(&mut self, now: Moment) {
+        while self.timers.first().is_some_and(|(at, _)| *at <= now) {
+            let Some((at, device)) = self.timers.pop_first() else { break };
+            let Some(phone) = self.all.get_mut(&device) else { continue };
+            phone.retry_at.take_if(|retry_at| *retry_at == at);
+            if phone.trust == Trust::Suspected(at) {
+                phone.trust = Trust::Renewing;
+                if phone.xref.is_none() {
+                    phone.end_monitor(&mut self.notices);
+                }
+            }
+            self.update(&device, now);
+        }
+        if self.sweep_at.is_some_and(|at| at <= now) {
+            self.sweep(now);
+        }
+    }
+
+    /// Ends the expired subscriptions. One for which a switchover still waits does not expire.
+    fn sweep(&mut self, now: Moment) {
+        let (mut expired, mut next) = (Vec::new(), None);
+        for phone in self.all.values() {
+            for subscriber in &phone.subscribers {
+                let Some(at) = subscriber.expires_at() else { continue };
+                let is_awaited = matches!(
+                    &subscriber.stage,
+                    Stage::Expected(expected) if expected.is_awaited()
+                );
+                if at <= now && !is_awaited {
+                    expired.push((phone.device.clone(), subscriber.session.clone()));
+                } else {
+                    next = Some(at.min(next.unwrap_or(at)));
+                }
+            }
+        }
+        self.sweep_at = next.map(|at| now.after_ms(SWEEP_MS).max(at));
+        expired.sort_unstable();
+        for (device, session) in expired {
+            self.remove(&session, &device, now);
+        }
+    }
+
+    fn sweep_by(&mut self, at: Moment) {
+        self.sweep_at = Some(at.min(self.sweep_at.unwrap_or(at)));
+    }
+
+    fn retry_at(&mut self, device: &Arc<str>, at: Moment) {
+        let Some(phone) = self.all.get_mut(device) else { return };
+        phone.retry_at = Some(at);
+        self.timers.insert((at, device.clone()));
+    }
+
+    fn suspect(&mut self, device: &Arc<str>, now: Moment) {
+        let Some(phone) = self.all.get_mut(device) else { return };
+        if phone.trust == Trust::Trusted {
+            let at = now.after_ms(EVENT_DELAY_MAX_MS);
+            phone.trust = Trust::Suspected(at);
+            self.timers.insert((at, device.clone()));
+        }
+    }
+
+    fn end_monitor(&mut self, device: &str) {
+        if let Some(phone) = self.all.get_mut(device)
+            && let Some(xref) = phone.end_monitor(&mut self.notices)
+        {
+            self.by_xref.remove(&xref);
+        }
+    }
+
+    fn confirm(&self, question: &Synchronise) -> Option<Outcome> {
+        let (part, device) = Part::read_by(&question.service)?;
+        self.all.get(device)?.picture.confirm(part, question.recorded?)
+    }
+
+    fn answer(&mut self, session: SessionId, ask: ServiceId, result: Result<Outcome, LinkFailed>) {
+        self.notices.push(Notice::Deliver(session, FromLink::Settled { ask, result }));
+    }
+
+    fn entry(&mut self, device: &Arc<str>) -> &mut Phone {
+        let new = || Box::new(Phone { device: device.clone(), ..Phone::default() });
+        self.all.entry(device.clone()).or_insert_with(new)
+    }
+
+    fn sorted_devices(&self) -> Vec<Arc<str>> {
+        let mut devices = Vec::from_iter(self.all.keys().cloned());
+        devices.sort_unstable();
+        devices
+    }
+
+    fn devices_of(&self, session: &SessionId) -> Vec<Arc<str>> {
+        self.by_session.get(session).cloned().unwrap_or_default()
+    }
+
+    fn subscriber(&mut self, session: &SessionId, device: &str) -> Option<&mut Subscriber> {
+        self.all.get_mut(device)?.subscriber(session)
+    }
+
+    fn change_subscriptions(&mut self, session: &SessionId, now: Moment, change: impl Fn(&mut Subscriber)) {
+        for device in self.devices_of(session) {
+            if let Some(subscriber) = self.subscriber(session, &device) {
+                change(subscriber);
+            }
+            self.update(&device, now);
+        }
+    }
+
+    fn remove_if(&mut self, session: &SessionId, now: Moment, is_meant: impl Fn(&Stage) -> bool) {
+        for device in self.devices_of(session) {
+            if self.subscriber(session, &device).is_some_and(|subscriber| is_meant(&subscriber.stage)) {
+                self.remove(session, &device, now);
+            }
+        }
+    }
+
+    fn remove(&mut self, session: &SessionId, device: &Arc<str>, now: Moment) {
+        if let Some(devices) = self.by_session.get_mut(session) {
+            devices.retain(|other| other != device);
+            if devices.is_empty() {
+                self.by_session.remove(session);
+            }
+        }
+        if let Some(phone) = self.all.get_mut(device) {
+            phone.subscribers.retain(|subscriber| subscriber.session != *session);
+        }
+        self.update(device, now);
+    }
+
+    /// Must follow each change of a phone: serves its subscribers, counts it, and queues or removes it.
+    fn update(&mut self, device: &str, now: Moment) {
+        self.update_with(device, now, Queue::push_back);
+    }
+
+    fn update_with(&mut self, device: &str, now: Moment, enqueue: fn(&mut Queue, Priority, Job)) {
+        let Some(phone) = self.all.get_mut(device) else { return };
+        phone.serve(now, &mut self.notices);
+        self.unmonitored -= usize::from(phone.is_counted);
+        phone.is_counted = phone.is_unmonitored();
+        self.unmonitored += usize::from(phone.is_counted);
+        let priority = phone.next_step(&self.abilities).map(|(priority, _)| priority);
+        if std::mem::replace(&mut phone.queued, priority) != priority
+            && let Some(priority) = priority
+        {
+            enqueue(&mut self.queue, priority, Job::Phone(phone.device.clone()));
+        }
+        if phone.subscribers.is_empty() && phone.xref.is_none() && !phone.has_open_request {
+            self.all.remove(device);
+        }
+    }
+}

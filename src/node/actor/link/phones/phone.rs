@@ -1,0 +1,272 @@
+//! One row of the table. Its next request follows from its state alone, and it has one open at a time.
+
+use std::sync::Arc;
+
+use lyncpin_cti::LinkFailed;
+use lyncpin_proto::csta::{Event, EventBody, Failure, LocalState, Outcome};
+use lyncpin_proto::id::{Moment, SessionId};
+use lyncpin_proto::machine::session::SNAPSHOT_RETRY_MS;
+
+use super::picture::{Part, Picture, Validity};
+use super::queue::Priority;
+use super::subscriber::{Stage, Subscriber};
+use super::{Abilities, Notice, REFUSED_MS, RETENTION_MS, RETRY_MS, TRUST_MS, retention_ms};
+use crate::actor::messages::{FromLink, Purpose};
+
+/// A request of the table for one phone.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Step {
+    Start,
+    Read(Part),
+    Stop,
+}
+
+/// Whether a monitor is believed to run. A phone system can end one without a message.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Trust {
+    #[default]
+    Trusted,
+    /// The monitor is renewed at this time, unless an event arrives. A snapshot can be ahead of the events.
+    Suspected(Moment),
+    Renewing,
+}
+
+/// A phone with its monitor, its picture and its subscribers.
+#[derive(Debug, Default)]
+pub struct Phone {
+    pub device: Arc<str>,
+    /// The phone system's id of the monitor.
+    pub xref: Option<Arc<str>>,
+    pub trust: Trust,
+    /// Until then a sign-in shares the monitor without renewing it.
+    pub trusted_until: Moment,
+    pub picture: Picture,
+    /// The table's sequence number at the monitor's start, and at its last event.
+    pub started_seq: u64,
+    pub event_seq: u64,
+    pub subscribers: Vec<Subscriber>,
+    /// Its place in the queue. Places of other priorities are obsolete.
+    pub queued: Option<Priority>,
+    pub has_open_request: bool,
+    /// A command waits for its monitor.
+    pub is_hurried: bool,
+    /// After a failure, only a session's own request starts a monitor before this time.
+    pub retry_at: Option<Moment>,
+    /// The values that the table has last published.
+    pub is_counted: bool,
+    pub is_served: Option<bool>,
+}
+
+impl Phone {
+    pub fn subscriber(&mut self, session: &SessionId) -> Option<&mut Subscriber> {
+        self.subscribers.iter_mut().find(|subscriber| subscriber.session == *session)
+    }
+
+    pub fn subscribe(&mut self, session: &SessionId) -> &mut Subscriber {
+        let known = self.subscribers.iter().position(|subscriber| subscriber.session == *session);
+        let at = known.unwrap_or(self.subscribers.len());
+        if known.is_none() {
+            self.subscribers.reserve_exact(1);
+            self.subscribers.push(Subscriber::new(session.clone()));
+        }
+        &mut self.subscribers[at]
+    }
+
+    /// A session of this node on whose behalf the phone's requests are sent, preferably one that asks.
+    pub fn requester(&self) -> Option<SessionId> {
+        let here = self.subscribers.iter().filter(|subscriber| subscriber.purpose().is_none());
+        let first = here.min_by_key(|subscriber| !matches!(subscriber.stage, Stage::Asking(_)))?;
+        Some(first.session.clone())
+    }
+
+    fn has_monitor(&self) -> bool {
+        self.xref.is_some() && self.trust != Trust::Renewing
+    }
+
+    fn is_followed(&self) -> bool {
+        self.xref.is_some() && self.picture.validity(Part::Calls) != Validity::Unread
+    }
+
+    pub fn is_unmonitored(&self) -> bool {
+        !self.is_followed() && self.subscribers.iter().any(Subscriber::relies_on_this_node)
+    }
+
+    pub fn next_step(&self, abilities: &Abilities) -> Option<(Priority, Step)> {
+        let is_asked = self.subscribers.iter().any(|subscriber| matches!(subscriber.stage, Stage::Asking(_)));
+        if self.has_open_request || (self.retry_at.is_some() && !is_asked) {
+            return None;
+        }
+        if self.subscribers.is_empty() {
+            return self.xref.is_some().then_some((Priority::Stop, Step::Stop));
+        }
+        let mut priority = self.subscribers.iter().filter_map(Subscriber::priority).min();
+        if self.is_hurried && is_asked {
+            priority = Some(Priority::Command);
+        }
+        if self.xref.is_none() {
+            return Some((priority?, Step::Start));
+        }
+        if self.trust == Trust::Renewing {
+            // A phone system may allow only one monitor. A driver's own must not lapse, or it would log the user off.
+            let step = if abilities.has_monitors_in_driver { Step::Start } else { Step::Stop };
+            return Some((priority.unwrap_or(Priority::Calls).min(Priority::SignIn), step));
+        }
+        if !self.is_followed() {
+            return Some((priority?, Step::Read(Part::Calls)));
+        }
+        if priority != Some(Priority::Standby) {
+            return None;
+        }
+        let unread = abilities.settings.iter().find(|part| self.picture.validity(**part) == Validity::Unread)?;
+        Some((Priority::StandbySettings, Step::Read(*unread)))
+    }
+
+    /// Advances each subscriber as far as the phone's state allows.
+    pub fn serve(&mut self, now: Moment, notices: &mut Vec<Notice>) {
+        let (has_monitor, is_followed) = (self.has_monitor(), self.is_followed());
+        let Some(xref) = &self.xref else { return };
+        if !has_monitor {
+            return;
+        }
+        self.is_hurried = false;
+        for subscriber in &mut self.subscribers {
+            let session = &subscriber.session;
+            match &mut subscriber.stage {
+                Stage::Asking(ask) => {
+                    let result = Ok(Outcome::MonitorStart { xref: xref.to_string(), existing_calls: None });
+                    notices.push(Notice::Deliver(session.clone(), FromLink::Settled { ask: *ask, result }));
+                    let out_of_service = self.picture.out_of_service.as_deref().cloned();
+                    for body in out_of_service.into_iter().chain(std::mem::take(&mut subscriber.undelivered)) {
+                        notices.push(event_for(session, xref, body));
+                    }
+                    subscriber.stage = Stage::Served { xref: xref.clone() };
+                }
+                // A session with calls takes its own snapshot in any case.
+                Stage::Interrupted if is_followed || subscriber.has_calls || !self.picture.calls.is_empty() => {
+                    notices.push(Notice::Resume(session.clone()));
+                    subscriber.stage = Stage::Notified;
+                }
+                Stage::Expected(expected) if is_followed && !expected.pending.is_empty() => {
+                    expected.pending = Vec::new();
+                    expected.until = now.after_ms(retention_ms(expected.purpose));
+                }
+                _ => {}
+            }
+        }
+        let is_served = self.subscribers.iter().any(|subscriber| subscriber.purpose().is_none());
+        if self.is_served.replace(is_served) != Some(is_served) {
+            notices.push(Notice::Served { xref: xref.clone(), is_served });
+        }
+    }
+
+    /// Applies an event of the monitor, and passes it on.
+    pub fn report(&mut self, event: &EventBody, now: Moment, notices: &mut Vec<Notice>) {
+        self.trusted_until = now.after_ms(TRUST_MS);
+        if matches!(self.trust, Trust::Suspected(_)) {
+            self.trust = Trust::Trusted;
+        }
+        // A renewed monitor repeats it.
+        if self.picture.out_of_service.as_deref() == Some(event) {
+            return;
+        }
+        self.picture.apply(&self.device, event);
+        for subscriber in &mut self.subscribers {
+            match &subscriber.stage {
+                Stage::Served { xref } => notices.push(event_for(&subscriber.session, xref, event.clone())),
+                _ if event.call().is_none() => subscriber.keep(event),
+                Stage::Expected(_) => notices.push(Notice::Wake(subscriber.session.clone())),
+                _ => {}
+            }
+        }
+    }
+
+    /// Whether this answer shows the beginning or the end of a call that the monitor should have reported.
+    pub fn is_contradicted_by(&self, result: &Result<Outcome, LinkFailed>) -> bool {
+        let Ok(Outcome::SnapshotDevice { calls, service_xref: None }) = result else { return false };
+        if self.picture.validity(Part::Calls) == Validity::Unread {
+            return false;
+        }
+        if calls.is_empty() {
+            return !self.picture.calls.is_empty() && self.subscribers.iter().any(|subscriber| subscriber.has_calls);
+        }
+        let mut running = calls.iter().filter(|call| call.states.first() != Some(&LocalState::Null));
+        running.any(|call| !self.picture.calls.contains(&call.connection.call))
+    }
+
+    /// Passes on the failure of a MonitorStart. Returns when the table may try again by itself.
+    pub fn refuse(&mut self, result: &Result<Outcome, LinkFailed>, now: Moment, notices: &mut Vec<Notice>) -> Moment {
+        let is_lasting = is_lasting(result);
+        let is_for_standby = self.subscribers.iter().all(|subscriber| subscriber.purpose() == Some(Purpose::Standby));
+        self.trust = Trust::Trusted;
+        self.is_hurried = false;
+        for subscriber in &mut self.subscribers {
+            let session = subscriber.session.clone();
+            match &mut subscriber.stage {
+                Stage::Asking(ask) => {
+                    notices.push(Notice::Deliver(session, FromLink::Settled { ask: *ask, result: result.clone() }));
+                    subscriber.stage = if is_lasting || subscriber.is_new {
+                        Stage::Notified
+                    } else {
+                        Stage::Retrying { until: now.after_ms(SNAPSHOT_RETRY_MS + RETENTION_MS) }
+                    };
+                }
+                Stage::Interrupted => {
+                    notices.push(Notice::Resume(session));
+                    subscriber.stage = Stage::Notified;
+                }
+                Stage::Expected(expected) if is_lasting || expected.purpose == Purpose::Takeover => {
+                    expected.pending = Vec::new();
+                }
+                _ => {}
+            }
+        }
+        let is_given_up = is_lasting || (is_for_standby && *result == Err(LinkFailed::TimedOut));
+        if is_given_up && is_for_standby && !self.subscribers.is_empty() {
+            notices.push(Notice::StandbyRefused(result.clone()));
+        }
+        now.after_ms(if is_given_up { REFUSED_MS } else { RETRY_MS })
+    }
+
+    /// The monitor has ended. Each session that has used it asks for a new one. Returns its id.
+    pub fn end_monitor(&mut self, notices: &mut Vec<Notice>) -> Option<Arc<str>> {
+        for subscriber in &mut self.subscribers {
+            subscriber.undelivered = Vec::new();
+            if let Stage::Served { xref } = &subscriber.stage {
+                notices.push(event_for(&subscriber.session, xref, EventBody::MonitorStopped));
+                subscriber.stage = Stage::Notified;
+            }
+        }
+        self.picture = Picture::default();
+        self.trust = Trust::Trusted;
+        self.xref.take()
+    }
+
+    /// The link is lost. Only the subscribers remain.
+    pub fn interrupt(&mut self, notices: &mut Vec<Notice>) {
+        let mut subscribers = std::mem::take(&mut self.subscribers);
+        for subscriber in &mut subscribers {
+            subscriber.undelivered = Vec::new();
+            subscriber.is_new = false;
+            if let Stage::Asking(ask) = subscriber.stage {
+                let lost = FromLink::Settled { ask, result: Err(LinkFailed::Lost) };
+                notices.push(Notice::Deliver(subscriber.session.clone(), lost));
+            }
+            match &mut subscriber.stage {
+                Stage::Expected(expected) => expected.pending = Vec::new(),
+                stage => *stage = Stage::Interrupted,
+            }
+        }
+        *self = Self { device: self.device.clone(), subscribers, is_counted: self.is_counted, ..Self::default() };
+    }
+}
+
+/// Whether the phone system would refuse the monitor again, as long as the other monitors run.
+fn is_lasting(result: &Result<Outcome, LinkFailed>) -> bool {
+    let Ok(Outcome::Failed(failure)) = result else { return result.is_ok() };
+    let limits = [Failure::object_monitor_limit_exceeded(), Failure::overall_monitor_limit_exceeded()];
+    !failure.means_busy() || limits.contains(failure)
+}
+
+fn event_for(session: &SessionId, xref: &str, body: EventBody) -> Notice {
+    Notice::Deliver(session.clone(), FromLink::Event(Event { xref: xref.to_owned(), body }))
+}

@@ -1,0 +1,65 @@
+//! The order in which a link spends the phone system's capacity. A user's own service never waits here.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::sync::Arc;
+
+use crate::actor::messages::Synchronise;
+
+/// Why a request is needed, the most urgent reason first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Priority {
+    /// A command needs this monitor, so it is requested at once.
+    Command,
+    Calls,
+    SignIn,
+    Unmonitored,
+    Switchover,
+    Stop,
+    Settings,
+    Standby,
+    StandbySettings,
+}
+
+impl Priority {
+    /// Whether no call is hidden while the request waits. It then also yields to the other node.
+    pub fn is_background(self) -> bool {
+        self >= Self::Stop
+    }
+}
+
+/// A place in the queue.
+#[derive(Debug)]
+pub enum Job {
+    /// The request that this phone needs when its turn comes.
+    Phone(Arc<str>),
+    Question(Box<Synchronise>),
+    /// The cross-reference id of a monitor that belongs to no phone of the table.
+    Stop(Arc<str>),
+}
+
+/// The jobs of each priority, in order of arrival. A phone or a session has only a few.
+#[derive(Debug, Default)]
+pub struct Queue(BTreeMap<Priority, VecDeque<Job>>);
+
+impl Queue {
+    pub fn push_back(&mut self, priority: Priority, job: Job) {
+        self.0.entry(priority).or_default().push_back(job);
+    }
+
+    pub fn push_front(&mut self, priority: Priority, job: Job) {
+        self.0.entry(priority).or_default().push_front(job);
+    }
+
+    pub fn next_priority(&self) -> Option<Priority> {
+        self.0.keys().next().copied()
+    }
+
+    pub fn pop(&mut self) -> Option<(Priority, Job)> {
+        let mut first = self.0.first_entry()?;
+        let next = (*first.key(), first.get_mut().pop_front()?);
+        if first.get().is_empty() {
+            first.remove();
+        }
+        Some(next)
+    }
+}

@@ -1,0 +1,338 @@
+//! The table between a phone system and sessions that both know the truth without it.
+
+use std::collections::{BTreeMap, VecDeque};
+
+use lyncpin_proto::csta::{CallInSnapshot, ConnectionId, DeviceRef, Failure, LocalState};
+use proptest::prelude::*;
+use proptest::test_runner::RngSeed;
+
+use super::*;
+
+/// Session `n` uses the phone `n % PHONES`.
+const PHONES: usize = 3;
+const SESSIONS: usize = 6;
+
+fn session(n: usize) -> SessionId {
+    SessionId::new(n.to_string())
+}
+
+fn device(n: usize) -> String {
+    (n % PHONES).to_string()
+}
+
+/// A session's view.
+#[derive(Debug, Default)]
+struct Client {
+    is_up: bool,
+    open: Option<ServiceId>,
+    xref: Option<String>,
+    shows_call: bool,
+}
+
+/// The phone system answers late, allows one monitor for a phone, and uses its ids again.
+#[derive(Default)]
+struct Site {
+    table: Phones,
+    now: Moment,
+    clients: BTreeMap<usize, Client>,
+    asks: u64,
+    unanswered: VecDeque<Request>,
+    /// The device of each monitor.
+    monitors: BTreeMap<String, String>,
+    in_call: BTreeSet<String>,
+    /// Each request that the phone system has received.
+    log: Vec<String>,
+}
+
+impl Site {
+    fn next_ask(&mut self, n: usize) -> ServiceId {
+        self.asks += 1;
+        self.clients.get_mut(&n).unwrap().open = Some(ServiceId(self.asks));
+        ServiceId(self.asks)
+    }
+
+    fn start(&mut self, n: usize, occasion: Occasion) {
+        let client = self.clients.entry(n).or_default();
+        (client.is_up, client.xref) = (true, None);
+        let has_calls = client.shows_call;
+        let ask = self.next_ask(n);
+        self.table.subscribe(&session(n), ask, &device(n), occasion, has_calls, self.now);
+    }
+
+    fn ask(&mut self, n: usize, part: Part, recorded: Option<bool>) {
+        let ask = self.next_ask(n);
+        self.table.ask(Synchronise { session: session(n), ask, service: part.service(device(n)), recorded });
+    }
+
+    fn leave(&mut self, n: usize) {
+        self.clients.remove(&n);
+        self.table.leave(&session(n), self.now);
+    }
+
+    fn expect(&mut self, n: usize, purpose: Purpose) {
+        let phone = messages::Phone { session: session(n), link: 0, device: device(n).into(), call: None };
+        self.table.expect(phone, purpose, None, self.now);
+    }
+
+    fn deliver(&mut self, to: &SessionId, message: FromLink) {
+        let n = to.as_str().parse().unwrap();
+        let Some(client) = self.clients.get_mut(&n) else { return };
+        match message {
+            FromLink::Settled { ask, result } if client.open == Some(ask) => {
+                client.open = None;
+                match result {
+                    Ok(Outcome::MonitorStart { xref, .. }) => {
+                        client.xref = Some(xref);
+                        self.ask(n, Part::Calls, None);
+                    }
+                    Ok(Outcome::SnapshotDevice { calls, .. }) => client.shows_call = !calls.is_empty(),
+                    _ => {}
+                }
+            }
+            FromLink::Event(event) => {
+                assert_eq!(client.xref.as_ref(), Some(&event.xref));
+                match event.body {
+                    EventBody::MonitorStopped => self.start(n, Occasion::Recovery),
+                    body => client.shows_call = matches!(body, EventBody::ServiceInitiated { .. }),
+                }
+            }
+            _ => {}
+        }
+    }
+
+    fn execute_notices(&mut self) {
+        while !self.table.notices.is_empty() {
+            for notice in self.table.take_notices() {
+                match notice {
+                    Notice::Deliver(to, message) => self.deliver(&to, message),
+                    Notice::Resume(to) => self.start(to.as_str().parse().unwrap(), Occasion::Recovery),
+                    _ => {}
+                }
+            }
+        }
+    }
+
+    fn send(&mut self) {
+        self.unanswered.extend(self.table.next_request(self.now));
+    }
+
+    fn answer(&mut self, is_busy: bool) {
+        let Some(Request { service, session, ask, receipt }) = self.unanswered.pop_front() else { return };
+        let name = service.name();
+        let (device, outcome) = match service {
+            Service::MonitorStart { .. } if is_busy => (String::new(), Outcome::Failed(Failure::resource_busy())),
+            Service::MonitorStart { object: MonitorObject::Device(device), .. } => {
+                assert!(!self.monitors.values().any(|other| *other == device), "a second monitor");
+                let xref = (0..PHONES).map(|id| format!("m{id}")).find(|id| !self.monitors.contains_key(id)).unwrap();
+                self.monitors.insert(xref.clone(), device.clone());
+                (device, Outcome::MonitorStart { xref, existing_calls: None })
+            }
+            Service::MonitorStop { xref } => (self.monitors.remove(&xref).unwrap_or_default(), Outcome::MonitorStop),
+            Service::SnapshotDevice { device } => {
+                let connection = ConnectionId::new("1", device.as_str());
+                let call = CallInSnapshot { connection, states: vec![LocalState::Initiated] };
+                let calls = Vec::from_iter(self.in_call.contains(&device).then_some(call));
+                (device, Outcome::SnapshotDevice { calls, service_xref: None })
+            }
+            Service::GetDoNotDisturb { device } => (device, Outcome::GetDoNotDisturb { on: false }),
+            Service::GetForwarding { device } => (device, Outcome::GetForwarding { list: Vec::new() }),
+            other => panic!("{other:?}"),
+        };
+        self.log.push(format!("{name} {device}"));
+        let result = Ok(outcome);
+        self.table.settle(receipt.unwrap(), &result, self.now);
+        if let (Some(session), Some(ask)) = (session, ask) {
+            self.deliver(&session, FromLink::Settled { ask, result });
+        }
+    }
+
+    fn report(&mut self, n: usize, body: EventBody) {
+        let Some((xref, _)) = self.monitors.iter().find(|(_, monitored)| **monitored == device(n)) else { return };
+        let event = Event { xref: xref.clone(), body };
+        if event.body == EventBody::MonitorStopped {
+            self.monitors.remove(&event.xref);
+        }
+        assert!(self.table.report(&event, self.now), "the table has lost a monitor");
+    }
+
+    fn begin_or_end_call(&mut self, n: usize) {
+        let (connection, cause) = (ConnectionId::new("1", device(n)), "normal".to_owned());
+        if self.in_call.remove(&device(n)) {
+            return self.report(n, EventBody::CallCleared { call: connection, cause });
+        }
+        self.in_call.insert(device(n));
+        self.report(n, EventBody::ServiceInitiated { connection, device: DeviceRef::NotKnown, local: None, cause });
+    }
+
+    fn interrupt(&mut self) {
+        self.unanswered.clear();
+        self.monitors.clear();
+        self.table.interrupt(self.now);
+        for (n, client) in &mut self.clients {
+            let is_up = !self.table.has_subscription(&session(*n));
+            *client = Client { is_up, shows_call: client.shows_call, ..Client::default() };
+        }
+    }
+
+    fn wait(&mut self, ms: u64) {
+        self.now = self.now.after_ms(ms);
+        self.table.tick(self.now);
+        assert!(self.table.deadline().is_none_or(|at| at > self.now));
+    }
+
+    /// Works off the queue, one request at a time. Returns the requests.
+    fn finish(&mut self) -> Vec<String> {
+        self.execute_notices();
+        while self.table.next_priority().is_some() || !self.unanswered.is_empty() {
+            self.send();
+            self.execute_notices();
+            self.answer(false);
+            self.execute_notices();
+        }
+        std::mem::take(&mut self.log)
+    }
+
+    fn with_sessions(sessions: &[usize]) -> Self {
+        let mut site = Self::default();
+        site.table.set_features(None);
+        for n in sessions {
+            site.start(*n, Occasion::Recovery);
+        }
+        site.finish();
+        site
+    }
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig { cases: 5_000, rng_seed: RngSeed::Fixed(1), failure_persistence: None, ..ProptestConfig::default() })]
+
+    #[test]
+    fn every_session_ends_with_the_true_calls_and_no_monitor_is_left_behind(
+        steps in prop::collection::vec((0..16, 0..SESSIONS, 0..3_usize), 0..120),
+    ) {
+        let mut site = Site::with_sessions(&[]);
+        for (step, n, choice) in steps {
+            match step {
+                0 | 1 => site.start(n, [Occasion::Recovery, Occasion::SignIn, Occasion::Test][choice]),
+                2 => site.leave(n),
+                3 if !site.clients.contains_key(&n) => {
+                    site.expect(n, [Purpose::Standby, Purpose::Takeover, Purpose::Switchover][choice]);
+                }
+                4 => site.begin_or_end_call(n),
+                5 if choice == 0 => site.interrupt(),
+                5 => site.report(n, EventBody::MonitorStopped),
+                6 => site.wait([500, 3_000, 70_000][choice]),
+                7 => site.table.hurry(&session(n), site.now),
+                8..12 => site.send(),
+                _ => site.answer(n == 0),
+            }
+            site.execute_notices();
+            let waiting = site.clients.iter().filter(|(_, client)| !client.is_up);
+            let waiting = BTreeSet::from_iter(waiting.map(|(n, _)| device(*n)));
+            let blind = waiting.iter().filter(|device| !site.monitors.values().any(|other| other == *device));
+            prop_assert!(site.table.unmonitored() >= blind.count());
+        }
+        for _ in 0..PHONES {
+            site.finish();
+            for n in 0..SESSIONS {
+                if site.clients.get(&n).is_some_and(|it| it.is_up && it.open.is_none() && it.xref.is_none()) {
+                    site.start(n, Occasion::Recovery);
+                }
+            }
+            site.wait(RETRY_MS);
+        }
+        site.finish();
+        prop_assert_eq!(site.table.unmonitored(), 0);
+        for changed in 0..=PHONES {
+            for (n, client) in &site.clients {
+                prop_assert_eq!((client.open, client.shows_call), (None, site.in_call.contains(&device(*n))));
+            }
+            site.begin_or_end_call(changed);
+            site.execute_notices();
+        }
+        for n in 0..SESSIONS {
+            site.leave(n);
+        }
+        site.wait(REFUSED_MS);
+        site.finish();
+        let Phones { all, by_xref, by_session, .. } = &site.table;
+        prop_assert!(site.monitors.is_empty() && all.is_empty() && by_xref.is_empty() && by_session.is_empty());
+    }
+}
+
+#[test]
+fn after_an_interruption_a_phone_needs_two_requests_and_the_standby_comes_last() {
+    let mut site = Site::with_sessions(&[1, 2, 4]);
+    site.expect(0, Purpose::Standby);
+    site.table.set_has_calls(&session(2), true, site.now);
+    site.interrupt();
+    assert_eq!(site.table.unmonitored(), 2);
+    let users = ["MonitorStart 2", "SnapshotDevice 2", "MonitorStart 1", "SnapshotDevice 1"];
+    let standby = ["MonitorStart 0", "SnapshotDevice 0", "GetDoNotDisturb 0", "GetForwarding 0"];
+    assert_eq!(site.finish(), [users, standby].concat());
+    assert_eq!(site.table.unmonitored(), 0);
+}
+
+#[test]
+fn a_command_puts_its_phone_first() {
+    let mut site = Site::with_sessions(&[0, 1, 2]);
+    site.table.set_has_calls(&session(0), true, site.now);
+    site.interrupt();
+    site.start(2, Occasion::Recovery);
+    site.table.hurry(&session(2), site.now);
+    assert_eq!(site.finish()[0], "MonitorStart 2");
+}
+
+#[test]
+fn a_standby_asks_only_for_what_differs_from_the_record() {
+    let mut site = Site::with_sessions(&[]);
+    site.expect(0, Purpose::Standby);
+    site.finish();
+    site.begin_or_end_call(0);
+    site.begin_or_end_call(0);
+    site.report(0, EventBody::DoNotDisturb { device: DeviceRef::NotKnown, on: true });
+    site.start(0, Occasion::Recovery);
+    site.execute_notices();
+    site.ask(0, Part::DoNotDisturb, Some(true));
+    site.ask(0, Part::Forwarding, Some(false));
+    assert!(site.finish().is_empty());
+    site.ask(0, Part::DoNotDisturb, Some(false));
+    site.ask(0, Part::Forwarding, Some(true));
+    assert_eq!(site.finish(), ["GetDoNotDisturb 0", "GetForwarding 0"]);
+}
+
+#[test]
+fn a_monitor_that_has_ended_without_a_message_is_renewed() {
+    let test: fn(&mut Site) = |site| site.start(3, Occasion::Test);
+    let sign_in: fn(&mut Site) = |site| {
+        site.wait(TRUST_MS);
+        site.start(3, Occasion::SignIn);
+    };
+    let unreported_call: fn(&mut Site) = |site| {
+        site.begin_or_end_call(0);
+        site.ask(0, Part::Calls, None);
+    };
+    let id_used_again: fn(&mut Site) = |site| site.start(1, Occasion::SignIn);
+    for (case, reveal) in [test, sign_in, unreported_call, id_used_again].into_iter().enumerate() {
+        let mut site = Site::with_sessions(&[0]);
+        site.monitors.clear();
+        reveal(&mut site);
+        site.finish();
+        site.wait(EVENT_DELAY_MAX_MS);
+        site.finish();
+        site.begin_or_end_call(0);
+        site.finish();
+        assert_eq!(site.clients[&0].shows_call, site.in_call.contains("0"), "case {case}");
+    }
+}
+
+#[test]
+fn a_snapshot_that_is_only_ahead_of_its_event_renews_nothing() {
+    let mut site = Site::with_sessions(&[0]);
+    site.in_call.insert(device(0));
+    site.start(3, Occasion::SignIn);
+    assert_eq!(site.finish(), ["SnapshotDevice 0"]);
+    site.begin_or_end_call(0);
+    site.wait(EVENT_DELAY_MAX_MS);
+    assert!(site.finish().is_empty());
+}
