@@ -182,7 +182,8 @@ mod tests {
 
     #[test]
     fn the_next_owner_may_start_its_monitor_early_and_a_former_one_may_not_start_any() {
-        let prepared = || Golden::default().pbx_asked((1, 1), "10001").monitored((2, 1), "10001");
+        let prepared =
+            || Golden::default().pbx_asked((1, 1), "10001").monitored((2, 1), "10001").looked((2, 1), "10001");
         let moved = || prepared().pbx_asked((1, 1), "10001").looked((2, 1), "10001");
         holds(check, &moved());
         broken(check, &moved().monitored((1, 1), "10001"), "MonitorStart for user 10001 came from node 1");
@@ -196,7 +197,7 @@ mod tests {
         };
         holds(check, &returned(2));
         broken(check, &returned(1), "came from node 1");
-        broken(check, &returned(2).pbx_asked((2, 1), "10001"), "came from node 2");
+        broken(check, &returned(2).looked((1, 1), "10001").pbx_asked((2, 1), "10001"), "came from node 2");
     }
 
     #[test]

@@ -121,6 +121,8 @@ pub(crate) struct Synchronise {
     pub service: Service,
     /// Whether the setting is on in the session's record.
     pub recorded: Option<bool>,
+    /// A phone page asks for its first monitor.
+    pub is_sign_in: bool,
 }
 
 /// Node → link: a request about the statuses of people at a contact centre. Lost if the link is down.

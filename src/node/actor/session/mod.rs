@@ -22,6 +22,7 @@ use lyncpin_proto::id::Moment;
 use lyncpin_proto::machine::directory::Appearance;
 use lyncpin_proto::machine::effect::{Effect, EndReason};
 use lyncpin_proto::machine::input::{FlowId, Input};
+use lyncpin_proto::machine::profile::is_phone_page;
 use lyncpin_proto::machine::session::{Batch, OpenQuestions, Session};
 use lyncpin_proto::sip;
 use tracing::{error, info};
@@ -315,11 +316,12 @@ impl SessionActor {
     /// Passes a service to the link. It may wait in the link's queue, unless the user waits for it. False: it is not sent.
     fn invoke(&self, ask: ServiceId, service: Service, deadline: Moment) -> bool {
         let (session, now) = (self.session.id.clone(), self.now());
-        let Session { asked, waiting, monitors, .. } = &self.session;
+        let Session { asked, waiting, monitors, dialog, .. } = &self.session;
+        let is_sign_in = monitors.is_empty();
         let is_own = !asked.iter().any(|pending| pending.ask == ask);
         let has_command = asked.iter().any(|pending| !pending.open.is_question);
         let may_wait = match &service {
-            Service::MonitorStart { .. } => !monitors.is_empty(),
+            Service::MonitorStart { .. } => !is_sign_in || is_phone_page(&dialog.user_agent),
             Service::SnapshotDevice { .. } | Service::SnapshotCall { .. } => {
                 is_own && !has_command && waiting.is_empty()
             }
@@ -328,7 +330,8 @@ impl SessionActor {
         };
         if may_wait && let Some(table) = &self.table {
             let recorded = self.session.recorded_setting(&service);
-            let is_taken = table.synchronise.try_send(Synchronise { session, ask, service, recorded }).is_ok();
+            let is_taken =
+                table.synchronise.try_send(Synchronise { session, ask, service, recorded, is_sign_in }).is_ok();
             self.hurry_if_user_waits();
             return is_taken;
         }

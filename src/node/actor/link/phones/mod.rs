@@ -57,6 +57,8 @@ pub enum Occasion {
     Recovery,
     /// Users sign in again if they see no calls. So the monitor is renewed if it has long been silent.
     SignIn,
+    /// All phone pages of a node sign in together after it has stopped. So a silent monitor is only checked later.
+    PhonePage,
     /// The monitor is renewed, unless it is reporting a call.
     Test,
 }
@@ -204,16 +206,18 @@ impl Phones {
         let needs_proof = match occasion {
             Occasion::Recovery => false,
             Occasion::SignIn => is_free || (is_idle && is_silent),
+            Occasion::PhonePage => is_free,
             Occasion::Test => is_free || is_idle || is_silent,
         };
         if needs_proof && phone.xref.is_some() {
             phone.trust = Trust::Renewing;
         }
+        phone.needs_check |= occasion == Occasion::PhonePage && is_silent && phone.xref.is_some();
         let device = phone.device.clone();
         let subscriber = phone.subscribe(session);
         subscriber.has_calls = has_calls;
         subscriber.is_new = occasion != Occasion::Recovery;
-        subscriber.awaits_first_snapshot = true;
+        subscriber.awaits_first_snapshot = matches!(occasion, Occasion::Recovery | Occasion::PhonePage);
         if let Stage::Asking(ask) = std::mem::replace(&mut subscriber.stage, Stage::Asking(ask)) {
             self.answer(session.clone(), ask, Err(LinkFailed::NotSent));
         }
@@ -269,8 +273,8 @@ impl Phones {
                 {
                     let is_first = std::mem::take(&mut subscriber.awaits_first_snapshot);
                     // A later snapshot checks the events, and so does that of a sign-in. The picture cannot do that.
-                    question.recorded = (is_first && !subscriber.is_new && !subscriber.has_calls).then_some(false);
-                    if !is_first && !subscriber.has_calls {
+                    question.recorded = (is_first && !subscriber.has_calls).then_some(false);
+                    if !is_first && !subscriber.is_new && !subscriber.has_calls {
                         priority = Priority::Unmonitored;
                     }
                 }
@@ -443,12 +447,16 @@ impl Phones {
 
     fn read(&mut self, device: &Arc<str>, part: Part, seq: u64, result: &Result<Outcome, LinkFailed>, now: Moment) {
         let Some(phone) = self.all.get_mut(device) else { return };
+        phone.needs_check &= part != Part::Calls;
         if phone.xref.is_none() || seq < phone.started_seq {
             return;
         }
         let is_overtaken = seq < phone.event_seq;
         let is_contradicted = !is_overtaken && phone.is_contradicted_by(result);
         phone.picture.read(part, result, is_overtaken);
+        for subscriber in &mut phone.subscribers {
+            subscriber.is_new &= part != Part::Calls || !matches!(subscriber.stage, Stage::Served { .. });
+        }
         if let Ok(Outcome::SnapshotDevice { calls, .. }) = result {
             for subscriber in &phone.subscribers {
                 if matches!(&subscriber.stage, Stage::Expected(expected) if !expected.is_as_recorded(calls)) {
@@ -670,7 +678,7 @@ impl Phones {
         let Some(phone) = self.all.get_mut(device) else { return };
         phone.serve(now, &mut self.notices);
         self.unmonitored -= usize::from(phone.is_counted);
-        phone.is_counted = phone.is_unmonitored();
+        phone.is_counted = phone.is_unmonitored(&self.abilities);
         self.unmonitored += usize::from(phone.is_counted);
         let priority = phone.next_step(&self.abilities).map(|(priority, _)| priority);
         if std::mem::replace(&mut phone.queued, priority) != priority

@@ -40,6 +40,8 @@ pub struct Phone {
     pub trust: Trust,
     /// Until then a sign-in shares the monitor without renewing it.
     pub trusted_until: Moment,
+    /// A snapshot checks the monitor when the phone system has time.
+    pub needs_check: bool,
     pub picture: Picture,
     /// The table's sequence number at the monitor's start, and at its last event.
     pub started_seq: u64,
@@ -87,8 +89,9 @@ impl Phone {
         self.xref.is_some() && self.picture.validity(Part::Calls) != Validity::Unread
     }
 
-    pub fn is_unmonitored(&self) -> bool {
-        !self.is_followed() && self.subscribers.iter().any(Subscriber::relies_on_this_node)
+    pub fn is_unmonitored(&self, abilities: &Abilities) -> bool {
+        let is_in_doubt = self.trust != Trust::Trusted && !abilities.has_monitors_in_driver;
+        (!self.is_followed() || is_in_doubt) && self.subscribers.iter().any(Subscriber::relies_on_this_node)
     }
 
     pub fn next_step(&self, abilities: &Abilities) -> Option<(Priority, Step)> {
@@ -113,6 +116,9 @@ impl Phone {
         }
         if !self.is_followed() {
             return Some((priority?, Step::Read(Part::Calls)));
+        }
+        if self.needs_check {
+            return Some((Priority::Settings, Step::Read(Part::Calls)));
         }
         if priority != Some(Priority::Standby) {
             return None;

@@ -23,7 +23,7 @@ pub struct Subscriber {
     pub has_calls: bool,
     /// It has just signed in, so its user expects no calls yet.
     pub is_new: bool,
-    /// It has sent neither a command nor a snapshot since it asked for the monitor.
+    /// The picture may answer its next snapshot: it has sent neither a command nor a snapshot for this monitor.
     pub awaits_first_snapshot: bool,
     /// The last event of each kind about the phone itself, until the monitor is granted. No snapshot shows these.
     pub undelivered: Vec<EventBody>,

@@ -61,7 +61,13 @@ impl Site {
 
     fn ask(&mut self, n: usize, part: Part, recorded: Option<bool>) {
         let ask = self.next_ask(n);
-        self.table.ask(Synchronise { session: session(n), ask, service: part.service(device(n)), recorded });
+        self.table.ask(Synchronise {
+            session: session(n),
+            ask,
+            service: part.service(device(n)),
+            recorded,
+            is_sign_in: false,
+        });
     }
 
     fn leave(&mut self, n: usize) {
@@ -213,7 +219,8 @@ proptest! {
         let mut site = Site::with_sessions(&[]);
         for (step, n, choice) in steps {
             match step {
-                0 | 1 => site.start(n, [Occasion::Recovery, Occasion::SignIn, Occasion::Test][choice]),
+                0 => site.start(n, Occasion::Recovery),
+1 => site.start(n, [Occasion::PhonePage, Occasion::SignIn, Occasion::Test][choice]),
                 2 => site.leave(n),
                 3 if !site.clients.contains_key(&n) => {
                     site.expect(n, [Purpose::Standby, Purpose::Takeover, Purpose::Switchover][choice]);
@@ -312,17 +319,24 @@ fn a_monitor_that_has_ended_without_a_message_is_renewed() {
         site.begin_or_end_call(0);
         site.ask(0, Part::Calls, None);
     };
+    let page: fn(&mut Site) = |site| {
+        site.wait(TRUST_MS);
+        site.begin_or_end_call(0);
+        site.start(3, Occasion::PhonePage);
+    };
     let id_used_again: fn(&mut Site) = |site| site.start(1, Occasion::SignIn);
-    for (case, reveal) in [test, sign_in, unreported_call, id_used_again].into_iter().enumerate() {
+    for (case, reveal) in [test, sign_in, unreported_call, page, id_used_again].into_iter().enumerate() {
         let mut site = Site::with_sessions(&[0]);
         site.monitors.clear();
         reveal(&mut site);
         site.finish();
         site.wait(EVENT_DELAY_MAX_MS);
         site.finish();
-        site.begin_or_end_call(0);
-        site.finish();
-        assert_eq!(site.clients[&0].shows_call, site.in_call.contains("0"), "case {case}");
+        for _ in 0..2 {
+            site.begin_or_end_call(0);
+            site.finish();
+            assert_eq!(site.clients[&0].shows_call, site.in_call.contains("0"), "case {case}");
+        }
     }
 }
 

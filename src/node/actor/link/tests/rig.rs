@@ -141,7 +141,13 @@ impl Rig {
     }
 
     pub(super) fn synchronise(&self, session: &str, ask: u64, service: Service) {
-        let request = Synchronise { session: SessionId::new(session), ask: ServiceId(ask), service, recorded: None };
+        let request = Synchronise {
+            session: SessionId::new(session),
+            ask: ServiceId(ask),
+            service,
+            recorded: None,
+            is_sign_in: false,
+        };
         self.link.try_send(request).unwrap();
     }
 
