@@ -45,7 +45,7 @@ pub enum Dialect {
 }
 
 /// The switch name of device ids until GetThirdPartyDeviceId gives one.
-const SWITCH: &str = "LAB";
+const SWITCH: &str = "CM1";
 
 impl Switch {
     /// Starts a session without a log-in. It begins with the system's status, and ends with its connection.
