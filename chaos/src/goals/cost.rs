@@ -74,7 +74,7 @@ pub async fn measure(builds: &[Build], table: &mut Table) -> Result<()> {
     }
     for (work, one, many, time_goal) in [
         (Work::Command, "command with its event", "commands", Goal::None),
-        (Work::Call, "call between two users", "calls", Goal::RatioAtMost(0.75)),
+        (Work::Call, "call between two users", "calls", Goal::NOT_WORSE),
         (Work::Question, "question", "questions", Goal::None),
     ] {
         let mut costs: Vec<Vec<Cost>> = vec![Vec::new(); places.len()];

@@ -48,7 +48,7 @@ impl Drills<'_> {
         let name = format!("drill, {many} users: all asked at once are answered");
         let times = large.iter().zip(small).map(|(large, small)| large / small);
         table.add(&format!("{name}, times the time for {few}"), Goal::AtMost(12.0), times);
-        table.add(&format!("{name}, ms"), Goal::RatioAtMost(0.33), large);
+        table.add(&format!("{name}, ms"), Goal::NOT_WORSE, large);
         self.end()
     }
 

@@ -23,6 +23,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result, ensure};
 use clap::{Args, ValueEnum};
 
+use self::failover::capacity::Capacity;
 use self::place::Build;
 use self::table::Table;
 use crate::live::shell;
@@ -36,7 +37,7 @@ const RELEASED: &str = "381e267";
     after_help = "Exit status: 0 when everything was measured, also if a goal is missed; 1 when a measurement failed."
 )]
 pub struct Goals {
-    /// [default: those with a goal, which are failover, failover-large, scale and cost; the first two only as root]
+    /// [default: those with a goal, which are failover, failover-large, capacity, scale and cost; the first two only as root]
     #[arg(value_enum, value_name = "PART")]
     parts: Vec<Part>,
     /// The build to measure [default: `lyncpin` beside this program]
@@ -45,10 +46,13 @@ pub struct Goals {
     /// The build to compare it with, or `none` [default: 381e267, which `.ci/released` builds]
     #[arg(long, env = "BESIDE", value_name = "FILE")]
     beside: Option<PathBuf>,
-    /// Users of `failover`, `freeze`, `memory`, `blind` and the small drill of `scale`. The large ones have ten times as many.
-    #[arg(long, default_value_t = 10_000, value_parser = clap::value_parser!(u32).range(20..=10_000))]
-    users: u32,
-    /// Faults of each kind, and rounds of `burst`. The large ones run once.
+    /// Users of `failover`, `capacity`, `freeze`, `memory`, `blind` and the small drill of `scale`. The large ones have ten times as many.
+    /// [default: 10000, and 2000 for `capacity`]
+    #[arg(long, value_parser = clap::value_parser!(u32).range(20..=10_000))]
+    users: Option<u32>,
+    #[command(flatten)]
+    capacity: Capacity,
+    /// Faults of each kind, and rounds of `burst`. The large ones and `capacity` run once.
     #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u32).range(1..))]
     rounds: u32,
     /// A drill that takes longer is stopped, and shown as failed.
@@ -77,6 +81,8 @@ enum Part {
     Failover,
     /// The same with ten times as many users, and only with `kill -9`.
     FailoverLarge,
+    /// Planned moves, a killed node and a lost link at a phone system with a limit of requests a second.
+    Capacity,
     /// Round trips of a command while one node is lost and the witness is 80 ms away.
     Witness,
     /// Processor time and rate of commands, calls and questions.
@@ -161,21 +167,23 @@ impl Goals {
         if !self.parts.is_empty() {
             return self.parts.clone();
         }
-        let with_goals = [Part::Failover, Part::FailoverLarge, Part::Scale, Part::Cost];
+        let with_goals = [Part::Failover, Part::FailoverLarge, Part::Capacity, Part::Scale, Part::Cost];
         with_goals.into_iter().filter(|part| !part.needs_machines() || can_have_machines()).collect()
     }
 
     async fn measure(&self, part: Part, builds: &[Build], table: &mut Table) -> Result<()> {
         let timeout = Duration::from_secs(self.drill_timeout_s);
         let drills = drills::Drills { builds, timeout, failures: Vec::new() };
-        let users = self.users as usize;
+        let count = self.users.unwrap_or(if matches!(part, Part::Capacity) { 2_000 } else { 10_000 });
+        let users = count as usize;
         match part {
             Part::Failover => failover::RECOMMENDED.measure(builds, users, self.rounds, table).await,
             Part::FailoverLarge => failover::ONLY_KILLS.measure(builds, 10 * users, 1, table).await,
+            Part::Capacity => self.capacity.measure(builds, users, table).await,
             Part::Witness => far_witness::measure(builds, table).await,
             Part::Cost => cost::measure(builds, table).await,
-            Part::Freeze => drills.freeze(self.users, self.rounds, table).await,
-            Part::Scale => drills.scale(self.users, self.rounds, table).await,
+            Part::Freeze => drills.freeze(count, self.rounds, table).await,
+            Part::Scale => drills.scale(count, self.rounds, table).await,
             Part::Sizes => drills.sizes(table).await,
             Part::Busy => busy::measure(builds, Duration::from_secs(self.busy_s), table).await,
             Part::Switchover => switchover::measure(builds, table).await,

@@ -52,6 +52,8 @@ pub struct Variant {
     /// Further keys of each link.
     pub link_keys: &'static str,
     pub has_asterisk: bool,
+    /// Each node has one link to the simulated phone system instead of two.
+    pub has_one_link: bool,
     /// Further people, who have the phone page instead of Lync.
     pub page_users: usize,
     /// The recommended installation: [`Machines`] with the pair's address, TLS, and keep-alives. Otherwise, loopback.
@@ -100,7 +102,8 @@ impl PhoneSystem {
             return Ok((Self::Asterisk(Arc::new(exchange)), link));
         }
         let devices = vec![DeviceRange { first: phones.start.to_string(), count: phones.len() }];
-        let mut options = PbxOptions { devices, ..PbxOptions::with_links(2) };
+        let mut options = PbxOptions { devices, ..PbxOptions::with_links(if variant.has_one_link { 1 } else { 2 }) };
+        options.control = Some((Ipv4Addr::LOCALHOST, 0).into());
         options.model.ring_timeout_ms = None;
         options.links.iter_mut().for_each(|link| link.address.set_ip(variant.own_host().into()));
         options.monitors_max = usize::MAX;
@@ -193,11 +196,17 @@ impl Place {
         Ok(())
     }
 
+    /// Runs `lyncpin ctl` at a node, and returns its answer.
+    pub async fn ctl_json(&self, node: u32, arguments: &[&str]) -> Result<serde_json::Value> {
+        let mut ctl = tokio::process::Command::from(self.pair.ctl_command(node));
+        let run = ctl.arg("--json").args(arguments).kill_on_drop(true).output().await?;
+        ensure!(run.status.success(), "ctl {}: {}", arguments.join(" "), String::from_utf8_lossy(&run.stderr).trim());
+        Ok(serde_json::from_slice(&run.stdout)?)
+    }
+
     pub async fn until_ready(&self) -> Result<()> {
         let is_ready = async || {
-            let mut ctl = tokio::process::Command::from(self.pair.ctl_command(1));
-            let Ok(run) = ctl.args(["--json", "status"]).output().await else { return false };
-            let status: serde_json::Value = serde_json::from_slice(&run.stdout).unwrap_or_default();
+            let status = self.ctl_json(1, &["status"]).await.unwrap_or_default();
             status["cluster"]["ready_for_switchover"]["is_so"].as_bool() == Some(true)
         };
         until("the pair is ready for a switchover", is_ready).await

@@ -10,6 +10,11 @@ pub enum Goal {
     RatioAtMost(f64),
 }
 
+impl Goal {
+    /// Two runs of one build differ by about this much.
+    pub const NOT_WORSE: Self = Self::RatioAtMost(1.25);
+}
+
 /// Each row is also printed to standard error when it is added.
 #[derive(Default)]
 pub struct Table {

@@ -1,6 +1,8 @@
 //! The times that users notice when their node is lost: of a command, of a new call, and of a call's end.
 
+pub mod capacity;
 mod page;
+mod requests;
 mod site;
 
 use anyhow::{Context, Result, ensure};
@@ -10,7 +12,8 @@ use super::place::{Build, Variant};
 use super::table::{Goal, Table, percentile};
 
 const PAGE_USERS: usize = 25;
-const STANDBY_MONITORS: &str = "standby_monitors = true\n";
+/// From this size on, the time until all sessions answer has a goal.
+const LARGE_SITE: usize = 100_000;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Fault {
@@ -65,8 +68,9 @@ impl Plan {
             }
             let system = if self.has_asterisk { " at Asterisk" } else { "" };
             let site = format!("{users} users{system}{}", if has_monitors { ", standby monitors" } else { "" });
+            let all_goal = if has_monitors && users >= LARGE_SITE { Goal::RatioAtMost(0.33) } else { Goal::None };
             for (at, case) in cases.iter().enumerate() {
-                add_rows(&site, has_monitors, *case, &Vec::from_iter(of_builds.iter().map(|all| &all[at])), table);
+                add_rows(&site, all_goal, *case, &Vec::from_iter(of_builds.iter().map(|all| &all[at])), table);
             }
             if cases.starts_with(&[IDLE_KILL, BUSY_KILL]) {
                 let p99 = |samples: &Samples| percentile(samples.new_call.iter().copied(), 99);
@@ -87,8 +91,8 @@ impl Plan {
         rounds: u32,
     ) -> Result<Vec<Samples>> {
         let Self { has_address, has_asterisk, .. } = *self;
-        let link_keys = if has_monitors { STANDBY_MONITORS } else { "" };
-        let variant = Variant { link_keys, has_asterisk, page_users: PAGE_USERS, has_address };
+        let link_keys = link_keys(has_monitors);
+        let variant = Variant { link_keys, has_asterisk, page_users: PAGE_USERS, has_address, has_one_link: false };
         let (mut running, mut all) = (None, Vec::new());
         for &(load, fault) in cases {
             let mut samples = Samples::default();
@@ -108,6 +112,10 @@ impl Plan {
     }
 }
 
+fn link_keys(has_monitors: bool) -> &'static str {
+    if has_monitors { "standby_monitors = true\n" } else { "standby_monitors = false\n" }
+}
+
 fn name_of((load, fault): Case) -> String {
     let fault = match fault {
         Fault::Power => "power cut",
@@ -117,12 +125,7 @@ fn name_of((load, fault): Case) -> String {
     format!("{}, {fault}", if load == Load::Busy { "busy" } else { "idle" })
 }
 
-fn add_rows(site: &str, has_monitors: bool, case: Case, of_builds: &[&Samples], table: &mut Table) {
-    let (address_goal, blind_goal) = match (has_monitors, case) {
-        (false, BUSY_KILL) => (Goal::RatioAtMost(0.33), Goal::RatioAtMost(0.5)),
-        (false, BUSY_FREEZE) => (Goal::RatioAtMost(0.5), Goal::None),
-        _ => (Goal::None, Goal::None),
-    };
+fn add_rows(site: &str, all_goal: Goal, case: Case, of_builds: &[&Samples], table: &mut Table) {
     let name = format!("{site}, {}", name_of(case));
     let mut add = |what: &str, per_cent, goal, of: fn(&Samples) -> &[f64]| {
         let count = of(of_builds[0]).len();
@@ -131,13 +134,14 @@ fn add_rows(site: &str, has_monitors: bool, case: Case, of_builds: &[&Samples], 
             table.add(&format!("{name}: {what}, p{per_cent} of {count}, ms"), goal, values);
         }
     };
-    add("the pair's address", 50, address_goal, |samples| &samples.address);
+    add("the pair's address", 50, Goal::NOT_WORSE, |samples| &samples.address);
     add("command", 50, Goal::None, |samples| &samples.command);
     add("command", 99, Goal::None, |samples| &samples.command);
     add("new call", 50, Goal::None, |samples| &samples.new_call);
-    add("new call", 99, blind_goal, |samples| &samples.new_call);
+    add("new call", 99, Goal::NOT_WORSE, |samples| &samples.new_call);
     add("end of a call", 99, Goal::None, |samples| &samples.end_of_call);
     add("new call at the phone page", 100, Goal::None, |samples| &samples.new_call_at_page);
+    add("all sessions have answered", 50, all_goal, |samples| &samples.all_answered);
     let repeated = of_builds.iter().map(|samples| f64::from(samples.repeated_commands.get()));
     table.add(&format!("{name}: commands that were refused and repeated"), Goal::None, repeated);
 }

@@ -9,7 +9,7 @@ use futures_util::stream::{self, FuturesUnordered};
 use futures_util::{StreamExt, TryStreamExt};
 use lyncpin::client::{Phase, RccUser};
 use lyncpin::lab::accounts::phone_of;
-use lyncpin::lab::pbx::Request;
+use lyncpin::lab::pbx::{PbxLab, Request};
 use lyncpin::lab::process::Process;
 use lyncpin::lab::random::Rng;
 use tokio::time::{interval, sleep, timeout};
@@ -31,6 +31,7 @@ const PROBE_INTERVAL: Duration = Duration::from_millis(20);
 const SETTLE: Duration = Duration::from_secs(4);
 const SETTLE_PER_USER: Duration = Duration::from_micros(100);
 const PREPARED_AT_ONCE: usize = 64;
+const ASKING_AT_ONCE: usize = 256;
 
 /// Each time is in ms.
 #[derive(Default)]
@@ -44,11 +45,13 @@ pub struct Samples {
     pub new_call_at_page: Vec<f64>,
     /// From the end of a call until its client shows that.
     pub end_of_call: Vec<f64>,
+    /// From each fault until every user has the answer to a query. They ask when the times above are taken.
+    pub all_answered: Vec<f64>,
     pub repeated_commands: Cell<u32>,
 }
 
 pub struct Site {
-    place: Place,
+    pub place: Place,
     pages: Vec<Page>,
     /// The node of the last fault.
     lost: Option<u32>,
@@ -83,6 +86,7 @@ impl Site {
         let ending = self.draw(&mut talking, count);
 
         self.cause(fault, node)?;
+        let began = Instant::now();
         let (address, command, new_call, new_call_at_page, end_of_call) = tokio::try_join!(
             self.address_pause(),
             in_turn(&dialling, async |user| dial(user, &samples.repeated_commands).await),
@@ -98,11 +102,15 @@ impl Site {
         samples.new_call.extend(new_call);
         samples.new_call_at_page.extend(new_call_at_page);
         samples.end_of_call.extend(end_of_call);
+        if is_simulated {
+            stream::iter(&self.place.users).map(query).buffer_unordered(ASKING_AT_ONCE).try_collect::<()>().await?;
+            samples.all_answered.push(ms_since(began));
+        }
         Ok(())
     }
 
     /// Removes up to `count` users from these positions, at random.
-    fn draw(&mut self, positions: &mut Vec<usize>, count: usize) -> Vec<RccUser> {
+    pub fn draw(&mut self, positions: &mut Vec<usize>, count: usize) -> Vec<RccUser> {
         let mut drawn = Vec::new();
         while drawn.len() < count && !positions.is_empty() {
             let nth = positions.swap_remove(self.random.draw() as usize % positions.len());
@@ -120,7 +128,7 @@ impl Site {
     }
 
     /// Makes the pair whole, and gives it this load. Returns the node that serves.
-    async fn prepare(&self, load: Load) -> Result<u32> {
+    pub async fn prepare(&self, load: Load) -> Result<u32> {
         let Place { pair, users, machines, .. } = &self.place;
         if let Some(lost) = self.lost {
             pair.kill(lost)?;
@@ -189,7 +197,7 @@ impl Site {
         shown.with_context(|| format!("{} shows a call that has ended", user.name()))
     }
 
-    async fn ring(&self, device: String) -> Result<()> {
+    pub async fn ring(&self, device: String) -> Result<()> {
         let PhoneSystem::Asterisk(exchange) = &self.place.phone_system else {
             return self.control(Request::Ring { device, from: Some(OUTSIDE.to_owned()) }).await;
         };
@@ -198,15 +206,19 @@ impl Site {
         Ok(())
     }
 
-    async fn control(&self, request: Request) -> Result<()> {
+    pub fn pbx(&self) -> Result<&PbxLab> {
         let PhoneSystem::Simulated(pbx) = &self.place.phone_system else { bail!("Asterisk's phones can only ring") };
-        let reply = pbx.control(request.clone()).await;
+        Ok(pbx)
+    }
+
+    pub async fn control(&self, request: Request) -> Result<()> {
+        let reply = self.pbx()?.control(request.clone()).await;
         ensure!(reply.is_ok(), "the phone system refuses {request:?}: {reply:?}");
         Ok(())
     }
 }
 
-async fn dial(user: &RccUser, repeated: &Cell<u32>) -> Result<()> {
+pub async fn dial(user: &RccUser, repeated: &Cell<u32>) -> Result<()> {
     let began = Instant::now();
     while !user.make_call(&format!("tel:{OUTSIDE}")).await.is_ok_and(|reply| reply.is_done()) {
         ensure!(began.elapsed() < PATIENCE, "{} cannot dial", user.name());
@@ -214,6 +226,10 @@ async fn dial(user: &RccUser, repeated: &Cell<u32>) -> Result<()> {
         sleep(REPEAT_AFTER).await;
     }
     Ok(())
+}
+
+async fn query(user: &RccUser) -> Result<()> {
+    until("a user's query is answered", async || user.do_not_disturb().await.is_ok_and(|reply| reply.is_done())).await
 }
 
 /// Starts the actions evenly within [`SPAN`], and returns their times. Each counts from its planned start, so a busy

@@ -1,0 +1,269 @@
+//! Faults and planned moves at a phone system of limited speed: what users notice, and how many requests it costs.
+//!
+//! All users are idle at one node, and each node has one link. From the fault on, five callers a second let a phone ring
+//! for 15 s, and one user a second dials. Each case has a new pair, and the limit begins after the sign-ins.
+
+use std::cell::Cell;
+use std::collections::BTreeSet;
+use std::time::{Duration, Instant};
+
+use anyhow::{Context, Result, ensure};
+use clap::{Args, ValueEnum};
+use futures_util::StreamExt;
+use futures_util::stream::FuturesUnordered;
+use lyncpin::client::{Phase, RccUser};
+use lyncpin::lab::accounts::phone_of;
+use lyncpin::lab::pbx::Request;
+use lyncpin::lab::process::Process;
+use lyncpin_lab::pbx::limit_requests;
+use tokio::time::{interval, sleep, sleep_until, timeout};
+
+use super::requests::Requests;
+use super::site::{Site, dial};
+use super::{Load, link_keys};
+use crate::goals::place::{Build, PATIENCE, Variant, ms_since, until};
+use crate::goals::table::{Goal, Table, percentile};
+
+const CALL_INTERVAL: Duration = Duration::from_millis(200);
+const RINGS_FOR: Duration = Duration::from_secs(15);
+const COMMAND_INTERVAL: Duration = Duration::from_secs(1);
+/// Half of the users can be called, and none must get a second call while the first one rings.
+const USERS_MIN: usize = 160;
+/// Calls and commands begin for at least this long.
+const LOAD_MIN: Duration = Duration::from_secs(5);
+const EXIT_POLL_INTERVAL: Duration = Duration::from_millis(50);
+/// A setting without an effect on sessions.
+const SETTING: &str = "[history]\ndays_max = 7\n";
+
+/// The options of the part `capacity`.
+#[derive(Args, Clone, Debug)]
+pub struct Capacity {
+    /// Speed of the phone system in `capacity`.
+    #[arg(long, default_value_t = 200, value_name = "N", value_parser = clap::value_parser!(u32).range(10..))]
+    requests_per_s: u32,
+    /// The faults of `capacity`.
+    #[arg(long, value_enum, value_delimiter = ',', default_value = "drain,stop,setting,kill,link")]
+    faults: Vec<Fault>,
+    /// Run `capacity` only with or only without them [default: both for kill and link, and else without]
+    #[arg(long, value_name = "BOOL")]
+    standby_monitors: Option<bool>,
+}
+
+/// What happens to the node that serves all users.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+enum Fault {
+    /// `lyncpin ctl drain`
+    Drain,
+    /// SIGTERM
+    Stop,
+    /// A setting is saved, so each node replaces its gateway in turn.
+    Setting,
+    /// `kill -9`
+    Kill,
+    /// The phone system closes the links of both nodes once.
+    Link,
+}
+
+impl Fault {
+    fn is_planned(self) -> bool {
+        matches!(self, Self::Drain | Self::Stop | Self::Setting)
+    }
+}
+
+/// The result of one fault at one build.
+struct Figures {
+    /// For each call, the time in ms until its client showed it. `None`: the caller gave up first.
+    calls: Vec<Option<f64>>,
+    /// For each user who dialled, the time in ms until a MakeCall was done, and whether the first one was refused.
+    commands: Vec<(f64, bool)>,
+    /// The duration of a planned move.
+    took_s: f64,
+    followed_s: f64,
+    requests_per_phone: f64,
+    requests_per_idle_phone: f64,
+}
+
+impl Capacity {
+    /// If a case fails, the others still run.
+    pub async fn measure(&self, builds: &[Build], users: usize, table: &mut Table) -> Result<()> {
+        ensure!(users >= USERS_MIN, "this part needs at least {USERS_MIN} users");
+        let mut failures = Vec::new();
+        for (nth, (fault, has_monitors)) in self.cases().into_iter().enumerate() {
+            let monitors = if has_monitors { ", standby monitors" } else { "" };
+            let name = format!("{users} users, {} requests/s{monitors}, {fault:?}", self.requests_per_s).to_lowercase();
+            let mut of_builds = Vec::new();
+            for build in builds {
+                eprintln!("  {}: {name} ...", build.name);
+                let build = Build { folder: build.folder.join(nth.to_string()), ..build.clone() };
+                let figures = self.run(&build, users, fault, has_monitors).await;
+                if let Err(error) = &figures {
+                    failures.push(format!("{}/{nth} ({name}): {error:#}", build.name));
+                }
+                of_builds.push(figures.ok());
+            }
+            add_rows(&name, fault, has_monitors, self.least_recovery(users), &of_builds, table);
+        }
+        ensure!(failures.is_empty(), "{}", failures.join(" and "));
+        Ok(())
+    }
+
+    /// Each fault, and whether the links have standby monitors.
+    fn cases(&self) -> Vec<(Fault, bool)> {
+        let mut cases = Vec::new();
+        for &fault in &self.faults {
+            match self.standby_monitors {
+                Some(has_monitors) => cases.push((fault, has_monitors)),
+                None if fault.is_planned() => cases.push((fault, false)),
+                None => cases.extend([(fault, false), (fault, true)]),
+            }
+        }
+        cases
+    }
+
+    /// The time for a monitor and a snapshot of each phone.
+    fn least_recovery(&self, users: usize) -> Duration {
+        Duration::from_secs(2 * users as u64) / self.requests_per_s
+    }
+
+    async fn run(&self, build: &Build, users: usize, fault: Fault, has_monitors: bool) -> Result<Figures> {
+        let variant = Variant { link_keys: link_keys(has_monitors), has_one_link: true, ..Variant::default() };
+        let mut site = Site::start(build, users, variant).await?;
+        let node = site.prepare(Load::Idle).await?;
+        let mut idle = Vec::from_iter(0..users);
+        let (called, dialling) = (site.draw(&mut idle, users / 2), site.draw(&mut idle, users / 4));
+        let idle = BTreeSet::from_iter(site.draw(&mut idle, users).iter().map(phone_of));
+        let mut requests = Requests::when_quiet(site.pbx()?).await?;
+        limit_requests(site.pbx()?, self.requests_per_s);
+
+        let (began, is_over) = (Instant::now(), Cell::new(false));
+        let patience = PATIENCE + 10 * self.least_recovery(users);
+        let causing = async {
+            timeout(patience, cause(&site, build, fault, node)).await.context("the move does not end")??;
+            let took_s = began.elapsed().as_secs_f64();
+            sleep_until((began + self.least_recovery(users).max(LOAD_MIN)).into()).await;
+            is_over.set(true);
+            anyhow::Ok(took_s)
+        };
+        let commanding = async {
+            if fault == Fault::Link {
+                until("the link is back", async || is_link_back(&site, node).await).await?;
+            }
+            repeat(COMMAND_INTERVAL, &is_over, &dialling, async |user, at| command(&site, user, at).await).await
+        };
+        let calling = repeat(CALL_INTERVAL, &is_over, &called, async |user, at| call(&site, user, at).await);
+        let (took_s, commands, calls) = tokio::try_join!(causing, commanding, calling)?;
+        requests.read_until_quiet(patience).await?;
+        Ok(Figures {
+            calls,
+            commands,
+            took_s,
+            followed_s: requests.followed_s(users),
+            requests_per_phone: requests.count() as f64 / users as f64,
+            requests_per_idle_phone: requests.count_for(&idle) as f64 / idle.len() as f64,
+        })
+    }
+}
+
+/// Returns when a planned move has ended, and otherwise at once.
+async fn cause(site: &Site, build: &Build, fault: Fault, node: u32) -> Result<()> {
+    let pair = &site.place.pair;
+    match fault {
+        Fault::Drain => _ = site.place.ctl_json(node, &["drain"]).await?,
+        Fault::Stop => {
+            pair.signal(node, "TERM")?;
+            while pair.voter(node, Process::exit_status).is_none() {
+                sleep(EXIT_POLL_INTERVAL).await;
+            }
+        }
+        Fault::Setting => {
+            let file = build.folder.join("site.toml");
+            std::fs::write(&file, SETTING)?;
+            site.place.ctl_json(node, &["config", "apply", &file.to_string_lossy()]).await?;
+        }
+        Fault::Kill => pair.signal(node, "KILL")?,
+        Fault::Link => site.control(Request::Drop { link: "pbx1".to_owned() }).await?,
+    }
+    Ok(())
+}
+
+async fn is_link_back(site: &Site, node: u32) -> bool {
+    let links = site.place.ctl_json(node, &["links"]).await.unwrap_or_default();
+    links[0]["state"] == "up" && links[0]["generation"].as_u64() > Some(1)
+}
+
+async fn call(site: &Site, user: &RccUser, planned_at: Instant) -> Result<Option<f64>> {
+    site.ring(phone_of(user)).await?;
+    let shown = user.until(RINGS_FOR, |view| view.in_phase(Phase::Alerting)).await;
+    let shown_ms = shown.and(Some(ms_since(planned_at)));
+    sleep_until((planned_at + RINGS_FOR).into()).await;
+    site.control(Request::Hangup { device: phone_of(user), call: None }).await?;
+    Ok(shown_ms)
+}
+
+async fn command(site: &Site, user: &RccUser, planned_at: Instant) -> Result<(f64, bool)> {
+    let refusals = Cell::new(0);
+    dial(user, &refusals).await?;
+    let done_ms = ms_since(planned_at);
+    site.control(Request::Hangup { device: phone_of(user), call: None }).await?;
+    Ok((done_ms, refusals.get() > 0))
+}
+
+/// Starts an action of the next user at each interval, until `is_over`. Each action gets its planned start, so a busy
+/// benchmark hides no delay.
+async fn repeat<T>(
+    every: Duration,
+    is_over: &Cell<bool>,
+    users: &[RccUser],
+    act: impl AsyncFn(&RccUser, Instant) -> Result<T>,
+) -> Result<Vec<T>> {
+    let (mut ticks, mut open, mut results) = (interval(every), FuturesUnordered::new(), Vec::new());
+    loop {
+        tokio::select! {
+            at = ticks.tick(), if !is_over.get() => {
+                let nth = results.len() + open.len();
+                open.push(act(&users[nth % users.len()], at.into_std()));
+            }
+            Some(result) = open.next() => results.push(result?),
+            else => return Ok(results),
+        }
+    }
+}
+
+fn add_rows(
+    name: &str,
+    fault: Fault,
+    has_monitors: bool,
+    least_recovery: Duration,
+    of_builds: &[Option<Figures>],
+    table: &mut Table,
+) {
+    let mut add = |what: &str, goal: Goal, figure: fn(&Figures) -> f64| {
+        let values = of_builds.iter().map(|figures| figures.as_ref().map_or(f64::NAN, figure));
+        table.add(&format!("{name}: {what}"), goal, values);
+    };
+    let goal_if = |has_goal: bool, limit: f64| if has_goal { Goal::AtMost(limit) } else { Goal::None };
+    let (is_planned, is_kill) = (fault.is_planned(), fault == Fault::Kill);
+    let standby_takes_over = is_kill && has_monitors;
+
+    add("calls", Goal::None, |run| run.calls.len() as f64);
+    add("calls never shown", goal_if(is_planned, 0.0), |run| run.calls.iter().filter(|ms| ms.is_none()).count() as f64);
+    add("latest call shown, ms", goal_if(is_planned, 500.0), |run| {
+        percentile(run.calls.iter().flatten().copied(), 100)
+    });
+    if is_planned {
+        add("the whole move, s", Goal::None, |run| run.took_s);
+    } else if !standby_takes_over {
+        let a_tenth_more = (least_recovery.as_secs_f64() * 11.0).round() / 10.0;
+        add("all phones are followed again, s", goal_if(!is_kill, a_tenth_more), |run| run.followed_s);
+    }
+    add("requests for each phone", Goal::None, |run| run.requests_per_phone);
+    add("requests that name an idle phone, for each", goal_if(standby_takes_over, 0.0), |run| {
+        run.requests_per_idle_phone
+    });
+    add("commands", Goal::None, |run| run.commands.len() as f64);
+    add("commands refused", goal_if(!is_kill, 0.0), |run| {
+        run.commands.iter().filter(|(_, was_refused)| *was_refused).count() as f64
+    });
+    add("command p50, ms", Goal::None, |run| percentile(run.commands.iter().map(|(ms, _)| *ms), 50));
+    add("longest command, ms", Goal::AtMost(200.0), |run| percentile(run.commands.iter().map(|(ms, _)| *ms), 100));
+}
