@@ -39,3 +39,11 @@ fn calls_of_the_trunk_outlast_their_nodes() {
     assert!(outcome.did.trunk_uses > 0, "{outcome:?}");
     assert_eq!(outcome.print, run_seed(2, Profile::Trunk, false).print);
 }
+
+#[test]
+fn a_planned_move_at_a_slow_pbx_hides_no_call() {
+    let outcome = run_seed(2, Profile::Capacity, true);
+    assert_eq!(outcome.violations, Vec::new());
+    let findings = lyncpin_chaos::check::all(&outcome.history.unwrap());
+    assert!(findings.iter().any(|finding| finding.id == "I31" && finding.observed > 0), "no phone has rung");
+}

@@ -13,8 +13,10 @@ mod handover;
 pub(crate) mod intruders;
 mod linear;
 mod live;
+mod monitors;
 mod notices;
 pub(crate) mod page;
+mod planned_moves;
 pub(crate) mod presence;
 mod questions;
 mod recovery;
@@ -38,7 +40,7 @@ use crate::history::{History, What};
 /// The result of checking one invariant.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Finding {
-    /// `I1` to `I30`.
+    /// `I1` to `I32`.
     pub id: String,
     pub title: String,
     /// Number of observations checked; 0: this run does not test the invariant.
@@ -95,6 +97,8 @@ const CHECKS: &[Check] = &[
     ("I28", "a watched call is listed once, ends at the receiver under one id, is cleared in Teams", watched::check),
     ("I29", "no outage of 20 s is \"All is well\", and a promised loss of a machine is survived", verdict::check),
     ("I30", "a call in which nothing has changed causes no event, whatever node or link fails", unchanged::check),
+    ("I31", "a planned move hides no call: each is shown within 0.5 s, however slow the PBX is", planned_moves::check),
+    ("I32", "every signed-in phone is monitored, or its node reports it as not monitored", monitors::check),
 ];
 
 /// How long the machine itself was stalled between these two times. A stall is recorded at its end.

@@ -180,6 +180,12 @@ pub enum What {
         users: usize,
         differ: Vec<Difference>,
     },
+    /// PBX: these signed-in users of a node have no monitor at its link. `reported`: the node's own count of them.
+    Unmonitored {
+        node: u32,
+        users: Vec<String>,
+        reported: usize,
+    },
     /// A client without permission tried to get in.
     Intruder {
         manner: String,

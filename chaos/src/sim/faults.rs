@@ -43,6 +43,8 @@ impl Fault {
             Self::LinkSilent { node } => (Kind::LinkSilent, vec![node]),
             Self::LinkFlaps { node } => (Kind::LinkFlaps, vec![node]),
             Self::LinksFlapInTurn { .. } => (Kind::LinksFlapInTurn, DATA.to_vec()),
+            Self::PbxLimit { .. } => (Kind::PbxSlow, DATA.to_vec()),
+            Self::PbxRestart { .. } => (Kind::PbxRestart, DATA.to_vec()),
             Self::CutLog { .. } | Self::Import { .. } | Self::LeaderMoves => return None,
         };
         Some((kind, nodes.into_iter().map(|node| node as u32).collect()))
@@ -120,6 +122,8 @@ impl World {
             Fault::LinkSilent { node } => return self.break_link(node, Way::Silent, lasts).await,
             Fault::LinkFlaps { node } => return self.flap(Kind::LinkFlaps, node, lasts).await,
             Fault::LinksFlapInTurn { node } => return self.flap(Kind::LinksFlapInTurn, node, lasts).await,
+            Fault::PbxLimit { requests_per_s } => self.pbx.limit_requests(requests_per_s),
+            Fault::PbxRestart { notice } => return self.pbx.restart(notice, lasts).await,
             Fault::Import { records } => return self.import(records).await,
             Fault::Switchover => return self.switch_over().await,
             Fault::LeaderMoves => {
@@ -144,6 +148,7 @@ impl World {
                 self.ways(node).for_each(|(from, to)| self.net.repair(from, to));
             }
             Fault::Hold { from, to } => self.net.release(from, to),
+            Fault::PbxLimit { .. } => self.pbx.limit_requests(0),
             Fault::Blackout => self.machines.iter().for_each(|machine| machine.borrow_mut().start()),
             other => {
                 if let Some(node) = other.stops() {

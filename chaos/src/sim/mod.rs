@@ -8,6 +8,7 @@
 
 mod alone;
 pub mod batch;
+mod capacity;
 pub mod cli;
 pub mod clocks;
 mod disk;
@@ -20,6 +21,7 @@ mod lasting_store;
 mod lines;
 mod link;
 mod link_faults;
+mod monitors;
 pub mod net;
 mod node_log;
 mod notes;

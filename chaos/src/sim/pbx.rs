@@ -1,17 +1,19 @@
 //! The simulated PBX: the lab's call model behind links with delays. It records which node sent which service.
 
 use std::cell::RefCell;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
-use lyncpin::csta::{Event, EventBody, LocalState, MonitorObject, Outcome, Service};
+use lyncpin::csta::{Event, EventBody, Failure, LocalState, MonitorObject, Outcome, Service};
 use lyncpin::lab::pbx::{Due, Model, ModelOptions};
 use lyncpin::machine::link::{LinkRequest, Received, SystemStatus, Ticket};
+use lyncpin_lab::pbx::RequestLimit;
+use serde::{Deserialize, Serialize};
 use tokio::sync::{mpsc, oneshot};
-use tokio::time::{Instant, sleep_until};
+use tokio::time::{Instant, sleep, sleep_until};
 
 use super::notes::Notes;
 use super::plan::DATA;
@@ -55,12 +57,29 @@ pub enum Way {
     Silent,
 }
 
+/// How a CTI server reports that its switch has lost all monitors.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum RestartNotice {
+    /// It reports the lost switch, and then ends each monitor, as an AES does.
+    StatusFirst,
+    StopsFirst,
+    OnlyStatus,
+    OnlyStops,
+}
+
+impl RestartNotice {
+    pub const ALL: [Self; 4] = [Self::StatusFirst, Self::StopsFirst, Self::OnlyStatus, Self::OnlyStops];
+}
+
 enum Post {
     Open { origin: Origin, port: Port, opened: oneshot::Sender<Connection> },
     Send(Sent),
     Close { link: u64 },
     SetWay { machine: u64, way: Way },
     Ring { device: String },
+    HangUp { device: String },
+    SwitchStops(RestartNotice),
+    SwitchReturns,
 }
 
 struct Sent {
@@ -72,7 +91,12 @@ struct Sent {
 
 enum Scheduled {
     Arrives(Sent),
-    Returns { link: u64, what: Received },
+    /// It has waited for the limit of requests.
+    IsServed(Sent),
+    Returns {
+        link: u64,
+        what: Received,
+    },
     Due(Due),
 }
 
@@ -95,6 +119,11 @@ struct State {
     unanswered: Vec<oneshot::Sender<Connection>>,
     next_xref: u64,
     next_link: u64,
+    limit: RequestLimit,
+    /// The number of requests that wait for the limit.
+    waiting: usize,
+    /// While the switch restarts, all services fail.
+    restart: Option<RestartNotice>,
     takes_ms: Range<u64>,
     run_log: RunLog,
 }
@@ -177,6 +206,9 @@ impl Pbx {
             unanswered: Vec::new(),
             next_xref: 1,
             next_link: 1,
+            limit: RequestLimit::default(),
+            waiting: 0,
+            restart: None,
             takes_ms,
             run_log,
         }));
@@ -187,9 +219,36 @@ impl Pbx {
         self.port.post(Post::SetWay { machine, way });
     }
 
-    /// A call from outside, which rings until the run ends.
+    /// A call from outside, which rings until [`Pbx::hang_up`].
     pub fn ring(&self, device: String) {
         self.port.post(Post::Ring { device });
+    }
+
+    /// Ends all calls of a device.
+    pub fn hang_up(&self, device: String) {
+        self.port.post(Post::HangUp { device });
+    }
+
+    /// 0 removes the limit.
+    pub fn limit_requests(&self, requests_per_s: u32) {
+        self.state.borrow_mut().limit.set(requests_per_s);
+    }
+
+    pub async fn restart(&self, notice: RestartNotice, lasts: Duration) {
+        self.port.post(Post::SwitchStops(notice));
+        sleep(lasts).await;
+        self.port.post(Post::SwitchReturns);
+    }
+
+    /// The devices that have a monitor on an open link of this machine.
+    pub fn monitored_by(&self, machine: u64) -> BTreeSet<Arc<str>> {
+        let (state, mut devices) = (self.state.borrow(), BTreeSet::new());
+        for monitor in state.monitors.values() {
+            if state.links.get(&monitor.link).is_some_and(|link| link.machine == machine) {
+                devices.insert(monitor.device.clone());
+            }
+        }
+        devices
     }
 
     pub fn stop_faults(&self) {
@@ -252,8 +311,22 @@ impl State {
             },
             Post::Send(sent) => self.forward(sent, agenda, turn),
             Post::Ring { device } => {
+                log_line!(self.run_log, "PBX   {device} rings");
                 let applied = self.model.ring(&device, Some("+14165550199"));
                 self.report(applied.events, agenda, turn);
+            }
+            Post::HangUp { device } => {
+                for call in self.model.snapshot_device(&device).unwrap_or_default() {
+                    let clear = Service::ClearConnection { connection: call.connection, reason: None };
+                    let applied = self.model.apply(&clear, None);
+                    self.report(applied.events, agenda, turn);
+                }
+            }
+            Post::SwitchStops(notice) => self.stop_switch(notice, agenda, turn),
+            Post::SwitchReturns => {
+                if self.restart.take() != Some(RestartNotice::OnlyStops) {
+                    self.report_status(agenda, turn);
+                }
             }
             Post::Close { link } => drop(self.links.remove(&link)),
             Post::SetWay { machine, way } => {
@@ -264,6 +337,35 @@ impl State {
                     Way::Silent => {}
                 }
             }
+        }
+    }
+
+    fn stop_switch(&mut self, notice: RestartNotice, agenda: &mut Agenda, turn: &mut u64) {
+        self.restart = Some(notice);
+        if matches!(notice, RestartNotice::StatusFirst | RestartNotice::OnlyStatus) {
+            self.report_status(agenda, turn);
+        }
+        for (xref, monitor) in std::mem::take(&mut self.monitors) {
+            if notice != RestartNotice::OnlyStatus {
+                let stop = Received::Event(Event { xref, body: EventBody::MonitorStopped });
+                self.back(monitor.link, stop, Duration::ZERO, agenda, turn);
+            }
+        }
+        if notice == RestartNotice::StopsFirst {
+            self.report_status(agenda, turn);
+        }
+    }
+
+    fn status(&self) -> SystemStatus {
+        match self.restart {
+            None | Some(RestartNotice::OnlyStops) => SystemStatus::Usable,
+            Some(_) => SystemStatus::SwitchLost,
+        }
+    }
+
+    fn report_status(&mut self, agenda: &mut Agenda, turn: &mut u64) {
+        for link in Vec::from_iter(self.links.keys().copied()) {
+            self.back(link, Received::StatusReport { invoke: 1, status: self.status() }, Duration::ZERO, agenda, turn);
         }
     }
 
@@ -302,37 +404,23 @@ impl State {
         self.links.retain(|_, link| link.machine != machine);
         agenda.retain(|_, happens| match happens {
             Scheduled::Arrives(sent) => !cut.contains(&sent.link) || random::happens(500),
-            Scheduled::Returns { .. } | Scheduled::Due(_) => true,
+            Scheduled::IsServed(_) | Scheduled::Returns { .. } | Scheduled::Due(_) => true,
         });
     }
 
     fn run_scheduled(&mut self, happens: Scheduled, agenda: &mut Agenda, turn: &mut u64) {
         match happens {
-            Scheduled::Arrives(Sent { link, message: ToPbx::Own(request), .. }) => {
-                let answer = match request {
-                    LinkRequest::Login => Received::Granted { duration_ms: 0, resumed: false },
-                    LinkRequest::AskStatus => Received::Status(SystemStatus::Usable),
-                    _ => return,
-                };
-                self.back(link, answer, Duration::ZERO, agenda, turn);
+            Scheduled::Arrives(sent) => {
+                let at = self.limit.reserve(Instant::now());
+                if at <= Instant::now() && self.waiting == 0 {
+                    return self.answer(sent, agenda, turn);
+                }
+                self.waiting += 1;
+                Self::plan(agenda, turn, at, Scheduled::IsServed(sent));
             }
-            Scheduled::Arrives(Sent { link, origin, at, message: ToPbx::Service { ticket, service, caller } }) => {
-                let (session, device) = caller.map(|Caller { session, device }| (session, device)).unzip();
-                let (outcome, events) = self.serve(link, device.as_deref(), &service, agenda, turn);
-                let is_done = !matches!(outcome, Outcome::Failed(_));
-                let Origin { machine, incarnation } = origin;
-                log_line!(
-                    self.run_log,
-                    "PBX   {} of {} by node {machine} incarnation {incarnation}: done {is_done}",
-                    describe(&service),
-                    session.as_deref().unwrap_or("the link")
-                );
-                // Recorded with the time at which the node sent it: that is the order of acts,
-                // whatever the links' delays.
-                let asked = Asked::of(machine as u32, incarnation as u32, &service, is_done);
-                self.notes.add_at(at, What::Asked(Asked { session, ..asked }));
-                self.back(link, Received::Answer { ticket, outcome }, self.delay() / 4, agenda, turn);
-                self.report(events, agenda, turn);
+            Scheduled::IsServed(sent) => {
+                self.waiting -= 1;
+                self.answer(sent, agenda, turn);
             }
             Scheduled::Returns { link, what } => {
                 let Some(link) = self.links.get_mut(&link) else { return };
@@ -353,6 +441,39 @@ impl State {
         }
     }
 
+    fn answer(&mut self, sent: Sent, agenda: &mut Agenda, turn: &mut u64) {
+        let Sent { link, origin, at, message } = sent;
+        match message {
+            ToPbx::Own(request) => {
+                let answer = match request {
+                    // The CTI server keeps its sessions while its switch restarts.
+                    LinkRequest::Login => Received::Granted { duration_ms: 0, resumed: self.restart.is_some() },
+                    LinkRequest::AskStatus => Received::Status(self.status()),
+                    _ => return,
+                };
+                self.back(link, answer, Duration::ZERO, agenda, turn);
+            }
+            ToPbx::Service { ticket, service, caller } => {
+                let (session, device) = caller.map(|Caller { session, device }| (session, device)).unzip();
+                let (outcome, events) = self.serve(link, device.as_deref(), &service, agenda, turn);
+                let is_done = !matches!(outcome, Outcome::Failed(_));
+                let Origin { machine, incarnation } = origin;
+                log_line!(
+                    self.run_log,
+                    "PBX   {} of {} by node {machine} incarnation {incarnation}: done {is_done}",
+                    describe(&service),
+                    session.as_deref().unwrap_or("the link")
+                );
+                // Recorded with the time at which the node sent it: that is the order of acts,
+                // whatever the links' delays.
+                let asked = Asked::of(machine as u32, incarnation as u32, &service, is_done);
+                self.notes.add_at(at, What::Asked(Asked { session, ..asked }));
+                self.back(link, Received::Answer { ticket, outcome }, self.delay() / 4, agenda, turn);
+                self.report(events, agenda, turn);
+            }
+        }
+    }
+
     fn serve(
         &mut self,
         link: u64,
@@ -362,6 +483,7 @@ impl State {
         turn: &mut u64,
     ) -> (Outcome, Vec<(Arc<str>, EventBody)>) {
         match service {
+            _ if self.restart.is_some() => (Outcome::Failed(Failure::resource_out_of_service()), Vec::new()),
             Service::MonitorStart { object: MonitorObject::Device(device), .. } => {
                 let xref = format!("x{}", self.next_xref);
                 self.next_xref += 1;
@@ -412,6 +534,9 @@ impl State {
 fn describe(service: &Service) -> String {
     match service {
         Service::MakeCall { called, .. } => format!("MakeCall {called}"),
+        Service::MonitorStart { object: MonitorObject::Device(device), .. } | Service::SnapshotDevice { device } => {
+            format!("{} {device}", service.name())
+        }
         other => other.name().to_owned(),
     }
 }

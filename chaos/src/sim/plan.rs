@@ -6,6 +6,7 @@ use clap::ValueEnum;
 use serde::{Deserialize, Serialize};
 
 use super::net::{Conditions, LineSpeed};
+pub use super::pbx::RestartNotice;
 use super::random::Random;
 
 /// A kind of simulated environment.
@@ -35,10 +36,12 @@ pub enum Profile {
     Reverts,
     /// The witness is far away or has a narrow line, and users are mostly idle. Shows whether a loss is survived.
     Lines,
+    /// Many phones at a PBX with a limit of requests a second, which also restarts. Shows whether calls are hidden.
+    Capacity,
 }
 
 impl Profile {
-    pub const ALL: [Self; 11] = [
+    pub const ALL: [Self; 12] = [
         Self::Mixed,
         Self::Fence,
         Self::Stores,
@@ -50,6 +53,7 @@ impl Profile {
         Self::Trunk,
         Self::Reverts,
         Self::Lines,
+        Self::Capacity,
     ];
 
     /// The name on the command line.
@@ -66,6 +70,7 @@ impl Profile {
             Self::Trunk => "trunk",
             Self::Reverts => "reverts",
             Self::Lines => "lines",
+            Self::Capacity => "capacity",
         }
     }
 }
@@ -122,6 +127,10 @@ pub enum Fault {
     LinkFlaps { node: u64 },
     /// The PBX closes and refuses the links of this node and of the other one in turn.
     LinksFlapInTurn { node: u64 },
+    /// The PBX serves only this many requests a second, for both nodes together.
+    PbxLimit { requests_per_s: u32 },
+    /// The switch behind the PBX's CTI server restarts, and loses all monitors. Calls and links remain.
+    PbxRestart { notice: RestartNotice },
 }
 
 impl Fault {
@@ -168,6 +177,8 @@ impl fmt::Display for Fault {
             Self::LinksFlapInTurn { node } => {
                 write!(f, "the links of both nodes fail in turn, first that of node {node}")
             }
+            Self::PbxLimit { requests_per_s } => write!(f, "the PBX serves {requests_per_s} requests a second"),
+            Self::PbxRestart { notice } => write!(f, "the PBX restarts ({notice:?})"),
             Self::LeaderMoves => write!(f, "the leadership moves"),
         }
     }
@@ -225,6 +236,7 @@ impl Plan {
             Profile::Trunk => return Self::with_trunk_calls(seed),
             Profile::Reverts => return Self::with_a_revert(seed),
             Profile::Lines => return Self::between_sites(seed),
+            Profile::Capacity => return Self::at_a_limited_pbx(seed),
             Profile::Links => return Self::without_a_link(seed),
             Profile::Mixed | Profile::Lease => seed,
             Profile::Fence => seed ^ 0xfe_4ce,

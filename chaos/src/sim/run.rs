@@ -18,6 +18,7 @@ use tokio::sync::mpsc;
 use tokio::task::{LocalSet, spawn_local};
 use tokio::time::{sleep, timeout};
 
+use super::capacity::DIALLING_USERS;
 use super::gateway::Gateways;
 use super::host::{Machine, RESTART_MS, Setting};
 use super::net::Net;
@@ -178,6 +179,7 @@ impl World {
         self.machines.iter().for_each(|machine| machine.borrow_mut().start());
         start_hub(self.clone());
         spawn_local(self.clone().restart(restarts));
+        spawn_local(self.clone().look_at_monitors());
         if plan.profile == Profile::Stores {
             spawn_local(self.clone().look_at_stores());
         }
@@ -201,6 +203,7 @@ impl World {
         }
         workloads.extend(self.people.iter().map(|person| match plan.profile {
             Profile::Alone => spawn_local(self.clone().live_with_lost_dialogs(person.clone())),
+            Profile::Capacity if person.number > DIALLING_USERS => spawn_local(self.clone().get_calls(person.clone())),
             _ => spawn_local(person.clone().live(plan.idle_from_ms(), plan.pace_ms)),
         }));
         workloads.extend(self.gateways.trunks.clone().map(|trunks| spawn_local(self.clone().use_trunk(trunks))));

@@ -1,0 +1,77 @@
+//! Compares the monitors that the PBX really has with the count that each node reports (I32).
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+
+use lyncpin::actor::node::Node;
+use lyncpin::actor::record;
+use lyncpin::id::SessionId;
+use lyncpin::machine::session::Session;
+use tokio::time::sleep;
+
+use super::link;
+use super::plan::DATA;
+use super::run::World;
+use super::users::{Machines, device};
+use crate::history::What;
+
+const LOOK_INTERVAL: Duration = Duration::from_millis(100);
+
+/// Each session that has run at any node, with the Call-ID of its dialog. So a session counts for its new owner before it
+/// runs there.
+type Dialogs = BTreeMap<SessionId, String>;
+
+impl World {
+    /// Ends with the run. It draws no random number, so it changes no seed's run.
+    pub(super) async fn look_at_monitors(self: Rc<Self>) {
+        let mut dialogs = Dialogs::new();
+        loop {
+            sleep(LOOK_INTERVAL).await;
+            for machine in DATA {
+                let (mut users, mut reported) = (Vec::new(), 0);
+                // A node that is not ready, or whose link is down, reports that instead.
+                if let Some(node) = self.gateways.node(machine)
+                    && let Some(link) = node.links.by_name(link::NAME)
+                    && self.is_healthy(machine)
+                    && link.is_up()
+                {
+                    add_dialogs(&node, &mut dialogs);
+                    users = self.unmonitored(machine, &node, &dialogs);
+                    reported = link.unmonitored_phones.load(Ordering::Relaxed);
+                }
+                self.notes.add(What::Unmonitored { node: machine as u32, users, reported });
+            }
+        }
+    }
+
+    /// The phones of this node's signed-in users for which the PBX sends it no events.
+    fn unmonitored(&self, machine: u64, node: &Node, dialogs: &Dialogs) -> Vec<String> {
+        let mut owned = BTreeSet::new();
+        for (session, call_id) in dialogs {
+            if node.records.owner_of(&record::key(session)) == Some(node.records.incarnation()) {
+                owned.insert(call_id.as_str());
+            }
+        }
+        let (monitored, mut phones) = (self.pbx.monitored_by(machine), Vec::new());
+        for person in &self.people {
+            let phone = device(person.number);
+            let is_served_here = person.client.is_signed_in() && owned.contains(&*person.client.call_id());
+            if is_served_here && !monitored.contains(phone.as_str()) {
+                phones.push(phone);
+            }
+        }
+        phones
+    }
+}
+
+fn add_dialogs(node: &Node, dialogs: &mut Dialogs) {
+    for session in node.routes.ids() {
+        if !dialogs.contains_key(&session)
+            && let Ok(Some(record)) = node.records.load::<Session>(&record::key(&session))
+        {
+            dialogs.insert(session, record.value.dialog.call_id);
+        }
+    }
+}
