@@ -51,6 +51,12 @@ fn may_get_sessions(history: &History, faults: &[FaultSeen], node: u32, at_us: u
     })
 }
 
+/// Whether `node` has had such a reason between these two times.
+fn may_have_got_sessions(history: &History, faults: &[FaultSeen], node: u32, from_us: u64, to_us: u64) -> bool {
+    let mut times = faults.iter().map(|fault| (fault.began_us + 1).clamp(from_us, to_us));
+    times.any(|at_us| may_get_sessions(history, faults, node, at_us))
+}
+
 /// When an actor was first and last seen in a session.
 #[derive(Clone, Copy)]
 struct Acts {
@@ -64,6 +70,8 @@ pub fn check(history: &History) -> Checked {
     let (mut observed, mut breaches) = check_writers(history);
     let mut preparing = BTreeSet::new();
     let faults = history.faults();
+    // In these runs a link also follows the other node's phones: as a standby, or because its stops are still queued.
+    let has_spare_monitors = history.run.is_simulated && history.run.scenario == "capacity";
     let has_watches = watched::observations(history).next().is_some();
     let mut only_watched: BTreeSet<&str> = watched::phones(history).collect();
     let page_calls = history.operations().filter(|(_, operation)| operation.op == PAGE_CALL);
@@ -82,6 +90,11 @@ pub fn check(history: &History) -> Checked {
         let asked = match what {
             // The PBX's record does not show which of the two sessions has sent it.
             What::Asked(asked) if is_ambiguous(asked) || is_second_session(asked) => continue,
+            What::Asked(asked)
+                if has_spare_monitors && asked.session.is_none() && alone::is_reading(&asked.service) =>
+            {
+                continue;
+            }
             What::Watched(WatchedSeen::Visited { user }) => {
                 only_watched.remove(user.as_str());
                 continue;
@@ -110,6 +123,13 @@ pub fn check(history: &History) -> Checked {
         }
         if preparing.remove(&(user, actor)) && asked.session.is_none() && asked.service == "SnapshotDevice" {
             continue;
+        }
+        // With a spare monitor, no MonitorStart shows that the session has returned.
+        if has_spare_monitors
+            && let Some(last_us) = actors.values().map(|acts| acts.last_us).max()
+            && may_have_got_sessions(history, &faults, asked.node, last_us, at_us)
+        {
+            actors.remove(&actor);
         }
         let own = actors.entry(actor).or_insert(Acts { first_us: at_us, last_us: at_us });
         own.last_us = at_us;

@@ -15,6 +15,7 @@ use lyncpin::actor::node::links::Links;
 use lyncpin::actor::node::{Connect, Node};
 use lyncpin::actor::peers::PeerReceiver;
 use lyncpin::actor::session;
+use lyncpin::config::Cti;
 use lyncpin::machine::alone::Mode;
 use lyncpin::machine::rules::Rules;
 use lyncpin::store::cluster_node::SEND_TIMEOUT_MS;
@@ -34,14 +35,14 @@ use super::host::{Running, voter};
 use super::link;
 use super::net::{Answer, Net, Question, machine_of};
 use super::pbx::{Origin, Pbx};
-use super::plan::DATA;
+use super::plan::{DATA, Plan};
 use super::trunk::Trunks;
 use super::users::Hub;
 
 /// The data nodes of one run.
 pub struct Gateways {
     rules: Arc<Rules>,
-    has_small_window: bool,
+    link: Cti,
     pub clocks: Rc<Clocks>,
     net: Net,
     pbx: Pbx,
@@ -55,11 +56,11 @@ pub struct Gateways {
 }
 
 impl Gateways {
-    pub fn new(seed: u64, rules: Arc<Rules>, net: Net, pbx: Pbx, hub: Hub) -> Self {
+    pub fn new(plan: &Plan, rules: Arc<Rules>, net: Net, pbx: Pbx, hub: Hub) -> Self {
         Self {
+            link: link::config(plan, rules.request_timeout_ms),
             rules,
-            has_small_window: seed % 3 == 2,
-            clocks: Rc::new(Clocks::new(seed, net.clone())),
+            clocks: Rc::new(Clocks::new(plan.seed, net.clone())),
             net,
             pbx,
             hub,
@@ -92,7 +93,7 @@ impl Gateways {
         let alone =
             Node::new(self.rules.clone(), self.clocks.at(machine).clock(), records, links, self.connect(machine, mode));
         let node = Arc::new(alone::in_mode(mode, Node { peers: Some(peers.clone()), ..alone }));
-        link::start(&node, self.pbx.port.clone(), origin, self.has_small_window);
+        link::start(&node, self.pbx.port.clone(), origin, self.link.clone());
         if mode == Mode::Paired {
             spawn_local(handover::run(node.clone()));
         }

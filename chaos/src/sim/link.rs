@@ -22,23 +22,29 @@ use parking_lot::{Mutex, MutexGuard};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
 use super::pbx::{Caller, Connection, Origin, Port, ToPbx};
+use super::plan::{Plan, Profile};
 
 pub const NAME: &str = "cm1";
 
-/// Starts a link on the node's task set. Its heartbeat is the default; its other times are those of a run.
-pub fn start(node: &Arc<Node>, port: Port, origin: Origin, has_small_window: bool) {
-    let request_timeout_ms = node.rules.load().request_timeout_ms;
+/// The settings of both nodes' links. The heartbeat is the default; the other times are those of a run.
+pub fn config(plan: &Plan, request_timeout_ms: u64) -> Cti {
     let (connect_timeout_ms, backoff_min_ms, backoff_max_ms) = (request_timeout_ms, 200, 400);
-    let config = Cti {
+    Cti {
         name: NAME.to_owned(),
         request_timeout_ms,
         connect_timeout_ms,
         backoff_min_ms,
         backoff_max_ms,
         // A takeover follows phones ahead of their sessions only if there are more than this.
-        recovery_window: if has_small_window { 2 } else { Cti::default().recovery_window },
+        recovery_window: if plan.seed % 3 == 2 { 2 } else { Cti::default().recovery_window },
+        // The other profiles' faults begin before a standby has its monitors.
+        standby_monitors: plan.profile == Profile::Capacity && plan.seed % 5 < 2,
         ..Cti::default()
-    };
+    }
+}
+
+/// Starts a link on the node's task set.
+pub fn start(node: &Arc<Node>, port: Port, origin: Origin, config: Cti) {
     let wire = Wire::default();
     let connector = {
         let wire = wire.clone();

@@ -132,9 +132,8 @@ impl World {
         let spread = if random::happens(300) { Spread::ByMessage } else { Spread::ByUser };
         let (hub, start_hub) = Hub::new(spread, plan.front_us, notes.clone());
         let trunks = (plan.profile == Profile::Trunk).then(|| Rc::new(Trunks::new()));
-        let gateways = Rc::new(
-            Gateways::new(plan.seed, rules(plan.users), net.clone(), pbx.clone(), hub.clone()).with_trunks(trunks),
-        );
+        let gateways =
+            Rc::new(Gateways::new(&plan, rules(plan.users), net.clone(), pbx.clone(), hub.clone()).with_trunks(trunks));
         if let Some((machine, ms)) = gateways.clocks.wrong {
             log_line!(run_log, "the clock of node {machine} is {ms} ms ahead");
         }
