@@ -15,7 +15,8 @@ x-voter: &voter
   build: { context: ../.., dockerfile: deploy/docker/Dockerfile }
   # A fenced node exits and must be restarted.
   restart: always
-  stop_grace_period: 60s
+  # The phone system decides how long a node needs to hand its users over.
+  stop_grace_period: 600s
   read_only: true
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]

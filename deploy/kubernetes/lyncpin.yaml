@@ -166,7 +166,8 @@ spec:
     metadata:
       labels: { app: lyncpin, lyncpin/role: node }
     spec:
-      terminationGracePeriodSeconds: 60
+      # The phone system decides how long a node needs to hand its users over.
+      terminationGracePeriodSeconds: 600
       automountServiceAccountToken: false
       affinity:
         podAntiAffinity:

@@ -21,6 +21,7 @@ pub mod actor;
 pub mod calls;
 pub mod client;
 pub mod clock;
+pub mod countdown;
 pub mod counters;
 pub mod disk_space;
 pub mod entra;

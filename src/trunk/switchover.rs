@@ -33,7 +33,7 @@ impl Trunk {
         let mut moved = Moved::default();
         for _ in 0..ROUNDS_MAX {
             let before = self.local_calls();
-            switchover::hand_over_some(node, successor, || node.call_routes.ids(), || true).await;
+            switchover::hand_over_calls(node, successor).await;
             let has_moved = |call: &&Loaded<Call>| records.owner_of(&call.key).is_some_and(|owner| owner != call.owner);
             for call in before.iter().filter(has_moved) {
                 moved.moved += 1;

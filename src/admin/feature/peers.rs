@@ -3,21 +3,25 @@
 use std::time::Duration;
 
 use futures_util::future::join_all;
+use lyncpin_node::countdown::Countdown;
 use lyncpin_node::history::{Query, Span};
 use lyncpin_node::store::cluster_node::ClusterNode;
-use lyncpin_node::store::peers::Peers;
+use lyncpin_node::store::peers::{Peers, is_unknown_request};
 use lyncpin_proto::config::site::KeyRing;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-use crate::{Author, NodeCommand};
+use crate::{Author, NodeCommand, NodeView};
 
 /// Begins every request. The messages of sessions begin differently.
 pub const BEGIN: &[u8] = b"{\"admin\":";
 /// Time-out for a part of the history. The page waits a little longer.
 const READ_TIMEOUT: Duration = Duration::from_secs(5);
-/// Time-out for a command. A node may take a minute to hand its users over.
+/// Time-out for a command. It begins again whenever the node has handed further users over.
 const COMMAND_TIMEOUT: Duration = Duration::from_secs(120);
+/// The link between the nodes needs a limit for each request.
+const COMMAND_TIME_MAX: Duration = Duration::from_secs(24 * 3_600);
+const PROGRESS_INTERVAL: Duration = Duration::from_secs(10);
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
@@ -84,10 +88,14 @@ pub async fn request_one<T: DeserializeOwned>(
         PeerRequest::Execute { .. }
             | PeerRequest::Rehearsal(RehearsalStep::ReachFrontEnds | RehearsalStep::MoveUsers { .. })
     );
-    let time_max = if is_command { COMMAND_TIMEOUT } else { READ_TIMEOUT };
+    let time_max = if is_command { COMMAND_TIME_MAX } else { READ_TIMEOUT };
     // Without the line break, an older version does not report that the request is unknown.
     let message = format!("{}\n", serde_json::json!({ "admin": request })).into_bytes();
-    let answer = pair.send_within(to, message, time_max).await.map_err(|error| {
+    let answer = tokio::select! {
+        answer = pair.send_within(to, message, time_max) => answer,
+        () = until_stalled(pair, to) => Err(format!("{to} has not answered in time")),
+    };
+    let answer = answer.map_err(|error| {
         if is_unknown_request(&error) {
             RequestError::Unsupported { node: to.to_owned() }
         } else {
@@ -109,8 +117,17 @@ pub async fn request_all<T: DeserializeOwned>(
     join_all(pending).await
 }
 
-/// Whether this error of another node means that its version does not know the request. Released versions report that
-/// only by the text of their JSON library.
-pub fn is_unknown_request(error: &str) -> bool {
-    error.contains("unknown variant")
+/// Returns when the sessions of this node have not become fewer for [`COMMAND_TIMEOUT`].
+async fn until_stalled(pair: &ClusterNode, node: &str) {
+    let mut countdown = Countdown::begin();
+    while countdown.stalled_for() < COMMAND_TIMEOUT {
+        tokio::time::sleep(PROGRESS_INTERVAL).await;
+        for status in pair.peer_statuses().await.into_values().flatten() {
+            if let Ok(NodeView { name, service: Some(service), .. }) = serde_json::from_slice(&status)
+                && name == node
+            {
+                countdown.observe(service.sessions);
+            }
+        }
+    }
 }

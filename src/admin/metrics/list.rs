@@ -54,6 +54,12 @@ pub(crate) const LIST: &[Metric] = &[
         samples: |scrape| service_sample(scrape, |service| service.calls as u64),
     },
     Metric {
+        name: "lyncpin_phones_unmonitored",
+        kind: Gauge,
+        help: "Phones of this node's sessions that wait for their monitor. Their calls are not shown meanwhile.",
+        samples: |scrape| service_sample(scrape, |service| service.refused_phones.unmonitored as u64),
+    },
+    Metric {
         name: "lyncpin_flows",
         kind: Gauge,
         help: "SIP connections.",

@@ -1,4 +1,4 @@
-//! Problems between the nodes and the phones: links that are missing, down or silent, and phones that are refused.
+//! Problems between the nodes and the phones: links that are missing, down or silent, and phones without a monitor.
 
 use std::collections::BTreeSet;
 
@@ -17,6 +17,7 @@ pub(super) fn findings(site: Site<'_>) -> Vec<Finding> {
     found.extend(cut_off(site));
     found.extend(links_down(site));
     found.extend(silent_links(site));
+    found.extend(unmonitored_phones(site));
     found.extend(refused_phones(site));
     found
 }
@@ -144,6 +145,20 @@ fn silent_links(site: Site<'_>) -> Vec<Finding> {
         Finding::new(Warn, format!("link_silent/{name}"), format!("{name} does not answer {}", listed(&nodes)), remedy)
     };
     names.into_iter().map(finding).collect()
+}
+
+/// A node that reaches none of the links of a phone system has a finding with the cause instead.
+fn unmonitored_phones(site: Site<'_>) -> Vec<Finding> {
+    let mut found = Vec::new();
+    for (node, service) in site.services() {
+        let count = service.refused_phones.unmonitored;
+        if count > 0 && links(service).all(|link| reaches(service, link)) {
+            let message = format!("{node} does not monitor {} yet, so calls may be hidden", counted(count, "phone"));
+            let remedy = "wait while the number falls. If it does not, check the load of the phone system";
+            found.push(Finding::new(Warn, format!("phones_unmonitored/{node}"), message, remedy));
+        }
+    }
+    found
 }
 
 fn refused_phones(site: Site<'_>) -> Vec<Finding> {

@@ -16,6 +16,7 @@ fn entry(kind: &str) -> Option<&'static str> {
         "no_spare" => "docs/operate/runbook.md#one-machine-is-far-behind-the-others",
         "link_down" | "link_silent" => "docs/operate/runbook.md#a-link-is-down",
         "no_link" => "docs/operate/runbook.md#a-node-reaches-no-phone-system",
+        "phones_unmonitored" => "docs/operate/runbook.md#phones-are-not-monitored",
         "trunk_peer" => "docs/operate/runbook.md#a-peer-of-the-trunk-is-down",
         "webhook" | "webhook_dropped" => "docs/operate/runbook.md#a-webhook-fails",
         "certificate_expires" | "certificate_expired" => "docs/operate/runbook.md#a-certificate-expires-or-has-expired",

@@ -86,6 +86,9 @@ pub struct RefusedPhonesView {
     pub count: usize,
     /// The first few, by address.
     pub named: Vec<RefusedPhoneView>,
+    /// Further phones, which are not refused but wait for their monitor. Their calls are not shown meanwhile.
+    #[serde(default)]
+    pub unmonitored: usize,
 }
 
 /// One of these users.

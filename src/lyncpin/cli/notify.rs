@@ -1,9 +1,16 @@
 //! Notifies systemd that the service is ready, running or stopping (`sd_notify(3)`).
 
+use std::convert::Infallible;
 use std::os::linux::net::SocketAddrExt;
 use std::os::unix::net::{SocketAddr, UnixDatagram};
 use std::time::Duration;
 use std::{env, io};
+
+use lyncpin_proto::text::plural::counted;
+
+const PROGRESS_INTERVAL: Duration = Duration::from_secs(1);
+/// After its last progress, a node may wait for a minute, and must then stop its parts.
+const STOP_EXTENSION: Duration = Duration::from_secs(90);
 
 /// Does nothing without systemd. An error is only logged, because systemd may not be listening.
 fn send(state: &str) {
@@ -50,4 +57,17 @@ pub async fn while_healthy(is_healthy: impl AsyncFn() -> bool) {
 /// Notifies systemd of an orderly stop, so that it waits for the end of the process.
 pub fn stopping() {
     send("STOPPING=1");
+}
+
+/// Shows how many sessions are left. While they become fewer, systemd waits beyond its `TimeoutStopSec`.
+pub async fn while_users_move(sessions: impl Fn() -> usize) -> Infallible {
+    loop {
+        let before = sessions();
+        tokio::time::sleep(PROGRESS_INTERVAL).await;
+        let left = sessions();
+        if left < before {
+            status(&format!("hands its users over: {} left", counted(left, "session")));
+            send(&format!("EXTEND_TIMEOUT_USEC={}", STOP_EXTENSION.as_micros()));
+        }
+    }
 }

@@ -2,6 +2,7 @@
 
 use std::time::{Duration, Instant};
 
+use lyncpin_node::countdown::Countdown;
 use lyncpin_node::runtime::spawn_blocking;
 use tokio::task::JoinHandle;
 use tokio::time::{sleep, timeout};
@@ -9,8 +10,9 @@ use tracing::{info, warn};
 
 use super::{Gateway, Membership};
 
-/// Time-out for handing the users over to the other node.
+/// Time-out for handing the users over to the other node. It begins again whenever further ones have moved.
 const HAND_OVER_TIMEOUT: Duration = Duration::from_secs(60);
+const PROGRESS_INTERVAL: Duration = Duration::from_secs(1);
 const CHILD_STOP_TIMEOUT: Duration = Duration::from_secs(10);
 /// The shorter [`CHILD_STOP_TIMEOUT`] that applies before the next gateway. Users wait meanwhile, and without a quorum
 /// a session that is committing does not stop for many seconds.
@@ -65,8 +67,15 @@ impl Gateway {
         if self.node.peers.as_ref().is_none_or(|peers| peers.other_data_nodes().is_empty()) || self.is_over() {
             return self.drain();
         }
-        match timeout(HAND_OVER_TIMEOUT, self.backend.leave()).await {
-            Ok(Ok(done)) => {
+        let left = tokio::select! {
+            left = self.backend.leave() => left,
+            () = self.until_hand_over_stalls() => {
+                warn!("handing the users over makes no progress; the other node takes the rest over");
+                return self.drain();
+            }
+        };
+        match left {
+            Ok(done) => {
                 info!(moved = done.moved, stayed = done.stayed, "users handed over");
                 let started_at = Instant::now();
                 if let Some(trunk) = &self.backend.features.trunk {
@@ -77,7 +86,7 @@ impl Gateway {
                     sleep(Duration::from_millis(10)).await;
                 }
             }
-            Ok(Err(error)) => {
+            Err(error) => {
                 warn!(reason = %error, "users are not handed over; the other node takes them over when it can");
                 // Its calls may have moved all the same.
                 if let Some(trunk) = &self.backend.features.trunk
@@ -86,9 +95,16 @@ impl Gateway {
                     trunk.until_quiet(&self.node, self.linger).await;
                 }
             }
-            Err(_) => warn!("handing the users over takes too long; the other node takes the rest over"),
         }
         self.drain();
+    }
+
+    async fn until_hand_over_stalls(&self) {
+        let mut countdown = Countdown::begin();
+        while countdown.stalled_for() < HAND_OVER_TIMEOUT {
+            sleep(PROGRESS_INTERVAL).await;
+            countdown.observe(self.node.routes.sessions_count());
+        }
     }
 
     async fn stop_parts(&mut self, time_max: Duration) {

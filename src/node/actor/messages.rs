@@ -54,6 +54,21 @@ pub(crate) struct Follow {
     pub pending: Option<mpsc::Sender<Infallible>>,
 }
 
+/// Switchover → link: whether this phone has a monitor and a snapshot.
+#[derive(Message)]
+#[rtype(result = "bool")]
+pub(crate) struct IsFollowed {
+    pub device: String,
+}
+
+/// Switchover → link: the other node needs this phone's monitor, so stop it as soon as its last session has left.
+/// Returns those sessions.
+#[derive(Message)]
+#[rtype(result = "Vec<SessionId>")]
+pub(crate) struct Release {
+    pub device: String,
+}
+
 /// The phone that a session monitors.
 #[derive(Clone)]
 pub(crate) struct Phone {

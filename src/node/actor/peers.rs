@@ -14,7 +14,7 @@ use lyncpin_proto::machine::routing::is_out_of_dialog;
 use lyncpin_proto::sip::Message;
 
 use crate::actor::failover::kept_flows::KeptFlow;
-use crate::actor::failover::{reports, successor};
+use crate::actor::failover::{following, reports, successor};
 use crate::actor::messages::SessionNotice;
 use crate::actor::node::flows::FlowHandle;
 use crate::actor::node::{Node, call_service};
@@ -37,6 +37,9 @@ impl PeerHandler for PeerReceiver {
             let node = node.ok_or("this node has stopped")?;
             if peer_message.starts_with(reports::BEGIN) {
                 return reports::answer(&node, &peer_message).map_err(|reason| reason.to_string());
+            }
+            if peer_message.starts_with(following::BEGIN) {
+                return following::answer(&node, &peer_message).await.map_err(|reason| reason.to_string());
             }
             if peer_message.starts_with(call_service::BEGIN) {
                 let trunk = node.trunk().ok_or("this node has no trunk")?;

@@ -4,8 +4,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::BoxFuture;
-use lyncpin_admin::feature::peers::is_unknown_request;
 use lyncpin_admin::{OrderError, PhoneOrder};
+use lyncpin_node::store::peers::is_unknown_request;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 

@@ -102,7 +102,12 @@ impl Settings {
         let settings = self.node_settings()?;
         let in_use = settings.in_use();
         let error = settings.error();
-        let mut nodes = vec![NodeSettingsView { name: self.name.clone(), version: Some(in_use.version.number), error }];
+        let mut nodes = vec![NodeSettingsView {
+            name: self.name.clone(),
+            version: Some(in_use.version.number),
+            error,
+            sessions_to_move: self.sessions_to_move(),
+        }];
         nodes.extend(self.settings_of_peers(settings).await.into_iter().map(peers::node_view));
         nodes.sort_by(|one, other| one.name.cmp(&other.name));
         let newest = versions::newest(&self.node.records).unwrap_or_else(|| in_use.version.clone());

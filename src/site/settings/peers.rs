@@ -6,12 +6,13 @@ use std::time::Duration;
 
 use lyncpin_admin::NotDone;
 use lyncpin_admin::feature::peers::{PeerRequest, RequestError, request_all};
+use lyncpin_node::countdown::Countdown;
 use lyncpin_node::runtime::{run_blocking, spawn_blocking};
 use lyncpin_node::store::peers::Peers;
 use lyncpin_proto::config::files;
 use lyncpin_proto::config::site::{KeyChange, KeyRing, Values, changes, is_within};
 use serde::{Deserialize, Serialize};
-use tokio::time::{Instant, sleep};
+use tokio::time::sleep;
 use tracing::warn;
 
 use super::Settings;
@@ -20,7 +21,7 @@ use super::node_settings::NodeSettings;
 use super::view::{DifferenceView, NodeSettingsView};
 
 const COMPARE_EVERY: Duration = Duration::from_secs(2);
-/// Nodes may use different versions for this long, while they apply one.
+/// Nodes may use different versions for this long after the last session has moved.
 const ROLLOUT_MAX: Duration = Duration::from_secs(120);
 const FRONT_ENDS_MAX: usize = 64;
 
@@ -29,6 +30,7 @@ const FRONT_ENDS_MAX: usize = 64;
 pub struct Report {
     version: u64,
     error: Option<String>,
+    sessions_to_move: Option<usize>,
     values: Values,
     /// The keys that the other node lacks.
     keys: KeyRing,
@@ -47,10 +49,12 @@ pub(super) type Answer = (String, Result<Report, RequestError>);
 
 pub(super) fn node_view((name, answer): Answer) -> NodeSettingsView {
     match answer {
-        Ok(Report { version, error, .. }) => NodeSettingsView { name, version: Some(version), error },
+        Ok(Report { version, error, sessions_to_move, .. }) => {
+            NodeSettingsView { name, version: Some(version), error, sessions_to_move }
+        }
         Err(error) => {
             let error = matches!(error, RequestError::Unsupported { .. }).then(|| error.to_string());
-            NodeSettingsView { name, version: None, error }
+            NodeSettingsView { name, version: None, error, sessions_to_move: None }
         }
     }
 }
@@ -76,6 +80,7 @@ impl Settings {
         Report {
             version,
             error: settings.error(),
+            sessions_to_move: self.sessions_to_move(),
             values,
             keys: KeyRing::default(),
             in_file,
@@ -83,6 +88,10 @@ impl Settings {
             page_visitors: settings.visitors.addresses(),
             links_up: self.node.links.iter().filter(|link| link.is_up()).map(|link| link.name.clone()).collect(),
         }
+    }
+
+    pub(super) fn sessions_to_move(&self) -> Option<usize> {
+        self.node.is_draining().then(|| self.node.routes.sessions_count())
     }
 
     /// Afterwards, this node and each one that has answered have the same keys.
@@ -99,14 +108,15 @@ impl Settings {
 
     /// Keeps the differences from the other nodes up to date.
     pub(super) async fn compare_settings(&self, settings: &NodeSettings) -> Infallible {
-        let mut same_version_at = Instant::now();
+        let mut rollout = Countdown::begin();
         loop {
             let mut differences = Vec::new();
             for (node, answer) in self.settings_of_peers(settings).await {
                 let local = self.settings_report(settings).await;
+                rollout.observe(answer.iter().filter_map(|report| report.sessions_to_move).sum());
                 if !answer.as_ref().is_ok_and(|report| report.version != local.version) {
-                    same_version_at = Instant::now();
-                } else if same_version_at.elapsed() < ROLLOUT_MAX {
+                    rollout = Countdown::begin();
+                } else if rollout.stalled_for() < ROLLOUT_MAX {
                     continue;
                 }
                 let keys = answer.iter().flat_map(|report| changes(&local.values, &report.values));

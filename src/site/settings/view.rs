@@ -28,6 +28,10 @@ pub struct NodeSettingsView {
     /// Why it does not use the newest version.
     #[schema(required)]
     pub error: Option<String>,
+    /// While it hands its users over: the sessions that it still has.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub sessions_to_move: Option<usize>,
 }
 
 /// A key that has another value at another node. A missing value is the default.

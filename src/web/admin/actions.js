@@ -8,7 +8,7 @@ import { count, error_text, gap, sentence } from "./labels.js";
 /** @import { Cluster } from "./verdict.js" */
 
 /** @typedef {{ text: string, level?: string }} Paragraph */
-/** @typedef {{ id: string, method: string, path: string, button: string, title: string, yes?: string, says: Paragraph[], body?: Blob | string, done?: string, use?: (answer: any) => string, is_repeated?: boolean }} Choice `done`: the text shown afterwards; without it, the node's answer, or what `use` makes of that. `is_repeated`: it is sent again if the connection breaks */
+/** @typedef {{ id: string, method: string, path: string, button: string, title: string, yes?: string, says: Paragraph[], body?: Blob | string, done?: string, use?: (answer: any) => string, is_repeated?: boolean, empties?: string }} Choice `done`: the text shown afterwards; without it, the node's answer, or what `use` makes of that. `is_repeated`: it is sent again if the connection breaks. `empties`: the node whose sessions it moves */
 
 /** The pair's address moves within this time. */
 const MOVE_MS = 1000;
@@ -74,6 +74,7 @@ function choices_of(cluster, own) {
   }
   const drain = {
     id: "drain",
+    empties: own,
     method: "POST",
     path: "/api/v1/drain",
     // A drain first moves the pair's address, which resets the connection of this request.
@@ -105,6 +106,7 @@ function choices_of(cluster, own) {
   if (!next.says) return [];
   const switchover = {
     id: "switchover",
+    empties: own,
     method: "POST",
     path: "/api/v1/switchover",
     button: `Switch over to ${other}${anyway} …`,
@@ -171,6 +173,17 @@ function outcome(level, text) {
   set_text(by("confirm-outcome"), text);
 }
 
+/**
+ * Shows how far a running command has emptied this node.
+ * @param {Cluster} cluster
+ * @param {string} name
+ */
+function show_progress(cluster, name) {
+  if (opened?.empties !== name || by("confirm-outcome").dataset.level !== "busy") return;
+  const service = cluster.nodes.find((node) => node.name === name)?.says?.service;
+  if (service) outcome("busy", `Working … ${name} has ${count(service.sessions, "session")} left.`);
+}
+
 async function execute() {
   const name = by("operator").value.trim();
   if (!name || !opened) return by("operator").focus();
@@ -206,6 +219,7 @@ async function execute() {
  * @param {string} own
  */
 export function menu(card, cluster, name, own) {
+  show_progress(cluster, name);
   const offered = choices(cluster, name, own);
   const shown = card.querySelector(".node-menu");
   if (offered.length === 0) return shown?.remove();

@@ -48,6 +48,8 @@ function facts(says, lag, latest) {
   const made = [];
   if (service && !service.is_starting) made.push(fact("CTI links", `${service.links_up} of ${service.links} up`));
   if (service && !service.is_starting) made.push(fact("SIP connections", service.flows.toLocaleString("en")));
+  const unmonitored = service?.refused_phones?.unmonitored;
+  if (unmonitored) made.push(fact("Not monitored", count(unmonitored, "phone")));
   if (service?.way_in?.address && service.way_in.held_for_ms !== null)
     made.push(fact("Address", service.way_in.address));
   if (service?.presence?.works_here)

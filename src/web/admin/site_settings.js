@@ -2,7 +2,7 @@
 
 import { fetch_json, send } from "./api.js";
 import { NoConnection, Refused, sleep } from "./http.js";
-import { list, sentence } from "./labels.js";
+import { count, list, sentence } from "./labels.js";
 
 /** @typedef {Api.SettingsView} Settings */
 /** @typedef {Api.Field} Field */
@@ -86,7 +86,8 @@ export function can_be_forced(problems) {
  */
 export async function rollout(version, progress) {
   const saved = `Saved as version ${version}.`;
-  for (const began_ms = Date.now(); ; await sleep(RETRY_MS)) {
+  let left_before = 0;
+  for (let moved_ms = Date.now(); ; await sleep(RETRY_MS)) {
     const settings = await read_settings().catch(() => null);
     const later = settings && settings.version > version ? await read_versions().catch(() => null) : [];
     if (!settings || !later) return { level: "warn", text: `${saved} No node answers, so it may not be in use yet.` };
@@ -95,9 +96,13 @@ export async function rollout(version, progress) {
     const late = settings.nodes.filter((node) => (node.version ?? -1) < version);
     if (!late.length)
       return { level: "ok", text: `${saved} In use on ${list(settings.nodes.map(({ name }) => name))}.` };
+    const left = late.reduce((sum, node) => sum + (node.sessions_to_move ?? 0), 0);
+    if (left < left_before) moved_ms = Date.now();
+    left_before = left;
     const limit_ms = late.every((node) => node.version === null || node.error) ? OUTAGE_MAX_MS : ROLLOUT_MAX_MS;
-    if (Date.now() - began_ms > limit_ms) return { level: "warn", text: [saved, ...late.map(node_state)].join(" ") };
-    progress(`${saved} Applying it on ${list(late.map(({ name }) => name))} …`);
+    if (Date.now() - moved_ms > limit_ms) return { level: "warn", text: [saved, ...late.map(node_state)].join(" ") };
+    const moving = left > 0 ? `, ${count(left, "session")} left to move` : "";
+    progress(`${saved} Applying it on ${list(late.map(({ name }) => name))}${moving} …`);
   }
 }
 

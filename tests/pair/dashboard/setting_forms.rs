@@ -232,6 +232,27 @@ pub async fn the_kinds_of_phone_systems_match_the_drivers(browser: &Browser) {
         let kind = &kinds[facts.scheme];
         assert_eq!(json!([kind["ports"], kind["uses"]]), json!([[facts.port, facts.tls_port], facts.uses]));
     }
+    // Only a new link to Cisco or Avaya gets standby monitors.
+    for (link, chosen, expected) in [
+        (json!({}), json!(["dmcc"]), json!(true)),
+        (json!({}), json!(["icws", "csta+unix"]), json!(true)),
+        (json!({}), json!(["dmcc", "csta"]), json!(false)),
+        (json!({ "address": "dmcc://aes" }), json!(["csta", "dmcc"]), json!(false)),
+        (json!({ "address": "dmcc://aes", "standby_monitors": true }), json!(["csta"]), json!(true)),
+    ] {
+        let script = format!(
+            "import('/page/link_address.js').then(({{ address_fields, address_of }}) => {{
+              const setting = {{ form: {{ id_of: (key) => key, redraw() {{}} }}, key: 'cti[0].address', table: {link} }};
+              for (const kind of {chosen}) {{
+                const select = address_fields(setting, address_of(setting.table))[0].querySelector('select');
+                select.value = kind;
+                for (const name of ['input', 'change']) select.dispatchEvent(new Event(name));
+              }}
+              return setting.table.standby_monitors ?? false;
+            }})"
+        );
+        assert_eq!(browser.is(&script).await, expected, "{link} {chosen}");
+    }
 }
 
 pub async fn a_draft_is_rebased_on_the_changes_of_others(browser: &Browser) {

@@ -1,14 +1,17 @@
 //! One HTTP request to a node's admin listener.
 
 use std::fs::File;
-use std::io::{BufRead, BufReader, ErrorKind};
+use std::io::{self, BufRead, BufReader, ErrorKind, Write};
 use std::path::PathBuf;
+use std::sync::mpsc;
 use std::time::Duration;
 
 use clap::Args;
-use lyncpin_admin::OPERATOR_HEADER;
+use lyncpin_admin::{NodeView, OPERATOR_HEADER};
+use lyncpin_node::countdown::Countdown;
 use lyncpin_node::transport::is_about_certificate;
 use lyncpin_proto::config::{Problem, SecretError, SecretSource, load, pem};
+use lyncpin_proto::text::plural::counted;
 use lyncpin_site::accounts::routes::sign_in::SignedInView;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::{Value, json};
@@ -21,8 +24,9 @@ use crate::cli::installed::configs;
 use crate::cli::password;
 
 const DEFAULT: &str = "http://127.0.0.1:8480";
-/// Time-out of a request. A drain waits for the phone system, and a new voter may need a whole snapshot.
+/// Time-out of a request. A new voter may need a whole snapshot.
 const TIMEOUT: Duration = Duration::from_secs(180);
+const PROGRESS_INTERVAL: Duration = Duration::from_secs(2);
 const UPLOAD_TIMEOUT: Duration = Duration::from_secs(1_800);
 const ANSWER_BYTES_MAX: u64 = 2 * 1024 * 1024 * 1024;
 
@@ -200,6 +204,32 @@ impl Call {
             Some(token) => request.header("authorization", format!("Bearer {token}")),
             None => request,
         }
+    }
+
+    /// Sends a drain or a switchover, and shows its progress on standard error. The time-out begins again whenever
+    /// further sessions have moved.
+    pub fn move_users(&self, path: &str) -> Result<Value, Failed> {
+        let request = self.post(path).config().timeout_global(None).build();
+        let (sender, response) = mpsc::sync_channel(1);
+        // Err: the command has given up.
+        std::thread::spawn(move || drop(sender.send(request.send_empty())));
+        let mut countdown = Countdown::begin();
+        while countdown.stalled_for() < TIMEOUT {
+            if let Ok(sent) = response.recv_timeout(PROGRESS_INTERVAL) {
+                return self.value(&mut sent.map_err(|error| self.unreachable(&error))?);
+            }
+            if let Ok(NodeView { name, service: Some(service), .. }) = self.get("/api/v1/node").and_then(super::read) {
+                countdown.observe(service.sessions);
+                // Err: the move does not depend on its display.
+                let _ = writeln!(
+                    io::stderr(),
+                    "{} has {} left",
+                    super::printable(&name),
+                    counted(service.sessions, "session")
+                );
+            }
+        }
+        Err(Failed::Reason(format!("the node at {} makes no progress; see `lyncpin ctl status`", self.base)))
     }
 
     /// Sends a file or a pipe without holding it in memory. The node can refuse before the first byte.

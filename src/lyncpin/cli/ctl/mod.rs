@@ -210,9 +210,9 @@ impl Ctl {
             }
             What::Trace(trace) => trace.run(&call, self.json, out)?,
             What::History(history) => history.run(&call, self.json, out)?,
-            What::Drain => self.act(&call, Method::Post, "/api/v1/drain", out)?,
+            What::Drain => self.done(&read(call.move_users("/api/v1/drain")?)?, out)?,
             What::Undrain => self.act(&call, Method::Delete, "/api/v1/drain", out)?,
-            What::Switchover => self.act(&call, Method::Post, "/api/v1/switchover", out)?,
+            What::Switchover => self.done(&read(call.move_users("/api/v1/switchover")?)?, out)?,
             What::Rehearse => rehearse::run(&call, self.json, out)?,
             What::TestMail => self.act(&call, Method::Post, "/api/v1/mail/test", out)?,
             What::Reload => self.act(&call, Method::Post, "/api/v1/reload", out)?,

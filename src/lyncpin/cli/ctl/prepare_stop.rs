@@ -164,7 +164,7 @@ impl Machine {
         if !self.has_users(&self.check()?.unwrap_or_default()) {
             return self.confirm(Done::default());
         }
-        let done: Done = read(self.call.send(Method::Post, "/api/v1/drain", &[])?)?;
+        let done: Done = read(self.call.move_users("/api/v1/drain")?)?;
         if done.stayed > 0 {
             return Err(Failed::Reason(done.done));
         }

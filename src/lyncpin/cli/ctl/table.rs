@@ -98,6 +98,12 @@ pub fn status(out: &mut impl Write, node: &NodeView, cluster: Option<&ClusterVie
         writeln!(out, "{}", takeover(last))?;
     }
     let answering = || cluster.nodes.iter().filter_map(|node| node.says.as_ref());
+    for node in answering() {
+        let count = node.service.as_ref().map_or(0, |service| service.refused_phones.unmonitored);
+        if count > 0 {
+            writeln!(out, "Not monitored at {}: {}.", node.name, counted(count, "phone"))?;
+        }
+    }
     answering().try_for_each(|node| presence(out, node))?;
     answering().try_for_each(|node| teams(out, node))?;
     answering().try_for_each(|node| trunk(out, node))?;

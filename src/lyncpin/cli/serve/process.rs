@@ -153,6 +153,7 @@ impl Process {
         if let End::NewSettings(_) = end {
             tokio::select! {
                 () = gateway.hand_over_users() => {}
+                never = notify::while_users_move(|| gateway.node().routes.sessions_count()) => match never {},
                 () = notify::while_healthy(async || true) => {}
             }
         }
@@ -170,8 +171,10 @@ impl Process {
         }
         notify::stopping();
         info!(sessions = gateway.node().routes.sessions_count(), "stopping");
+        let node = gateway.node().clone();
         tokio::select! {
             () = gateway.stop() => {}
+            never = notify::while_users_move(|| node.routes.sessions_count()) => match never {},
             () = self.signals.interrupt() => {
                 warn!("interrupted while users were handed over: the other node takes the rest over");
                 end_at_once()

@@ -10,7 +10,7 @@ use lyncpin_admin::{
     AdminCommand, Backend, ClusterView, Done, DrainEndedView, DrainedView, NotDone, Refusal, SeenNode, ServiceView,
 };
 use lyncpin_node::actor::failover::handover;
-use lyncpin_node::actor::failover::switchover::{self, HandedOver};
+use lyncpin_node::actor::failover::switchover::{HandedOver, Obstacle, Switchover};
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::actor::tasks::has_panicked;
 use lyncpin_node::runtime::spawn_task;
@@ -129,8 +129,12 @@ impl NodeBackend {
             AdminCommand::Switchover => {
                 let pair = self.pair()?;
                 let successor = self.successor_or_move_calls(pair).await?;
-                let all = self.hand_over(pair, &successor, || true).await;
-                Ok(summary(format!("switched over to {successor}"), all))
+                let (all, obstacle) = self.hand_over(pair, &successor, || true).await;
+                let done = match obstacle {
+                    Some(obstacle) => format!("{successor} has not taken all users: {obstacle}"),
+                    None => format!("switched over to {successor}"),
+                };
+                Ok(summary(done, all))
             }
             _ => {
                 takes_users(&self.node, true);
@@ -195,27 +199,33 @@ impl NodeBackend {
 
     /// Moves the leadership to this other node, then every session. The other node takes each session by a commit, which
     /// is shorter at the leader.
-    async fn hand_over(&self, pair: &ClusterNode, successor: &str, is_wanted: impl Fn() -> bool) -> HandedOver {
+    async fn hand_over(
+        &self,
+        pair: &ClusterNode,
+        successor: &str,
+        is_wanted: impl Fn() -> bool,
+    ) -> (HandedOver, Option<Obstacle>) {
         // Only sessions that run can be handed over.
         drop(self.node.takeovers.in_progress.lock().await);
-        let mut all = HandedOver::default();
         pair.transfer_leadership_to(successor).await;
         // After a failed transfer there is no leader until the next election. No session is stopped before, because the
         // successor could not take it. Err: there is still no leader, and sessions that are not taken stay.
         let _ = self.node.records.store().catch_up().await;
+        let mut switchover = Switchover::new(&self.node, successor);
         for _ in 0..ROUNDS_MAX {
-            let round = switchover::hand_over(&self.node, successor, &is_wanted).await;
-            all.moved += round.moved;
-            all.stayed = round.stayed;
-            all.pause_max = all.pause_max.max(round.pause_max);
-            if self.node.routes.sessions_count() == 0 || !is_wanted() {
+            switchover.move_when_followed(&is_wanted).await;
+            if self.node.routes.sessions_count() == 0 || switchover.obstacle().is_some() || !is_wanted() {
                 break;
             }
-            if round.stayed > 0 {
-                // A successor that briefly had no quorum accepts them in the next round.
-                tokio::time::sleep(ROUND_INTERVAL).await;
-            }
+            // A successor that briefly had no quorum accepts the others in the next round.
+            tokio::time::sleep(ROUND_INTERVAL).await;
         }
+        let obstacle = switchover.obstacle();
+        if self.drain_state.is_stopping() && matches!(obstacle, Some(Obstacle::Stalled | Obstacle::Refused)) {
+            // A takeover would serve them no better.
+            switchover.move_at_once(|| self.node.routes.ids(), &is_wanted).await;
+        }
+        let mut all = switchover.finish().await;
         if let Some(trunk) = &self.features.trunk
             && is_wanted()
         {
@@ -226,7 +236,7 @@ impl NodeBackend {
             pair.transfer_leadership_to(successor).await;
         }
         all.record(&self.node, self.name.clone(), successor);
-        all
+        (all, obstacle)
     }
 
     /// `is_wanted`: false if the drain was cancelled meanwhile.
@@ -253,15 +263,16 @@ impl NodeBackend {
             return Err(NotDone::refused(Unfinished::AddressStays { successor }));
         }
         node.is_draining.store(true, Ordering::Relaxed);
-        let all = self.hand_over(pair, &successor, &is_wanted).await;
+        let (all, obstacle) = self.hand_over(pair, &successor, &is_wanted).await;
         if !is_wanted() {
             return taken_back(all.moved);
         }
         // Only now, because a load balancer closes the connections of a node that fails its health check.
         node.is_red.store(true, Ordering::Relaxed);
         if all.stayed > 0 {
+            let cause = obstacle.map(|obstacle| format!(". {successor} is not ready: {obstacle}")).unwrap_or_default();
             return Ok(summary(
-                format!("{name} must not be stopped yet: sessions or calls that it still has: {}", all.stayed),
+                format!("{name} must not be stopped yet: sessions or calls that it still has: {}{cause}", all.stayed),
                 all,
             ));
         }

@@ -31,7 +31,11 @@ impl NodeBackend {
             link: phone.link.clone(),
             problem: phone.problem(),
         });
-        RefusedPhonesView { count: all.len(), named: named.collect() }
+        RefusedPhonesView {
+            count: all.len(),
+            named: named.collect(),
+            unmonitored: self.node.links.unmonitored_phones(),
+        }
     }
 
     pub(super) fn listed_sessions(

@@ -1,5 +1,5 @@
 //! Moves the sessions of a phone system that this node has lost to a node that reaches it.
-//! [`machine::handover`](lyncpin_proto::machine::handover) decides, and the [`switchover`] moves them.
+//! [`machine::handover`](lyncpin_proto::machine::handover) decides, and a [`Switchover`] moves them.
 
 use std::convert::Infallible;
 use std::sync::Arc;
@@ -11,9 +11,11 @@ use tokio::sync::Notify;
 use tokio::time::sleep;
 use tracing::warn;
 
-use super::{reports, switchover};
+use super::reports;
+use super::switchover::Switchover;
 use crate::actor::node::Node;
 use crate::actor::node::link_status::LinkCheck;
+use crate::actor::tasks;
 use crate::runtime::polls;
 
 /// Interval between two checks of the links, and between two requests for reports.
@@ -81,11 +83,17 @@ async fn hand_over(node: &Arc<Node>, system: &System) {
     );
     join_all(node.links.of_system(system).map(|link| link.check(LinkCheck::CloseIfSilent))).await;
     let is_wanted = || successor_now().as_ref() == Some(&successor);
-    let all = switchover::hand_over_some(node, &successor, sessions, is_wanted).await;
-    if all.moved > 0 {
-        all.record(node, peers.own_name(), &successor);
-    }
-    if all.stayed > 0 {
+    let mut switchover = Switchover::new(node, &successor);
+    let are_all_accepted = switchover.move_at_once(sessions, &is_wanted).await;
+    let (node, from) = (node.clone(), peers.own_name());
+    // The result waits for the monitors. The sessions of another phone system must not.
+    tasks::spawn("result of a handover", async move {
+        let all = switchover.finish().await;
+        if all.moved > 0 {
+            all.record(&node, from, &successor);
+        }
+    });
+    if !are_all_accepted {
         sleep(RETRY_DELAY).await;
     }
 }

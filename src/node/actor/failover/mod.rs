@@ -1,7 +1,9 @@
 //! Moves sessions to another node, after a failure or as planned.
 
+pub(crate) mod following;
 pub mod handover;
 pub(super) mod kept_flows;
+mod offers;
 pub(crate) mod reports;
 mod standby;
 pub mod successor;

@@ -5,44 +5,37 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use lyncpin_proto::id::SessionId;
-use lyncpin_proto::machine::session::Session;
-use tokio::sync::mpsc;
+use tokio::time::{Instant, timeout_at};
 use tracing::info;
 
-use super::summaries::Outline;
-use crate::actor::messages::Prepare;
+use super::following::SessionPhone;
 use crate::actor::node::Node;
 use crate::actor::node::call_service::Family;
 use crate::actor::router::relay::{Offer, Taking};
 use crate::actor::{record, router};
-use crate::store::part_of;
 
-/// The switchover waits this long for a slow phone system. Monitors that it grants later are still used.
-const PREPARE_TIMEOUT: Duration = Duration::from_millis(500);
+/// A node before 0.7.0 moves its sessions after the answer, or after two seconds without one.
+const PREPARE_TIMEOUT: Duration = Duration::from_millis(1_800);
 
 pub(super) fn has_room(node: &Node) -> bool {
     !node.is_draining() && node.may_act() && !node.is_full()
 }
 
-/// Starts the monitors of sessions that the other node still serves. Returns when the phone systems have answered.
+/// Follows the phones of sessions that a node before 0.7.0 still serves. Returns when the phone systems have answered.
 pub async fn prepare(node: &Node, sessions: Vec<SessionId>) -> Taking {
     if !has_room(node) {
         return Taking::NotNow;
     }
-    let (pending, mut answered) = mpsc::channel(1);
-    for session in sessions {
-        let record = node.records.store().read(&record::key(&session));
-        let outline = record.and_then(|record| part_of::<Session, Outline>(&record).ok());
-        let Some(Outline { link, appearance, .. }) = outline.filter(Outline::needs_monitor) else { continue };
-        let link = node.links.instead_of(&link, appearance.system.as_deref()).or_else(|| node.links.by_name(&link));
-        if let Some(link) = link.and_then(|entry| entry.mail()) {
-            let device = node.rules.load().device_id(&appearance);
-            // Err: the link's mailbox is full, and the session starts its own monitor.
-            let _ = link.prepare.try_send(Prepare { session, device, pending: pending.clone() });
+    let mut pending = Vec::new();
+    for session in &sessions {
+        if let Ok(phone) = SessionPhone::find(node, session) {
+            pending.extend(phone.prepare(session));
         }
     }
-    drop(pending);
-    let _ = tokio::time::timeout(PREPARE_TIMEOUT, answered.recv()).await;
+    let deadline = Instant::now() + PREPARE_TIMEOUT;
+    for mut settled in pending {
+        let _ = timeout_at(deadline, settled.recv()).await;
+    }
     Taking::Taken
 }
 

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 
-use lyncpin_proto::csta::LocalState;
+use lyncpin_proto::csta::{Failure, LocalState};
 use lyncpin_proto::id::SessionId;
 use lyncpin_proto::machine::call::Calls;
 use lyncpin_proto::machine::directory::Appearance;
@@ -23,6 +23,8 @@ use crate::store::{Body, Record, Unreadable, part_of};
 pub(super) struct Outline {
     pub link: String,
     pub appearance: Appearance,
+    #[serde(default)]
+    pub monitor_refusal: Option<Box<Failure>>,
     monitors: Vec<IgnoredAny>,
     calls: Calls,
     natives: BTreeMap<String, String>,

@@ -1,80 +1,62 @@
-//! Moves sessions, or the calls of the trunk, to another node in groups, as planned.
+//! Moves sessions to another node as planned. A session moves only when that node follows its phone, so the phone
+//! system sets the pace, and no call is hidden.
 //!
 //! ```text
-//! this node   serves ─────────────────────▶ stops ─▶ offers a group ─────────────▶ relays what was queued
-//! successor   starts the monitors (Prepare)          takes it with one entry ─▶ serves
+//! this node   serves ───────────────────────────▶ stops ─▶ offers a group ───────▶ relays what was queued
+//! successor   starts a monitor, takes a snapshot           takes it with one entry ─▶ serves
 //! ```
 //!
-//! Each session stops between two of its inputs. Its messages are queued until the [`successor`](super::successor) has
-//! taken it, so clients and PBX notice only a pause.
+//! | the phone | its session |
+//! |---|---|
+//! | is followed by the successor | moves |
+//! | is not followed by this node either | moves, because it has nothing to lose |
+//! | is refused there, as a second monitor or at a contact centre | gives up its monitor first, a few phones at a time |
+//! | is still pending when the move has stalled | stays, unless this node stops |
+//!
+//! If a session moves before its phone is followed, its reported pause lasts until then.
 
-use std::pin::pin;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures_util::future::join_all;
-use futures_util::{StreamExt, stream};
+use futures_util::stream;
 use lyncpin_proto::id::SessionId;
-use lyncpin_proto::machine::input::FlowId;
-use tokio::sync::{mpsc, oneshot};
-use tokio::time::Instant;
+use tokio::sync::mpsc;
+use tokio::time::{Instant, sleep};
 use tracing::{info, warn};
 
-use crate::actor::failover::kept_flows::KeptFlow;
-use crate::actor::failover::takeover;
-use crate::actor::messages::StopOutcome;
+use super::following::{self, Answer, Following, Question, SessionPhone};
+use super::offers::{IN_FLIGHT_MAX, Offers, Paused};
 use crate::actor::node::Node;
 use crate::actor::node::call_service::Family;
 use crate::actor::node::last_takeover::Takeover;
-use crate::actor::router::relay::{self, Offer, PeerMessage, RelayError, Taking, send_to_successor};
-use crate::actor::{record, router};
+use crate::actor::router::relay::{PeerMessage, send_to_successor};
 
-/// Sessions that move at the same time. With more, each waits longer for the others to start; with fewer, the switchover
-/// takes longer.
-const IN_FLIGHT_MAX: usize = 32;
-/// Attempts to stop a session that waits for its PBX. After that it moves anyway: its record contains the
-/// pending services.
-const STOP_ATTEMPTS: u32 = 100;
-const RETRY_DELAY: Duration = Duration::from_millis(20);
-/// Time-out until this node's own copy of the records shows the new owner.
-const NEW_OWNER_TIMEOUT: Duration = Duration::from_secs(2);
-
-/// Marks a session as switching over until this is dropped.
-struct SwitchingOver<'a> {
-    node: &'a Arc<Node>,
-    id: &'a SessionId,
-    /// Set when the caller handles the result. If it is not set, for example after a panic, the session starts
-    /// here again if this node still owns it.
-    is_handled: bool,
-}
-
-impl<'a> SwitchingOver<'a> {
-    fn begin(node: &'a Arc<Node>, id: &'a SessionId) -> Self {
-        node.routes_of(id).switches_over(id, true);
-        Self { node, id, is_handled: false }
-    }
-
-    fn ends(mut self) {
-        self.is_handled = true;
-    }
-}
-
-impl Drop for SwitchingOver<'_> {
-    fn drop(&mut self) {
-        self.node.routes_of(self.id).switches_over(self.id, false);
-        router::moved(self.node, self.id);
-        if !self.is_handled {
-            takeover::take_over_soon(self.node);
-        }
-    }
-}
+/// A move has stalled if the successor has followed no further phone for this long.
+pub(super) const STALLED_AFTER: Duration = Duration::from_secs(15);
+/// Phones that the successor prepares at a time.
+const WINDOW: usize = 64;
+/// After this time, a phone no longer holds the next ones back. Some phone systems never answer for an unknown phone.
+const OVERDUE_AFTER: Duration = Duration::from_secs(2);
+/// The most phones in one question, including the overdue ones.
+const ASKED_MAX: usize = 1_024;
+/// Phones that are without a monitor at a time, if only one node can have it.
+const UNMONITORED_MAX: usize = 16;
+/// If the successor has been refused this many working phones, and granted none, its account lacks the rights.
+const LOST_MAX: usize = 16;
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
+/// Pause after a question that has brought nothing.
+const RETRY_DELAY: Duration = Duration::from_millis(100);
+/// A successor before 0.7.0 gets groups of this size while it needs longer than [`OLDER_QUICK`] to prepare one.
+const OLDER_GROUP: usize = 8;
+const OLDER_QUICK: Duration = Duration::from_millis(20);
 
 /// The result for all sessions.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct HandedOver {
     pub moved: usize,
     pub stayed: usize,
-    /// The longest time that a session was without service.
+    /// The longest time that a session was without service, or its phone without a monitor.
     pub pause_max: Duration,
 }
 
@@ -91,192 +73,322 @@ impl HandedOver {
 }
 
 /// Moves every session of this node to another one while `is_wanted` returns true. Returns when each has moved
-/// or was refused.
+/// or must stay.
 pub async fn hand_over(node: &Arc<Node>, successor: &str, is_wanted: impl Fn() -> bool) -> HandedOver {
-    hand_over_some(node, successor, || node.routes.ids(), is_wanted).await
+    let mut switchover = Switchover::new(node, successor);
+    switchover.move_when_followed(&is_wanted).await;
+    switchover.finish().await
 }
 
-/// Moves some sessions or calls like [`hand_over`]: those that `select` returns when an earlier switchover has ended.
-pub async fn hand_over_some(
-    node: &Arc<Node>,
-    successor: &str,
-    select: impl FnOnce() -> Vec<SessionId>,
-    is_wanted: impl Fn() -> bool,
-) -> HandedOver {
+/// Moves every call of the trunk to another node. Calls need no monitor.
+pub async fn hand_over_calls(node: &Arc<Node>, successor: &str) {
     let _only_one = node.routes.switchover.lock().await;
-    let (started_at, mut sessions) = (Instant::now(), select());
-    // So that the simulator can repeat a run.
-    sessions.sort_unstable();
-    let family = sessions.first().map_or(Family::Sessions, Family::of);
-    let (offers, offered) = mpsc::channel(IN_FLIGHT_MAX);
-    let (all, ()) = tokio::join!(
-        switch_over_all(node, successor, family, sessions, offers, &is_wanted),
-        offer_in_groups(node, successor, family, offered)
-    );
-    if all != HandedOver::default() && family == Family::Sessions {
-        let (moved, stayed, ms) = (all.moved, all.stayed, all.pause_max.as_millis());
-        info!(
-            heir = successor,
-            moved,
-            stayed,
-            pause_max_ms = ms,
-            took_ms = started_at.elapsed().as_millis(),
-            "sessions handed over"
+    let calls = BTreeSet::from_iter(node.call_routes.ids());
+    Offers::new(node, successor, Family::Calls).give(stream::iter(calls), &|| true).await;
+}
+
+/// Why the remaining sessions cannot move without hiding calls.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum Obstacle {
+    #[error("it does not answer")]
+    NoAnswer,
+    #[error("it takes no users")]
+    NoRoom,
+    #[error("it cannot monitor their phones; check its CTI links")]
+    Stalled,
+    #[error("the phone system refuses its monitors; check the rights of its CTI account")]
+    Refused,
+}
+
+/// One planned move of sessions, which may take several rounds.
+pub struct Switchover {
+    node: Arc<Node>,
+    successor: String,
+    offers: Arc<Offers>,
+    started_at: Instant,
+    progress_at: Instant,
+    /// The smallest backlog of the successor's own phones since it has last followed one of this move.
+    backlog_min: usize,
+    /// Sessions that have moved, and whose phones the successor does not follow yet.
+    unfollowed: Vec<Paused>,
+    has_followed_any: bool,
+    /// Sessions whose phones were refused after their move, too.
+    lost: usize,
+    obstacle: Option<Obstacle>,
+}
+
+/// The sessions of a round that have not been passed on. In order, so that the simulator can repeat a run.
+struct Remaining {
+    unasked: BTreeSet<SessionId>,
+    /// With the time of the first question.
+    asked: BTreeMap<SessionId, Instant>,
+}
+
+impl Remaining {
+    /// Fills the window, and returns the sessions of the next question.
+    fn next_question(&mut self) -> Vec<SessionId> {
+        let awaited = self.asked.values().filter(|asked_at| asked_at.elapsed() < OVERDUE_AFTER).count();
+        for _ in 0..(WINDOW - awaited).min(ASKED_MAX - self.asked.len()) {
+            let Some(session) = self.unasked.pop_first() else { break };
+            self.asked.insert(session, Instant::now());
+        }
+        self.asked.keys().cloned().collect()
+    }
+
+    /// False: the session was passed on before.
+    fn remove(&mut self, session: &SessionId) -> bool {
+        self.asked.remove(session).is_some() || self.unasked.remove(session)
+    }
+
+    fn count(&self) -> usize {
+        self.asked.len() + self.unasked.len()
+    }
+}
+
+impl Switchover {
+    pub fn new(node: &Arc<Node>, successor: &str) -> Self {
+        Self {
+            node: node.clone(),
+            successor: successor.to_owned(),
+            offers: Arc::new(Offers::new(node, successor, Family::Sessions)),
+            started_at: Instant::now(),
+            progress_at: Instant::now(),
+            backlog_min: usize::MAX,
+            unfollowed: Vec::new(),
+            has_followed_any: false,
+            lost: 0,
+            obstacle: None,
+        }
+    }
+
+    /// Why the last round has left sessions here without offering them.
+    pub fn obstacle(&self) -> Option<Obstacle> {
+        self.obstacle
+    }
+
+    /// One round over all sessions of this node, by the rules above.
+    pub async fn move_when_followed(&mut self, is_wanted: &impl Fn() -> bool) {
+        let (node, offers) = (self.node.clone(), self.offers.clone());
+        let _only_one = node.routes.switchover.lock().await;
+        self.note_progress();
+        let mut remaining = Remaining { unasked: node.routes.ids().into_iter().collect(), asked: BTreeMap::new() };
+        let (ready, mut to_offer) = mpsc::channel(WINDOW);
+        let (chosen, _) = tokio::join!(
+            self.choose(&mut remaining, ready, is_wanted),
+            offers.give(stream::poll_fn(move |cx| to_offer.poll_recv(cx)), is_wanted)
         );
-    }
-    all
-}
-
-/// A session that has stopped, its client's flow, and the receiver of the successor's answer.
-type Offered = (Offer, FlowId, oneshot::Sender<Result<Taking, OfferError>>);
-
-/// Why the successor has not confirmed an offer. The session's record shows which node owns it.
-#[derive(Debug, thiserror::Error)]
-enum OfferError {
-    #[error("it answered {0:?}")]
-    NotTaken(Taking),
-    #[error(transparent)]
-    Relay(#[from] RelayError),
-    /// The switchover was dropped.
-    #[error(transparent)]
-    Cancelled(#[from] oneshot::error::RecvError),
-}
-
-/// Offers the sessions that have stopped. Those that stop meanwhile form the next group.
-async fn offer_in_groups(node: &Arc<Node>, successor: &str, family: Family, mut offered: mpsc::Receiver<Offered>) {
-    // Calls are offered singly, as every version with a trunk expects them.
-    let (mut group, mut has_groups) = (Vec::new(), family == Family::Sessions);
-    while offered.recv_many(&mut group, IN_FLIGHT_MAX).await > 0 {
-        let (offers, flows, callers): (Vec<Offer>, Vec<FlowId>, Vec<_>) = group.drain(..).collect();
-        let mut answers = Vec::new();
-        if has_groups {
-            match offer_all(node, successor, &offers, flows).await {
-                Ok(taking) => answers = offers.iter().map(|_| Ok(taking)).collect(),
-                // An older version. If the group was taken nevertheless, the offers below are refused.
-                Err(_) => has_groups = false,
-            }
-        }
-        if !has_groups {
-            let one =
-                |Offer { session, version }| send_to_successor(node, successor, PeerMessage::Take { session, version });
-            answers = join_all(offers.into_iter().map(one)).await;
-        }
-        for (caller, answer) in callers.into_iter().zip(answers) {
-            // Err: the switchover was dropped.
-            let _ = caller.send(answer.map_err(OfferError::Relay));
+        self.obstacle = chosen.err();
+        if let Some(reason) = self.obstacle {
+            warn!(heir = self.successor, stayed = remaining.count(), %reason, "the other node is not ready for some sessions");
         }
     }
-}
 
-async fn offer_all(
-    node: &Arc<Node>,
-    successor: &str,
-    offers: &[Offer],
-    flows: Vec<FlowId>,
-) -> Result<Taking, RelayError> {
-    let kept = offers.iter().zip(flows).filter_map(|(offer, flow)| KeptFlow::of(node, &offer.session, flow, successor));
-    let kept = serde_json::to_vec(&Vec::from_iter(kept)).map_err(|_| RelayError::Encode)?;
-    let message = PeerMessage::TakeAll { offers: offers.to_vec() }.with(&kept);
-    relay::send(node, successor, message.ok_or(RelayError::Encode)?).await
-}
-
-async fn switch_over_all(
-    node: &Arc<Node>,
-    successor: &str,
-    family: Family,
-    sessions: Vec<SessionId>,
-    offers: mpsc::Sender<Offered>,
-    is_wanted: &impl Fn() -> bool,
-) -> HandedOver {
-    let prepare = |sessions: Vec<SessionId>| async move {
-        if family == Family::Sessions && is_wanted() {
-            // Err: an older version, whose sessions start their own monitors.
-            let _ = send_to_successor(node, successor, PeerMessage::Prepare { sessions: sessions.clone() }).await;
-        }
-        stream::iter(sessions)
-    };
-    let prepared = stream::iter(sessions).chunks(IN_FLIGHT_MAX).map(prepare).buffered(2).flatten();
-    let offers = &offers;
-    let giving =
-        |id| async move { if is_wanted() { switch_over_one(node, &id, offers, is_wanted).await } else { None } };
-    let mut giving = pin!(prepared.map(giving).buffer_unordered(IN_FLIGHT_MAX));
-    let mut all = HandedOver::default();
-    while let Some(given) = giving.next().await {
-        match given {
-            Some(Ok(delay)) => {
-                all.moved += 1;
-                all.pause_max = all.pause_max.max(delay);
-            }
-            Some(Err(error)) => {
-                all.stayed += 1;
-                warn!(reason = %error, "the other node did not accept a session or call; it stays here");
-            }
-            // It has ended meanwhile, or the switchover was cancelled.
-            None => {}
-        }
+    /// Moves sessions that this node cannot serve any longer: those that `select` returns when an earlier switchover
+    /// has ended. False: the successor has not accepted all of them.
+    pub async fn move_at_once(
+        &mut self,
+        select: impl FnOnce() -> Vec<SessionId>,
+        is_wanted: &impl Fn() -> bool,
+    ) -> bool {
+        let _only_one = self.node.routes.switchover.lock().await;
+        let sessions = BTreeSet::from_iter(select());
+        let moved = self.offers.give(stream::iter(sessions), is_wanted).await;
+        self.unfollowed.extend(moved);
+        !self.offers.has_kept_any()
     }
-    all
-}
 
-/// Returns how long the session was without service. `None`: it has ended, or it stays because the switchover
-/// was cancelled.
-async fn switch_over_one(
-    node: &Arc<Node>,
-    id: &SessionId,
-    offers: &mpsc::Sender<Offered>,
-    is_wanted: impl Fn() -> bool,
-) -> Option<Result<Duration, OfferError>> {
-    let mut asks = 0;
-    let (switching_over, version, flow, stopped) = loop {
-        let entry = node.routes_of(id).session(id)?;
-        asks += 1;
-        // Begins before the session stops: messages that arrive from then on must be queued.
-        let switching_over = SwitchingOver::begin(node, id);
-        match entry.stop_for_switchover(asks > STOP_ATTEMPTS).await {
-            StopOutcome::At { version } => {
-                break (switching_over, version, entry.last_flows.received(), Instant::now());
-            }
-            StopOutcome::Busy => {
-                switching_over.ends();
-                if !is_wanted() {
-                    return None;
+    /// Waits for the phones of the moved sessions while there is progress, and returns the result of all rounds.
+    pub async fn finish(mut self) -> HandedOver {
+        let mut unfollowed = std::mem::take(&mut self.unfollowed);
+        self.await_phones(&mut unfollowed, Duration::MAX).await;
+        for paused in &unfollowed {
+            self.offers.note_pause(paused.since.elapsed());
+        }
+        let mut all = self.offers.result().await;
+        if self.obstacle.is_some() {
+            all.stayed = all.stayed.max(self.node.routes.sessions_count());
+        }
+        if all != HandedOver::default() {
+            info!(
+                heir = self.successor,
+                moved = all.moved,
+                stayed = all.stayed,
+                pause_max_ms = all.pause_max.as_millis(),
+                took_ms = self.started_at.elapsed().as_millis(),
+                "sessions handed over"
+            );
+        }
+        all
+    }
+
+    /// Passes each session on to `ready` when it may move.
+    async fn choose(
+        &mut self,
+        remaining: &mut Remaining,
+        ready: mpsc::Sender<SessionId>,
+        is_wanted: &impl Fn() -> bool,
+    ) -> Result<(), Obstacle> {
+        while remaining.count() > 0 && is_wanted() {
+            let count_before = remaining.count();
+            let question = Question { follow: remaining.next_question(), have_moved: false };
+            let states = match following::ask(&self.node, &self.successor, &question).await {
+                Ok(answer) => self.read(answer).ok_or(Obstacle::NoRoom)?,
+                Err(error) if error.is_unknown_request() => {
+                    self.choose_for_older_version(remaining, ready, is_wanted).await;
+                    return Ok(());
                 }
-                tokio::time::sleep(RETRY_DELAY).await;
+                Err(_) if self.is_stalled() || !self.node.is_member(&self.successor) => return Err(Obstacle::NoAnswer),
+                Err(_) => Vec::new(),
+            };
+            let mut refused = Vec::new();
+            for (session, there) in question.follow.into_iter().zip(states) {
+                if there == Following::Followed || !self.is_followed_here(&session).await {
+                    self.has_followed_any |= there == Following::Followed;
+                    remaining.remove(&session);
+                    // Err: never, the receiver outlives this function.
+                    let _ = ready.send(session).await;
+                } else if there == Following::Refused {
+                    refused.push(session);
+                }
             }
-            StopOutcome::Gone => {
-                switching_over.ends();
-                return None;
+            for some in refused.chunks(UNMONITORED_MAX) {
+                self.break_before_make(some, remaining, is_wanted).await?;
+            }
+            if remaining.count() < count_before {
+                self.note_progress();
+            } else if self.is_stalled() {
+                return Err(Obstacle::Stalled);
+            } else {
+                sleep(RETRY_DELAY).await;
             }
         }
-    };
-    let (caller, answer) = oneshot::channel();
-    // Err: the switchover was dropped, and `answer` reports that.
-    let _ = offers.send((Offer { session: id.clone(), version }, flow, caller)).await;
-    let taken = answer.await.unwrap_or_else(|error| Err(error.into()));
-    let delay = stopped.elapsed();
-    let is_gone = matches!(taken, Ok(Taking::Taken)) && is_owned_elsewhere(node, id).await;
-    if !is_gone {
-        // The other node may have taken the session although its answer was lost.
-        let _ = node.records.store().catch_up().await;
+        Ok(())
     }
-    switching_over.ends();
-    let counters = Family::of(id).switchover_counters();
-    if is_gone || node.records.owner_of(&record::key(id)) != Some(node.records.incarnation()) {
-        node.counters.count(counters, "given");
-        return Some(Ok(delay));
+
+    /// A version before 0.7.0 confirms no phone, and takes its snapshots after the move. But its answer waits for the
+    /// phone system, so one small group at a time keeps the queue there short.
+    async fn choose_for_older_version(
+        &self,
+        remaining: &mut Remaining,
+        ready: mpsc::Sender<SessionId>,
+        is_wanted: &impl Fn() -> bool,
+    ) {
+        let mut size = OLDER_GROUP;
+        while remaining.count() > 0 && is_wanted() {
+            let group = Vec::from_iter(remaining.asked.keys().chain(&remaining.unasked).take(size).cloned());
+            let asked_at = Instant::now();
+            // Err: version 0.1.0, whose sessions start their own monitors.
+            let _ =
+                send_to_successor(&self.node, &self.successor, PeerMessage::Prepare { sessions: group.clone() }).await;
+            size = if asked_at.elapsed() < OLDER_QUICK { IN_FLIGHT_MAX } else { OLDER_GROUP };
+            for session in group {
+                remaining.remove(&session);
+                // Err: never, the receiver outlives this function.
+                let _ = ready.send(session).await;
+            }
+        }
     }
-    node.counters.count(counters, "kept");
-    if Family::of(id) == Family::Sessions {
-        node.routes.write().router.keep_flow(id, flow);
+
+    /// Moves these sessions with all others of their phones, which frees the monitors. Then waits for the new ones.
+    async fn break_before_make(
+        &mut self,
+        sessions: &[SessionId],
+        remaining: &mut Remaining,
+        is_wanted: &impl Fn() -> bool,
+    ) -> Result<(), Obstacle> {
+        if self.lost >= LOST_MAX && !self.has_followed_any {
+            return Err(Obstacle::Refused);
+        }
+        let mut group = Vec::new();
+        for session in sessions {
+            group.push(session.clone());
+            if let Ok(phone) = SessionPhone::find(&self.node, session) {
+                group.extend(phone.release().await);
+            }
+        }
+        group.retain(|session| remaining.remove(session));
+        let mut moved = self.offers.give(stream::iter(group), is_wanted).await;
+        self.await_phones(&mut moved, OVERDUE_AFTER).await;
+        if moved.len() >= UNMONITORED_MAX {
+            // These are no exceptions: the phone system is that slow, or has no monitors left.
+            self.await_phones(&mut moved, Duration::MAX).await;
+        }
+        let is_stalled = moved.len() >= UNMONITORED_MAX;
+        self.unfollowed.append(&mut moved);
+        if is_stalled { Err(Obstacle::Stalled) } else { Ok(()) }
     }
-    router::start(node, id);
-    Some(Err(match taken {
-        Ok(taking) => OfferError::NotTaken(taking),
-        Err(error) => error,
-    }))
+
+    /// Removes each moved session when its phone is followed or refused, which ends its pause.
+    async fn await_phones(&mut self, moved: &mut Vec<Paused>, time_max: Duration) {
+        let started_at = Instant::now();
+        while !moved.is_empty() && started_at.elapsed() < time_max && self.node.is_member(&self.successor) {
+            let follow = moved.iter().take(WINDOW).map(|paused| paused.session.clone()).collect();
+            let question = Question { follow, have_moved: true };
+            let states = match following::ask(&self.node, &self.successor, &question).await {
+                Ok(answer) => self.read(answer).unwrap_or_default(),
+                Err(error) if error.is_unknown_request() => return moved.clear(),
+                Err(_) => Vec::new(),
+            };
+            let count_before = moved.len();
+            let answered = Vec::from_iter(moved.drain(..states.len().min(count_before)));
+            for (paused, state) in answered.into_iter().zip(states) {
+                match state {
+                    Following::Pending => moved.push(paused),
+                    Following::Refused => self.lost += 1,
+                    Following::Followed => {
+                        self.has_followed_any = true;
+                        self.offers.note_pause(paused.since.elapsed());
+                    }
+                }
+            }
+            if moved.len() < count_before {
+                self.note_progress();
+            } else if self.is_stalled() {
+                return;
+            } else {
+                sleep(POLL_INTERVAL).await;
+            }
+        }
+    }
+
+    async fn is_followed_here(&self, session: &SessionId) -> bool {
+        following::of_own(&self.node, session).await == Following::Followed
+    }
+
+    /// The successor serves its own users first, so a shrinking backlog there is progress, too.
+    fn read(&mut self, answer: Answer) -> Option<Vec<Following>> {
+        if (1..self.backlog_min).contains(&answer.unmonitored) {
+            self.backlog_min = answer.unmonitored;
+            self.progress_at = Instant::now();
+        }
+        answer.phones
+    }
+
+    fn note_progress(&mut self) {
+        self.backlog_min = usize::MAX;
+        self.progress_at = Instant::now();
+    }
+
+    fn is_stalled(&self) -> bool {
+        self.progress_at.elapsed() >= STALLED_AFTER
+    }
 }
 
-async fn is_owned_elsewhere(node: &Node, id: &SessionId) -> bool {
-    let (key, this_node) = (record::key(id), node.records.incarnation());
-    node.routes.until(NEW_OWNER_TIMEOUT, || node.records.owner_of(&key) != Some(this_node)).await
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn phones_that_are_never_answered_hold_the_others_back_only_until_they_are_overdue() {
+        let unasked = (0..2 * ASKED_MAX).map(|n| SessionId::new(format!("{n:05}"))).collect();
+        let mut remaining = Remaining { unasked, asked: BTreeMap::new() };
+        let first = remaining.next_question();
+        assert_eq!((first.len(), &remaining.next_question()), (WINDOW, &first));
+        assert!(remaining.remove(&first[0]) && !remaining.remove(&first[0]));
+        assert_eq!(remaining.next_question().len(), WINDOW);
+        for round in 2..20 {
+            tokio::time::advance(OVERDUE_AFTER).await;
+            assert_eq!(remaining.next_question().len(), ASKED_MAX.min(round * WINDOW));
+        }
+    }
 }

@@ -17,12 +17,14 @@ use tracing::{info, warn};
 
 use super::standby;
 use super::summaries::{Outline, SharedSummaries, Summaries, Summary};
+use super::switchover::STALLED_AFTER;
 use crate::actor::messages::{Lease, Phone, Purpose, SessionNotice};
 use crate::actor::node::Node;
 use crate::actor::node::call_service::{CallReader, CallStage};
 use crate::actor::node::last_takeover::Takeover;
 use crate::actor::node::takeovers::Lost;
 use crate::actor::{record, router};
+use crate::countdown::Countdown;
 use crate::runtime::{self, polls};
 use crate::store::peers::Peers;
 use crate::store::{Incarnation, Notice, Records, Watch, Watched};
@@ -41,6 +43,9 @@ const MANY: usize = 1_000;
 const PAGES_FIRST: Duration = Duration::from_millis(300);
 /// After this time a session counts as unable to start. The log already contains the reason.
 const START_TIMEOUT: Duration = Duration::from_secs(30);
+/// A takeover is recorded after this time, even if a link that keeps failing has never monitored all phones.
+const MONITORS_TIMEOUT: Duration = Duration::from_secs(1_800);
+const MONITORS_POLL: Duration = Duration::from_millis(20);
 /// Interval between two checks of the lease, unless it is certain to last until the next [`RARE_LEASE_CHECK`].
 const LEASE_CHECK_MS: u64 = 20;
 const RARE_LEASE_CHECK: Duration = Duration::from_millis(100);
@@ -193,9 +198,10 @@ fn is_unserved(node: &Node, id: &SessionId) -> bool {
     is_own(node, id) && !node.routes_of(id).is_served(id)
 }
 
-/// Records how long the users of a failed node were without service.
+/// Records how long the users of a failed node were without service, or their phones without a monitor.
 async fn record_when_served(node: &Node, peers: &dyn Peers, lost: Lost, unserved: Arc<[SessionId]>) {
     until_served(node, &unserved, START_TIMEOUT).await;
+    let monitored_at = until_monitored(node).await;
     node.record_takeover(Takeover {
         at: node.clock.now(),
         is_planned: false,
@@ -203,8 +209,24 @@ async fn record_when_served(node: &Node, peers: &dyn Peers, lost: Lost, unserved
         to: peers.own_name(),
         moved: lost.moved,
         stayed: 0,
-        gap: lost.last_contact.elapsed(),
+        gap: monitored_at.duration_since(lost.last_contact),
     });
+}
+
+/// Waits while the links catch up with their phones. Returns the last time at which one was not monitored.
+async fn until_monitored(node: &Node) -> Instant {
+    let (started_at, mut countdown) = (Instant::now(), Countdown::begin());
+    let mut unmonitored_at = started_at;
+    while countdown.stalled_for() < STALLED_AFTER && started_at.elapsed() < MONITORS_TIMEOUT {
+        // First, because a session that has just started has not asked its link yet.
+        tokio::time::sleep(MONITORS_POLL).await;
+        match node.links.unmonitored_phones() {
+            0 => break,
+            left => countdown.observe(left),
+        }
+        unmonitored_at = Instant::now();
+    }
+    unmonitored_at
 }
 
 /// Sessions and calls that this node owns and no actor serves, in the order in which they start.

@@ -13,8 +13,8 @@ use super::LinkActor;
 use super::connection::{Arrived, Connection, Ended, Opened};
 use super::phones::Occasion;
 use crate::actor::messages::{
-    AskCentre, Bind, Follow, FromLink, HasCalls, Hurry, Invoke, Lease, PHONE_TEST, Phone, Prepare, Purpose, Recovered,
-    Synchronise, Unbind,
+    AskCentre, Bind, Follow, FromLink, HasCalls, Hurry, Invoke, IsFollowed, Lease, PHONE_TEST, Phone, Prepare, Purpose,
+    Recovered, Release, Synchronise, Unbind,
 };
 use crate::actor::node::link_status::{AskStatus, DrainLink, LinkStatus, StartLink};
 use crate::actor::node::links::LinkMail;
@@ -169,6 +169,22 @@ impl Handler<Synchronise> for LinkActor {
             self.deliver(&request.session, FromLink::Settled { ask: request.ask, result: Err(LinkFailed::NotSent) });
         }
         self.after_step(ctx);
+    }
+}
+
+impl Handler<IsFollowed> for LinkActor {
+    type Result = bool;
+
+    fn handle(&mut self, IsFollowed { device }: IsFollowed, _: &mut Self::Context) -> bool {
+        self.phones.is_followed(&device)
+    }
+}
+
+impl Handler<Release> for LinkActor {
+    type Result = MessageResult<Release>;
+
+    fn handle(&mut self, Release { device }: Release, _: &mut Self::Context) -> Self::Result {
+        MessageResult(self.phones.release(&device))
     }
 }
 

@@ -73,6 +73,8 @@ impl LinkActor {
             follow: addr.clone().recipient(),
             synchronise: addr.clone().recipient(),
             hurry: addr.clone().recipient(),
+            is_followed: addr.clone().recipient(),
+            release: addr.clone().recipient(),
             has_standby_monitors,
         });
         entry.register(link_handle.clone());

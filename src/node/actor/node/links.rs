@@ -18,7 +18,8 @@ use parking_lot::Mutex;
 use super::link_status::{AskStatus, LinkCheck};
 use super::service_results::ServiceResults;
 use crate::actor::messages::{
-    AskCentre, Bind, Follow, HasCalls, Hurry, Invoke, Lease, Prepare, Recovered, Synchronise, Unbind,
+    AskCentre, Bind, Follow, HasCalls, Hurry, Invoke, IsFollowed, Lease, Prepare, Recovered, Release, Synchronise,
+    Unbind,
 };
 
 /// The addresses of a link actor. New after each restart of the actor.
@@ -39,6 +40,8 @@ pub(crate) struct TableMail {
     pub follow: Recipient<Follow>,
     pub synchronise: Recipient<Synchronise>,
     pub hurry: Recipient<Hurry>,
+    pub is_followed: Recipient<IsFollowed>,
+    pub release: Recipient<Release>,
     pub has_standby_monitors: bool,
 }
 
@@ -290,6 +293,23 @@ impl Links {
             }
             Some(_) => None,
         }
+    }
+
+    /// Chooses like [`Links::instead_of`], but always the same link for one phone. So a session finds the monitor that
+    /// was prepared for it.
+    pub(crate) fn replacement(&self, name: &str, phone: &Appearance) -> Option<&Arc<LinkEntry>> {
+        let any = self.instead_of(name, phone.system.as_deref())?;
+        let up = Vec::from_iter(self.iter().filter(|link| link.system == phone.system && link.is_up()));
+        if up.is_empty() {
+            return Some(any);
+        }
+        Some(up[phone.phone_hash() as usize % up.len()])
+    }
+
+    /// The phones whose users rely on this node, and whose calls it could not show now.
+    #[doc(hidden)]
+    pub fn unmonitored_phones(&self) -> usize {
+        self.iter().map(|link| link.unmonitored_phones.load(Ordering::Relaxed)).sum()
     }
 }
 

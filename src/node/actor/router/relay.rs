@@ -19,6 +19,7 @@ use crate::actor::node::flows::FlowHandle;
 use crate::actor::node::gates::PeerSendError;
 use crate::actor::router;
 use crate::actor::tasks;
+use crate::store::peers::is_unknown_request;
 
 /// How long the answer to a relayed sign-in is awaited. A node that cannot commit is fenced sooner.
 const SIGN_IN_TIMEOUT: Duration = Duration::from_secs(5);
@@ -38,7 +39,7 @@ pub enum PeerMessage {
     Take { session: SessionId, version: u64 },
     /// Offers several sessions, each like `Take`. Version 0.1.0 does not understand it.
     TakeAll { offers: Vec<Offer> },
-    /// These sessions are offered soon. Version 0.1.0 does not understand it.
+    /// These sessions are offered soon. Used only if one of the two nodes has a version before 0.7.0.
     Prepare { sessions: Vec<SessionId> },
     /// A session of the sender has signed in. The receiver ends an older session of the same endpoint.
     Supersede { endpoint: String, by: SessionId, began: Moment },
@@ -97,6 +98,13 @@ pub(crate) enum RelayError {
     /// Unsettled: the other node may have acted on the message.
     #[error(transparent)]
     MalformedReply(#[from] serde_json::Error),
+}
+
+impl RelayError {
+    /// Whether the other node's version does not know the message.
+    pub(crate) fn is_unknown_request(&self) -> bool {
+        matches!(self, Self::Send(error) if is_unknown_request(&error.to_string()))
+    }
 }
 
 /// A connection of this node has closed. Sessions here and at the other nodes check what they sent over it.

@@ -35,8 +35,7 @@ impl SessionActor {
     }
 
     fn leave_link(&mut self, ctx: &mut Context<Self>) {
-        let system = self.session.appearance.system.as_deref();
-        let Some(other) = self.node.links.instead_of(&self.session.link, system) else { return };
+        let Some(other) = self.node.links.replacement(&self.session.link, &self.session.appearance) else { return };
         info!(session = %self.session.id, was = %self.session.link, link = %other.name, "the session moves to another link of its phone system");
         if let Some(link) = &self.link {
             // Ignores the mailbox's bound: sent once per session.

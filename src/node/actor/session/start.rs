@@ -43,7 +43,7 @@ pub fn start(node: &Arc<Node>, id: &SessionId, starter: Starter) {
     let parked = starter.parked().clone();
     let (mut session, version, node) = (loaded.value, loaded.version, node.clone());
     session.begin_as_recorded();
-    if let Some(other) = node.links.instead_of(&session.link, session.appearance.system.as_deref()) {
+    if let Some(other) = node.links.replacement(&session.link, &session.appearance) {
         info!(session = %id, was = %session.link, link = %other.name, "the session moves to another link of its phone system");
         session.move_to(other.name.clone());
     }

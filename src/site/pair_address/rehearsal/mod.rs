@@ -42,6 +42,8 @@ const HOUR_MS: u64 = 3_600_000;
 const POLL_INTERVAL: Duration = Duration::from_secs(2);
 /// A rehearsal whose result could not be stored blocks the next one for this long.
 const LENGTH_MS_MAX: u64 = 5 * 60_000;
+/// A running rehearsal renews its record, because a slow phone system can make it last longer.
+const RENEWAL_INTERVAL: Duration = Duration::from_secs(60);
 /// Users may be without service meanwhile.
 const TEST_TIMEOUT: Duration = Duration::from_secs(3);
 const RETRY_DELAY: Duration = Duration::from_millis(50);
@@ -71,6 +73,7 @@ pub struct RehearsalView {
 #[serde(default)]
 struct Stored {
     began_at_ms: u64,
+    renewed_at_ms: u64,
     /// The node that has begun a rehearsal and not ended it.
     running_at: Option<Incarnation>,
     passed_at_ms: Option<u64>,
@@ -225,9 +228,20 @@ impl Rehearsal {
             }
             let next = self.next.lock().take();
             if let Some(roles) = next {
-                self.record(&roles.standby, self.conduct(&roles).await).await;
+                let result = tokio::select! {
+                    result = self.conduct(&roles) => result,
+                    never = self.renew() => match never {},
+                };
+                self.record(&roles.standby, result).await;
             }
             self.observe_clients().await;
+        }
+    }
+
+    async fn renew(&self) -> Infallible {
+        loop {
+            sleep(RENEWAL_INTERVAL).await;
+            self.change(|stored| Stored { renewed_at_ms: self.now_ms(), ..stored }).await;
         }
     }
 
@@ -366,7 +380,7 @@ impl Rehearsal {
 
     fn is_running(&self, stored: &Stored) -> bool {
         let node = stored.running_at.and_then(|incarnation| self.way_in.node.records.node_of(incarnation));
-        node.is_some() && self.now_ms().abs_diff(stored.began_at_ms) < LENGTH_MS_MAX
+        node.is_some() && self.now_ms().abs_diff(stored.began_at_ms.max(stored.renewed_at_ms)) < LENGTH_MS_MAX
     }
 
     fn now_ms(&self) -> u64 {

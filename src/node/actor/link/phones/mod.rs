@@ -299,6 +299,17 @@ impl Phones {
         Request { service, session: Some(session), ask: Some(ask), receipt }
     }
 
+    /// See [`messages::Release`].
+    pub fn release(&mut self, device: &str) -> Vec<SessionId> {
+        let Some(phone) = self.all.get_mut(device) else { return Vec::new() };
+        phone.is_released = true;
+        phone.subscribers.iter().map(|subscriber| subscriber.session.clone()).collect()
+    }
+
+    pub fn is_followed(&self, device: &str) -> bool {
+        self.all.get(device).is_some_and(|phone| phone.is_followed())
+    }
+
     pub fn has_subscription(&self, session: &SessionId) -> bool {
         self.by_session.contains_key(session)
     }

@@ -52,6 +52,8 @@ pub struct Phone {
     pub has_open_request: bool,
     /// A command waits for its monitor.
     pub is_hurried: bool,
+    /// The other node gets no monitor until this one has stopped.
+    pub is_released: bool,
     /// After a failure, only a session's own request starts a monitor before this time.
     pub retry_at: Option<Moment>,
     /// The values that the table has last published.
@@ -85,7 +87,7 @@ impl Phone {
         self.xref.is_some() && self.trust != Trust::Renewing
     }
 
-    fn is_followed(&self) -> bool {
+    pub fn is_followed(&self) -> bool {
         self.xref.is_some() && self.picture.validity(Part::Calls) != Validity::Unread
     }
 
@@ -100,7 +102,8 @@ impl Phone {
             return None;
         }
         if self.subscribers.is_empty() {
-            return self.xref.is_some().then_some((Priority::Stop, Step::Stop));
+            let priority = if self.is_released { Priority::Command } else { Priority::Stop };
+            return self.xref.is_some().then_some((priority, Step::Stop));
         }
         let mut priority = self.subscribers.iter().filter_map(Subscriber::priority).min();
         if self.is_hurried && is_asked {

@@ -1,0 +1,194 @@
+//! Whether a node follows the phones of some sessions, so that it could show their calls at once.
+//!
+//! A [`switchover`](super::switchover) asks its successor. No state outlasts a question, so each can be repeated.
+
+use std::convert::Infallible;
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use lyncpin_proto::id::SessionId;
+use lyncpin_proto::machine::session::Session;
+use serde::{Deserialize, Serialize};
+use tokio::sync::mpsc;
+use tokio::time::timeout;
+
+use super::summaries::Outline;
+use crate::actor::messages::{IsFollowed, Prepare, Release};
+use crate::actor::node::Node;
+use crate::actor::node::links::LinkEntry;
+use crate::actor::record;
+use crate::actor::router::relay::RelayError;
+use crate::store::part_of;
+
+/// Begins every question. A node before 0.7.0 answers it with an error.
+pub(crate) const BEGIN: &[u8] = b"{\"follow\":";
+/// An answer waits this long for the phone system.
+const ANSWER_DELAY_MAX: Duration = Duration::from_millis(500);
+
+/// A question to the successor.
+#[derive(Serialize, Deserialize)]
+pub(super) struct Question {
+    pub follow: Vec<SessionId>,
+    /// The sessions belong to the successor already, and request their monitors themselves.
+    pub have_moved: bool,
+}
+
+/// The successor's answer.
+#[derive(Serialize, Deserialize)]
+pub(super) struct Answer {
+    /// In the order of the question. `None`: the node is draining or full.
+    pub phones: Option<Vec<Following>>,
+    /// The phones of its own users that it must follow first.
+    pub unmonitored: usize,
+}
+
+/// The state of one session's phone at one node.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(super) enum Following {
+    /// The phone has a monitor and a snapshot, or the session needs none.
+    Followed,
+    /// The phone system has not answered, or the link is down.
+    Pending,
+    /// Waiting does not help. Before a move, the cause may be the other node's monitor.
+    Refused,
+}
+
+/// The phone of a session, at the link that the session uses at this node.
+pub(super) struct SessionPhone<'a> {
+    link: &'a LinkEntry,
+    device: String,
+    /// The phone system has refused the session's own request, and was not merely busy.
+    is_refused: bool,
+}
+
+impl<'a> SessionPhone<'a> {
+    /// `Err`: there is no link to ask, and this is the state.
+    pub fn find(node: &'a Node, session: &SessionId) -> Result<Self, Following> {
+        let record = node.records.store().read(&record::key(session));
+        let outline = record.and_then(|record| part_of::<Session, Outline>(&record).ok());
+        let outline = outline.filter(Outline::needs_monitor).ok_or(Following::Followed)?;
+        let other_link = node.links.replacement(&outline.link, &outline.appearance);
+        Ok(Self {
+            link: other_link.or(node.links.by_name(&outline.link)).ok_or(Following::Pending)?,
+            device: node.rules.load().device_id(&outline.appearance),
+            is_refused: outline.monitor_refusal.is_some_and(|failure| !failure.means_busy()),
+        })
+    }
+
+    /// Makes the link follow the phone. The channel closes when that has succeeded or failed. `None`: the link is down.
+    pub fn prepare(&self, session: &SessionId) -> Option<mpsc::Receiver<Infallible>> {
+        if !self.link.is_up() {
+            return None;
+        }
+        let (pending, settled) = mpsc::channel(1);
+        // Ignores the mailbox's bound, because the switchover has its own.
+        self.link.mail()?.prepare.do_send(Prepare { session: session.clone(), device: self.device.clone(), pending });
+        Some(settled)
+    }
+
+    pub async fn is_followed(&self) -> bool {
+        let Some(table) = self.link.table() else { return false };
+        table.is_followed.send(IsFollowed { device: self.device.clone() }).await.unwrap_or(false)
+    }
+
+    /// See [`Release`].
+    pub async fn release(&self) -> Vec<SessionId> {
+        let Some(table) = self.link.table() else { return Vec::new() };
+        table.release.send(Release { device: self.device.clone() }).await.unwrap_or_default()
+    }
+}
+
+pub(super) async fn ask(node: &Arc<Node>, successor: &str, question: &Question) -> Result<Answer, RelayError> {
+    let mut message = serde_json::to_vec(question).map_err(|_| RelayError::Encode)?;
+    message.push(b'\n');
+    Ok(serde_json::from_slice(&node.send_to_peer(successor, message).await?)?)
+}
+
+pub(crate) async fn answer(node: &Node, question: &[u8]) -> serde_json::Result<Vec<u8>> {
+    let Question { follow, have_moved } = serde_json::from_slice(question)?;
+    let phones = if have_moved {
+        Some(join_all(follow.iter().map(|session| of_own(node, session))).await)
+    } else if node.takes_no_more_users() {
+        None
+    } else {
+        Some(prepare(node, &follow).await)
+    };
+    serde_json::to_vec(&Answer { phones, unmonitored: node.links.unmonitored_phones() })
+}
+
+/// The state for a session of this node.
+pub(super) async fn of_own(node: &Node, session: &SessionId) -> Following {
+    let phone = match SessionPhone::find(node, session) {
+        Ok(phone) => phone,
+        Err(state) => return state,
+    };
+    if phone.is_followed().await {
+        Following::Followed
+    } else if phone.is_refused {
+        Following::Refused
+    } else {
+        Following::Pending
+    }
+}
+
+/// A phone that a link was asked to follow for a session of the other node.
+struct Preparation<'a> {
+    phone: SessionPhone<'a>,
+    settled: mpsc::Receiver<Infallible>,
+    reconnects: u64,
+}
+
+impl<'a> Preparation<'a> {
+    fn begin(node: &'a Node, session: &SessionId) -> Result<Self, Following> {
+        let phone = SessionPhone::find(node, session)?;
+        let reconnects = phone.link.reconnects();
+        let settled = phone.prepare(session).ok_or(Following::Pending)?;
+        Ok(Self { phone, settled, reconnects })
+    }
+
+    async fn state(self) -> Following {
+        let is_settled = self.settled.is_closed();
+        if self.phone.is_followed().await {
+            return Following::Followed;
+        }
+        // A lost link closes the channel, too.
+        let was_interrupted = !self.phone.link.is_up() || self.phone.link.reconnects() != self.reconnects;
+        if is_settled && !was_interrupted { Following::Refused } else { Following::Pending }
+    }
+}
+
+async fn prepare(node: &Node, sessions: &[SessionId]) -> Vec<Following> {
+    let mut preparations = Vec::from_iter(sessions.iter().map(|session| Preparation::begin(node, session)));
+    // A link works in order. An earlier phone that is still pending may never be answered, and must not slow the others.
+    let last = preparations.iter_mut().rev().find_map(|preparation| preparation.as_mut().ok());
+    if let Some(last) = last {
+        let _ = timeout(ANSWER_DELAY_MAX, last.settled.recv()).await;
+    }
+    let mut states = Vec::new();
+    for preparation in preparations {
+        states.push(async move {
+            match preparation {
+                Ok(preparation) => preparation.state().await,
+                Err(state) => state,
+            }
+        });
+    }
+    join_all(states).await
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::actor::router::relay::PeerMessage;
+    use crate::store::peers::is_unknown_request;
+
+    #[test]
+    fn an_older_version_reports_that_it_does_not_know_the_question() {
+        let question = Question { follow: vec![SessionId::new("1")], have_moved: false };
+        let message = serde_json::to_string(&question).unwrap() + "\n";
+        assert!(message.as_bytes().starts_with(BEGIN));
+        assert!(is_unknown_request(&PeerMessage::read(message.as_bytes()).unwrap_err()));
+    }
+}
