@@ -130,7 +130,11 @@ fn program() -> clap::Command {
         "ctl" => command.subcommand(PrepareStop::command()),
         _ => command,
     };
-    Cli::command().mut_subcommands(extend).subcommands([contacts::Contacts::command(), link::Link::command()])
+    Cli::command().mut_subcommands(extend).subcommands([
+        setup::CheckBackup::command(),
+        contacts::Contacts::command(),
+        link::Link::command(),
+    ])
 }
 
 /// Parses the command line, and runs any command of the program.
@@ -147,6 +151,10 @@ pub fn run_program() -> std::io::Result<ExitCode> {
     }
     if let Some(status) = matches.subcommand_matches("ctl").and_then(PrepareStop::run) {
         return status;
+    }
+    if let Some(matches) = matches.subcommand_matches("check-backup") {
+        let command = setup::CheckBackup::from_arg_matches(matches).unwrap_or_else(|error| error.exit());
+        return command.run(&mut std::io::stdout(), &mut std::io::stderr());
     }
     let later = matches.subcommand_matches("users").and_then(QuestionCommand::run);
     later.unwrap_or_else(|| run(Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit())))

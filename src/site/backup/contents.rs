@@ -8,7 +8,6 @@ use lyncpin_node::actor::{personal_phone, record};
 use lyncpin_node::store::backup::{Reader, bytes_of};
 use lyncpin_node::store::kinds::{ENTERED_CONTACTS, READ_TOKENS_KEY};
 use lyncpin_node::store::{Record, removals};
-use lyncpin_proto::config::site::KeyRing;
 use lyncpin_proto::machine::alone::RecordKind;
 use lyncpin_proto::machine::restore::{Skip, Tally};
 use lyncpin_users::UserList;
@@ -88,7 +87,7 @@ impl Contents {
         Ok(contents)
     }
 
-    fn add(&mut self, record: Record) -> Result<(), ReadError> {
+    pub fn add(&mut self, record: Record) -> Result<(), ReadError> {
         let key = record.key.clone();
         let bytes = bytes_of(&record);
         match &*key {
@@ -118,18 +117,6 @@ impl Contents {
         self.site_bytes += bytes;
         if self.site_bytes > SITE_BYTES_MAX { Err(ReadError::TooLarge) } else { Ok(()) }
     }
-}
-
-/// The id of a key that the settings in this backup need, and that is not among `keys`. `Err`: also if it is damaged.
-pub fn missing_key(mut file: impl io::Read, keys: &KeyRing) -> io::Result<Option<String>> {
-    let (mut reader, mut contents, mut part) = (Reader::default(), Contents::default(), vec![0; 64 * 1024]);
-    while let length @ 1.. = file.read(&mut part)? {
-        reader.push(&part[..length])?;
-        reader.take_records().into_iter().try_for_each(|record| contents.add(record)).map_err(io::Error::other)?;
-    }
-    reader.finish()?;
-    let files = contents.settings.as_ref().and_then(versions::decode).unwrap_or_default().files;
-    Ok(files.values().find_map(|sealed| keys.lacks(sealed)).map(str::to_owned))
 }
 
 impl Dialogs {

@@ -22,6 +22,7 @@ mod people;
 mod recovery_key;
 mod report;
 pub mod routes;
+mod saved_site;
 mod sessions;
 mod settings;
 mod store_mark;
@@ -38,9 +39,9 @@ use lyncpin_node::actor::personal_phone;
 use lyncpin_node::memory_limit::{ListSize, MemoryLimit};
 use lyncpin_node::runtime::run_blocking;
 use lyncpin_node::runtime::spawn_blocking;
+use lyncpin_node::store::Record;
 use lyncpin_node::store::backup::{self, Snapshot};
 use lyncpin_node::store::removals::{self, Removals};
-use lyncpin_node::store::{Record, Records};
 use lyncpin_node::supervision::spec::ChildSpec;
 use lyncpin_proto::config::Problem;
 use lyncpin_proto::machine::person_id::Address;
@@ -50,10 +51,10 @@ use lyncpin_users::UserList;
 use lyncpin_users::feature::Users;
 
 use self::contents::Contents;
-pub use self::contents::missing_key;
 use self::nightly::NightlyBackups;
 use self::people::SavedPeople;
 use self::report::Report;
+pub use self::saved_site::SavedSite;
 use crate::accounts::Accounts;
 use crate::accounts::records::Parts;
 use crate::accounts::records::SiteAccounts;
@@ -78,8 +79,8 @@ pub struct Backups {
 impl Feature for Backups {
     fn children(self: Arc<Self>) -> Vec<ChildSpec> {
         let Some(nightly) = self.nightly.clone() else { return Vec::new() };
-        let parts = (nightly, self.node.records.clone());
-        vec![ChildSpec::task("backup", parts, |(nightly, records)| async move { nightly.run(&records).await })]
+        let parts = (nightly, self.node.clone());
+        vec![ChildSpec::task("backup", parts, |(nightly, node)| async move { nightly.run(&node).await })]
     }
 
     fn alerts(&self) -> Vec<TroubleView> {
@@ -92,10 +93,10 @@ impl Feature for Backups {
 }
 
 /// All records of this node's copy, and their approximate size.
-async fn snapshot(records: &Records) -> (Snapshot, usize) {
+async fn snapshot(node: &Node) -> (Snapshot, usize) {
     // Err: there is no quorum. An earlier backup has usually marked the store.
-    let _ = store_mark::set(records).await;
-    records.snapshot()
+    let _ = store_mark::set(node).await;
+    node.records.snapshot()
 }
 
 /// Why a restore was not carried out, or only in part.
@@ -167,7 +168,7 @@ impl Backups {
     pub async fn backup_file(&self) -> Result<Vec<u8>, NotDone> {
         let records = &self.node.records;
         records.store().catch_up().await.map_err(NotDone::failed)?;
-        let (snapshot, _) = snapshot(records).await;
+        let (snapshot, _) = snapshot(&self.node).await;
         spawn_blocking(|| backup::write(snapshot)).await.map_err(NotDone::failed)
     }
 

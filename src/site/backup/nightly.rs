@@ -9,10 +9,10 @@ use std::sync::Arc;
 use std::time::{Duration, UNIX_EPOCH};
 
 use lyncpin_admin::{BackupView, TroubleView};
+use lyncpin_node::actor::node::Node;
 use lyncpin_node::clock::{utc, wall_ms};
 use lyncpin_node::disk_space::require_space;
 use lyncpin_node::runtime::spawn_blocking;
-use lyncpin_node::store::Records;
 use lyncpin_node::store::backup::{self, Snapshot};
 use lyncpin_proto::alert_name::AlertName;
 use lyncpin_proto::config::{Cluster, Config, create_private, files};
@@ -87,9 +87,9 @@ impl NightlyBackups {
         self.state.lock()
     }
 
-    pub(super) async fn run(self: Arc<Self>, records: &Records) -> Infallible {
+    pub(super) async fn run(self: Arc<Self>, node: &Node) -> Infallible {
         loop {
-            let failure = self.write_if_due(records).await.err().map(|error| error.to_string());
+            let failure = self.write_if_due(node).await.err().map(|error| error.to_string());
             let previous = std::mem::replace(&mut self.state().failure, failure.clone());
             if let (None, Some(reason)) = (previous, failure) {
                 let folder = self.folder.display();
@@ -99,16 +99,16 @@ impl NightlyBackups {
         }
     }
 
-    async fn write_if_due(self: &Arc<Self>, records: &Records) -> io::Result<()> {
+    async fn write_if_due(self: &Arc<Self>, node: &Node) -> io::Result<()> {
         let this = self.clone();
         let is_due = move || files::watch(&this.folder, files::WRITE_TIMEOUT, || this.is_due(wall_ms()));
         if !spawn_blocking(is_due).await?? {
             return Ok(());
         }
         // Err: there is no quorum. This node's copy is the best there is.
-        let _ = records.store().catch_up().await;
+        let _ = node.records.store().catch_up().await;
         let this = self.clone();
-        let (snapshot, bytes) = super::snapshot(records).await;
+        let (snapshot, bytes) = super::snapshot(node).await;
         let write =
             move || files::watch(&this.folder, files::BULK_TIMEOUT, || this.write(snapshot, bytes as u64, wall_ms()));
         let path = spawn_blocking(write).await??;

@@ -63,7 +63,7 @@ pub(super) async fn restore(node: &Arc<Node>, saved: Dialogs, mark: Option<Recor
     // Their users receive call events without a new request.
     take_over_soon(node);
     if !have_ended && !saved.is_empty() {
-        store_mark::note_restored(&node.records, Some(backup)).await.map_err(interrupted)?;
+        store_mark::note_restored(&node.records, backup).await.map_err(interrupted)?;
     }
     Ok(tally)
 }

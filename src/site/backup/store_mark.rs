@@ -2,9 +2,11 @@
 
 use std::convert::Infallible;
 
+use lyncpin_node::actor::node::Node;
 use lyncpin_node::store::kinds::RecordType;
 use lyncpin_node::store::site::{Edit, EditError};
 use lyncpin_node::store::{Record, RecordBody, Records, part_of};
+use lyncpin_proto::config::Machine;
 use serde::{Deserialize, Serialize};
 
 pub(super) const KEY: &str = RecordType::StoreMark.prefix();
@@ -18,26 +20,46 @@ struct StoreMark {
     /// For each restored backup a hash of its sessions, the latest last.
     #[serde(default)]
     restored: Vec<u64>,
+    /// The nodes at the latest backup. A restore checks that they no longer run.
+    #[serde(default)]
+    nodes: Vec<Machine>,
 }
 
 impl RecordBody for StoreMark {
     const KIND: u8 = RecordType::StoreMark as u8;
 }
 
-/// Marks the store, unless it has a mark.
-pub(super) async fn set(records: &Records) -> Result<(), EditError<Infallible>> {
-    if records.store().read(KEY).is_some() { Ok(()) } else { note_restored(records, None).await }
+/// Marks the store, unless it has a mark with the present nodes.
+pub(super) async fn set(node: &Node) -> Result<(), EditError<Infallible>> {
+    let mut present = node.pair.as_ref().map(|pair| pair.machines()).unwrap_or_default();
+    present.retain(|machine| !machine.is_witness);
+    if node.records.store().read(KEY).is_some_and(|record| nodes(&record) == present) {
+        return Ok(());
+    }
+    update(&node.records, |mark| mark.nodes.clone_from(&present)).await
 }
 
-pub(super) async fn note_restored(records: &Records, backup: Option<u64>) -> Result<(), EditError<Infallible>> {
+pub(super) fn nodes(record: &Record) -> Vec<Machine> {
+    part_of::<StoreMark, StoreMark>(record).map(|mark| mark.nodes).unwrap_or_default()
+}
+
+pub(super) async fn note_restored(records: &Records, backup: u64) -> Result<(), EditError<Infallible>> {
+    let note = |mark: &mut StoreMark| {
+        mark.restored.push(backup);
+        mark.restored.drain(..mark.restored.len().saturating_sub(RESTORED_MAX));
+    };
+    update(records, note).await
+}
+
+async fn update(records: &Records, apply: impl Fn(&mut StoreMark) + Send + Sync) -> Result<(), EditError<Infallible>> {
     let new = StoreMark {
         id: lyncpin_node::runtime::random().unwrap_or_else(lyncpin_node::history::now_ms),
         restored: Vec::new(),
+        nodes: Vec::new(),
     };
     let change = |stored: Option<&StoreMark>| {
         let mut mark = stored.unwrap_or(&new).clone();
-        mark.restored.extend(backup);
-        mark.restored.drain(..mark.restored.len().saturating_sub(RESTORED_MAX));
+        apply(&mut mark);
         Ok(Edit::Put(mark))
     };
     records.edit(KEY, change).await

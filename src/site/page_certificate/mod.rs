@@ -76,6 +76,12 @@ impl RecordBody for Stored {
     const KIND: u8 = RecordType::PageCertificate as u8;
 }
 
+/// The id of the recovery key that has encrypted this record's private key.
+pub(crate) fn recovery_key_id(record: &Record) -> Option<String> {
+    let stored = part_of::<Stored, serde_json::Value>(record).ok()?;
+    Some(stored.pointer("/key/sealed/key")?.as_str()?.to_owned())
+}
+
 pub struct PageCertificate {
     shown: PreferredCertificate,
     records: Records,

@@ -36,7 +36,7 @@ pub struct CommandError {
 }
 
 /// Returns the output.
-async fn lyncpin(arguments: &[&str], more: &[&str]) -> Result<String, CommandError> {
+pub async fn lyncpin(arguments: &[&str], more: &[&str]) -> Result<String, CommandError> {
     let output = tokio::process::Command::new(PROGRAM).args(arguments).args(more).output().await.unwrap();
     let text = |bytes| String::from_utf8(bytes).unwrap();
     if output.status.success() {

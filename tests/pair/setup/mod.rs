@@ -8,6 +8,7 @@ mod monitoring;
 mod outgoing;
 mod pair_name;
 mod repairs;
+mod restore_checks;
 mod reverts;
 mod tokens;
 

@@ -20,6 +20,16 @@ pub(in crate::cli) fn run(
         return Err(failed(&"this is a folder; name one of its files"));
     }
     let file = File::open(path).map_err(|error| failed(&error))?;
+    send(call, file, also_removed, as_json, out)
+}
+
+pub(in crate::cli) fn send(
+    call: &Call,
+    file: File,
+    also_removed: bool,
+    as_json: bool,
+    out: &mut impl Write,
+) -> Result<(), Failed> {
     let answer =
         call.upload(if also_removed { "/api/v1/restore?also_removed=true" } else { "/api/v1/restore" }, file)?;
     let RestoredView { done, skipped, .. } = read(answer.clone())?;

@@ -36,6 +36,20 @@ pub(super) enum SetupError {
          add --without-key"
     )]
     KeyMissing { id: String },
+    #[error("the backup's passwords need the recovery key {id}.key, which no file of --key contains")]
+    KeyDoesNotFit { id: String },
+    #[error(
+        "nothing was changed: the backup's site still answers at {place}, and a copy would disturb it. To test a backup, \
+         run `lyncpin check-backup`. To replace the site, first switch off or empty its nodes"
+    )]
+    SiteRuns { place: String },
+    #[error(
+        "nothing was changed: the pair cannot have this address: {0}. If the backup's site is lost, name a free address \
+         with --pair-address, or add --without-pair-address. To test a backup, run `lyncpin check-backup`"
+    )]
+    RestoredAddress(AddressError),
+    #[error("the service does not stop")]
+    NotStopped,
     #[error(
         "nothing was changed: this machine is set up already. Empty it first (docs/operate/recovery.md#empty-a-machine), \
          or add the backup to its data with `lyncpin ctl restore`"
@@ -67,8 +81,9 @@ pub(super) enum SetupError {
     #[error("the pair cannot have this address: {0}")]
     PairAddress(#[from] AddressError),
     #[error(
-        "the service runs, but does not answer at the pair's address {address}: {reason}. See \
-         docs/install/address.md#if-it-fails, or change pair_address.ip with `lyncpin ctl config`. Then repeat the command"
+        "the service has started, but does not answer at the pair's address {address}: {reason}. See \
+         docs/install/address.md#if-it-fails, or change pair_address.ip with `lyncpin ctl config`, or for a restore \
+         with --pair-address. Then repeat the command"
     )]
     AddressSilent { address: IpAddr, reason: String },
     #[error(transparent)]

@@ -21,12 +21,13 @@ use lyncpin_site::setup::token::MachineRole;
 use lyncpin_site::setup::{ADMIN_PORT, HTTP_PORT, HTTPS_PORT, PHONE_PAGE_PORT, SIP_PORT, page_url, random_bytes};
 use serde_json::{Map, Value, json};
 
+use super::check_backup::Backup;
 use super::error::SetupError;
 use super::installation::{Installation, MachineOptions};
 use super::machine_file::MachineFile;
-use super::restore::RestoreOptions;
+use super::restore::{self, RestoreOptions};
 use super::service::Service;
-use crate::cli::ctl::{Call, Failed, Method, create_join_token, exit_status, read, restore, until_newest_is_in_use};
+use crate::cli::ctl::{Call, Failed, Method, create_join_token, exit_status, read};
 
 const ADMINISTRATOR: &str = "admin";
 const ACCOUNTS: &str = "/api/v1/accounts";
@@ -42,17 +43,17 @@ const POLL_INTERVAL: Duration = Duration::from_millis(200);
 pub struct Init {
     /// The DNS name under which people and Lync will reach the pair. You can set it later, as sip.fqdn.
     #[arg(long, value_name = "NAME")]
-    name: Option<Host>,
+    pub(super) name: Option<Host>,
     /// A free address in the network of both nodes, which follows the one that works. You can set it later, as pair_address.ip.
     #[arg(long, value_name = "IP")]
-    pair_address: Option<IpAddr>,
+    pub(super) pair_address: Option<IpAddr>,
     /// A network that may open the pages and join, besides the private ones; may be repeated.
     #[arg(long, value_name = "NETWORK")]
     allow: Vec<Network>,
     #[command(flatten)]
-    restore: RestoreOptions,
+    pub(super) restore: RestoreOptions,
     #[command(flatten)]
-    machine: MachineOptions,
+    pub(super) machine: MachineOptions,
 }
 
 impl Init {
@@ -61,72 +62,65 @@ impl Init {
     }
 
     fn execute(&self, out: &mut impl Write) -> Result<(), Failed> {
-        let (keys, missing_key) = self.restore.checked_keys()?;
+        if let Some(backup) = &self.restore.backup {
+            return restore::run(self, backup, out);
+        }
         let installation = Installation::open(&self.machine, MachineRole::Node)?;
         if installation.earlier_authority()?.is_none() {
-            self.write_files(&installation)?;
-        }
-        let mark = installation.restore_mark();
-        if self.restore.backup.is_some() {
-            mark.check(&keys)?;
+            let own = self.own_address(self.pair_address)?;
+            if let Some(address) = self.pair_address {
+                address_agent::examine(Placement { address, own, peer: None }).map_err(SetupError::PairAddress)?;
+            }
+            self.write_files(&installation, own, None)?;
         }
         installation.check_address(&self.machine)?;
-        SettingsFolder::of(&installation.data_dir)
-            .add_keys(keys)
-            .and_then(|()| installation.repair())
-            .map_err(SetupError::Io)?;
-        let service = Service::of(&installation);
+        installation.repair().map_err(SetupError::Io)?;
+        let mut service = Service::of(&installation);
         if self.machine.no_start {
             return service.print_how_to_start(out);
         }
         let call = service.start(out)?;
-        let restored = match &self.restore.backup {
-            Some(backup) => restore::run(&call, backup, false, false, out),
-            None if has_accounts(&call)? => {
-                let message = "This machine is set up already, and its service runs. No setting was changed.";
-                return Ok(writeln!(out, "{message}\nTo begin again, see docs/operate/recovery.md#empty-a-machine.")?);
-            }
-            None => Ok(()),
-        };
-        // If parts of a backup were skipped, they are listed, and the pair still needs its other machines.
-        if !matches!(restored, Ok(()) | Err(Failed::Reported)) {
-            return restored;
-        }
-        if self.restore.backup.is_some() {
-            until_newest_is_in_use(&call)?;
-            service.start(out)?;
-        }
-        if let Some(address) = Merged::load(&installation.config()).checked.config.pair_address.ip {
-            wait_for_address(address, &call)?;
+        if has_accounts(&call)? {
+            let message = "This machine is set up already, and its service runs. No setting was changed.";
+            return Ok(writeln!(out, "{message}\nTo begin again, see docs/operate/recovery.md#empty-a-machine.")?);
         }
         welcome(&installation, &call, out)?;
-        missing_key.map_or_else(|| mark.remove(), |id| mark.set(Some(&id))).map_err(SetupError::Io)?;
-        restored
+        Ok(installation.restore_mark().remove().map_err(SetupError::Io)?)
     }
 
-    fn write_files(&self, installation: &Installation) -> Result<(), SetupError> {
+    /// This machine's address beside `pair_address`. It must be in an allowed network, and its ports must be free.
+    pub(super) fn own_address(&self, pair_address: Option<IpAddr>) -> Result<IpAddr, SetupError> {
         // The default route may lead through another card.
-        let neighbour = self.pair_address.filter(|address| source_address(*address).is_ok());
+        let neighbour = pair_address.filter(|address| source_address(*address).is_ok());
         let address = self.machine.free_address(MachineRole::Node, neighbour.unwrap_or(ELSEWHERE))?;
-        let networks = [PhonePage::default().trusted_peers, self.allow.clone()].concat();
-        if !networks.iter().any(|network| network.contains(address)) {
+        if !self.networks().iter().any(|network| network.contains(address)) {
             return Err(SetupError::NotAllowed(address));
         }
-        if let Some(pair_address) = self.pair_address {
-            address_agent::examine(Placement { address: pair_address, own: address, peer: None })?;
-        }
+        Ok(address)
+    }
+
+    fn networks(&self) -> Vec<Network> {
+        [PhonePage::default().trusted_peers, self.allow.clone()].concat()
+    }
+
+    pub(super) fn write_files(
+        &self,
+        installation: &Installation,
+        address: IpAddr,
+        backup: Option<&Backup>,
+    ) -> Result<(), SetupError> {
         let shared = SharedKeys {
             cluster: format!("pair-{}", readable_random::<5>()?),
             pace: Pace::Default.keyword().to_owned(),
             // With two machines, the loss of either one would otherwise stop the service.
             without_quorum: WithoutQuorum::ServeAlone.keyword().to_owned(),
-            trusted_peers: networks.iter().map(ToString::to_string).collect(),
+            trusted_peers: self.networks().iter().map(ToString::to_string).collect(),
         };
         let authority = Authority::create(&shared.cluster, AUTHORITY_DAYS)?;
         let credentials = &installation.credentials;
         installation.begin(&authority.certificate, Some(&authority.key))?;
-        if self.restore.backup.is_some() {
-            installation.restore_mark().set(None)?;
+        if let Some(backup) = backup {
+            installation.restore_mark().begin(backup)?;
         }
         let certificate = credentials.certify_voter(1, &credentials.create_key()?.public_key_pem())?;
         credentials.folder.write(PairFile::VoterCertificate, &certificate)?;
@@ -182,8 +176,15 @@ fn wait_for_address(address: IpAddr, call: &Call) -> Result<(), Failed> {
     Ok(())
 }
 
-/// Creates the tokens and the first account, and prints them. The account is last: it marks the set-up as complete.
-fn welcome(installation: &Installation, call: &Call, out: &mut impl Write) -> Result<(), Failed> {
+/// Waits for the pair's address, then creates the tokens and the first account, and prints them. The account is last: it
+/// marks the set-up as complete.
+pub(super) fn welcome(installation: &Installation, call: &Call, out: &mut impl Write) -> Result<(), Failed> {
+    let config = Merged::load(&installation.config()).checked.config;
+    // Once a second node has joined, it may have the address.
+    let is_alone = installation.credentials.folder.machines().map_err(SetupError::Io)?.len() <= 1;
+    if is_alone && let Some(address) = config.pair_address.ip {
+        wait_for_address(address, call)?;
+    }
     let node = create_join_token(call, MachineRole::Node, None)?.command;
     let witness = create_join_token(call, MachineRole::Witness, None)?.command;
     let (next, account) = if has_accounts(call)? {
@@ -195,7 +196,6 @@ fn welcome(installation: &Installation, call: &Call, out: &mut impl Write) -> Re
             format!("\n  Name         {ADMINISTRATOR}\n  Password     {password}"),
         )
     };
-    let config = Merged::load(&installation.config()).checked.config;
     let machine = config.own_machine();
     let own_host = machine.as_ref().map_or("localhost", |machine| machine.host());
     let host = config.pair_address.ip.map_or_else(|| own_host.to_owned(), |address| address.to_string());

@@ -19,7 +19,7 @@ use rustix::process::geteuid;
 
 use super::error::SetupError;
 use super::machine_file::{ADMIN_TOKEN, MachineFile, ctl_address};
-use super::restore::RestoreMark;
+use super::restore_mark::RestoreMark;
 use crate::cli::installed::{CONFIG_DIR, DATA_DIR, config_name, package_user, restore_ownership};
 
 /// One of these is in the data folder of a voter or a single node that has run.
@@ -139,6 +139,26 @@ impl Installation {
             self.credentials.renew_page(&page_names(&load(&draft).config, &file.address.to_string()))?;
         }
         Ok(fs::rename(draft, self.config())?)
+    }
+
+    /// The files and folders at the top of the data folder.
+    pub fn data_entries(&self) -> io::Result<Vec<PathBuf>> {
+        fs::read_dir(&self.data_dir)?.map(|entry| Ok(entry?.path())).collect()
+    }
+
+    /// Takes back the set-up of an empty machine. `former_data` was there before, and may contain backups.
+    pub fn remove_except(&self, former_data: &[PathBuf]) -> io::Result<()> {
+        // The configuration is first, because the service cannot start without it.
+        let mut written = vec![self.config(), self.config_dir.join(ADMIN_TOKEN)];
+        written.extend(self.data_entries()?.into_iter().filter(|path| !former_data.contains(path)));
+        for path in written {
+            if path.is_dir() {
+                fs::remove_dir_all(path)?;
+            } else if path.exists() {
+                fs::remove_file(path)?;
+            }
+        }
+        Ok(())
     }
 
     /// Refuses a repeated set-up at another address: its files would stay as they are, and may be a copy.

@@ -58,7 +58,7 @@ impl Join {
         if let Some(warning) = distance_warning(&installation, token.node) {
             writeln!(out, "{warning}")?;
         }
-        let service = Service::of(&installation);
+        let mut service = Service::of(&installation);
         if self.machine.no_start {
             return service.print_how_to_start(out);
         }

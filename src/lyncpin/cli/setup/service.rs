@@ -25,11 +25,15 @@ const PAGE_SOCKET: &str = "lyncpin-page.socket";
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 const LINES_SHOWN: usize = 5;
 
+/// The node or the witness of this machine, with or without systemd.
 pub(super) struct Service<'a> {
     installation: &'a Installation,
     subcommand: &'static str,
     /// `None`: it runs without systemd.
     unit: Option<&'static str>,
+    /// The process that this command has started without systemd.
+    child: Option<Child>,
+    was_started_here: bool,
 }
 
 impl<'a> Service<'a> {
@@ -39,7 +43,7 @@ impl<'a> Service<'a> {
             MachineRole::Witness => ("witness", "lyncpin-witness"),
         };
         let has_systemd = installation.is_package && Path::new("/run/systemd/system").exists();
-        Self { installation, subcommand, unit: has_systemd.then_some(unit) }
+        Self { installation, subcommand, unit: has_systemd.then_some(unit), child: None, was_started_here: false }
     }
 
     pub fn has_unit(&self) -> bool {
@@ -52,15 +56,15 @@ impl<'a> Service<'a> {
     }
 
     /// Starts the service unless it runs. Returns its admin API when it votes and has finished starting.
-    pub fn start(&self, out: &mut impl Write) -> Result<Call, Failed> {
+    pub fn start(&mut self, out: &mut impl Write) -> Result<Call, Failed> {
         let (config, token_file) = (self.installation.config(), self.installation.config_dir.join(ADMIN_TOKEN));
         let call =
             Call::of(&NodeOptions { config: Some(config), token_file: Some(token_file), ..NodeOptions::default() })?;
         let status = || call.get("/api/v1/node").and_then(read::<NodeView>).ok();
-        let mut child = self.launch(status().is_some(), out)?;
+        self.launch(status().is_some(), out)?;
         let started_at = Instant::now();
         while !status().is_some_and(|node| has_joined(&node)) {
-            if child.as_mut().is_some_and(|child| !matches!(child.try_wait(), Ok(None))) {
+            if self.child.as_mut().is_some_and(|child| !matches!(child.try_wait(), Ok(None))) {
                 return Err(SetupError::NotStarted { log: self.last_lines() }.into());
             }
             if started_at.elapsed() > VOTING_TIMEOUT {
@@ -76,33 +80,49 @@ impl<'a> Service<'a> {
         let Some(unit) = self.unit else {
             return Ok(writeln!(out, "Stop the service, and start it again: {}", self.command_line())?);
         };
-        if !Command::new("systemctl")
-            .args(["restart", "--no-block", unit])
-            .status()
-            .is_ok_and(|status| status.success())
-        {
+        if !systemctl(&["restart", "--no-block", unit]) {
             return Err(SetupError::NotStarted { log: self.last_lines() }.into());
         }
         Ok(writeln!(out, "The service restarts. `lyncpin ctl status` shows the address when the pair has stored it.")?)
     }
 
-    fn launch(&self, is_running: bool, out: &mut impl Write) -> Result<Option<Child>, SetupError> {
-        match self.unit {
-            Some(unit) => {
-                let enable = |unit| Command::new("systemctl").args(["enable", "--quiet", "--now", unit]).status();
-                if self.needs_page_socket() && !is_running && !enable(PAGE_SOCKET)?.success() {
-                    return Err(SetupError::PagePortsTaken);
-                }
-                if enable(unit)?.success() { Ok(None) } else { Err(SetupError::NotStarted { log: self.last_lines() }) }
-            }
-            None if is_running => Ok(None),
-            None => {
-                let child = self.spawn()?;
-                writeln!(out, "Started process {} without systemd. Its log is {}.", child.id(), self.log())?;
-                writeln!(out, "Nothing restarts it. To start it again: {}\n", self.command_line())?;
-                Ok(Some(child))
-            }
+    /// Whether it did not run before this command.
+    pub fn was_started_here(&self) -> bool {
+        self.was_started_here
+    }
+
+    /// Takes back [`Self::start`], also for the next boot.
+    pub fn stop(&mut self) -> Result<(), SetupError> {
+        if let Some(mut child) = self.child.take() {
+            child.kill()?;
+            child.wait()?;
         }
+        match self.unit {
+            Some(unit) if !systemctl(&["disable", "--now", PAGE_SOCKET, unit]) => Err(SetupError::NotStopped),
+            _ => Ok(()),
+        }
+    }
+
+    fn launch(&mut self, is_running: bool, out: &mut impl Write) -> Result<(), SetupError> {
+        if let Some(unit) = self.unit {
+            let is_active = systemctl(&["is-active", unit]);
+            self.was_started_here |= !is_active;
+            // lyncpin-ports.service enables the socket. This start only finds a taken port before the node does.
+            if !is_active && self.needs_page_socket() && !systemctl(&["start", PAGE_SOCKET]) {
+                return Err(SetupError::PagePortsTaken);
+            }
+            if !systemctl(&["enable", "--now", unit]) {
+                return Err(SetupError::NotStarted { log: self.last_lines() });
+            }
+        } else if !is_running && self.child.is_none() {
+            let child = self.spawn()?;
+            let id = child.id();
+            self.child = Some(child);
+            self.was_started_here = true;
+            writeln!(out, "Started process {id} without systemd. Its log is {}.", self.log())?;
+            writeln!(out, "Nothing restarts it. To start it again: {}\n", self.command_line())?;
+        }
+        Ok(())
     }
 
     fn needs_page_socket(&self) -> bool {
@@ -150,6 +170,11 @@ impl<'a> Service<'a> {
     fn log(&self) -> String {
         self.unit.map_or_else(|| self.log_file().display().to_string(), |unit| format!("`journalctl -u {unit}`"))
     }
+}
+
+/// Returns whether it has succeeded.
+fn systemctl(arguments: &[&str]) -> bool {
+    Command::new("systemctl").arg("--quiet").args(arguments).status().is_ok_and(|status| status.success())
 }
 
 fn has_joined(node: &NodeView) -> bool {

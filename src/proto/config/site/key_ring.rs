@@ -37,11 +37,6 @@ impl KeyRing {
         keys.collect::<Option<BTreeSet<Key>>>().filter(|keys| !keys.is_empty()).map(Self)
     }
 
-    /// The id of the key that this secret needs, if that key is missing.
-    pub fn lacks<'a>(&self, sealed: &'a Sealed) -> Option<&'a str> {
-        (!self.ids().contains(&sealed.key)).then_some(&sealed.key)
-    }
-
     pub fn add(&mut self, other: Self) {
         self.0.extend(other.0);
     }
