@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Tests deploy/package.py with the program that is built already: the package's contents, the checksums, and the refusals.
+# Tests deploy/package.py with a program that is built with legacy-tls: the contents, lintian, old TLS, and the refusals.
 # Leaves the package as target/lyncpin.deb. Usage: .ci/deb.sh [PROFILE]
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -7,6 +7,7 @@ profile=${1:-${LYNCPIN_PROFILE:-release}}
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
+.ci/install package
 [ -e target/cisco/lyncpin-cisco.jar ] || deploy/cisco/build.sh
 # This package is only for tests on this machine, whose glibc may be too new for a release.
 pack=("$(python3 -c 'import sys; print(sys.executable)')" deploy/package.py --fast --glibc "$(getconf GNU_LIBC_VERSION | cut -d ' ' -f 2)")
@@ -45,6 +46,10 @@ grep -q '^lyncpin:' "$work/tree/etc/passwd" || { echo "the user is not made"; ex
 sed -i "s#/usr/bin/lyncpin#$work/tree/usr/bin/lyncpin#" "$work"/tree/usr/lib/systemd/system/*.service
 systemd-analyze verify --man=no "$work"/tree/usr/lib/systemd/system/*.service
 cp "$work/lyncpin.deb" target/lyncpin.deb
+dpkg-deb --field "$work/lyncpin.deb" Depends | grep -q libssl || { echo "the package does not depend on OpenSSL"; exit 1; }
+tests/setup/old_tls.py "$work/tree/usr/bin/lyncpin"
+# Only --fast keeps the symbols.
+lintian --allow-root --fail-on error --suppress-tags unstripped-binary-or-object "$work/lyncpin.deb"
 
 # refuses TEXT COMMAND...: the command fails, prints this text, and packs nothing.
 refuses() {
@@ -69,10 +74,13 @@ chmod +x "$work/bin/cargo"
 without_java=(env PATH="$work/bin" CARGO_TARGET_DIR="$work/target" "${pack[@]}" --build)
 refuses "or add --without-cisco" "${without_java[@]}"
 [ ! -e "$work/built" ] || { echo "the missing JDK was reported only after the build"; exit 1; }
+refuses "or add --without-legacy-tls" env PKG_CONFIG_LIBDIR="$work" "${without_java[@]}" --without-cisco
 "${without_java[@]}" --without-cisco --out "$work/plain" >/dev/null
-diff - "$work/built" <<<"build --locked --profile release --bin lyncpin --no-default-features"
+diff - "$work/built" <<<"build --locked --profile release --bin lyncpin --no-default-features --features legacy-tls"
 if dpkg-deb --contents "$work"/plain/*.deb | grep -v /docs/ | grep cisco; then echo "these were not left out"; exit 1; fi
 [ -z "$(dpkg-deb --field "$work"/plain/*.deb Suggests)" ] || { echo "the package without Cisco suggests Java"; exit 1; }
+printf '#!/bin/sh\nexit 1\n' >"$work/bin/cargo"
+refuses "the release is not complete, because" "${without_java[@]}" --without-cisco
 
 arm=aarch64-unknown-linux-gnu
 if ! [ -d "$(rustc --print target-libdir --target $arm)" ]; then

@@ -3,6 +3,7 @@
 [package.metadata.deb]. Without --build, it packs what is built already. Needs dpkg-dev and binutils."""
 
 import argparse
+import email.utils
 import gzip
 import hashlib
 import json
@@ -12,6 +13,7 @@ import shutil
 import subprocess
 import tarfile
 import tempfile
+import time
 import tomllib
 from collections.abc import Iterator
 from pathlib import Path
@@ -21,6 +23,10 @@ ROOT = Path(__file__).resolve().parent.parent
 ARCHITECTURES = {"x86_64": "amd64", "aarch64": "arm64"}
 # docs/install/pair.md promises this version, which is that of RHEL 9.
 OLDEST_GLIBC = "2.34"
+OR_NO_OPENSSL = "or add --without-legacy-tls"
+# Debian's policy wants a reference instead of these terms.
+APACHE_TERMS = re.compile(r"Apache License\s+Version 2\.0, January 2004[^=]*?END OF TERMS AND CONDITIONS")
+APACHE_REFERENCE = "The Apache License, Version 2.0: see /usr/share/common-licenses/Apache-2.0"
 NOTICE_FILE = re.compile(r"(licen[cs]e|copying|copyright|notice)(?!.*\.rs$).*", re.IGNORECASE)
 # Name, section, purpose, and the page of the manual that is its text.
 MANUAL_PAGES = [
@@ -33,13 +39,26 @@ def output_of(*command: str | Path, cwd: Path | None = None) -> str:
     return subprocess.run(command, cwd=cwd, check=True, stdout=subprocess.PIPE, text=True).stdout.strip()
 
 
-def build(target: str | None, machine: str, profile: str, features: list[str], has_cisco: bool) -> None:
+def finds_openssl(environment: dict[str, str]) -> bool:
+    if "OPENSSL_DIR" in environment:
+        return True
+    if not shutil.which("pkg-config"):
+        return False
+    return subprocess.run(["pkg-config", "--exists", "openssl"], env=environment, check=False).returncode == 0
+
+
+def build(target: str | None, machine: str, profile: str, features: list[str], has_cisco: bool, has_openssl: bool) -> None:
     """Compiles the program and the connector for Cisco. If that needs more than is installed, lists all of it first."""
     command = ["cargo", "build", "--locked", "--profile", profile, "--bin", "lyncpin", *features]
     environment = dict(os.environ)
     missing = []
     if has_cisco and not shutil.which("javac"):
         missing.append("a JDK for the connector to Cisco CUCM: apt-get install default-jdk-headless, or add --without-cisco")
+    if has_openssl and machine != os.uname().machine:
+        environment.setdefault("PKG_CONFIG_ALLOW_CROSS", "1")
+        environment.setdefault("PKG_CONFIG_LIBDIR", f"/usr/lib/{machine}-linux-gnu/pkgconfig")
+    if has_openssl and not finds_openssl(environment):
+        missing.append(f"OpenSSL for old Lync servers: apt-get install pkg-config libssl-dev:{ARCHITECTURES[machine]}, {OR_NO_OPENSSL}")
     if target:
         command += ["--target", target]
         rustc = os.environ.get("RUSTC", "rustc")
@@ -190,14 +209,25 @@ def control(package: dict[str, Any], version: str, architecture: str, tree: Path
         "Suggests": deb["suggests"],
         "Section": deb["section"],
         "Priority": deb["priority"],
-        "Description": package["description"],
+        "Description": deb["synopsis"],
     }
     extended = "".join(f" {line or '.'}\n" for line in deb["extended-description"].splitlines())
     return "".join(f"{name}: {value}\n" for name, value in fields.items() if value) + extended
 
 
+def write_debian_documents(package: dict[str, Any], version: str, tree: Path) -> None:
+    """Only for the package. The archive keeps the whole licences, because other systems have no common ones."""
+    folder = tree / "usr/share/doc/lyncpin"
+    (folder / "copyright").write_text(APACHE_TERMS.sub(APACHE_REFERENCE, (folder / "copyright").read_text()))
+    date = email.utils.formatdate(float(os.environ.get("SOURCE_DATE_EPOCH", time.time()))).replace("-0000", "+0000")
+    entry = f"lyncpin ({version}) stable; urgency=medium\n\n  * The changes are listed in CHANGELOG.md.\n\n"
+    entry += f" -- {package['metadata']['deb']['maintainer']}  {date}\n"
+    (folder / "changelog.Debian.gz").write_bytes(gzip.compress(entry.encode(), mtime=0))
+
+
 def debian_package(package: dict[str, Any], architecture: str, tree: Path, out: Path, is_fast: bool) -> Path:
     version = f"{package['version']}-1"
+    write_debian_documents(package, version, tree)
     files = sorted(path for path in tree.rglob("*") if path.is_file())
     sums = "".join(f"{hashlib.md5(path.read_bytes()).hexdigest()}  {path.relative_to(tree)}\n" for path in files)
     info = tree / "DEBIAN"
@@ -243,7 +273,8 @@ def main() -> None:
     parser.add_argument("--profile", default="release", help="the build profile to pack")
     parser.add_argument("--target", metavar="TRIPLE", help="for another architecture: aarch64-unknown-linux-gnu")
     parser.add_argument("--build", action="store_true", help="compile the program and the connector for Cisco first")
-    parser.add_argument("--features", default="", help="further features of the program: legacy-tls")
+    parser.add_argument("--features", default="", help="further features of the program")
+    parser.add_argument("--without-legacy-tls", action="store_true", help="leave out OpenSSL, which Lync Server 2013 and older need")
     parser.add_argument("--without-cisco", action="store_true", help="leave out the connector for Cisco CUCM, which needs a JDK")
     parser.add_argument(
         "--glibc", type=version_number, default=OLDEST_GLIBC, metavar="VERSION", help="the oldest that must run it (%(default)s)"
@@ -258,12 +289,17 @@ def main() -> None:
         raise SystemExit(f"there are no packages for {machine}, only for {' and '.join(ARCHITECTURES)}")
     # The default feature only lets the tests share the program's build.
     features = ["--no-default-features", *(["--features", wanted.features] if wanted.features else [])]
+    has_openssl = not wanted.without_legacy_tls
+    if has_openssl:
+        features += ["--features", "legacy-tls"]
     cargo = tomllib.loads((ROOT / "Cargo.toml").read_text())
     package = {**cargo["package"], "version": cargo["workspace"]["package"]["version"]}
     if wanted.tag not in (None, f"v{package['version']}"):
         raise SystemExit(f"the tag is {wanted.tag}, but Cargo.toml has the version {package['version']}")
+    # Before the long build, because it may need the network.
+    notices = copyright_text(package, machine, features)
     if wanted.build:
-        build(wanted.target, machine, wanted.profile, features, has_cisco=not wanted.without_cisco)
+        build(wanted.target, machine, wanted.profile, features, has_cisco=not wanted.without_cisco, has_openssl=has_openssl)
     if wanted.without_cisco:
         package["metadata"]["deb"] = without_cisco(package["metadata"]["deb"])
     built = Path(os.environ.get("CARGO_TARGET_DIR", ROOT / "target")) / (wanted.target or "") / wanted.profile
@@ -275,8 +311,10 @@ def main() -> None:
         is_native = machine == os.uname().machine
         if is_native and not wanted.build and package["version"] not in output_of(built / "lyncpin", "--version").replace("+", " ").split():
             raise SystemExit(f"{built / 'lyncpin'} is not version {package['version']}: add --build")
+        if has_openssl and not wanted.build and "libssl" not in output_of("readelf", "--dynamic", built / "lyncpin"):
+            raise SystemExit(f"{built / 'lyncpin'} was built without the feature legacy-tls: add --build, {OR_NO_OPENSSL}")
         write_manual_pages(package["version"], tree)
-        (tree / "usr/share/doc/lyncpin/copyright").write_text(copyright_text(package, machine, features))
+        (tree / "usr/share/doc/lyncpin/copyright").write_text(notices)
         if not wanted.fast:
             output_of("strip" if is_native else f"{machine}-linux-gnu-strip", tree / "usr/bin/lyncpin")
         print(archive(package, machine, tree, wanted.out, wanted.fast))
@@ -285,4 +323,9 @@ def main() -> None:
 
 
 if __name__ == "__main__":
-    main()
+    try:
+        main()
+    except subprocess.CalledProcessError as error:
+        raise SystemExit(f"the release is not complete, because `{' '.join(map(str, error.cmd))}` has failed") from None
+    except OSError as error:
+        raise SystemExit(f"the release is not complete: {error}") from None

@@ -23,8 +23,10 @@ jobs:
       options: --init --privileged
     steps:
       - uses: actions/checkout@v5
-      - run: apt-get update && apt-get install --yes --no-install-recommends default-jdk-headless
+      - run: apt-get update && apt-get install --yes --no-install-recommends default-jdk-headless libssl-dev pkg-config lintian
       - run: deploy/package.py --build --tag "$GITHUB_REF_NAME"
+      - run: lintian --allow-root --fail-on error target/packages/*.deb
+      - run: tests/setup/old_tls.py target/release/lyncpin
       - run: .ci/drill
       - uses: actions/upload-artifact@v4
         with:

@@ -4,12 +4,12 @@ WORKDIR /src
 COPY . .
 # For `--version`, if the sources have no .git.
 ARG LYNCPIN_COMMIT
-RUN cargo build --release --locked --no-default-features --bin lyncpin
+RUN cargo build --release --locked --no-default-features --features legacy-tls --bin lyncpin
 
 FROM debian:bookworm-slim
-# The public authorities verify Microsoft Teams, mail servers and other services on the Internet.
+# The public authorities verify Microsoft Teams, mail servers and other services on the Internet. Old Lync servers need OpenSSL.
 RUN apt-get update \
-    && apt-get install --yes --no-install-recommends ca-certificates \
+    && apt-get install --yes --no-install-recommends ca-certificates libssl3 \
     && rm -rf /var/lib/apt/lists/*
 RUN useradd --system --uid 10001 --home-dir /var/lib/lyncpin --shell /usr/sbin/nologin lyncpin \
     && install -d -o lyncpin -g lyncpin -m 0700 /var/lib/lyncpin

@@ -104,9 +104,10 @@ def table() -> list[Job]:
         Job("chaos", [".ci/chaos", "live"], "live", READY, load=ALONE, environment=LIVE_CHAOS),
         Job("sipp", ["tests/sipp/run.sh", "100", "3", "3"], after=READY, needs="sipp", load=ALONE, is_isolated=True),
         Job("types", [".ci/types.sh"], after=BUILT, load=IDLE),
+        Job("old_tls", ["tests/setup/old_tls.py", "target/ci/lyncpin"], after=READY, needs="rust", is_isolated=True),
         Job("openapi", [".ci/openapi.sh"], after=BUILT, load=IDLE),
         Job("chaos", ["target/ci/chaos", "sim", "--seeds", "24", "--no-corpus", "--twice", "2"], "sim", BUILT, load=IDLE),
-        # The build above has planted bugs, OpenSSL and the simulator's runtime. A release has none of these.
+        # The build above has planted bugs, OpenSSL and the simulator's runtime. A user's own build has none of these.
         Job("shipped", [".ci/build", "cargo", "check", "--no-default-features", "--locked"], after=BUILT, load=IDLE),
         *module_tests("pair"),
         rust_tests("unit", ["--lib", "--bins", "--exclude", "lyncpin-tidy"]),

@@ -1,8 +1,8 @@
 //! TLS with OpenSSL, for front ends that have no cipher suite in common with rustls.
 //!
 //! Windows Server 2012 R2 with an RSA certificate offers only CBC, static RSA and DHE suites. The oldest front
-//! ends support only TLS 1.0. This engine is used only if an administrator builds with `legacy-tls` and
-//! configures it.
+//! ends support only TLS 1.0. This engine is used only if an administrator configures it. A release has it; other
+//! builds need the feature `legacy-tls`.
 
 use std::fmt;
 use std::io;
@@ -148,6 +148,8 @@ pub(super) struct LegacyClient(SslContext);
 impl LegacyClient {
     pub(super) fn new(pem: &ClientPem, options: &ClientTlsOptions) -> Result<Self, TlsError> {
         let mut context = SslContext::builder(SslMethod::tls())?;
+        // TLS 1.0 and 1.1 sign with SHA-1, which OpenSSL 3 accepts only at level 0.
+        context.set_security_level(0);
         let mut store = X509StoreBuilder::new()?;
         for authority in parsed(&certificates(&pem.authorities, &options.authorities)?, &options.authorities)? {
             store.add_cert(authority)?;
@@ -167,8 +169,6 @@ impl LegacyClient {
                 .and_then(|()| context.check_private_key())
                 .map_err(|_| TlsError::KeyMismatch)?;
         }
-        // TLS 1.0 and 1.1 sign with SHA-1, which OpenSSL 3 accepts only at level 0.
-        context.set_security_level(0);
         context.set_min_proto_version(Some(SslVersion::TLS1))?;
         context.set_session_cache_mode(SslSessionCacheMode::OFF);
         context.set_verify(SslVerifyMode::PEER);
@@ -238,6 +238,13 @@ impl Material for Contexts {
 
         let context = || -> Result<SslContextBuilder, TlsError> {
             let mut context = SslContext::builder(SslMethod::tls())?;
+            // Without a list of our own, the machine's openssl.cnf could leave out suites that old front ends need.
+            context.set_cipher_list(options.legacy_ciphers.as_deref().unwrap_or("DEFAULT"))?;
+            if options.version_min < TlsVersion::Tls12 || options.weak_certificates {
+                // TLS 1.0, TLS 1.1 and old certificates use SHA-1, which OpenSSL 3 accepts at level 0 only.
+                context.set_security_level(0);
+            }
+            // After the level, because an old pool's authority has signed our certificate too.
             context.set_certificate(&chain[0])?;
             for intermediate in &chain[1..] {
                 context.add_extra_chain_cert(intermediate.clone())?;
@@ -251,12 +258,6 @@ impl Material for Contexts {
                 store.add_cert(authority.clone())?;
             }
             context.set_cert_store(store.build());
-            // Without a list of our own, the machine's openssl.cnf could leave out suites that old front ends need.
-            context.set_cipher_list(options.legacy_ciphers.as_deref().unwrap_or("DEFAULT"))?;
-            if options.version_min < TlsVersion::Tls12 || options.weak_certificates {
-                // TLS 1.0, TLS 1.1 and old certificates use SHA-1, which OpenSSL 3 accepts at level 0 only.
-                context.set_security_level(0);
-            }
             context.set_min_proto_version(Some(match options.version_min {
                 TlsVersion::Tls10 => SslVersion::TLS1,
                 TlsVersion::Tls11 => SslVersion::TLS1_1,
