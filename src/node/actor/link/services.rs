@@ -84,9 +84,10 @@ impl LinkActor {
             if !(self.may_act)() || self.connection.as_ref().and_then(Connection::room).is_none() {
                 return Some(now.after_ms(FLUSH_MS));
             }
-            if let Some(request) = self.phones.next_request(now)
-                && request.session.as_ref().is_none_or(|session| self.sessions.is_bound(session))
-            {
+            let Some(request) = self.phones.next_request(now) else { continue };
+            // Only a session's own question may be dropped. The table needs a result for each of its requests.
+            let has_left = request.session.as_ref().is_some_and(|session| !self.sessions.is_bound(session));
+            if !has_left || request.ask.is_none() {
                 self.ask(request, Some(priority), self.config.request_timeout_ms, ctx);
             }
         }
