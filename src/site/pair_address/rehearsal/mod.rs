@@ -241,7 +241,8 @@ impl Rehearsal {
     async fn renew(&self) -> Infallible {
         loop {
             sleep(RENEWAL_INTERVAL).await;
-            self.change(|stored| Stored { renewed_at_ms: self.now_ms(), ..stored }).await;
+            // Err: the next renewal tries again.
+            let _ = self.change(|stored| stored.renewed_at_ms = self.now_ms()).await;
         }
     }
 
