@@ -225,7 +225,7 @@ def held_call_at_avaya(office: Office) -> None:
     system.has_habits(clears_only_active=True)
     system.ring(A, next(office.callers))
     assert is_refused(lambda: hangs_up(office.lync[A], "incoming"))
-    assert "Type of 3PCC Enabled" in str(counted := office.admin("GET", "services")), counted
+    assert "handset" in str(counted := office.admin("GET", "services")), counted
     office.page.do("hold", call=answers(office.page))
     hangs_up(office.page, "held")
     system.allow_all()

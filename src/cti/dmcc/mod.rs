@@ -29,8 +29,18 @@ use super::csta::parameters::Parameters;
 use super::csta::{encode_own, for_the_switch, interpret};
 use super::{Driver, EncodeError, LinkBroken, Output};
 
-/// Communication Manager does not name this cause.
-pub const STATION_REMEDY: &str = "if it is a SIP station, set its \"Type of 3PCC Enabled\" to \"Avaya\"";
+/// The remedy for a refusal whose cause the Communication Manager does not name.
+pub fn station_remedy(failure: &Failure) -> Option<&'static str> {
+    match failure {
+        Failure::SubscribedResource(reason) if !reason.contains("LimitExceeded") => {
+            Some("if it is a SIP station, set its \"Type of 3PCC Enabled\" to \"Avaya\"")
+        }
+        Failure::StateIncompatibility(_) => {
+            Some("a station without a loudspeaker needs its handset lifted to dial or answer")
+        }
+        _ => None,
+    }
+}
 
 /// Limit of services that wait for device ids. More are refused.
 const WAITING_MAX: usize = 1_000;

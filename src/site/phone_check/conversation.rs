@@ -241,8 +241,10 @@ impl Conversation {
 /// The cause of a refusal at this link, and its remedy.
 pub(super) fn refusal_at(link: &Cti, failure: &Failure, phone: &str) -> Trouble {
     let mut trouble = NotDone::Refused(failure.clone()).trouble(phone);
-    if link.address.system == dmcc::SYSTEM && matches!(failure, Failure::StateIncompatibility(_)) {
-        trouble.remedy = format!("{}; {}", trouble.remedy, dmcc::STATION_REMEDY);
+    if link.address.system == dmcc::SYSTEM
+        && let Some(remedy) = dmcc::station_remedy(failure)
+    {
+        trouble.remedy = format!("{}; {remedy}", trouble.remedy);
     }
     trouble
 }

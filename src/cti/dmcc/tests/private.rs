@@ -136,3 +136,11 @@ fn an_id_is_released_when_no_monitor_and_no_service_needs_it() {
     assert_eq!(released(&mut driver), ["5101:CM1::0"]);
     assert!(one(&driver.send(Ticket(3), &monitor, NOW).unwrap()).1.contains("<GetThirdPartyDeviceId "));
 }
+
+#[test]
+fn only_a_missing_subscription_names_the_setting_of_a_sip_station() {
+    let failures =
+        [Failure::subscribed_generic(), Failure::trunk_limit_exceeded(), Failure::invalid_connection_state()];
+    let remedies = failures.map(|failure| station_remedy(&failure).unwrap_or_default());
+    assert_eq!(remedies.map(|remedy| remedy.contains("3PCC")), [true, false, false]);
+}

@@ -2,7 +2,7 @@
 
 use actix::prelude::*;
 use lyncpin_cti::{LinkFailed, ServiceId, dmcc};
-use lyncpin_proto::csta::{Failure, Outcome, Service};
+use lyncpin_proto::csta::{Outcome, Service};
 use lyncpin_proto::id::{Moment, SessionId};
 use lyncpin_proto::machine::link::{Input, LinkState, ServiceKind, Ticket};
 
@@ -166,10 +166,10 @@ impl LinkActor {
         match (subject, result) {
             (Subject::Monitor, _) => self.judge_monitor_start(result, now),
             (Subject::Snapshot, Ok(outcome)) => self.judge_snapshot(session, outcome, now),
-            (Subject::Call, Ok(Outcome::Failed(failure @ Failure::StateIncompatibility(_))))
-                if self.config.address.system == dmcc::SYSTEM =>
-            {
-                tracing::warn!(link = %self.config.name, %session, %failure, "a phone cannot dial; {}", dmcc::STATION_REMEDY);
+            (Subject::Call, Ok(Outcome::Failed(failure))) if self.config.address.system == dmcc::SYSTEM => {
+                if let Some(remedy) = dmcc::station_remedy(failure) {
+                    tracing::warn!(link = %self.config.name, %session, %failure, "a phone cannot dial; {remedy}");
+                }
             }
             _ => {}
         }
