@@ -14,6 +14,7 @@ use tokio::net::{TcpListener, TcpStream};
 
 use super::{all_go_on, all_sign_in, identities};
 use crate::support::pair::{Beside, PATIENCE, Pair, account, device, run, until};
+use crate::support::voters::Phones;
 
 /// A pair whose node 1 serves all users.
 struct Site {
@@ -168,14 +169,29 @@ fn a_drain_ends_early_if_the_other_node_is_refused_every_monitor() {
 }
 
 #[test]
-fn sessions_stay_if_the_phone_system_does_not_answer_the_other_node() {
+fn a_drain_ends_and_its_users_return_if_the_other_node_loses_the_phone_system() {
+    const USERS: usize = 60;
     run(async {
-        let site = Site::start(4).await;
-        site.all_see_a_call().await;
-        super::questions::fall_silent(&site.pair).await;
-        let (_, reply) = site.pair.ctl(1, &["switchover"]).await;
-        assert!(reply["moved"] == 0 && reply["stayed"] == 4, "{reply:#}");
+        // Both links of node 1 lead to pbx1, and those of node 2 to pbx2.
+        let phones = Phones::start(USERS).await;
+        let [first, second] = [0, 1].map(|at| format!("{}\"", phones.pbx.addresses()[at]));
+        let links = |id| {
+            if id == 1 { phones.links().replace(&second, &first) } else { phones.links().replace(&first, &second) }
+        };
+        let mut pair = Pair::start_with("wan", USERS, false, Some((&links, &|number| number.to_string()))).await;
+        pair.phones = phones;
+        let site = Site::sign_in(pair, USERS).await;
+        limit_requests(&site.pair.phones.pbx, 10);
+        let losing = async {
+            site.pair.until_status(2, |status| sessions(status) > 0).await;
+            site.pair.ask_pbx(Request::DropAnswers { link: "pbx2".into(), every: 1 }).await;
+            limit_requests(&site.pair.phones.pbx, 0);
+        };
+        let ((_, reply), ()) = tokio::join!(site.pair.ctl(1, &["drain"]), losing);
+        assert!(reply["stayed"].as_u64() > Some(0) && reply["drained"].is_null(), "{reply:#}");
         assert!(reply["done"].as_str().unwrap().contains("cannot monitor their phones"), "{reply:#}");
+        site.pair.until_status(1, |status| sessions(status) == USERS).await;
+        site.all_see_a_call().await;
     });
 }
 

@@ -212,6 +212,7 @@ impl NodeBackend {
         // successor could not take it. Err: there is still no leader, and sessions that are not taken stay.
         let _ = self.node.records.store().catch_up().await;
         let mut switchover = Switchover::new(&self.node, successor);
+        switchover.is_stopping = self.drain_state.is_stopping();
         for _ in 0..ROUNDS_MAX {
             switchover.move_when_followed(&is_wanted).await;
             if self.node.routes.sessions_count() == 0 || switchover.obstacle().is_some() || !is_wanted() {

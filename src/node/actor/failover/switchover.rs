@@ -26,6 +26,7 @@ use tokio::time::{Instant, sleep};
 use tracing::{info, warn};
 
 use super::following::{self, Answer, Following, Question, SessionPhone};
+use super::handover;
 use super::offers::{IN_FLIGHT_MAX, Offers, Paused};
 use crate::actor::node::Node;
 use crate::actor::node::call_service::Family;
@@ -102,6 +103,8 @@ pub enum Obstacle {
 
 /// One planned move of sessions, which may take several rounds.
 pub struct Switchover {
+    /// This node cannot keep any session, or take one back.
+    pub is_stopping: bool,
     node: Arc<Node>,
     successor: String,
     offers: Arc<Offers>,
@@ -148,6 +151,7 @@ impl Remaining {
 impl Switchover {
     pub fn new(node: &Arc<Node>, successor: &str) -> Self {
         Self {
+            is_stopping: false,
             node: node.clone(),
             successor: successor.to_owned(),
             offers: Arc::new(Offers::new(node, successor, Family::Sessions)),
@@ -256,7 +260,7 @@ impl Switchover {
             }
             if remaining.count() < count_before {
                 self.note_progress();
-            } else if self.is_stalled() {
+            } else if self.is_stalled() || self.must_take_users_back().await {
                 return Err(Obstacle::Stalled);
             } else {
                 sleep(RETRY_DELAY).await;
@@ -349,6 +353,14 @@ impl Switchover {
                 sleep(POLL_INTERVAL).await;
             }
         }
+    }
+
+    /// If the successor has lost a phone system, the users that have moved need this node again.
+    async fn must_take_users_back(&self) -> bool {
+        if self.is_stopping || self.progress_at.elapsed() < OVERDUE_AFTER {
+            return false;
+        }
+        handover::needed_for(&self.node).await.is_some()
     }
 
     async fn is_followed_here(&self, session: &SessionId) -> bool {
