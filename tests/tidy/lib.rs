@@ -73,7 +73,7 @@ fn features_read_files_only_with_a_time_limit() {
         "src/site/sign_on/",
         "src/site/phone_page/",
     ];
-    let direct = ["fs::read(", "fs::read_to_string(", "fs::metadata(", "File::open("];
+    let direct = ["fs::read(", "fs::read_to_string(", "fs::metadata(", "fs::File", " File::open("];
     let mut found = Vec::new();
     for source in product().iter().filter(|source| source.is_under(&features)) {
         for call in direct.iter().filter(|call| source.code.contains(**call)) {
