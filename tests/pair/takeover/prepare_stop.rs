@@ -4,6 +4,7 @@ use std::cell::Cell;
 use std::process::Stdio;
 
 use futures_util::future::join_all;
+use lyncpin::lab::pair::config_of;
 use lyncpin::lab::pbx::Request;
 use serde_json::{Value, json};
 
@@ -149,6 +150,20 @@ fn a_command_that_is_killed_does_not_keep_the_turn() {
         command.kill().unwrap();
         command.wait().unwrap();
         until_ready(&pair, 1).await;
+    });
+}
+
+#[test]
+fn a_machine_whose_configuration_would_not_start_keeps_running() {
+    run(async {
+        let pair = Pair::start(1).await;
+        for id in [2, 3] {
+            let file = config_of(pair.folder(), id);
+            std::fs::write(&file, std::fs::read_to_string(&file).unwrap() + "\nlevle = \"debug\"\n").unwrap();
+            let (is_done, output) = pair.ctl(id, &["--config", file.to_str().unwrap(), "prepare-stop"]).await;
+            let error = output["error"].to_string();
+            assert!(!is_done && error.contains("would not start again") && error.contains("levle"), "{output}");
+        }
     });
 }
 

@@ -67,6 +67,13 @@ impl PrepareStop {
     }
 
     fn wait(&self, call: Call) -> Result<Done, Failed> {
+        // The running process cannot judge this, because an upgrade starts another version.
+        if let Some(fault) = &call.config_fault {
+            let fault = format!("{}: {}", fault.key, fault.allowed);
+            return Err(Failed::Reason(format!(
+                "this machine would not start again: {fault}; run `lyncpin check-config`"
+            )));
+        }
         // A wrong address or token fails here. Later errors may pass, as when the node applies new settings.
         let NodeView { name, .. } = read(call.get("/api/v1/node")?)?;
         let machine = Machine { call, name };
