@@ -19,7 +19,8 @@ refuses() {
 }
 is_empty() {
     [ -z "$(on "$1" find /etc/lyncpin /var/lib/lyncpin -mindepth 1)" ] || fail "$1 has files"
-    if on "$1" pgrep 'lyncpin|keepalived' || on "$1" systemctl --quiet is-enabled lyncpin; then fail "a copy runs at $1"; fi
+    if on "$1" ps --no-headers -C lyncpin,keepalived; then fail "a copy runs at $1"; fi
+    if on "$1" systemctl --quiet is-enabled lyncpin; then fail "$1 would start a copy at its next boot"; fi
 }
 page_answers() {
     on site curl --silent --fail --insecure --noproxy '*' --max-time 5 --retry 60 --retry-delay 1 --retry-all-errors \
