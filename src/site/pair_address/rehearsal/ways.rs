@@ -192,13 +192,12 @@ impl Ways {
     }
 }
 
-/// The admin page's listeners at the pair's address, or behind the balancer of `lyncpin ctl balancer`.
+/// The admin page's listeners with TLS also answer at the pair's address, and behind the balancer of `lyncpin ctl balancer`.
 fn shared_admin_listeners(config: &Config) -> Vec<ListenAddress> {
-    let is_shared = |listener: &&ListenAddress| match config.pair_address.ip {
-        Some(address) => listener.host.parse::<IpAddr>().is_ok_and(|host| host.is_unspecified() || host == address),
-        None => listener.security.is_secure() && PairFolder::of(config).is_some(),
-    };
-    config.admin.listen.iter().filter(is_shared).cloned().collect()
+    if config.pair_address.ip.is_none() && PairFolder::of(config).is_none() {
+        return Vec::new();
+    }
+    config.admin.listen.iter().filter(|listener| listener.security.is_secure()).cloned().collect()
 }
 
 #[cfg(test)]
