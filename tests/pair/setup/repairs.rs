@@ -28,6 +28,17 @@ fn a_repeated_set_up_repairs_its_token_prints_the_services_error_and_recognises_
     });
 }
 
+#[test]
+fn prepare_stop_keeps_a_machine_running_that_has_lost_its_list_of_machines() {
+    run(async {
+        let (machine, _) = Machine::set_up(&["init"]).await;
+        assert!(machine.operate(&["ctl", "prepare-stop"]).await.contains("is the only machine"));
+        fs::remove_file(machine.path("data/pair/machines.json")).unwrap();
+        let error = machine.try_to_operate(&["ctl", "prepare-stop"]).await.unwrap_err().stderr;
+        assert!(error.contains("would not start again") && error.contains("machines.json"), "{error}");
+    });
+}
+
 async fn assert_is_refused(machine: &Machine, restore: &[&str]) {
     let refusal = machine.run(restore).await.unwrap_err().stderr;
     assert!(refusal.contains("nothing was changed: this machine is set up already"), "{refusal}");

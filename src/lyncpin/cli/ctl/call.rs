@@ -65,8 +65,8 @@ pub struct Call {
     is_signed_in: bool,
     /// Why the configured token could not be read.
     missing: Option<TokenError>,
-    /// A fault of the configuration from which the address was read. With it, this program would not start.
-    pub config_fault: Option<Problem>,
+    /// The node's configuration file. `None`: only its address is known.
+    pub config_file: Option<PathBuf>,
 }
 
 impl Drop for Call {
@@ -82,19 +82,18 @@ impl Call {
     pub fn of(node: &NodeOptions) -> Result<Self, Failed> {
         let mut token = std::env::var("LYNCPIN_TOKEN").ok();
         let mut missing = None;
-        let mut config_fault = None;
         let mut base = node.admin.as_deref().map(with_scheme);
         let mut authority = node.ca.clone();
         // This node's token is not sent to the address of another node.
         let here =
             if node.admin.is_none() && node.config.is_none() { installed(&configs(), &mut missing) } else { None };
-        if let Some(path) = node.config.as_ref().or(here.as_ref()) {
+        let config_file = node.config.clone().or(here);
+        if let Some(path) = &config_file {
             let checked = load(path);
             let is_unread = |problem: &&Problem| matches!(problem.rule, "unreadable" | "syntax" | "too_long");
             if let (Some(path), Some(problem)) = (&node.config, checked.problems.iter().find(is_unread)) {
                 return Err(Failed::Reason(format!("{}: {}", path.display(), problem.allowed)));
             }
-            config_fault = checked.problems.iter().find(|problem| problem.is_fault()).cloned();
             let admin = checked.config.admin;
             let address = admin.listen.first().ok_or_else(|| {
                 Failed::Reason(format!("{}: [admin] listen is empty, so this node cannot be asked", path.display()))
@@ -137,7 +136,7 @@ impl Call {
             .proxy(None)
             .build();
         let base = base.unwrap_or_else(|| DEFAULT.to_owned()).trim_end_matches('/').to_owned();
-        let mut call = Self { agent: config.into(), base, token, is_signed_in: false, missing, config_fault };
+        let mut call = Self { agent: config.into(), base, token, is_signed_in: false, missing, config_file };
         if let Some(name) = &node.sign_in {
             call.sign_in(name, &password::read(&format!("Password of {name}"))?)?;
         }

@@ -10,6 +10,7 @@
 //! the drain end soon after it.
 
 use std::io::{self, Write};
+use std::path::Path;
 use std::process::ExitCode;
 use std::sync::mpsc::{self, RecvTimeoutError};
 use std::thread::{self, sleep};
@@ -18,6 +19,7 @@ use std::time::{Duration, Instant};
 use clap::{ArgMatches, FromArgMatches, Parser};
 use lyncpin_admin::stop::{self, Stop};
 use lyncpin_admin::{ClusterView, Done, NodeView, SeenNode};
+use lyncpin_proto::config::load;
 use lyncpin_site::turn::{BALANCER_DELAY, HOLD_MAX, TurnError};
 use serde_json::json;
 
@@ -67,12 +69,8 @@ impl PrepareStop {
     }
 
     fn wait(&self, call: Call) -> Result<Done, Failed> {
-        // The running process cannot judge this, because an upgrade starts another version.
-        if let Some(fault) = &call.config_fault {
-            let fault = format!("{}: {}", fault.key, fault.allowed);
-            return Err(Failed::Reason(format!(
-                "this machine would not start again: {fault}; run `lyncpin check-config`"
-            )));
+        if let Some(fault) = call.config_file.as_deref().and_then(start_fault) {
+            return Err(Failed::Reason(format!("this machine would not start again: {fault}")));
         }
         // A wrong address or token fails here. Later errors may pass, as when the node applies new settings.
         let NodeView { name, .. } = read(call.get("/api/v1/node")?)?;
@@ -200,6 +198,16 @@ impl Machine {
     fn among<'a>(&self, cluster: &'a ClusterView) -> Option<&'a SeenNode> {
         cluster.nodes.iter().find(|machine| machine.name == self.name)
     }
+}
+
+/// Why this program would not start with this configuration. The running process cannot judge that, because an upgrade
+/// starts another version. Files that have a last good copy prevent no start.
+fn start_fault(config_file: &Path) -> Option<String> {
+    let checked = load(config_file);
+    if let Some(fault) = checked.problems.iter().find(|problem| problem.is_fault()) {
+        return Some(format!("{}: {}; run `lyncpin check-config`", fault.key, fault.allowed));
+    }
+    checked.config.unlisted_voters().err().map(|error| error.to_string())
 }
 
 /// Versions before 0.7.0 have no turn to stop. Their machines go in a fixed order instead: the witness, then the nodes by
