@@ -242,7 +242,7 @@ pub async fn the_kinds_of_phone_systems_match_the_drivers(browser: &Browser) {
     ] {
         let script = format!(
             "import('/page/link_address.js').then(({{ address_fields, address_of }}) => {{
-              const setting = {{ form: {{ id_of: (key) => key, redraw() {{}} }}, key: 'cti[0].address', table: {link} }};
+              const setting = {{ form: {{ id_of: (key) => key, redraw() {{}} }}, key: 'address', table: {link} }};
               for (const kind of {chosen}) {{
                 const select = address_fields(setting, address_of(setting.table))[0].querySelector('select');
                 select.value = kind;

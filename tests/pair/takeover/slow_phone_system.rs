@@ -170,7 +170,7 @@ fn a_drain_ends_early_if_the_other_node_is_refused_every_monitor() {
 
 #[test]
 fn a_drain_ends_and_its_users_return_if_the_other_node_loses_the_phone_system() {
-    const USERS: usize = 60;
+    const USERS: usize = 150;
     run(async {
         // Both links of node 1 lead to pbx1, and those of node 2 to pbx2.
         let phones = Phones::start(USERS).await;
@@ -181,7 +181,7 @@ fn a_drain_ends_and_its_users_return_if_the_other_node_loses_the_phone_system() 
         let mut pair = Pair::start_with("wan", USERS, false, Some((&links, &|number| number.to_string()))).await;
         pair.phones = phones;
         let site = Site::sign_in(pair, USERS).await;
-        limit_requests(&site.pair.phones.pbx, 10);
+        limit_requests(&site.pair.phones.pbx, 50);
         let losing = async {
             site.pair.until_status(2, |status| sessions(status) > 0).await;
             site.pair.ask_pbx(Request::DropAnswers { link: "pbx2".into(), every: 1 }).await;
