@@ -54,10 +54,13 @@ impl Callers {
         let users = [0, 1].map(|n| front_end.user(account(n)));
         let mut callers = Self { front_end, users, dialogs: [None, None] };
         callers.connect(gateway).await;
-        for user in &callers.users {
-            sign_in(user).await;
-        }
-        workload::talk(&callers.users[0], &callers.users[1], PATIENCE).await.unwrap();
+        let requests = async {
+            for user in &callers.users {
+                sign_in(user).await;
+            }
+            workload::talk(&callers.users[0], &callers.users[1], PATIENCE).await.unwrap();
+        };
+        callers.at(gateway, requests).await;
         callers.dialogs = callers.users.each_ref().map(RccUser::remote_tag);
         callers
     }

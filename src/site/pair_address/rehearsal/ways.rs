@@ -194,10 +194,11 @@ impl Ways {
 
 /// The admin page's listeners with TLS also answer at the pair's address, and behind the balancer of `lyncpin ctl balancer`.
 fn shared_admin_listeners(config: &Config) -> Vec<ListenAddress> {
-    if config.pair_address.ip.is_none() && PairFolder::of(config).is_none() {
-        return Vec::new();
-    }
-    config.admin.listen.iter().filter(|listener| listener.security.is_secure()).cloned().collect()
+    let is_shared = |listener: &&ListenAddress| match config.pair_address.ip {
+        Some(_) => !listener.is_loopback(),
+        None => PairFolder::of(config).is_some(),
+    };
+    config.admin.listen.iter().filter(|listener| listener.security.is_secure()).filter(is_shared).cloned().collect()
 }
 
 #[cfg(test)]
