@@ -269,6 +269,12 @@ impl Cables {
         self.0.borrow().iter().filter(|((a, b), _)| *a == node || *b == node).for_each(|(_, (_, gate))| gate.shut());
     }
 
+    pub fn cut_between(&self, one: u32, other: u32) {
+        for way in [(one, other), (other, one)] {
+            self.0.borrow()[&way].1.shut();
+        }
+    }
+
     pub fn narrow(&self, node: u32, bits_per_s: u64) {
         for ((from, to), (_, gate)) in self.0.borrow().iter() {
             if *from == node || *to == node {

@@ -278,6 +278,11 @@ impl Pair {
         self.cables.as_ref().expect("laid at the start").narrow(id, bits_per_s);
     }
 
+    /// Cuts two voters off from each other. Both still reach the third.
+    pub fn cut_between(&self, one: u32, other: u32) {
+        self.cables.as_ref().expect("laid at the start").cut_between(one, other);
+    }
+
     pub fn heal(&self) {
         self.cables.as_ref().expect("laid at the start").heal();
     }

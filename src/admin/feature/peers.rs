@@ -42,6 +42,8 @@ pub enum PeerRequest {
     Services,
     /// Answered with a `Result<(), NotDone>`.
     Turn(TurnRequest),
+    /// Answered with a list of the machines that do not answer the receiver now.
+    SilentMachines,
 }
 
 /// A change of the pair's turn to stop. `process` identifies the process that is to stop.

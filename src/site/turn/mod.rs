@@ -8,6 +8,7 @@
 //! A node whose turn ends before it has stopped accepts users again. The turn only excludes the other machines.
 //! Whether a stop is harmless is decided by [`lyncpin_admin::stop`], also after a machine has not come back.
 
+pub mod contacts;
 mod record;
 pub mod routes;
 
@@ -79,6 +80,9 @@ impl StopTurn {
     async fn take(&self, hold_s: u64) -> Result<Done, NotDone> {
         if !(1..=HOLD_MAX.as_secs()).contains(&hold_s) {
             return Err(NotDone::refused(TurnError::Length));
+        }
+        if let Some(cut) = contacts::find_cut(&self.pair).await {
+            return Err(NotDone::Failed(cut.says));
         }
         self.request(TurnRequest::Take { process: *THIS_PROCESS, hold_s }).await?;
         Ok(Done::new("this machine has the turn to stop"))

@@ -33,7 +33,7 @@ impl RequestBody for NewTurn {
     const EXAMPLE: &str = r#"{"hold_s": 1800}"#;
 }
 
-/// Take or renew the pair's turn to stop. This is one step of `lyncpin ctl prepare-stop`: it neither checks the pair nor drains.
+/// Take or renew the pair's turn to stop, if the other machines reach each other. This is only one step of `lyncpin ctl prepare-stop`.
 #[utoipa::path(
     post, path = "/api/v1/turn", operation_id = "takeTurn", tag = "Act",
     request_body = NewTurn,

@@ -168,6 +168,20 @@ fn a_machine_whose_configuration_would_not_start_keeps_running() {
 }
 
 #[test]
+fn a_cut_between_the_other_machines_counts_before_the_status_shows_it() {
+    run(async {
+        let pair = Pair::start_at("wan", 1, true).await;
+        until_ready(&pair, 1).await;
+        // While node1 leads, the others keep their leases without each other.
+        pair.order(2, "switchover").await;
+        pair.cut_between(2, 3);
+        let (status, answer) = ask(pair.admin_address(1), "", "POST", "/api/v1/turn", json!({ "hold_s": 60 })).await;
+        assert_eq!(status, 503, "{answer}");
+        is_refused(&pair, 1, "from node2 to the witness").await;
+    });
+}
+
+#[test]
 fn a_single_node_has_nothing_to_wait_for_and_keeps_accepting_users() {
     run(async {
         let node = SingleNode::start("", "").await;

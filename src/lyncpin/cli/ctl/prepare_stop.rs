@@ -31,6 +31,8 @@ const TURN: &str = "/api/v1/turn";
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 const LEASE: Duration = Duration::from_secs(10);
 const RENEWAL_INTERVAL: Duration = Duration::from_secs(2);
+/// Each request for the turn tests the network between the other machines. Without a turn, the status must show a cut.
+const CUT_SHOWN_WITHIN: Duration = Duration::from_secs(7);
 
 /// Before a reboot or an upgrade: wait until this machine may stop, take the pair's turn, and drain.
 #[derive(Debug, Parser)]
@@ -114,6 +116,7 @@ impl Machine {
                 let first = first.label();
                 return Err(Failed::Reason(format!("{first} runs a version before 0.7.0, and must be upgraded first")));
             }
+            sleep(CUT_SHOWN_WITHIN);
             return self.drain();
         }
         let drained = self.with_lease(|| self.drain())?;

@@ -16,7 +16,7 @@ use lyncpin_node::actor::tasks::has_panicked;
 use lyncpin_node::runtime::spawn_task;
 use lyncpin_node::store::cluster_node::ClusterNode;
 use lyncpin_proto::text::plural::counted;
-use lyncpin_site::turn::StopTurn;
+use lyncpin_site::turn::{StopTurn, contacts};
 use parking_lot::Mutex;
 use tracing::warn;
 
@@ -292,7 +292,11 @@ impl NodeBackend {
     async fn judge_stop(&self, pair: &ClusterNode) -> Stop {
         let started_at = Instant::now();
         loop {
-            let judged = stop::judge(&cluster_view(pair, self.node()).await, &self.name);
+            let mut cluster = cluster_view(pair, self.node()).await;
+            if cluster.spare_failures > 0 {
+                cluster.troubles.extend(contacts::find_cut(pair).await);
+            }
+            let judged = stop::judge(&cluster, &self.name);
             if judged == Stop::Harmless || started_at.elapsed() >= TRANSIENT_MAX {
                 return judged;
             }

@@ -14,7 +14,7 @@ use lyncpin_node::store::cluster_node::ClusterNode;
 use lyncpin_node::store::peers::{PeerHandler, Peers};
 use lyncpin_site::pair_address::rehearsal::Rehearsal;
 use lyncpin_site::phone_page;
-use lyncpin_site::turn::StopTurn;
+use lyncpin_site::turn::{StopTurn, contacts};
 use tracing::info;
 
 use super::NodeBackend;
@@ -65,6 +65,10 @@ impl PeerHandler for PeerRequests {
                     serde_json::to_vec(&executing.await.map_err(|error| error.to_string())?)
                 }
                 PeerRequest::Services => serde_json::to_vec(&backend.features.phone_check.own_services()),
+                PeerRequest::SilentMachines => {
+                    let pair = backend.pair().map_err(|error| error.to_string())?;
+                    serde_json::to_vec(&contacts::silent_machines(pair).await)
+                }
                 PeerRequest::Turn(request) => {
                     let turn = (&*backend as &dyn Backend).feature::<StopTurn>().map_err(|error| error.to_string())?;
                     serde_json::to_vec(&turn.answer(&from, request).await)

@@ -1,0 +1,34 @@
+//! Tests whether the other machines reach each other now. The status shows a cut between them only after some seconds.
+
+use lyncpin_admin::TroubleView;
+use lyncpin_admin::feature::peers::{PeerRequest, RequestError, request_all};
+use lyncpin_node::store::cluster_node::ClusterNode;
+use lyncpin_proto::alert_name::AlertName;
+
+/// Lets each other node ask all machines. `None`: every request was answered.
+pub async fn find_cut(pair: &ClusterNode) -> Option<TroubleView> {
+    for (node, answer) in request_all::<Vec<String>>(pair, &PeerRequest::SilentMachines).await {
+        let says = match answer {
+            Ok(silent) if silent.is_empty() => continue,
+            Ok(silent) => format!("there is no connection from {node} to {}", silent.join(" and ")),
+            // An older node reports a cut only in the status.
+            Err(RequestError::Unsupported { .. }) => continue,
+            Err(_) => format!("{node} does not answer"),
+        };
+        let remedy = "check the network between the machines".to_owned();
+        return Some(TroubleView { what: AlertName::VotersApart.into(), says, remedy });
+    }
+    None
+}
+
+/// Asks all other machines, and returns those that do not answer, as texts name them.
+pub async fn silent_machines(pair: &ClusterNode) -> Vec<String> {
+    let statuses = pair.peer_statuses().await;
+    let mut silent = Vec::new();
+    for (id, voter) in pair.status().voters {
+        if statuses.get(&id).is_some_and(Option::is_none) {
+            silent.push(if voter.role.to_string() == "witness" { "the witness".to_owned() } else { voter.name });
+        }
+    }
+    silent
+}
