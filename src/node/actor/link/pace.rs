@@ -29,7 +29,7 @@ const BACKGROUND: Tuning = Tuning { target_ms: 12, size_first: 2, size_min: 1, r
 /// This many monitors for which commands wait may exceed the window.
 const RESERVE_FOR_COMMANDS: u64 = 16;
 /// A window is judged by at least this many answers.
-const ROUND_MIN: u64 = 4;
+const ROUND_MIN: u64 = 16;
 /// After this time without a request, a window's size says nothing about the phone system.
 const IDLE_MS: u64 = 2_000;
 /// A request leaves its window when its answer is this late. Some phone systems never answer for an unknown phone.
@@ -68,6 +68,9 @@ struct Window {
     /// With the time at which each is overdue.
     open: BTreeMap<Ticket, Moment>,
     used_at: Moment,
+    /// The last delay beyond the base, and the mean difference between two in a row (RFC 3550 §6.4.1).
+    excess_ms: u64,
+    jitter_ms: u64,
     round: Round,
     /// Since when the smallest window misses its target.
     congested_since: Option<Moment>,
@@ -162,13 +165,19 @@ impl Window {
             size: tuning.size_first.min(size_max),
             open: BTreeMap::new(),
             used_at: Moment::default(),
+            excess_ms: 0,
+            jitter_ms: 0,
             round: Round::default(),
             congested_since: None,
         }
     }
 
     /// Counts an answer. At the end of a round, returns how long requests stay in the phone system's queue.
-    fn measure(&mut self, ticket: Ticket, queued_ms: u64) -> Option<u64> {
+    fn measure(&mut self, ticket: Ticket, excess_ms: u64) -> Option<u64> {
+        // A queue delays consecutive answers alike. Differences between them come from the work itself.
+        self.jitter_ms = (7 * self.jitter_ms + excess_ms.abs_diff(self.excess_ms)) / 8;
+        self.excess_ms = excess_ms;
+        let queued_ms = excess_ms.saturating_sub(self.jitter_ms / 2);
         if queued_ms <= self.tuning.target_ms {
             self.congested_since = None;
         }
@@ -201,8 +210,6 @@ impl Window {
 
 #[cfg(test)]
 mod tests {
-    use std::collections::VecDeque;
-
     use super::*;
 
     /// A phone system that works off the requests of two nodes in their order of arrival.
@@ -210,9 +217,12 @@ mod tests {
         nodes: [Pace; 2],
         work_ms: u64,
         distance_ms: u64,
+        /// Each answer takes up to this much longer, without delaying others.
+        spread_ms: u64,
         now: u64,
         busy_until: u64,
-        answers: VecDeque<(u64, usize, Sent)>,
+        /// By their time and ticket, with their node.
+        answers: BTreeMap<(u64, u64), (usize, Sent)>,
         tickets: u64,
     }
 
@@ -220,8 +230,16 @@ mod tests {
         /// Each node has seen the phone system without load.
         fn new(requests_per_s: u64, distance_ms: u64) -> Self {
             let (nodes, work_ms) = ([0, 1].map(|_| Pace::new(&Cti::default())), 1_000 / requests_per_s);
-            let mut site =
-                Self { nodes, work_ms, distance_ms, now: 0, busy_until: 0, answers: VecDeque::new(), tickets: 0 };
+            let mut site = Self {
+                nodes,
+                work_ms,
+                distance_ms,
+                spread_ms: 0,
+                now: 0,
+                busy_until: 0,
+                answers: BTreeMap::new(),
+                tickets: 0,
+            };
             for demand in [[Some(Priority::SignIn), None], [None; 2], [None, Some(Priority::SignIn)], [None; 2]] {
                 site.run(demand, 5);
             }
@@ -234,8 +252,8 @@ mod tests {
             for _ in 0..seconds * 1_000 {
                 self.now += 1;
                 let now = Moment(self.now);
-                while self.answers.front().is_some_and(|(at, ..)| *at <= self.now) {
-                    let (_, node, sent) = self.answers.pop_front().unwrap();
+                while self.answers.keys().next().is_some_and(|(at, _)| *at <= self.now) {
+                    let (_, (node, sent)) = self.answers.pop_first().unwrap();
                     self.nodes[node].settled(sent, true, now);
                     answered[node] += 1;
                 }
@@ -245,7 +263,9 @@ mod tests {
                         self.tickets += 1;
                         self.busy_until = self.busy_until.max(self.now) + self.work_ms;
                         let sent = self.nodes[node].sent(Ticket(self.tickets), priority, "MonitorStart", now);
-                        self.answers.push_back((self.busy_until + self.distance_ms, node, sent));
+                        let extra_ms = self.tickets.pow(2) * 7_919 % 10_007 % (self.spread_ms + 1);
+                        self.answers
+                            .insert((self.busy_until + self.distance_ms + extra_ms, self.tickets), (node, sent));
                     }
                 }
                 wait_ms = wait_ms.max(self.busy_until.saturating_sub(self.now));
@@ -275,6 +295,14 @@ mod tests {
             let ([recovery, _], _) = site.run([RECOVERY, STANDBY], 20);
             let ([_, standby], _) = site.run([None, STANDBY], 20);
             assert!(recovery >= 190 && standby >= 180, "{distance_ms} ms: {recovery}, then {standby}");
+        }
+    }
+
+    #[test]
+    fn uneven_answers_are_not_taken_for_load() {
+        for spread_ms in [50, 200] {
+            let ([rate, _], _) = Site { spread_ms, ..Site::new(200, 0) }.run([STANDBY, None], 30);
+            assert!(rate >= 100, "{spread_ms} ms: {rate}");
         }
     }
 
