@@ -38,7 +38,9 @@ impl Site {
         front_end.keep_connected(pair.sip.values().map(ToString::to_string).collect(), 1);
         until("it is connected", || front_end.flows().len() == 1).await;
         let users: Vec<_> = (0..users).map(|n| front_end.user(account(n))).collect();
-        all_sign_in(&users).await;
+        for some in users.chunks(25) {
+            all_sign_in(some).await;
+        }
         pair.until_status(1, |status| status["cluster"]["ready_for_switchover"]["is_so"] == true).await;
         Self { pair, users, _front_end: front_end }
     }

@@ -167,7 +167,13 @@ impl Phones {
         self.sweep_by(until);
         let phone = self.entry(&wanted.device);
         let subscriber = phone.subscribe(&wanted.session);
-        let mut expected = Expectation { purpose, until, recorded_call: wanted.call, pending: Vec::from_iter(pending) };
+        let mut expected = Expectation {
+            purpose,
+            until,
+            recorded_call: wanted.call,
+            call_events: Vec::new(),
+            pending: Vec::from_iter(pending),
+        };
         let is_repeated = subscriber.purpose() == Some(purpose) && expected.pending.is_empty();
         if let Stage::Expected(former) = &mut subscriber.stage {
             if purpose == Purpose::Standby && (former.is_awaited() || former.until > until) {
@@ -211,6 +217,9 @@ impl Phones {
         };
         if needs_proof && phone.xref.is_some() {
             phone.trust = Trust::Renewing;
+        }
+        if !has_calls && phone.trust != Trust::Renewing {
+            phone.replay_calls(session);
         }
         phone.needs_check |= occasion == Occasion::PhonePage && is_silent && phone.xref.is_some();
         let device = phone.device.clone();

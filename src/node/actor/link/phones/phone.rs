@@ -168,6 +168,19 @@ impl Phone {
         }
     }
 
+    /// A session arrives without calls, so it has missed those that began during its switchover. It gets their events
+    /// with its monitor, because a short call could end before a snapshot is answered.
+    pub fn replay_calls(&mut self, session: &SessionId) {
+        for subscriber in &mut self.subscribers {
+            if subscriber.session == *session
+                && let Stage::Expected(expected) = &mut subscriber.stage
+            {
+                expected.forget_ended_calls(&self.picture.calls);
+                subscriber.undelivered.append(&mut expected.call_events);
+            }
+        }
+    }
+
     /// Applies an event of the monitor, and passes it on.
     pub fn report(&mut self, event: &EventBody, now: Moment, notices: &mut Vec<Notice>) {
         self.trusted_until = now.after_ms(TRUST_MS);
@@ -180,10 +193,13 @@ impl Phone {
         }
         self.picture.apply(&self.device, event);
         for subscriber in &mut self.subscribers {
-            match &subscriber.stage {
+            match &mut subscriber.stage {
                 Stage::Served { xref } => notices.push(event_for(&subscriber.session, xref, event.clone())),
                 _ if event.call().is_none() => subscriber.keep(event),
-                Stage::Expected(_) => notices.push(Notice::Wake(subscriber.session.clone())),
+                Stage::Expected(expected) => {
+                    expected.keep_call_event(event, &self.picture.calls);
+                    notices.push(Notice::Wake(subscriber.session.clone()));
+                }
                 _ => {}
             }
         }

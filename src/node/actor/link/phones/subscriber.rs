@@ -7,6 +7,7 @@ use std::sync::Arc;
 use lyncpin_cti::ServiceId;
 use lyncpin_proto::csta::{CallInSnapshot, EventBody, LocalState};
 use lyncpin_proto::id::{Moment, SessionId};
+use lyncpin_proto::machine::call::Calls;
 use tokio::sync::mpsc;
 
 use super::queue::Priority;
@@ -14,6 +15,8 @@ use crate::actor::messages::Purpose;
 
 /// Kinds of events about the phone itself that are kept. The phone system names the types of forwarding.
 const UNDELIVERED_MAX: usize = 16;
+/// Events of calls that are kept during a switchover. The session's snapshot shows the result of any further ones.
+const CALL_EVENTS_MAX: usize = 8;
 
 /// A session that needs a phone's events, now or soon.
 #[derive(Debug)]
@@ -61,11 +64,26 @@ pub struct Expectation {
     pub until: Moment,
     /// See [`crate::actor::messages::Phone::call`].
     pub recorded_call: Option<Arc<str>>,
+    /// The events of present calls. The session may have stopped at the other node before they arrived there.
+    pub call_events: Vec<EventBody>,
     /// Dropped when the phone is followed or refused.
     pub pending: Vec<mpsc::Sender<Infallible>>,
 }
 
 impl Expectation {
+    /// `calls`: those of the phone after the event.
+    pub fn keep_call_event(&mut self, event: &EventBody, calls: &Calls) {
+        if self.purpose == Purpose::Switchover && self.call_events.len() < CALL_EVENTS_MAX {
+            self.call_events.push(event.clone());
+        }
+        self.forget_ended_calls(calls);
+    }
+
+    /// The other node may have shown these from their beginning to their end.
+    pub fn forget_ended_calls(&mut self, calls: &Calls) {
+        self.call_events.retain(|event| event.call().is_some_and(|call| calls.contains(call)));
+    }
+
     /// Whether a switchover or a takeover waits for the phone.
     pub fn is_awaited(&self) -> bool {
         self.pending.iter().any(|pending| !pending.is_closed())

@@ -350,3 +350,20 @@ fn a_snapshot_that_is_only_ahead_of_its_event_renews_nothing() {
     site.wait(EVENT_DELAY_MAX_MS);
     assert!(site.finish().is_empty());
 }
+
+#[test]
+fn a_call_that_begins_during_a_switchover_is_replayed_unless_it_is_known_or_over() {
+    for (events, is_known, replayed) in [(1, false, 1), (1, true, 0), (2, false, 0), (3, false, 1), (21, false, 1)] {
+        let mut site = Site::with_sessions(&[]);
+        site.expect(0, Purpose::Switchover);
+        site.finish();
+        for _ in 0..events {
+            site.begin_or_end_call(0);
+        }
+        site.clients.entry(0).or_default().shows_call = is_known;
+        site.start(0, Occasion::Recovery);
+        let notices = site.table.take_notices();
+        let delivered = notices.iter().filter(|notice| matches!(notice, Notice::Deliver(_, FromLink::Event(_))));
+        assert_eq!(delivered.count(), replayed, "{events} events");
+    }
+}
