@@ -20,6 +20,8 @@ const CALM_AT_MS: u64 = 2_500;
 /// Each fault is given the time for this many requests for each phone.
 const REQUESTS_PER_PHONE: u64 = 3;
 const CALLS_PER_S: u64 = 4;
+/// In every sixth run, so many phones ring that calls begin within the short pause of a moving session.
+const RUSH_CALLS_PER_S: u64 = 40;
 const RINGS_MS: std::ops::Range<u64> = 600..2_000;
 
 impl Plan {
@@ -68,7 +70,8 @@ impl World {
     pub(super) async fn get_calls(self: Rc<Self>, person: Rc<Person>) {
         let (until_ms, phone) = (self.plan.faults_until_ms, device(person.number));
         while self.run_log.now_ms() < until_ms && !person.sign_in().await {}
-        let mean_pause_ms = self.plan.users * 1_000 / CALLS_PER_S;
+        let calls_per_s = if self.plan.seed % 6 == 4 { RUSH_CALLS_PER_S } else { CALLS_PER_S };
+        let mean_pause_ms = self.plan.users * 1_000 / calls_per_s;
         loop {
             let (pause_ms, rings_ms) = (random::within(1..2 * mean_pause_ms), random::within(RINGS_MS));
             if self.run_log.now_ms() + pause_ms + rings_ms >= until_ms {
