@@ -9,6 +9,7 @@ mod followed_phones;
 mod handover;
 mod icws;
 mod late_commit;
+mod lost_commit;
 mod operator;
 mod prepare_stop;
 mod presence;

@@ -41,10 +41,12 @@ use crate::actor::node::session_handle::{LastFlows, SessionMail};
 use crate::actor::record::resolve::Expected;
 use crate::actor::{record, router};
 use crate::history::Figure;
-use crate::store::CommitRefused;
+use crate::store::{CommitError, CommitRefused};
 use crate::supervision::child::ChildHandle;
 
 const SEND_DELAY_MAX_MS: u64 = 2_000;
+/// A commit that was lost with the leader is repeated if the next leader answers within this time.
+const REPEAT_COMMIT_WITHIN_MS: u64 = 2_000;
 
 /// Given to the actor by its supervisor.
 pub struct Supervised {
@@ -232,6 +234,7 @@ impl SessionActor {
     }
 
     fn committed(&mut self, done: Result<u64, CommitRefused>, batch: Batch, ctx: &mut Context<Self>) {
+        let has_lost_leader = matches!(done, Err(CommitRefused::Failed(CommitError::Lost)));
         let reason = match done {
             Ok(version) if self.node.may_act() => return self.execute_all(version, batch, ctx),
             // For example, the process was frozen during the commit.
@@ -244,14 +247,27 @@ impl SessionActor {
             false => Expected::Unchanged(self.version),
         };
         self.is_committing = true;
+        let repeat_until = self.now().after_ms(REPEAT_COMMIT_WITHIN_MS);
         let found = record::resolve::is_committed(self.node.clone(), self.session.id.clone(), expected);
         ctx.wait(found.into_actor(self).map(move |found, this, ctx| {
             match found {
                 Some(version) => this.execute_all(version, batch, ctx),
+                // Every drain changes the leader, and a restart would lose the batch's events.
+                None if has_lost_leader && this.now() < repeat_until && this.is_record_unchanged() => {
+                    this.batch = batch;
+                    this.commit(ctx);
+                }
                 None => this.stop_here(&reason, ctx),
             }
             this.go_on(ctx);
         }));
+    }
+
+    /// Whether the record is still as it was before the commit. Both attempts expect that version, so only one applies.
+    fn is_record_unchanged(&self) -> bool {
+        let records = &self.node.records;
+        let Some(stored) = records.store().read(&record::key(&self.session.id)) else { return false };
+        stored.version == self.version && stored.owner == records.incarnation()
     }
 
     fn go_on(&mut self, ctx: &mut Context<Self>) {
