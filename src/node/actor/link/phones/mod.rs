@@ -20,7 +20,7 @@ use std::convert::Infallible;
 use std::sync::Arc;
 
 use lyncpin_cti::{LinkFailed, ServiceId};
-use lyncpin_proto::csta::{Event, EventBody, Features, MonitorObject, Outcome, Service};
+use lyncpin_proto::csta::{Event, EventBody, Failure, Features, MonitorObject, Outcome, Service};
 use lyncpin_proto::id::{Moment, SessionId};
 use tokio::sync::mpsc;
 
@@ -235,6 +235,7 @@ impl Phones {
             devices.reserve_exact(1);
             devices.push(device.clone());
         }
+        self.refuse_if_flapping(&device, now);
         self.update(&device, now);
     }
 
@@ -465,6 +466,13 @@ impl Phones {
         self.sweep_by(now.after_ms(RETENTION_MS));
     }
 
+    /// A refusal makes the sessions wait before they ask again, and shows the fault to their users and in the status.
+    fn refuse_if_flapping(&mut self, device: &Arc<str>, now: Moment) {
+        if self.all.get(device).is_some_and(|phone| phone.is_flapping(now)) {
+            self.refused(device, &Ok(Outcome::Failed(Failure::resource_out_of_service())), now);
+        }
+    }
+
     fn read(&mut self, device: &Arc<str>, part: Part, seq: u64, result: &Result<Outcome, LinkFailed>, now: Moment) {
         let Some(phone) = self.all.get_mut(device) else { return };
         phone.needs_check &= part != Part::Calls;
@@ -500,6 +508,8 @@ impl Phones {
         if event.body == EventBody::MonitorStopped {
             self.end_monitor(&device);
             self.retry_at(&device, now.after_ms(RETRY_MS));
+            self.entry(&device).count_end(now);
+            self.refuse_if_flapping(&device, now);
         } else if let Some(phone) = self.all.get_mut(&device) {
             self.seq += 1;
             phone.event_seq = self.seq;

@@ -13,6 +13,9 @@ use super::subscriber::{Stage, Subscriber};
 use super::{Abilities, Notice, REFUSED_MS, RETENTION_MS, RETRY_MS, TRUST_MS, retention_ms};
 use crate::actor::messages::{FromLink, Purpose};
 
+/// If the phone system ends this many monitors in quick succession, the phone counts as refused.
+const QUICK_ENDS_MAX: u8 = 3;
+
 /// A request of the table for one phone.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Step {
@@ -56,6 +59,9 @@ pub struct Phone {
     pub is_released: bool,
     /// After a failure, only a session's own request starts a monitor before this time.
     pub retry_at: Option<Moment>,
+    /// When the phone system last ended the monitor, and how often it has done so in quick succession.
+    pub ended_at: Moment,
+    pub quick_ends: u8,
     /// The values that the table has last published.
     pub is_counted: bool,
     pub is_served: Option<bool>,
@@ -250,6 +256,19 @@ impl Phone {
             notices.push(Notice::StandbyRefused(result.clone()));
         }
         now.after_ms(if is_given_up { REFUSED_MS } else { RETRY_MS })
+    }
+
+    /// The phone system has ended the monitor by itself.
+    pub fn count_end(&mut self, now: Moment) {
+        if now.ms_from(self.ended_at) >= RETENTION_MS {
+            self.quick_ends = 0;
+        }
+        self.quick_ends = self.quick_ends.saturating_add(1);
+        self.ended_at = now;
+    }
+
+    pub fn is_flapping(&self, now: Moment) -> bool {
+        self.xref.is_none() && self.quick_ends >= QUICK_ENDS_MAX && now < self.ended_at.after_ms(RETRY_MS)
     }
 
     /// The monitor has ended. Each session that has used it asks for a new one. Returns its id.

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use lyncpin_proto::csta::{CallInSnapshot, ConnectionId, DeviceRef, Failure, LocalState};
+use lyncpin_proto::csta::{CallInSnapshot, ConnectionId, DeviceRef, LocalState};
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 
@@ -246,7 +246,7 @@ proptest! {
                     site.start(n, Occasion::Recovery);
                 }
             }
-            site.wait(RETRY_MS);
+            site.wait(RETENTION_MS);
         }
         site.finish();
         prop_assert_eq!(site.table.unmonitored(), 0);
@@ -366,4 +366,17 @@ fn a_call_that_begins_during_a_switchover_is_replayed_unless_it_is_known_or_over
         let delivered = notices.iter().filter(|notice| matches!(notice, Notice::Deliver(_, FromLink::Event(_))));
         assert_eq!(delivered.count(), replayed, "{events} events");
     }
+}
+
+#[test]
+fn a_monitor_that_ends_again_and_again_is_refused_for_a_while() {
+    let mut site = Site::with_sessions(&[0]);
+    for requests in [2, 2, 0] {
+        site.report(0, EventBody::MonitorStopped);
+        assert_eq!(site.finish().len(), requests);
+    }
+    assert_eq!((site.clients[&0].open, &site.clients[&0].xref), (None, &None));
+    site.wait(RETENTION_MS);
+    site.start(0, Occasion::Recovery);
+    assert_eq!(site.finish(), ["MonitorStart 0", "SnapshotDevice 0"]);
 }
