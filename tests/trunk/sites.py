@@ -152,7 +152,7 @@ class Sites(Machines):
             require("Lync was busy, but no request reached it" in await self.rehearse(), "it fails")
             network.run(f"ip netns exec voter{standby} nft flush ruleset")
             require("has passed" in await self.rehearse(), "it passes without the firewall")
-            await self.until_well(f"{UNTESTED} for connections to Lync:")
+            await self.until_well("It is proven for requests from Lync.")
         finally:
             asking.cancel()
 
