@@ -193,7 +193,7 @@ fn a_monitor_whose_session_does_not_come_is_stopped() {
 }
 
 #[test]
-fn a_session_receives_the_last_state_of_its_phone() {
+fn a_session_receives_the_last_state_of_its_phone_and_its_new_call() {
     in_stopped_time(async {
         let (mut rig, mut pbx) = prepared().await;
         let quiet =
@@ -207,6 +207,7 @@ fn a_session_receives_the_last_state_of_its_phone() {
         rig.invoke("alice", 1, monitor("5101"));
         assert_eq!(alice.next().await, settled(1, monitoring("7")));
         assert_eq!([alice.next().await, alice.next().await], [back_in_service("7"), FromLink::Event(quiet(false))]);
+        assert_eq!(alice.next().await, FromLink::Event(call_event("7")));
         alice.is_silent().await;
     });
 }
