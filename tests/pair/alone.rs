@@ -74,7 +74,7 @@ fn the_last_node_serves_alone_and_its_sessions_continue_in_the_pair() {
         assert!(pair.page(1, "/readyz").unwrap().text.ends_with("not ready: serves alone\n"));
         assert_eq!([pair.metric(1, "lyncpin_serves_alone"), pair.metric(1, "lyncpin_ready")], [1.0, 0.0]);
         let status = String::from_utf8(pair.ctl_command(1).arg("status").output().unwrap().stdout).unwrap();
-        assert!(status.contains("it has no quorum and serves alone"), "{status}");
+        assert!(status.contains("CRITICAL: node1 serves alone") && status.contains("without a quorum"), "{status}");
 
         // The last two users are idle. No BYE can reach their front ends, so they keep their replicated dialogs.
         all_get_481(&users[..4]).await;

@@ -78,11 +78,9 @@ fn a_node_is_killed_and_no_user_signs_in_again() {
             pair.use_phones(round).await;
             all_go_on(&pair, &users, &were).await;
             let survivor = 3 - victim;
-            let figures = (
-                pair.metric(survivor, "lyncpin_takeovers_total"),
-                pair.metric(survivor, "lyncpin_takeover_last_seconds"),
-            );
-            assert!(figures.0 == 1.0 && figures.1 > 0.0, "takeovers and how long the last one took: {figures:?}");
+            let duration_s = || pair.metric(survivor, "lyncpin_takeover_last_seconds");
+            pair::until("the takeover has ended with its last monitor", || duration_s() > 0.0).await;
+            assert_eq!(pair.metric(survivor, "lyncpin_takeovers_total"), 1.0);
             let (call, _) = &calls[round + 1];
             let caller = &users[(round + 1) * 2];
             assert!(caller.hold(call).await.unwrap().is_done());
