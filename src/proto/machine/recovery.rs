@@ -1,4 +1,4 @@
-//! The order in which sessions recover after a link has come up: those with calls first, a limited number at a time.
+//! A queue of sessions with a fixed window. It is part of the released library, and the gateway does not use it.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -21,8 +21,6 @@ pub struct Recovery {
 /// In the order of recovery.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Rank {
-    /// Its client does not show a call yet, or waits for an answer.
-    Hurried,
     WithCalls,
     Idle,
 }
@@ -45,14 +43,6 @@ impl Recovery {
     pub fn wait(&mut self, session: SessionId, has_calls: bool) {
         self.recovered(&session);
         self.place(session, if has_calls { Rank::WithCalls } else { Rank::Idle });
-    }
-
-    /// The session's phone has a new call, or its user has sent a request. This only matters while it waits.
-    #[doc(hidden)]
-    pub fn hurry(&mut self, session: &SessionId) {
-        if self.places.contains_key(session) {
-            self.place(session.clone(), Rank::Hurried);
-        }
     }
 
     fn place(&mut self, session: SessionId, rank: Rank) {
