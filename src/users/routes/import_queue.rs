@@ -76,8 +76,9 @@ impl ImportQueue {
             let running = self.running.clone().acquire_owned().await.map_err(|_| NotReceived::Busy)?;
             let room = Room::now();
             room.check(body.size_hint().exact().unwrap_or(bytes_max as u64))?;
+            let buffer = room.buffer(body.size_hint().lower())?;
             is_sending = true;
-            let bytes = timeout(UPLOAD_TIME_MAX, read(&mut body, bytes_max)).await;
+            let bytes = timeout(UPLOAD_TIME_MAX, read(&mut body, buffer, bytes_max)).await;
             let bytes = bytes.map_err(|_| NotReceived::Incomplete)??;
             room.check_rows(&bytes, limits.users_max)?;
             Ok((bytes, Turn { _place: place, _running: running }))
@@ -91,8 +92,7 @@ impl ImportQueue {
     }
 }
 
-async fn read(body: &mut Body, bytes_max: usize) -> Result<Vec<u8>, NotReceived> {
-    let mut bytes = Vec::with_capacity(body.size_hint().lower() as usize);
+async fn read(body: &mut Body, mut bytes: Vec<u8>, bytes_max: usize) -> Result<Vec<u8>, NotReceived> {
     while let Some(frame) = body.frame().await {
         let more = frame.map_err(|_| NotReceived::Incomplete)?.into_data().unwrap_or_default();
         if bytes.len() + more.len() > bytes_max {
