@@ -135,7 +135,7 @@ async fn the_standard_driver_logs_in_monitors_and_calls() {
 }
 
 #[tokio::test]
-async fn the_dmcc_driver_resumes_and_after_a_restart_begins_again() {
+async fn the_dmcc_driver_begins_a_new_session_after_each_interruption() {
     let pbx = PbxLab::start(PbxOptions::default()).await.unwrap();
     let driver = driver("dmcc://gateway@aes");
     let mut line = Line::connect(driver, pbx.addresses()[0]).await;
@@ -143,16 +143,17 @@ async fn the_dmcc_driver_resumes_and_after_a_restart_begins_again() {
 
     let mut line = line.reconnect(pbx.addresses()[0]).await;
     line.send_own(LinkRequest::Login).await;
-    assert_eq!(line.next().await, Received::Granted { duration_ms: 180_000, resumed: true });
+    assert_eq!(line.next().await, Received::Granted { duration_ms: 180_000, resumed: false });
+    assert_eq!([line.monitor("5101").await, line.monitor("5102").await], ["2", "3"]);
     pbx.control(Request::Answer { device: Some("5102".into()), call: None }).await;
     assert_eq!(
         line.events(2).await,
-        ["0 Established 1001/5102 Connected newCall", "1 Established 1001/5102 Connected newCall"]
+        ["2 Established 1001/5102 Connected newCall", "3 Established 1001/5102 Connected newCall"]
     );
 
     pbx.control(Request::Restart { link: None, forget_calls: false }).await;
     let mut line = line.reconnect(pbx.addresses()[0]).await;
     line.send_own(LinkRequest::Login).await;
     assert_eq!(line.next().await, Received::Granted { duration_ms: 180_000, resumed: false });
-    assert_eq!(line.monitor("5101").await, "2");
+    assert_eq!(line.monitor("5101").await, "4");
 }
