@@ -255,7 +255,7 @@ fn the_links_own_requests_have_the_schemas_types() {
         ("csta://pbx", "StartApplicationSession RequestSystemStatus ResetApplicationSessionTimer SnapshotDevice"),
         (
             "dmcc://gateway@aes",
-            "StartApplicationSession MonitorStart SystemRegister RequestSystemStatus ResetApplicationSessionTimer \
+            "StartApplicationSession SystemRegister RequestSystemStatus ResetApplicationSessionTimer \
              GetThirdPartyDeviceId",
         ),
     ] {
