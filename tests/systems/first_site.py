@@ -247,6 +247,8 @@ def system_statuses(office: Office) -> None:
     """`enabled` ends all monitors, and a system that is `partiallyDisabled` serves, also on a new connection."""
     system = office.system
     assert isinstance(system, Simulated)
+    # A link without monitors has none to renew.
+    office.gather()
     log = office.services.folder / f"voter{office.front_end.node}.log"
     for status in ("enabled", "partiallyDisabled"):
         before = log.read_text().count("link up")
