@@ -20,7 +20,7 @@ const CALM_AT_MS: u64 = 2_500;
 /// Each fault is given the time for this many requests for each phone.
 const REQUESTS_PER_PHONE: u64 = 3;
 const CALLS_PER_S: u64 = 4;
-/// In every sixth run, so many phones ring that calls begin within the short pause of a moving session.
+/// The rate of every sixth run, at which some calls begin within the short pause of a moving session.
 const RUSH_CALLS_PER_S: u64 = 40;
 const RINGS_MS: std::ops::Range<u64> = 600..2_000;
 
@@ -65,7 +65,7 @@ impl Plan {
 }
 
 impl World {
-    /// Signs in, and gets calls that nobody answers. The last one rings until the run ends, so I4 fails if the phone's
+    /// Signs in, and gets calls without answering. The last one rings until the run ends, so I4 fails if the phone's
     /// monitor never returns.
     pub(super) async fn get_calls(self: Rc<Self>, person: Rc<Person>) {
         let (until_ms, phone) = (self.plan.faults_until_ms, device(person.number));
