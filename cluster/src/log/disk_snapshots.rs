@@ -2,6 +2,7 @@
 
 use std::io;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 
 use futures_util::future::BoxFuture;
 use parking_lot::Mutex;
@@ -26,6 +27,7 @@ pub struct DiskSnapshots {
     /// take long. Locked while a snapshot is saved, so that saves run one at a time.
     chunks: Arc<tokio::sync::Mutex<Vec<(Name, u16)>>>,
     membership: Arc<Mutex<Membership>>,
+    chunks_sent: Arc<AtomicU64>,
 }
 
 /// Identifies the chunks of the current snapshot.
@@ -91,7 +93,13 @@ impl DiskSnapshots {
             queue,
             chunks: Arc::new(tokio::sync::Mutex::new(chunks)),
             membership: Arc::new(Mutex::new(membership)),
+            chunks_sent: Arc::default(),
         }
+    }
+
+    /// The number of chunks that transfers to other voters have read. A transfer to a voter that is down reads none.
+    pub(crate) fn chunks_sent(&self) -> u64 {
+        self.chunks_sent.load(Ordering::Relaxed)
     }
 
     /// The membership of the current snapshot.
@@ -163,10 +171,11 @@ impl SnapshotStore for DiskSnapshots {
 
     fn open_transfer(&self) -> BoxFuture<'static, io::Result<Option<(SnapshotMeta, SnapshotTransfer)>>> {
         let disk = self.disk.clone();
+        let chunks_sent = self.chunks_sent.clone();
         Box::pin(async move {
             let current = Current::read(&*disk)?;
             Ok(current.map(|Current { snapshot, chunks, meta }| {
-                (meta, SnapshotTransfer::Stored(Arc::new(StoredChunks { disk, snapshot, chunks })))
+                (meta, SnapshotTransfer::Stored(Arc::new(StoredChunks { disk, snapshot, chunks, chunks_sent })))
             }))
         })
     }
@@ -177,6 +186,7 @@ struct StoredChunks {
     disk: Arc<dyn Disk>,
     snapshot: u32,
     chunks: u32,
+    chunks_sent: Arc<AtomicU64>,
 }
 
 impl ChunkSource for StoredChunks {
@@ -184,6 +194,7 @@ impl ChunkSource for StoredChunks {
         if number == self.chunks {
             return Ok(None);
         }
+        self.chunks_sent.fetch_add(1, Ordering::Relaxed);
         let chunk = read_one(&*self.disk, Name::Chunk(self.snapshot, number))?;
         chunk.map(Some).ok_or_else(|| io::Error::other("a newer snapshot has taken this one's place"))
     }

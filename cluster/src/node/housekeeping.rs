@@ -1,4 +1,7 @@
 //! Limits the size of the log: takes a snapshot, then cuts. Also stores the feature level beside the store.
+//!
+//! Every voter keeps its log in memory, where it needs up to three times its stored size. Each cut writes all records.
+//! [`Limit`] weighs these two costs. It only decides when to cut, and a cut never passes the durable snapshot.
 
 use std::time::Duration;
 
@@ -8,15 +11,23 @@ use super::{Node, refuse_if_too_old};
 use crate::log::store_folder;
 use crate::runtime::polls;
 
-/// The log is cut when it is larger than this and larger than the records. Until then every voter keeps it in memory.
-const LOG_BYTES_MIN: u64 = 6 * 1024 * 1024;
+const MIB: u64 = 1024 * 1024;
+/// A smaller log is never cut.
+const LOG_BYTES_MIN: u64 = 6 * MIB;
+/// Up to this size, the log may become as large as the records.
+const LOG_BYTES_USUAL: u64 = 24 * MIB;
+/// Snapshots write at most this many bytes for each byte of the log.
+const WRITE_AMPLIFICATION_MAX: u64 = 4;
 const POLL_INTERVAL_MS: u64 = 500;
+/// After the last chunk of a snapshot, its receiver has a minute to install it.
+const TRANSFER_POLLS: u64 = 60_000 / POLL_INTERVAL_MS;
 /// Entries kept for voters that lag a little, so that they need no snapshot.
 const ENTRIES_SPARED: u64 = 1_000;
 
-/// Cuts the log when it has outgrown the records. So the effort stays in proportion to what is written.
+/// Cuts the log whenever it exceeds its [`Limit`].
 pub(super) async fn keep(node: Node) {
     let mut cut = Cut::default();
+    let mut limit = Limit::default();
     let mut kept = store_folder::feature_level(&node.0.folder);
     loop {
         polls::pause(Duration::from_millis(POLL_INTERVAL_MS)).await;
@@ -30,7 +41,8 @@ pub(super) async fn keep(node: Node) {
             }
         }
         let log = &node.0.log;
-        if log.log_bytes() <= LOG_BYTES_MIN.max(node.0.local.replica().records().machine().bytes()) {
+        let records_bytes = node.0.local.replica().records().machine().bytes();
+        if log.log_bytes() <= limit.poll(records_bytes, log.snapshots().chunks_sent()) {
             cut = Cut::default();
             continue;
         }
@@ -49,6 +61,32 @@ pub(super) async fn keep(node: Node) {
     }
 }
 
+/// The size at which the log is cut.
+///
+/// While a leader sends its snapshot, its log may become as large as the records. A new snapshot would abort the
+/// transfer, so a voter behind a slow line would never catch up.
+#[derive(Default)]
+struct Limit {
+    chunks_sent: u64,
+    /// The number of polls for which the last transfer still counts as running.
+    transfer_polls: u64,
+}
+
+impl Limit {
+    /// Returns the limit in bytes. Call it once for each poll.
+    fn poll(&mut self, records_bytes: u64, chunks_sent: u64) -> u64 {
+        if chunks_sent != self.chunks_sent {
+            self.chunks_sent = chunks_sent;
+            self.transfer_polls = TRANSFER_POLLS;
+        }
+        if self.transfer_polls > 0 {
+            self.transfer_polls -= 1;
+            return records_bytes.max(LOG_BYTES_MIN);
+        }
+        records_bytes.clamp(LOG_BYTES_MIN, LOG_BYTES_USUAL).max(records_bytes / WRITE_AMPLIFICATION_MAX)
+    }
+}
+
 /// Where to cut a log that is too large. openraft's own rule is off: if a cut waits for a voter that does not
 /// answer, that rule later cuts at an earlier entry, and openraft's assertion then ends consensus.
 #[derive(Default)]
@@ -63,22 +101,36 @@ impl Cut {
     fn next(&mut self, applied: Option<u64>, snapshot: Option<u64>) -> Option<u64> {
         self.upto = self.upto.or(applied);
         let upto = self.upto.filter(|upto| snapshot >= Some(*upto))?;
-        match upto.checked_sub(ENTRIES_SPARED).filter(|_| !self.has_spared) {
-            Some(spared) => {
-                self.has_spared = true;
-                Some(spared)
-            }
-            None => {
-                *self = Self::default();
-                Some(upto)
-            }
+        if !self.has_spared && upto >= ENTRIES_SPARED {
+            self.has_spared = true;
+            return Some(upto - ENTRIES_SPARED);
         }
+        *self = Self::default();
+        Some(upto)
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_log_of_a_large_store_stays_far_smaller_than_its_records() {
+        for (records_mib, log_mib) in [(0, 6), (10, 10), (30, 24), (96, 24), (400, 100)] {
+            assert_eq!(Limit::default().poll(records_mib * MIB, 0), log_mib * MIB, "{records_mib} MiB of records");
+        }
+    }
+
+    #[test]
+    fn a_snapshot_is_kept_longer_only_while_its_transfer_advances() {
+        let mut limit = Limit::default();
+        for chunks_sent in 1..=3 {
+            for _ in 0..TRANSFER_POLLS {
+                assert_eq!(limit.poll(80 * MIB, chunks_sent), 80 * MIB);
+            }
+        }
+        assert_eq!(limit.poll(80 * MIB, 3), LOG_BYTES_USUAL);
+    }
 
     #[test]
     fn a_purge_waits_for_its_snapshot_and_keeps_a_margin_at_first() {
