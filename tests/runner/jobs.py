@@ -16,6 +16,8 @@ SUITE_PATH = {"PYTHONPATH": "tests/support:tests/asterisk"}
 
 # One profile and one set of features serve all jobs, because each other choice would compile the large crates again.
 CARGO_OPTIONS = ["--all-features", "--profile", "ci", "--locked"]
+# `--all-targets` would leave out the slow test programs, which have `test = false`.
+BUILD_ALL = ["cargo", "test", "--no-run", "--workspace", "--lib", "--test=*", "--bench=*", "--examples"]
 CARGO_ENVIRONMENT = {"RUSTC_WORKSPACE_WRAPPER": str(Path(".ci/rustc").resolve()), "CARGO_TERM_COLOR": "never"}
 # The ignored tests are those that need the installed programs. Only the test programs may use unstable options.
 TEST_OPTIONS = ["--config", "target.'cfg(all())'.runner = ['env', 'RUSTC_BOOTSTRAP=1']", "--no-fail-fast"]
@@ -94,8 +96,8 @@ def table() -> list[Job]:
         Job("tidy", ["cargo", "test", "--package", "lyncpin-tidy", "--locked", "--target-dir", "target/tidy"]),
         Job("format", ["cargo", "fmt", "--all", "--check"]),
         Job("lint", [".ci/lint.sh"]),
-        # The benches are compiled to be linted, and tests/released to guard the released interface.
-        Job("build", [".ci/build", "cargo", "build", "--workspace", "--all-targets", *CARGO_OPTIONS], environment=CARGO_ENVIRONMENT),
+        # The benches are compiled to be linted, and the example to guard the released interface.
+        Job("build", [".ci/build", *BUILD_ALL, *CARGO_OPTIONS], environment=CARGO_ENVIRONMENT),
         Job("dependencies", [".ci/deny.sh"]),
         Job("runner", [sys.executable, "-B", "tests/runner/test_runner.py"], after=["install"]),
         Job("install", [".ci/install", "all"]),

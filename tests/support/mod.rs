@@ -12,6 +12,7 @@ pub mod memory;
 pub mod pair;
 pub mod programs;
 pub mod retry;
+pub mod users;
 pub mod voters;
 pub mod wait;
 

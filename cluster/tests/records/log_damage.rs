@@ -104,13 +104,14 @@ fn numbers(seed: u64) -> impl Iterator<Item = u64> {
 }
 
 #[tokio::test]
-async fn a_byte_flipped_at_a_thousand_places_is_noticed_or_does_no_harm() {
+async fn a_flipped_bit_is_noticed_or_does_no_harm() {
     let stopped = Stopped::new().await;
     let files = stopped.files();
     let mut numbers = numbers(0x5eed);
     let mut number = || numbers.next().unwrap();
     let mut noticed = 0;
-    for n in 0..1_000 {
+    let places = if std::env::var_os("LYNCPIN_LONG").is_some() { 1_000 } else { 200 };
+    for n in 0..places {
         let copied = stopped.copy();
         // Three of four in the one large file, the others in each file in turn.
         let large = files.iter().max_by_key(|(_, length)| *length).unwrap();
@@ -125,8 +126,8 @@ async fn a_byte_flipped_at_a_thousand_places_is_noticed_or_does_no_harm() {
         fs::write(&path, &bytes).unwrap();
         noticed += usize::from(stopped.is_noticed(copied.path(), &format!("byte {at} of {name:?}")).await);
     }
-    println!("{noticed} of 1,000 noticed, {files:?}");
-    assert!(noticed > 100, "only {noticed} of them hit anything");
+    println!("{noticed} of {places} noticed, {files:?}");
+    assert!(noticed > places / 10, "only {noticed} of them hit anything");
 }
 
 #[tokio::test]

@@ -18,6 +18,7 @@ use crate::support::lines::Line;
 use crate::support::load::Load;
 use crate::support::pair::{PATIENCE, Pair, account, device, run, until};
 use crate::support::retry::sign_in;
+use crate::support::users::{is_ready_for_switchover, served_by};
 use crate::support::voters::run_as;
 use crate::support::wait::{WAIT, WAIT_FOR_CTL, accept_if};
 
@@ -51,16 +52,6 @@ async fn all_ask<T>(users: &[RccUser], moving: impl Future<Output = T>) -> T {
     let (moved, wrong) = tokio::join!(moving, asking);
     assert_eq!(wrong.concat(), Vec::<String>::new());
     moved
-}
-
-async fn served_by(pair: &Pair, asked: u32) -> Vec<String> {
-    let (_, found) = pair.ctl(asked, &["sessions"]).await;
-    let sessions = found["sessions"].as_array().expect("sessions").clone();
-    sessions.iter().map(|session| session["node"].as_str().expect("a node").to_owned()).collect()
-}
-
-async fn is_ready_for_switchover(pair: &Pair) {
-    pair.until_status(1, |status| status["cluster"]["ready_for_switchover"]["is_so"] == true).await;
 }
 
 #[test]
@@ -199,29 +190,6 @@ fn a_node_that_is_stopped_waits_for_the_other_one_that_has_just_been_started() {
         };
         WAIT.at_most_s(120).until_async("node 1 hands its users over", is_handed_over).await;
         all_go_on(&pair, &users, &were).await;
-        pair.stop();
-    });
-}
-
-#[test]
-fn a_drained_node_accepts_no_sign_in_until_it_is_undrained() {
-    run(async {
-        let mut pair = Pair::start(8).await;
-        let users = pair.users(8, 2).await;
-        is_ready_for_switchover(&pair).await;
-        let (is_done, reply) = pair.ctl(1, &["drain"]).await;
-        assert!(is_done, "{reply:#}");
-        for signed_in in join_all(users.iter().map(RccUser::sign_in)).await {
-            signed_in.expect("the user signs in at the first attempt");
-        }
-        assert_eq!(served_by(&pair, 1).await, vec!["node2"; 8]);
-        let (is_done, reply) = pair.ctl(2, &["drain"]).await;
-        assert!(!is_done && reply["error"].as_str().is_some_and(|why| why.contains("draining")), "{reply:#}");
-        assert!(pair.ctl(1, &["undrain"]).await.0);
-        let (is_done, reply) = pair.ctl(2, &["drain"]).await;
-        assert!(is_done && reply["moved"] == 8, "{reply:#}");
-        assert_eq!(served_by(&pair, 2).await, vec!["node1"; 8]);
-        all_go_on(&pair, &users, &identities(&users)).await;
         pair.stop();
     });
 }

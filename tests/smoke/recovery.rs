@@ -7,8 +7,8 @@ use lyncpin::store::{Change, Command, Record, Reply};
 use lyncpin_cluster::{Machine, backup};
 use serde_json::Value;
 
-use super::{all_go_on, all_sign_in, identities, talk};
 use crate::support::pair::{Pair, run, until};
+use crate::support::users::{all_go_on, all_sign_in, identities, talk};
 
 /// The status of one node, once the pair is redundant again.
 async fn when_one_may_be_lost(pair: &Pair, id: u32) -> Value {
