@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use lyncpin_proto::csta::{ConnectionListItem, DeviceRef, LocalState};
+use lyncpin_proto::csta::{ConnectionListItem, DeviceRef, LocalState, Outcome};
 use serde_json::Value;
 
 use crate::pbx::{Call, Connection, SharedPbx};
@@ -27,6 +27,9 @@ pub struct Interaction {
 pub struct Interactions {
     /// An interaction keeps its id when its party moves to another call.
     ids: BTreeMap<(u64, String), String>,
+    /// A blind transfer moves the interaction itself to another queue (Interaction Designer, "Blind Transfer").
+    /// These are their ids, by the new call in the PBX.
+    transferred: BTreeMap<u64, String>,
     /// The user who has made each conference.
     makers: BTreeMap<u64, String>,
     /// Attributes set by applications, by call and user.
@@ -35,7 +38,27 @@ pub struct Interactions {
 
 impl Interactions {
     fn id(&self, call: u64, party: &str) -> String {
-        self.ids.get(&(call, party.to_owned())).cloned().unwrap_or_else(|| call.to_string())
+        let kept = self.ids.get(&(call, party.to_owned())).or(self.transferred.get(&call));
+        kept.cloned().unwrap_or_else(|| call.to_string())
+    }
+
+    /// Keeps the ids of the interactions that a user's transfer or conference has moved.
+    pub fn follow(&mut self, user: &str, outcome: &Outcome) {
+        match outcome {
+            Outcome::TransferCall { connections, .. } => self.moved(connections),
+            Outcome::SingleStepTransferCall { transferred, connections } => {
+                self.moved(connections);
+                if let Some(old) = connections.iter().find_map(|row| row.old.as_ref()) {
+                    let id = self.id(old.call.parse().unwrap_or(0), user);
+                    self.transferred.insert(transferred.call.parse().unwrap_or(0), id);
+                }
+            }
+            Outcome::ConferenceCall { conference, connections } => {
+                self.moved(connections);
+                self.has_made_conference(conference.call.parse().unwrap_or(0), user, None);
+            }
+            _ => {}
+        }
     }
 
     /// The parties in these rows have moved to another call.

@@ -20,6 +20,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
+use lyncpin_proto::csta::Outcome;
 use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::watch;
 
@@ -93,6 +94,14 @@ impl Centre {
 
     fn state(&self) -> MutexGuard<'_, State> {
         self.0.state.lock()
+    }
+
+    /// Runs an action at a user's phone. No session sees its result before the interactions have their ids.
+    pub(crate) fn follow(&self, user: &str, action: impl FnOnce() -> Outcome) -> Outcome {
+        let mut state = self.state();
+        let outcome = action();
+        state.interactions.follow(user, &outcome);
+        outcome
     }
 
     /// Causes or ends a fault of one of its servers. `None`: the request concerns the PBX.

@@ -71,9 +71,7 @@ impl Centre {
                         }
                         Ok(outcome) => outcome,
                     };
-                if let Outcome::TransferCall { connections, .. } = outcome {
-                    state.interactions.moved(&connections);
-                }
+                state.interactions.follow(&user, &outcome);
                 Ok(Answer::new(204, Value::Null))
             }
             [interaction, action] => {
@@ -166,9 +164,8 @@ impl Centre {
             }
             _ => return Err(not_found()),
         };
-        if let Outcome::SingleStepTransferCall { connections, .. } = self.done(request, user, service)? {
-            state.interactions.moved(&connections);
-        }
+        let outcome = self.done(request, user, service)?;
+        state.interactions.follow(user, &outcome);
         done()
     }
 }

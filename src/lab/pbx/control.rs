@@ -148,6 +148,11 @@ pub(super) enum Setting {
     Limit {
         requests_per_s: u32,
     },
+    /// From now on, the events vary as `reporting` describes.
+    Vary {
+        seed: u64,
+        as_avaya: bool,
+    },
 }
 
 fn page_usual() -> usize {

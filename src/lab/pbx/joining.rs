@@ -261,7 +261,7 @@ impl Model {
     }
 
     /// Finds the destination of a redirected call: a number that can ring and is not in the call.
-    fn reachable(&self, to: &str, call: &Call) -> Result<(Arc<str>, Route), Failure> {
+    pub(super) fn reachable(&self, to: &str, call: &Call) -> Result<(Arc<str>, Route), Failure> {
         let to = self.number(to).ok_or_else(|| operation("invalidDestination"))?;
         if call.find(&to).is_some() {
             return Err(operation("invalidDestination"));

@@ -4,6 +4,7 @@
 //! `switch` keeps it with sessions, monitors and faults under one lock. `server` and `flow` transport the
 //! bytes.
 
+mod actions;
 mod aes;
 mod call;
 mod calling;
@@ -20,6 +21,7 @@ mod joining;
 mod model;
 mod number;
 mod options;
+mod reporting;
 mod request_limit;
 mod requests;
 mod routing;

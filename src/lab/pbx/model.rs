@@ -1,6 +1,6 @@
 //! The call model: one PBX as a value. It has no clock, no randomness and no I/O. The caller runs its timers.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use lyncpin_proto::csta::{ConnectionId, EventBody, Failure, LocalState, Outcome, Service};
@@ -120,6 +120,8 @@ pub struct Model {
     pub(super) next_alert: u64,
     /// `None`: it has no parking lot and no queue.
     pub(super) desk: Option<Desk>,
+    /// The calls to a group that no member has answered yet.
+    pub(super) ringing_groups: BTreeSet<u64>,
 }
 
 /// Devices that could not be added.
@@ -133,7 +135,15 @@ pub enum AddDevicesError {
 
 impl Model {
     pub fn new(options: ModelOptions) -> Self {
-        Self { options, devices: BTreeMap::new(), calls: BTreeMap::new(), next_call: 1_001, next_alert: 1, desk: None }
+        Self {
+            options,
+            devices: BTreeMap::new(),
+            calls: BTreeMap::new(),
+            next_call: 1_001,
+            next_alert: 1,
+            desk: None,
+            ringing_groups: BTreeSet::new(),
+        }
     }
 
     /// Adds `count` extensions from `first` on, with as many digits as `first` has; all or none. Devices that exist
@@ -187,6 +197,7 @@ impl Model {
     /// Removes all calls without events, as a restarting PBX does. The devices keep their settings.
     pub fn forget_calls(&mut self) {
         self.calls.clear();
+        self.ringing_groups.clear();
         self.devices.values_mut().for_each(|device| device.calls.clear());
     }
 

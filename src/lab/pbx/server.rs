@@ -6,17 +6,20 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use lyncpin_node::runtime::spawn_task;
+use lyncpin_proto::csta::Outcome;
 use parking_lot::Mutex;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{Notify, watch};
 use tokio::task::{JoinHandle, JoinSet};
 use tokio::time::{sleep, sleep_until};
 
+use super::actions::Action;
 use super::control::{self, Reply, Request, RequestError, Setting};
 use super::fault::Faults;
 use super::flow::{self, Shared, lock};
 use super::model::{AddDevicesError, Model};
 use super::options::PbxOptions;
+use super::reporting::Reporting;
 use super::shared::SharedPbx;
 use super::switch::{Link, Switch};
 use crate::icws::Centre;
@@ -202,6 +205,20 @@ async fn bind(address: SocketAddr) -> Result<(TcpListener, SocketAddr), StartErr
 }
 
 impl ControlPort {
+    fn carry_out(&self, action: &Action) -> Reply {
+        let outcome = self.centre.follow(&action.device, || {
+            let mut switch = lock(&self.switch);
+            let applied = switch.model.carry_out(action);
+            let outcome = applied.outcome.clone();
+            switch.execute(applied);
+            outcome
+        });
+        match outcome {
+            Outcome::Failed(failure) => Reply::Refused { failure },
+            _ => Reply::Done,
+        }
+    }
+
     async fn control(&self, request: &Request) -> Reply {
         if let Some(reply) = self.centre.fault(request) {
             return reply;
@@ -308,8 +325,16 @@ async fn answer(control_port: ControlPort, line: Option<Vec<u8>>) -> Vec<u8> {
         match setting {
             Setting::Habits(habits) => lock(&control_port.switch).habits = habits,
             Setting::Limit { requests_per_s } => lock(&control_port.switch).limit.set(requests_per_s),
+            Setting::Vary { seed, as_avaya } => {
+                lock(&control_port.switch).reporting = Some(Reporting::new(seed, as_avaya));
+            }
         }
         return control::write(&Reply::Done);
+    }
+    if let Some(line) = &line
+        && let Ok(action) = serde_json::from_slice::<Action>(line)
+    {
+        return control::write(&control_port.carry_out(&action));
     }
     let request = line.ok_or(RequestError::TooLong).and_then(|line| control::read(&line));
     control::write(&match request {

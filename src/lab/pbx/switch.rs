@@ -18,6 +18,7 @@ use super::habits::Habits;
 use super::history::{History, Occurrence, SessionTurn};
 use super::model::{Applied, Due, Model};
 use super::options::{PbxOptions, Sessions};
+use super::reporting::Reporting;
 use super::request_limit::RequestLimit;
 use super::serve::Waiting;
 use super::session::{Dialect, Session};
@@ -96,6 +97,8 @@ pub(super) enum Task {
 pub struct Switch {
     pub(super) options: PbxOptions,
     pub(super) habits: Habits,
+    /// `None`: the monitors get the events of the model unchanged.
+    pub(super) reporting: Option<Reporting>,
     pub(super) limit: RequestLimit,
     /// The requests that the limit delays, oldest first. Each has a timer.
     pub(super) waiting: VecDeque<Waiting>,
@@ -126,6 +129,7 @@ impl Switch {
             history: History::new(options.history_entries_max),
             options,
             habits: Habits::default(),
+            reporting: None,
             limit: RequestLimit::default(),
             waiting: VecDeque::new(),
             model,
@@ -239,15 +243,23 @@ impl Switch {
         if !applied.events.is_empty() {
             self.changes.send_modify(|count| *count += 1);
         }
-        for (device, body) in applied.events {
+        let events = match &mut self.reporting {
+            Some(reporting) => reporting.vary(&self.model, applied.events),
+            None => applied.events,
+        };
+        let mut not_before: Option<Instant> = None;
+        for (device, body) in events {
+            if let Some(reporting) = &mut self.reporting {
+                not_before = Some(not_before.unwrap_or_else(Instant::now) + reporting.pause());
+            }
             if self.options.history_has_events {
                 self.record(Occurrence::Event { device: device.to_string(), event: body.clone() });
             }
-            self.emit(&device, body);
+            self.emit(&device, body, not_before);
         }
     }
 
-    fn emit(&mut self, device: &str, body: EventBody) {
+    fn emit(&mut self, device: &str, body: EventBody, not_before: Option<Instant>) {
         let Some(monitors) = self.monitors.get(device) else { return };
         let mut ready = Vec::with_capacity(monitors.len());
         for monitor in monitors {
@@ -268,7 +280,7 @@ impl Switch {
         }
         for (flow, body) in ready {
             self.stats.events += 1;
-            self.send(flow, frame::EVENT_ID, &body, None);
+            self.send(flow, frame::EVENT_ID, &body, not_before);
         }
     }
 

@@ -32,6 +32,7 @@ impl Model {
             local: Some(local_side.state),
             cause: call.cause.to_owned(),
         });
+        self.release_group(at.call, output);
         Ok(())
     }
 
@@ -104,6 +105,7 @@ impl Model {
     /// Removes the call from the model and from its devices.
     pub(super) fn forget(&mut self, id: u64) {
         let Some(call) = self.calls.remove(&id) else { return };
+        self.ringing_groups.remove(&id);
         for connection in &call.connections {
             self.detach(&connection.party.name, id);
         }
