@@ -64,6 +64,7 @@ alert_names! {
         DiskFull = "disk_full",
         FileWithoutCopy = "file_without_copy",
         StoreMissing = "store_missing",
+        CallListsShortened = "call_lists_shortened",
         StatusStale = "status_stale",
         ServesAlone = "serves_alone",
         CertificateExpires = "certificate_expires",

@@ -83,7 +83,7 @@ impl<'a> Site<'a> {
         Verdict {
             level: problems.first().map_or(Level::Ok, |gravest| gravest.level),
             headline: problems.first().map_or_else(|| "All is well".to_owned(), Finding::to_string),
-            says: self.summary(sessions) + &way_in::holder_sentence(self),
+            says: self.summary(sessions) + &way_in::holder_sentence(self) + &self.budget_sentence(),
             problems,
             sessions,
             calls: self.services().map(|(_, service)| service.calls).sum(),
@@ -130,9 +130,19 @@ impl<'a> Site<'a> {
         let reports = self.0.nodes.iter().filter_map(|node| node.says.as_ref());
         let of_nodes = reports.flat_map(|node| node.troubles.iter().map(move |trouble| (Some(&node.name), trouble)));
         let of_nodes = of_nodes.filter(|(_, trouble)| Revert::in_trouble(trouble).is_none());
+        let of_nodes = of_nodes.filter(|(_, trouble)| trouble.what != AlertName::CallListsShortened);
         let all = of_nodes.chain(self.0.troubles.iter().map(|trouble| (None, trouble)));
         all.filter(|(_, trouble)| trouble.what != AlertName::ServesAlone && !steps::is_step(trouble))
             .map(move |(node, trouble)| finding(node, trouble))
+    }
+
+    /// Shortened lists of past calls are no problem, so they only add a sentence to the summary.
+    fn budget_sentence(self) -> String {
+        let mut troubles = self.0.nodes.iter().flat_map(|node| &node.says).flat_map(|node| &node.troubles);
+        match troubles.find(|trouble| trouble.what == AlertName::CallListsShortened) {
+            Some(trouble) => format!(" {}.", trouble.says),
+            None => String::new(),
+        }
     }
 
     fn summary(self, sessions: usize) -> String {

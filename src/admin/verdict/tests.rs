@@ -40,6 +40,19 @@ fn a_healthy_pair_is_well_also_with_an_older_node() {
 }
 
 #[test]
+fn shortened_call_lists_are_mentioned_once_and_are_no_problem() {
+    let mut cluster = pair();
+    for node in &mut cluster.nodes[..2] {
+        let what = AlertName::CallListsShortened.into();
+        let trouble = TroubleView { what, says: "Lists are shortened".to_owned(), remedy: String::new() };
+        node.says.as_mut().unwrap().troubles.push(trouble);
+    }
+    let verdict = Site(&cluster).verdict();
+    assert_eq!((verdict.level, verdict.problems.len()), (Level::Ok, 0));
+    assert!(verdict.says.ends_with("any one machine. Lists are shortened."), "{}", verdict.says);
+}
+
+#[test]
 fn a_node_that_cannot_store_is_critical_and_no_takeover_is_claimed() {
     let has_taken_over = |cluster: &ClusterView| {
         Site(cluster).verdict().problems.iter().any(|problem| problem.remedy.contains("node2 has taken over"))

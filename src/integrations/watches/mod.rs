@@ -36,6 +36,7 @@ impl WatchedCalls {
         let feed = &self.node.call_feed;
         tokio::select! {
             () = WatchScheduler::run(self.node.clone(), self.alerts.clone(), self.systems.clone()) => {}
+            never = feed.enforce_budget() => match never {},
             () = feed.follow() => {}
             never = feed.agree_on_links() => match never {},
             never = feed.write_reports() => match never {},

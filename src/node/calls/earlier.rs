@@ -16,12 +16,13 @@ use crate::store::site::{Edit, EditError};
 use crate::store::{Change, CommitRefused, RecordBody, part_of};
 
 /// The phone follows, and then the time of the last call.
-const PREFIX: &str = RecordType::EarlierCalls.prefix();
+pub(super) const PREFIX: &str = RecordType::EarlierCalls.prefix();
 /// Records of one phone.
 const RECORDS_MAX: usize = WEEK_CALLS_MAX / RECENT_MAX;
 
+/// The calls that have left a journal together, oldest first.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-struct EarlierCalls {
+pub(super) struct EarlierCalls {
     calls: Vec<PhoneCall>,
 }
 
@@ -33,6 +34,12 @@ impl RecordBody for EarlierCalls {
 
 fn prefix_for(journal_key: &str) -> String {
     format!("{PREFIX}{}/", journal_key.trim_start_matches(JOURNALS))
+}
+
+/// The key of the journal that the calls in the record with this key have left.
+pub(super) fn journal_key_for(key: &str) -> Arc<str> {
+    let phone = key.rsplit('/').nth(1).unwrap_or_default();
+    format!("{JOURNALS}{phone}").into()
 }
 
 impl CallFeed {
@@ -67,7 +74,7 @@ impl CallFeed {
     /// The keys of the records that must change, and those of them beyond their phone's limit.
     fn untidy_earlier(&self) -> (Vec<Arc<str>>, BTreeSet<Arc<str>>) {
         let records = self.records.store().scan(PREFIX);
-        let by_phone = records.chunk_by(|one, other| one.key.rsplit('/').nth(1) == other.key.rsplit('/').nth(1));
+        let by_phone = records.chunk_by(|one, other| journal_key_for(&one.key) == journal_key_for(&other.key));
         let surplus = by_phone.flat_map(|of_phone| of_phone.iter().rev().skip(RECORDS_MAX));
         let surplus: BTreeSet<Arc<str>> = surplus.map(|record| record.key.clone()).collect();
         let is_untidy = |earlier: EarlierCalls| self.kept(earlier.calls.clone()) != Some(earlier);

@@ -12,6 +12,7 @@ use parking_lot::Mutex;
 use serde::Deserialize;
 use tokio::sync::broadcast;
 
+use super::budget::Budget;
 use super::links::Links;
 use super::privacy::Privacy;
 use super::writer::{Queue, journal_key};
@@ -31,6 +32,7 @@ pub(crate) type PersonAt = Box<dyn Fn(&Address) -> Option<PersonId> + Send + Syn
 pub struct CallFeed {
     pub(super) records: Records,
     pub(super) clock: Clock,
+    pub(super) budget: Budget,
     pub(super) privacy: Privacy,
     pub(super) has_outbox: bool,
     pub(super) queue: Arc<Queue>,
@@ -118,6 +120,7 @@ impl CallFeed {
         Arc::new(Self {
             records,
             clock,
+            budget: Budget::new(config),
             privacy,
             has_outbox,
             queue: Arc::default(),

@@ -8,6 +8,7 @@
 //!
 //! `machine::call_journal` decides.
 
+mod budget;
 mod earlier;
 mod feed;
 mod links;

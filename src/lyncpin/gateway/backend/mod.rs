@@ -179,6 +179,7 @@ impl Backend for NodeBackend {
         alerts.extend(alone::alert(node));
         alerts.extend(node.pair.iter().flat_map(revert_troubles::revert_troubles));
         alerts.extend(history::alert(node));
+        alerts.extend(node.call_feed.exceeded_budget_mib().map(store_troubles::shortened_lists));
         alerts.extend(self.certificates.expiries().into_iter().filter_map(TroubleView::for_expiry));
         alerts.extend(node.pair.iter().flat_map(clocks::troubles));
         alerts.extend(centre_alerts(node).chain(attempts::alerts(node)).chain(attempts::undelivered_events(node)));

@@ -84,6 +84,15 @@ pub(crate) fn full_disk(data_dir: &Path) -> Option<TroubleView> {
     })
 }
 
+/// The verdict shows this as information, because it is the normal state of a busy site.
+pub(super) fn shortened_lists(budget_mib: usize) -> TroubleView {
+    TroubleView {
+        what: AlertName::CallListsShortened.into(),
+        says: format!("The longest lists of past calls are shortened to fit the site's budget of {budget_mib} MiB"),
+        remedy: "no action is needed. For longer lists, see docs/install/sizing.md#past-calls".to_owned(),
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
