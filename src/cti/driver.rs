@@ -109,10 +109,10 @@ pub trait Driver: Send {
         None
     }
 
-    /// A lookout is a monitor that no session of this node uses, so another node may serve its phone.
+    /// Marks a standby monitor: no session of this node uses it, so another node may serve its phone.
     /// The driver must change nothing because of it.
     #[doc(hidden)]
-    fn set_lookout(&mut self, _xref: &str, _is_lookout: bool) {}
+    fn set_lookout(&mut self, _xref: &str, _is_standby: bool) {}
 
     /// From now on the driver follows all calls of the phone system, if it can do that without monitors.
     #[doc(hidden)]

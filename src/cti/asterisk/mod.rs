@@ -444,8 +444,8 @@ impl Driver for AsteriskDriver {
         self.whole_calls = Some(WholeCalls::default());
     }
 
-    fn set_lookout(&mut self, xref: &str, is_lookout: bool) {
-        self.monitors.set_lookout(xref, is_lookout);
+    fn set_lookout(&mut self, xref: &str, is_standby: bool) {
+        self.monitors.set_standby(xref, is_standby);
     }
 
     fn has_dialled(&self, digits: &str) -> Option<bool> {

@@ -38,7 +38,7 @@ pub struct Monitors {
     /// Devices by cross-reference id.
     devices: HashMap<Box<str>, Arc<str>>,
     /// The cross-reference ids of the monitors that belong to no session.
-    lookouts: BTreeSet<String>,
+    standby: BTreeSet<String>,
     /// When to check which device, even without an event.
     due: BTreeSet<(Moment, Arc<str>)>,
     last_xref: u64,
@@ -52,14 +52,14 @@ impl Monitors {
 
     /// Whether a session of this node monitors the device. Only then does this node act on its channels unasked.
     pub fn is_served(&self, device: &str) -> bool {
-        self.all.get(device).is_some_and(|monitor| monitor.xrefs.iter().any(|xref| !self.lookouts.contains(xref)))
+        self.all.get(device).is_some_and(|monitor| monitor.xrefs.iter().any(|xref| !self.standby.contains(xref)))
     }
 
-    pub fn set_lookout(&mut self, xref: &str, is_lookout: bool) {
-        if is_lookout {
-            self.lookouts.insert(xref.to_owned());
+    pub fn set_standby(&mut self, xref: &str, is_standby: bool) {
+        if is_standby {
+            self.standby.insert(xref.to_owned());
         } else {
-            self.lookouts.remove(xref);
+            self.standby.remove(xref);
         }
     }
 
@@ -81,7 +81,7 @@ impl Monitors {
 
     /// Returns whether the monitor existed.
     pub fn stop(&mut self, xref: &str) -> bool {
-        self.lookouts.remove(xref);
+        self.standby.remove(xref);
         let Some(device) = self.devices.remove(xref) else { return false };
         let Some(monitor) = self.all.get_mut(&device) else { return false };
         monitor.xrefs.retain(|existing| existing != xref);

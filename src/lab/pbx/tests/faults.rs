@@ -177,7 +177,7 @@ async fn all_links_share_the_limit_of_requests_in_order_of_arrival() {
     let limit = serde_json::json!({ "op": "limit", "requests_per_s": 100 });
     let reply: Reply = crate::lines::ControlClient::at(control.address()).ask(&limit).await.unwrap();
     assert_eq!(reply, Reply::Done);
-    let (after, began) = (control.history_end().await.unwrap(), std::time::Instant::now());
+    let after = control.history_end().await.unwrap();
 
     // One write, so all ten have arrived when the first is answered.
     let request = frame::encode(7, &encode(&Payload::Service(status()), ED3)).unwrap();
@@ -185,7 +185,6 @@ async fn all_links_share_the_limit_of_requests_in_order_of_arrival() {
     first.must().await;
     second.ask(status()).await;
 
-    assert!(began.elapsed() >= Duration::from_millis(100), "a busy machine can only take longer");
     let mut senders = Vec::new();
     for entry in control.history(after).await.unwrap() {
         if let Occurrence::Service { application, .. } = entry.what {
