@@ -138,6 +138,8 @@ pub(crate) struct Synchronise {
     pub recorded: Option<bool>,
     /// A phone page asks for its first monitor.
     pub is_sign_in: bool,
+    /// The phone system's ids of the calls in the session's record.
+    pub known_calls: Vec<String>,
 }
 
 /// Node → link: a request about the statuses of people at a contact centre. Lost if the link is down.

@@ -43,12 +43,20 @@ impl LinkActor {
         self.machine.state() == LinkState::Up && self.sessions.is_notified_up(session)
     }
 
-    fn subscribe(&mut self, session: &SessionId, ask: ServiceId, object: &MonitorObject, occasion: Occasion) {
+    fn subscribe(
+        &mut self,
+        session: &SessionId,
+        ask: ServiceId,
+        object: &MonitorObject,
+        occasion: Occasion,
+        known_calls: &[String],
+    ) {
         let result = match object {
             _ if !self.is_up_for(session) => Err(LinkFailed::NotSent),
             MonitorObject::Call(_) => Ok(Outcome::Failed(Failure::invalid_monitor_object())),
             MonitorObject::Device(device) => {
                 let has_calls = self.sessions.of_mut(session).is_some_and(|bound| bound.has_calls);
+                self.phones.replay_calls(session, device, known_calls);
                 return self.phones.subscribe(session, ask, device, occasion, has_calls, self.clock.now());
             }
         };
@@ -67,6 +75,9 @@ impl Handler<Bind> for LinkActor {
             self.notify_up(&session);
         } else {
             self.deliver(&session, FromLink::Down);
+            if !self.phones.has_subscription(&session) {
+                self.sessions.unsubscribed.insert(session);
+            }
         }
         self.after_step(ctx);
     }
@@ -138,7 +149,7 @@ impl Handler<Invoke> for LinkActor {
         match service {
             Service::MonitorStart { object, .. } => {
                 let occasion = if session.as_str() == PHONE_TEST { Occasion::Test } else { Occasion::SignIn };
-                self.subscribe(&session, ask, &object, occasion);
+                self.subscribe(&session, ask, &object, occasion, &[]);
             }
             Service::MonitorStop { xref } => {
                 self.phones.unsubscribe(&session, &xref, now);
@@ -162,7 +173,7 @@ impl Handler<Synchronise> for LinkActor {
     fn handle(&mut self, request: Synchronise, ctx: &mut Self::Context) {
         if let Service::MonitorStart { object, .. } = &request.service {
             let occasion = if request.is_sign_in { Occasion::PhonePage } else { Occasion::Recovery };
-            self.subscribe(&request.session, request.ask, object, occasion);
+            self.subscribe(&request.session, request.ask, object, occasion, &request.known_calls);
         } else if self.is_up_for(&request.session) {
             self.phones.ask(request);
         } else {
@@ -285,7 +296,7 @@ impl Handler<AskStatus> for LinkActor {
             next_try_in_ms: self.machine.next_try().map(|next_try| next_try.ms_from(now)),
             sessions: self.sessions.len(),
             monitors: self.phones.monitors(),
-            recovering: if self.has_served { self.phones.unmonitored() } else { 0 },
+            recovering: if self.has_served { self.unmonitored() } else { 0 },
             waiting: self.sessions.to_notify.len(),
             outstanding: self.machine.outstanding(),
             heartbeat_rtt_ms: self.machine.heartbeat_rtt_ms(),

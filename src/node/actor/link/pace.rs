@@ -23,7 +23,7 @@ struct Tuning {
     rebase_after_ms: u64,
 }
 
-const URGENT: Tuning = Tuning { target_ms: 40, size_first: 16, size_min: 4, rebase_after_ms: 2_000 };
+const URGENT: Tuning = Tuning { target_ms: 40, size_first: 8, size_min: 4, rebase_after_ms: 2_000 };
 const BACKGROUND: Tuning = Tuning { target_ms: 12, size_first: 2, size_min: 1, rebase_after_ms: 120_000 };
 
 /// This many monitors for which commands wait may exceed the window.
@@ -68,6 +68,8 @@ struct Window {
     /// With the time at which each is overdue.
     open: BTreeMap<Ticket, Moment>,
     used_at: Moment,
+    /// No request is overdue before this time, because the phone system is still answering them in order.
+    in_order_until: Moment,
     /// The last delay beyond the base, and the mean difference between two in a row (RFC 3550 §6.4.1).
     excess_ms: u64,
     jitter_ms: u64,
@@ -111,13 +113,13 @@ impl Pace {
     /// Until when a request must wait, unless an answer arrives. `None`: it may be sent now.
     pub fn wait_until(&mut self, priority: Priority, now: Moment) -> Option<Moment> {
         let window = self.window(priority);
-        while window.open.first_key_value().is_some_and(|(_, overdue_at)| *overdue_at <= now) {
+        while window.next_overdue().is_some_and(|at| at <= now) {
             window.open.pop_first();
         }
         let reserve = if priority == Priority::Command { RESERVE_FOR_COMMANDS } else { 0 };
         if window.open.len() as u64 >= window.size + reserve {
             window.round.was_full = true;
-            return window.open.values().next().copied();
+            return window.next_overdue();
         }
         // Stops never pause, because the other node may wait for their licences.
         let pause_ends = window.used_at.after_ms(YIELD_MS);
@@ -138,7 +140,7 @@ impl Pace {
 
     /// `is_done`: the phone system has carried the service out. The delay of a failure says nothing.
     pub fn settled(&mut self, sent: Sent, is_done: bool, now: Moment) {
-        self.window(sent.priority).open.remove(&sent.ticket);
+        self.window(sent.priority).close(sent.ticket, now);
         if !is_done {
             return;
         }
@@ -165,11 +167,24 @@ impl Window {
             size: tuning.size_first.min(size_max),
             open: BTreeMap::new(),
             used_at: Moment::default(),
+            in_order_until: Moment::default(),
             excess_ms: 0,
             jitter_ms: 0,
             round: Round::default(),
             congested_since: None,
         }
+    }
+
+    fn next_overdue(&self) -> Option<Moment> {
+        let (_, overdue_at) = self.open.first_key_value()?;
+        Some(self.in_order_until.max(*overdue_at))
+    }
+
+    fn close(&mut self, ticket: Ticket, now: Moment) {
+        if self.open.keys().next() == Some(&ticket) {
+            self.in_order_until = now.after_ms(OVERDUE_MS);
+        }
+        self.open.remove(&ticket);
     }
 
     /// Counts an answer. At the end of a round, returns how long requests stay in the phone system's queue.
@@ -295,6 +310,16 @@ mod tests {
             let ([recovery, _], _) = site.run([RECOVERY, STANDBY], 20);
             let ([_, standby], _) = site.run([None, STANDBY], 20);
             assert!(recovery >= 190 && standby >= 180, "{distance_ms} ms: {recovery}, then {standby}");
+        }
+    }
+
+    /// The status shows a link as silent if its heartbeat waits for 1.8 s.
+    #[test]
+    fn the_first_burst_at_a_very_slow_phone_system_leaves_time_for_the_other_nodes_heartbeat() {
+        for rate in [5, 10] {
+            let nodes = [0, 1].map(|_| Pace::new(&Cti::default()));
+            let (_, wait_ms) = Site { nodes, ..Site::new(rate, 0) }.run([RECOVERY, None], 10);
+            assert!(wait_ms < 1_800, "{rate}/s: {wait_ms} ms");
         }
     }
 

@@ -2,7 +2,7 @@
 //!
 //! After an interruption, a session is notified when the table follows its phone again, or as soon as its user waits.
 
-use std::collections::{HashMap, VecDeque};
+use std::collections::{HashMap, HashSet, VecDeque};
 
 use actix::Recipient;
 use lyncpin_proto::id::{Moment, SessionId};
@@ -23,6 +23,8 @@ pub(super) struct Sessions {
     bound: HashMap<SessionId, Box<Bound>>,
     /// Sessions that must synchronise, and do not wait for the table.
     pub(super) to_notify: VecDeque<SessionId>,
+    /// Sessions that wait for the link, and whose phones are not in the table.
+    pub(super) unsubscribed: HashSet<SessionId>,
 }
 
 /// One bound session.
@@ -52,6 +54,7 @@ impl Sessions {
 
     pub(super) fn unbind(&mut self, session: &SessionId) {
         self.bound.remove(session);
+        self.unsubscribed.remove(session);
     }
 
     pub(super) fn of_mut(&mut self, session: &SessionId) -> Option<&mut Bound> {
@@ -79,12 +82,18 @@ impl Sessions {
 }
 
 impl LinkActor {
+    /// The phones whose calls would be hidden now. A session that could not name its phone yet counts as one.
+    pub(super) fn unmonitored(&self) -> usize {
+        self.phones.unmonitored() + self.sessions.unsubscribed.len()
+    }
+
     /// Notifies a session that the link is up, once in each generation.
     pub(super) fn notify_up(&mut self, session: &SessionId) {
         let Some(bound) = self.sessions.of_mut(session) else { return };
         if std::mem::replace(&mut bound.is_notified_up, true) {
             return;
         }
+        self.sessions.unsubscribed.remove(session);
         let now = self.clock.now();
         self.phones.notified(session, now);
         if self.deliver(session, FromLink::Up { generation: self.machine.generation() }) == Delivery::Gone {
@@ -117,8 +126,11 @@ impl LinkActor {
             if let Some(bound) = self.sessions.of_mut(&session) {
                 bound.is_notified_up = false;
             }
-            if self.deliver(&session, FromLink::Down) == Delivery::Gone || !self.may_follow_unasked() {
+            if self.deliver(&session, FromLink::Down) == Delivery::Gone {
                 self.phones.leave(&session, now);
+            } else if !self.may_follow_unasked() {
+                self.phones.leave(&session, now);
+                self.sessions.unsubscribed.insert(session);
             }
         }
     }

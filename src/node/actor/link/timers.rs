@@ -17,7 +17,7 @@ impl LinkActor {
         let send_at = self.send_queued(ctx);
         self.execute_notices();
         self.publish_contact(ctx);
-        self.unmonitored_phones.store(self.phones.unmonitored(), Ordering::Relaxed);
+        self.unmonitored_phones.store(self.unmonitored(), Ordering::Relaxed);
         let state = self.machine.state();
         self.state.send_if_modified(|current| std::mem::replace(current, state) != state);
         self.arm_flush(ctx);

@@ -346,8 +346,10 @@ impl SessionActor {
         };
         if may_wait && let Some(table) = &self.table {
             let recorded = self.session.recorded_setting(&service);
-            let is_taken =
-                table.synchronise.try_send(Synchronise { session, ask, service, recorded, is_sign_in }).is_ok();
+            let Session { calls, pbx_call_ids, .. } = &self.session;
+            let known_calls = calls.0.keys().map(|call| pbx_call_ids.get(call).unwrap_or(call).clone()).collect();
+            let request = Synchronise { session, ask, service, recorded, is_sign_in, known_calls };
+            let is_taken = table.synchronise.try_send(request).is_ok();
             self.hurry_if_user_waits();
             return is_taken;
         }

@@ -3,10 +3,12 @@
 //! * A phone has one monitor, however many sessions subscribe to it. The monitor stops after the last one has left.
 //! * A phone is *followed* when it has a monitor and a snapshot. Events then keep its [`picture`] current.
 //! * No monitor outlasts an interruption of the link. The subscriptions do, so the table follows their phones again.
+//! * No monitor is trusted permanently: the [`audit`] probes the silent ones.
 //! * Every request that no user has sent waits in one [`queue`].
 //!
 //! After each call, the link carries out [`Phones::take_notices`]. It sends [`Phones::next_request`] at its own pace.
 
+mod audit;
 mod phone;
 mod picture;
 mod queue;
@@ -24,6 +26,7 @@ use lyncpin_proto::csta::{Event, EventBody, Failure, Features, MonitorObject, Ou
 use lyncpin_proto::id::{Moment, SessionId};
 use tokio::sync::mpsc;
 
+use self::audit::Audit;
 use self::phone::{Phone, Step, Trust};
 use self::picture::{Part, Picture, Validity};
 pub use self::queue::Priority;
@@ -48,6 +51,12 @@ const SWEEP_MS: u64 = 1_000;
 
 fn retention_ms(purpose: Purpose) -> u64 {
     if purpose == Purpose::Switchover { SWITCHOVER_RETENTION_MS } else { RETENTION_MS }
+}
+
+/// Whether this result of a MonitorStop shows that the monitor had ended before. Phone systems differ in the error.
+fn is_unknown_monitor(result: &Result<Outcome, LinkFailed>) -> bool {
+    let Ok(Outcome::Failed(failure)) = result else { return false };
+    !failure.means_busy() && *failure != Failure::service_not_supported()
 }
 
 /// Why a session asks for a monitor. That decides whether a running one is good enough.
@@ -97,6 +106,13 @@ pub enum Receipt {
     Start {
         device: Arc<str>,
     },
+    Probe {
+        device: Arc<str>,
+    },
+    StopReplaced {
+        device: Arc<str>,
+        xref: Arc<str>,
+    },
     /// `device`: `None` for a monitor that belongs to no phone.
     Stop {
         device: Option<Arc<str>>,
@@ -131,6 +147,7 @@ pub struct Phones {
     /// The devices of each session that runs here.
     by_session: HashMap<SessionId, Vec<Arc<str>>>,
     queue: Queue,
+    audit: Audit,
     timers: BTreeSet<(Moment, Arc<str>)>,
     sweep_at: Option<Moment>,
     /// Counts starts of monitors and events, to order them against requests.
@@ -180,6 +197,9 @@ impl Phones {
                 return;
             }
             expected.pending.extend(former.pending.drain(..).filter(|pending| !pending.is_closed()));
+            if purpose == Purpose::Switchover {
+                expected.call_events = std::mem::take(&mut former.call_events);
+            }
         }
         subscriber.has_calls = expected.recorded_call.is_some();
         subscriber.stage = Stage::Expected(expected);
@@ -194,6 +214,13 @@ impl Phones {
             phone.trusted_until = now.after_ms(TRUST_MS);
         }
         self.update(&wanted.device, now);
+    }
+
+    /// See [`Phone::replay_calls`]. Must precede [`Phones::subscribe`].
+    pub fn replay_calls(&mut self, session: &SessionId, device: &str, known_calls: &[String]) {
+        if let Some(phone) = self.all.get_mut(device) {
+            phone.replay_calls(session, known_calls);
+        }
     }
 
     /// Handles a session's MonitorStart. It is answered when the phone has a monitor, or that has failed.
@@ -217,9 +244,6 @@ impl Phones {
         };
         if needs_proof && phone.xref.is_some() {
             phone.trust = Trust::Renewing;
-        }
-        if !has_calls && phone.trust != Trust::Renewing {
-            phone.replay_calls(session);
         }
         phone.needs_check |= occasion == Occasion::PhonePage && is_silent && phone.xref.is_some();
         let device = phone.device.clone();
@@ -348,7 +372,7 @@ impl Phones {
     /// Takes the first job of the queue. `None`: it needs no request any more.
     pub fn next_request(&mut self, now: Moment) -> Option<Request> {
         match self.queue.pop()? {
-            (priority, Job::Phone(device)) => self.request_for(device, priority),
+            (priority, Job::Phone(device)) => self.request_for(device, priority, now),
             (_, Job::Question(question)) => {
                 if let Some(outcome) = self.confirm(&question) {
                     self.answer(question.session, question.ask, Ok(outcome));
@@ -364,13 +388,29 @@ impl Phones {
         }
     }
 
-    fn request_for(&mut self, device: Arc<str>, priority: Priority) -> Option<Request> {
+    fn request_for(&mut self, device: Arc<str>, priority: Priority, now: Moment) -> Option<Request> {
         let phone = self.all.get_mut(&device)?;
         phone.queued.take_if(|queued| *queued == priority)?;
         let (service, receipt) = match phone.next_step(&self.abilities)?.1 {
             Step::Start => {
                 let object = MonitorObject::Device(device.to_string());
                 (Service::MonitorStart { object, line: None }, Receipt::Start { device })
+            }
+            Step::Probe => {
+                phone.needs_probe = false;
+                let object = MonitorObject::Device(device.to_string());
+                (Service::MonitorStart { object, line: None }, Receipt::Probe { device })
+            }
+            Step::StopReplaced => {
+                phone.needs_probe = false;
+                let xref = phone.replaced.take()?;
+                if self.by_xref.contains_key(&xref) {
+                    // The id was free, and belongs to another monitor by now.
+                    self.replaced_was_lost(&device, now);
+                    self.update(&device, now);
+                    return None;
+                }
+                (Service::MonitorStop { xref: xref.to_string() }, Receipt::StopReplaced { device, xref })
             }
             Step::Read(part) => {
                 (part.service(device.to_string()), Receipt::Read { device, part, seq: self.seq, is_own: true })
@@ -394,8 +434,26 @@ impl Phones {
         let device = match receipt {
             Receipt::Start { device } => {
                 match result {
-                    Ok(Outcome::MonitorStart { xref, .. }) => self.started(&device, xref.as_str().into(), now),
+                    Ok(Outcome::MonitorStart { xref, .. }) => {
+                        if let Some(former) = self.started(&device, xref.as_str().into(), now) {
+                            self.stop_stray(former);
+                        }
+                    }
                     _ => self.refused(&device, result, now),
+                }
+                device
+            }
+            Receipt::Probe { device } => {
+                self.probed(&device, result, now);
+                device
+            }
+            Receipt::StopReplaced { device, xref } => {
+                self.suspect_new_holder(&xref, now);
+                if is_unknown_monitor(result) {
+                    self.replaced_was_lost(&device, now);
+                } else if *result != Ok(Outcome::MonitorStop) {
+                    // The next round repeats the stop instead of the probe, so monitors cannot pile up.
+                    self.entry(&device).replaced = Some(xref);
                 }
                 device
             }
@@ -408,11 +466,11 @@ impl Phones {
                 if let Some(device) = &device {
                     self.end_monitor(device);
                 }
-                // The id belongs to another monitor by now, which the request may have stopped.
-                if let Some(other) = self.by_xref.get(&xref).cloned() {
-                    self.suspect(&other, now);
-                }
+                self.suspect_new_holder(&xref, now);
                 let Some(device) = device else { return };
+                if is_unknown_monitor(result) {
+                    self.audit.monitor_lost(now);
+                }
                 device
             }
             Receipt::Read { device, part, seq, is_own } => {
@@ -429,7 +487,33 @@ impl Phones {
         self.update_with(&device, now, Queue::push_front);
     }
 
-    fn started(&mut self, device: &Arc<str>, xref: Arc<str>, now: Moment) {
+    /// If the id of a MonitorStop belongs to another monitor by now, the request may have stopped that one.
+    fn suspect_new_holder(&mut self, xref: &str, now: Moment) {
+        if let Some(other) = self.by_xref.get(xref).cloned() {
+            self.suspect(&other, now);
+        }
+    }
+
+    /// A refused probe changes nothing. After a granted one, a snapshot finds any call that the first monitor has missed.
+    fn probed(&mut self, device: &Arc<str>, result: &Result<Outcome, LinkFailed>, now: Moment) {
+        let Ok(Outcome::MonitorStart { xref, .. }) = result else { return };
+        let replaced = self.started(device, xref.as_str().into(), now);
+        let phone = self.entry(device);
+        phone.needs_check = true;
+        phone.needs_probe = replaced.is_some();
+        phone.replaced = replaced;
+    }
+
+    fn replaced_was_lost(&mut self, device: &str, now: Moment) {
+        self.audit.monitor_lost(now);
+        if let Some(phone) = self.all.get_mut(device) {
+            phone.synchronise_again(&mut self.notices);
+        }
+    }
+
+    /// Returns the phone's former monitor, which the caller must stop.
+    fn started(&mut self, device: &Arc<str>, xref: Arc<str>, now: Moment) -> Option<Arc<str>> {
+        self.audit.monitor_started(now);
         if let Some(other) = self.by_xref.insert(xref.clone(), device.clone())
             && other != *device
             && let Some(phone) = self.all.get_mut(&other)
@@ -439,8 +523,9 @@ impl Phones {
             self.suspect(&other, now);
             self.retry_at(&other, now.after_ms(RETRY_MS));
             self.update(&other, now);
+            self.audit.monitor_lost(now);
         }
-        let Some(phone) = self.all.get_mut(device) else { return };
+        let phone = self.all.get_mut(device)?;
         if phone.xref.is_none() {
             phone.end_monitor(&mut self.notices);
             self.seq += 1;
@@ -448,12 +533,13 @@ impl Phones {
         }
         (phone.trust, phone.trusted_until) = (Trust::Trusted, now.after_ms(TRUST_MS));
         (phone.retry_at, phone.is_served) = (None, None);
-        if let Some(former) = phone.xref.replace(xref.clone())
-            && former != xref
-        {
-            self.by_xref.remove(&former);
-            self.stop_stray(former);
+        phone.silent_since = now;
+        let former = phone.xref.replace(xref.clone())?;
+        if former == xref {
+            return None;
         }
+        self.by_xref.remove(&former);
+        Some(former)
     }
 
     fn refused(&mut self, device: &Arc<str>, result: &Result<Outcome, LinkFailed>, now: Moment) {
@@ -556,6 +642,7 @@ impl Phones {
         }
         self.by_xref.clear();
         self.timers.clear();
+        self.audit = Audit::default();
         for device in self.sorted_devices() {
             if let Some(phone) = self.all.get_mut(&device) {
                 phone.interrupt(&mut self.notices);
@@ -569,7 +656,8 @@ impl Phones {
 impl Phones {
     /// When to call [`Phones::tick`].
     pub fn deadline(&self) -> Option<Moment> {
-        self.timers.first().map(|(at, _)| *at).into_iter().chain(self.sweep_at).min()
+        let audit_at = if self.abilities.has_monitors_in_driver { None } else { self.audit.deadline() };
+        [self.timers.first().map(|(at, _)| *at), self.sweep_at, audit_at].into_iter().flatten().min()
     }
 
     pub fn tick(&mut self, now: Moment) {
@@ -587,6 +675,14 @@ impl Phones {
         }
         if self.sweep_at.is_some_and(|at| at <= now) {
             self.sweep(now);
+        }
+        if !self.abilities.has_monitors_in_driver
+            && let Some((silent_since, device)) = self.audit.take_due(self.all.values().map(Box::as_ref), now)
+            && let Some(phone) = self.all.get_mut(&device)
+            && phone.silent_since == silent_since
+        {
+            phone.plan_probe(now);
+            self.update(&device, now);
         }
     }
 
@@ -717,6 +813,9 @@ impl Phones {
             enqueue(&mut self.queue, priority, Job::Phone(phone.device.clone()));
         }
         if phone.subscribers.is_empty() && phone.xref.is_none() && !phone.has_open_request {
+            if let Some(replaced) = phone.replaced.take() {
+                self.stop_stray(replaced);
+            }
             self.all.remove(device);
         }
     }

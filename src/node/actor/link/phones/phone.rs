@@ -22,6 +22,9 @@ pub enum Step {
     Start,
     Read(Part),
     Stop,
+    /// The two requests of the [`audit`](super::audit).
+    Probe,
+    StopReplaced,
 }
 
 /// Whether a monitor is believed to run. A phone system can end one without a message.
@@ -45,6 +48,12 @@ pub struct Phone {
     pub trusted_until: Moment,
     /// A snapshot checks the monitor when the phone system has time.
     pub needs_check: bool,
+    /// The time of the monitor's start, last event or last turn in the audit.
+    pub silent_since: Moment,
+    /// The audit's next request is due: the stop of `replaced`, or else a second monitor.
+    pub needs_probe: bool,
+    /// The monitor that a probe has replaced, until it is stopped.
+    pub replaced: Option<Arc<str>>,
     pub picture: Picture,
     /// The table's sequence number at the monitor's start, and at its last event.
     pub started_seq: u64,
@@ -107,6 +116,10 @@ impl Phone {
         if self.has_open_request || (self.retry_at.is_some() && !is_asked) {
             return None;
         }
+        if self.needs_probe && self.replaced.is_some() {
+            // It uses a licence.
+            return Some((Priority::Calls, Step::StopReplaced));
+        }
         if self.subscribers.is_empty() {
             let priority = if self.is_released { Priority::Command } else { Priority::Stop };
             return self.xref.is_some().then_some((priority, Step::Stop));
@@ -129,11 +142,31 @@ impl Phone {
         if self.needs_check {
             return Some((Priority::Settings, Step::Read(Part::Calls)));
         }
+        if self.needs_probe && self.trust == Trust::Trusted && self.picture.calls.is_empty() {
+            return Some((Priority::Audit, Step::Probe));
+        }
         if priority != Some(Priority::Standby) {
             return None;
         }
         let unread = abilities.settings.iter().find(|part| self.picture.validity(**part) == Validity::Unread)?;
         Some((Priority::StandbySettings, Step::Read(*unread)))
+    }
+
+    /// Only an idle phone is probed. If the picture has calls, a snapshot first shows whether they still exist.
+    pub fn plan_probe(&mut self, now: Moment) {
+        self.silent_since = now;
+        self.needs_probe = true;
+        self.needs_check |= !self.picture.calls.is_empty();
+    }
+
+    /// Events were lost before the present monitor began, so the calls and settings must be read again.
+    pub fn synchronise_again(&mut self, notices: &mut Vec<Notice>) {
+        if self.picture.out_of_service.is_some() {
+            // Only the first event of a monitor shows whether that is still true.
+            self.trust = Trust::Renewing;
+        } else {
+            self.xref = self.end_monitor(notices);
+        }
     }
 
     /// Advances each subscriber as far as the phone's state allows.
@@ -174,14 +207,17 @@ impl Phone {
         }
     }
 
-    /// A session arrives without calls, so it has missed those that began during its switchover. It gets their events
+    /// A session has missed the calls that began during its switchover: all but `known_calls`. It gets their events
     /// with its monitor, because a short call could end before a snapshot is answered.
-    pub fn replay_calls(&mut self, session: &SessionId) {
+    pub fn replay_calls(&mut self, session: &SessionId, known_calls: &[String]) {
         for subscriber in &mut self.subscribers {
             if subscriber.session == *session
                 && let Stage::Expected(expected) = &mut subscriber.stage
             {
                 expected.forget_ended_calls(&self.picture.calls);
+                for call in known_calls {
+                    expected.call_events.retain(|event| event.call() != Some(call.as_str()));
+                }
                 subscriber.undelivered.append(&mut expected.call_events);
             }
         }
@@ -190,6 +226,8 @@ impl Phone {
     /// Applies an event of the monitor, and passes it on.
     pub fn report(&mut self, event: &EventBody, now: Moment, notices: &mut Vec<Notice>) {
         self.trusted_until = now.after_ms(TRUST_MS);
+        self.silent_since = now;
+        self.needs_probe &= self.replaced.is_some();
         if matches!(self.trust, Trust::Suspected(_)) {
             self.trust = Trust::Trusted;
         }
@@ -274,7 +312,7 @@ impl Phone {
     /// The monitor has ended. Each session that has used it asks for a new one. Returns its id.
     pub fn end_monitor(&mut self, notices: &mut Vec<Notice>) -> Option<Arc<str>> {
         for subscriber in &mut self.subscribers {
-            subscriber.undelivered = Vec::new();
+            subscriber.forget_events();
             if let Stage::Served { xref } = &subscriber.stage {
                 notices.push(event_for(&subscriber.session, xref, EventBody::MonitorStopped));
                 subscriber.stage = Stage::Notified;
@@ -289,7 +327,7 @@ impl Phone {
     pub fn interrupt(&mut self, notices: &mut Vec<Notice>) {
         let mut subscribers = std::mem::take(&mut self.subscribers);
         for subscriber in &mut subscribers {
-            subscriber.undelivered = Vec::new();
+            subscriber.forget_events();
             subscriber.is_new = false;
             if let Stage::Asking(ask) = subscriber.stage {
                 let lost = FromLink::Settled { ask, result: Err(LinkFailed::Lost) };

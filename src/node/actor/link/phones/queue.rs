@@ -18,6 +18,7 @@ pub enum Priority {
     Settings,
     Standby,
     StandbySettings,
+    Audit,
 }
 
 impl Priority {

@@ -15,7 +15,7 @@ use crate::actor::messages::Purpose;
 
 /// Kinds of events about the phone itself that are kept. The phone system names the types of forwarding.
 const UNDELIVERED_MAX: usize = 16;
-/// Events of calls that are kept during a switchover. The session's snapshot shows the result of any further ones.
+/// Events of one call that are kept during a switchover. The session's snapshot shows the result of any further ones.
 const CALL_EVENTS_MAX: usize = 8;
 
 /// A session that needs a phone's events, now or soon.
@@ -73,7 +73,8 @@ pub struct Expectation {
 impl Expectation {
     /// `calls`: those of the phone after the event.
     pub fn keep_call_event(&mut self, event: &EventBody, calls: &Calls) {
-        if self.purpose == Purpose::Switchover && self.call_events.len() < CALL_EVENTS_MAX {
+        let kept = self.call_events.iter().filter(|earlier| earlier.call() == event.call()).count();
+        if self.purpose == Purpose::Switchover && kept < CALL_EVENTS_MAX {
             self.call_events.push(event.clone());
         }
         self.forget_ended_calls(calls);
@@ -141,6 +142,14 @@ impl Subscriber {
         match &self.stage {
             Stage::Expected(Expectation { until, .. }) | Stage::Retrying { until } => Some(*until),
             _ => None,
+        }
+    }
+
+    /// The monitor has ended, so the kept events may be outdated.
+    pub fn forget_events(&mut self) {
+        self.undelivered = Vec::new();
+        if let Stage::Expected(expected) = &mut self.stage {
+            expected.call_events = Vec::new();
         }
     }
 

@@ -6,6 +6,7 @@ use lyncpin_proto::csta::{CallInSnapshot, ConnectionId, DeviceRef, LocalState};
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 
+use super::audit::{SEARCH_MS, SILENCE_MS};
 use super::*;
 
 /// Session `n` uses the phone `n % PHONES`.
@@ -29,10 +30,14 @@ struct Client {
     shows_call: bool,
 }
 
-/// The phone system answers late, allows one monitor for a phone, and uses its ids again.
+/// The phone system answers late. By default it allows one monitor for a phone, and uses its ids again.
 #[derive(Default)]
 struct Site {
     table: Phones,
+    allows_second_monitor: bool,
+    has_unique_ids: bool,
+    refuses_stops: bool,
+    granted: usize,
     now: Moment,
     clients: BTreeMap<usize, Client>,
     asks: u64,
@@ -56,6 +61,8 @@ impl Site {
         (client.is_up, client.xref) = (true, None);
         let has_calls = client.shows_call;
         let ask = self.next_ask(n);
+        let known_calls = Vec::from_iter(has_calls.then(|| "1".to_owned()));
+        self.table.replay_calls(&session(n), &device(n), &known_calls);
         self.table.subscribe(&session(n), ask, &device(n), occasion, has_calls, self.now);
     }
 
@@ -67,6 +74,7 @@ impl Site {
             service: part.service(device(n)),
             recorded,
             is_sign_in: false,
+            known_calls: Vec::new(),
         });
     }
 
@@ -122,18 +130,40 @@ impl Site {
         self.unanswered.extend(self.table.next_request(self.now));
     }
 
+    fn monitors_of(&self, device: &str) -> Vec<String> {
+        self.monitors.iter().filter(|(_, other)| *other == device).map(|(xref, _)| xref.clone()).collect()
+    }
+
+    fn start_monitor(&mut self, device: &str, is_probe: bool) -> Outcome {
+        let running = self.monitors_of(device).len();
+        assert!(running <= usize::from(is_probe), "a needless monitor");
+        if running > 0 && !self.allows_second_monitor {
+            return Outcome::Failed(Failure::object_monitor_limit_exceeded());
+        }
+        let first = if self.has_unique_ids { self.granted } else { 0 };
+        let mut ids = (first..first + 2 * PHONES).map(|id| format!("m{id}"));
+        let xref = ids.find(|id| !self.monitors.contains_key(id)).unwrap();
+        self.granted += 1;
+        self.monitors.insert(xref.clone(), device.to_owned());
+        Outcome::MonitorStart { xref, existing_calls: None }
+    }
+
     fn answer(&mut self, is_busy: bool) {
         let Some(Request { service, session, ask, receipt }) = self.unanswered.pop_front() else { return };
         let name = service.name();
         let (device, outcome) = match service {
             Service::MonitorStart { .. } if is_busy => (String::new(), Outcome::Failed(Failure::resource_busy())),
             Service::MonitorStart { object: MonitorObject::Device(device), .. } => {
-                assert!(!self.monitors.values().any(|other| *other == device), "a second monitor");
-                let xref = (0..PHONES).map(|id| format!("m{id}")).find(|id| !self.monitors.contains_key(id)).unwrap();
-                self.monitors.insert(xref.clone(), device.clone());
-                (device, Outcome::MonitorStart { xref, existing_calls: None })
+                let outcome = self.start_monitor(&device, matches!(receipt, Some(Receipt::Probe { .. })));
+                (device, outcome)
             }
-            Service::MonitorStop { xref } => (self.monitors.remove(&xref).unwrap_or_default(), Outcome::MonitorStop),
+            Service::MonitorStop { .. } if self.refuses_stops => {
+                (String::new(), Outcome::Failed(Failure::resource_busy()))
+            }
+            Service::MonitorStop { xref } => match self.monitors.remove(&xref) {
+                Some(device) => (device, Outcome::MonitorStop),
+                None => (String::new(), Outcome::Failed(Failure::invalid_monitor_object())),
+            },
             Service::SnapshotDevice { device } => {
                 let connection = ConnectionId::new("1", device.as_str());
                 let call = CallInSnapshot { connection, states: vec![LocalState::Initiated] };
@@ -153,12 +183,14 @@ impl Site {
     }
 
     fn report(&mut self, n: usize, body: EventBody) {
-        let Some((xref, _)) = self.monitors.iter().find(|(_, monitored)| **monitored == device(n)) else { return };
-        let event = Event { xref: xref.clone(), body };
-        if event.body == EventBody::MonitorStopped {
-            self.monitors.remove(&event.xref);
+        let (monitors, mut accepted) = (self.monitors_of(&device(n)), 0);
+        for xref in &monitors {
+            if body == EventBody::MonitorStopped {
+                self.monitors.remove(xref);
+            }
+            accepted += usize::from(self.table.report(&Event { xref: xref.clone(), body: body.clone() }, self.now));
         }
-        assert!(self.table.report(&event, self.now), "the table has lost a monitor");
+        assert_eq!(accepted, monitors.len().min(1), "the table passes each event on once");
     }
 
     fn begin_or_end_call(&mut self, n: usize) {
@@ -198,6 +230,19 @@ impl Site {
         std::mem::take(&mut self.log)
     }
 
+    /// Lets time pass while the standby's subscriptions are repeated. Returns the requests.
+    fn run(&mut self, ms: u64, standby: &[usize]) -> Vec<String> {
+        let mut requests = Vec::new();
+        for _ in 0..ms / 100 {
+            for n in standby {
+                self.expect(*n, Purpose::Standby);
+            }
+            self.wait(100);
+            requests.extend(self.finish());
+        }
+        requests
+    }
+
     fn with_sessions(sessions: &[usize]) -> Self {
         let mut site = Self::default();
         site.table.set_features(None);
@@ -215,12 +260,13 @@ proptest! {
     #[test]
     fn every_session_ends_with_the_true_calls_and_no_monitor_is_left_behind(
         steps in prop::collection::vec((0..16, 0..SESSIONS, 0..3_usize), 0..120),
+        allows_second_monitor in any::<bool>(),
     ) {
-        let mut site = Site::with_sessions(&[]);
+        let mut site = Site { allows_second_monitor, ..Site::with_sessions(&[]) };
         for (step, n, choice) in steps {
             match step {
                 0 => site.start(n, Occasion::Recovery),
-1 => site.start(n, [Occasion::PhonePage, Occasion::SignIn, Occasion::Test][choice]),
+                1 => site.start(n, [Occasion::PhonePage, Occasion::SignIn, Occasion::Test][choice]),
                 2 => site.leave(n),
                 3 if !site.clients.contains_key(&n) => {
                     site.expect(n, [Purpose::Standby, Purpose::Takeover, Purpose::Switchover][choice]);
@@ -228,6 +274,7 @@ proptest! {
                 4 => site.begin_or_end_call(n),
                 5 if choice == 0 => site.interrupt(),
                 5 => site.report(n, EventBody::MonitorStopped),
+                6 if n < 2 => site.wait(SILENCE_MS),
                 6 => site.wait([500, 3_000, 70_000][choice]),
                 7 => site.table.hurry(&session(n), site.now),
                 8..12 => site.send(),
@@ -379,4 +426,94 @@ fn a_monitor_that_ends_again_and_again_is_refused_for_a_while() {
     site.wait(RETENTION_MS);
     site.start(0, Occasion::Recovery);
     assert_eq!(site.finish(), ["MonitorStart 0", "SnapshotDevice 0"]);
+}
+
+#[test]
+fn a_second_call_is_replayed_unless_its_monitor_has_ended_since() {
+    for is_interrupted in [false, true] {
+        let mut site = Site::with_sessions(&[]);
+        site.expect(0, Purpose::Switchover);
+        site.finish();
+        let begin = |call: &str| EventBody::ServiceInitiated {
+            connection: ConnectionId::new(call, "0"),
+            device: DeviceRef::NotKnown,
+            local: None,
+            cause: "normal".to_owned(),
+        };
+        for _ in 0..20 {
+            site.report(0, begin("2"));
+        }
+        site.begin_or_end_call(0);
+        if is_interrupted {
+            site.interrupt();
+        }
+        site.expect(0, Purpose::Switchover);
+        site.finish();
+        site.table.replay_calls(&session(0), "0", &["2".to_owned()]);
+        site.table.subscribe(&session(0), ServiceId(1), "0", Occasion::Recovery, true, site.now);
+        let mut replayed = Vec::new();
+        for notice in site.table.take_notices() {
+            if let Notice::Deliver(_, FromLink::Event(event)) = notice {
+                replayed.push(event.body);
+            }
+        }
+        assert_eq!(replayed, if is_interrupted { Vec::new() } else { vec![begin("1")] });
+    }
+}
+
+#[test]
+fn lost_monitors_return_by_themselves_at_the_owner_and_at_a_standby() {
+    for (allows_second_monitor, has_unique_ids) in [(false, false), (false, true), (true, false), (true, true)] {
+        let mut site = Site { allows_second_monitor, has_unique_ids, ..Site::with_sessions(&[0]) };
+        site.run(100, &[1, 2]);
+        site.begin_or_end_call(2);
+        site.monitors.clear();
+        site.begin_or_end_call(0);
+        site.begin_or_end_call(2);
+        site.run(SILENCE_MS + SEARCH_MS, &[1, 2]);
+        assert_eq!([0, 1, 2].map(|n| site.monitors_of(&device(n)).len()), [1; 3]);
+        assert!(site.clients[&0].shows_call);
+    }
+}
+
+#[test]
+fn a_probe_hides_no_call_at_any_of_its_steps() {
+    for allows_second_monitor in [false, true] {
+        let mut site = Site { allows_second_monitor, ..Site::with_sessions(&[0, 1]) };
+        site.wait(SILENCE_MS + SEARCH_MS);
+        for _ in 0..5 {
+            site.send();
+            site.begin_or_end_call(0);
+            site.execute_notices();
+            assert_eq!((site.clients[&0].shows_call, site.table.unmonitored()), (site.in_call.contains("0"), 0));
+            site.answer(false);
+        }
+        let requests = ["MonitorStart 0", "MonitorStop 0", "SnapshotDevice 0"];
+        assert_eq!(site.finish(), requests[..if allows_second_monitor { 3 } else { 1 }]);
+    }
+}
+
+#[test]
+fn silent_monitors_are_probed_slowly_until_one_is_found_lost() {
+    let mut site = Site { has_unique_ids: true, ..Site::with_sessions(&[0, 1, 2]) };
+    assert!(site.run(SILENCE_MS, &[]).is_empty());
+    for n in 0..PHONES {
+        assert_eq!(site.run(1_000, &[]), [format!("MonitorStart {n}")]);
+    }
+    assert!(site.run(TRUST_MS, &[]).is_empty());
+    site.monitors.clear();
+    site.start(3, Occasion::Test);
+    site.run(500, &[]);
+    assert_eq!(site.monitors.len(), PHONES);
+}
+
+#[test]
+fn monitors_do_not_pile_up_while_the_phone_system_refuses_stops() {
+    let mut site = Site { allows_second_monitor: true, refuses_stops: true, ..Site::with_sessions(&[0]) };
+    site.run(4 * SILENCE_MS, &[]);
+    assert_eq!(site.monitors.len(), 2);
+    site.refuses_stops = false;
+    site.leave(0);
+    site.finish();
+    assert!(site.monitors.is_empty());
 }

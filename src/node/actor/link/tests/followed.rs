@@ -356,3 +356,21 @@ fn a_missing_standby_monitor_is_a_fault_until_it_is_granted() {
         }
     });
 }
+
+#[test]
+fn a_session_that_is_bound_while_the_link_is_down_counts_as_unmonitored() {
+    in_stopped_time(async {
+        let mut rig = Rig::start(Cti { heartbeat_s: 600, ..fast() }).await;
+        let (mut alice, _bob) = (rig.bind("alice").await, rig.bind("bob").await);
+        assert_eq!(alice.next().await, FromLink::Down);
+        assert_eq!(rig.unmonitored().await, 2);
+        rig.unbind("bob");
+        assert_eq!(rig.unmonitored().await, 1);
+
+        let mut pbx = rig.accept().await;
+        pbx.log_in().await;
+        assert_eq!(alice.next().await, FromLink::Up { generation: 1 });
+        rig.synchronise("alice", 1, monitor("alice"));
+        assert_eq!(rig.unmonitored().await, 1);
+    });
+}

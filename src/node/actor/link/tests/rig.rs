@@ -147,6 +147,7 @@ impl Rig {
             service,
             recorded: None,
             is_sign_in: false,
+            known_calls: Vec::new(),
         };
         self.link.try_send(request).unwrap();
     }
@@ -161,6 +162,10 @@ impl Rig {
 
     pub(super) fn unbind(&self, session: &str) {
         self.link.try_send(Unbind { session: SessionId::new(session) }).unwrap();
+    }
+
+    pub(super) async fn unmonitored(&self) -> usize {
+        self.link.send(AskUnmonitored).await.unwrap()
     }
 
     pub(super) async fn status(&self) -> LinkStatus {
@@ -441,5 +446,18 @@ impl PbxEnd {
     pub(super) async fn answer_heartbeats_for(&mut self, time: Duration) {
         let until = Instant::now() + time;
         while tokio::time::timeout_at(until, self.answer_status()).await.is_ok() {}
+    }
+}
+
+/// Reads the number that the link has published for the status.
+#[derive(Message)]
+#[rtype(result = "usize")]
+struct AskUnmonitored;
+
+impl Handler<AskUnmonitored> for LinkActor {
+    type Result = usize;
+
+    fn handle(&mut self, _: AskUnmonitored, _: &mut Self::Context) -> usize {
+        self.unmonitored_phones.load(std::sync::atomic::Ordering::Relaxed)
     }
 }
