@@ -157,27 +157,43 @@ final class Calls {
 
     /**
      * After a line was opened the library reports its calls one by one, and no event marks the end. So this waits for as many as CUCM counts, then
-     * for a pause in the events. Refused if calls may be missing.
+     * for a pause in the events. Refused if the line is out of service.
      */
     void settle(Line line) throws InterruptedException, Refused {
-        boolean isFresh;
         synchronized (lines) {
-            isFresh = !line.isSettled && !line.isOut;
+            requireControl(line);
+            if (line.isSettled && !line.hasUnreportedCalls) {
+                return;
+            }
         }
-        int expected = isFresh ? line.appearance().countCalls() : 0;
+        int expected = line.appearance().countCalls();
         synchronized (lines) {
             long until = System.nanoTime() + SETTLED_WITHIN_MS * 1_000_000;
             while (!line.isSettled && System.nanoTime() < until) {
                 long quietMs = (System.nanoTime() - line.newsAt) / 1_000_000;
-                if (quietMs >= QUIET_MS && byCall.values().stream().filter(known -> known.phones.containsKey(line.phoneKey())).count() >= expected) {
+                if (quietMs >= QUIET_MS && countAt(line) >= expected) {
                     break;
                 }
                 lines.wait(quietMs < QUIET_MS ? QUIET_MS - quietMs : QUIET_MS);
             }
             line.isSettled = true;
-            if (line.hasLostCalls || !lines.isProviderInService()) {
-                throw Refused.resource("deviceOutOfService");
-            }
+            line.hasUnreportedCalls = countAt(line) < expected;
+            requireControl(line);
+        }
+    }
+
+    private long countAt(Line line) {
+        return byCall.values().stream().filter(known -> known.phones.containsKey(line.phoneKey())).count();
+    }
+
+    /**
+     * The library has no calls of a phone that is out of service, although people may talk on it. The phone's return stops its monitors, so the
+     * gateway then asks again. A number that is at no phone has no calls.
+     */
+    private void requireControl(Line line) throws Refused {
+        boolean isPhoneOut = !line.phoneKey().isEmpty() && !lines.isInService(line);
+        if (isPhoneOut || line.hasLostCalls || !lines.isProviderInService()) {
+            throw Refused.resource("deviceOutOfService");
         }
     }
 
@@ -212,10 +228,15 @@ final class Calls {
         }
     }
 
-    /** The calls at a line, as SnapshotDevice lists them. */
-    String ofLine(Line line) {
+    /** The calls at a line, as SnapshotDevice lists them. Refused if one may be missing. */
+    String ofLine(Line line) throws Refused {
         StringBuilder all = new StringBuilder();
         synchronized (lines) {
+            requireControl(line);
+            if (!line.isSettled || line.hasUnreportedCalls) {
+                // The gateway repeats the request soon after this refusal.
+                throw Refused.resource("resourceBusy");
+            }
             for (Known known : byCall.values()) {
                 Known.View view = known.view(line);
                 known.shown.put(line, view);
@@ -233,6 +254,7 @@ final class Calls {
     /** The parties of a call as a line sees them, for SnapshotCall. */
     String parties(String id, Line line) throws Refused {
         synchronized (lines) {
+            requireControl(line);
             Known known = find(id, line);
             Known.View view = known.view(line);
             Map<String, State> all = new LinkedHashMap<>();

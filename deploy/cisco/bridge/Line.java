@@ -25,8 +25,10 @@ final class Line {
     boolean isReviewQueued;
     /** System.nanoTime() of the last event of its calls, or of its coming into service. */
     long newsAt = System.nanoTime();
-    /** The calls that it had when it was opened are known. */
+    /** The wait for the calls that it had when it was opened is over. */
     boolean isSettled;
+    /** At the last count, CUCM had more calls here than the library had reported. */
+    boolean hasUnreportedCalls;
     /** System.nanoTime() of the last service. */
     long usedAt = System.nanoTime();
 

@@ -161,7 +161,7 @@ final class Lines {
         return line;
     }
 
-    private boolean isInService(Line line) {
+    synchronized boolean isInService(Line line) {
         return inService.contains(line.appearance());
     }
 

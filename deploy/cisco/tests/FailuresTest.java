@@ -9,7 +9,7 @@ import java.nio.file.Path;
 /** The operator's messages and the gateway's errors, when CUCM fails or refuses. */
 final class FailuresTest {
     private static Office office() throws Exception {
-        return new Office("SEP000000005101=5101", "SEP000000005102=5102");
+        return new Office("SEP000000005101=5101", "SEP000000005102=5102", "SEP000000005103=5103");
     }
 
     /** 5101 talks to 5102. Returns CUCM's number of the call, and both monitors with their events read. */
@@ -51,6 +51,33 @@ final class FailuresTest {
             gateway.expect(talk[2], "BackInService 5102", "MonitorStop");
             same("1-" + talk[0] + "5102connectedconnected", gateway.does("SnapshotDevice", "snapshotObject", "5102"));
             gateway.expectSilence(talk[1]);
+        }
+    }
+
+    void a_line_that_is_out_of_service_from_the_start_has_no_snapshot_until_it_returns() throws Exception {
+        try (Office office = office()) {
+            String call = office.dials("SEP000000005101", "5101;", "5102");
+            office.does("answer", call, "5102;", "SEP000000005102");
+            office.does("fail-call-manager", "SEP000000005102");
+            try (Gateway gateway = office.gateway()) {
+                String bob = gateway.monitor("5102");
+                same("systemResourceAvailibility/deviceOutOfService", gateway.refused("SnapshotDevice", "snapshotObject", "5102"));
+                office.does("plug", "SEP000000005102");
+                gateway.expect(bob, "OutOfService 5102", "BackInService 5102", "MonitorStop");
+                same("1-" + call + "5102connectedconnected", gateway.does("SnapshotDevice", "snapshotObject", "5102"));
+            }
+        }
+    }
+
+    void a_line_has_no_snapshot_while_cucm_counts_an_unreported_call() throws Exception {
+        try (Office office = office(); Gateway gateway = office.gateway()) {
+            String call = office.dials("SEP000000005101", "5101;", "5102");
+            office.does("lose-events", call);
+            // Its answer follows the loss.
+            gateway.does("GetDoNotDisturb", "device", "5103");
+            same("systemResourceAvailibility/resourceBusy", gateway.refused("SnapshotDevice", "snapshotObject", "5102"));
+            office.does("drop", call);
+            same("", gateway.does("SnapshotDevice", "snapshotObject", "5102"));
         }
     }
 

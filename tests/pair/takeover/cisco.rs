@@ -22,7 +22,6 @@ use crate::dashboard::fake_node::PASSWORD;
 use crate::support::http::ask;
 use crate::support::pair::{self, Beside, PATIENCE, Pair, until};
 use crate::support::programs::{Program, require};
-use crate::support::wait::until_async;
 
 const JARS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/target/cisco");
 
@@ -201,11 +200,6 @@ fn a_cisco_call_outlives_the_bridge_and_the_node() {
         for id in 1..=2 {
             until("the gateway logs it", || pair.count_logged(id, "link down") > 0).await;
             until("the link is up again", || pair.count_logged(id, "link up") > 1).await;
-        }
-        // A session answers this when it has recovered, so the next fault does not overlap the last one.
-        for user in [alice, bob] {
-            let has_recovered = async || user.snapshot_device().await.is_ok_and(|reply| reply.is_done());
-            until_async("the session has recovered", has_recovered).await;
         }
         sees(alice, &call, Some(Phase::Held)).await;
 
