@@ -5,6 +5,7 @@ use std::process::ExitCode;
 
 use clap::{Parser, Subcommand};
 
+use crate::fill::FillPart;
 use crate::goals::Goals;
 use crate::history::{History, OpenError};
 use crate::live::{self, BalancerPart, Doctor, Live, Load, ObserverPart, Phones};
@@ -93,6 +94,9 @@ pub enum Command {
     /// Reads the admin API of one node.
     #[command(hide = true)]
     PartObserver(ObserverPart),
+    /// Fills the stores of a stopped pair.
+    #[command(hide = true)]
+    PartFill(FillPart),
     /// The product, with a planted bug.
     #[cfg(feature = "mutants")]
     #[command(hide = true, subcommand)]
@@ -119,6 +123,7 @@ pub fn run(cli: Cli) -> ExitCode {
             or_two("tally", Tally::of(&folders).and_then(|tally| tally.print(json)).map(ExitCode::from))
         }
         Command::PartBalancer(part) => or_two("balancer", part.run().map(|()| ExitCode::SUCCESS)),
+        Command::PartFill(part) => or_two("fill", part.run().map(|()| ExitCode::SUCCESS)),
         Command::PartObserver(part) => or_two("observer", part.run().map(|()| ExitCode::SUCCESS)),
         #[cfg(feature = "mutants")]
         Command::PartProduct(command) => {

@@ -17,6 +17,7 @@
 pub mod check;
 pub mod cli;
 pub mod fault;
+mod fill;
 mod goals;
 pub mod history;
 pub mod live;
