@@ -82,7 +82,6 @@ alert_names! {
         PageCertificate = "page_certificate",
         UsersDiffer = "users_differ",
         PeopleInDoubt = "people_in_doubt",
-        CallBacksUnseen = "call_backs_unseen",
         EventsRefused = "events_refused",
         EventsUndelivered = "events_undelivered",
         Mail = "mail",

@@ -129,7 +129,19 @@ pub struct RecentCallView {
     pub duration_s: u64,
     /// Its call-back is open: neither the person nor the team has talked to this caller since, or has pressed Done.
     pub is_pending: bool,
-    /// It is pending, and has not been looked at.
+    /// Its call-back is settled, and Not reached opens it again.
+    #[serde(default)]
+    #[schema(required)]
+    pub can_reopen: bool,
+    /// When its call-back was settled, in milliseconds since 1970.
+    #[serde(default)]
+    #[schema(required)]
+    pub settled_ms: Option<u64>,
+    /// It is pending, and the person has it only as the front desk.
+    #[serde(default)]
+    #[schema(required)]
+    pub is_for_front_desk: bool,
+    /// It is pending or was missed without a number, and has not been looked at.
     pub is_new: bool,
     /// False: the number is masked or not known.
     pub can_redial: bool,

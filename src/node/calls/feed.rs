@@ -13,6 +13,7 @@ use serde::Deserialize;
 use tokio::sync::broadcast;
 
 use super::budget::Budget;
+use super::call_backs::FrontDeskScope;
 use super::links::Links;
 use super::privacy::Privacy;
 use super::writer::{Queue, journal_key};
@@ -34,6 +35,7 @@ pub struct CallFeed {
     pub(super) clock: Clock,
     pub(super) budget: Budget,
     pub(super) privacy: Privacy,
+    pub(super) front_desk: FrontDeskScope,
     pub(super) has_outbox: bool,
     pub(super) queue: Arc<Queue>,
     pub(super) links: Links,
@@ -122,6 +124,7 @@ impl CallFeed {
             clock,
             budget: Budget::new(config),
             privacy,
+            front_desk: FrontDeskScope::from_config(config),
             has_outbox,
             queue: Arc::default(),
             links,

@@ -9,6 +9,7 @@
 //! `machine::call_journal` decides.
 
 mod budget;
+mod call_backs;
 mod earlier;
 mod feed;
 mod links;
@@ -22,6 +23,8 @@ use lyncpin_proto::machine::call_journal::Journal;
 pub use lyncpin_proto::machine::call_journal::{CallEvent, PhoneCall, Stage};
 use serde::{Deserialize, Serialize};
 
+pub(crate) use self::call_backs::LostCall;
+pub use self::call_backs::{call_back_key, keep_call_back};
 pub use self::feed::CallFeed;
 pub use self::payload::payload;
 pub(crate) use self::privacy::anonymous;

@@ -1,22 +1,19 @@
 //! Ends calls that no session or link follows any more, and deletes old ones. One node does it, but each
 //! node looks at its own links.
 
-use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
 
 use lyncpin_proto::id::{Moment, SessionId};
-use lyncpin_proto::machine::call_back::{CALL_BACKS_MAX, CallBack};
 use lyncpin_proto::machine::call_journal::Journal;
 use tokio::time::sleep;
 use tracing::debug;
 
 use super::writer::{AT_ONCE, KeyedUpdate, Update};
-use super::{CALL_BACKS, CallFeed, JOURNALS};
+use super::{CallFeed, JOURNALS};
 use crate::runtime;
-use crate::store::site::{Edit, EditError};
 use crate::store::{Records, job};
 
 const CHECK_EVERY: Duration = Duration::from_secs(4);
@@ -77,21 +74,6 @@ impl CallFeed {
         };
         let journals = self.records.load_partial::<Journal, Journal>(JOURNALS).flatten();
         journals.filter(|journal| is_untidy(&journal.value)).map(|journal| (journal.key, Update::Tidy)).collect()
-    }
-
-    async fn tidy_call_backs(self: &Arc<Self>) -> Result<(), EditError<Infallible>> {
-        let feed = self.clone();
-        let finding = runtime::run_blocking(move || {
-            let all = feed.records.load_partial::<CallBack, CallBack>(CALL_BACKS).flatten();
-            let (expired, mut others): (Vec<_>, Vec<_>) =
-                all.partition(|one| feed.has_expired(one.value.call.last_ms()));
-            others.sort_by_key(|one| (one.value.settled_by.is_some(), Reverse(one.value.call.started_ms)));
-            Vec::from_iter(others.into_iter().skip(CALL_BACKS_MAX).chain(expired).map(|one| one.key))
-        });
-        for keys in finding.await.chunks(AT_ONCE) {
-            self.records.edit_all(keys, |_, _: Option<&CallBack>| Ok(Edit::Remove)).await?;
-        }
-        Ok(())
     }
 }
 

@@ -4,7 +4,7 @@ use super::Config;
 use super::problem::Problem;
 
 const QUEUES_MAX: usize = 32;
-/// In `callers_shown_to`.
+/// In `callers_shown_to` and `front_desk_numbers`.
 pub const EVERYONE: &str = "all";
 
 pub(super) fn check(config: &Config, found: &mut Vec<Problem>) {
@@ -31,6 +31,12 @@ pub(super) fn check(config: &Config, found: &mut Vec<Problem>) {
     if !config.phone_page.callers_shown_to.iter().all(|user| user == EVERYONE || user.contains('@')) {
         let problem = Problem::fault("form", "phone_page.callers_shown_to").allowed("SIP addresses, or \"all\"");
         found.push(problem.remedy("enter one such as \"alice@contoso.com\""));
+    }
+    let is_number = |number: &String| number == EVERYONE || is_dialable(number.strip_prefix('+').unwrap_or(number));
+    if !config.later().phone_page.front_desk_numbers.iter().all(is_number) {
+        let problem = Problem::fault("form", "phone_page.front_desk_numbers");
+        let problem = problem.allowed("E.164 numbers or extensions without spaces, or \"all\"");
+        found.push(problem.remedy("enter one such as \"+14255550100\""));
     }
 }
 

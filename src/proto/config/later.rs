@@ -5,10 +5,12 @@
 
 use super::Config;
 use super::dial_plan::LaterDialPlan;
+use super::phone_page::LaterPhonePage;
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct LaterKeys {
     pub dial_plan: LaterDialPlan,
+    pub phone_page: LaterPhonePage,
 }
 
 impl Config {

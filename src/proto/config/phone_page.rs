@@ -42,6 +42,16 @@ settings! {
         /// People see who calls the colleagues of their own department.
         callers_shown_in_department: bool = false;
     }
+    later phone_page: LaterPhonePage;
+}
+
+settings! {
+    /// Further keys of `[phone_page]`.
+    pub struct LaterPhonePage {
+        /// The called numbers whose lost callers the people in callers_shown_to call back, such as the main number with
+        /// its menu. ["all"]: every number.
+        front_desk_numbers: Vec<String> = Vec::new();
+    }
 }
 
 impl PhonePage {

@@ -1,23 +1,42 @@
-//! A call-back that a team owes: a caller has reached no person of a queue, a group or a forwarding.
+//! A call-back: a caller has reached no person, and a team owes that caller a call. A person is a team of one.
 //!
-//! A call that only one person has missed is in [that person's record](super::personal_phone::PersonalPhone::missed).
+//! ```text
+//!  the commit that ends the whole call ──▶ open ──a conversation, or Done──▶ settled
+//!                                           ▲                                   │
+//!                                           └────────────Not reached────────────┘
+//! ```
+//!
+//! Version 0.6 reads the same record. It could not decode a further variant of [`Owner`].
+
+use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
 use super::call_journal::PhoneCall;
 use super::person_id::PersonId;
+use super::personal_phone::{MISSED_MAX, OPEN_CALL_BACKS_MAX};
 
-/// Call-backs of all teams. Of more, the settled ones are deleted first, and then the oldest.
-pub const CALL_BACKS_MAX: usize = 20_000;
+/// For this time, a settled call-back stays on the page with its whole number, so that a person can reopen it.
+pub const CORRECTION_MS: u64 = 3_600_000;
 
+/// The record of one lost call. Times are milliseconds since 1970.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct CallBack {
-    /// The missed call, with the key of the whole call as its id.
+    /// The missed call. Its `key` names this record.
     pub call: PhoneCall,
     pub owed_by: Vec<Owner>,
     /// The name or number of the person who has talked to the caller since, or has pressed Done. `None`: it is open.
     pub settled_by: Option<String>,
+    /// The person whose removal deletes that name.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub settler: Option<PersonId>,
+    /// `None`: it is open, or an older version has settled it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub settled_ms: Option<u64>,
+    /// When a person last pressed Not reached.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub reopened_ms: Option<u64>,
 }
 
 /// Who sees a call-back, and can settle it.
@@ -28,15 +47,115 @@ pub enum Owner {
     Person(PersonId),
     /// Its members, while they are logged in.
     Queue { system: Option<String>, name: String },
-    /// It has the calls for which no person is known.
+    /// It stands in if no other owner uses the phone page.
     FrontDesk,
 }
 
+/// Who has settled call-backs, and when.
+#[derive(Clone, Debug, Default)]
+pub struct Settlement {
+    pub name: String,
+    pub person: Option<PersonId>,
+    pub at_ms: u64,
+}
+
 impl CallBack {
-    /// Whether a phone's missed call from this number, which ended at this time, was a part of this call.
-    pub fn includes(&self, number: &str, at_ms: u64) -> bool {
-        // Each node notes its own times, and the first report counts.
-        const APART_MS_MAX: u64 = 2_000;
-        self.call.number == number && (self.call.started_ms..=self.call.last_ms() + APART_MS_MAX).contains(&at_ms)
+    pub fn is_pending(&self) -> bool {
+        self.settled_by.is_none()
+    }
+
+    /// When it was settled, or else when its call ended.
+    pub fn last_ms(&self) -> u64 {
+        self.settled_ms.unwrap_or(self.call.last_ms())
+    }
+
+    /// Whether a conversation with the caller that began at this time counts. Both nodes report each conversation, at its
+    /// answer and at its end, and a late report must not undo Not reached.
+    pub fn is_answered_at(&self, at_ms: u64) -> bool {
+        self.call.started_ms <= at_ms && self.reopened_ms.is_none_or(|reopened_ms| reopened_ms < at_ms)
+    }
+
+    /// The first settlement counts.
+    pub fn settle(&mut self, settlement: &Settlement) {
+        if self.is_pending() {
+            self.settled_by = Some(settlement.name.clone());
+            self.settler.clone_from(&settlement.person);
+            self.settled_ms = Some(settlement.at_ms);
+        }
+    }
+
+    pub fn reopen(&mut self, now_ms: u64) {
+        // The clocks of two nodes may differ.
+        self.reopened_ms = Some(now_ms.max(self.last_ms()));
+        self.settled_by = None;
+        self.settler = None;
+        self.settled_ms = None;
+    }
+
+    /// Deletes these people's ids and names. The record must be deleted if no owner is left.
+    pub fn remove_people(&mut self, is_removed: impl Fn(&PersonId) -> bool) {
+        self.owed_by.retain(|owner| !matches!(owner, Owner::Person(person) if is_removed(person)));
+        if self.settler.as_ref().is_some_and(is_removed) {
+            self.settler = None;
+            self.settled_by = Some(String::new());
+        }
+    }
+}
+
+/// Limits one owner's open call-backs to the newest ones, and the last one of each earlier caller. So a caller who keeps
+/// calling displaces no other one.
+#[derive(Default)]
+pub struct Shortlist {
+    count: usize,
+    callers: BTreeSet<String>,
+}
+
+impl Shortlist {
+    /// Whether the list has room for a call from this number. Offer the newest call first.
+    pub fn admit(&mut self, number: &str) -> bool {
+        if self.count >= OPEN_CALL_BACKS_MAX {
+            return false;
+        }
+        let is_admitted = self.callers.insert(number.to_owned()) || self.count < MISSED_MAX;
+        self.count += usize::from(is_admitted);
+        is_admitted
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::machine::person_id::Address;
+
+    #[test]
+    fn only_a_later_conversation_counts_after_not_reached() {
+        for clock_ms in [900, 1_500] {
+            let mut call_back = CallBack::default();
+            call_back.settle(&Settlement { at_ms: 1_000, ..Settlement::default() });
+            call_back.reopen(clock_ms);
+            assert!(call_back.is_pending() && !call_back.is_answered_at(1_000) && call_back.is_answered_at(2_000));
+        }
+    }
+
+    #[test]
+    fn a_removed_person_leaves_no_name_and_reopens_nothing() {
+        let anna = PersonId { first_address: Address::of("sip:anna@contoso.com"), generation: 0 };
+        let mut call_back =
+            CallBack { owed_by: vec![Owner::Person(anna.clone()), Owner::FrontDesk], ..CallBack::default() };
+        call_back.settle(&Settlement { name: "anna".into(), person: Some(anna.clone()), at_ms: 1 });
+        call_back.remove_people(|person| *person == anna);
+        assert!(!format!("{call_back:?}").contains("anna") && !call_back.is_pending());
+        assert_eq!(call_back.owed_by, [Owner::FrontDesk]);
+    }
+
+    #[test]
+    fn a_caller_who_keeps_calling_displaces_no_other_one() {
+        let mut list = Shortlist::default();
+        let mut admitted = 0;
+        for _ in 0..1_000 {
+            admitted += usize::from(list.admit("tel:1"));
+        }
+        assert_eq!(admitted, MISSED_MAX);
+        assert!(list.admit("tel:2"));
     }
 }

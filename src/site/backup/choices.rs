@@ -1,4 +1,4 @@
-//! Restores the phones that people have chosen, their missed calls, favourites, contacts and tokens, but not their sign-ins.
+//! Restores the phones that people have chosen, their favourites, contacts and tokens, but not their sign-ins.
 
 use std::collections::BTreeMap;
 use std::convert::Infallible;
@@ -8,7 +8,7 @@ use lyncpin_node::actor::personal_phone::{PREFIX, key};
 use lyncpin_node::store::site::{Edit, EditError};
 use lyncpin_node::store::{Record, Records, part_of};
 use lyncpin_proto::machine::person_id::Address;
-use lyncpin_proto::machine::personal_phone::PersonalPhone;
+use lyncpin_proto::machine::personal_phone::{PersonalPhone, older_calls};
 use lyncpin_proto::machine::restore::{Skip, Tally};
 
 use super::people::SavedPeople;
@@ -81,10 +81,8 @@ fn merged(
         return if phone == *present { Err(Skip::Changed) } else { Ok(phone) };
     }
     phone.chosen = phone.chosen.or_else(|| saved.chosen.clone());
-    if phone.missed.is_empty() {
-        phone.missed = saved.missed.clone();
-        phone.settle(|call| saved.is_settled(call));
-    }
+    older_calls::restore(&mut phone, saved);
+    phone.marks.holder_since_ms = phone.marks.holder_since_ms.max(saved.marks.holder_since_ms);
     phone.add_contacts(&saved.contacts);
     if phone.favourites.is_empty() {
         phone.favourites = saved.favourites.clone();

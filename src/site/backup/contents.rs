@@ -5,6 +5,7 @@ use std::io;
 use futures_util::TryStreamExt;
 use lyncpin_admin::BackupParts;
 use lyncpin_node::actor::{personal_phone, record};
+use lyncpin_node::calls::CALL_BACKS;
 use lyncpin_node::store::backup::{Reader, bytes_of};
 use lyncpin_node::store::kinds::{ENTERED_CONTACTS, READ_TOKENS_KEY};
 use lyncpin_node::store::{Record, removals};
@@ -56,6 +57,7 @@ pub(super) struct Contents {
     pub users: Vec<Record>,
     pub contacts: Vec<Record>,
     pub choices: Vec<Record>,
+    pub call_backs: Vec<Record>,
     pub removals: Vec<Record>,
     pub mark: Option<Record>,
     /// The newest version.
@@ -102,6 +104,7 @@ impl Contents {
             key if key.starts_with(ENTERED_CONTACTS) => self.contacts.push(record),
             key if UserList::is_entered(key) => self.users.push(record),
             key if key.starts_with(personal_phone::PREFIX) => self.choices.push(record),
+            key if key.starts_with(CALL_BACKS) => self.call_backs.push(record),
             key if key.starts_with(removals::PREFIX) => self.removals.push(record),
             key if key.starts_with(record::WATCHES) => return Ok(()),
             key => {

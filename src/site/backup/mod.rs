@@ -5,7 +5,9 @@
 //! | in the backup | restored |
 //! |---|---|
 //! | accounts, entered users and contacts | if they are missing, and were not removed after the backup |
-//! | chosen phones, missed calls, favourites | if the person has none here |
+//! | chosen phones, favourites | if the person has none here |
+//! | open call-backs | if they are missing |
+//! | past calls, settled call-backs | never |
 //! | tokens of people and of the site | if they are missing, and were not revoked after the backup |
 //! | sessions of Lync clients, calls of the trunk | once, into a pair that has lost its store |
 //! | the site's settings | as a version; into the one in use, each section that was not changed here |
@@ -15,6 +17,7 @@
 //! | users and contacts of files and Active Directory, presence | never: their sources are read again |
 
 mod accounts;
+mod call_backs;
 mod choices;
 mod contents;
 pub(crate) mod nightly;
@@ -217,6 +220,8 @@ impl Backups {
         records.add_removals(&saved_removals).await.map_err(interrupted)?;
         people.restore().await.map_err(interrupted)?;
         let accounts = accounts::restore(&self.accounts, &book, &people, &is_removed, also_removed).await?;
+        // Before the people's records, whose older missed calls would be converted a second time.
+        let call_backs = call_backs::restore(&self.node, contents.call_backs, &people).await.map_err(interrupted)?;
         // Before the users: a client that signs in as soon as its user is back must find the chosen phone.
         let choices = choices::restore(records, contents.choices, &people, &is_revoked).await.map_err(interrupted)?;
         let tokens = tokens::restore(records, contents.tokens, &is_revoked).await.map_err(interrupted)?;
@@ -232,6 +237,7 @@ impl Backups {
         let sessions = sessions::restore(&self.node, contents.dialogs, contents.mark).await?;
         // Last, because a new gateway replaces this one then.
         let settings = settings::restore(records, self.settings.as_deref(), contents.settings).await?;
-        Ok(Report { settings, accounts, users, contacts, choices, sessions, tokens, certificate, others }.view())
+        Ok(Report { settings, accounts, users, contacts, choices, call_backs, sessions, tokens, certificate, others }
+            .view())
     }
 }

@@ -13,6 +13,7 @@ pub(super) struct Report {
     pub users: Tally,
     pub contacts: Tally,
     pub choices: Tally,
+    pub call_backs: Tally,
     pub sessions: Tally,
     pub settings: settings::Restored,
     pub certificate: Tally,
@@ -32,6 +33,7 @@ impl Report {
             ("settings", "secret", &self.settings.secrets),
             ("records", "certificate", &self.certificate),
             ("records", "contact", &self.contacts),
+            ("records", "call-back", &self.call_backs),
             ("records", "token", &self.tokens),
             ("records", "record", &self.others),
         ];

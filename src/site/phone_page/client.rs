@@ -9,11 +9,11 @@ use futures_util::future::OptionFuture;
 use lyncpin_admin::{Done, OrderError, PhoneError, PhoneProblem, PhoneStatus, PhoneView};
 use lyncpin_cluster::backoff::Backoff;
 use lyncpin_node::actor::personal_phone::key;
-use lyncpin_node::client::{CallView, Missed, Phase, RccUser, Reply, SignInError, Unanswered};
+use lyncpin_node::client::{CallView, RccUser, Reply, SignInError};
 use lyncpin_node::clock::now_ms;
 use lyncpin_proto::csta::{Features, MonitorObject, Outcome, Service};
 use lyncpin_proto::machine::directory::Appearance;
-use lyncpin_proto::machine::personal_phone::{Choice, DismissedCall, MissedCall};
+use lyncpin_proto::machine::personal_phone::Choice;
 use parking_lot::Mutex;
 use tokio::sync::{Notify, OnceCell, watch};
 use tokio::time::{Instant, sleep, sleep_until, timeout};
@@ -25,8 +25,6 @@ use super::{PhonePage, shared_phone};
 /// The session is refreshed this often at least, which also shows that it still exists.
 const REFRESH_MAX: Duration = Duration::from_secs(270);
 const RETRY: Backoff = Backoff { first_ms: 250, ceiling_ms: 20_000 };
-/// Limit of [`State::dismissed`].
-const DISMISSED_MAX: usize = 8;
 /// Limit of [`State::results`].
 const RESULTS_MAX: usize = 32;
 /// After a program has dialled, the client needs no sign-in for this long.
@@ -80,8 +78,6 @@ struct State {
     problem: Option<PhoneError>,
     /// When each call was first seen, in milliseconds since 1970.
     started_at: BTreeMap<String, u64>,
-    /// Calls that the person has declined or sent elsewhere on the page: they are not missed.
-    dismissed: VecDeque<DismissedCall>,
     /// The last orders, by id.
     results: VecDeque<(String, SharedResult)>,
 }
@@ -323,25 +319,6 @@ impl PhoneClient {
         })
     }
 
-    /// Whether the link reports what becomes of a call after it has left this phone.
-    fn has_whole_calls(&self) -> bool {
-        let system = self.state(|state| state.controlled.as_ref().and_then(|phone| phone.system.clone()));
-        self.phones.upgrade().is_some_and(|phones| phones.node.call_feed.is_written_by_links(&system))
-    }
-
-    fn note_missed(&self, before: &CallView, now: &CallView) {
-        let Some(phones) = self.phones.upgrade().filter(|_| !self.has_whole_calls()) else { return };
-        let is_new = |call: &&Missed| before.missed().all(|existing| existing.id != call.id);
-        for call in now.missed().filter(is_new) {
-            if self.state(|state| state.dismissed.iter().any(|dismissed| dismissed.id == *call.id)) {
-                continue;
-            }
-            let number = call.calling.as_device().unwrap_or_default().to_owned();
-            let missed = MissedCall { id: call.id.as_ref().into(), number, at_ms: now_ms(), is_seen: false };
-            phones.missed(&self.user, missed);
-        }
-    }
-
     fn set_status(&self, status: PhoneStatus, problem: Option<PhoneError>) {
         self.state(|state| {
             state.status = status;
@@ -362,45 +339,6 @@ impl PhoneClient {
             }
             is_new
         })
-    }
-
-    /// Sends a ringing call elsewhere. It counts as missed if the link reports that no person has answered it there.
-    pub async fn deflect(&self, session: &RccUser, call: &str, number: &str) -> Result<Reply, Unanswered> {
-        let command = session.deflect(call, number);
-        if self.has_whole_calls() { command.await } else { self.dismiss(session, call, command).await }
-    }
-
-    /// Carries out a command that ends the call here. If the call rings, it will not count as missed, unless the
-    /// command has no effect and the call rings on.
-    pub async fn dismiss(
-        &self,
-        session: &RccUser,
-        call: &str,
-        command: impl Future<Output = Result<Reply, Unanswered>>,
-    ) -> Result<Reply, Unanswered> {
-        // Right after a takeover, the call may not be in the view yet.
-        if session.with_view(|view| view.phase(call).is_some_and(|phase| phase != Phase::Alerting)) {
-            return command.await;
-        }
-        let mark = DismissedCall { id: call.to_owned(), at_ms: now_ms() };
-        // Its end may be reported before the answer.
-        self.state(|state| {
-            state.dismissed.push_back(mark.clone());
-            if state.dismissed.len() > DISMISSED_MAX {
-                state.dismissed.pop_front();
-            }
-        });
-        let reply = command.await;
-        let has_no_effect = match &reply {
-            Ok(reply) => !reply.is_done(),
-            Err(error) => error.is_definite(),
-        };
-        if has_no_effect && !session.with_view(|view| view.has_ended(call)) {
-            self.state(|state| state.dismissed.retain(|dismissed| dismissed.id != call));
-        } else if let Some(phones) = self.phones.upgrade() {
-            phones.change_soon(&self.user, move |phone| phone.dismiss(mark.clone()));
-        }
-        reply
     }
 
     pub fn can(&self, leaf: &str) -> bool {
@@ -498,7 +436,6 @@ impl PhoneClient {
 
     /// Notes what must outlast a change of the session's view.
     fn note_changes(&self, before: &CallView, now: &CallView) {
-        self.note_missed(before, now);
         if now.last_failed != before.last_failed {
             self.state(|state| state.failure_until = Some(Instant::now() + FAILURE_SHOWN_FOR));
         }
@@ -526,13 +463,7 @@ impl PhoneClient {
         let Some(phones) = self.phones.upgrade() else { return };
         // Locked until the view is published, so that no thread publishes an older one after it.
         let state = &mut *self.state.lock();
-        let mut record = phones.record(&self.user);
-        // The end of a declined call may be in the journal before its mark is in the record.
-        for mark in &state.dismissed {
-            if !record.dismissed.contains(mark) {
-                record.dismiss(mark.clone());
-            }
-        }
+        let record = phones.record(&self.user);
         // Without a session, the phone that the next one will control.
         let controlled = if state.session.is_some() { state.controlled.clone() } else { None };
         let phone = controlled.or_else(|| phones.own_phone(&self.user).ok());

@@ -3,11 +3,8 @@
 use futures_util::StreamExt;
 use futures_util::stream::{BoxStream, unfold};
 use lyncpin_node::actor::personal_phone::key;
-use lyncpin_node::calls::payload;
-use lyncpin_node::calls::{PhoneCall, Stage};
-use lyncpin_proto::machine::call_journal::result::CallResult;
+use lyncpin_node::calls::{Stage, payload};
 use lyncpin_proto::machine::directory::user_hash;
-use lyncpin_proto::machine::personal_phone::MissedCall;
 use tokio::sync::broadcast::error::RecvError;
 
 use super::PhonePage;
@@ -34,24 +31,14 @@ impl PhonePage {
         loop {
             match events.recv().await {
                 Ok(event) => {
-                    self.note_for_call_backs(&event);
+                    self.settle_by_conversation(&event.call);
                     if event.stage == Stage::Ended || !event.call.key.is_empty() || !event.call.name.is_empty() {
-                        self.note_if_missed(&event.call);
                         event.call.users.iter().for_each(|user| self.changed(Some(&key(user))));
                     }
                 }
                 Err(RecvError::Lagged(_)) => self.changed(None),
                 Err(RecvError::Closed) => return,
             }
-        }
-    }
-
-    /// Stores a missed call if it has a key: only then is it certain that no other phone has answered. Both nodes store
-    /// the same entry.
-    fn note_if_missed(&self, call: &PhoneCall) {
-        if let (Some(at_ms), CallResult::Missed, false) = (call.ended_ms, call.result(), call.key.is_empty()) {
-            let missed = MissedCall { id: call.leg.clone(), number: call.number.clone(), at_ms, is_seen: false };
-            call.users.iter().for_each(|user| self.missed(user, missed.clone()));
         }
     }
 

@@ -108,7 +108,7 @@ impl PhonePage {
     }
 
     /// The queues to which each person's phone is logged in, by the key of the person. While a phone system cannot be
-    /// reached, its last list counts. The front desk stands in for the members of an empty queue.
+    /// reached, its last list counts. The front desk stands in if no member of a queue uses the page.
     pub(super) fn queues_by_member(&self) -> BTreeMap<String, Vec<Owner>> {
         let users = self.node.rules.load().directory.clone();
         let mut queues: BTreeMap<String, Vec<Owner>> = BTreeMap::new();
@@ -117,7 +117,8 @@ impl PhonePage {
             for Queue { name, members, .. } in &link.front_desk.load().queues {
                 let devices = members.iter().filter_map(|one| users.device_of_number(&one.phone, system.as_deref()));
                 let entries = devices.flat_map(|device| users.entries_of_device(device, system.as_deref()));
-                let keys = BTreeSet::from_iter(entries.map(|entry| key(entry.sip)));
+                let mut keys = BTreeSet::from_iter(entries.map(|entry| key(entry.sip)));
+                keys.retain(|key| self.node.records.store().read(key).is_some());
                 for key in if keys.is_empty() { self.caller_rights.front_desk.clone() } else { keys } {
                     let queue = Owner::Queue { system: system.clone(), name: name.clone() };
                     queues.entry(key).or_default().push(queue);

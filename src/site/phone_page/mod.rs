@@ -34,7 +34,7 @@ use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use lyncpin_admin::feature::{Context, Feature};
-use lyncpin_admin::{AccountStore, PhoneError, PhoneProblem, PhoneStatus, TroubleView};
+use lyncpin_admin::{AccountStore, PhoneError, PhoneProblem, PhoneStatus};
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::actor::personal_phone::{choice, follow_choices, key};
 use lyncpin_node::actor::worker_threads::WorkerThreads;
@@ -44,14 +44,13 @@ use lyncpin_node::runtime::{spawn_blocking, spawn_task};
 use lyncpin_node::store::RecordBody;
 use lyncpin_node::store::site::{Edit, EditError};
 use lyncpin_node::supervision::spec::ChildSpec;
+use lyncpin_proto::config::Cti;
 use lyncpin_proto::config::crm_url::CrmUrl;
-use lyncpin_proto::config::{CallRecords, Cti};
 use lyncpin_proto::machine::api_token::TokenScope;
 use lyncpin_proto::machine::call_back::Owner;
 use lyncpin_proto::machine::directory::Appearance;
 use lyncpin_proto::machine::person_id::Address;
-use lyncpin_proto::machine::personal_phone::call_marks::{HandledCall, last_digits};
-use lyncpin_proto::machine::personal_phone::{AnsweredElsewhere, MissedCall, PersonalPhone};
+use lyncpin_proto::machine::personal_phone::{AnsweredElsewhere, PersonalPhone};
 use lyncpin_proto::machine::refusal::Refusal;
 use lyncpin_users::UserList;
 use lyncpin_users::feature::Users;
@@ -62,7 +61,7 @@ use tokio::sync::watch;
 use tokio::task::AbortHandle;
 use tracing::warn;
 
-use self::call_backs::TeamCallBacks;
+use self::call_backs::CallBackIndex;
 use self::client::PhoneClient;
 use self::front_desk::CallerRights;
 use self::home::ClientOwner;
@@ -92,10 +91,6 @@ pub struct PhoneChoices {
 impl Feature for PhoneChoices {
     fn children(self: Arc<Self>) -> Vec<ChildSpec> {
         vec![ChildSpec::task("phones", self, Self::run)]
-    }
-
-    fn alerts(&self) -> Vec<TroubleView> {
-        self.phones.iter().filter_map(|phones| phones.unseen_call_backs()).collect()
     }
 }
 
@@ -160,7 +155,7 @@ pub struct PhonePage {
     /// The first link of each phone system, for the dial plan and the codes of the front desk. `None`: the default one.
     systems: HashMap<Option<String>, Cti>,
     caller_rights: CallerRights,
-    call_backs: Mutex<TeamCallBacks>,
+    call_backs: Mutex<CallBackIndex>,
     /// See [`Self::queues_by_member`].
     queue_members: Mutex<BTreeMap<String, Vec<Owner>>>,
     /// The clients queue here to poll their phones.
@@ -329,13 +324,6 @@ impl PhonePage {
         edit(&self.node, &key(user), &change).await
     }
 
-    fn missed(&self, user: &str, call: MissedCall) {
-        // A client also runs for a program, which lists no missed calls.
-        if self.record(user).sign_ins(now_ms()).next().is_some() {
-            self.change_soon(user, move |phone| phone.add_missed(call.clone()));
-        }
-    }
-
     /// A call was answered in Lync. The desk phone with the called number, which may have rung too, has not missed it.
     /// Both numbers are as the phone system of this link writes them.
     pub fn answered_in_lync(&self, link: &str, called: &str, caller: &str, within_ms: u64) {
@@ -344,18 +332,10 @@ impl PhonePage {
         let user_list = &rules.directory;
         let Some(device) = user_list.device_of_number(called, numbers.system) else { return };
         let number = if caller.is_empty() { String::new() } else { numbers.shown(caller) };
-        let mark =
-            HandledCall { last_digits: last_digits(&number), at_ms: now_ms(), within_ms, is_answered_elsewhere: true };
-        let answered = AnsweredElsewhere { number, at_ms: now_ms(), within_ms };
-        for user in user_list.entries_of_device(device, numbers.system).map(|entry| entry.sip) {
-            // A person who has signed out still has recent calls. One who has never used the page gets no record.
-            if self.record(user) != PersonalPhone::default() {
-                let answered = answered.clone();
-                let mark = (self.node.call_feed.list() != CallRecords::Off).then(|| mark.clone());
-                self.change_soon(user, move |phone| {
-                    phone.answer_elsewhere(answered.clone());
-                    mark.iter().for_each(|mark| phone.marks.add_handled(mark));
-                });
+        for entry in user_list.entries_of_device(device, numbers.system) {
+            if self.record(entry.sip) != PersonalPhone::default() {
+                let answered = AnsweredElsewhere { number: number.clone(), at_ms: now_ms(), within_ms };
+                self.change_soon(entry.sip, move |phone| phone.answer_elsewhere(answered.clone()));
             }
         }
     }
@@ -367,7 +347,7 @@ impl PhonePage {
             if let Some(phones) = itself.upgrade()
                 && let Err(error) = phones.change_record(&user, change).await
             {
-                warn!(user, reason = %error, "missed calls cannot be stored");
+                warn!(user, reason = %error, "the record of a phone page's user cannot be changed");
             }
         });
     }

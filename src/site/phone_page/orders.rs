@@ -226,11 +226,11 @@ async fn send(
         PhoneCommand::Answer { call } => session.answer(call).await,
         PhoneCommand::Hold { call } => session.hold(call).await,
         PhoneCommand::Resume { call } => session.retrieve(call).await,
-        PhoneCommand::End { call } => client.dismiss(session, call, session.hang_up(call)).await,
+        PhoneCommand::End { call } => session.hang_up(call).await,
         PhoneCommand::Transfer { call, number } => {
             let number = checked(number)?;
             if session.with_view(|view| view.phase(call) == Some(Phase::Alerting)) {
-                client.deflect(session, call, number).await
+                session.deflect(call, number).await
             } else {
                 session.blind_transfer(call, number).await
             }

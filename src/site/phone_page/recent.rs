@@ -1,35 +1,56 @@
-//! A person's recent calls: the journals of the phones, the person's record, and the call-backs of the person's teams.
-//!
-//! The record has the whole number of each missed call, which the journal may mask. It also has it if the journal has
-//! no entry, as after a restore or without lists.
+//! A person's recent calls: the entries in the phones' journals, joined with the call-backs by the key of the whole call.
 
 use std::cmp::Reverse;
-use std::collections::BTreeSet;
 
-use lyncpin_admin::{CallRouteView, RecentCallView, RecentResult};
+use lyncpin_admin::{CallRouteView, MissedCallView, RecentCallView, RecentResult};
 use lyncpin_node::calls::PhoneCall;
-use lyncpin_proto::machine::call_back::CallBack;
+use lyncpin_proto::machine::call_back::{CORRECTION_MS, CallBack, Owner};
 use lyncpin_proto::machine::call_journal::RECENT_MAX;
 use lyncpin_proto::machine::call_journal::result::CallResult;
 use lyncpin_proto::machine::device::is_same_number;
 use lyncpin_proto::machine::dial_plan::{DialPlan, Origin, is_uncertain};
 use lyncpin_proto::machine::directory::Appearance;
 use lyncpin_proto::machine::person_id::Address;
-use lyncpin_proto::machine::personal_phone::PersonalPhone;
+use lyncpin_proto::machine::personal_phone::{MISSED_MAX, PersonalPhone, older_calls};
 use lyncpin_proto::machine::tel::Tel;
 
 use super::PhonePage;
 
-/// Journal and record note the end of a call this far apart at most. Phone systems reuse their ids.
-pub(super) const SAME_END_MS: u64 = 15_000;
+/// A call in the list, and the state of its call-back.
+#[derive(Default)]
+struct Row {
+    call: PhoneCall,
+    is_pending: bool,
+    is_settled: bool,
+    settled_ms: Option<u64>,
+    is_for_front_desk: bool,
+}
 
-pub(super) struct Row {
-    pub call: PhoneCall,
-    /// The time of its entry among the missed calls of the person's record.
-    pub entry_ms: Option<u64>,
-    pub is_seen: bool,
-    /// Its call-back is open.
-    pub is_pending: bool,
+impl Row {
+    /// Whether this is a phone's unanswered part of that call. A converted call-back has the id of its part.
+    fn is_part_of(&self, lost: &PhoneCall) -> bool {
+        let is_unanswered =
+            matches!(self.call.result(), CallResult::Missed | CallResult::Declined | CallResult::Unknown);
+        self.call.id == lost.id || (self.call.key == lost.key && is_unanswered && !self.call.is_outgoing)
+    }
+
+    fn add_call_back(&mut self, call_back: CallBack) {
+        self.is_pending = call_back.is_pending();
+        self.is_settled = !self.is_pending;
+        self.settled_ms = call_back.settled_ms;
+        // The journal may have a masked number, or the colleague who has transferred the caller.
+        if self.call.number != call_back.call.number {
+            self.call.number = call_back.call.number;
+            self.call.name = call_back.call.name;
+        }
+        // Done names the calls until this row's time, and the clocks of two nodes may differ.
+        self.call.started_ms = self.call.started_ms.max(call_back.call.started_ms);
+        let is_settled_by_only_owner =
+            call_back.settler.is_some_and(|person| call_back.owed_by == [Owner::Person(person)]);
+        if !is_settled_by_only_owner {
+            self.call.answered_by = call_back.settled_by.unwrap_or_default();
+        }
+    }
 }
 
 /// A number that is uncertain, or that an older version may have invented, stays in the list, but a click does not dial it.
@@ -40,90 +61,31 @@ fn can_redial(call: &PhoneCall, plan: &DialPlan, is_colleague: impl Fn(&Tel) -> 
             .is_ok_and(|tel| call.has_origin || !plan.may_be_invented(&tel, origin) || is_colleague(&tel))
 }
 
-/// A call that stops ringing during a takeover has no known result, and its caller must not be forgotten. Calls with a
-/// key are left out: both nodes follow them, so their result is unknown only after the loss of both links.
-pub(super) fn may_be_missed(call: &PhoneCall) -> bool {
-    match call.result() {
-        CallResult::Unknown => !call.is_outgoing && call.key.is_empty(),
-        result => result == CallResult::Missed,
-    }
-}
-
-/// Newest first.
-fn rows(journal: Vec<PhoneCall>, record: &PersonalPhone) -> Vec<Row> {
-    let marks = &record.marks;
-    let mut missed: Vec<_> = record.missed.iter().collect();
-    let mut rows = Vec::new();
-    for mut call in journal.into_iter().filter(|call| call.last_ms() > marks.cleared_ms && !marks.is_of_former_holder) {
-        let ended_ms = call.last_ms();
-        let mut entry = None;
-        if may_be_missed(&call) {
-            // Version 0.3 has stored no ids in the journal.
-            let is_it = |id: &str, at_ms: u64| {
-                ended_ms.abs_diff(at_ms) <= SAME_END_MS && (call.pbx_id.is_empty() || call.has_client_id(id))
-            };
-            if let Some(at) = missed.iter().position(|missed| is_it(&missed.id, missed.at_ms)) {
-                entry = Some(missed.remove(at));
-            } else if record.dismissed.iter().any(|dismissed| is_it(&dismissed.id, dismissed.at_ms)) {
-                call.result = Some(CallResult::Declined);
-            } else if let Some(mark) = marks.handled.iter().find(|mark| mark.is_about(&call.number, ended_ms)) {
-                call.result =
-                    Some(if mark.is_answered_elsewhere { CallResult::AnsweredElsewhere } else { CallResult::Declined });
-            }
-        }
-        rows.push((call, entry));
-    }
-    for entry in missed {
-        let id = format!("missed-{}-{}", entry.at_ms, entry.id);
-        let has_origin = marks.has_origin_since_ms.is_some_and(|since_ms| since_ms <= entry.at_ms);
-        rows.push((PhoneCall { id, has_origin, started_ms: entry.at_ms, ..PhoneCall::default() }, Some(entry)));
-    }
-    rows.sort_by_key(|(call, _)| Reverse(call.started_ms));
-    let mut listed: Vec<Row> = Vec::new();
-    let mut talked_to = BTreeSet::new();
-    for (mut call, entry) in rows {
-        if let Some(entry) = entry {
-            call.number.clone_from(&entry.number);
-        }
-        let is_talk = matches!(call.result(), CallResult::Answered | CallResult::AnsweredElsewhere);
-        if is_talk && Tel::parse(&call.number).is_ok() {
-            talked_to.insert(call.number.clone());
-        }
-        // The record has every earlier call that is still open.
-        let is_open = entry.map_or(listed.len() < RECENT_MAX, |entry| !record.is_settled(entry));
-        let is_pending = may_be_missed(&call) && is_open && !talked_to.contains(&call.number);
-        let is_seen = entry.map_or(call.last_ms() <= marks.seen_ms, |entry| entry.is_seen);
-        listed.push(Row { call, entry_ms: entry.map(|entry| entry.at_ms), is_seen, is_pending });
-    }
-    listed
-}
-
-/// A team's call-back decides the state of the person's own row for that call, or else gets a row.
-fn add_of_team(rows: &mut Vec<Row>, call_back: &CallBack, seen_ms: u64) {
-    let is_its = |Row { call, entry_ms, .. }: &Row| match entry_ms {
-        Some(at_ms) if call.key.is_empty() => call_back.includes(&call.number, *at_ms),
-        _ => call.key == call_back.call.key && matches!(call.result(), CallResult::Missed | CallResult::Declined),
-    };
-    let at = rows.iter().position(is_its).unwrap_or_else(|| {
-        let is_seen = call_back.call.last_ms() <= seen_ms;
-        rows.push(Row { call: PhoneCall::default(), entry_ms: None, is_seen, is_pending: true });
-        rows.len() - 1
-    });
-    let row = &mut rows[at];
-    if row.call.key.is_empty() {
-        row.call = call_back.call.clone();
-    }
-    row.call.number.clone_from(&call_back.call.number);
-    row.call.answered_by = call_back.settled_by.clone().unwrap_or_default();
-    row.is_pending = call_back.settled_by.is_none();
-}
-
 impl PhonePage {
-    /// The last calls, and all earlier ones whose call-backs are open. Newest first.
-    pub(super) fn recent_view(&self, user: &str, record: &PersonalPhone) -> Vec<RecentCallView> {
-        let rows = self.recent_rows(user, record).into_iter().enumerate();
-        let shown = rows.filter(|(at, row)| *at < RECENT_MAX || row.is_pending);
-        shown.map(|(_, row)| self.row_view(user, record, row)).collect()
+    /// The last calls, and the earlier ones whose call-backs are open or were just settled. Also returns the missed ones
+    /// among them. Both are newest first.
+    pub(super) fn recent_view(&self, user: &str, record: &PersonalPhone) -> (Vec<RecentCallView>, Vec<MissedCallView>) {
+        let just_now_ms = self.node.clock.now().0.saturating_sub(CORRECTION_MS);
+        let rows = self.rows_from(user, record, |address| self.node.call_feed.recent(address));
+        let (mut recent, mut missed) = (Vec::new(), Vec::new());
+        for row in rows {
+            if recent.len() >= RECENT_MAX && !row.is_pending && row.settled_ms < Some(just_now_ms) {
+                continue;
+            }
+            let is_lost = row.is_pending || row.is_settled || row.call.number.is_empty();
+            let at_ms = row.call.last_ms();
+            let view = self.row_view(user, record, row);
+            if is_lost && view.result == RecentResult::Missed && missed.len() < MISSED_MAX {
+                missed.push(MissedCallView {
+                    number: view.number.clone(),
+                    name: view.name.clone(),
+                    at_ms,
+                    is_seen: !view.is_new,
+                });
+            }
+            recent.push(view);
+        }
+        (recent, missed)
     }
 
     /// Those and the other calls of the last week. Call it on a thread that may block.
@@ -135,13 +97,17 @@ impl PhonePage {
         rows.into_iter().map(|row| self.row_view(user, &record, row)).collect()
     }
 
-    pub(super) fn recent_rows(&self, user: &str, record: &PersonalPhone) -> Vec<Row> {
-        self.rows_from(user, record, |address| self.node.call_feed.recent(address))
-    }
-
-    /// Newest first. `calls_at` returns the calls of one of the person's addresses.
-    fn rows_from(&self, user: &str, record: &PersonalPhone, calls_at: impl Fn(&str) -> Vec<PhoneCall>) -> Vec<Row> {
-        let (feed, address) = (&self.node.call_feed, Address::of(user));
+    /// The person's entries in the journals, newest first. `calls_at` returns those of one of the person's addresses.
+    pub(super) fn own_calls(
+        &self,
+        user: &str,
+        record: &PersonalPhone,
+        calls_at: impl Fn(&str) -> Vec<PhoneCall>,
+    ) -> Vec<PhoneCall> {
+        if record.marks.is_of_former_holder {
+            return Vec::new();
+        }
+        let address = Address::of(user);
         let holder = self.people.register.address_record(&address).holder;
         let mut calls: Vec<PhoneCall> = Vec::new();
         for stay in holder.stays(&address) {
@@ -150,22 +116,32 @@ impl PhonePage {
         // A person can return to a former address.
         calls.sort_by(|one, other| (other.started_ms, &other.id).cmp(&(one.started_ms, &one.id)));
         calls.dedup_by(|one, other| one.id == other.id);
-        let mut rows = rows(calls, record);
-        rows.retain(|row| !feed.has_expired(row.call.last_ms()));
-        for call_back in self.team_call_backs(user, record) {
-            add_of_team(&mut rows, &call_back, record.marks.seen_ms);
+        calls.retain(|call| call.last_ms() > record.marks.cleared_ms);
+        for call in &mut calls {
+            older_calls::correct_result(record, call);
         }
-        for row in rows.iter_mut().filter(|row| row.call.result() == CallResult::Missed) {
-            if let Some(line) = feed.settled_by(&row.call.key) {
-                (row.call.answered_by, row.is_pending) = (line, false);
+        calls
+    }
+
+    /// Newest first. A call-back gets a row of its own if the person's journals do not have its call.
+    fn rows_from(&self, user: &str, record: &PersonalPhone, calls_at: impl Fn(&str) -> Vec<PhoneCall>) -> Vec<Row> {
+        let calls = self.own_calls(user, record, calls_at);
+        let mut rows: Vec<Row> = calls.into_iter().map(|call| Row { call, ..Row::default() }).collect();
+        let teams = self.teams_of(user);
+        for call_back in self.listed_call_backs(&teams, record.marks.cleared_ms) {
+            let at = rows.iter().position(|row| row.is_part_of(&call_back.call)).unwrap_or(rows.len());
+            if at == rows.len() {
+                rows.push(Row { call: call_back.call.clone(), ..Row::default() });
             }
+            rows[at].is_for_front_desk = call_back.is_pending() && teams.owe_as_front_desk(&call_back);
+            rows[at].add_call_back(call_back);
         }
         rows.sort_by_key(|row| Reverse(row.call.started_ms));
         rows
     }
 
     fn row_view(&self, user: &str, record: &PersonalPhone, row: Row) -> RecentCallView {
-        let Row { call, is_seen, is_pending, .. } = row;
+        let Row { call, is_pending, is_settled, settled_ms, is_for_front_desk } = row;
         let result = match call.result() {
             CallResult::Answered => RecentResult::Answered,
             CallResult::Missed => RecentResult::Missed,
@@ -185,13 +161,18 @@ impl PhonePage {
         let in_book = (can_redial && (call.name.is_empty() || is_outside())).then(|| self.name_of(&call.number));
         let name = record.contacts.get(&call.number).cloned().or(in_book).filter(|name| !name.is_empty());
         let name = name.unwrap_or_else(|| call.name.clone());
+        let is_missed_without_number = result == RecentResult::Missed && call.number.is_empty() && !is_settled;
         RecentCallView {
             is_outgoing: call.is_outgoing,
             result,
             at_ms: call.started_ms,
             duration_s: call.answered_ms.map_or(0, |at_ms| call.last_ms().saturating_sub(at_ms) / 1_000),
             is_pending,
-            is_new: is_pending && !is_seen,
+            // A masked number is no URI.
+            can_reopen: is_settled && call.number.contains(':'),
+            settled_ms,
+            is_for_front_desk,
+            is_new: (is_pending || is_missed_without_number) && call.last_ms() > record.marks.seen_ms,
             can_redial,
             route: self.route_of(&call),
             answered_by: Some(self.name_of(&colleague)).filter(|name| !name.is_empty()).unwrap_or(colleague),
@@ -243,11 +224,6 @@ impl PhonePage {
 
 #[cfg(test)]
 mod tests {
-    use lyncpin_proto::machine::call::replaced_id;
-    use lyncpin_proto::machine::personal_phone::call_marks::HandledCall;
-    use lyncpin_proto::machine::personal_phone::{DismissedCall, MissedCall, PhoneAccount, PhoneSignIn};
-
-    use super::CallResult::{AnsweredElsewhere, Declined, Missed, Unknown};
     use super::*;
 
     #[test]
@@ -259,51 +235,5 @@ mod tests {
         assert!(!can_click(r#"{"is_outgoing": true, "number": "tel:+15123456789"}"#), "0 0151 23456789");
         assert!(can_click(r#"{"is_outgoing": true, "number": "tel:+15123456789", "has_origin": true}"#));
         assert!(can_click(r#"{"is_outgoing": false, "number": "tel:+4930555012"}"#));
-    }
-
-    #[test]
-    fn a_call_that_stopped_ringing_during_a_takeover_is_one_call_back() {
-        let (number, pbx_id) = ("tel:5102".to_owned(), "7".to_owned());
-        let call = PhoneCall { number, pbx_id, started_ms: 1_000, result: Some(Unknown), ..PhoneCall::default() };
-        let listed = |call: &PhoneCall, record: &PersonalPhone| {
-            Vec::from_iter(rows(vec![call.clone()], record).iter().map(|row| (row.call.result(), row.is_pending)))
-        };
-        let mut record = PersonalPhone::default();
-        assert_eq!(listed(&call, &record), [(Unknown, true)]);
-        assert_eq!(listed(&PhoneCall { is_outgoing: true, ..call.clone() }, &record), [(Unknown, false)]);
-        record.add_missed(MissedCall { id: "7".into(), number: call.number.clone(), at_ms: 1_200, is_seen: false });
-        assert_eq!(listed(&call, &record), [(Unknown, true)], "the person's page has noted it, too");
-        record.settle(|_| true);
-        assert_eq!(listed(&call, &record), [(Unknown, false)]);
-    }
-
-    #[test]
-    fn masked_calls_of_one_caller_are_told_apart_and_leave_with_their_person() {
-        let rang = |at_ms| {
-            let pbx_id = format!("{{{at_ms}}}");
-            PhoneCall { number: "xx02".into(), started_ms: at_ms, pbx_id, ..PhoneCall::default() }
-        };
-        let id = |at_ms| replaced_id(&rang(at_ms).pbx_id).unwrap();
-        let mut record = PersonalPhone::default();
-        // Each is nearer to the end of another call.
-        record.add_missed(MissedCall { id: id(2_000), number: "tel:5102".into(), at_ms: 2_900, is_seen: false });
-        record.dismiss(DismissedCall { id: id(1_000), at_ms: 1_900 });
-        let in_lync =
-            HandledCall { last_digits: "02".into(), at_ms: 2_100, within_ms: 2_500, is_answered_elsewhere: true };
-        record.marks.add_handled(&in_lync);
-        let listed = |record: &PersonalPhone| -> Vec<_> {
-            let rows = rows([3_000, 2_000, 1_000].map(rang).into(), record);
-            rows.into_iter().map(|row| (row.call.result(), row.call.number == "tel:5102", row.is_pending)).collect()
-        };
-        assert_eq!(
-            listed(&record),
-            [(AnsweredElsewhere, false, false), (Missed, true, true), (Declined, false, false)]
-        );
-        assert_eq!(rows(Vec::new(), &record)[0].call.number, "tel:5102", "without a journal");
-        record.settle(|_| true);
-        assert_eq!(listed(&record)[1], (Missed, true, false));
-        record.release_local("anna");
-        record.begin(PhoneSignIn::new("1".into(), PhoneAccount::Domain("bert".into()), 4_000));
-        assert!(listed(&record).is_empty());
     }
 }

@@ -1,10 +1,10 @@
 //! The content of a person's pages.
 
-use lyncpin_admin::{CallFailure, FailedCallView, MissedCallView, PhoneCallState, PhoneCallView, PhoneView};
+use lyncpin_admin::{CallFailure, FailedCallView, PhoneCallState, PhoneCallView, PhoneView};
 use lyncpin_node::client::{Call, Phase};
 use lyncpin_proto::machine::call_journal::PhoneCall;
 use lyncpin_proto::machine::device::is_address;
-use lyncpin_proto::machine::personal_phone::{MISSED_MAX, MissedCall, PersonalPhone};
+use lyncpin_proto::machine::personal_phone::PersonalPhone;
 use lyncpin_proto::machine::tel::Tel;
 
 use super::PhonePage;
@@ -46,17 +46,12 @@ fn other_party(call: &Call) -> &str {
 impl PhonePage {
     /// The part of the view that needs no session.
     pub(super) fn stored_view(&self, user: &str, record: &PersonalPhone) -> PhoneView {
-        let missed = |call: &MissedCall| MissedCallView {
-            number: call.number.clone(),
-            name: record.contacts.get(&call.number).cloned().unwrap_or_else(|| self.name_of(&call.number)),
-            at_ms: call.at_ms,
-            is_seen: call.is_seen,
-        };
+        let (recent, missed) = self.recent_view(user, record);
         PhoneView {
             user: user.to_owned(),
             name: self.name_of(user),
-            missed: record.missed.iter().take(MISSED_MAX).map(missed).collect(),
-            recent: self.recent_view(user, record),
+            missed,
+            recent,
             recent_list: self.node.call_feed.list().keyword().to_owned(),
             ..PhoneView::default()
         }

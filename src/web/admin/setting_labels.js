@@ -151,6 +151,10 @@ const USUAL = {
     "The full address of a search, with `{number}` for the caller. Also `{digits}`, `{name}` and `{user}`.",
   ],
   "phone_page.callers_shown_to": ["Who sees the callers of others", "One SIP address a line, or `all`."],
+  "phone_page.front_desk_numbers": [
+    "Numbers of the front desk",
+    "The front desk calls back their lost callers. One a line, such as +14255550100, or `all`.",
+  ],
   "phone_page.cert": ["Certificate", "With its chain (PEM). Without one, that of the admin page is used."],
   "phone_page.key": ["Private key"],
   "pair_address.ip": ["Address", "A free one in the network of both nodes, outside the range of DHCP."],
@@ -216,7 +220,10 @@ const USUAL = {
   "mail.client_id": ["Application (client) ID", "Only for Microsoft 365."],
   "calls.watch": ["Watch all phones", "Otherwise only those of people who are signed in to the phone page."],
   "calls.watch_contact_centre": ["Also at PureConnect", "This logs its users in, so they may get ACD calls."],
-  "calls.list": ["People's recent calls", "Redialling needs whole numbers. By default as in the history."],
+  "calls.list": [
+    "People's recent calls",
+    "Redialling needs whole numbers. Open call-backs have them, unless nothing is stored. By default as in the history.",
+  ],
   "calls.days_max": ["Days to keep", ""],
   "history.days_max": ["Days to keep", "With 0, nothing is recorded."],
   "history.calls": ["Calls", "Viewers always see masked numbers."],

@@ -96,7 +96,7 @@ impl Entries<'_> {
         let end = End { at: end.at, result: CallResult::Missed, failure: None };
         let entry = self.entry(caller, Origin::Caller, 0, Some(&end));
         let call = PhoneCall { id: entry.key.clone(), started_ms: call.started_at.0, ..entry };
-        (!owed_by.is_empty()).then_some(CallBack { call, owed_by, settled_by: None })
+        (!owed_by.is_empty()).then_some(CallBack { call, owed_by, ..CallBack::default() })
     }
 
     /// Who owes the call-back for a call that these phones have not answered.

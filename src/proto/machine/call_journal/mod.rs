@@ -98,6 +98,9 @@ pub struct PhoneCall {
     /// It was for this phone, but went elsewhere or was refused at once.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub has_not_rung: bool,
+    /// It was not answered, and the journal has decided about its call-back. False: version 0.6 may have ended it.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_decided: bool,
     /// The last change of the other party or of the key.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub change: Option<PartyChange>,

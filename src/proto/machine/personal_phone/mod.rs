@@ -1,8 +1,8 @@
-//! The record of a person who uses the phone page: the chosen phone, missed calls, favourites, contacts, sign-ins and
-//! tokens.
+//! The record of a person who uses the phone page: the chosen phone, favourites, contacts, sign-ins and tokens.
 
 pub mod call_marks;
 mod holders;
+pub mod older_calls;
 pub mod provided;
 
 use std::collections::BTreeMap;
@@ -12,21 +12,20 @@ use utoipa::ToSchema;
 
 use self::call_marks::CallMarks;
 use self::holders::Holders;
+pub use self::older_calls::{AnsweredElsewhere, DismissedCall, MissedCall};
 use self::provided::Provided;
 use super::api_token::Tokens;
 use super::appearance::{Appearance, AppearanceRef, split_phone};
 use super::directory::Directory;
 use super::person_id::PersonId;
 
-/// The last missed calls in the record, and marks of each kind. An older call stays only while its call-back is open.
+/// The last missed calls that a page lists. An earlier call is listed only while its call-back is open.
 pub const MISSED_MAX: usize = 50;
-/// All missed calls in the record. Of more, the oldest are removed.
+/// Open call-backs of one person. Of more, the oldest are removed.
 pub const OPEN_CALL_BACKS_MAX: usize = 300;
 const CONTACTS_MAX: usize = 200;
 /// Places where a person is signed in. If there are more, the one that was unused for the longest time ends.
 const SIGN_INS_MAX: usize = 8;
-/// The other node reports a dismissed call as missed within this time. Later, its id may belong to another call.
-const DISMISS_TIMEOUT_MS: u64 = 10 * 60_000;
 /// Ids of commands that dial. A copy of a command arrives within seconds.
 const DIALLED_MAX: usize = 8;
 const CONSULTATIONS_MAX: usize = 4;
@@ -49,15 +48,15 @@ pub struct PersonalPhone {
     pub person: Option<PersonId>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub chosen: Option<Choice>,
-    /// Newest first.
+    /// The missed calls that version 0.6 or an older one has noted, newest first. Call-backs have replaced them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub missed: Vec<MissedCall>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     sign_ins: Vec<PhoneSignIn>,
-    /// The last call that was answered in Lync while this phone may have rung.
+    /// See [`older_calls`].
     #[serde(default, skip_serializing_if = "Option::is_none")]
     elsewhere: Option<AnsweredElsewhere>,
-    /// Newest first.
+    /// See [`older_calls`].
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[doc(hidden)]
     pub dismissed: Vec<DismissedCall>,
@@ -127,48 +126,6 @@ impl Choice {
             && (self.device == entry.device || split_phone(&self.device).0 == entry.device)
             && self.partition.as_deref() == entry.partition
             && self.system.as_deref() == entry.system
-    }
-}
-
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct MissedCall {
-    /// The call's id, by which two nodes recognise the same call.
-    pub id: String,
-    /// `tel:+14255550102`. Empty: not known.
-    pub number: String,
-    pub at_ms: u64,
-    #[serde(default)]
-    pub is_seen: bool,
-}
-
-/// A call that was answered in Lync. The phone that rang for it too has not missed it.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct AnsweredElsewhere {
-    /// The caller, as in [`MissedCall`].
-    pub number: String,
-    pub at_ms: u64,
-    /// The phone stops ringing within this time.
-    pub within_ms: u64,
-}
-
-impl AnsweredElsewhere {
-    fn is(&self, missed: &MissedCall) -> bool {
-        let is_caller = self.number == missed.number || self.number.is_empty() || missed.number.is_empty();
-        is_caller && self.at_ms.abs_diff(missed.at_ms) <= self.within_ms
-    }
-}
-
-/// A ringing call that the person has declined or sent elsewhere on the page: it is not missed.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct DismissedCall {
-    /// The call's id, as in [`MissedCall`].
-    pub id: String,
-    pub at_ms: u64,
-}
-
-impl DismissedCall {
-    fn is(&self, missed: &MissedCall) -> bool {
-        self.id == missed.id && self.at_ms.abs_diff(missed.at_ms) <= DISMISS_TIMEOUT_MS
     }
 }
 
@@ -243,6 +200,7 @@ impl PersonalPhone {
         let now_ms = sign_in.began_ms;
         if std::mem::take(&mut self.marks.is_of_former_holder) {
             self.marks.cleared_ms = now_ms;
+            self.marks.holder_since_ms = Some(now_ms);
         }
         self.sign_ins.retain(|other| other.is_valid(now_ms));
         while self.sign_ins.len() >= SIGN_INS_MAX {
@@ -273,37 +231,6 @@ impl PersonalPhone {
     pub fn add_consultation(&mut self, consultation: Consultation) {
         self.consultations.insert(0, consultation);
         self.consultations.truncate(CONSULTATIONS_MAX);
-    }
-
-    /// Both nodes may report the same call.
-    pub fn add_missed(&mut self, mut call: MissedCall) {
-        let is_known = self.missed.iter().any(|known| {
-            known.id == call.id && known.number == call.number && known.at_ms.abs_diff(call.at_ms) <= DISMISS_TIMEOUT_MS
-        });
-        let is_dismissed = self.dismissed.iter().any(|dismissed| dismissed.is(&call));
-        if is_known || is_dismissed || self.elsewhere.as_ref().is_some_and(|answered| answered.is(&call)) {
-            return;
-        }
-        // The time identifies a call in the marks.
-        while self.missed.iter().any(|other| other.at_ms == call.at_ms) {
-            call.at_ms += 1;
-        }
-        self.missed.insert(0, call);
-        self.limit_missed();
-    }
-
-    /// The phone may report the call as missed before this, or after it.
-    pub fn answer_elsewhere(&mut self, answered: AnsweredElsewhere) {
-        self.missed.retain(|call| !answered.is(call));
-        self.elsewhere = Some(answered);
-    }
-
-    /// The other node, which has not seen the action on the page, may report the call as missed before this, or
-    /// after it.
-    pub fn dismiss(&mut self, call: DismissedCall) {
-        self.missed.retain(|missed| !call.is(missed));
-        self.dismissed.insert(0, call);
-        self.dismissed.truncate(MISSED_MAX);
     }
 
     /// False: a copy of the command with this id has begun to dial already.
@@ -344,10 +271,6 @@ impl PersonalPhone {
                 self.name_number(number, name);
             }
         }
-    }
-
-    pub fn see_missed(&mut self) {
-        self.missed.iter_mut().for_each(|call| call.is_seen = true);
     }
 }
 
@@ -419,52 +342,5 @@ mod tests {
             phone.add_missed(call);
         }
         assert_eq!((phone.missed.len(), phone.missed[0].at_ms, phone.missed[1].at_ms), (MISSED_MAX, 99, 98));
-    }
-
-    #[test]
-    fn a_call_that_was_answered_in_lync_is_not_missed_whichever_is_reported_first() {
-        let missed = |id: &str, number: &str, at_ms| {
-            let (id, number) = (id.to_owned(), number.to_owned());
-            MissedCall { id, number, at_ms, is_seen: false }
-        };
-        let answered = AnsweredElsewhere { number: "tel:5102".into(), at_ms: 10_000, within_ms: 2_500 };
-        let calls = [
-            ("it", missed("1", "tel:5102", 12_500), true),
-            ("it, from an unknown caller", missed("2", "", 9_000), true),
-            ("too late", missed("3", "tel:5102", 12_501), false),
-            ("another caller", missed("4", "tel:5103", 10_000), false),
-        ];
-        for (what, call, is_it) in calls {
-            let mut phone = PersonalPhone::default();
-            phone.add_missed(call.clone());
-            phone.answer_elsewhere(answered.clone());
-            assert_eq!(phone.missed.is_empty(), is_it, "{what}");
-            phone.missed.clear();
-            phone.add_missed(call);
-            assert_eq!(phone.missed.is_empty(), is_it, "{what}, reported afterwards");
-        }
-    }
-
-    #[test]
-    fn a_call_that_was_dismissed_on_the_page_is_not_missed_whichever_node_reports_first() {
-        let dismissed = |id: &str| DismissedCall { id: id.to_owned(), at_ms: DAY };
-        for (what, id, at_ms, is_it) in [
-            ("it", "1", DAY + 20, true),
-            ("it, by a clock that is behind", "1", DAY - 2_000, true),
-            ("another call", "2", DAY + 20, false),
-            ("a later call with the same id", "1", DAY + DISMISS_TIMEOUT_MS + 1, false),
-        ] {
-            let call = MissedCall { id: id.to_owned(), number: "tel:5102".into(), at_ms, is_seen: false };
-            let mut phone = PersonalPhone::default();
-            phone.add_missed(call.clone());
-            phone.dismiss(dismissed("1"));
-            assert_eq!(phone.missed.is_empty(), is_it, "{what}");
-            phone.missed.clear();
-            phone.add_missed(call);
-            assert_eq!(phone.missed.is_empty(), is_it, "{what}, reported afterwards");
-        }
-        let mut phone = PersonalPhone::default();
-        (0..60).for_each(|n| phone.dismiss(dismissed(&n.to_string())));
-        assert_eq!((phone.dismissed.len(), phone.dismissed[0].id.as_str()), (MISSED_MAX, "59"));
     }
 }

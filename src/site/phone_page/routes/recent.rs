@@ -1,4 +1,4 @@
-//! The calls of the last week, and what a person can do with a recent call: settle it, or name its number.
+//! The calls of the last week, and what a person can do with a recent call: settle it, reopen it, or name its number.
 
 use std::sync::Arc;
 
@@ -17,11 +17,12 @@ use utoipa_axum::routes;
 
 use super::identity::Owner;
 use super::state::{PhoneState, Shared};
-use crate::phone_page::call_backs::Settlement;
 
 pub(super) fn declare(table: &mut RouteTable<PhoneState>) {
     table.add(routes!(week), Role::User, Audit::None);
     table.add(routes!(settle), Role::User, Audit::None);
+    table.add(routes!(settle_all), Role::User, Audit::None);
+    table.add(routes!(reopen), Role::User, Audit::None);
     table.add(routes!(name_number), Role::User, Audit::None);
 }
 
@@ -60,8 +61,48 @@ async fn settle(
     Extension(owner): Extension<Arc<Owner>>,
     JsonBody(DoneRequest { number, at_ms }): JsonBody<DoneRequest>,
 ) -> Response {
-    let settlement = Settlement { numbers: vec![number], until_ms: at_ms, group: None };
-    let settled = async { state.page()?.settle_call_backs(&owner.user, &settlement).await };
+    let settled = async { state.page()?.settle_caller(&owner.user, &number, at_ms).await };
+    answer(settled.await.map(|()| Done::new("done")))
+}
+
+/// Open a settled call-back again for its whole team, because the caller was not reached.
+#[utoipa::path(
+    post, path = "/api/v1/phone/not-reached", operation_id = "reopenCallBack", tag = "Phone",
+    request_body = DoneRequest,
+    responses(Executed, Refused, Failed),
+)]
+async fn reopen(
+    State(state): Shared,
+    Extension(owner): Extension<Arc<Owner>>,
+    JsonBody(DoneRequest { number, at_ms }): JsonBody<DoneRequest>,
+) -> Response {
+    let reopened = async { state.page()?.reopen_caller(&owner.user, &number, at_ms).await };
+    answer(reopened.await.map(|()| Done::new("done")))
+}
+
+/// A call that began after `at_ms` stays open, because the person has not seen it.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct DoneAllRequest {
+    at_ms: u64,
+}
+
+impl RequestBody for DoneAllRequest {
+    const EXAMPLE: &str = r#"{"at_ms": 1800000000000}"#;
+}
+
+/// Settle all call-backs that the person has only as the front desk.
+#[utoipa::path(
+    post, path = "/api/v1/phone/done-all", operation_id = "settleFrontDesk", tag = "Phone",
+    request_body = DoneAllRequest,
+    responses(Executed, Refused, Failed),
+)]
+async fn settle_all(
+    State(state): Shared,
+    Extension(owner): Extension<Arc<Owner>>,
+    JsonBody(DoneAllRequest { at_ms }): JsonBody<DoneAllRequest>,
+) -> Response {
+    let settled = async { state.page()?.settle_front_desk(&owner.user, at_ms).await };
     answer(settled.await.map(|()| Done::new("done")))
 }
 

@@ -1,0 +1,223 @@
+//! Decides who owes a lost caller a call-back, and how long its record is kept.
+//!
+//! The people whose phones were called owe it, and so does the queue in which the caller gave up. If there is no such
+//! queue and none of those people uses the phone page, the front desk stands in: for a group, and for the numbers that the
+//! site has chosen. A caller without a number is only a missed call.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+use std::convert::Infallible;
+use std::sync::Arc;
+
+use lyncpin_proto::config::front_desk::EVERYONE;
+use lyncpin_proto::config::{CallRecords, Config};
+use lyncpin_proto::machine::call_back::{CORRECTION_MS, CallBack, Owner, Shortlist};
+use lyncpin_proto::machine::call_journal::result::CallResult;
+use lyncpin_proto::machine::device::is_same_number;
+use lyncpin_proto::machine::person_id::{Address, PersonId};
+use lyncpin_proto::machine::personal_phone::PersonalPhone;
+
+use super::writer::AT_ONCE;
+use super::{CALL_BACKS, CallFeed, PhoneCall};
+use crate::actor::personal_phone;
+use crate::runtime;
+use crate::store::site::{Edit, EditError};
+
+/// Open call-backs of a queue, of the front desk, and of all people together who have never used the phone page.
+const SHARED_MAX: usize = 20_000;
+
+/// The facts of a whole call whose caller has reached no person.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct LostCall {
+    /// The call, with the caller as its party.
+    pub call: PhoneCall,
+    /// The users of the phones that were called since the last answer.
+    pub users: Vec<String>,
+    pub system: Option<String>,
+    /// The caller has given up in the queue `call.group`.
+    pub is_in_queue: bool,
+    /// The caller is no colleague.
+    pub is_external: bool,
+}
+
+/// The calls for which the front desk stands in.
+#[derive(Default)]
+pub(super) struct FrontDeskScope {
+    has_groups: bool,
+    numbers: Vec<String>,
+}
+
+impl FrontDeskScope {
+    pub fn from_config(config: &Config) -> Self {
+        if config.phone_page.callers_shown_to.iter().all(|user| user == EVERYONE) {
+            return Self::default();
+        }
+        Self { has_groups: config.calls.watch, numbers: config.later().phone_page.front_desk_numbers.clone() }
+    }
+
+    fn includes(&self, call: &PhoneCall) -> bool {
+        (self.has_groups && !call.group.is_empty()) || self.numbers.iter().any(|number| is_called(number, call))
+    }
+}
+
+/// Whether the call was for this entry of `front_desk_numbers`.
+fn is_called(number: &str, call: &PhoneCall) -> bool {
+    if number == EVERYONE || number == call.group {
+        return true;
+    }
+    // A national number is the end of its E.164 form.
+    if number.starts_with('0') && is_same_number(&format!("tel:{number}"), &call.called) {
+        return true;
+    }
+    let mut parts = call.called.trim_start_matches("tel:").split(';');
+    parts.any(|part| part.trim_start_matches("ext=") == number)
+}
+
+/// The key of a call-back's record.
+pub fn call_back_key(call: &PhoneCall) -> Arc<str> {
+    format!("{CALL_BACKS}{}", call.key).into()
+}
+
+/// Applies the site's privacy setting. A masked list keeps the number while it may be needed. False: the record must go.
+pub fn keep_call_back(feed: &CallFeed, call_back: &mut CallBack) -> bool {
+    let now = feed.clock.now();
+    if call_back.is_pending() || now.0.saturating_sub(call_back.last_ms()) < CORRECTION_MS {
+        return feed.list() != CallRecords::Off && !feed.has_expired(call_back.call.last_ms());
+    }
+    if feed.list() == CallRecords::Masked {
+        call_back.settled_by = Some(String::new());
+        call_back.settler = None;
+    }
+    feed.privacy.keep(&mut call_back.call, now)
+}
+
+impl CallFeed {
+    /// `None`: the caller is owed no call-back.
+    pub(crate) fn call_back(&self, lost: LostCall) -> Option<CallBack> {
+        if !self.has_page || self.list() == CallRecords::Off || lost.call.number.is_empty() {
+            return None;
+        }
+        let owed_by = self.team(&lost);
+        if owed_by.is_empty() {
+            return None;
+        }
+        let result =
+            if lost.call.result == Some(CallResult::Unknown) { CallResult::Unknown } else { CallResult::Missed };
+        let call = PhoneCall {
+            id: lost.call.key.clone(),
+            users: Vec::new(),
+            people: Vec::new(),
+            is_outgoing: false,
+            answered_ms: None,
+            answered_by: String::new(),
+            result: Some(result),
+            whole: None,
+            ..lost.call
+        };
+        Some(CallBack { call, owed_by, ..CallBack::default() })
+    }
+
+    fn team(&self, lost: &LostCall) -> Vec<Owner> {
+        let mut team = Vec::new();
+        let mut is_on_a_page = false;
+        for user in &lost.users {
+            is_on_a_page |= self.records.store().read(&personal_phone::key(user)).is_some();
+            if let Some(person_at) = self.person_at.get() {
+                team.extend(person_at(&Address::of(user)).map(Owner::Person));
+            }
+        }
+        if lost.is_in_queue {
+            team.push(Owner::Queue { system: lost.system.clone(), name: lost.call.group.clone() });
+        } else if !is_on_a_page && lost.is_external && self.front_desk.includes(&lost.call) {
+            team.push(Owner::FrontDesk);
+        }
+        team.sort();
+        team.dedup();
+        team
+    }
+
+    /// Applies the privacy setting and the owners' limits to the stored call-backs.
+    pub(super) async fn tidy_call_backs(self: &Arc<Self>) -> Result<(), EditError<Infallible>> {
+        let feed = self.clone();
+        let untidy = runtime::run_blocking(move || feed.untidy_call_backs()).await;
+        let decide = |key: &str, stored: Option<&CallBack>| {
+            let Some(mut call_back) = stored.cloned() else { return Ok(Edit::Keep) };
+            let has_room = untidy[key];
+            Ok(if has_room && keep_call_back(self, &mut call_back) { Edit::Put(call_back) } else { Edit::Remove })
+        };
+        let keys: Vec<Arc<str>> = untidy.keys().cloned().collect();
+        for some in keys.chunks(AT_ONCE) {
+            self.records.edit_all(some, decide).await?;
+        }
+        Ok(())
+    }
+
+    /// The keys of the records that must change, and for each whether one of its owners has room for it.
+    fn untidy_call_backs(&self) -> BTreeMap<Arc<str>, bool> {
+        let mut untidy = BTreeMap::new();
+        let mut pending = Vec::new();
+        for stored in self.records.load_partial::<CallBack, CallBack>(CALL_BACKS).flatten() {
+            let mut tidy = stored.value.clone();
+            if !keep_call_back(self, &mut tidy) || tidy != stored.value {
+                untidy.insert(stored.key, true);
+            } else if tidy.is_pending() {
+                pending.push((Reverse(tidy.call.started_ms), stored.key, tidy.call.number, tidy.owed_by));
+            }
+        }
+        pending.sort();
+        let mut room = Room::default();
+        for stored in self.records.load_partial::<PersonalPhone, PersonalPhone>(personal_phone::PREFIX).flatten() {
+            if let Some(person) = stored.value.person {
+                room.of_page_users.insert(person, Shortlist::default());
+            }
+        }
+        for (_, key, number, owners) in pending {
+            let mut has_room = false;
+            for owner in owners {
+                has_room |= room.admit(owner, &number);
+            }
+            if !has_room {
+                untidy.insert(key, false);
+            }
+        }
+        untidy
+    }
+}
+
+/// Counts the open call-backs of each owner, from the newest to the oldest.
+#[derive(Default)]
+struct Room {
+    of_page_users: BTreeMap<PersonId, Shortlist>,
+    of_other_people: usize,
+    of_teams: BTreeMap<Owner, usize>,
+}
+
+impl Room {
+    fn admit(&mut self, owner: Owner, number: &str) -> bool {
+        let count = match owner {
+            Owner::Person(person) => match self.of_page_users.get_mut(&person) {
+                Some(list) => return list.admit(number),
+                None => &mut self.of_other_people,
+            },
+            team => self.of_teams.entry(team).or_default(),
+        };
+        *count += 1;
+        *count <= SHARED_MAX
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_chosen_number_matches_no_other_line() {
+        let call = PhoneCall { called: "tel:+49891235100;ext=5100".into(), ..PhoneCall::default() };
+        for number in ["+49891235100", "0891235100", "5100", "all"] {
+            assert!(is_called(number, &call), "{number}");
+        }
+        for number in ["+4989123510", "0891235101", "100", "0"] {
+            assert!(!is_called(number, &call), "{number}");
+        }
+    }
+}

@@ -1,0 +1,166 @@
+//! Settles and reopens call-backs. Both nodes act on each conversation, so each step can be repeated.
+//!
+//! A conversation with the caller settles the call-backs of the person's teams, those of the group that the caller has now
+//! reached, and those of the front desk. The PBX cannot tell a mailbox from a person, so people correct that with Not reached.
+
+use std::convert::Infallible;
+use std::sync::Arc;
+
+use lyncpin_admin::{PhoneError, PhoneProblem};
+use lyncpin_cluster::backoff::Backoff;
+use lyncpin_node::calls::{PhoneCall, call_back_key};
+use lyncpin_node::runtime::spawn_task;
+use lyncpin_node::store::site::Edit;
+use lyncpin_proto::machine::call_back::{CallBack, Owner, Settlement};
+use lyncpin_proto::machine::call_journal::result::CallResult;
+use lyncpin_proto::machine::person_id::Address;
+use tokio::time::sleep;
+use tracing::warn;
+
+use super::BATCH;
+use crate::phone_page::{PhonePage, not_stored};
+
+const RETRY: Backoff = Backoff { first_ms: 250, ceiling_ms: 4_000 };
+/// Together they take longer than an election.
+const ATTEMPTS_MAX: u32 = 10;
+
+/// When the conversation with the call's present party began, at this phone or instead of it. `None`: there was none.
+fn conversation_ms(call: &PhoneCall) -> Option<u64> {
+    if call.result() == CallResult::AnsweredElsewhere {
+        return call.ended_ms;
+    }
+    let changed_ms = call.change.map_or(0, |change| change.at_ms);
+    Some(call.answered_ms?.max(changed_ms))
+}
+
+impl PhonePage {
+    /// Settles the call-backs that this call has answered, if any.
+    pub(in crate::phone_page) fn settle_by_conversation(&self, call: &PhoneCall) {
+        let Some(at_ms) = conversation_ms(call) else { return };
+        if call.number.is_empty() {
+            return;
+        }
+        let mut answered = self.call_backs_of_contact(&call.number);
+        answered.retain(|one| one.is_pending() && one.is_answered_at(at_ms) && self.is_for_team_of(call, one));
+        if answered.is_empty() {
+            return;
+        }
+        let settlement = match call.users.first() {
+            Some(user) if call.answered_ms.is_some() => self.settlement_by(user, at_ms),
+            // The page shows the name that belongs to this line.
+            _ => Settlement { name: call.answered_by.clone(), person: None, at_ms },
+        };
+        let settle = move |call_back: &mut CallBack| {
+            if call_back.is_answered_at(at_ms) {
+                call_back.settle(&settlement);
+            }
+        };
+        let itself = self.itself.clone();
+        spawn_task(async move {
+            for attempt in 1..=ATTEMPTS_MAX {
+                let Some(page) = itself.upgrade() else { return };
+                match page.change_call_backs(&answered, &settle).await {
+                    Ok(()) => return,
+                    Err(error) if attempt == ATTEMPTS_MAX => warn!(reason = %error, "a call-back stays open"),
+                    Err(_) => drop(page),
+                }
+                sleep(RETRY.delay(attempt)).await;
+            }
+        });
+    }
+
+    /// Whether a conversation in this call counts for the team that owes the call-back.
+    fn is_for_team_of(&self, call: &PhoneCall, call_back: &CallBack) -> bool {
+        // The caller may have talked to a person before the transfer that was not answered.
+        if call.key == call_back.call.key || (call.whole.is_some() && call.is_outgoing) {
+            return false;
+        }
+        let is_same_group = !call.is_outgoing && !call.group.is_empty() && call.group == call_back.call.group;
+        is_same_group
+            || call_back.owed_by.contains(&Owner::FrontDesk)
+            || call.users.iter().any(|user| self.teams_of(user).owe(call_back))
+    }
+
+    /// Those of this number, and of the numbers that only its contact has. A switchboard may have been another caller.
+    fn call_backs_of_contact(&self, number: &str) -> Vec<Arc<CallBack>> {
+        let book = self.users.phone_book_at_hand();
+        let contact = book.contact_of(number);
+        let index = self.call_backs.lock();
+        let mut found = index.of_caller(number);
+        for other in contact.iter().flat_map(|contact| &contact.numbers) {
+            if other != number && book.contact_of(other) == contact {
+                found.extend(index.of_caller(other));
+            }
+        }
+        found
+    }
+
+    /// Done: settles the calls from this number that began until this time.
+    pub(in crate::phone_page) async fn settle_caller(
+        &self,
+        user: &str,
+        number: &str,
+        until_ms: u64,
+    ) -> Result<(), PhoneError> {
+        let teams = self.teams_of(user);
+        let mut meant = self.call_backs.lock().of_caller(number);
+        meant.retain(|one| teams.owe(one) && one.call.started_ms <= until_ms);
+        let settlement = self.settlement_by(user, self.node.clock.now().0);
+        self.change_call_backs(&meant, &|one| one.settle(&settlement)).await
+    }
+
+    /// Settles the calls that this person has only as the front desk, and that began until this time.
+    pub(in crate::phone_page) async fn settle_front_desk(&self, user: &str, until_ms: u64) -> Result<(), PhoneError> {
+        let teams = self.teams_of(user);
+        let mut meant = self.call_backs.lock().all();
+        meant.retain(|one| one.is_pending() && teams.owe_as_front_desk(one) && one.call.started_ms <= until_ms);
+        let settlement = self.settlement_by(user, self.node.clock.now().0);
+        self.change_call_backs(&meant, &|one| one.settle(&settlement)).await
+    }
+
+    /// Not reached: reopens the last call from this number that began until this time, and the caller's other calls that
+    /// were settled with it.
+    pub(in crate::phone_page) async fn reopen_caller(
+        &self,
+        user: &str,
+        number: &str,
+        until_ms: u64,
+    ) -> Result<(), PhoneError> {
+        let teams = self.teams_of(user);
+        let mut meant = self.call_backs_of_contact(number);
+        let own =
+            meant.iter().filter(|one| teams.owe(one) && one.call.number == number && one.call.started_ms <= until_ms);
+        let Some(last) = own.max_by_key(|one| one.call.started_ms).cloned() else {
+            return Err(PhoneProblem::CallEnded.refused());
+        };
+        meant.retain(|one| *one == last || (one.settled_ms.is_some() && one.settled_ms == last.settled_ms));
+        let now_ms = self.node.clock.now().0;
+        self.change_call_backs(&meant, &|one| one.reopen(now_ms)).await
+    }
+
+    fn settlement_by(&self, user: &str, at_ms: u64) -> Settlement {
+        let mut name = self.name_of(user);
+        if name.is_empty() {
+            name = self.own_phone(user).map(|phone| phone.line).unwrap_or_default();
+        }
+        Settlement { name, person: Some(self.people.register.person_at(&Address::of(user))), at_ms }
+    }
+
+    /// Changes the newest version of each record. One without an owner is deleted.
+    pub(super) async fn change_call_backs(
+        &self,
+        call_backs: &[Arc<CallBack>],
+        change: &(dyn Fn(&mut CallBack) + Sync),
+    ) -> Result<(), PhoneError> {
+        let decide = |_: &str, stored: Option<&CallBack>| -> Result<Edit<CallBack>, Infallible> {
+            let Some(mut call_back) = stored.cloned() else { return Ok(Edit::Keep) };
+            change(&mut call_back);
+            Ok(if call_back.owed_by.is_empty() { Edit::Remove } else { Edit::Put(call_back) })
+        };
+        let keys: Vec<Arc<str>> = call_backs.iter().map(|one| call_back_key(&one.call)).collect();
+        for some in keys.chunks(BATCH) {
+            self.node.records.edit_all(some, decide).await.map_err(not_stored)?;
+        }
+        Ok(())
+    }
+}
