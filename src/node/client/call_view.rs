@@ -21,6 +21,8 @@ pub struct CallView {
     line: Arc<str>,
     calls: Vec<Call>,
     ended: VecDeque<Box<str>>,
+    /// The last call that has rung here, unless it was answered here. A bridged appearance can still join it.
+    unanswered: Option<Box<str>>,
     missed: VecDeque<Missed>,
     /// Active forwarding: (type, destination).
     pub forwarding: Option<(String, Option<String>)>,
@@ -116,6 +118,7 @@ impl CallView {
             line: line.into(),
             calls: Vec::new(),
             ended: VecDeque::new(),
+            unanswered: None,
             missed: VecDeque::new(),
             forwarding: None,
             forwarded_to: Default::default(),
@@ -230,6 +233,9 @@ impl CallView {
     ) {
         let line = self.line.clone();
         let is_local = connection.device == *line || connection.device.is_empty();
+        if is_local {
+            self.readmit(&connection.call, body);
+        }
         let Some(at) = self.place(&connection.call, body, unexpected) else { return };
         let call = &mut self.calls[at];
         call.check(body, is_local, unexpected);
@@ -318,6 +324,20 @@ impl CallView {
                 push(&mut self.missed, Missed { id: call.id.as_str().into(), calling: call.calling });
             }
             self.remember(call.id);
+        }
+    }
+
+    /// A call that has left this line returns under its id if it is transferred or forwarded here, or if the user joins
+    /// it after another phone has answered. `body`: an event of the line's own connection.
+    fn readmit(&mut self, id: &str, body: &EventBody) {
+        let is_joined = matches!(body, EventBody::Established { .. }) && self.unanswered.as_deref() == Some(id);
+        if is_joined || classify::rings_again(body) {
+            self.ended.retain(|ended| **ended != *id);
+        }
+        if is_joined {
+            self.unanswered = None;
+        } else if matches!(body, EventBody::Delivered { .. }) && !self.has_ended(id) {
+            self.unanswered = Some(id.into());
         }
     }
 

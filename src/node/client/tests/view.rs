@@ -50,6 +50,19 @@ fn a_call_that_ends_while_it_rings_is_missed_and_an_answered_one_is_not() {
 }
 
 #[test]
+fn a_call_that_has_stopped_ringing_can_be_transferred_back_or_joined() {
+    let mut transferred = sample_event("C01");
+    let EventBody::Delivered { cause, .. } = &mut transferred.body else { panic!("C01 is Delivered") };
+    *cause = "transfer".into();
+    for (event, phase) in [(transferred, Phase::Alerting), (sample_event("C05"), Phase::Talking)] {
+        let mut view = view();
+        walk(&mut view, &[("C01", &[("4711", Phase::Alerting)]), ("C09", &[])]);
+        assert_eq!(view.apply(&event), []);
+        assert_eq!(view.phase("4711"), Some(phase));
+    }
+}
+
+#[test]
 fn an_anonymous_caller_has_no_device() {
     let mut view = view();
     assert_eq!(view.apply(&sample_event("C11")), []);

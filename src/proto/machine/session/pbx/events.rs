@@ -103,6 +103,7 @@ impl Session {
         let mut body = self.translate(cx, event.body);
         self.parties.note_names(&self.line, &mut body, names);
         self.parties.name_connections(&self.line, &self.calls, &mut body);
+        let Some(body) = self.pbx.answered_elsewhere.filter(&self.line, &self.calls, body) else { return };
         if self.is_early(&body) {
             if self.pbx.early.len() < EARLY_MAX {
                 self.pbx.early.push_back(Early { event: body, is_before_snapshot: false });

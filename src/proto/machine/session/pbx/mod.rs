@@ -10,6 +10,7 @@
 //!
 //! None of this is in the record: it belongs to one link generation, and is requested again after a takeover.
 
+mod answered_elsewhere;
 mod chosen;
 mod connections;
 mod coverage;
@@ -26,6 +27,7 @@ use std::sync::Arc;
 use lyncpin_cluster::backoff::Backoff;
 use lyncpin_cluster::mutant::{Mutant, mutant};
 
+use self::answered_elsewhere::AnsweredElsewhere;
 pub(super) use self::connections::{Parties, hide_trunk};
 pub(super) use self::coverage::Coverage;
 use self::events::{Early, Since};
@@ -96,6 +98,7 @@ pub struct Pbx {
     pub(super) inherited: Vec<String>,
     /// The last calls whose end the session has reported without an event of the PBX.
     ended: VecDeque<String>,
+    answered_elsewhere: AnsweredElsewhere,
     /// How the last calls have ended, newest first. Only for the journal.
     endings: VecDeque<(String, Ending)>,
     reading: Reading,
@@ -405,7 +408,10 @@ impl Session {
                 self.request_calls(cx, calls, effects);
             }
             (View::Syncing(Sync::Snapshot(_)), failed) => {
-                effects.push(Effect::Note(Note::SnapshotFailed));
+                // An unplugged phone may refuse its snapshots for weeks.
+                if !self.is_unregistered {
+                    effects.push(Effect::Note(Note::SnapshotFailed));
+                }
                 match failed {
                     // Unsettled commands stay open until the next snapshot or their own time-out. Events do not
                     // wait for them.

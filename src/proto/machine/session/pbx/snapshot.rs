@@ -163,6 +163,12 @@ impl Session {
                 self.parties.note_name(&party, name);
             }
         }
+        if matches!(call.local, LocalState::Alerting | LocalState::Queued)
+            && self.pbx.answered_elsewhere.contains(&id)
+            && !self.calls.contains(&id)
+        {
+            return;
+        }
         snapshot.has_strangers |= is_stranger;
         if call.local != LocalState::Null {
             snapshot.calls.0.insert(id, call);
