@@ -303,13 +303,13 @@ def pickup_and_hunt_at_cisco(office: Office) -> None:
     hangs_up(page)
     office.crm.gets("ended", A, number=caller, result="answered")
     assert "7100" not in [call["number"][-4:] for call in office.crm.events("ended")]
-    system.ask("hunt-list", B, C)
+    system.ask("hunt-group", "2000", "together", B, C)
     system.ring("2000", caller := next(office.callers))
     office.crm.gets("ringing", C, number=caller)
     answers(office.lync[B])
     office.crm.gets("ended", C, number=caller, result="answered_elsewhere")
     hangs_up(office.lync[B])
-    system.ask("hunt-list")
+    system.ask("hunt-group", "2000", "together")
 
 
 def parked_at_cisco(office: Office) -> None:

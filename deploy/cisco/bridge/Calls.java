@@ -6,12 +6,11 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
-import java.util.TreeSet;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import javax.telephony.Address;
 import javax.telephony.Call;
+import javax.telephony.events.CallActiveEv;
 import javax.telephony.events.CallEv;
 import javax.telephony.events.CallInvalidEv;
 import javax.telephony.events.CallObservationEndedEv;
@@ -47,13 +46,14 @@ final class Calls {
     /** A call leaves the phone within this time after CUCM has accepted its transfer or deflection. */
     private static final long DEPARTED_WITHIN_MS = 5_000;
     private static final long BEGUN_WITHIN_MS = 30_000;
+    /** The library delivers all events of a merge within this time. */
+    private static final long MERGED_WITHIN_MS = 1_000;
     private final Lines lines;
     private final ScheduledExecutorService timer;
     private final Reports reports;
     private final Map<Call, Known> byCall = new HashMap<>();
     /** Placed by a service, which may not have returned yet. */
     private final Map<Call, Begun> begun = new HashMap<>();
-    private final Map<Call, Joining> joining = new HashMap<>();
 
     /** A service's data about the call it places. */
     record Begun(String by, String number, String dialled, String correlator) {}
@@ -86,9 +86,9 @@ final class Calls {
         }
     }
 
-    /** During a merge two calls have this id. The line is in one of them. */
+    /** If the library has two objects with this id, returns the one that the line is in. */
     private Optional<Known> withId(String id, Line line) {
-        return byCall.values().stream().filter(known -> !known.hasEnded && known.idAt(line).equals(id))
+        return byCall.values().stream().filter(known -> !known.hasEnded && known.id.equals(id))
             .max(Comparator.comparing(known -> known.view(line).own() != State.NULL));
     }
 
@@ -138,7 +138,7 @@ final class Calls {
     }
 
     private void reportIfOpen(Known known) {
-        if (byCall.containsValue(known) && !known.isJoining) {
+        if (byCall.containsValue(known) && known.join == null && known.deferred == null) {
             lines.with(known.parties.keySet()).forEach(line -> reports.news(known, line, null));
         }
     }
@@ -148,7 +148,7 @@ final class Calls {
     }
 
     boolean isJoining(Call call) {
-        return byCall.containsKey(call) && byCall.get(call).isJoining;
+        return byCall.containsKey(call) && byCall.get(call).join != null;
     }
 
     boolean isAt(Call call, Appearance appearance) {
@@ -238,7 +238,8 @@ final class Calls {
                 throw Refused.resource("resourceBusy");
             }
             for (Known known : byCall.values()) {
-                Known.View view = known.view(line);
+                // In the middle of a join, the line may be in neither call.
+                Known.View view = known.join == null && known.deferred == null ? known.view(line) : known.shownAt(line);
                 known.shown.put(line, view);
                 if (view.own() != State.NULL) {
                     StringBuilder states = new StringBuilder(Xml.text("localConnectionState", view.own().word()));
@@ -305,7 +306,7 @@ final class Calls {
     }
 
     private void loseQuietly(Known known, Line line) {
-        if (known.view(line).own() == State.NULL && known.shown.getOrDefault(line, Known.View.NONE).own() != State.NULL) {
+        if (known.view(line).own() == State.NULL && known.shownAt(line).own() != State.NULL) {
             known.shown.remove(line);
             lines.callLost(line);
         }
@@ -316,11 +317,13 @@ final class Calls {
         Call call = event.getCall();
         if (event instanceof CallObservationEndedEv) {
             // No line of it is watched any more: it goes on unseen.
-            byCall.remove(call);
+            if (!isJoining(call)) {
+                byCall.remove(call);
+            }
             return;
         }
         if (Cisco.is(event, "CiscoCallChangedEv")) {
-            merged(Cisco.get(event, "CiscoCallChangedEv.getOriginalCall"), Cisco.get(event, "CiscoCallChangedEv.getSurvivingCall"));
+            mergeBegins(event);
             return;
         }
         for (String feature : new String[] {"Transfer", "Conference"}) {
@@ -328,7 +331,10 @@ final class Calls {
                 joinBegins(event, feature);
                 return;
             } else if (Cisco.is(event, "Cisco" + feature + "EndEv")) {
-                joinEnds(event, feature);
+                Known surviving = byCall.get(Cisco.<Call>get(event, "Cisco" + feature + "EndEv.getFinalCall"));
+                if (surviving != null && surviving.join != null) {
+                    endJoin(surviving.join, Boolean.TRUE.equals(Cisco.get(event, "Cisco" + feature + "EndEv.isSuccess")));
+                }
                 return;
             }
         }
@@ -336,6 +342,7 @@ final class Calls {
             return;
         }
         Known known = known(call);
+        deferOrResume(known, event);
         learn(known, event);
         boolean isSnapshot = isSnapshot(event);
         for (Line line : lines.with(known.parties.keySet())) {
@@ -345,15 +352,48 @@ final class Calls {
                 known.shown.put(line, known.view(line));
             } else if (line.isOut) {
                 loseQuietly(known, line);
-            } else if (!known.isJoining) {
+            } else if (known.join == null && known.deferred == null) {
                 reports.news(known, line, event);
             }
             if (line.isMoveDue) {
                 lines.review(line);
             }
         }
-        if (known.hasEnded && !known.isJoining) {
+        if (known.join != null && !known.join.hasEndEvent() && known.join.isComplete()) {
+            endJoin(known.join, true);
+        } else if (known.hasEnded && known.join == null) {
             byCall.remove(call);
+        }
+    }
+
+    /**
+     * A merge has no start or end event, and the transferring phone may leave before CiscoCallChangedEv. So such a departure waits for the call's
+     * next event. An event of the surviving call that has no feature as its reason ends a merge whose original call is gone.
+     */
+    private void deferOrResume(Known known, CallEv event) {
+        Join join = known.join;
+        if (join != null) {
+            boolean isPartyEvent = event instanceof CallCtlCallEv && (event instanceof ConnEv || Endings.isEnding(event));
+            if (!join.hasEndEvent() && join.original.hasEnded && isPartyEvent && !Causes.hasFeature(event)) {
+                endJoin(join, true);
+            }
+        } else if (event instanceof CallCtlCallEv && Endings.isEnding(event) && Causes.mayJoin(Causes.reason(event))) {
+            known.deferred = event;
+            timer.schedule(() -> reportDeferred(known, event), MERGED_WITHIN_MS, TimeUnit.MILLISECONDS);
+        } else if (known.deferred != null && (event instanceof CallCtlCallEv || event instanceof CallInvalidEv)) {
+            reportDeferred(known, known.deferred);
+        }
+    }
+
+    private void reportDeferred(Known known, CallEv event) {
+        synchronized (lines) {
+            if (known.deferred != event) {
+                return;
+            }
+            known.deferred = null;
+            for (Line line : lines.with(known.parties.keySet())) {
+                reports.news(known, line, event);
+            }
         }
     }
 
@@ -366,18 +406,21 @@ final class Calls {
         if (event instanceof CallCtlCallEv numbers) {
             known.learnEnds(numbers);
         }
-        if (event instanceof CallInvalidEv) {
+        if (event instanceof CallActiveEv) {
+            // During a join, a call can leave its last observed phone and then reach another one.
+            known.hasEnded = false;
+        } else if (event instanceof CallInvalidEv) {
             known.hasEnded = true;
             known.parties.values().forEach(party -> party.state = State.NULL);
             known.phones.values().forEach(phone -> phone.state = State.NULL);
         } else if (event instanceof ConnEv connection && event instanceof CallCtlCallEv) {
             State state = partyState(event);
             Address address = connection.getConnection().getAddress();
-            if (state != null) {
-                Known.Party party = known.parties.computeIfAbsent(Appearance.key(address), key -> new Known.Party());
-                party.state = state;
-                party.isPilot = Cisco.is(connection.getConnection(), "CiscoHuntConnection");
-                party.isUnconfirmed = false;
+            if (known.lastJoin != null && Causes.reason(event) != Causes.reason(known.lastJoin.merge)) {
+                known.lastJoin = null;
+            }
+            if (state != null && (known.lastJoin == null || !known.lastJoin.hasReplaced(Appearance.key(address), state))) {
+                known.learnParty(Appearance.key(address), state, Cisco.is(connection.getConnection(), "CiscoHuntConnection"), isSnapshot(event));
             }
         } else if (event instanceof TermConnEv at && event instanceof CallCtlCallEv) {
             learnPhone(known, at);
@@ -406,7 +449,6 @@ final class Calls {
         String key = new Appearance(connection.getConnection().getAddress(), connection.getTerminal()).key();
         Known.Phone phone = known.phones.computeIfAbsent(key, fresh -> new Known.Phone());
         phone.connection = connection;
-        known.parties.getOrDefault(Appearance.key(connection.getConnection().getAddress()), new Known.Party()).isUnconfirmed = false;
         phone.looksOn = event instanceof CallCtlTermConnBridgedEv || event instanceof CallCtlTermConnInUseEv;
         if (event instanceof CallCtlTermConnRingingEv) {
             phone.state = State.ALERTING;
@@ -424,73 +466,61 @@ final class Calls {
     }
 
     /** CUCM continues a call as another one: after a pickup, an unpark, a path replacement, or the transfer of a hunt call. */
-    private void merged(Call original, Call surviving) {
-        Known from = byCall.get(original);
-        Known to = byCall.get(surviving);
-        if (from == null || from == to || from.isJoining || surviving == null) {
+    private void mergeBegins(CallEv event) {
+        Known original = byCall.get(Cisco.<Call>get(event, "CiscoCallChangedEv.getOriginalCall"));
+        Call surviving = Cisco.get(event, "CiscoCallChangedEv.getSurvivingCall");
+        if (original == null || original.join != null || surviving == null || original == byCall.get(surviving)) {
             return;
         }
-        if (to == null || to.parties.isEmpty()) {
-            // No monitor has the new id, so the gateway goes on with the old one.
-            byCall.put(surviving, byCall.remove(original));
-            from.parties.values().forEach(party -> party.isUnconfirmed = true);
-            timer.schedule(() -> dropUnconfirmed(from), SETTLED_WITHIN_MS, TimeUnit.MILLISECONDS);
+        if (isJoining(surviving) && known(surviving).join.hasEndEvent()) {
             return;
         }
-        // A line that is in both calls leaves the original one by its own events.
-        for (Line line : lines.with(from.parties.keySet())) {
-            if (from.shown.containsKey(line) && from.view(line).own() != State.NULL && to.view(line).own() == State.NULL) {
-                to.adopt(line, from);
-                reports.moved(to, line);
-            }
-        }
+        Join join = new Join(known(surviving), original, Causes.word(event, "transfer"), event, "");
+        beginJoin(join);
+        timer.schedule(() -> endJoin(join, true), MERGED_WITHIN_MS, TimeUnit.MILLISECONDS);
     }
-
-    private void dropUnconfirmed(Known known) {
-        synchronized (lines) {
-            known.dropUnconfirmed();
-            reportIfOpen(known);
-        }
-    }
-
-    /** A transfer or conference under way: two calls become one. */
-    private record Joining(Known last, Known other, Address controller, Map<Line, Known.View> inLast, Map<Line, Known.View> inOther) {}
 
     private void joinBegins(CallEv event, String feature) {
         String start = "Cisco" + feature + "StartEv.";
-        Call last = Cisco.get(event, start + "getFinalCall");
-        Call other = Cisco.get(event, start + (feature.equals("Transfer") ? "getTransferredCall" : "getConferencedCall"));
-        if (last == null || other == null || joining.containsKey(last)) {
+        boolean isTransfer = feature.equals("Transfer");
+        Call surviving = Cisco.get(event, start + "getFinalCall");
+        Call original = Cisco.get(event, start + (isTransfer ? "getTransferredCall" : "getConferencedCall"));
+        if (surviving == null || original == null || (isJoining(surviving) && known(surviving).join.hasEndEvent())) {
             return;
         }
-        Known one = known(last);
-        Known two = known(other);
-        one.isJoining = true;
-        two.isJoining = true;
-        joining.put(last, new Joining(one, two, Cisco.get(event, start + "get" + feature + "ControllerAddress"), new HashMap<>(one.shown),
-            new HashMap<>(two.shown)));
+        Address controller = Cisco.get(event, start + "get" + feature + "ControllerAddress");
+        beginJoin(new Join(known(surviving), known(original), isTransfer ? "transfer" : "conference", null, Appearance.key(controller)));
     }
 
-    private void joinEnds(CallEv event, String feature) {
-        String end = "Cisco" + feature + "EndEv.";
-        Call last = Cisco.get(event, end + "getFinalCall");
-        Joining join = joining.remove(last);
-        if (join == null) {
-            return;
-        }
-        join.last().isJoining = false;
-        join.other().isJoining = false;
-        boolean isDone = Boolean.TRUE.equals(Cisco.get(event, end + "isSuccess"));
-        Set<String> numbers = new TreeSet<>(join.last().parties.keySet());
-        numbers.addAll(join.other().parties.keySet());
-        for (Line line : lines.with(numbers)) {
-            if (isDone) {
-                reports.joined(feature, join.last(), join.other(), join.controller(), line, join.inLast().get(line), join.inOther().get(line));
-            } else {
-                reports.news(join.last(), line, event);
-                reports.news(join.other(), line, event);
+    private void beginJoin(Join join) {
+        for (Known known : List.of(join.surviving, join.original)) {
+            if (known.join != null) {
+                endJoin(known.join, true);
             }
+            known.join = join;
+            known.lastJoin = null;
+            known.deferred = null;
         }
-        byCall.values().removeIf(known -> known.hasEnded);
+        join.surviving.inheritNumbers(join.original);
+    }
+
+    private void endJoin(Join join, boolean isSuccess) {
+        synchronized (lines) {
+            if (join.surviving.join != join) {
+                return;
+            }
+            join.surviving.lastJoin = join.hasEndEvent() ? null : join;
+            join.surviving.join = null;
+            join.original.join = null;
+            for (Line line : lines.with(join.numbers())) {
+                if (isSuccess) {
+                    reports.joined(join, line);
+                } else {
+                    reports.news(join.surviving, line, null);
+                    reports.news(join.original, line, null);
+                }
+            }
+            byCall.values().removeIf(known -> known.hasEnded && known.join == null);
+        }
     }
 }

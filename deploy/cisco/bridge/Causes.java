@@ -11,11 +11,13 @@ final class Causes {
     static final int FORWARD_ALL = 5;
     static final int REDIRECT = 6;
     static final int BLIND_TRANSFER = 7;
+    private static final int CONFERENCE = 9;
     private static final int NO_FEATURE = 12;
     private static final int IMMEDIATE_DIVERT = 21;
     /** Causes of CiscoCallEv. */
     private static final int CTIMANAGER_FAILURE = 507;
     private static final int CALLMANAGER_FAILURE = 508;
+    private static final int SIP_COMPLETED_ELSEWHERE = 0xA500001F;
 
     private Causes() {}
 
@@ -34,12 +36,26 @@ final class Causes {
 
     /** Neither a cause nor a feature. */
     static boolean isUnexplained(Ev event) {
-        return cause(event) == 0 && (reason(event) == NO_FEATURE || reason(event) == 0);
+        return cause(event) == 0 && !hasFeature(event);
+    }
+
+    static boolean hasFeature(Ev event) {
+        return reason(event) != NO_FEATURE && reason(event) != 0;
     }
 
     /** The library reports a blind transfer with either reason. */
     static boolean isTransfer(int reason) {
         return reason == TRANSFER || reason == BLIND_TRANSFER;
+    }
+
+    /** A merge of two calls may follow an ending with this reason. */
+    static boolean mayJoin(int reason) {
+        return isTransfer(reason) || reason == CONFERENCE;
+    }
+
+    /** The cause of Q.850. The library's causes for SIP use the highest byte, and have it in the lowest. */
+    private static int q850(int cause) {
+        return cause >>> 24 == 0 ? cause : cause & 0xFF;
     }
 
     /** The call goes on somewhere else. */
@@ -49,6 +65,9 @@ final class Causes {
 
     /** {@code usual}: when nothing is out of the ordinary. */
     static String word(Ev event, String usual) {
+        if (cause(event) == SIP_COMPLETED_ELSEWHERE) {
+            return "multipleAlerting";
+        }
         String feature = switch (reason(event)) {
             case TRANSFER -> "transfer";
             case FORWARD_NO_ANSWER -> "callForwardNoAnswer";
@@ -56,7 +75,7 @@ final class Causes {
             case FORWARD_ALL -> "callForwardImmediate";
             case REDIRECT -> "redirected";
             case BLIND_TRANSFER -> "singleStepTransfer";
-            case 9 -> "conference";
+            case CONFERENCE -> "conference";
             case 10 -> "park";
             case 11, 16 -> "callPickup";
             case 15 -> "recall";
@@ -67,7 +86,7 @@ final class Causes {
         if (feature != null) {
             return feature;
         }
-        return switch (cause(event)) {
+        return switch (q850(cause(event))) {
             case 1 -> "numberUnallocated";
             case 2, 3 -> "destNotObtainable";
             case 17 -> "busy";

@@ -7,11 +7,11 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.stream.Collectors;
 import javax.telephony.Address;
 import javax.telephony.Call;
 import javax.telephony.TerminalConnection;
 import javax.telephony.callcontrol.events.CallCtlCallEv;
+import javax.telephony.events.CallEv;
 
 /**
  * One call, as its events describe it. The library's objects may be further on than the event that is read, so their states are not asked
@@ -28,8 +28,10 @@ final class Known {
         State state = State.NULL;
         /** A hunt pilot is established as soon as a member rings, so its state shows no answer. */
         boolean isPilot;
-        /** It was in the call before CUCM gave that another id, and has not been reported since. */
-        boolean isUnconfirmed;
+        /** Of a pilot: one of its members has answered. */
+        boolean isAnswered;
+        /** The pilot through which the call has reached this member. Null: it is no member. */
+        String pilot;
     }
 
     /** A number at one phone. With several phones on one number all but one of them may only look on. */
@@ -40,10 +42,6 @@ final class Known {
         boolean looksOn;
         /** A service is sending the call away from this phone. Null: none is. */
         Departure departure;
-        /** The id of the call from which CUCM has moved this phone here. Its monitors keep that id. Null: it has not moved. */
-        String formerCall;
-        /** The parties that only rang or waited at that time. The phone takes their place, so they are not its parties. */
-        Set<String> replaced = Set.of();
     }
 
     enum Departure { TRANSFER, DEFLECTION }
@@ -53,7 +51,7 @@ final class Known {
         static final View NONE = new View(State.NULL, Map.of());
     }
 
-    /** CUCM's id when the call began. It stays, whatever becomes of the call. */
+    /** CUCM's global id, which is the same at all phones and connectors. */
     final String id;
     final Map<String, Party> parties = new LinkedHashMap<>();
     final Map<String, Phone> phones = new HashMap<>();
@@ -71,8 +69,12 @@ final class Known {
     boolean isConsulting;
     /** Where a service has sent the call. */
     String divertedTo;
-    /** Until the transfer or conference is done nothing is reported. */
-    boolean isJoining;
+    /** Nothing is reported until this join has ended. Null: there is none. */
+    Join join;
+    /** The last join that this call has survived, until an event has another reason. */
+    Join lastJoin;
+    /** A party's departure that is not reported yet, because a merge may follow it. */
+    CallEv deferred;
     boolean hasEnded;
     /** Parties whose numbers are not to be shown. */
     final Set<String> withheld = new HashSet<>();
@@ -107,62 +109,72 @@ final class Known {
             state = State.NULL;
         }
         Map<String, State> others = new LinkedHashMap<>();
-        parties.forEach((other, party) -> {
-            boolean isReplaced = party.state != State.CONNECTED && phone.replaced.contains(other);
-            if (!other.equals(key) && party.state != State.NULL && !isReplaced && isPartyFor(key, other)) {
-                others.put(other, party.state);
+        for (var entry : parties.entrySet()) {
+            Party party = entry.getValue();
+            if (party == own || party.state == State.NULL) {
+                continue;
             }
-        });
+            if (party.isPilot) {
+                if (isCaller(key) && !party.isAnswered) {
+                    others.put(entry.getKey(), party.state == State.CONNECTED ? State.ALERTING : party.state);
+                }
+            } else if (party.pilot == null) {
+                others.put(entry.getKey(), party.state);
+            } else if (party.state == State.CONNECTED && isCaller(key)) {
+                // The pilot stays the caller's party, whichever members are observed.
+                others.put(party.pilot, party.state);
+            } else if (party.state == State.CONNECTED && (own.pilot == null || own.state == State.CONNECTED)) {
+                // Members that ring together are no parties of each other.
+                others.put(entry.getKey(), party.state);
+            }
+        }
         return new View(state, others);
     }
 
-    /** A pilot stands in for members whom no line sees. Members who ring together are no parties of each other. */
-    private boolean isPartyFor(String own, String other) {
-        Party party = parties.get(other);
-        if (party.isPilot) {
-            return isCaller(own) && party.state != State.CONNECTED;
-        }
-        boolean haveAnswered = party.state == State.CONNECTED && parties.get(own).state == State.CONNECTED;
-        return !isHunted() || isCaller(own) || isCaller(other) || haveAnswered;
+    View shownAt(Line line) {
+        return shown.getOrDefault(line, View.NONE);
     }
 
-    private boolean isHunted() {
-        return parties.values().stream().anyMatch(party -> party.isPilot);
-    }
-
-    /** Another member of the hunt list has answered. */
-    boolean isTakenFrom(String member) {
-        return isHunted() && parties.entrySet().stream()
-            .anyMatch(one -> one.getValue().state == State.CONNECTED && !one.getValue().isPilot && !isCaller(one.getKey()) && !one.getKey().equals(member));
-    }
-
-    /** Takes over a line's connection from a call that is merged into this one. */
-    void adopt(Line line, Known from) {
-        parties.computeIfAbsent(line.numberKey(), key -> new Party()).state = from.parties.get(line.numberKey()).state;
-        Phone phone = from.phones.get(line.phoneKey());
-        phone.formerCall = from.idAt(line);
-        phone.replaced = parties.keySet().stream().filter(key -> parties.get(key).state != State.CONNECTED).collect(Collectors.toSet());
-        phones.put(line.phoneKey(), from.phones.remove(line.phoneKey()));
-        shown.put(line, from.shown.remove(line));
-    }
-
-    /** The id that this line's monitors have for the call. */
-    String idAt(Line line) {
-        Phone phone = phones.get(line.phoneKey());
-        return phone == null || phone.formerCall == null ? id : phone.formerCall;
-    }
-
-    /** Removes the parties that have not followed the call to its new id, if two others have. */
-    void dropUnconfirmed() {
-        if (parties.values().stream().filter(party -> !party.isUnconfirmed && party.state != State.NULL).count() < 2) {
-            return;
-        }
-        parties.forEach((key, party) -> {
-            if (party.isUnconfirmed) {
-                party.state = State.NULL;
-                phones.keySet().removeIf(phone -> phone.startsWith(key + "@"));
+    /** The numbers that are in the call now, without pilots. */
+    Set<String> presentParties() {
+        Set<String> present = new HashSet<>();
+        for (var entry : parties.entrySet()) {
+            if (entry.getValue().state != State.NULL && !entry.getValue().isPilot) {
+                present.add(entry.getKey());
             }
-        });
+        }
+        return present;
+    }
+
+    /** Applies an event of a number's connection. The library reports a pilot and its members in any order. */
+    void learnParty(String key, State state, boolean isPilot, boolean isSnapshot) {
+        Party changed = parties.computeIfAbsent(key, fresh -> new Party());
+        changed.state = state;
+        changed.isPilot = isPilot;
+        if (state == State.NULL) {
+            changed.pilot = null;
+            changed.isAnswered = false;
+        }
+        for (var entry : parties.entrySet()) {
+            Party pilot = entry.getValue();
+            if (!pilot.isPilot || pilot.state == State.NULL) {
+                continue;
+            }
+            for (String number : presentParties()) {
+                Party party = parties.get(number);
+                boolean hasTalkedBefore = party.state == State.CONNECTED && party != changed && !isSnapshot;
+                if (!pilot.isAnswered && !isCaller(number) && !hasTalkedBefore) {
+                    party.pilot = entry.getKey();
+                    pilot.isAnswered = party.state == State.CONNECTED;
+                }
+            }
+        }
+    }
+
+    /** The parties of a merged call keep their numbers, and withheld ones stay withheld. */
+    void inheritNumbers(Known original) {
+        original.numbers.forEach(numbers::putIfAbsent);
+        withheld.addAll(original.withheld);
     }
 
     /** Reads the present ends from the call: an event has only the original ones. */

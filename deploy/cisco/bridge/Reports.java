@@ -1,10 +1,9 @@
 package lyncpin.cisco;
 
+import java.util.LinkedHashSet;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
-import javax.telephony.Address;
 import javax.telephony.events.CallEv;
 import javax.telephony.callcontrol.events.CallCtlConnNetworkReachedEv;
 
@@ -18,7 +17,7 @@ final class Reports {
 
     /** Reports to a line's monitors what has changed for them in this call. {@code event}: the one that has changed it, or null. */
     void news(Known known, Line line, CallEv event) {
-        Known.View before = known.shown.getOrDefault(line, Known.View.NONE);
+        Known.View before = known.shownAt(line);
         Known.View now = known.view(line);
         if (now.own() == State.NULL && before.own() == State.NULL) {
             return;
@@ -26,7 +25,7 @@ final class Reports {
         Known.Phone phone = known.phones.get(line.phoneKey());
         // When a call leaves the last observed line, the library first drops the other parties, too. They have not left.
         boolean isLeaving = (phone != null && phone.departure != null) || (before.own() == State.ALERTING && Causes.isDiversion(Causes.reason(event)));
-        if (isLeaving) {
+        if (isLeaving || (now.own() == State.NULL && Causes.hasFeature(event))) {
             now = new Known.View(now.own(), before.parties());
         }
         known.shown.put(line, now);
@@ -36,7 +35,7 @@ final class Reports {
         } else {
             // In the order in which the parties left.
             othersMove(known, line, before, now, event);
-            ownLeaves(known, line, before.own(), event);
+            ownLeaves(known, line, event);
         }
     }
 
@@ -88,7 +87,12 @@ final class Reports {
                 continue;
             }
             switch (is) {
-                case NULL -> left(known, line, party, now.own(), event);
+                case NULL -> {
+                    // A member that was offered the call before its pilot was reported has not left.
+                    if (was != State.INITIATED || !known.presentParties().contains(party)) {
+                        left(known, line, party, now.own(), event);
+                    }
+                }
                 case ALERTING -> {
                     if (!known.isCaller(party)) {
                         lines.emit(line, "DeliveredEvent", connection("connection", known, line, party), party("alertingDevice", known, line, party),
@@ -143,7 +147,7 @@ final class Reports {
             ending(own, cause));
     }
 
-    private void ownLeaves(Known known, Line line, State before, CallEv event) {
+    private void ownLeaves(Known known, Line line, CallEv event) {
         String own = line.numberKey();
         Known.Phone phone = known.phones.get(line.phoneKey());
         int reason = Causes.reason(event);
@@ -156,8 +160,6 @@ final class Reports {
         } else if (departure == Known.Departure.TRANSFER || Causes.isTransfer(reason)) {
             lines.emit(line, "TransferedEvent", connection("primaryOldCall", known, line, own), party("transferringDevice", known, line, own),
                 number("transferredToDevice", known.divertedTo), Xml.element("transferredConnections"), ending(State.NULL, "singleStepTransfer"));
-        } else if (before == State.ALERTING && known.isTakenFrom(own)) {
-            cleared(known, line, own, State.NULL, "multipleAlerting");
         } else if (Causes.isDiversion(reason)) {
             diverted(known, line, own, State.NULL, Causes.word(event, "redirected"));
         } else {
@@ -170,55 +172,57 @@ final class Reports {
             number("newDestination", known.divertedTo), parties(known, line), ending(own, cause));
     }
 
-    /** Two calls have become one. {@code inLast}, {@code inOther}: what the line's monitors had of them before; null for nothing. */
-    void joined(String feature, Known last, Known other, Address controller, Line line, Known.View inLast, Known.View inOther) {
-        boolean wasInLast = inLast != null && inLast.own() != State.NULL;
-        boolean wasInOther = inOther != null && inOther.own() != State.NULL;
-        Known.View now = last.view(line);
-        other.shown.remove(line);
-        last.shown.put(line, now);
-        if (!wasInLast && !wasInOther) {
+    /** Two calls have become one. A line whose call has a new id receives both ids in one event. */
+    void joined(Join join, Line line) {
+        Known surviving = join.surviving;
+        Known original = join.original;
+        Known.View inSurviving = surviving.shownAt(line);
+        Known.View inOriginal = original.shownAt(line);
+        Known.View now = surviving.view(line);
+        boolean wasInSurviving = inSurviving.own() != State.NULL;
+        boolean wasInOriginal = inOriginal.own() != State.NULL;
+        boolean hasMoved = wasInOriginal && now.own() != State.NULL;
+        boolean isParty = (wasInSurviving || wasInOriginal) && (join.isTransfer() || join.isConference());
+        if (!hasMoved && !isParty) {
+            news(original, line, join.merge);
+            news(surviving, line, join.merge);
             return;
         }
-        String own = line.numberKey();
-        String by = Appearance.key(controller);
-        String added = (wasInOther ? inOther.parties() : last.view(line).parties()).keySet().stream()
-            .filter(party -> !party.equals(by) && (inLast == null || !inLast.parties().containsKey(party))).findFirst().orElse("");
-        StringBuilder connections = new StringBuilder();
-        last.parties.forEach((party, there) -> {
-            if (there.state != State.NULL && !there.isPilot) {
-                connections.append(Xml.element("connectionListItem", connection("newConnection", last, line, party)));
-            }
-        });
-        boolean isTransfer = feature.equals("Transfer");
-        lines.emit(line, isTransfer ? "TransferedEvent" : "ConferencedEvent",
-            connection("primaryOldCall", wasInLast ? last : other, line, own),
-            wasInLast && wasInOther ? connection("secondaryOldCall", other, line, own) : null,
-            party(isTransfer ? "transferringDevice" : "conferencingDevice", last, line, by),
-            party(isTransfer ? "transferredToDevice" : "addedParty", other, line, added),
-            Xml.element(isTransfer ? "transferredConnections" : "conferenceConnections", connections.toString()),
-            ending(now.own(), isTransfer ? "transfer" : "conference"));
-    }
+        original.shown.remove(line);
+        original.phones.remove(line.phoneKey());
+        surviving.shown.put(line, now);
 
-    /** CUCM has moved the line into this call. A line that has only dialled, as for a pickup, gets an answer; any other, a transfer. */
-    void moved(Known known, Line line) {
-        if (known.shown.get(line).parties().isEmpty()) {
-            news(known, line, null);
-            return;
-        }
         String own = line.numberKey();
-        Known.View now = known.view(line);
-        known.shown.put(line, now);
-        String connections = Stream.concat(Stream.of(own), now.parties().keySet().stream())
-            .map(party -> Xml.element("connectionListItem", connection("newConnection", known, line, party))).collect(Collectors.joining());
-        lines.emit(line, "TransferedEvent", connection("primaryOldCall", known, line, own), number("transferringDevice", null),
-            party("transferredToDevice", known, line, own), Xml.element("transferredConnections", connections), ending(now.own(), "transfer"));
+        String controller = join.controller();
+        Set<String> added = new LinkedHashSet<>(wasInOriginal ? inOriginal.parties().keySet() : now.parties().keySet());
+        added.remove(controller);
+        added.removeAll(inSurviving.parties().keySet());
+        String target = hasMoved && !wasInSurviving ? own : added.stream().findFirst().orElse("");
+        StringBuilder connections = new StringBuilder();
+        Set<String> present = surviving.presentParties();
+        for (String party : surviving.parties.keySet()) {
+            if (now.own() == State.NULL ? present.contains(party) : party.equals(own) || now.parties().containsKey(party)) {
+                connections.append(Xml.element("connectionListItem", connection("newConnection", surviving, line, party)));
+            }
+        }
+        boolean isConference = join.isConference();
+        lines.emit(line, isConference ? "ConferencedEvent" : "TransferedEvent",
+            connection("primaryOldCall", wasInSurviving ? surviving : original, line, own),
+            wasInSurviving && wasInOriginal ? connection("secondaryOldCall", original, line, own) : null,
+            party(isConference ? "conferencingDevice" : "transferringDevice", surviving, line, controller),
+            party(isConference ? "addedParty" : "transferredToDevice", surviving, line, target),
+            Xml.element(isConference ? "conferenceConnections" : "transferredConnections", connections.toString()),
+            ending(now.own(), join.cause));
+        if (!isParty && !inOriginal.parties().containsValue(State.CONNECTED)) {
+            // The line has only dialled, as for a pickup, so its client still waits for an answer.
+            othersMove(surviving, line, new Known.View(now.own(), Map.of()), now, join.merge);
+        }
     }
 
     /** A ConnectionID. The own device is named as the gateway names it. */
     String connection(String element, Known known, Line line, String party) {
         String name = name(known, line, party);
-        return Xml.element(element, Xml.text("callID", known.idAt(line)), name.isEmpty() ? null : Xml.text("deviceID", name));
+        return Xml.element(element, Xml.text("callID", known.id), name.isEmpty() ? null : Xml.text("deviceID", name));
     }
 
     String party(String element, Known known, Line line, String party) {

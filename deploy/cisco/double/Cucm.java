@@ -17,12 +17,13 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 
 /**
  * A test double for CUCM: phones, their lines and calls, which outlive the programs that control them. It reports events in the order that
- * Cisco documents, and was never compared with a real CUCM.
+ * Cisco documents, and was never compared with a real CUCM. After the command {@code seed}, it draws the orders and causes that Cisco leaves open.
  *
  * <p>Lines of text in both directions, fields separated by tabs: a number, a command and its arguments; the answer begins with the same
  * number. Events begin with {@code !}. Tests use the commands as people use phones.
@@ -47,13 +48,20 @@ public final class Cucm {
         /** The caller's name, and "withheld" if it must not be shown. */
         String name = "";
         String presentation = "";
+        /** The pilot of its last hunt, the lines of that hunt that ring now, and the members whose turn has not come. */
+        String pilot = "";
+        final Set<String> ringingMembers = new LinkedHashSet<>();
+        final List<String> nextMembers = new ArrayList<>();
     }
 
-    /** A hunt pilot whose members ring together, a park number, and the number that picks up a ringing call. */
-    static final String PILOT = "2000;";
+    /** The members of a hunt pilot, which ring together or in turn. */
+    private record HuntGroup(boolean isBroadcast, List<String> members) {}
+
+    /** A park number, and the number that picks up a ringing call. */
     private static final String PARK = "7000;";
     private static final String PICKUP = "7100;";
     private static final int BASE = No.BASE;
+    private static final int SIP_COMPLETED_ELSEWHERE = -1526726625;
 
     private final Phones phones = new Phones(this::broadcast);
     private final Set<String> doNotDisturb = new LinkedHashSet<>();
@@ -65,7 +73,10 @@ public final class Cucm {
     /** How long the list of all phones takes, in seconds that nobody waits for. */
     private int listingS;
     private boolean redirectsHeld = true;
-    private List<String> huntList = List.of();
+    private final Map<String, HuntGroup> huntGroups = new HashMap<>();
+    private final CallRecords records = new CallRecords();
+    /** Null: every draw takes its first choice. */
+    private Random random;
     private List<String> forbidden = List.of();
     /** The library's settings at the last log-in. */
     private boolean hasHuntLists;
@@ -159,11 +170,32 @@ public final class Cucm {
             case "forbid":
                 forbidden = List.of(a);
                 return "";
-            case "hunt-list":
+            case "seed":
+                // The first draws of small seeds are alike.
+                random = new Random(new Random(Long.parseLong(a[0])).nextLong());
+                return "";
+            case "record":
+                return records.json();
+            case "fail":
+                connection("ConnFailed", number(a[0]), call(number(a[0])).nowCalling, number(a[1]), 0);
+                return "";
+            case "pickup": {
+                String ringing = inState(call(number(a[0])), "ConnAlerting");
+                if (ringing == null) {
+                    throw new No("InvalidStateException", BASE + 0x09, "the call does not ring");
+                }
+                dial(++lastCall, a[2], a[1], PICKUP.replace(";", ""));
+                take(lastCall, number(a[0]), ringing, 11);
+                return "";
+            }
+            case "hunt-next":
+                huntNext(number(a[0]));
+                return "";
+            case "hunt-group":
                 if (!hasHuntLists) {
                     throw new No("PlatformException", BASE + 0x99, "to observe members without the hunt list feature is not supported");
                 }
-                huntList = List.of(a);
+                huntGroups.put(a[0], new HuntGroup(a[1].equals("together"), List.of(a).subList(2, a.length)));
                 return "";
             case "park":
                 leave(number(a[0]), a[1], 0, 10);
@@ -195,6 +227,7 @@ public final class Cucm {
                 call.globalised = a[1];
                 call.name = a.length > 3 ? a[3] : "";
                 call.presentation = a.length > 4 ? a[4] : "";
+                records.begin(lastCall, call.calling, call.called);
                 connection("ConnEstablished", lastCall, call.calling, 0, 0);
                 route(lastCall, a[2], 0);
                 return String.valueOf(lastCall);
@@ -259,6 +292,7 @@ public final class Cucm {
             case "far-answers":
                 call(number(a[0])).parties.forEach((line, party) -> {
                     if (party.state.equals("ConnNetworkAlerting")) {
+                        records.add(number(a[0]), "answered", line);
                         connection("ConnEstablished", number(a[0]), line, 0, 0);
                     }
                 });
@@ -282,6 +316,23 @@ public final class Cucm {
 
     private static int number(String text) {
         return Integer.parseInt(text);
+    }
+
+    /** The numbers 2000 to 2009 are for hunt pilots. */
+    static boolean isPilot(String line) {
+        return line.matches("200[0-9];");
+    }
+
+    private int draw(int... choices) {
+        return choices[random == null ? 0 : random.nextInt(choices.length)];
+    }
+
+    private void inAnyOrder(Runnable... steps) {
+        List<Runnable> order = Arrays.asList(steps);
+        if (random != null) {
+            Collections.shuffle(order, random);
+        }
+        order.forEach(Runnable::run);
     }
 
     private Call call(int id) throws No {
@@ -320,6 +371,11 @@ public final class Cucm {
     }
 
     private void connect(int id, String phone, String line, String digits) throws No {
+        dial(id, phone, line, digits);
+        route(id, digits, 0);
+    }
+
+    private void dial(int id, String phone, String line, String digits) throws No {
         if (!phones.at(line).contains(phone)) {
             throw new No("InvalidStateException", BASE + 0x77, "the phone is not registered");
         } else if (busyPhone(phone) != 0) {
@@ -333,7 +389,7 @@ public final class Cucm {
         talk(id, line, phone, 0);
         connection("ConnDialing", id, line, 0, 0);
         connection("ConnEstablished", id, line, 0, 0);
-        route(id, digits, 0);
+        records.begin(id, line, digits);
     }
 
     /** {@code searchSpace}: 2 for the rights of this line, else those of the other party. A trunk may not call outside. */
@@ -343,23 +399,23 @@ public final class Cucm {
         }
         party(id, line);
         Call call = call(id);
-        String other = call.parties.keySet().stream().filter(one -> !one.equals(line)).findFirst().orElseThrow();
+        String other = call.parties.keySet().stream().filter(one -> !one.equals(line) && !isPilot(one)).findFirst().orElseThrow();
         boolean mayCallOutside = searchSpace == 2 || !phones.at(other).isEmpty();
-        if (phones.find(digits) == null && !(isOutside(digits) && mayCallOutside)) {
+        if (phones.find(digits) == null && !huntGroups.containsKey(digits) && !(isOutside(digits) && mayCallOutside)) {
             throw new No("InvalidPartyException", BASE + 0x34, "the destination is unknown");
         }
         call.redirected = line;
         call.nowCalling = other;
         call.nowCalled = digits + ";";
         leave(id, line, 0, reason);
+        endHunt(id, reason);
         route(id, digits, reason);
     }
 
     private void route(int id, String digits, int reason) {
         String line = phones.find(digits);
-        if (PILOT.equals(digits + ";")) {
-            connection("ConnEstablished", id, PILOT, 0, reason);
-            huntList.forEach(member -> route(id, member, reason));
+        if (huntGroups.containsKey(digits)) {
+            hunt(id, digits, reason);
         } else if (PARK.equals(digits + ";")) {
             fetch(id, "ConnQueued", 16);
         } else if (PICKUP.equals(digits + ";")) {
@@ -375,37 +431,117 @@ public final class Cucm {
         } else if (phones.at(line).stream().allMatch(phone -> busyPhone(phone) != 0)) {
             connection("ConnFailed", id, calls.get(id).nowCalling, 17, reason);
         } else {
-            connection("ConnOffered", id, line, 0, reason);
-            connection("ConnAlerting", id, line, 0, reason);
-            phones.at(line).forEach(phone -> phone("TermConnRinging", id, line, phone, reason));
+            ring(id, line, reason);
         }
     }
 
-    /** The caller takes the place of another call's party that is in this state. */
+    private void ring(int id, String line, int reason) {
+        records.add(id, "rang", line);
+        connection("ConnOffered", id, line, 0, reason);
+        connection("ConnAlerting", id, line, 0, reason);
+        phones.at(line).forEach(phone -> phone("TermConnRinging", id, line, phone, reason));
+    }
+
+    private void hunt(int id, String pilot, int reason) {
+        Call call = calls.get(id);
+        HuntGroup group = huntGroups.get(pilot);
+        call.pilot = pilot + ";";
+        call.nextMembers.addAll(group.members());
+        connection("ConnAlerting", id, call.pilot, 0, reason);
+        ringMembers(id, group.isBroadcast(), reason);
+    }
+
+    /** Rings the next idle member, or all of them. A hunt ignores their forwarding. If none is left, the caller stays at the pilot. */
+    private void ringMembers(int id, boolean isBroadcast, int reason) {
+        Call call = calls.get(id);
+        while (!call.nextMembers.isEmpty() && (isBroadcast || call.ringingMembers.isEmpty())) {
+            String line = phones.find(call.nextMembers.remove(0));
+            if (!call.parties.containsKey(line) && phones.at(line).stream().anyMatch(phone -> busyPhone(phone) == 0)) {
+                call.ringingMembers.add(line);
+                ring(id, line, reason);
+            }
+        }
+    }
+
+    /** The ringing members have not answered in time. Cisco documents no feature reason for this. */
+    private void huntNext(int id) throws No {
+        int reason = draw(6, 0);
+        for (String member : List.copyOf(call(id).ringingMembers)) {
+            remove(id, member, reason == 0 ? 16 : 0, reason);
+        }
+        ringMembers(id, false, reason);
+    }
+
+    /** The other members stop ringing: with non-selected user clearing, normal clearing, or SIP's cause. */
+    private void releaseMembers(int id) {
+        calls.get(id).nextMembers.clear();
+        for (String member : List.copyOf(calls.get(id).ringingMembers)) {
+            remove(id, member, draw(26, 16, SIP_COMPLETED_ELSEWHERE), 0);
+        }
+    }
+
+    /** The call leaves its hunt group, if it is in one. */
+    private void endHunt(int id, int reason) {
+        Call call = calls.get(id);
+        call.nextMembers.clear();
+        for (String line : List.copyOf(call.parties.keySet())) {
+            if (isPilot(line) || call.ringingMembers.contains(line)) {
+                remove(id, line, 0, reason);
+            }
+        }
+    }
+
+    /** The first line of the call in this state, or null. */
+    private static String inState(Call call, String state) {
+        return call.parties.keySet().stream().filter(line -> !isPilot(line) && call.parties.get(line).state.equals(state)).findFirst().orElse(null);
+    }
+
+    /** Takes the oldest call that has a party in this state. */
     private void fetch(int id, String state, int reason) {
         for (var other : calls.entrySet()) {
-            for (var party : other.getValue().parties.entrySet()) {
-                if (party.getValue().state.equals(state)) {
-                    merge(id, other.getKey(), party.getKey(), reason);
-                    return;
-                }
+            String replaced = inState(other.getValue(), state);
+            if (replaced != null) {
+                take(id, other.getKey(), replaced, reason);
+                return;
             }
         }
     }
 
-    /** The parties of one call come to the other, and the replaced line leaves both. There is no start or end event. */
-    private void merge(int original, int surviving, String replaced, int reason) {
-        broadcast("!\tCallChanged\t" + original + "\t" + surviving);
-        calls.get(original).parties.forEach((line, party) -> {
-            if (!line.equals(replaced)) {
+    /** The caller of the original call takes the place of a ringing or parked party. */
+    private void take(int original, int surviving, String replaced, int reason) {
+        records.add(surviving, "answered", calls.get(original).calling);
+        broadcast("!\tCallChanged\t" + original + "\t" + surviving + "\t" + reason);
+        merge(original, surviving, replaced, reason, () -> {
+            remove(surviving, replaced, 0, reason);
+            endHunt(surviving, reason);
+        });
+    }
+
+    /** Moves all parties but the controller to the surviving call. {@code controllerStep}: what the controller does in that call. */
+    private void merge(int original, int surviving, String controller, int reason, Runnable controllerStep) {
+        Call from = calls.get(original);
+        Call to = calls.get(surviving);
+        Map<String, Party> moving = new LinkedHashMap<>(from.parties);
+        Set<String> ringingMembers = new LinkedHashSet<>(from.ringingMembers);
+        moving.remove(controller);
+        records.merge(original, surviving);
+        Runnable arrive = () -> {
+            if (!ringingMembers.isEmpty()) {
+                to.pilot = from.pilot;
+                to.ringingMembers.addAll(ringingMembers);
+                to.nextMembers.addAll(from.nextMembers);
+            }
+            moving.forEach((line, party) -> {
                 connection(party.state, surviving, line, 0, reason);
                 party.phones.forEach((at, state) -> phone(state, surviving, line, at, reason));
-            }
-        });
-        List.copyOf(calls.get(original).parties.keySet()).forEach(line -> leave(original, line, 0, reason));
-        broadcast(eventLine("CallInvalid", original, replaced, "", 0, reason));
-        calls.remove(original);
-        leave(surviving, replaced, 0, reason);
+            });
+        };
+        Runnable endOriginal = () -> {
+            List.copyOf(from.parties.keySet()).forEach(line -> disconnect(original, line, 0, reason));
+            broadcast(eventLine("CallInvalid", original, controller, "", 0, reason));
+            calls.remove(original);
+        };
+        inAnyOrder(arrive, endOriginal, controllerStep);
     }
 
     private void answer(int id, String line, String phone) throws No {
@@ -418,13 +554,16 @@ public final class Cucm {
                 }
             }
         }
-        connection("ConnEstablished", id, line, 0, 0);
-        talk(id, line, phone, 0);
-        for (String member : huntList) {
-            if (call(id).parties.containsKey(member + ";") && party(id, member + ";").state.equals("ConnAlerting")) {
-                // Non-selected user clearing.
-                leave(id, member + ";", 26, 0);
-            }
+        records.add(id, "answered", line);
+        Runnable connect = () -> {
+            connection("ConnEstablished", id, line, 0, 0);
+            talk(id, line, phone, 0);
+        };
+        Call call = call(id);
+        if (call.ringingMembers.remove(line)) {
+            inAnyOrder(() -> connection("ConnEstablished", id, call.pilot, 0, 0), connect, () -> releaseMembers(id));
+        } else {
+            connect.run();
         }
     }
 
@@ -434,55 +573,65 @@ public final class Cucm {
         phones.at(line).stream().filter(other -> !other.equals(phone)).forEach(other -> phone("TermConnBridged", id, line, other, reason));
     }
 
+    private void disconnect(int id, String line, int cause, int reason) {
+        Call call = calls.get(id);
+        call.parties.remove(line).phones.keySet().forEach(phone -> broadcast(eventLine("TermConnDropped", id, line, phone, cause, reason)));
+        broadcast(eventLine("ConnDisconnected", id, line, "", cause, reason));
+        call.ringingMembers.remove(line);
+    }
+
+    /** As {@link #disconnect}, with an entry in the call's record. */
+    private void remove(int id, String line, int cause, int reason) {
+        if (!isPilot(line)) {
+            records.add(id, reason == 2 ? "transferred" : "left", line);
+        }
+        disconnect(id, line, cause, reason);
+    }
+
+    /** As {@link #remove}. Unless a feature moves the call, it ends if only one party, or only ringing members, would remain. */
     private void leave(int id, String line, int cause, int reason) {
         Call call = calls.get(id);
-        Party party = call.parties.get(line);
-        party.phones.keySet().forEach(phone -> broadcast(eventLine("TermConnDropped", id, line, phone, cause, reason)));
-        broadcast(eventLine("ConnDisconnected", id, line, "", cause, reason));
-        call.parties.remove(line);
-        // The last party leaves as well, unless the call is being transferred.
-        if (call.parties.size() < (call.parties.containsKey(PILOT) ? 3 : 2) && reason == 0) {
-            if (call.parties.isEmpty()) {
-                broadcast(eventLine("CallInvalid", id, line, "", cause, 0));
-                calls.remove(id);
-            } else {
-                leave(id, call.parties.keySet().iterator().next(), cause, reason);
-            }
+        remove(id, line, cause, reason);
+        List<String> others = call.parties.keySet().stream().filter(other -> !isPilot(other)).toList();
+        if (reason == 0 && (others.size() < 2 || call.ringingMembers.containsAll(others))) {
+            List.copyOf(call.parties.keySet()).forEach(other -> remove(id, other, cause, 0));
+            broadcast(eventLine("CallInvalid", id, line, "", cause, 0));
+            calls.remove(id);
         }
     }
 
-    /** The second call's other parties come to the first. */
+    /** The second call's other parties come to the first. If either has a pilot, CiscoCallChangedEv replaces the start and end events. */
     private void join(String feature, int first, int second, String by) throws No {
-        Map<String, Party> moving = new LinkedHashMap<>(call(second).parties);
         party(first, by);
-        if (moving.remove(by) == null || first == second) {
+        if (!call(second).parties.containsKey(by) || first == second) {
             throw new No("InvalidArgumentException", BASE + 0x0E, "the calls have no line in common");
         }
-        if (feature.equals("Transfer") && call(first).parties.containsKey(PILOT)) {
-            merge(second, first, by, 2);
+        Call call = call(first);
+        boolean isTransfer = feature.equals("Transfer");
+        int reason = isTransfer ? 2 : 9;
+        String phone = party(second, by).phones.entrySet().stream().filter(at -> !at.getValue().equals("TermConnBridged")).findFirst().orElseThrow().getKey();
+        Runnable controllerStep = isTransfer ? () -> remove(first, by, 0, reason) : () -> talk(first, by, phone, reason);
+        if (isTransfer) {
+            call.nowCalling = call.nowCalling.equals(by) ? call.nowCalled : call.nowCalling;
+            call.nowCalled = call(second).nowCalling.equals(by) ? call(second).nowCalled : call(second).nowCalling;
+        }
+        if (!call.parties.containsKey(call.pilot) && !call(second).parties.containsKey(call(second).pilot)) {
+            String both = "\t" + first + "\t" + second + "\t" + by;
+            broadcast("!\t" + feature + "Start" + both);
+            merge(second, first, by, reason, controllerStep);
+            broadcast("!\t" + feature + "End" + both);
             return;
         }
-        String phone = party(second, by).phones.entrySet().stream().filter(at -> !at.getValue().equals("TermConnBridged")).findFirst().orElseThrow().getKey();
-        String both = "\t" + first + "\t" + second + "\t" + by;
-        broadcast("!\t" + feature + "Start" + both);
-        if (feature.equals("Transfer")) {
-            party(first, by).phones.keySet().forEach(at -> broadcast(eventLine("TermConnDropped", first, by, at, 0, 2)));
-            broadcast(eventLine("ConnDisconnected", first, by, "", 0, 2));
-            call(first).parties.remove(by);
-        } else {
-            talk(first, by, phone, 9);
+        if (draw(0, 1) == 1) {
+            // The controller leaves before the merge is reported.
+            disconnect(second, by, 0, reason);
+            if (isTransfer && draw(0, 1) == 1) {
+                controllerStep.run();
+                controllerStep = () -> { };
+            }
         }
-        moving.forEach((line, party) -> {
-            connection(party.state, first, line, 0, feature.equals("Transfer") ? 2 : 9);
-            party.phones.forEach((at, state) -> phone(state, first, line, at, 0));
-        });
-        for (String line : new ArrayList<>(call(second).parties.keySet())) {
-            party(second, line).phones.keySet().forEach(at -> broadcast(eventLine("TermConnDropped", second, line, at, 0, 2)));
-            broadcast(eventLine("ConnDisconnected", second, line, "", 0, 2));
-        }
-        broadcast(eventLine("CallInvalid", second, by, "", 0, 0));
-        calls.remove(second);
-        broadcast("!\t" + feature + "End" + both);
+        broadcast("!\tCallChanged\t" + second + "\t" + first + "\t" + reason);
+        merge(second, first, by, reason, controllerStep);
     }
 
     private void connection(String state, int id, String line, int cause, int reason) {
@@ -498,7 +647,7 @@ public final class Cucm {
     private String eventLine(String event, int id, String line, String phone, int cause, int reason) {
         Call call = calls.get(id);
         return String.join("\t", "!", event, String.valueOf(id), line, phone, String.valueOf(cause), String.valueOf(reason), call.calling, call.called,
-            call.redirected, call.nowCalling, call.nowCalled, call.globalised, call.name, call.presentation);
+            call.redirected, call.nowCalling, call.nowCalled, call.globalised, call.name, call.presentation, String.join(",", call.ringingMembers));
     }
 
     private void broadcast(String event) {

@@ -57,7 +57,7 @@ final class DoubleCall implements CiscoCall, CallControlCall {
 
     /**
      * Fields: event, call, line, phone, cause, reason, calling, called, redirected, present calling, present called, globalised, caller's
-     * name, its presentation. Called with the provider locked.
+     * name, its presentation, the ringing members of a hunt group. Called with the provider locked.
      */
     void happened(String[] fields) {
         latest = fields;
@@ -72,6 +72,14 @@ final class DoubleCall implements CiscoCall, CallControlCall {
             present.remove(fields[3] + "@" + fields[4]);
             left(fields, present.values().stream().anyMatch(this::isObservedPhone));
             return;
+        }
+        if (isRingingMember(fields) && isObserved(fields)) {
+            // A pilot is established as soon as an observed member is offered the call.
+            for (String[] other : List.copyOf(present.values())) {
+                if (Cucm.isPilot(other[3]) && other[1].equals("ConnAlerting")) {
+                    happened(as(fields, "ConnEstablished", other[3], ""));
+                }
+            }
         }
         if (!isSeen && isObserved(fields)) {
             begin(fields, NORMAL);
@@ -136,6 +144,10 @@ final class DoubleCall implements CiscoCall, CallControlCall {
         return other;
     }
 
+    private static boolean isRingingMember(String[] fields) {
+        return List.of(fields[15].split(",")).contains(fields[3]);
+    }
+
     private boolean isObserved(String[] fields) {
         DoubleAddress address = provider.address(fields[3]);
         return !address.callObservers.isEmpty()
@@ -159,7 +171,7 @@ final class DoubleCall implements CiscoCall, CallControlCall {
     }
 
     private Party party(String line) {
-        return parties.computeIfAbsent(line, fresh -> line.equals(Cucm.PILOT) ? new Pilot(provider.address(line)) : new Party(provider.address(line)));
+        return parties.computeIfAbsent(line, fresh -> Cucm.isPilot(line) ? new Pilot(provider.address(line)) : new Party(provider.address(line)));
     }
 
     private Map<String, Object> answers(String[] fields, int cause) {
@@ -168,6 +180,10 @@ final class DoubleCall implements CiscoCall, CallControlCall {
     }
 
     private void report(String[] fields, int cause) {
+        if (isRingingMember(fields) && !isObserved(fields)) {
+            // A member that is not observed has no connection until it answers.
+            return;
+        }
         Party party = party(fields[3]);
         Map<String, Object> answers = answers(fields, cause);
         answers.put("getConnection", party);

@@ -256,7 +256,7 @@ public final class DoubleProvider implements CiscoProvider {
                 DoubleCall original = call(Integer.parseInt(fields[2]));
                 original.isJoining = true;
                 original.emit(callEvent("com.cisco.jtapi.extensions.CiscoCallChangedEv", Map.of("getCall", original, "getOriginalCall", original,
-                    "getSurvivingCall", call(Integer.parseInt(fields[3])), "getCause", 100)));
+                    "getSurvivingCall", call(Integer.parseInt(fields[3])), "getCause", 100, "getCiscoFeatureReason", Integer.parseInt(fields[4]))));
             }
             default -> call(Integer.parseInt(fields[2])).happened(fields);
         }
@@ -266,10 +266,9 @@ public final class DoubleProvider implements CiscoProvider {
         DoubleCall last = call(Integer.parseInt(fields[2]));
         DoubleCall other = call(Integer.parseInt(fields[3]));
         if (last.isSeen || other.isSeen) {
-            last.isSeen = true;
             last.isJoining = other.isJoining = fields[1].endsWith("Start");
             String feature = fields[1].replaceFirst("Start|End", "");
-            last.emit(callEvent("com.cisco.jtapi.extensions.Cisco" + fields[1] + "Ev", Map.of("getCall", last, "getFinalCall", last,
+            (last.isSeen ? last : other).emit(callEvent("com.cisco.jtapi.extensions.Cisco" + fields[1] + "Ev", Map.of("getCall", last, "getFinalCall", last,
                 feature.equals("Transfer") ? "getTransferredCall" : "getConferencedCall", other, "get" + feature + "ControllerAddress", address(fields[4]),
                 "isSuccess", true, "getCause", 100)));
         }
