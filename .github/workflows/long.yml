@@ -22,7 +22,7 @@ jobs:
       matrix:
         # A job may take six hours. Each begins with `tests`, which installs the programs that other parts need.
         parts:
-          - package oldest-rust firefox fuzz
+          - package oldest-rust firefox fuzz days
           - sim live properties asterisk
           - address upgrades soak
     runs-on: ubuntu-24.04

@@ -88,7 +88,6 @@ def request(url: str, body: object = None, token: str = "") -> Any:
 class Office(Asterisk):
     def __init__(self, work: Path) -> None:
         super().__init__(len(PHONES) + 1)
-        self.event_log = self.folder / "log/cel-custom/Master.csv"
         self.program, self.processes, self.crm = PROGRAM, Processes(work), Crm()
         self.tokens: dict[str, str] = {}
         self.rights = RIGHTS
@@ -109,7 +108,6 @@ class Office(Asterisk):
         for phone in PHONES:
             self.page_shows(phone, status="ready", calls=[])
         self.crm.forget_ended()
-        self.event_log.write_text("")
 
     def start(self, voter: int, without_quorum: str = "stop") -> None:
         is_old = b" 0.3." in subprocess.run([self.program, "--version"], check=True, capture_output=True).stdout

@@ -1,6 +1,6 @@
 """Customers call a real Asterisk, and a pair reports their calls to a CRM and the phone page.
 
-SEED and CALLS shape the case random_day. The case upgrade runs only if it is named: it begins with LYNCPIN, and ends with LYNCPIN_NEXT.
+The case upgrade runs only if it is named: it begins with LYNCPIN, and ends with LYNCPIN_NEXT.
 """
 
 import tempfile
@@ -10,11 +10,10 @@ from pathlib import Path
 
 import call_backs
 import cases
-from day import random_day
 from office import Office
 from suite import chosen, run_cases
 
-USUAL: list[Callable[[Office], None]] = [*call_backs.CASES, *cases.CASES, random_day, call_backs.status_asks_for_a_front_desk]
+USUAL: list[Callable[[Office], None]] = [*call_backs.CASES, *cases.CASES, call_backs.status_asks_for_a_front_desk]
 BY_NAME = {case.__name__: case for case in [*USUAL, cases.upgrade]}
 
 

@@ -5,6 +5,7 @@ import os
 import subprocess
 import sys
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
 from pathlib import Path
 
 from job import ALONE, IDLE, Job
@@ -12,6 +13,7 @@ from job import ALONE, IDLE, Job
 BUILT = ("build",)
 READY = ("build", "install")
 IS_LONG = bool(os.environ.get("LYNCPIN_LONG"))
+SYSTEMS = ["asterisk", "cisco", "avaya", "genesys", "csta"]
 SUITE_PATH = {"PYTHONPATH": "tests/support:tests/asterisk"}
 
 # One profile and one set of features serve all jobs, because each other choice would compile the large crates again.
@@ -119,6 +121,7 @@ def table() -> list[Job]:
         *module_tests("node"),
         *small_test_programs(),
         *trunk(),
-        *(suite("systems", system) for system in ["asterisk", "cisco", "avaya", "genesys", "csta"]),
+        *(suite("systems", system) for system in SYSTEMS),
+        *(replace(suite("systems", system, "day.py"), subject="day") for system in SYSTEMS),
         suite("systems", "countries", "countries.py"),
     ]

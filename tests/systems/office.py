@@ -5,6 +5,7 @@ import signal
 import subprocess
 import threading
 import time
+from collections.abc import Collection, Mapping
 from functools import partial
 from pathlib import Path
 from typing import Any
@@ -37,7 +38,12 @@ listen = ["tcp://127.0.0.1:808{voter}"]
 contacts_file = "contacts.csv"
 """
 DIAL_PLAN = {"country_code": "49", "area_code": "89", "company_number": "+4989123", "extension_digits": 4}
-RECEIVER = {"name": "crm", "url": f"http://127.0.0.1:{PORT}/calls", "password_file": {"text": "whsec_bHluY3Bpbi10ZXN0LXZlY3Rvci0zMi1ieXRlcy1rZXk="}}
+RECEIVER = {
+    "name": "crm",
+    "url": f"http://127.0.0.1:{PORT}/calls",
+    "password_file": {"text": "whsec_bHluY3Bpbi10ZXN0LXZlY3Rvci0zMi1ieXRlcy1rZXk="},
+    "events": ["ringing", "answered", "changed", "ended", "completed"],
+}
 
 
 def served(method: str, url: str, body: object = None, token: str = "") -> Any:
@@ -88,12 +94,13 @@ class Services(Processes):
 class Page:
     """A person's phone page. It has the methods of a Lync client."""
 
-    def __init__(self, front_end: FrontEnd, user: str) -> None:
-        self.front_end, self.user, self.token = front_end, f"the page of {user}", ""
+    def __init__(self, front_end: FrontEnd, user: str, node: int = 0) -> None:
+        """Without a node, it uses the same one as Lync."""
+        self.front_end, self.node, self.user, self.token = front_end, node, f"the page of {user}", ""
         self.token = self.ask("/sign-in", {"name": user, "password": PASSWORD})["token"]
 
     def ask(self, path: str = "", body: object = None) -> Any:
-        return served("POST" if body else "GET", f"http://127.0.0.1:808{self.front_end.node}/api/v1/phone{path}", body, self.token)
+        return served("POST" if body else "GET", f"http://127.0.0.1:808{self.node or self.front_end.node}/api/v1/phone{path}", body, self.token)
 
     def do(self, command: str, **members: str | bool | None) -> None:
         self.ask("/command", {"do": command} | members)
@@ -124,8 +131,10 @@ def shows(client: Client | Page, *states: str) -> list[str]:
 
 
 class Office:
-    def __init__(self, folder: Path, system: type[System], is_pair: bool = True) -> None:
-        """A single node applies settings at once, because it waits for no other."""
+    def __init__(
+        self, folder: Path, system: type[System], is_pair: bool = True, link: Mapping[str, object] = {}, with_password: Collection[str] = (A,)
+    ) -> None:
+        """A single node applies settings at once, because it waits for no other. `link` adds keys to those of the guide."""
         self.nodes = NODES if is_pair else NODES[:1]
         self.addresses = ADDRESSES if is_pair else {}
         for name in ["run", *(f"run{voter}" for voter in VOTERS)]:
@@ -137,12 +146,12 @@ class Office:
         self.system = system(self.services)
         for voter in self.addresses or self.nodes:
             self.start(voter)
-        self.link = {"name": "pbx", **self.system.link}
+        self.link = {"name": "pbx", **self.system.link, **link}
         calls = {"watch": True, "list": "full", **self.system.calls}
         self.save({"cti": [self.link], "calls": calls, "dial_plan": {**DIAL_PLAN, **self.system.dial_plan}, "webhooks": {"receivers": [RECEIVER]}})
         for phone in PHONES:
             person = {"name": f"Person {phone}", "device": phone, "user": f"sip:{phone}@contoso.com"}
-            self.admin("POST", "people", person | ({"password": PASSWORD} if phone == A else {}))
+            self.admin("POST", "people", person | ({"password": PASSWORD} if phone in with_password else {}))
         self.lync = {user["device"]: Client(self.front_end, user["user"], user["line"]) for user in self.admin("GET", "users")["users"]}
         self.page = Page(self.front_end, A)
 

@@ -1,0 +1,162 @@
+"""A random day at the phone system that ROUND names. That system's own record is the judge.
+
+Three teams take calls at the same time. One member of each has the phone page, and the other has Lync and a watched phone. In a calm
+shift, people use their phones and their clients. In the next shift a node fails, and they use only their phones, because an interrupted
+command has no certain result.
+
+SEED draws the calls and the doubles' events. FAILOVERS is the number of such pairs of shifts. With 0, the day is one calm shift without
+standby monitors, so each node sees only a part of a call.
+"""
+
+import json
+import os
+import signal
+import tempfile
+import time
+from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
+from functools import partial
+from pathlib import Path
+from random import Random
+from typing import Any
+
+from day_judge import Judge
+from day_phones import TEAMS, phones_of
+from day_team import Team, stories
+from lync import Client
+from office import Office, Page, shows
+from phone_systems import PHONES, SYSTEMS, A, RealAsterisk
+from rig import NODES, NotYet, until
+from suite import run_cases
+
+# The freeze is longer than a lease. Afterwards the node has time to report what it has missed.
+FREEZE_S, AWAKE_S = 8.0, 2.0
+ASTERISK_KEYS = {
+    "park_number": "700",
+    "queues": ["600"],
+    "queue_log_in_code": "*45",
+    "queue_pause_code": "*46",
+    "side_effects": ["answer", "resume", "transfer"],
+}
+
+
+class Day:
+    def __init__(self, office: Office, seed: int) -> None:
+        self.office, self.random, self.phones = office, Random(seed), phones_of(office.system, seed)
+        self.pages = {phone: Page(office.front_end, phone, NODES[at % 2]) for at, phone in enumerate(PHONES)}
+        self.clients: dict[str, Client | Page] = {**office.lync, **{first: self.pages[first] for first, _ in TEAMS}}
+        self.teams = [Team(self.phones, self.clients, members, seed) for members in TEAMS]
+
+    def sessions(self) -> Any:
+        return self.office.admin("GET", "sessions")["sessions"]
+
+    def split_teams(self) -> None:
+        """All pages begin their sessions at one node. The first page shows which, and the watches then move to the other one."""
+        shows(self.pages[A])
+        [home] = [session["node"] for session in self.sessions() if "page" in session["client"].lower()]
+        self.office.front_end.node = sum(NODES) - int(home[-1])
+        self.office.gather()
+        self.until_ready()
+        assert len({session["node"] for session in self.sessions()}) == len(NODES), self.sessions()
+
+    def until_ready(self) -> None:
+        self.office.until_whole()
+        for client in self.clients.values():
+            shows(client)
+
+    def until_standing_by(self) -> None:
+        def has_standby_monitors() -> bool:
+            links = [self.office.admin("GET", "links", node=node)[0] for node in NODES]
+            return all(link["monitors"] >= len(PHONES) for link in links)
+
+        until("both nodes monitor each phone", has_standby_monitors)
+
+    def shift(self, disturbance: Callable[[], None] | None = None) -> None:
+        self.until_ready()
+        drawn = stories(self.phones, self.random, has_clients=not disturbance)
+
+        def work(at: int) -> None:
+            for story in drawn[at :: len(TEAMS)]:
+                self.teams[at].play(story)
+
+        with ThreadPoolExecutor(len(TEAMS)) as threads:
+            working = [threads.submit(work, at) for at in range(len(TEAMS))]
+            if disturbance:
+                time.sleep(self.random.uniform(1, 3))
+                disturbance()
+            for team in working:
+                team.result()
+
+    def kill(self, node: int) -> None:
+        """The node returns only after the other one has taken over."""
+        print(f"{time.strftime('%T')} node {node} is killed")
+        self.office.services.kill(f"voter{node}")
+        self.office.front_end.node = sum(NODES) - node
+
+        def has_taken_over() -> bool:
+            return len({session["node"] for session in self.sessions()}) == 1
+
+        until("one node serves all phones", has_taken_over)
+        self.office.start(node)
+
+    def freeze(self, node: int) -> None:
+        print(f"{time.strftime('%T')} node {node} is frozen")
+        process = self.office.services.running[f"voter{node}"]
+        process.send_signal(signal.SIGSTOP)
+        time.sleep(FREEZE_S)
+        process.send_signal(signal.SIGCONT)
+        time.sleep(AWAKE_S)
+
+    def judge(self) -> Judge:
+        """First the phone system must have recorded what the stories meant."""
+        meant = {customer: call for team in self.teams for customer, call in team.meant.items()}
+        told = {customer: story for team in self.teams for customer, story in team.stories.items()}
+
+        def is_recorded() -> bool:
+            record = self.phones.record()
+            for customer in meant.keys() | record.keys():
+                if record.get(customer) != meant.get(customer):
+                    raise NotYet(f"{customer} ({told.get(customer)}) is {record.get(customer)} instead of {meant.get(customer)}")
+            return True
+
+        until("the phone system has recorded each story", is_recorded)
+        return Judge(self.office.crm, self.pages, self.phones.record(), told)
+
+    def run(self, failovers: int) -> None:
+        self.split_teams()
+        if not failovers:
+            self.shift()
+        for failover in range(failovers):
+            self.shift()
+            self.until_standing_by()
+            self.shift(partial(self.freeze if failover % 2 else self.kill, self.random.choice(NODES)))
+        self.until_ready()
+        judge = self.judge()
+        lost = [customer for customer, call in judge.calls.items() if call.unanswered]
+        print(f"{len(judge.calls)} calls, {len(lost)} call-backs, {failovers} failovers")
+        judge.until_right(judge.crm_faults, judge.call_back_faults)
+        for customer in lost[::2]:
+            judge.press_done(customer)
+        if failovers > 1:
+            self.kill(NODES[0])
+            self.until_ready()
+        judge.until_right(judge.call_back_faults)
+        for customer in lost[1::2]:
+            judge.press_done(customer)
+        judge.until_right(judge.crm_faults, judge.call_back_faults)
+
+
+def main() -> None:
+    folder, system, seed = Path(tempfile.gettempdir()), SYSTEMS[os.environ["ROUND"]], int(os.environ.get("SEED", "1"))
+    failovers = int(os.environ.get("FAILOVERS", "1"))
+    print(f"SEED={seed} FAILOVERS={failovers}")
+    link = {"standby_monitors": failovers > 0, **(ASTERISK_KEYS if system is RealAsterisk else {})}
+    office = Office(folder, system, link=link, with_password=PHONES)
+    try:
+        run_cases(["random_day"], lambda _: Day(office, seed).run(failovers), share_a_site=True)
+    finally:
+        (folder / "crm.log").write_text("".join(f"{json.dumps(event)}\n" for event in list(office.crm.by_id.values())))
+
+
+if __name__ == "__main__":
+    main()

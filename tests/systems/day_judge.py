@@ -1,0 +1,99 @@
+"""Compares the CRM and the phone pages with the phone system's record.
+
+* A customer's call has one `call.completed`, and its key is in the `call.ended` of each phone that took part.
+* If phones have rung since the last answer, their people share one open call-back with the customer's number. There is no other.
+"""
+
+from collections.abc import Callable, Iterator
+from typing import Any
+
+from crm import Crm
+from day_phones import LoggedCall
+from office import Page
+from phone_systems import PHONES
+from rig import NotYet, until
+
+
+def e164(phone: str) -> str:
+    return f"+4989123{phone}"
+
+
+class Judge:
+    """Each check yields all its faults, so that one run shows every kind of them."""
+
+    def __init__(self, crm: Crm, pages: dict[str, Page], calls: dict[str, LoggedCall], stories: dict[str, str]) -> None:
+        self.crm, self.pages, self.calls, self.stories = crm, pages, calls, stories
+        self.settled: set[str] = set()
+
+    def until_right(self, *checks: Callable[[], Iterator[str]]) -> None:
+        def is_right() -> bool:
+            if faults := [fault for check in checks for fault in check()]:
+                raise NotYet(f"{len(faults)} faults:\n" + "\n".join(faults))
+            return True
+
+        until("Lyncpin agrees with the phone system", is_right, every_s=0.5)
+
+    def named(self, customer: str) -> str:
+        return f"{customer} ({self.stories.get(customer, 'no customer')})"
+
+    def crm_faults(self) -> Iterator[str]:
+        for customer, call in self.calls.items():
+            for fault in self.call_faults(customer, call):
+                yield f"{self.named(customer)}: {fault}"
+        for event in self.crm.events("completed", joined=None):
+            # At Asterisk, a code or a cancelled consultation on the page is a call of its own.
+            if event["number"] not in self.calls and not event["pbx_id"].startswith("lyncpin-"):
+                yield f"the CRM has a further call: {event}"
+        for event in self.crm.events("ended", result="missed"):
+            if event["number"] not in self.calls:
+                yield f"the CRM has a further missed call: {event}"
+
+    def call_faults(self, customer: str, call: LoggedCall) -> Iterator[str]:
+        completed = self.crm.events("completed", number=customer, joined=None)
+        if len(completed) != 1:
+            yield f"{len(completed)} times call.completed"
+        wanted = {"result": "answered", "answered_by": e164(call.talked[0])} if call.talked else {"result": "missed", "answered_by": None}
+        for event in completed[:1]:
+            if (seen := {name: event[name] for name in wanted}) != wanted:
+                yield f"call.completed has {seen} instead of {wanted}"
+            if call.pbx_id not in (None, event["pbx_id"]):
+                yield f"call.completed has the id {event['pbx_id']} instead of {call.pbx_id}"
+        keys = {event["key"] for event in [*completed, *self.crm.events("ended", number=customer)]}
+        if len(keys) != 1 or None in keys:
+            yield f"its keys are {keys}"
+        for phone in PHONES:
+            yield from self.phone_faults(customer, call, phone)
+
+    def phone_faults(self, customer: str, call: LoggedCall, phone: str) -> Iterator[str]:
+        """A phone can take part several times, for example if it gets the call back."""
+        parts = self.crm.events("ended", f"ext={phone}", number=customer)
+        results = [part["result"] for part in parts]
+        if results.count("missed") != (phone in call.unanswered):
+            yield f"{phone} has {results}, and the call was missed at {sorted(call.unanswered)}"
+        elif ("answered" in results) != (phone in call.talked):
+            yield f"{phone} has {results}, and {call.talked} have talked"
+        elif bool(results) != (phone in call.phones) or set(results) - {"answered", "answered_elsewhere", "missed"}:
+            yield f"{phone} has {results}, and the call was at {sorted(call.phones)}"
+        for part in parts:
+            if part["result"] == "answered_elsewhere" and part["answered_by"] not in map(e164, call.talked[:1]):
+                yield f"{phone} has answered_by {part['answered_by']}, and {call.talked} have talked"
+
+    def open_call_backs(self, phone: str) -> list[Any]:
+        return [row for row in self.pages[phone].ask()["recent"] if row["is_pending"]]
+
+    def call_back_faults(self) -> Iterator[str]:
+        owing: dict[str, list[str]] = {customer: [] for customer in self.calls}
+        for phone in PHONES:
+            for row in self.open_call_backs(phone):
+                owing.setdefault(row["number"].removeprefix("tel:"), []).append(phone)
+        for number, phones in owing.items():
+            wanted = sorted(self.calls[number].unanswered) if number in self.calls.keys() - self.settled else []
+            if phones != wanted:
+                yield f"{self.named(number)}: the call-back is open for {phones} instead of {wanted}"
+
+    def press_done(self, customer: str) -> None:
+        """One person does. If the team shares one call-back, that settles it for all."""
+        phone = min(self.calls[customer].unanswered)
+        [row] = [row for row in self.open_call_backs(phone) if row["number"] == f"tel:{customer}"]
+        self.pages[phone].ask("/done", {"number": row["number"], "at_ms": row["at_ms"]})
+        self.settled.add(customer)

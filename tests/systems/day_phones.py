@@ -1,0 +1,376 @@
+"""What people and customers do at each phone system without Lyncpin, and that system's own record of it.
+
+A customer is an E.164 number, and calls once.
+"""
+
+import csv
+import json
+import threading
+import time
+from abc import ABC, abstractmethod
+from dataclasses import dataclass, field
+from random import Random
+
+from phone_systems import PHONES, Avaya, Cisco, RealAsterisk, Simulated, System
+from rig import until
+
+# The members of each group, in the order in which they are hunted.
+TEAMS = list(zip(PHONES[::2], PHONES[1::2], strict=True))
+Members = tuple[str, str]
+# How long a phone rings before a double passes its call on.
+RINGS_S = 0.3
+
+
+@dataclass
+class LoggedCall:
+    """One customer's call."""
+
+    # The phones that have rung or talked.
+    phones: set[str] = field(default_factory=set)
+    # The phones that have talked, in their order.
+    talked: list[str] = field(default_factory=list)
+    # The phones that have rung since the last answer.
+    unanswered: set[str] = field(default_factory=set)
+    # The phone system's id, if the call has only one.
+    pbx_id: str | None = field(default=None, compare=False)
+
+    def rings(self, phone: str) -> None:
+        self.phones.add(phone)
+        self.unanswered.add(phone)
+
+    def talks(self, phone: str) -> None:
+        self.phones.add(phone)
+        self.unanswered.clear()
+        if phone not in self.talked:
+            self.talked.append(phone)
+
+
+class Phones(ABC):
+    """The phones and groups of one phone system."""
+
+    @abstractmethod
+    def call(self, customer: str, phone: str) -> None: ...
+
+    @abstractmethod
+    def call_together(self, customer: str, members: Members) -> None: ...
+
+    @abstractmethod
+    def call_in_turn(self, customer: str, members: Members) -> None:
+        """The first member does not answer, so the second one rings."""
+
+    @abstractmethod
+    def call_forwarded(self, customer: str, phone: str, to: str) -> None:
+        """The phone forwards all calls, and does not ring."""
+
+    @abstractmethod
+    def call_covered(self, customer: str, phone: str, to: str) -> None:
+        """The phone rings, and forwards on no answer."""
+
+    @abstractmethod
+    def answer(self, phone: str) -> None: ...
+
+    @abstractmethod
+    def pick_up(self, phone: str, ringing: str) -> None: ...
+
+    @abstractmethod
+    def blind_transfer(self, phone: str, to: str) -> None: ...
+
+    @abstractmethod
+    def consult(self, phone: str, to: str) -> None: ...
+
+    @abstractmethod
+    def complete_transfer(self, phone: str) -> None: ...
+
+    @abstractmethod
+    def hang_up(self, party: str) -> None: ...
+
+    @abstractmethod
+    def states(self, party: str) -> list[str]:
+        """`ringing`, `held` or `up` for each call of a phone or customer, oldest first."""
+
+    @abstractmethod
+    def record(self) -> dict[str, LoggedCall]:
+        """All calls so far, by customer."""
+
+    def until_in(self, party: str, *states: str) -> None:
+        until(f"the calls of {party} are {states}", lambda: tuple(self.states(party)) == states, every_s=0.05)
+
+
+class AsteriskPhones(Phones):
+    """Scripted SIP phones. The record is Asterisk's event log (CEL)."""
+
+    PROVIDER = "1234567"
+
+    def __init__(self, system: RealAsterisk, seed: int) -> None:
+        self.lab, self.seed = system.lab, seed
+        # One call is parked at a time, so it gets the first space.
+        self.parking = threading.Lock()
+
+    def press(self, party: str, command: str) -> None:
+        self.lab.ask(f"{party.replace('+49', 'outside:0')} {command}")
+
+    def draw(self, customer: str, *prefixes: str) -> str:
+        """One of several ways through the lab's dial plan."""
+        return Random(f"{self.seed} {customer}").choice(prefixes)
+
+    def call(self, customer: str, phone: str) -> None:
+        self.press(customer, f"dial {self.draw(customer, '', '', '61')}{phone}")
+
+    def call_together(self, customer: str, members: Members) -> None:
+        prefix = self.draw(customer, "*1", "*2", "*3")
+        self.press(customer, f"dial {prefix}{members[0]}")
+
+    def call_in_turn(self, customer: str, members: Members) -> None:
+        self.press(customer, f"dial 69{members[0]}")
+
+    def call_forwarded(self, customer: str, phone: str, to: str) -> None:
+        self.call_with_rule("CF", customer, phone, to)
+
+    def call_covered(self, customer: str, phone: str, to: str) -> None:
+        self.call_with_rule("CFU", customer, phone, to)
+
+    def call_with_rule(self, rule: str, customer: str, phone: str, to: str) -> None:
+        self.lab.ask(f"cli database put {rule} {phone} {to}")
+        self.press(customer, f"dial {phone}")
+        self.until_in(to, "ringing")
+        self.lab.ask(f"cli database del {rule} {phone}")
+
+    def answer(self, phone: str) -> None:
+        self.press(phone, "answer")
+        self.until_bridged(phone)
+
+    def until_bridged(self, phone: str) -> None:
+        def is_bridged() -> bool:
+            own = [channel for channel in self.lab.ask("channels") if channel["channel"].startswith(f"PJSIP/{phone}-")]
+            return [(channel["state"], bool(channel["bridge"])) for channel in own] == [("Up", True)]
+
+        until(f"Asterisk has connected {phone}", is_bridged)
+
+    def pick_up(self, phone: str, ringing: str) -> None:
+        self.press(phone, f"dial **{ringing}")
+        self.until_bridged(phone)
+
+    def blind_transfer(self, phone: str, to: str) -> None:
+        self.press(phone, f"transfer {to}")
+
+    def consult(self, phone: str, to: str) -> None:
+        self.press(phone, "hold")
+        self.until_in(phone, "held")
+        self.press(phone, f"dial {to}")
+
+    def complete_transfer(self, phone: str) -> None:
+        self.press(phone, "join")
+
+    def park_for(self, phone: str, colleague: str) -> None:
+        with self.parking:
+            self.press(phone, "transfer 700")
+            self.until_in(phone)
+            until("the call is parked", self.has_parked_call)
+            self.press(colleague, "dial 701")
+            until("the call has left its space", lambda: not self.has_parked_call())
+
+    def has_parked_call(self) -> bool:
+        return "PJSIP/" in str(self.lab.ask("cli parking show default"))
+
+    def hang_up(self, party: str) -> None:
+        self.press(party, "hangup")
+
+    def states(self, party: str) -> list[str]:
+        return [call["state"] for call in self.lab.ask(f"{party.replace('+49', 'outside:0')} state")["calls"]]
+
+    def record(self) -> dict[str, LoggedCall]:
+        """A phone's channel belongs to its last `linkedid`. A consultation that is transferred while it rings keeps its own."""
+        with (self.lab.folder / "log/cel-custom/Master.csv").open() as file:
+            rows = [row for row in csv.reader(file) if row[1].startswith("PJSIP/")]
+        last_link = {channel: link for _, _, channel, link, *_ in rows}
+        joined: dict[str, str] = {}
+        for kind, _, channel, *_, details in rows:
+            if kind == "ATTENDEDTRANSFER":
+                one, other = last_link[channel], last_link[json.loads(details)["channel2_uniqueid"]]
+                joined |= {one: other, other: one}
+        by_link: dict[str, LoggedCall] = {}
+        calls: dict[str, LoggedCall] = {}
+        for kind, name, channel, link, number, *_ in rows:
+            phone = name.removeprefix("PJSIP/").rpartition("-")[0]
+            if kind == "CHAN_START" and phone == self.PROVIDER and channel == link:
+                by_link[link] = calls[f"+49{number[1:]}"] = LoggedCall(pbx_id=link)
+            call = by_link.get(last_link[channel]) or by_link.get(joined.get(last_link[channel], ""))
+            if not call or phone not in PHONES:
+                continue
+            if kind == "CHAN_START" and channel != link:
+                call.rings(phone)
+            elif kind == "BRIDGE_ENTER":
+                call.talks(phone)
+        return calls
+
+
+class DoublePhones(Phones):
+    """A double changes only on a request. So its table of calls, read after each request, is a complete record."""
+
+    def __init__(self) -> None:
+        self.logged: dict[str, LoggedCall] = {}
+        self.reading = threading.Lock()
+
+    @abstractmethod
+    def calls(self) -> dict[str, dict[str, str]]:
+        """The state of each party, by the call's id."""
+
+    @abstractmethod
+    def conference(self, phone: str) -> None: ...
+
+    def states(self, party: str) -> list[str]:
+        with self.reading:
+            calls = list(self.calls().values())
+            for parties in calls:
+                self.log(parties)
+        return [parties[party] for parties in calls if party in parties]
+
+    def log(self, parties: dict[str, str]) -> None:
+        for customer in parties.keys() - set(PHONES):
+            call = self.logged.setdefault(customer, LoggedCall())
+            for phone in PHONES:
+                if parties.get(phone) == "ringing":
+                    call.rings(phone)
+                elif phone in parties:
+                    call.talks(phone)
+
+    def let_ring(self, phone: str) -> None:
+        self.until_in(phone, "ringing")
+        time.sleep(RINGS_S)
+
+    def record(self) -> dict[str, LoggedCall]:
+        return self.logged
+
+
+class SimulatedPhones(DoublePhones):
+    """`src/lab/pbx/reporting.rs` describes what the seed varies."""
+
+    def __init__(self, system: Simulated, seed: int) -> None:
+        super().__init__()
+        self.ask = system.ask
+        self.ask("vary", seed=seed, as_avaya=isinstance(system, Avaya))
+
+    def call(self, customer: str, phone: str) -> None:
+        self.ask("ring", device=phone, **{"from": customer})
+
+    def call_together(self, customer: str, members: Members) -> None:
+        self.ask("ring_group", device=f"200{TEAMS.index(members)}", members=members, **{"from": customer})
+
+    def call_in_turn(self, customer: str, members: Members) -> None:
+        self.ask("ring_group", device=f"201{TEAMS.index(members)}", members=members[:1], **{"from": customer})
+        self.let_ring(members[0])
+        self.ask("hunt", device=members[0], to=members[1])
+
+    def call_forwarded(self, customer: str, phone: str, to: str) -> None:
+        self.ask("forward", device=phone, to=to)
+        self.call(customer, phone)
+        self.ask("forward", device=phone)
+
+    def call_covered(self, customer: str, phone: str, to: str) -> None:
+        self.call(customer, phone)
+        self.let_ring(phone)
+        self.ask("cover", device=phone, to=to)
+
+    def answer(self, phone: str) -> None:
+        self.ask("answer", device=phone)
+
+    def pick_up(self, phone: str, ringing: str) -> None:
+        self.ask("pick_up", device=phone, **{"from": ringing})
+
+    def blind_transfer(self, phone: str, to: str) -> None:
+        self.ask("blind_transfer", device=phone, to=to)
+
+    def consult(self, phone: str, to: str) -> None:
+        self.ask("consult", device=phone, to=to)
+
+    def complete_transfer(self, phone: str) -> None:
+        self.ask("transfer", device=phone)
+
+    def conference(self, phone: str) -> None:
+        self.ask("conference", device=phone)
+
+    def hang_up(self, party: str) -> None:
+        self.ask("hangup", device=party)
+
+    def calls(self) -> dict[str, dict[str, str]]:
+        names = {"alerting": "ringing", "hold": "held", "connected": "up"}
+        return {call["call"]: {one["party"]: names[one["state"].lower()] for one in call["parties"]} for call in self.ask("calls")["calls"]}
+
+
+class CiscoPhones(DoublePhones):
+    """The commands are those of `deploy/cisco/double/Cucm.java`."""
+
+    # The arguments of a redirection: the calling search space of the line, and two of JTAPI's reasons.
+    OWN_RIGHTS, BLIND_TRANSFER, NO_ANSWER = "2", "2", "3"
+
+    def __init__(self, system: Cisco, seed: int) -> None:
+        super().__init__()
+        self.system, self.ask = system, system.ask
+        self.ask("seed", str(seed))
+        for at, members in enumerate(TEAMS):
+            self.ask("hunt-group", str(2001 + at), "together", *members)
+            self.ask("hunt-group", str(2005 + at), "in-turn", *members)
+
+    def ids(self, party: str) -> list[str]:
+        return [call for call, parties in self.calls().items() if party in parties]
+
+    def call(self, customer: str, phone: str) -> None:
+        self.system.ring(phone, customer)
+
+    def call_together(self, customer: str, members: Members) -> None:
+        self.call(customer, str(2001 + TEAMS.index(members)))
+
+    def call_in_turn(self, customer: str, members: Members) -> None:
+        self.call(customer, str(2005 + TEAMS.index(members)))
+        self.let_ring(members[0])
+        self.ask("hunt-next", *self.ids(customer))
+
+    def call_forwarded(self, customer: str, phone: str, to: str) -> None:
+        self.ask("forward", f"{phone};", to)
+        self.call(customer, phone)
+        self.ask("forward", f"{phone};", "")
+
+    def call_covered(self, customer: str, phone: str, to: str) -> None:
+        self.call(customer, phone)
+        self.let_ring(phone)
+        self.ask("redirect", *self.ids(phone), f"{phone};", to, self.OWN_RIGHTS, self.NO_ANSWER)
+
+    def answer(self, phone: str) -> None:
+        self.ask("answer", *self.ids(phone), f"{phone};", f"SEP00000000{phone}")
+
+    def pick_up(self, phone: str, ringing: str) -> None:
+        self.ask("pickup", *self.ids(ringing), f"{phone};", f"SEP00000000{phone}")
+
+    def blind_transfer(self, phone: str, to: str) -> None:
+        self.ask("redirect", *self.ids(phone), f"{phone};", to, self.OWN_RIGHTS, self.BLIND_TRANSFER)
+
+    def consult(self, phone: str, to: str) -> None:
+        self.ask("consult", self.ask("create"), *self.ids(phone), f"{phone};", f"SEP00000000{phone}", to)
+
+    def complete_transfer(self, phone: str) -> None:
+        self.ask("transfer", *self.ids(phone), f"{phone};")
+
+    def conference(self, phone: str) -> None:
+        self.ask("conference", *self.ids(phone), f"{phone};")
+
+    def hang_up(self, party: str) -> None:
+        self.ask("disconnect", *self.ids(party), f"{party.replace('+49', '90')};")
+
+    def calls(self) -> dict[str, dict[str, str]]:
+        calls: dict[str, dict[str, str]] = {}
+        for call in self.ask("parties").split():
+            call_id, parties = call.split("=")
+            for party in parties.split(","):
+                line, state = party.split(";:")
+                number = line if line in PHONES else f"+49{line.removeprefix('90')}"
+                calls.setdefault(call_id, {})[number] = "up" if state == "talking" else state
+        return calls
+
+
+def phones_of(system: System, seed: int) -> Phones:
+    if isinstance(system, RealAsterisk):
+        return AsteriskPhones(system, seed)
+    if isinstance(system, Cisco):
+        return CiscoPhones(system, seed)
+    assert isinstance(system, Simulated)
+    return SimulatedPhones(system, seed)
