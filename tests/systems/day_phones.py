@@ -358,12 +358,12 @@ class CiscoPhones(DoublePhones):
 
     def calls(self) -> dict[str, dict[str, str]]:
         calls: dict[str, dict[str, str]] = {}
-        for call in self.ask("parties").split():
-            call_id, parties = call.split("=")
-            for party in parties.split(","):
-                line, state = party.split(";:")
-                number = line if line in PHONES else f"+49{line.removeprefix('90')}"
-                calls.setdefault(call_id, {})[number] = "up" if state == "talking" else state
+        names = {"ConnAlerting": "ringing", "TermConnHeld": "held", "ConnEstablished": "up"}
+        for party in self.ask("parties").split():
+            call, number, state = party.replace(";", "").replace(",90", ",+49").split(",")
+            # Any other party is a hunt pilot.
+            if number in PHONES or number.startswith("+"):
+                calls.setdefault(call, {})[number] = names[state]
         return calls
 
 

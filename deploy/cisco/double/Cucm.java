@@ -303,6 +303,14 @@ public final class Cucm {
                 int held = Collections.frequency(states, "TermConnHeld");
                 return (states.size() - held) + "\t" + held;
             }
+            case "parties": {
+                StringBuilder all = new StringBuilder();
+                calls.forEach((id, call) -> call.parties.forEach((line, party) -> {
+                    String state = party.phones.containsValue("TermConnHeld") ? "TermConnHeld" : party.state;
+                    all.append(id + "," + line + "," + state + " ");
+                }));
+                return all.toString();
+            }
             case "calls": {
                 StringBuilder all = new StringBuilder();
                 calls.forEach((id, call) -> all.append(id).append(call.parties.keySet()).append(' '));
