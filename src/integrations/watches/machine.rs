@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, HashMap};
 use lyncpin_proto::id::{Moment, SessionId};
 use lyncpin_proto::machine::directory::Appearance;
 
-/// A watch continues for this long beside the page. A call that ends meanwhile may be unknown to the page's session.
+/// A watch continues for this long beside the page. The page's link may not follow the phone's calls yet.
 const OVERLAP_MS: u64 = 2_000;
 
 /// By [`Appearance::phone_hash`].
@@ -20,7 +20,7 @@ pub(crate) enum Step {
 #[derive(Default)]
 pub(crate) struct Watches {
     wanted: Phones,
-    /// The sessions of all nodes that feed a phone's journal.
+    /// The sessions of all nodes that keep a phone monitored for its journal.
     monitors: HashMap<u64, Vec<(SessionId, Appearance)>>,
     phone_of: HashMap<SessionId, u64>,
     /// Phones that may need a step, and since when.

@@ -38,7 +38,8 @@ impl WatchedCalls {
             () = WatchScheduler::run(self.node.clone(), self.alerts.clone(), self.systems.clone()) => {}
             never = feed.enforce_budget() => match never {},
             () = feed.follow() => {}
-            never = feed.agree_on_links() => match never {},
+            never = feed.keep_seat() => match never {},
+            never = feed.check_calls(&self.node.links) => match never {},
             never = feed.write_reports() => match never {},
             never = feed.keep_up(record::has_call) => match never {},
         }

@@ -7,6 +7,7 @@ use lyncpin_proto::config::{CallRecords, Config};
 use lyncpin_proto::id::Moment;
 use lyncpin_proto::machine::call_journal::{Journal, OpenCall, RECENT_MAX, WEEK_CALLS_MAX};
 use lyncpin_proto::machine::directory::user_hash;
+use lyncpin_proto::machine::monitored_call::MonitoredCall;
 use lyncpin_proto::machine::person_id::{Address, PersonId};
 use parking_lot::Mutex;
 use serde::Deserialize;
@@ -15,6 +16,7 @@ use tokio::sync::broadcast;
 use super::budget::Budget;
 use super::call_backs::FrontDeskScope;
 use super::links::Links;
+use super::monitored::MonitoredCalls;
 use super::privacy::Privacy;
 use super::writer::{Queue, journal_key};
 use super::{CallEvent, JOURNALS, PhoneCall};
@@ -39,6 +41,7 @@ pub struct CallFeed {
     pub(super) has_outbox: bool,
     pub(super) queue: Arc<Queue>,
     pub(super) links: Links,
+    pub(super) monitored: MonitoredCalls,
     /// `[calls] watch`.
     pub(crate) watches_all: bool,
     /// The phone page is on.
@@ -69,6 +72,9 @@ struct JournalSummary {
     open: Vec<OpenCall>,
     #[serde(default)]
     finished: Vec<OpenCall>,
+    /// The index does not keep it.
+    #[serde(default)]
+    monitored: Option<Box<MonitoredCall>>,
 }
 
 impl JournalSummary {
@@ -118,7 +124,7 @@ impl CallFeed {
         let privacy = Privacy::from_config(config);
         let has_outbox = config.has_webhooks();
         let events = broadcast::Sender::new(UNREAD_MAX);
-        let links = Links::new(config, &records);
+        let links = Links::new(config);
         Arc::new(Self {
             records,
             clock,
@@ -128,6 +134,7 @@ impl CallFeed {
             has_outbox,
             queue: Arc::default(),
             links,
+            monitored: MonitoredCalls::default(),
             watches_all: config.calls.watch,
             has_page: config.phone_page.is_on(),
             person_at: OnceLock::new(),
@@ -276,9 +283,10 @@ impl CallFeed {
         {
             return;
         }
-        let outline = record.as_ref().and_then(|record| {
+        let mut outline = record.as_ref().and_then(|record| {
             Some(JournalSummary { version: record.version, ..part_of::<Journal, JournalSummary>(record).ok()? })
         });
+        self.monitored.note(key, outline.as_mut().and_then(|outline| outline.monitored.take()).as_deref());
         let before = self.index.lock().replace(key, outline.clone());
         let now = outline.unwrap_or_default();
         if self.events.receiver_count() == 0 {

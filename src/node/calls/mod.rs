@@ -1,18 +1,19 @@
 //! The replicated stream of call events for each phone. It feeds recent calls, webhooks, tokens' streams and Teams.
 //!
 //! ```text
-//!  session ─────report──┬──▶ writer ──one commit──▶ the phone's journal ──▶ feed, on every node
-//!  link ──whole calls───┘                      ├──▶ outbox ──▶ webhooks
-//!                                              └──▶ a team's call-back, and earlier calls ──▶ phone page
+//!  link ──legs or whole calls──▶ writer ──one commit──┬──▶ the phones' journals ──▶ feed, on every node
+//!                                                     ├──▶ outbox ──▶ webhooks
+//!                                                     └──▶ a call-back, and earlier calls ──▶ phone page
 //! ```
 //!
-//! `machine::call_journal` decides.
+//! `machine::call_journal` and `machine::monitored_call` decide.
 
 mod budget;
 mod call_backs;
 mod earlier;
 mod feed;
 mod links;
+mod monitored;
 mod payload;
 mod privacy;
 mod upkeep;

@@ -70,7 +70,7 @@ impl CallFeed {
         let is_untidy = |journal: &Journal| {
             let mut tidy = journal.clone();
             tidy.tidy(&|call| self.privacy.keep(call, now));
-            tidy != *journal || tidy.recent.is_empty()
+            tidy != *journal || (tidy.recent.is_empty() && tidy.monitored.is_none())
         };
         let journals = self.records.load_partial::<Journal, Journal>(JOURNALS).flatten();
         journals.filter(|journal| is_untidy(&journal.value)).map(|journal| (journal.key, Update::Tidy)).collect()
@@ -86,6 +86,8 @@ impl Upkeep {
         for (key, open) in feed.open_calls() {
             let is_gone = match (&open.source, has_call) {
                 (Some(source), _) => feed.links.show_end_of(&open, source),
+                (None, _) if feed.monitored.has(&open.call.key) => false,
+                // Version 0.6 has written the entry, or has deleted its stored call.
                 (None, Some(has_call)) => {
                     !open.seen_by.iter().any(|(session, call)| has_call(&feed.records, session, call))
                 }

@@ -1,24 +1,24 @@
-//! Writes the reports of this node's sessions to the journals. A session never waits for it.
+//! Writes the reports of this node's links to the journals. A link never waits for it.
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::convert::Infallible;
 use std::sync::Arc;
 
 use lyncpin_cluster::backoff::Backoff;
 use lyncpin_proto::id::Moment;
-use lyncpin_proto::machine::call_journal::{Journal, OpenCall, Report};
+use lyncpin_proto::machine::call_journal::{Journal, OpenCall};
 use lyncpin_proto::machine::directory::Appearance;
-use lyncpin_proto::machine::transaction::fingerprint;
+use lyncpin_proto::machine::monitored_call::{Check, Draft, Ledger, LegReport, journal_of_call};
 use parking_lot::Mutex;
 use tokio::sync::Notify;
 use tokio::time::sleep;
 use tracing::warn;
 
-use super::{CALL_BACKS, CallFeed, JOURNALS, QueuedEvent};
+use super::{CallFeed, JOURNALS, QueuedEvent, call_back_key};
 use crate::store::site::{Edit, EditError};
 use crate::store::{Change, CommitRefused};
 
-/// Updates that wait. A session's report follows its commit, so only those of links arrive while the store is down.
+/// The most updates that wait while the store is down.
 const QUEUED_MAX: usize = 65_536;
 /// Updates in one commit.
 pub(super) const AT_ONCE: usize = 64;
@@ -27,13 +27,25 @@ const RETRY: Backoff = Backoff { first_ms: 20, ceiling_ms: 500 };
 /// A reason to change a journal. Repeating it is harmless.
 #[derive(Clone)]
 pub(super) enum Update {
-    Report(Report),
-    /// A link reports this call.
+    /// A monitor reports this leg. Like a check, it may change the journals of all phones in its call.
+    Leg(LegReport),
+    Check(Check),
+    /// A driver reports this entry of a whole call.
     Merge(OpenCall),
-    /// No session has had this call since then.
+    /// No link has had this call since then.
     Abandoned(OpenCall, Moment),
     /// Calls have become too old, or the site keeps less than it did.
     Tidy,
+}
+
+/// Why a commit was not attempted.
+#[derive(Debug, thiserror::Error)]
+enum Rejection {
+    /// The caller decides again.
+    #[error("another node has changed the journal")]
+    Overtaken,
+    #[error(transparent)]
+    Unwritable(#[from] CommitRefused),
 }
 
 /// With the key of the journal.
@@ -51,20 +63,30 @@ pub struct Queue {
 
 impl CallFeed {
     /// False: the queue is full.
-    pub(crate) fn report(&self, phone: &Appearance, report: Report) -> bool {
-        self.push(phone.phone_hash(), Update::Report(report))
+    pub(crate) fn report(&self, report: LegReport) -> bool {
+        self.push(report.phone, Update::Leg(report))
+    }
+
+    /// Checks wait behind this node's reports, so that no call is decided without them. One round is queued at a time.
+    pub(super) fn queue_checks(&self, checks: Vec<Check>) {
+        if checks.is_empty() || self.queue.updates.lock().iter().any(|(_, update)| matches!(update, Update::Check(_))) {
+            return;
+        }
+        for check in checks {
+            self.push(journal_of_call(&check.key), Update::Check(check));
+        }
     }
 
     /// Enters a call that a link reports. `phone`: `None` for a whole call, which has a journal of its own.
     pub(crate) fn merge(&self, phone: Option<&Appearance>, call: OpenCall) -> bool {
-        let journal = phone.map_or_else(|| fingerprint(call.call.key.as_bytes()), Appearance::phone_hash);
+        let journal = phone.map_or_else(|| journal_of_call(&call.call.key), Appearance::phone_hash);
         self.push(journal, Update::Merge(call))
     }
 
     /// The line with which version 0.5 has settled the missed call with this key. Empty: the site's lists are masked.
     #[doc(hidden)]
     pub fn settled_by(&self, key: &str) -> Option<String> {
-        let mut journal = self.records.load::<Journal>(&journal_key(fingerprint(key.as_bytes()))).ok()??.value;
+        let mut journal = self.records.load::<Journal>(&journal_key(journal_of_call(key))).ok()??.value;
         Some(journal.recent.pop()?.answered_by)
     }
 
@@ -82,7 +104,12 @@ impl CallFeed {
     /// place. So a node that begins to serve alone stores the calls of the time without a quorum.
     #[doc(hidden)]
     pub fn continue_queue(&self, previous: &mut Arc<Queue>) {
-        let unwritten = std::mem::take(&mut *previous.updates.lock());
+        let mut unwritten = std::mem::take(&mut *previous.updates.lock());
+        for (_, update) in &mut unwritten {
+            if let Update::Leg(report) = update {
+                report.is_inherited = true;
+            }
+        }
         self.queue.updates.lock().extend(unwritten);
         *previous = self.queue.clone();
     }
@@ -117,39 +144,79 @@ impl CallFeed {
     }
 
     /// Retries while there is no quorum.
-    async fn commit(&self, updates: &[KeyedUpdate]) -> Result<(), EditError<CommitRefused>> {
-        let keys = Vec::from_iter(updates.iter().map(|(key, _)| key.clone()).collect::<BTreeSet<_>>());
+    async fn commit(&self, updates: &[KeyedUpdate]) -> Result<(), EditError<Rejection>> {
         let mut failures = 0_u32;
         loop {
+            let drafts = self.draft(updates);
+            let is_unrecorded = |(_, update): &KeyedUpdate| matches!(update, Update::Leg(leg) if leg.users.is_empty());
+            if updates.iter().all(is_unrecorded) && drafts.values().all(|draft| draft.stored.is_none()) {
+                return Ok(());
+            }
+            let mut keys = BTreeSet::from_iter(drafts.keys().cloned());
+            for (key, update) in updates {
+                if !matches!(update, Update::Leg(_)) {
+                    keys.insert(key.clone());
+                }
+            }
+            let keys = Vec::from_iter(keys);
             let decide = |key: &str, stored: Option<&Journal>, outbox: &mut Vec<Change>| {
                 let own = updates.iter().filter(|(of, _)| **of == *key);
-                self.decide(key, stored, own.map(|(_, update)| update), outbox)
+                self.decide(key, stored, drafts.get(key), own.map(|(_, update)| update), outbox)
             };
             match self.records.edit_with(&keys, decide).await {
+                Ok(()) => {
+                    for draft in drafts.values() {
+                        self.revise_call_back(&draft.verdicts).await;
+                    }
+                    return Ok(());
+                }
+                Err(EditError::Rejected(Rejection::Overtaken)) => continue,
                 Err(EditError::Store(CommitRefused::Failed(_))) => failures = failures.saturating_add(1),
-                done => return done,
+                Err(error) => return Err(error),
             }
             sleep(RETRY.delay(failures)).await;
         }
+    }
+
+    /// Applies the legs and checks to this node's copy of the journals. That shows which journals the commit needs.
+    fn draft(&self, updates: &[KeyedUpdate]) -> BTreeMap<Arc<str>, Draft> {
+        let load = |hash: u64| Some(self.records.load::<Journal>(&journal_key(hash)).ok()??.value);
+        let mut ledger = Ledger::new(&load);
+        for (_, update) in updates {
+            match update {
+                Update::Leg(report) => ledger.report(report),
+                Update::Check(check) => ledger.check(check),
+                _ => {}
+            }
+        }
+        ledger.into_drafts().into_iter().map(|(hash, draft)| (journal_key(hash), draft)).collect()
     }
 
     fn decide<'a>(
         &self,
         key: &str,
         stored: Option<&Journal>,
+        draft: Option<&Draft>,
         updates: impl Iterator<Item = &'a Update>,
         outbox: &mut Vec<Change>,
-    ) -> Result<Edit<Journal>, CommitRefused> {
-        let mut journal = stored.cloned().unwrap_or_default();
-        let mut events = Vec::new();
-        let mut may_remove = false;
+    ) -> Result<Edit<Journal>, Rejection> {
+        let (mut journal, mut events) = match draft {
+            Some(draft) if draft.stored.as_ref() != stored => return Err(Rejection::Overtaken),
+            Some(draft) => (draft.journal.clone(), draft.events.clone()),
+            None => (stored.cloned().unwrap_or_default(), Vec::new()),
+        };
         let now = self.clock.now();
         for update in updates {
             match update {
-                Update::Report(report) => events.extend(journal.apply(report)),
+                Update::Leg(_) | Update::Check(_) => {}
                 Update::Merge(call) => events.extend(journal.merge(call, now)),
                 Update::Abandoned(open, since) => events.extend(journal.end_abandoned(open, *since)),
-                Update::Tidy => may_remove = true,
+                // Version 0.6 deletes a stored call without removing its key here.
+                Update::Tidy => {
+                    journal
+                        .call_keys
+                        .retain(|key| self.records.store().read(&journal_key(journal_of_call(key))).is_some());
+                }
             }
         }
         journal.name_people(stored, |address| self.person_at.get()?(address));
@@ -158,8 +225,12 @@ impl CallFeed {
             outbox.extend(self.archive(key, &mut journal)?);
         }
         journal.tidy(&|call| self.privacy.keep(call, now));
-        for call_back in events.iter_mut().filter_map(|event| event.call.whole.as_mut()?.call_back.take()) {
-            outbox.extend(self.records.creation(&format!("{CALL_BACKS}{}", call_back.call.key), &*call_back)?);
+        let mut call_back = draft.and_then(|draft| self.call_back_for(draft.verdicts.first()?));
+        for whole in events.iter_mut().filter_map(|event| event.call.whole.as_mut()) {
+            call_back = whole.call_back.take().map(|call_back| *call_back).or(call_back);
+        }
+        if let Some(call_back) = call_back {
+            outbox.extend(self.records.creation(&call_back_key(&call_back.call), &call_back)?);
         }
         if self.has_outbox {
             for event in events {
@@ -167,7 +238,6 @@ impl CallFeed {
                 outbox.extend(self.records.creation(&queued.key(), &queued)?);
             }
         }
-        let is_empty = journal.open.is_empty() && journal.recent.is_empty() && journal.finished.is_empty();
-        Ok(if may_remove && is_empty { Edit::Remove } else { Edit::Put(journal) })
+        Ok(if journal.is_empty() { Edit::Remove } else { Edit::Put(journal) })
     }
 }

@@ -24,6 +24,7 @@ pub mod handover;
 pub mod input;
 pub mod link;
 pub mod media;
+pub mod monitored_call;
 pub mod nearest;
 pub mod number;
 pub mod out_of_dialog;

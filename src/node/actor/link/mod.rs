@@ -13,6 +13,7 @@ pub mod features;
 mod handlers;
 mod in_pair;
 mod inbox;
+mod legs;
 mod long_calls;
 mod outputs;
 mod pace;
@@ -47,6 +48,7 @@ use tokio::sync::watch;
 
 use self::connection::Connection;
 use self::faults::Faults;
+use self::legs::Legs;
 use self::long_calls::LongCalls;
 use self::outputs::OnPhones;
 use self::pace::Pace;
@@ -108,6 +110,8 @@ pub struct LinkActor {
     on_faults: Box<dyn Fn(Vec<CentreFault>) + Send>,
     on_phones: OnPhones,
     on_calls: Box<dyn Fn(CallNews) + Send>,
+    /// `None`: the site records no calls, or the driver reports whole ones.
+    legs: Option<Legs>,
     party_origins: PartyOrigins,
     on_sent: OnSent,
     on_status_ids: Box<dyn Fn(Vec<String>) + Send>,
@@ -157,6 +161,7 @@ impl LinkActor {
             faults: Faults::default(),
             on_faults: Box::new(drop),
             on_calls: Box::new(drop),
+            legs: None,
             party_origins: PartyOrigins::new(|_| false),
             on_phones: Arc::new(|_, _| {}),
             on_sent: Box::new(|_, _| {}),
@@ -278,6 +283,9 @@ impl LinkActor {
         let is_stray = !self.phones.report(&event, now);
         self.stray_events += u64::from(is_stray);
         self.execute_notices();
+        if let Some(legs) = &mut self.legs {
+            legs.event(event, &self.phones, now);
+        }
     }
 
     fn come_up(&mut self, generation: u64, resumed: bool) {

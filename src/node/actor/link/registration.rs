@@ -40,8 +40,12 @@ impl LinkActor {
             let (centre_state, name) = (node.centre.clone(), entry.name.clone());
             Box::new(move |faults| centre_state.set_faults(&name, faults))
         };
-        if node.call_feed.follows(&entry.system) {
-            self.driver.follow_all_calls();
+        if node.call_feed.is_recording() {
+            if self.config.has_whole_calls() {
+                self.driver.follow_all_calls();
+            } else {
+                self.legs = Some(super::Legs::new(node.clone(), entry.clone(), &self.config));
+            }
         }
         self.on_calls = Box::new({
             let node = node.clone();

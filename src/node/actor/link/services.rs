@@ -62,6 +62,9 @@ impl LinkActor {
             Service::MakeCall { .. } => Subject::Call,
             _ => Subject::Other,
         };
+        if let Some(legs) = &mut self.legs {
+            legs.asked(ticket, &service, session.as_ref(), &self.phones);
+        }
         let kind = ServiceKind::of(&service);
         let paced = priority.map(|priority| self.pace.sent(ticket, priority, service.name(), self.clock.now()));
         self.asks.insert(ticket, Pending { service: Some(service), session, ask, receipt, paced, subject });
@@ -154,10 +157,13 @@ impl LinkActor {
             self.judge(session, pending.subject, &result, now);
         }
         self.execute_notices();
+        if let Ok(outcome) = &mut result {
+            self.party_origins.mark_snapshot(outcome, &*self.driver);
+        }
+        if let Some(legs) = &mut self.legs {
+            legs.answered(ticket, result.as_ref().ok(), &self.phones, now);
+        }
         if let (Some(session), Some(ask)) = (pending.session, pending.ask) {
-            if let Ok(outcome) = &mut result {
-                self.party_origins.mark_snapshot(outcome, &*self.driver);
-            }
             self.deliver(&session, FromLink::Settled { ask, result });
         }
     }

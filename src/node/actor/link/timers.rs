@@ -16,6 +16,9 @@ impl LinkActor {
     pub(super) fn after_step(&mut self, ctx: &mut Context<Self>) {
         let send_at = self.send_queued(ctx);
         self.execute_notices();
+        if let Some(legs) = &mut self.legs {
+            legs.release_unmonitored(&self.phones, self.clock.now());
+        }
         self.publish_contact(ctx);
         self.unmonitored_phones.store(self.unmonitored(), Ordering::Relaxed);
         let state = self.machine.state();

@@ -3,13 +3,13 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use lyncpin_proto::machine::call_back::{CallBack, Owner};
+use lyncpin_proto::machine::call_back::CallBack;
 use lyncpin_proto::machine::call_journal::result::CallResult;
 use lyncpin_proto::machine::call_journal::{OpenCall, PartyChange, PhoneCall, Source, Whole};
+use lyncpin_proto::machine::device::is_same_device;
 use lyncpin_proto::machine::dial_plan::Origin;
 use lyncpin_proto::machine::directory::Appearance;
 use lyncpin_proto::machine::number::Numbers;
-use lyncpin_proto::machine::person_id::Address;
 use lyncpin_proto::machine::personal_phone::own_phones;
 use lyncpin_proto::machine::transaction::fingerprint;
 use lyncpin_proto::machine::whole_call::{CallChange, CallNews, End, Part, Party, WholeCall};
@@ -17,7 +17,8 @@ use tracing::warn;
 
 use crate::actor::node::Node;
 use crate::actor::node::links::LinkEntry;
-use crate::actor::personal_phone::{choice, credited_users, key};
+use crate::actor::personal_phone::{choice, credited_users};
+use crate::calls::LostCall;
 
 pub(super) fn deliver(node: &Node, link: &LinkEntry, news: CallNews) {
     let feed = &node.call_feed;
@@ -25,19 +26,35 @@ pub(super) fn deliver(node: &Node, link: &LinkEntry, news: CallNews) {
         CallNews::Listed => feed.link_has_listed(&link.name, &link.system),
         CallNews::FrontDesk(desk) => link.front_desk.store(Arc::new(desk)),
         CallNews::Changed(change) => {
-            if feed.is_written_by_links(&link.system) {
-                let rules = node.rules.load();
-                let (numbers, call) = (rules.numbers(&link.name), &change.call);
-                let called = if numbers.is_inside(&call.origin) {
-                    numbers.shown_from(&call.called, Origin::Dialled)
-                } else {
-                    numbers.shown(&call.called)
-                };
-                Entries { node, numbers, link, call, called }.enter(&change);
-            }
+            let rules = node.rules.load();
+            let (numbers, call) = (rules.numbers(&link.name), &change.call);
+            let called = if numbers.is_inside(&call.origin) {
+                numbers.shown_from(&call.called, Origin::Dialled)
+            } else {
+                numbers.shown(&call.called)
+            };
+            Entries { node, numbers, link, call, called }.enter(&change);
             feed.link_has_call(&link.name, &change.call.id, change.call.end.is_none().then_some(change.legs));
         }
     }
+}
+
+/// A phone and the users who get its calls. `None`: it is an outside line, or its calls are not recorded.
+pub(super) fn owners(
+    node: &Node,
+    numbers: Numbers<'_>,
+    device: &str,
+    is_watched: bool,
+) -> Option<(Appearance, Vec<String>)> {
+    for entry in numbers.directory.entries_of_device(device, numbers.system) {
+        for phone in own_phones(numbers.directory, entry.sip, choice(&node.records, entry.sip).as_ref()) {
+            if phone.system.as_deref() == numbers.system && is_same_device(&phone.device_in_partition(), device) {
+                let users = credited_users(node, &phone, is_watched);
+                return (!users.is_empty()).then_some((phone, users));
+            }
+        }
+    }
+    None
 }
 
 /// Makes the entries of one whole call.
@@ -74,7 +91,7 @@ impl Entries<'_> {
         }
     }
 
-    /// `None`: the call has not ended without an answer, or is the missed call of just one phone.
+    /// `None`: the call has not ended without an answer.
     fn call_back<'p>(&self, parts: impl Iterator<Item = &'p Part>) -> Option<CallBack> {
         let call = self.call;
         let end = call.end.as_ref().filter(|_| call.joined.is_empty() && self.node.call_feed.has_page)?;
@@ -89,31 +106,16 @@ impl Entries<'_> {
         let rung = missed.iter().filter(|part| part.other.number == caller.number).map(|part| &part.device);
         let tried = call.unanswered_at.iter().filter(|device| is_customer_lost && self.is_phone(device));
         let phones: BTreeSet<&String> = rung.chain(tried).collect();
-        if (missed.len(), phones.len(), call.is_abandoned) == (1, 1, false) {
-            return None;
-        }
-        let owed_by = self.team(&phones);
         let end = End { at: end.at, result: CallResult::Missed, failure: None };
         let entry = self.entry(caller, Origin::Caller, 0, Some(&end));
-        let call = PhoneCall { id: entry.key.clone(), started_ms: call.started_at.0, ..entry };
-        (!owed_by.is_empty()).then_some(CallBack { call, owed_by, ..CallBack::default() })
-    }
-
-    /// Who owes the call-back for a call that these phones have not answered.
-    fn team(&self, phones: &BTreeSet<&String>) -> Vec<Owner> {
-        let Self { node, call, link, .. } = self;
-        let users = phones.iter().filter_map(|device| self.owners(device)).flat_map(|(_, users)| users);
-        let of_page = users.filter(|user| node.records.store().read(&key(user)).is_some());
-        let people = of_page.filter_map(|user| node.call_feed.person_at.get()?(&Address::of(&user)));
-        let mut team: Vec<Owner> = people.map(Owner::Person).collect();
-        if call.is_abandoned && link.front_desk.load().queues.iter().any(|queue| queue.name == call.group) {
-            team.push(Owner::Queue { system: link.system.clone(), name: call.group.clone() });
-        }
-        let is_personal = !phones.is_empty() && call.group.is_empty();
-        if team.is_empty() && !is_personal && node.call_feed.watches_all {
-            team.push(Owner::FrontDesk);
-        }
-        team
+        let has_queue = self.link.front_desk.load().queues.iter().any(|queue| queue.name == call.group);
+        self.node.call_feed.call_back(LostCall {
+            call: PhoneCall { started_ms: call.started_at.0, ..entry },
+            users: phones.iter().filter_map(|device| self.owners(device)).flat_map(|(_, users)| users).collect(),
+            system: self.link.system.clone(),
+            is_in_queue: call.is_abandoned && has_queue,
+            is_external: !self.numbers.is_inside(&caller.number),
+        })
     }
 
     fn merge(&self, phone: Option<&Appearance>, call: PhoneCall) {
@@ -158,16 +160,8 @@ impl Entries<'_> {
         devices.filter(|device| !call.devices.contains(*device)).map(part).collect()
     }
 
-    /// A phone and the users who get its calls. `None`: it is an outside line, or its calls are not recorded.
     fn owners(&self, device: &str) -> Option<(Appearance, Vec<String>)> {
-        let Self { node, numbers, .. } = self;
-        let phone =
-            numbers.directory.entries_of_device(device, numbers.system).map(Appearance::from).find(|phone| {
-                let own = own_phones(numbers.directory, &phone.sip, choice(&node.records, &phone.sip).as_ref());
-                own.iter().any(|own| own.phone_hash() == phone.phone_hash())
-            })?;
-        let users = credited_users(node, &phone, node.call_feed.watches_all);
-        (!users.is_empty()).then_some((phone, users))
+        owners(self.node, self.numbers, device, self.node.call_feed.watches_all)
     }
 
     fn of_part(&self, part: &Part) -> PhoneCall {

@@ -1,53 +1,41 @@
-//! Follows the calls of a session. Each change goes to the phone's journal, and each ended call to the history.
+//! Writes each ended call of a session to the administrator's history.
 
 use lyncpin_proto::config::CallRecords;
 use lyncpin_proto::id::Moment;
 use lyncpin_proto::machine::call::Calls;
-use lyncpin_proto::machine::call_journal::sighting::{Sighting, Sightings};
-use lyncpin_proto::machine::call_journal::{Report, ReportedCall};
 use lyncpin_proto::machine::device::address_or_empty;
 use lyncpin_proto::machine::session::Session;
-use tracing::warn;
 
+use super::sighting::{Sighting, Sightings};
 use crate::actor::history_entries::{length, of_session};
 use crate::actor::node::Node;
-use crate::actor::personal_phone::credited_users;
 use crate::calls::anonymous;
 use crate::history::{Entry, Kind};
 
+/// The running calls of one session.
 #[derive(Debug, Default)]
 pub struct CallLog {
     seen: Sightings,
-    /// Counts the comparisons. Several may belong to one version of the record.
-    steps: u64,
 }
 
 impl CallLog {
-    /// Compares with the calls in this version of the session's record. Cheap while there are none.
-    pub fn follow(&mut self, node: &Node, session: &Session, version: u64) {
-        if self.seen.0.is_empty() && session.calls.is_empty() {
-            return;
-        }
-        self.steps += 1;
-        // A client that stops its monitor has not ended its calls.
-        let feeds_journal = session.feeds_journal()
-            && !session.monitors.is_empty()
-            && !node.call_feed.is_written_by_links(&session.appearance.system);
-        let before = feeds_journal.then(|| self.seen.clone());
-        let ended = self.record(node, session, &session.calls);
-        let has_changed = before.is_some_and(|before| before != self.seen);
-        if has_changed && !node.call_feed.report(&session.appearance, self.report(node, session, version, &ended)) {
-            warn!(session = %session.id, "a call may be missing in its phone's journal: the store is too slow");
+    /// Compares with the session's calls. Cheap while there are none.
+    pub fn follow(&mut self, node: &Node, session: &Session) {
+        if !self.seen.0.is_empty() || !session.calls.is_empty() {
+            self.record(node, session, &session.calls);
         }
     }
 
-    /// The session ends, and with it what is known of its calls. In the journal, another session may continue them.
+    /// The session ends, and with it what is known of its calls.
     pub fn end(&mut self, node: &Node, session: &Session) {
         self.record(node, session, &Calls::default());
     }
 
-    /// Returns the calls that have ended.
-    fn record(&mut self, node: &Node, session: &Session, calls: &Calls) -> Vec<Sighting> {
+    fn record(&mut self, node: &Node, session: &Session, calls: &Calls) {
+        let records = node.history.calls();
+        if records == CallRecords::Off || session.is_watch() {
+            return;
+        }
         let local_devices = [session.line.as_str(), session.appearance.device.as_str()];
         let now = node.clock.now();
         let ended = self.seen.update(calls, &session.calls_began, local_devices, now);
@@ -56,33 +44,8 @@ impl CallLog {
                 name.clone_into(&mut seen.name);
             }
         }
-        let records = node.history.calls();
-        if records != CallRecords::Off && !session.is_watch() {
-            ended
-                .iter()
-                .for_each(|call| node.history.record(of_session(session, entry(call, records, &*node.name_of, now))));
-        }
-        ended
-    }
-
-    fn report(&self, node: &Node, session: &Session, version: u64, ended: &[Sighting]) -> Report {
-        let call = |seen: &Sighting| ReportedCall {
-            seen: seen.clone(),
-            pbx_id: session.pbx_call_ids.get(&seen.id).unwrap_or(&seen.id).clone(),
-            name: name(seen, &*node.name_of),
-        };
-        let phone = &session.appearance;
-        Report {
-            session: session.id.clone(),
-            version: (version, self.steps),
-            at: node.clock.now(),
-            users: if session.is_watch() { credited_users(node, phone, true) } else { vec![phone.sip.clone()] },
-            line: phone.line.clone(),
-            calls: self.seen.0.iter().map(call).collect(),
-            endings: ended
-                .iter()
-                .filter_map(|call| Some((call.id.clone(), session.ending_of(&call.id)?.clone())))
-                .collect(),
+        for call in &ended {
+            node.history.record(of_session(session, entry(call, records, &*node.name_of, now)));
         }
     }
 }

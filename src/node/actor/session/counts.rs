@@ -21,7 +21,7 @@ impl SessionActor {
         let mut begun = 0;
         batch.for_each_state(&mut self.session, |session| {
             let ids = session.calls.0.keys().map(|id| session.pbx_call_ids.get(id).unwrap_or(id).as_str());
-            self.call_log.follow(&self.node, session, self.version);
+            self.call_log.follow(&self.node, session);
             begun += self.node.calls.replace(&mut self.calls, ids);
         });
         begun

@@ -8,6 +8,7 @@ mod counts;
 mod front_end;
 mod handlers;
 mod mail;
+mod sighting;
 mod start;
 pub mod supervisor;
 

@@ -1,4 +1,4 @@
-//! Enters the calls that links report. Both nodes report each call, in any order and at their own times. So a report can
+//! Enters the whole calls of a driver. Both nodes report each call, in any order and at their own times. So a report can
 //! only add facts, and the first end is final, unless another link must know more about it.
 
 use super::result::CallResult;
@@ -107,7 +107,7 @@ impl Journal {
             .or_else(|| find(&|open| open.has_leg_of(reported)))
             .or_else(|| find(&|open| open.rings_for(reported)));
         let before = known.map(|at| self.open[at].call.clone());
-        let Some(at) = known.or_else(|| self.begin_reported(reported)) else { return Vec::new() };
+        let Some(at) = known.or_else(|| self.begin_reported(reported, now)) else { return Vec::new() };
         let open = &mut self.open[at];
         open.pbx_id.clone_from(&reported.pbx_id);
         // A link that has just come up may report a call before the link that has seen its beginning.
@@ -128,9 +128,9 @@ impl Journal {
     }
 
     /// Returns the place of the new call.
-    fn begin_reported(&mut self, reported: &OpenCall) -> Option<usize> {
+    fn begin_reported(&mut self, reported: &OpenCall, now: Moment) -> Option<usize> {
         let has_ended = self.finished.iter().any(|finished| finished.has_leg_of(reported))
-            || self.just_ended.iter().any(|ended| ended.pbx_id == reported.pbx_id);
+            || self.has_session_ended(&reported.pbx_id, now);
         if has_ended || self.open.len() >= CALLS_MAX {
             return None;
         }

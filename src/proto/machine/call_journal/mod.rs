@@ -1,18 +1,13 @@
 //! The journal of one phone: its open and its recent calls.
 //!
-//! Sessions report their whole view, not events, and the journal derives the events. So a session that has moved to
-//! another node repeats its view, and no call is entered twice. Two sessions report together while one replaces the other.
+//! Only links write it, and it derives the events from the changes of its entries. An entry comes from a driver that sees
+//! whole calls ([`merge`]), or from the stored call in which the reports of monitors meet ([`super::monitored_call`]).
 //!
-//! ```text
-//!  in a report ──▶ ringing ──▶ answered ──┬── missing in the report of a session that had it ──▶ ended
-//!                     └───────────────────┴── in no session's record for some time ───────────▶ ended
-//! ```
-//!
-//! If a driver follows whole calls, its links write the journals instead of the sessions: see [`merge`].
+//! During an upgrade, the sessions of a node of version 0.6 write the same journals. They find an entry by its `pbx_id`,
+//! and do not begin one that is in `just_ended`.
 
 mod merge;
 pub mod result;
-pub mod sighting;
 #[cfg(test)]
 mod tests;
 
@@ -20,14 +15,11 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
-use self::result::{CallFailure, CallResult, is_answered_elsewhere};
-use self::sighting::Sighting;
+use self::result::{CallFailure, CallResult};
 use super::call::{CALLS_MAX, replaced_id};
 use super::call_back::CallBack;
-use super::device::{address_or_empty, is_same_number};
-use super::dial_plan::is_uncertain;
+use super::monitored_call::MonitoredCall;
 use super::person_id::{Address, PersonId};
-use super::transaction::fingerprint;
 use crate::id::{Moment, SessionId};
 
 /// Ended calls in the journal of a phone, which is written for each event.
@@ -36,9 +28,11 @@ pub const RECENT_MAX: usize = 50;
 pub const WEEK_MS: u64 = 7 * 24 * 3_600_000;
 /// Calls of one phone in those records.
 pub const WEEK_CALLS_MAX: usize = 1_000;
-/// Sessions whose last report is remembered.
-const REPORTERS_MAX: usize = 3;
-/// For this time, an ended call in another session's report is taken as outdated. Later it is a new call: a queue
+/// Open entries of one phone. An entry also stays open while its call rings at other phones.
+const OPEN_MAX: usize = 4 * CALLS_MAX;
+/// Stands for all links in [`JustEnded::by`].
+const LINK: &str = "link";
+/// For this time, an ended call in another writer's report is taken as outdated. Later it is a new call: a queue
 /// offers one call several times, and phone systems reuse their ids.
 const OUTDATED_MS: u64 = 10_000;
 
@@ -71,7 +65,7 @@ pub struct PhoneCall {
     pub answered_ms: Option<u64>,
     pub ended_ms: Option<u64>,
     pub has_failed: bool,
-    /// The key of the whole call, which is the same at all its phones. Empty: the phone system has no whole calls.
+    /// The key of the whole call, which is the same at all its phones. Empty: an older version has written it.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub key: String,
     /// The phone system's id of the whole call, or else of this call.
@@ -172,7 +166,7 @@ impl PhoneCall {
         stages.into_iter().filter(|(_, is_due)| *is_due).map(|(stage, _)| CallEvent::of(stage, self)).collect()
     }
 
-    /// No session or link has seen the end.
+    /// No link has seen the end.
     fn estimate_end(&mut self) {
         self.is_estimated = true;
         if self.answered_ms.is_none() && !self.has_failed {
@@ -240,44 +234,14 @@ impl CallEvent {
     }
 }
 
-/// All calls of one session, as its record has them.
-#[derive(Clone, Debug)]
-pub struct Report {
-    pub session: SessionId,
-    /// The version of the session's record, which orders the reports of two nodes, and a number that orders those of one.
-    pub version: (u64, u64),
-    pub at: Moment,
-    pub users: Vec<String>,
-    pub line: String,
-    pub calls: Vec<ReportedCall>,
-    /// For the calls that have just ended, by their ids in the session.
-    pub endings: Vec<(String, Ending)>,
-}
-
-/// A session's information about the end of a call.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Ending {
-    /// The cause of its Failed event, or else of its last one (ECMA-269, EventCause).
-    Cause(String),
-    /// It was missing in a snapshot.
-    Unseen,
-}
-
-#[derive(Clone, Debug)]
-pub struct ReportedCall {
-    pub seen: Sighting,
-    pub pbx_id: String,
-    /// The name of the other party.
-    pub name: String,
-}
-
+/// An entry with what its writers need to find it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct OpenCall {
     pub call: PhoneCall,
     pub pbx_id: String,
-    /// The last sessions that have reported it, each with its id for the call.
+    /// For version 0.6: the sessions that have the call, each with its id for it.
     pub seen_by: Vec<(SessionId, String)>,
-    /// `Some`: links report it.
+    /// `Some`: a driver that sees whole calls reports it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub source: Option<Source>,
     /// When it was moved to [`Journal::finished`].
@@ -292,7 +256,7 @@ pub struct Source {
     pub is_partial: bool,
 }
 
-/// A call that another session may still report.
+/// A call that a node of another version may still report.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 struct JustEnded {
     pbx_id: String,
@@ -319,44 +283,51 @@ pub struct Journal {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub finished: Vec<OpenCall>,
     just_ended: Vec<JustEnded>,
-    /// The version of each session's last report.
-    reporters: Vec<(SessionId, (u64, u64))>,
+    /// In the journal of a whole call: its state, if monitors report it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub monitored: Option<Box<MonitoredCall>>,
+    /// In the journal of a phone system's id: the keys of the calls that have had it, oldest first.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub call_keys: Vec<String>,
 }
 
 impl Journal {
-    /// A repeated or overtaken report changes nothing.
-    pub fn apply(&mut self, report: &Report) -> Vec<CallEvent> {
-        let mut events = Vec::new();
-        if self.reporters.iter().any(|(session, version)| *session == report.session && *version >= report.version) {
-            return events;
-        }
-        remember(&mut self.reporters, &report.session, report.version);
-        self.just_ended.retain(|ended| report.at.ms_from(ended.at) < OUTDATED_MS);
-        let present: Vec<String> =
-            report.calls.iter().filter_map(|call| self.enter(report, call, &mut events)).collect();
-        let is_gone = |open: &mut OpenCall| {
-            !present.contains(&open.call.id) && open.seen_by.iter().any(|(session, _)| *session == report.session)
-        };
-        for OpenCall { mut call, pbx_id, seen_by, .. } in self.open.extract_if(.., is_gone).collect::<Vec<_>>() {
-            let ending = report.endings.iter().find(|(id, _)| seen_by.contains(&(report.session.clone(), id.clone())));
-            match ending {
-                Some((_, Ending::Unseen)) => call.estimate_end(),
-                Some((_, Ending::Cause(cause))) if call.has_failed => {
-                    call.failure = Some(CallFailure::from_cause(cause))
-                }
-                Some((_, Ending::Cause(cause))) if !call.is_outgoing && is_answered_elsewhere(cause) => {
-                    call.result = Some(CallResult::AnsweredElsewhere);
-                }
-                _ => {}
-            }
-            self.just_ended.push(JustEnded { pbx_id, by: report.session.clone(), at: report.at });
-            events.push(self.end(call, report.at));
-        }
-        keep_last(&mut self.just_ended, CALLS_MAX);
-        events
+    /// An empty journal can be deleted.
+    pub fn is_empty(&self) -> bool {
+        let has_entries = !self.open.is_empty() || !self.recent.is_empty() || !self.finished.is_empty();
+        !has_entries && self.monitored.is_none() && self.call_keys.is_empty()
     }
 
-    /// Ends a call that no session follows, unless one has reported it since.
+    /// Stores the present state of an entry. One that is neither new nor open has been ended by version 0.6.
+    pub(super) fn put(&mut self, mut open: OpenCall, is_new: bool, now: Moment) -> Vec<CallEvent> {
+        let known = self.open.iter().position(|known| known.call.id == open.call.id);
+        let before = known.map(|at| self.open.remove(at).call);
+        match &before {
+            Some(before) => {
+                open.call.people.clone_from(&before.people);
+                open.call.answered_ms = before.answered_ms.or(open.call.answered_ms);
+            }
+            None if is_new && self.open.len() < OPEN_MAX => {}
+            None => return Vec::new(),
+        }
+        let Some(ended_ms) = open.call.ended_ms else {
+            let events = open.call.events_since(before.as_ref());
+            self.open.push(open);
+            return events;
+        };
+        self.just_ended.retain(|ended| now.ms_from(ended.at) < OUTDATED_MS);
+        self.just_ended.push(JustEnded { pbx_id: open.pbx_id.clone(), by: SessionId::new(LINK), at: now });
+        keep_last(&mut self.just_ended, CALLS_MAX);
+        self.finish(open, Moment(ended_ms), now).call.events_since(before.as_ref())
+    }
+
+    /// Whether a session of version 0.6 has just ended the call with this id.
+    pub(super) fn has_session_ended(&self, pbx_id: &str, now: Moment) -> bool {
+        let mut by_sessions = self.just_ended.iter().filter(|ended| ended.by.as_str() != LINK);
+        by_sessions.any(|ended| ended.pbx_id == pbx_id && now.ms_from(ended.at) < OUTDATED_MS)
+    }
+
+    /// Ends a call that no link follows, unless one has reported it since.
     pub fn end_abandoned(&mut self, abandoned: &OpenCall, at: Moment) -> Option<CallEvent> {
         let mut open = self.open.remove(self.open.iter().position(|open| open == abandoned)?);
         open.call.estimate_end();
@@ -389,73 +360,16 @@ impl Journal {
         self.users = self.recent.iter().flat_map(|call| &call.users).cloned().collect();
     }
 
-    /// Returns the id of the call, if it is open.
-    fn enter(&mut self, report: &Report, reported: &ReportedCall, events: &mut Vec<CallEvent>) -> Option<String> {
-        let ReportedCall { seen, pbx_id, name } = reported;
-        let witness = (report.session.clone(), seen.id.clone());
-        let known = self.open.iter().position(|open| open.pbx_id == *pbx_id || open.seen_by.contains(&witness));
-        let at = known.or_else(|| self.begin(report, reported))?;
-        let open = &mut self.open[at];
-        open.pbx_id.clone_from(pbx_id);
-        remember(&mut open.seen_by, &report.session, witness.1);
-        let call = &mut open.call;
-        let before = known.map(|_| call.clone());
-        let number = address_or_empty(&seen.with);
-        // Only the session that has dialled may be certain of the number.
-        let is_same_party = call.number == number
-            || ((is_uncertain(number) || is_uncertain(&call.number)) && is_same_number(number, &call.number));
-        if call.answered_ms.is_some() && !call.number.is_empty() && !seen.with.is_empty() && !is_same_party {
-            call.change = Some(PartyChange { count: call.changes() + 1, at_ms: report.at.0 });
-        }
-        let knows_less = is_same_party && is_uncertain(number) && !is_uncertain(&call.number);
-        if !seen.with.is_empty() && !knows_less && (call.number != number || call.name.is_empty()) {
-            (call.number, call.name) = (number.to_owned(), name.clone());
-        }
-        if let (None, Some(answered)) = (call.answered_ms, seen.answered) {
-            // The clocks of two nodes may differ.
-            (call.answered_ms, call.has_failed) = (Some(answered.0.max(call.started_ms)), false);
-        }
-        call.has_failed |= seen.has_failed && call.answered_ms.is_none();
-        events.extend(call.events_since(before.as_ref()));
-        Some(call.id.clone())
-    }
-
-    /// Returns the place of the new call.
-    fn begin(&mut self, report: &Report, ReportedCall { seen, pbx_id, .. }: &ReportedCall) -> Option<usize> {
-        let is_outdated = self.just_ended.iter().any(|ended| ended.pbx_id == *pbx_id && ended.by != report.session);
-        if is_outdated || seen.is_only_off_hook() || self.open.len() >= CALLS_MAX {
-            return None;
-        }
-        let hash = fingerprint(format!("{}\n{}", seen.id, report.session).as_bytes());
-        let call = PhoneCall {
-            id: format!("{:011x}{hash:016x}", seen.started_at.0),
-            users: report.users.clone(),
-            line: report.line.clone(),
-            is_outgoing: seen.is_outgoing,
-            has_origin: true,
-            started_ms: seen.started_at.0,
-            pbx_id: pbx_id.clone(),
-            ..PhoneCall::default()
-        };
-        self.open.push(OpenCall { call, pbx_id: pbx_id.clone(), ..OpenCall::default() });
-        Some(self.open.len() - 1)
-    }
-
     fn end(&mut self, mut call: PhoneCall, at: Moment) -> CallEvent {
         call.ended_ms = Some(at.0.max(call.answered_ms.unwrap_or(call.started_ms)));
         if call.whole.is_some() {
             return CallEvent { stage: Stage::Completed, call };
         }
+        call.is_decided = !call.key.is_empty() && !call.is_outgoing && call.answered_ms.is_none();
         self.ended += 1;
         self.recent.push(call.clone());
         CallEvent { stage: Stage::Ended, call }
     }
-}
-
-fn remember<T>(by_session: &mut Vec<(SessionId, T)>, session: &SessionId, value: T) {
-    by_session.retain(|(other, _)| other != session);
-    by_session.push((session.clone(), value));
-    keep_last(by_session, REPORTERS_MAX);
 }
 
 fn keep_last<T>(list: &mut Vec<T>, max: usize) {

@@ -8,7 +8,6 @@ use super::{Context, Session};
 use crate::csta::{Event, EventBody, FORWARDING_TYPES, LocalState, Payload};
 use crate::id::Moment;
 use crate::machine::call::{CALLS_MAX, Call};
-use crate::machine::call_journal::Ending;
 use crate::machine::effect::{Effect, EndReason, Note};
 use crate::machine::outbox::{InFlight, Lane, Outgoing, REST_TOTAL_MAX_MS, UNANSWERED_IN_A_ROW_MAX, WAITING_MAX};
 use crate::machine::reconcile::reconcile;
@@ -42,17 +41,7 @@ impl Session {
             EventBody::BackInService { .. } | EventBody::Delivered { .. } => self.is_unregistered = false,
             _ => {}
         }
-        let was_known = event.call().is_some_and(|call| self.calls.contains(call));
         self.calls.apply(&line, &event);
-        if let Some(call) = event.call() {
-            let is_known = self.calls.contains(call);
-            if is_known && !was_known {
-                self.forget_ending(call);
-            }
-            if (was_known && !is_known) || matches!(event, EventBody::Failed { .. }) {
-                self.note_ending(call, Ending::Cause(event.cause().unwrap_or_default().to_owned()));
-            }
-        }
         if event.local().is_none() {
             let state = |call| self.calls.0.get(call).map_or(LocalState::Null, |call| call.local);
             let now = event.call().map(state);

@@ -60,12 +60,6 @@ impl Session {
         if is_phone_page(&self.dialog.user_agent) { "phone_page" } else { self.profile.name() }
     }
 
-    /// Whether its calls are entered in the phone's journal.
-    #[doc(hidden)]
-    pub fn feeds_journal(&self) -> bool {
-        self.is_watch() || is_phone_page(&self.dialog.user_agent)
-    }
-
     pub(super) fn expires_at(&self) -> Moment {
         if self.is_watch() { Moment(u64::MAX) } else { self.dialog.expires_at }
     }

@@ -337,11 +337,25 @@ impl Phones {
     pub fn release(&mut self, device: &str) -> Vec<SessionId> {
         let Some(phone) = self.all.get_mut(device) else { return Vec::new() };
         phone.is_released = true;
-        phone.subscribers.iter().map(|subscriber| subscriber.session.clone()).collect()
+        self.sessions_of(device)
     }
 
     pub fn is_followed(&self, device: &str) -> bool {
         self.all.get(device).is_some_and(|phone| phone.is_followed())
+    }
+
+    pub fn device_of_monitor(&self, xref: &str) -> Option<Arc<str>> {
+        self.by_xref.get(xref).cloned()
+    }
+
+    /// When the phone's last monitor began. `None`: the phone is not in the table.
+    pub fn monitored_since(&self, device: &str) -> Option<Moment> {
+        self.all.get(device).map(|phone| phone.monitored_since)
+    }
+
+    pub fn sessions_of(&self, device: &str) -> Vec<SessionId> {
+        let Some(phone) = self.all.get(device) else { return Vec::new() };
+        phone.subscribers.iter().map(|subscriber| subscriber.session.clone()).collect()
     }
 
     pub fn has_subscription(&self, session: &SessionId) -> bool {
@@ -530,6 +544,7 @@ impl Phones {
             phone.end_monitor(&mut self.notices);
             self.seq += 1;
             phone.started_seq = self.seq;
+            phone.monitored_since = now;
         }
         (phone.trust, phone.trusted_until) = (Trust::Trusted, now.after_ms(TRUST_MS));
         (phone.retry_at, phone.is_served) = (None, None);
@@ -757,7 +772,7 @@ impl Phones {
         devices
     }
 
-    fn devices_of(&self, session: &SessionId) -> Vec<Arc<str>> {
+    pub fn devices_of(&self, session: &SessionId) -> Vec<Arc<str>> {
         self.by_session.get(session).cloned().unwrap_or_default()
     }
 

@@ -43,6 +43,7 @@ pub struct Phone {
     pub device: Arc<str>,
     /// The phone system's id of the monitor.
     pub xref: Option<Arc<str>>,
+    pub monitored_since: Moment,
     pub trust: Trust,
     /// Until then a sign-in shares the monitor without renewing it.
     pub trusted_until: Moment,

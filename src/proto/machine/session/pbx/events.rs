@@ -6,12 +6,8 @@ use super::connections::names_in;
 use super::{EARLY_MAX, Pbx, Sync, View};
 use crate::csta::{ConnectionId, Event, EventBody, LocalState, Service};
 use crate::machine::call::CALLS_MAX;
-use crate::machine::call_journal::Ending;
 use crate::machine::device::is_same_device;
 use crate::machine::effect::Effect;
-
-/// The journal reads them after the next commit.
-const ENDINGS_MAX: usize = 4;
 
 /// An event received while a snapshot was pending.
 #[derive(Clone, Debug, PartialEq)]
@@ -60,28 +56,10 @@ impl Pbx {
 }
 
 impl Session {
-    /// The first ending of a call counts: its failure comes before its clearing.
-    pub(in crate::machine::session) fn note_ending(&mut self, call: &str, ending: Ending) {
-        if self.feeds_journal() && self.ending_of(call).is_none() {
-            self.pbx.endings.truncate(ENDINGS_MAX - 1);
-            self.pbx.endings.push_front((call.to_owned(), ending));
-        }
-    }
-
-    /// Phone systems use their ids again.
-    pub(in crate::machine::session) fn forget_ending(&mut self, call: &str) {
-        self.pbx.endings.retain(|(ended, _)| ended != call);
-    }
-
     /// The name that the phone system has sent for a party of one of the calls.
     #[doc(hidden)]
     pub fn name_of_party(&self, party: &str) -> Option<&str> {
         self.parties.name_of(party)
-    }
-
-    #[doc(hidden)]
-    pub fn ending_of(&self, call: &str) -> Option<&Ending> {
-        self.pbx.endings.iter().find(|(ended, _)| ended == call).map(|(_, ending)| ending)
     }
 
     pub(in crate::machine::session) fn on_pbx_event(

@@ -28,15 +28,17 @@ use lyncpin_cluster::backoff::Backoff;
 use lyncpin_cluster::mutant::{Mutant, mutant};
 
 use self::answered_elsewhere::AnsweredElsewhere;
-pub(super) use self::connections::{Parties, hide_trunk};
+pub(super) use self::connections::hide_trunk;
+pub(crate) use self::connections::{Parties, names_in};
 pub(super) use self::coverage::Coverage;
 use self::events::{Early, Since};
+pub(crate) use self::origins::Names;
+pub(crate) use self::parties::keep_names;
 use self::settings::Reading;
 use super::{Context, MONITORS_MAX, Session};
 use crate::csta::{CallInSnapshot, Failure, Features, MonitorObject, Outcome, Service};
 use crate::id::Moment;
 use crate::machine::call::Calls;
-use crate::machine::call_journal::Ending;
 use crate::machine::effect::{Effect, Note};
 use crate::machine::reconcile::reconcile;
 use crate::machine::service_request::{LinkFailed, ServiceId};
@@ -99,8 +101,6 @@ pub struct Pbx {
     /// The last calls whose end the session has reported without an event of the PBX.
     ended: VecDeque<String>,
     answered_elsewhere: AnsweredElsewhere,
-    /// How the last calls have ended, newest first. Only for the journal.
-    endings: VecDeque<(String, Ending)>,
     reading: Reading,
     /// Readings of the settings that have failed since the monitor began.
     failed_readings: u8,

@@ -13,7 +13,7 @@ use crate::machine::dial_plan::Origin;
 use crate::machine::number::Numbers;
 
 /// The names that a client gets for the devices of one message.
-pub(in crate::machine::session) struct Names<'s> {
+pub(crate) struct Names<'s> {
     numbers: Numbers<'s>,
     line: &'s str,
     own_device: Cow<'s, str>,
@@ -41,7 +41,17 @@ impl Session {
     }
 }
 
-impl Names<'_> {
+impl<'s> Names<'s> {
+    pub fn new(
+        numbers: Numbers<'s>,
+        line: &'s str,
+        device: &'s str,
+        calls: Vec<&'s Call>,
+        placed: Vec<&'s str>,
+    ) -> Self {
+        Self { numbers, line, own_device: device.into(), calls, placed, given: Vec::new() }
+    }
+
     /// Translates all devices of an event, also those of its connections.
     pub fn event(&mut self, event: &mut EventBody) {
         use EventBody as B;

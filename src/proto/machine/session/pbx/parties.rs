@@ -14,7 +14,7 @@ use crate::machine::device::{is_address, is_same_number};
 pub(super) const UNSTATED: LocalState = LocalState::Null;
 
 /// `known`: the same call before the snapshot. `unnamed`: the parties for which the snapshot has only a connection.
-pub(super) fn keep_names(line: &str, call: &mut Call, known: Option<&Call>, unnamed: &[String]) {
+pub(crate) fn keep_names(line: &str, call: &mut Call, known: Option<&Call>, unnamed: &[String]) {
     if mutant(Mutant::SnapshotRenamesParty) {
         return;
     }

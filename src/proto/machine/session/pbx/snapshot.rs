@@ -9,7 +9,6 @@ use super::parties::{UNSTATED, keep_ends, keep_names, keep_states};
 use super::{Pbx, Snapshot, Sync, View};
 use crate::csta::{CallInSnapshot, ConnectionId, DeviceRef, EventBody, Failure, LocalState, Outcome, Service};
 use crate::machine::call::{CALLS_MAX, Call, Calls};
-use crate::machine::call_journal::Ending;
 use crate::machine::device::name_in;
 use crate::machine::dial_plan::Origin;
 use crate::machine::effect::{Effect, Note};
@@ -200,7 +199,6 @@ impl Session {
         } else {
             for call in self.calls.0.keys().filter(|call| !snapshot.contains(call)).cloned().collect::<Vec<_>>() {
                 self.pbx.on_call_end(&call);
-                self.note_ending(&call, Ending::Unseen);
             }
             let events = reconcile(&self.line, &self.calls, &snapshot);
             if !events.is_empty() {

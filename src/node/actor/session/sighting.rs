@@ -1,11 +1,11 @@
-//! One session's view of its calls: direction, other party, and when they were answered.
+//! A session's calls as its history shows them: direction, other party, and when they were answered.
 
 use std::collections::BTreeMap;
 
-use crate::csta::LocalState;
-use crate::id::Moment;
-use crate::machine::call::{Call, Calls};
-use crate::machine::device::is_address;
+use lyncpin_proto::csta::LocalState;
+use lyncpin_proto::id::Moment;
+use lyncpin_proto::machine::call::{Call, Calls};
+use lyncpin_proto::machine::device::is_address;
 
 /// A call that has not ended.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -19,7 +19,7 @@ pub struct Sighting {
     /// The phone system's name for that party. Empty: it has sent none.
     pub name: String,
     pub is_outgoing: bool,
-    pub has_failed: bool,
+    has_had_several: bool,
 }
 
 impl Sighting {
@@ -38,20 +38,15 @@ impl Sighting {
         if self.answered.is_none() && talks(&call.local) && other_talks {
             self.answered = Some(now);
         }
-        self.has_failed |= call.parties.values().chain([&call.local]).any(|state| *state == LocalState::Fail);
         let called = call.called.as_device().filter(|_| self.is_outgoing && self.with.is_empty());
-        // In a conference, the party stays the same.
-        let stays = is_address(&self.with) && call.parties.contains_key(&self.with);
+        // Only a transfer changes the party. One that leaves a conference, or a call that has gone to coverage, stays.
+        self.has_had_several |= call.parties.values().filter(|state| talks(state)).count() > 1;
+        let stays = is_address(&self.with) && (self.has_had_several || call.parties.contains_key(&self.with));
         let party = call.parties.keys().find(|party| is_address(party)).or(call.parties.keys().next());
         if let Some(with) = party.map(String::as_str).or(called).filter(|with| !stays && *with != self.with) {
             self.with = with.to_owned();
             self.name.clear();
         }
-    }
-
-    /// The handset is lifted, and nothing is dialled yet.
-    pub fn is_only_off_hook(&self) -> bool {
-        self.is_outgoing && self.with.is_empty() && self.answered.is_none()
     }
 }
 

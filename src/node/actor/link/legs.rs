@@ -1,0 +1,147 @@
+//! Passes the events and snapshots of monitored phones to their trackers, and each changed leg on to the journals.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use lyncpin_proto::config::Cti;
+use lyncpin_proto::csta::{Event, Outcome, Service};
+use lyncpin_proto::id::{Moment, SessionId};
+use lyncpin_proto::machine::directory::Appearance;
+use lyncpin_proto::machine::link::Ticket;
+use lyncpin_proto::machine::monitored_call::{LegReport, Observer, PhoneTracker};
+use tracing::warn;
+
+use super::phones::Phones;
+use super::whole_calls::owners;
+use crate::actor::node::Node;
+use crate::actor::node::links::LinkEntry;
+
+/// The shortest interval between two searches for phones that the link no longer monitors.
+const SWEEP_MS: u64 = 250;
+
+/// The trackers of one link. An idle phone has none.
+pub(super) struct Legs {
+    node: Arc<Node>,
+    link: Arc<LinkEntry>,
+    is_contact_centre: bool,
+    /// The journals rely on this link until it is dropped.
+    observer: Arc<Observer>,
+    serial: u64,
+    trackers: BTreeMap<Arc<str>, PhoneTracker>,
+    /// The phone of each request that a tracker waits for.
+    requests: BTreeMap<Ticket, Arc<str>>,
+    sweep_at: Moment,
+}
+
+impl Legs {
+    pub fn new(node: Arc<Node>, link: Arc<LinkEntry>, config: &Cti) -> Self {
+        Self {
+            observer: node.call_feed.new_observer(),
+            node,
+            link,
+            is_contact_centre: config.address.system.facts().is_contact_centre,
+            serial: 0,
+            trackers: BTreeMap::new(),
+            requests: BTreeMap::new(),
+            sweep_at: Moment::default(),
+        }
+    }
+
+    pub fn event(&mut self, event: Event, phones: &Phones, now: Moment) {
+        let Some(device) = phones.device_of_monitor(&event.xref) else { return };
+        let tracker = self.trackers.entry(device.clone()).or_insert_with(|| PhoneTracker::new(&device));
+        tracker.event(event.body, self.node.rules.load().numbers(&self.link.name), now);
+        self.report(&device, phones, now);
+    }
+
+    pub fn asked(&mut self, ticket: Ticket, service: &Service, session: Option<&SessionId>, phones: &Phones) {
+        let device = match (service, session) {
+            (Service::SnapshotDevice { device }, _) => Some(Arc::<str>::from(device.as_str())),
+            (_, Some(session)) if PhoneTracker::reads(service) => phones.devices_of(session).pop(),
+            _ => None,
+        };
+        if let Some(device) = device
+            && phones.monitored_since(&device).is_some()
+        {
+            self.trackers.entry(device.clone()).or_insert_with(|| PhoneTracker::new(&device)).asked(ticket, service);
+            self.requests.insert(ticket, device);
+        }
+    }
+
+    /// `outcome`: `None` if there is no answer.
+    pub fn answered(&mut self, ticket: Ticket, outcome: Option<&Outcome>, phones: &Phones, now: Moment) {
+        let Some(device) = self.requests.remove(&ticket) else { return };
+        let Some(tracker) = self.trackers.get_mut(&device) else { return };
+        tracker.answered(ticket, outcome, self.node.rules.load().numbers(&self.link.name), now);
+        self.report(&device, phones, now);
+    }
+
+    pub fn release_unmonitored(&mut self, phones: &Phones, now: Moment) {
+        if now < self.sweep_at {
+            return;
+        }
+        self.sweep_at = now.after_ms(SWEEP_MS);
+        let mut released = Vec::new();
+        for (device, tracker) in &mut self.trackers {
+            if phones.monitored_since(device).is_none() {
+                tracker.release();
+                released.push(device.clone());
+            }
+        }
+        for device in released {
+            self.report(&device, phones, now);
+        }
+    }
+
+    fn report(&mut self, device: &str, phones: &Phones, now: Moment) {
+        let Some(tracker) = self.trackers.get_mut(device) else { return };
+        let legs = tracker.take_changes(&mut self.serial);
+        if tracker.is_idle() {
+            self.trackers.remove(device);
+        }
+        if legs.is_empty() {
+            return;
+        }
+        let of_phone = self.report_of_phone(device, phones, now);
+        for mut leg in legs {
+            let in_phone_book = (self.node.name_of)(&leg.party.number);
+            if !in_phone_book.is_empty() {
+                leg.party.name = in_phone_book;
+            }
+            if !self.node.call_feed.report(LegReport { leg, ..of_phone.clone() }) {
+                warn!(link = %self.link.name, "a call may be missing in its phone's journal: the store is too slow");
+                // Otherwise a call would wait for its lost end permanently.
+                self.observer = self.node.call_feed.new_observer();
+            }
+        }
+    }
+
+    /// A report without its leg.
+    fn report_of_phone(&self, device: &str, phones: &Phones, now: Moment) -> LegReport {
+        let rules = self.node.rules.load();
+        let numbers = rules.numbers(&self.link.name);
+        let sessions = phones.sessions_of(device);
+        // A contact centre's phones are only watched if the site allows that separately.
+        let is_watched =
+            self.node.call_feed.watches_all && (!self.is_contact_centre || sessions.iter().any(SessionId::is_watch));
+        let (phone, users) = match owners(&self.node, numbers, device, is_watched) {
+            Some(owners) => owners,
+            // Its user may have been removed during a call, whose end must still be reported.
+            None => (
+                Appearance { system: self.link.system.clone(), ..Appearance::new("", numbers.shown(device), device) },
+                Vec::new(),
+            ),
+        };
+        LegReport {
+            observer: *self.observer,
+            system: self.link.system.clone(),
+            phone: phone.phone_hash(),
+            line: phone.line,
+            users,
+            sessions,
+            monitored_since: phones.monitored_since(device).unwrap_or(now),
+            at: now,
+            ..LegReport::default()
+        }
+    }
+}

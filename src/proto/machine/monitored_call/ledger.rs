@@ -1,0 +1,228 @@
+//! Applies the links' reports to the journals. All that one ledger changes must be committed together, and only if the
+//! journals that it has read are still the same.
+//!
+//! | the journal of | has |
+//! |---|---|
+//! | an id of the phone system | the keys of the stored calls that have had this id |
+//! | a key | that [`MonitoredCall`] |
+//! | a phone | a copy of the entry of each of its parts |
+
+use std::collections::BTreeMap;
+
+use super::leg::{Departure, IDS_MAX};
+use super::part::Part;
+use super::{Check, LegReport, MonitoredCall, Verdict};
+use crate::id::Moment;
+use crate::machine::call_journal::{CallEvent, Journal, OpenCall, PhoneCall};
+use crate::machine::transaction::fingerprint;
+
+/// The most calls that are found by one id.
+const REUSES_MAX: usize = 16;
+
+/// The hash that names the journal of the whole call with this key.
+pub fn journal_of_call(key: &str) -> u64 {
+    fingerprint(key.as_bytes())
+}
+
+fn journal_of_id(system: Option<&str>, id: &str) -> u64 {
+    fingerprint(format!("{id}\n{}\nid", system.unwrap_or_default()).as_bytes())
+}
+
+/// A journal that a ledger has read, with its changes.
+#[derive(Clone, Debug, Default)]
+pub struct Draft {
+    pub stored: Option<Journal>,
+    pub journal: Journal,
+    pub events: Vec<CallEvent>,
+    pub verdicts: Vec<Verdict>,
+}
+
+/// The changes of one commit.
+pub struct Ledger<'a> {
+    load: &'a dyn Fn(u64) -> Option<Journal>,
+    drafts: BTreeMap<u64, Draft>,
+}
+
+impl<'a> Ledger<'a> {
+    pub fn new(load: &'a dyn Fn(u64) -> Option<Journal>) -> Self {
+        Self { load, drafts: BTreeMap::new() }
+    }
+
+    pub fn into_drafts(self) -> BTreeMap<u64, Draft> {
+        self.drafts
+    }
+
+    pub fn report(&mut self, report: &LegReport) {
+        let mut calls = Vec::new();
+        for id in &report.leg.ids {
+            calls.extend(self.calls_with_id(report.system.as_deref(), id));
+        }
+        let written = Vec::from_iter(calls.iter().flat_map(entries));
+        let Some(mut call) = self.enter(report, &calls) else { return };
+        for id in &report.leg.ids {
+            if call.ids.contains(id) || call.ids.len() >= IDS_MAX {
+                continue;
+            }
+            let is_first = call.ids.is_empty();
+            call.ids.push(id.clone());
+            let other = calls.iter().rev().find(|other| other.ids.contains(id) && other.can_join(&call, report.at));
+            if !is_first && let Some(other) = other {
+                call = self.join(call, other.clone(), report.at);
+            }
+        }
+        self.store(call, &written, report.at);
+    }
+
+    pub fn check(&mut self, check: &Check) {
+        let Some(mut call) = self.call(&check.key) else { return };
+        if call.closed_at.is_some() && call.deadline().is_some_and(|at| at <= check.at) {
+            return self.remove(&call);
+        }
+        let written = entries(&call);
+        for part in &mut call.parts {
+            part.check(check);
+        }
+        self.store(call, &written, check.at);
+    }
+
+    /// Returns the leg's call, with the report applied. `calls`: those with one of its ids, oldest first.
+    fn enter(&mut self, report: &LegReport, calls: &[MonitoredCall]) -> Option<MonitoredCall> {
+        let searches: [fn(&Part, &LegReport) -> bool; 2] = [Part::has_leg, Part::is_seen_by];
+        for is_its in searches {
+            let Some(call) = calls.iter().find(|call| call.parts.iter().any(|part| is_its(part, report))) else {
+                continue;
+            };
+            let mut call = call.clone();
+            // A snapshot shows a conference as one call, although the phone has a part for each party.
+            let parts_max = if report.leg.is_partial { usize::MAX } else { 1 };
+            for part in call.parts.iter_mut().filter(|part| is_its(part, report)).take(parts_max) {
+                part.apply(report);
+            }
+            return Some(call);
+        }
+        let leg = &report.leg;
+        let known = calls.iter().rev().find(|call| call.includes(report));
+        let is_gone = matches!(leg.departure, Some(Departure::Unseen | Departure::Unmonitored));
+        if leg.is_bare || is_gone || (known.is_none() && report.users.is_empty()) {
+            return None;
+        }
+        let hash = fingerprint(format!("{}\n{}\n{}", leg.serial, report.observer.run, leg.started_at.0).as_bytes());
+        let mut part = Part::new(format!("{:011x}{hash:016x}", leg.started_at.0), report);
+        if !self.adopt(&mut part, report) {
+            return None;
+        }
+        part.apply(report);
+        let mut call =
+            known.cloned().unwrap_or_else(|| MonitoredCall::new(format!("{hash:016x}"), report.system.clone()));
+        call.add(part);
+        Some(call)
+    }
+
+    /// Continues an entry that belongs to no stored call, because version 0.6 has begun it. False: the entry has ended.
+    fn adopt(&mut self, part: &mut Part, report: &LegReport) -> bool {
+        let leg = &report.leg;
+        let journal = &self.draft(report.phone).journal;
+        let has_ended = |call: &PhoneCall| call.has_client_id(&leg.id) && call.last_ms() >= report.monitored_since.0;
+        if journal.has_session_ended(&leg.id, report.at)
+            || (report.is_inherited && journal.recent.iter().any(has_ended))
+        {
+            return false;
+        }
+        let Some(open) = journal.open.iter().find(|open| leg.ids.contains(&open.pbx_id)) else { return true };
+        let entry = open.call.clone();
+        if entry.key.is_empty() || self.call(&entry.key).is_none() {
+            part.entry = PhoneCall { called: leg.called.clone(), key: String::new(), ..entry };
+        }
+        true
+    }
+
+    /// Makes one call of two. The other one is completed, and its running parts change their key.
+    fn join(&mut self, one: MonitoredCall, other: MonitoredCall, now: Moment) -> MonitoredCall {
+        let (mut call, joined) = if one.rank() < other.rank() { (one, other) } else { (other, one) };
+        if self.call(&joined.key).is_some() {
+            self.remove(&joined);
+            self.complete(&joined, &call.key, now);
+        }
+        for id in joined.ids {
+            if !call.ids.contains(&id) {
+                call.ids.push(id);
+            }
+        }
+        for mut part in joined.parts {
+            if part.is_pending() {
+                part.count_change(now);
+            }
+            call.parts.push(part);
+        }
+        call.closed_at = None;
+        call
+    }
+
+    /// Decides, and writes the call with its changed entries. `written`: the entries that the journals have.
+    fn store(&mut self, mut call: MonitoredCall, written: &[PhoneCall], now: Moment) {
+        let verdict = call.decide(now);
+        for part in &mut call.parts {
+            if part.is_continued || part.entry.users.is_empty() || written.contains(&part.entry) {
+                continue;
+            }
+            part.entry.key.clone_from(&call.key);
+            part.entry.pbx_id = call.ids.first().cloned().unwrap_or_default();
+            let is_new = written.iter().all(|entry| entry.id != part.entry.id);
+            let draft = self.draft(part.phone);
+            draft.events.extend(draft.journal.put(part.to_open_call(), is_new, now));
+        }
+        if call.closed_at.is_some() {
+            self.complete(&call, "", now);
+            call.is_completed = true;
+        }
+        for id in &call.ids {
+            let keys = &mut self.draft(journal_of_id(call.system.as_deref(), id)).journal.call_keys;
+            if !keys.contains(&call.key) {
+                keys.push(call.key.clone());
+                keys.drain(..keys.len().saturating_sub(REUSES_MAX));
+            }
+        }
+        let draft = self.draft(journal_of_call(&call.key));
+        draft.verdicts.extend(verdict);
+        draft.journal.monitored = Some(Box::new(call));
+    }
+
+    fn complete(&mut self, call: &MonitoredCall, joined: &str, now: Moment) {
+        if !call.is_completed
+            && let Some(entry) = call.completion(joined, now)
+        {
+            let draft = self.draft(journal_of_call(&call.key));
+            draft.events.extend(draft.journal.put(OpenCall { call: entry, ..OpenCall::default() }, true, now));
+        }
+    }
+
+    fn remove(&mut self, call: &MonitoredCall) {
+        self.draft(journal_of_call(&call.key)).journal.monitored = None;
+        for id in &call.ids {
+            self.draft(journal_of_id(call.system.as_deref(), id)).journal.call_keys.retain(|key| *key != call.key);
+        }
+    }
+
+    fn calls_with_id(&mut self, system: Option<&str>, id: &str) -> Vec<MonitoredCall> {
+        let keys = self.draft(journal_of_id(system, id)).journal.call_keys.clone();
+        keys.iter().filter_map(|key| self.call(key)).collect()
+    }
+
+    fn call(&mut self, key: &str) -> Option<MonitoredCall> {
+        self.draft(journal_of_call(key)).journal.monitored.as_deref().cloned()
+    }
+
+    fn draft(&mut self, journal: u64) -> &mut Draft {
+        let load = self.load;
+        self.drafts.entry(journal).or_insert_with(|| {
+            let stored = load(journal);
+            Draft { journal: stored.clone().unwrap_or_default(), stored, ..Draft::default() }
+        })
+    }
+}
+
+/// The entries of a call that are in its phones' journals.
+fn entries(call: &MonitoredCall) -> Vec<PhoneCall> {
+    let recorded = call.parts.iter().filter(|part| !part.entry.users.is_empty());
+    recorded.map(|part| part.entry.clone()).collect()
+}

@@ -1,0 +1,294 @@
+//! One phone's share in a call, from the events of its monitor. All parties are translated already.
+//!
+//! | event | the leg's party | its state |
+//! |---|---|---|
+//! | the phone rings or answers | the caller, unless that is a former party | rings, or is answered |
+//! | a called party rings or answers | that party | answered with the party |
+//! | a colleague answers while it rings | stays | taken |
+//! | any other device answers while it rings | stays | still rings, because that may be a mailbox |
+//! | the party transfers the call | the new party, or else unknown | stays |
+//! | the phone picks a call up | the caller | answered and incoming |
+//! | a conference begins, or a party leaves | stays | stays |
+//! | the phone transfers, parks or diverts the call | stays | sent on |
+
+use serde::{Deserialize, Serialize};
+
+use crate::csta::{DeviceRef, EventBody, LocalState};
+use crate::id::Moment;
+use crate::machine::call::{Call, PARTIES_MAX};
+use crate::machine::call_journal::result::{CallFailure, is_answered_elsewhere};
+use crate::machine::device::{address_or_empty, is_address, is_same_number};
+use crate::machine::number::Numbers;
+
+/// The most ids that are kept for one leg or call.
+pub(super) const IDS_MAX: usize = 16;
+
+/// How a call has left a phone.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(super) enum Departure {
+    Cleared,
+    Transferred,
+    /// It was diverted or parked.
+    SentOn,
+    /// The colleague with this line has answered it. Empty: the phone system does not name the line.
+    Taken(String),
+    /// It was missing in a snapshot.
+    Unseen,
+    /// The link no longer monitors the phone. The call may continue there.
+    Unmonitored,
+}
+
+/// The other party of a leg.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct OtherParty {
+    /// Empty: it is withheld or not known.
+    pub number: String,
+    pub name: String,
+    /// It is a phone of the user list.
+    pub(super) is_colleague: bool,
+    /// It is a phone of the site, listed or not.
+    pub(super) is_inside: bool,
+}
+
+/// See the rules above.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Leg {
+    /// Distinguishes the legs of one observer, because phone systems reuse their ids.
+    pub(super) serial: u64,
+    /// The phone system's present id of the call.
+    pub(super) id: String,
+    /// All ids of the call, and of those that were joined with it.
+    pub(super) ids: Vec<String>,
+    pub party: OtherParty,
+    pub(super) former_parties: Vec<String>,
+    pub(super) called: String,
+    pub(super) is_outgoing: bool,
+    /// The call began before the monitor.
+    pub(super) is_partial: bool,
+    /// A snapshot has listed the call, but its direction and its party are not known yet.
+    pub(super) is_bare: bool,
+    /// The caller has dialled this phone, and not a group or another phone.
+    pub(super) is_direct: bool,
+    /// A transfer has brought the party.
+    pub(super) is_handed_on: bool,
+    /// This link has dialled the party, so it has the best reading of the digits.
+    pub(super) is_placed: bool,
+    pub(super) is_conference: bool,
+    /// An unlisted device has answered. The phone may keep a bridged appearance, which is no answer.
+    pub(super) is_covered: bool,
+    /// A client has rejected or deflected the ringing call.
+    pub(super) is_declined: bool,
+    pub(super) started_at: Moment,
+    pub(super) answered_at: Option<Moment>,
+    pub(super) failure: Option<CallFailure>,
+    pub(super) departure: Option<Departure>,
+}
+
+/// What a leg needs to know to read an event.
+#[derive(Clone, Copy)]
+pub(super) struct Context<'a> {
+    pub numbers: Numbers<'a>,
+    /// The monitored phone, as the translated events name it.
+    pub line: &'a str,
+    pub now: Moment,
+}
+
+impl Context<'_> {
+    fn is_colleague(&self, party: &str) -> bool {
+        is_address(party) && self.numbers.directory.device_of_number(party, self.numbers.system).is_some()
+    }
+
+    fn is_inside(&self, party: &str) -> bool {
+        self.numbers.dialled(party).is_ok_and(|digits| self.numbers.is_inside(&digits))
+    }
+
+    fn other<'d>(&self, device: &'d DeviceRef) -> Option<&'d str> {
+        device.as_device().filter(|device| *device != self.line && is_address(device))
+    }
+}
+
+fn talks(state: LocalState) -> bool {
+    matches!(state, LocalState::Connected | LocalState::Hold)
+}
+
+impl Leg {
+    pub(super) fn is_ringing(&self) -> bool {
+        !self.is_outgoing && self.answered_at.is_none()
+    }
+
+    /// The handset is lifted, and nothing is dialled yet.
+    pub(super) fn is_only_off_hook(&self) -> bool {
+        self.is_outgoing && self.party.number.is_empty() && self.called.is_empty() && self.answered_at.is_none()
+    }
+
+    pub(super) fn add_id(&mut self, id: &str) {
+        if !id.is_empty() && self.ids.len() < IDS_MAX && !self.ids.iter().any(|known| known == id) {
+            self.ids.push(id.to_owned());
+        }
+    }
+
+    /// Takes the direction and the party from the first event or snapshot that has them.
+    pub(super) fn describe(&mut self, call: &Call, cx: Context<'_>) {
+        self.is_bare = false;
+        self.is_outgoing = match &call.calling {
+            DeviceRef::Device(caller) => caller == cx.line,
+            DeviceRef::Restricted => call.local == LocalState::Initiated,
+            DeviceRef::NotKnown => call.local != LocalState::Alerting && call.called.as_device() != Some(cx.line),
+        };
+        if self.is_outgoing {
+            self.answered_at = None;
+        }
+        self.called = address_or_empty(call.called.as_device().unwrap_or_default()).to_owned();
+        self.is_direct = is_same_number(&self.called, cx.line);
+        let end = cx.other(if self.is_outgoing { &call.called } else { &call.calling });
+        let present = call.parties.keys().map(String::as_str).find(|party| is_address(party));
+        let party = match end {
+            Some(end) if call.parties.contains_key(end) => Some(end),
+            _ => present.or(end),
+        };
+        self.set_party(party.unwrap_or_default(), cx);
+    }
+
+    /// Reads an event about one connection. `call`: the phone's view after it.
+    pub(super) fn follow(&mut self, event: &EventBody, call: &Call, cx: Context<'_>) {
+        let Some(connection) = event.connection() else { return };
+        let device = connection.device.as_str();
+        let is_own = device == cx.line;
+        match event {
+            EventBody::Failed { cause, .. } if self.answered_at.is_none() && (is_own || self.is_outgoing) => {
+                self.failure.get_or_insert(CallFailure::from_cause(cause));
+            }
+            EventBody::Delivered { calling, .. } | EventBody::Offered { calling, .. } if is_own => {
+                self.is_handed_on |= event.is_handed_on();
+                self.follow_caller(calling, cx);
+            }
+            EventBody::CallInformation { calling: Some(calling), .. } => self.follow_caller(calling, cx),
+            EventBody::Delivered { .. } if self.is_outgoing && self.answered_at.is_none() => {
+                if is_address(device) && !call.parties.contains_key(&self.party.number) {
+                    self.set_party(device, cx);
+                }
+            }
+            EventBody::Established { calling, cause, .. } if is_own => {
+                if self.answered_at.is_none() && (cause == "callPickup" || cx.other(calling).is_some()) {
+                    self.is_outgoing = false;
+                }
+                self.follow_caller(calling, cx);
+                if !self.is_outgoing {
+                    self.answer(cx.now);
+                }
+            }
+            EventBody::Established { calling, cause, .. } if self.is_ringing() => {
+                let is_caller = device == self.party.number || calling.as_device() == Some(device);
+                if !is_caller && cx.is_colleague(device) {
+                    self.departure = Some(Departure::Taken(device.to_owned()));
+                } else if !is_caller && is_answered_elsewhere(cause) {
+                    self.departure = Some(Departure::Taken(String::new()));
+                }
+                self.is_covered |= !is_caller;
+            }
+            EventBody::Established { cause, .. } => self.follow_answer(device, cause, call, cx),
+            EventBody::Held { .. } | EventBody::Retrieved { .. } if is_own && !self.is_outgoing => self.answer(cx.now),
+            _ => {}
+        }
+    }
+
+    /// Reads the states of a snapshot, which may show an answer or a transfer whose event is missing.
+    pub(super) fn follow_snapshot(&mut self, call: &Call, cx: Context<'_>) {
+        let talking = Vec::from_iter(call.parties.iter().filter(|(_, state)| talks(**state)).map(|(party, _)| party));
+        if talks(call.local) && !self.is_covered && (!self.is_outgoing || !talking.is_empty()) {
+            self.answer(cx.now);
+        }
+        self.is_conference |= talking.iter().filter(|party| is_address(party)).count() > 1;
+        let has_party_left = !self.party.number.is_empty() && !call.parties.contains_key(&self.party.number);
+        if let [party] = talking[..]
+            && has_party_left
+            && is_address(party)
+            && self.answered_at.is_some()
+            && !self.is_conference
+        {
+            self.set_party(party, cx);
+        }
+    }
+
+    /// Reads a transfer in which the phone stays. `listed`: the other parties that the event names.
+    pub(super) fn follow_transfer(&mut self, event: &EventBody, listed: &[&str], cx: Context<'_>) {
+        let EventBody::Transferred { transferring, transferred_to, cause, .. } = event else { return };
+        let by = cx.other(transferring);
+        let party = self.party.number.as_str();
+        let is_replaced = by == Some(party) || !(self.is_conference || listed.is_empty() || listed.contains(&party));
+        self.is_handed_on = true;
+        if is_replaced {
+            let mut next = listed.iter().copied().find(|party| is_address(party) && Some(*party) != by);
+            // For a ringing phone, the target is that phone or its group.
+            if self.is_ringing() && next == cx.other(transferred_to) && listed.len() > 1 {
+                next = listed.iter().copied().find(|party| is_address(party) && ![by, next].contains(&Some(*party)));
+            } else if listed.is_empty() && !self.is_ringing() {
+                next = cx.other(transferred_to).filter(|target| *target != self.called);
+            }
+            self.set_party(next.unwrap_or_default(), cx);
+        }
+        if cause == "callPickup" && self.is_outgoing && self.answered_at.is_none() && !self.party.is_colleague {
+            self.is_outgoing = false;
+            self.answer(cx.now);
+        }
+    }
+
+    /// The call has left the phone with this event.
+    pub(super) fn depart(&mut self, event: &EventBody, cx: Context<'_>) {
+        let cause = event.cause().unwrap_or_default();
+        let is_taken = self.is_ringing() && is_answered_elsewhere(cause);
+        self.departure = Some(match event {
+            EventBody::Diverted { new_destination, .. } if is_taken => {
+                let colleague = cx.other(new_destination).filter(|party| cx.is_colleague(party));
+                Departure::Taken(colleague.unwrap_or_default().to_owned())
+            }
+            _ if is_taken => Departure::Taken(String::new()),
+            EventBody::Transferred { .. } => Departure::Transferred,
+            _ if matches!(cause, "transfer" | "singleStepTransfer") => Departure::Transferred,
+            EventBody::Diverted { .. } => Departure::SentOn,
+            _ if event.is_handed_on() || cause.starts_with("callForward") => Departure::SentOn,
+            _ => Departure::Cleared,
+        });
+    }
+
+    /// After a transfer, some phone systems still name the first caller.
+    fn follow_caller(&mut self, calling: &DeviceRef, cx: Context<'_>) {
+        let Some(caller) = cx.other(calling) else { return };
+        if self.is_ringing() && !self.is_conference && !self.former_parties.iter().any(|former| former == caller) {
+            self.set_party(caller, cx);
+        }
+    }
+
+    /// Another device has answered a call that does not ring here.
+    fn follow_answer(&mut self, device: &str, cause: &str, call: &Call, cx: Context<'_>) {
+        let is_party_talking = call.parties.get(&self.party.number).copied().is_some_and(talks);
+        let is_withheld = self.party.number.is_empty() && !self.is_handed_on;
+        let is_further = self.answered_at.is_some() && (is_party_talking || is_withheld) && cause != "callPickup";
+        if is_address(device) && !is_same_number(device, &self.party.number) {
+            self.is_conference |= is_further && !self.is_handed_on;
+            if !self.is_conference {
+                self.set_party(device, cx);
+            }
+        }
+        self.answer(cx.now);
+    }
+
+    fn answer(&mut self, now: Moment) {
+        self.answered_at.get_or_insert(now);
+        self.failure = None;
+    }
+
+    fn set_party(&mut self, number: &str, cx: Context<'_>) {
+        if self.party.number == number {
+            return;
+        }
+        let is_colleague = cx.is_colleague(number);
+        let is_inside = is_colleague || cx.is_inside(number);
+        let party = OtherParty { number: number.to_owned(), name: String::new(), is_colleague, is_inside };
+        let former = std::mem::replace(&mut self.party, party).number;
+        if !former.is_empty() && self.former_parties.len() < PARTIES_MAX {
+            self.former_parties.push(former);
+        }
+    }
+}

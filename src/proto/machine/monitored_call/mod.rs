@@ -1,0 +1,67 @@
+//! Whole calls at phone systems that report only through monitors.
+//!
+//! A monitor shows one phone. The phones of one call may be at different links and nodes, and two nodes may monitor one
+//! phone. So a link only reports what it has seen, and the result is decided in the store, where all reports meet.
+//!
+//! ```text
+//!  events ──▶ PhoneTracker ──Leg──▶ Ledger ──▶ MonitoredCall ──▶ the phones' entries, call.completed, the lost caller
+//!             at each link          one commit
+//! ```
+
+mod ledger;
+mod leg;
+mod part;
+#[cfg(test)]
+mod tests;
+mod tracker;
+mod whole;
+
+use serde::{Deserialize, Serialize};
+
+pub use self::ledger::{Draft, Ledger, journal_of_call};
+pub use self::leg::Leg;
+pub use self::tracker::PhoneTracker;
+pub use self::whole::{MonitoredCall, Verdict};
+use crate::id::{Moment, SessionId};
+
+/// Two links receive one step of a call within this time, unless one of them is disturbed.
+const SKEW_MS: u64 = 500;
+
+/// One run of one link's actor.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Observer {
+    /// The incarnation of its node.
+    pub node: u64,
+    pub run: u64,
+}
+
+/// The present state of a leg, as one link sees it. A repeated report changes nothing.
+#[derive(Clone, Debug, Default)]
+pub struct LegReport {
+    pub observer: Observer,
+    pub system: Option<String>,
+    /// The hash that names the phone's journal.
+    pub phone: u64,
+    pub line: String,
+    /// Empty: the phone's calls are not recorded. Its answer still counts for its colleagues.
+    pub users: Vec<String>,
+    /// The sessions of the phone. Version 0.6 ends an entry unless one of its sessions has the call.
+    pub sessions: Vec<SessionId>,
+    /// The link cannot have seen a call that has left the phone before this time.
+    pub monitored_since: Moment,
+    /// The node's former gateway could not write the report, so it may be very late.
+    pub is_inherited: bool,
+    pub at: Moment,
+    pub leg: Leg,
+}
+
+/// The passing of time for one stored call.
+#[derive(Clone, Debug, Default)]
+pub struct Check {
+    pub key: String,
+    pub at: Moment,
+    /// These links no longer run.
+    pub lost: Vec<Observer>,
+    /// A part that no link has followed since this time has ended, because a snapshot would have found it.
+    pub searched_until: Moment,
+}

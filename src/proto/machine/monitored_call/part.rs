@@ -1,0 +1,308 @@
+//! One phone's share in a stored call. It combines the legs of all links that monitor the phone.
+//!
+//! * The first answer and the first end that a link has seen are final.
+//! * Only a link that has had the part's present party can replace it. So a slow link never undoes a transfer.
+//! * A link that has missed the end lets the others report it first.
+
+use serde::{Deserialize, Serialize};
+
+use super::leg::{Departure, OtherParty};
+use super::{Check, LegReport, Observer, SKEW_MS};
+use crate::id::{Moment, SessionId};
+use crate::machine::call::replaced_id;
+use crate::machine::call_journal::result::CallResult;
+use crate::machine::call_journal::{OpenCall, PartyChange, PhoneCall};
+use crate::machine::device::is_same_number;
+use crate::machine::dial_plan::is_uncertain;
+
+/// The most links that are remembered for one part.
+const WITNESSES_MAX: usize = 8;
+
+/// A link's leg that belongs to a part.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+struct Witness {
+    observer: Observer,
+    serial: u64,
+    /// The party and the id in its last report.
+    party: String,
+    id: String,
+    /// It will send no further report.
+    is_lost: bool,
+}
+
+/// See the rules above.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub(super) struct Part {
+    pub phone: u64,
+    /// The entry for the phone's journal. It gets its end when its result is certain.
+    pub entry: PhoneCall,
+    /// The phone system's present id of the call.
+    pub pbx_id: String,
+    sessions: Vec<SessionId>,
+    witnesses: Vec<Witness>,
+    /// The first party, by which a late link's leg is recognised.
+    first_party: String,
+    pub is_party_colleague: bool,
+    pub is_party_inside: bool,
+    pub is_direct: bool,
+    pub is_handed_on: bool,
+    is_conference: bool,
+    pub is_declined: bool,
+    /// The phone has rung again, and a later part continues the entry.
+    pub is_continued: bool,
+    /// When a link has found that the call is gone.
+    missing_since: Option<Moment>,
+    /// When its last witness was lost.
+    pub orphaned_at: Option<Moment>,
+    pub left: Option<(Moment, Departure)>,
+}
+
+impl Part {
+    pub fn new(id: String, report: &LegReport) -> Self {
+        let leg = &report.leg;
+        let entry = PhoneCall {
+            id,
+            line: report.line.clone(),
+            is_outgoing: leg.is_outgoing,
+            has_origin: true,
+            started_ms: leg.started_at.0,
+            called: leg.called.clone(),
+            is_estimated: leg.is_partial,
+            ..PhoneCall::default()
+        };
+        let mut part = Self {
+            phone: report.phone,
+            entry,
+            pbx_id: leg.id.clone(),
+            first_party: leg.party.number.clone(),
+            is_direct: leg.is_direct,
+            ..Self::default()
+        };
+        part.set_party(&leg.party, report.at);
+        part
+    }
+
+    pub fn left_at(&self) -> Option<Moment> {
+        self.left.as_ref().map(|(at, _)| *at)
+    }
+
+    pub fn departure(&self) -> Option<&Departure> {
+        self.left.as_ref().map(|(_, departure)| departure)
+    }
+
+    pub fn is_sent_on(&self) -> bool {
+        matches!(self.departure(), Some(Departure::Transferred | Departure::SentOn))
+    }
+
+    /// The phone rings or has rung, and has not answered.
+    pub fn is_unanswered(&self) -> bool {
+        !self.entry.is_outgoing && self.entry.answered_ms.is_none()
+    }
+
+    /// The entry may still change.
+    pub fn is_pending(&self) -> bool {
+        self.entry.ended_ms.is_none() && !self.is_continued
+    }
+
+    /// Whether this line or party is at one of the part's two ends.
+    pub fn involves(&self, party: &str) -> bool {
+        [&self.entry.line, &self.entry.number, &self.first_party].iter().any(|own| is_same_number(own, party))
+    }
+
+    /// The links that still follow the part.
+    pub fn observers(&self) -> impl Iterator<Item = Observer> {
+        self.witnesses.iter().filter(|witness| !witness.is_lost).map(|witness| witness.observer)
+    }
+
+    pub fn deadline(&self) -> Option<Moment> {
+        Some(self.missing_since?.after_ms(2 * SKEW_MS))
+    }
+
+    fn witness_of(&self, report: &LegReport) -> Option<usize> {
+        self.witnesses.iter().position(|one| one.observer == report.observer && one.serial == report.leg.serial)
+    }
+
+    pub fn has_leg(&self, report: &LegReport) -> bool {
+        self.witness_of(report).is_some()
+    }
+
+    /// Whether a leg that no part has yet is another link's view of this one.
+    pub fn is_seen_by(&self, report: &LegReport) -> bool {
+        let leg = &report.leg;
+        let has_other_leg = self.observers().any(|observer| observer == report.observer);
+        let was_over = self.left_at().is_some_and(|at| at < report.monitored_since);
+        if self.phone != report.phone || has_other_leg || was_over {
+            return false;
+        }
+        if leg.is_partial {
+            let is_recent = self.left_at().is_none_or(|at| leg.started_at <= at.after_ms(SKEW_MS));
+            return is_recent && (leg.ids.contains(&self.pbx_id) || self.witnesses.iter().all(|one| one.is_lost));
+        }
+        let is_running = self.left.is_none() && self.orphaned_at.is_none() && leg.id == self.pbx_id;
+        is_running || self.involves(&leg.party.number)
+    }
+
+    pub fn apply(&mut self, report: &LegReport) {
+        let leg = &report.leg;
+        // Only the link that has sent the command knows this, and it may be the second one to report the end.
+        self.is_declined |= leg.is_declined && leg.departure.is_some();
+        let witness = Witness {
+            observer: report.observer,
+            serial: leg.serial,
+            party: leg.party.number.clone(),
+            id: leg.id.clone(),
+            is_lost: leg.departure == Some(Departure::Unmonitored),
+        };
+        let before = match self.witness_of(report) {
+            // The second report of an end needs no commit.
+            Some(_) if self.left.is_some() => return,
+            Some(at) => Some(std::mem::replace(&mut self.witnesses[at], witness)),
+            None => {
+                if self.witnesses.len() >= WITNESSES_MAX {
+                    self.witnesses.remove(0);
+                }
+                self.witnesses.push(witness);
+                None
+            }
+        };
+        if self.left.is_some() {
+            return;
+        }
+        let is_only_witness = self.observers().all(|observer| observer == report.observer);
+        if is_only_witness || before.as_ref().is_some_and(|before| before.id == self.pbx_id) {
+            self.pbx_id.clone_from(&leg.id);
+        }
+        self.follow_party(report, before.map(|before| before.party), is_only_witness);
+        self.add_facts(report);
+        match &leg.departure {
+            None | Some(Departure::Unmonitored) => self.note_orphan(report.at),
+            Some(Departure::Unseen) if !is_only_witness => self.missing_since = Some(report.at),
+            Some(departure) => self.leave(report.at, departure.clone()),
+        }
+    }
+
+    /// `before`: the party in this link's last report.
+    fn follow_party(&mut self, report: &LegReport, before: Option<String>, is_only_witness: bool) {
+        let leg = &report.leg;
+        let (own, reported) = (&self.entry.number, &leg.party.number);
+        let is_news = before.as_ref() != Some(reported);
+        let is_current = before.is_some_and(|before| is_same_number(&before, own));
+        let is_better = if own == reported {
+            self.entry.name.is_empty()
+        } else if leg.is_placed && leg.former_parties.is_empty() && self.first_party == *own {
+            true
+        } else if is_same_number(own, reported) && (is_uncertain(own) || is_uncertain(reported) || !is_current) {
+            is_uncertain(own)
+        } else if leg.is_partial && !leg.is_handed_on && !is_current {
+            // A snapshot shows a transfer that no link has seen, but not who was first in a conference.
+            let is_conference = self.is_conference || leg.is_conference;
+            is_news && is_only_witness && !reported.is_empty() && !is_conference && self.entry.answered_ms.is_some()
+        } else {
+            let has_no_rival = is_only_witness || (own.is_empty() && leg.is_handed_on);
+            is_news && (is_current || (has_no_rival && !reported.is_empty()))
+        };
+        if is_better {
+            self.set_party(&leg.party, report.at);
+        }
+    }
+
+    fn add_facts(&mut self, report: &LegReport) {
+        let leg = &report.leg;
+        let entry = &mut self.entry;
+        if entry.users.is_empty() && !report.users.is_empty() {
+            self.phone = report.phone;
+            entry.users.clone_from(&report.users);
+        }
+        if self.sessions.is_empty() {
+            self.sessions.clone_from(&report.sessions);
+        }
+        entry.leg = replaced_id(&self.pbx_id).unwrap_or_else(|| self.pbx_id.clone());
+        self.is_handed_on |= leg.is_handed_on;
+        self.is_conference |= leg.is_conference;
+        // A caller's own connection is connected before the answer.
+        if entry.answered_ms.is_some() || (leg.is_bare && entry.is_outgoing) {
+            return;
+        }
+        if let Some(at) = leg.answered_at {
+            entry.answered_ms = Some(at.0.max(entry.started_ms));
+            entry.is_outgoing &= leg.is_outgoing || leg.is_partial;
+            entry.failure = None;
+        } else {
+            entry.failure = entry.failure.or(leg.failure);
+        }
+        entry.has_failed = entry.failure.is_some();
+    }
+
+    pub fn party(&self) -> OtherParty {
+        OtherParty {
+            number: self.entry.number.clone(),
+            name: self.entry.name.clone(),
+            is_colleague: self.is_party_colleague,
+            is_inside: self.is_party_inside,
+        }
+    }
+
+    pub fn set_party(&mut self, party: &OtherParty, now: Moment) {
+        let is_dialling = self.entry.is_outgoing && self.entry.answered_ms.is_none();
+        if !self.witnesses.is_empty() && !is_dialling && !is_same_number(&self.entry.number, &party.number) {
+            self.count_change(now);
+        }
+        self.entry.number.clone_from(&party.number);
+        self.entry.name.clone_from(&party.name);
+        self.is_party_colleague = party.is_colleague;
+        self.is_party_inside = party.is_inside;
+    }
+
+    pub fn count_change(&mut self, now: Moment) {
+        self.entry.change = Some(PartyChange { count: self.entry.changes() + 1, at_ms: now.0 });
+    }
+
+    pub fn check(&mut self, check: &Check) {
+        if self.left.is_some() {
+            return;
+        }
+        for witness in &mut self.witnesses {
+            witness.is_lost |= check.lost.contains(&witness.observer);
+        }
+        self.note_orphan(check.at);
+        if self.deadline().is_some_and(|at| at <= check.at) {
+            self.leave(check.at, Departure::Unseen);
+        } else if let Some(at) = self.orphaned_at
+            && at <= check.searched_until
+        {
+            self.leave(at, Departure::Unseen);
+        }
+    }
+
+    fn note_orphan(&mut self, now: Moment) {
+        if self.observers().next().is_some() {
+            self.orphaned_at = None;
+        } else {
+            self.orphaned_at.get_or_insert(now);
+        }
+    }
+
+    fn leave(&mut self, at: Moment, departure: Departure) {
+        let is_unseen = departure == Departure::Unseen;
+        self.entry.is_estimated |= is_unseen;
+        self.left = Some((at, departure));
+        self.missing_since = None;
+        self.orphaned_at = None;
+        if self.is_unanswered() {
+            return;
+        }
+        let result = self.entry.result();
+        self.close(if is_unseen && result == CallResult::NoAnswer { CallResult::Unknown } else { result });
+    }
+
+    pub fn close(&mut self, result: CallResult) {
+        self.entry.ended_ms = self.left_at().map(|at| at.0);
+        self.entry.result = Some(result);
+    }
+
+    pub fn to_open_call(&self) -> OpenCall {
+        let seen_by = self.sessions.iter().map(|session| (session.clone(), self.entry.leg.clone())).collect();
+        OpenCall { call: self.entry.clone(), pbx_id: self.pbx_id.clone(), seen_by, ..OpenCall::default() }
+    }
+}

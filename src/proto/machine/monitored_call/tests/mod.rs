@@ -1,0 +1,174 @@
+//! The cases that the random calls of `model` do not have.
+
+mod model;
+mod site;
+
+use serde_json::json;
+
+use self::site::*;
+use crate::csta::{CallInSnapshot, ConnectionId, LocalState, Outcome, Service};
+use crate::machine::call_journal::Stage;
+use crate::machine::link::Ticket;
+
+const CUSTOMER: &str = "+4930555012";
+
+fn ask(site: &mut Site, node: u64, service: Service, outcome: Outcome) {
+    site.at_tracker(node, "5101", |tracker, numbers, now| {
+        tracker.asked(Ticket(1), &service);
+        tracker.answered(Ticket(1), Some(&outcome), numbers, now);
+    });
+}
+
+fn snapshot(site: &mut Site, node: u64, state: LocalState) {
+    let calls = vec![CallInSnapshot { connection: ConnectionId::new("1", "5101"), states: vec![state] }];
+    ask(
+        site,
+        node,
+        Service::SnapshotDevice { device: "5101".into() },
+        Outcome::SnapshotDevice { calls, service_xref: None },
+    );
+}
+
+fn ring(site: &mut Site, node: u64) {
+    site.event(node, "5101", rings("1", "5101", CUSTOMER, "5101"));
+}
+
+fn hang_up(site: &mut Site, node: u64) {
+    site.event(node, "5101", leaves("1", "5101", ""));
+}
+
+/// Asserts the only record and the number of call-backs, after all timers.
+fn assert_result(mut site: Site, result: &str, call_backs: usize) {
+    site.wait(20_000);
+    assert_eq!((site.records(), site.call_backs.len()), (vec![format!("5101 tel:{CUSTOMER} {result}")], call_backs));
+}
+
+#[test]
+fn a_snapshot_continues_the_call_of_a_failed_node() {
+    let mut site = Site::new();
+    ring(&mut site, 0);
+    site.kill(0);
+    snapshot(&mut site, 1, LocalState::Connected);
+    site.wait(60_000);
+    assert!(site.records().is_empty());
+    hang_up(&mut site, 1);
+    assert_result(site, "Answered", 0);
+}
+
+#[test]
+fn an_end_that_no_link_has_seen_is_unknown() {
+    for is_node_lost in [false, true] {
+        let mut site = Site::new();
+        ring(&mut site, 0);
+        if is_node_lost {
+            site.kill(0);
+        } else {
+            snapshot(&mut site, 0, LocalState::Null);
+        }
+        assert_result(site, "Unknown", 1);
+    }
+}
+
+#[test]
+fn the_link_that_has_seen_the_end_decides() {
+    let mut site = Site::new();
+    ring(&mut site, 0);
+    ring(&mut site, 1);
+    snapshot(&mut site, 0, LocalState::Null);
+    hang_up(&mut site, 1);
+    assert_result(site, "Missed", 1);
+}
+
+#[test]
+fn a_very_slow_link_repeats_no_call() {
+    let mut site = Site::new();
+    for node in [0, 1] {
+        ring(&mut site, node);
+        hang_up(&mut site, node);
+        site.wait(30_000);
+    }
+    assert_result(site, "Missed", 1);
+}
+
+#[test]
+fn a_caller_who_redials_under_the_same_id_makes_a_second_call() {
+    let mut site = Site::new();
+    for node in [0, 0, 1, 1] {
+        ring(&mut site, node);
+        hang_up(&mut site, node);
+    }
+    site.wait(6_000);
+    assert_eq!((site.records().len(), site.calls_at(Stage::Completed).len()), (2, 2));
+}
+
+#[test]
+fn a_declined_call_is_no_call_back_although_the_standby_reports_it_first() {
+    let mut site = Site::new();
+    ring(&mut site, 0);
+    ring(&mut site, 1);
+    let decline = Service::ClearConnection { connection: ConnectionId::new("1", "5101"), reason: None };
+    ask(&mut site, 0, decline, Outcome::ClearConnection);
+    hang_up(&mut site, 1);
+    hang_up(&mut site, 0);
+    assert_result(site, "Declined", 0);
+}
+
+#[test]
+fn a_queue_that_offers_a_call_again_makes_one_entry() {
+    let mut site = Site::new();
+    for _ in 0..3 {
+        site.event(0, "5101", rings("1", "5101", CUSTOMER, "2000"));
+        hang_up(&mut site, 0);
+        site.wait(2_000);
+    }
+    assert_result(site, "Missed", 1);
+}
+
+#[test]
+fn an_answer_after_a_long_wait_settles_the_call_back() {
+    let mut site = Site::new();
+    site.event(0, "5101", rings("1", "5101", CUSTOMER, "2000"));
+    hang_up(&mut site, 0);
+    site.wait(60_000);
+    site.event(1, "5102", rings("1", "5102", CUSTOMER, "2000"));
+    assert_eq!(site.call_backs.len(), 1);
+    site.event(1, "5102", answers("1", "5102", CUSTOMER, "2000"));
+    site.event(1, "5102", leaves("1", "5102", ""));
+    site.wait(6_000);
+    assert_eq!((site.call_backs.len(), site.calls_at(Stage::Completed).len()), (0, 1));
+}
+
+#[test]
+fn the_link_that_has_dialled_decides_how_the_digits_are_read() {
+    for nodes in [[0, 1], [1, 0]] {
+        let mut site = Site::new();
+        let dial = Service::MakeCall {
+            calling: "5101".into(),
+            called: "0030555012".into(),
+            auto_originate: None,
+            correlator: None,
+        };
+        ask(&mut site, 0, dial, Outcome::MakeCall { calling: ConnectionId::new("1", "5101") });
+        for node in nodes {
+            site.event(node, "5101", dials("1", "5101", "030555012"));
+        }
+        hang_up(&mut site, 1);
+        assert_result(site, "NoAnswer", 0);
+    }
+}
+
+#[test]
+fn a_call_that_version_0_6_has_entered_is_not_entered_again() {
+    let entry = json!({"id": "old", "users": ["5101"], "number": format!("tel:{CUSTOMER}")});
+    let open = json!({"open": [{"call": entry, "pbx_id": "1", "seen_by": [["s", "1"]]}]});
+    let ended = json!({"just_ended": [{"pbx_id": "1", "by": "s", "at": 9_000}]});
+    for (journal, expected) in [(open, vec!["old_ended"]), (ended, vec![])] {
+        let mut site = Site::new();
+        site.journals.insert(5101, serde_json::from_value(journal).unwrap());
+        ring(&mut site, 0);
+        hang_up(&mut site, 0);
+        site.wait(6_000);
+        site.events.retain(|event| event.stage != Stage::Completed);
+        assert_eq!(Vec::from_iter(site.events.iter().map(|event| event.id())), expected);
+    }
+}

@@ -1,0 +1,369 @@
+//! Follows the calls of one monitored phone by the phone system's ids: when a leg begins, changes its id, and ends.
+//!
+//! Parties are named by the code that names them for a session, so a record has the number that the user has seen.
+//! The legs outlast a lost link. The next snapshot shows which of them have ended.
+
+use std::collections::BTreeSet;
+
+use super::leg::{Context, Departure, Leg};
+use crate::csta::{CallInSnapshot, DeviceRef, EventBody, LocalState, Outcome, Service};
+use crate::id::Moment;
+use crate::machine::call::{CALLS_MAX, Call, Calls, PARTIES_MAX};
+use crate::machine::device::name_in;
+use crate::machine::dial_plan::Origin;
+use crate::machine::link::Ticket;
+use crate::machine::number::Numbers;
+use crate::machine::session::{Names, Parties, keep_names, names_in};
+
+/// A request whose answer the tracker reads.
+#[derive(Debug)]
+struct Request {
+    ticket: Ticket,
+    service: Service,
+    /// The calls that have had an event since. The answer may be older than that event.
+    overtaken: BTreeSet<String>,
+}
+
+/// The calls of one phone. After each input, the link takes [`Self::take_changes`].
+#[derive(Debug, Default)]
+pub struct PhoneTracker {
+    device: String,
+    calls: Calls,
+    parties: Parties,
+    /// Oldest first. In a conference that the phone has set up, two legs have one id.
+    legs: Vec<Leg>,
+    reported: Vec<Leg>,
+    requests: Vec<Request>,
+    /// The id and the digits of the last call that a client has placed, until that call has a party.
+    placed: Option<(String, String)>,
+}
+
+fn dialled_by(service: &Service) -> Option<&str> {
+    match service {
+        Service::MakeCall { called: digits, .. } | Service::ConsultationCall { consulted: digits, .. } => Some(digits),
+        _ => None,
+    }
+}
+
+/// The id of the call that this service removes from the phone.
+fn ended_by(service: &Service) -> Option<&str> {
+    match service {
+        Service::ClearConnection { connection: call, .. }
+        | Service::ClearCall { call }
+        | Service::DeflectCall { call, .. } => Some(&call.call),
+        _ => None,
+    }
+}
+
+impl PhoneTracker {
+    pub fn new(device: &str) -> Self {
+        Self { device: device.to_owned(), ..Self::default() }
+    }
+
+    /// Whether [`Self::asked`] needs this service.
+    pub fn reads(service: &Service) -> bool {
+        let is_snapshot = matches!(service, Service::SnapshotDevice { .. } | Service::SnapshotCall { .. });
+        is_snapshot || dialled_by(service).is_some() || ended_by(service).is_some()
+    }
+
+    /// An idle tracker can be dropped.
+    pub fn is_idle(&self) -> bool {
+        self.legs.is_empty() && self.calls.is_empty() && self.requests.is_empty() && self.placed.is_none()
+    }
+
+    /// Returns the legs that have changed. `serial` counts the legs of all phones of the link.
+    pub fn take_changes(&mut self, serial: &mut u64) -> Vec<Leg> {
+        let mut changed = Vec::new();
+        for leg in &mut self.legs {
+            if leg.serial == 0 {
+                if leg.is_only_off_hook() {
+                    continue;
+                }
+                *serial += 1;
+                leg.serial = *serial;
+            }
+            if let Some(name) = self.parties.name_of(&leg.party.number) {
+                name.clone_into(&mut leg.party.name);
+            }
+            if !self.reported.contains(leg) {
+                changed.push(leg.clone());
+            }
+        }
+        self.parties.forget_ended(&self.calls);
+        self.legs.retain(|leg| leg.departure.is_none());
+        self.reported.clone_from(&self.legs);
+        changed
+    }
+
+    /// The link no longer monitors the phone.
+    pub fn release(&mut self) {
+        for leg in &mut self.legs {
+            leg.departure = Some(Departure::Unmonitored);
+        }
+        self.calls = Calls::default();
+        self.requests.clear();
+        self.placed = None;
+    }
+
+    pub fn event(&mut self, mut event: EventBody, numbers: Numbers<'_>, now: Moment) {
+        let Some(id) = event.call().map(str::to_owned) else { return };
+        let line = numbers.shown(&self.device);
+        let cx = Context { numbers, line: &line, now };
+        let ids = Vec::from_iter(event.connections_mut().into_iter().map(|connection| connection.call.clone()));
+        for request in &mut self.requests {
+            request.overtaken.extend(ids.iter().cloned());
+        }
+        let names = names_in(&mut event);
+        self.names(&ids, cx).event(&mut event);
+        event.name_connection_after_its_device();
+        self.parties.note_names(&line, &mut event, names);
+        self.parties.name_connections(&line, &self.calls, &mut event);
+        if matches!(event, EventBody::Transferred { .. } | EventBody::Conferenced { .. }) {
+            self.join(event, &ids, cx);
+        } else {
+            self.follow(&id, &event, cx);
+        }
+    }
+
+    fn follow(&mut self, id: &str, event: &EventBody, cx: Context<'_>) {
+        use EventBody::{Delivered, Established, Failed, NetworkReached, Offered, Originated};
+        let is_own = event.connection().is_some_and(|connection| connection.device == cx.line);
+        let rings_here = is_own && matches!(event, Delivered { .. } | Offered { .. });
+        let is_beginning = rings_here || matches!(event, Originated { .. });
+        let is_held = self.calls.0.get(id).is_some_and(|call| call.local == LocalState::Hold);
+        let is_answered = |leg: &Leg| leg.id == id && leg.answered_at.is_some() && !leg.is_partial;
+        if rings_here && !is_held && self.legs.iter().any(is_answered) {
+            // The end of the former call with this id was lost.
+            self.end_unseen(id);
+        }
+        self.calls.apply(cx.line, event);
+        self.parties.drop_former_names(&mut self.calls);
+        let Some(call) = self.calls.0.get(id).cloned() else {
+            self.placed.take_if(|(placed, _)| placed.as_str() == id);
+            for leg in self.legs_of(id) {
+                leg.depart(event, cx);
+            }
+            return;
+        };
+        let has_ends = is_beginning || matches!(event, NetworkReached { .. } | Delivered { .. } | Established { .. });
+        let has_ends = has_ends || matches!(event, Failed { .. } | EventBody::Queued { .. });
+        if has_ends && (is_own || is_beginning || call.calling.as_device() == Some(cx.line)) {
+            self.begin(id, cx.now);
+        }
+        let placed = self.placed_digits(&[id.to_owned()]);
+        let placed = Vec::from_iter(placed.iter().map(|digits| cx.numbers.shown_from(digits, Origin::Dialled)));
+        for leg in self.legs_of(id) {
+            if has_ends && (leg.is_bare || leg.is_only_off_hook()) {
+                leg.is_partial &= !is_beginning;
+                leg.describe(&call, cx);
+            }
+            leg.follow(event, &call, cx);
+            leg.is_placed |= leg.is_outgoing && placed.contains(&leg.party.number);
+        }
+        if has_ends && call.called.as_device().is_some() {
+            self.placed.take_if(|(placed, _)| placed.as_str() == id);
+        }
+    }
+
+    /// Reads a transfer or a conference. `ids`: all ids in the event.
+    fn join(&mut self, mut event: EventBody, ids: &[String], cx: Context<'_>) {
+        if let EventBody::Transferred { transferring, local, .. } = &mut event
+            && transferring.as_device() == Some(cx.line)
+        {
+            local.get_or_insert(LocalState::Null);
+        }
+        // The event may name the other party's old call, and this phone's only in its list.
+        let own_id = ids.iter().find(|id| self.calls.contains(id));
+        if let (Some(own_id), Some(primary)) = (own_id, event.call())
+            && let Some(call) = self.calls.0.remove(own_id)
+        {
+            self.calls.0.insert(primary.to_owned(), call);
+        }
+        self.calls.apply(cx.line, &event);
+        let (EventBody::Transferred { connections, .. } | EventBody::Conferenced { connections, .. }) = &event else {
+            return;
+        };
+        let devices = connections.iter().filter_map(|item| Some(item.new.as_ref()?.device.as_str()));
+        let mut listed = Vec::from_iter(devices.filter(|device| *device != cx.line));
+        // The list may also have the other members of a ringing group, so an outside party comes first.
+        listed.sort_by_key(|party| cx.numbers.directory.device_of_number(party, cx.numbers.system).is_some());
+        let next_id = ids.iter().rev().find(|id| self.calls.contains(id));
+        for leg in self.legs.iter_mut().filter(|leg| ids.contains(&leg.id)) {
+            for id in ids {
+                leg.add_id(id);
+            }
+            let Some(next_id) = next_id else {
+                leg.depart(&event, cx);
+                continue;
+            };
+            leg.id.clone_from(next_id);
+            leg.is_conference |= matches!(event, EventBody::Conferenced { .. });
+            leg.follow_transfer(&event, &listed, cx);
+        }
+    }
+
+    /// The link sends this service for the phone. [`Self::answered`] must follow.
+    pub fn asked(&mut self, ticket: Ticket, service: &Service) {
+        // The end of the call may be reported before the answer.
+        self.set_declined(service, true);
+        self.requests.push(Request { ticket, service: service.clone(), overtaken: BTreeSet::new() });
+    }
+
+    /// `outcome`: `None` if there is no answer.
+    pub fn answered(&mut self, ticket: Ticket, outcome: Option<&Outcome>, numbers: Numbers<'_>, now: Moment) {
+        let Some(at) = self.requests.iter().position(|request| request.ticket == ticket) else { return };
+        let Request { service, overtaken, .. } = self.requests.remove(at);
+        if outcome.is_none_or(Outcome::is_failure) {
+            self.set_declined(&service, false);
+        }
+        let Some(outcome) = outcome else { return };
+        let line = numbers.shown(&self.device);
+        let cx = Context { numbers, line: &line, now };
+        match (&service, outcome) {
+            (_, Outcome::MakeCall { calling: begun } | Outcome::ConsultationCall { initiated: begun }) => {
+                self.placed = dialled_by(&service).map(|digits| (begun.call.clone(), digits.to_owned()));
+            }
+            (_, Outcome::SnapshotDevice { calls, service_xref: None }) => self.read_calls(calls, &overtaken, cx),
+            (
+                Service::SnapshotCall { call } | Service::ClearConnection { connection: call, .. },
+                Outcome::Failed(failure),
+            ) if failure.means_no_such_call() && !overtaken.contains(&call.call) => {
+                self.end_unseen(&call.call);
+            }
+            (Service::SnapshotCall { call }, _) => {
+                let is_bare = self.legs_of(&call.call).iter().any(|leg| leg.is_bare);
+                if is_bare || !overtaken.contains(&call.call) {
+                    self.read_call(&call.call, outcome, cx);
+                }
+            }
+            _ => {}
+        }
+    }
+
+    fn set_declined(&mut self, service: &Service, is_declined: bool) {
+        let Some(id) = ended_by(service) else { return };
+        for leg in self.legs_of(id) {
+            leg.is_declined = is_declined && leg.is_ringing();
+        }
+    }
+
+    fn read_calls(&mut self, found: &[CallInSnapshot], overtaken: &BTreeSet<String>, cx: Context<'_>) {
+        let mut gone = BTreeSet::from_iter(self.calls.0.keys().cloned());
+        gone.extend(self.legs.iter().map(|leg| leg.id.clone()));
+        for CallInSnapshot { connection, states } in found.iter().take(CALLS_MAX) {
+            let id = &connection.call;
+            let state = states.first().copied();
+            if state == Some(LocalState::Null) || overtaken.contains(id) {
+                continue;
+            }
+            if !gone.remove(id) {
+                self.find(id, state.unwrap_or(LocalState::Connected), cx.now);
+            }
+            let (Some(state), Some(call)) = (state, self.calls.0.get_mut(id)) else { continue };
+            call.local = state;
+            for leg in self.legs_of(id) {
+                leg.follow_snapshot(&Call::new(state), cx);
+            }
+        }
+        for id in gone.difference(overtaken) {
+            self.end_unseen(id);
+        }
+    }
+
+    /// Reads the answer to SnapshotCall. A party without a state keeps that of its last event.
+    fn read_call(&mut self, id: &str, outcome: &Outcome, cx: Context<'_>) {
+        let known = self.calls.0.get(id).cloned();
+        let mut call = known.clone().unwrap_or(Call::new(LocalState::Null));
+        let mut party_names = Vec::new();
+        if let Outcome::SnapshotCall { parties, calling, called, .. } = outcome {
+            let mut names = self.names(&[id.to_owned()], cx);
+            names.introduce_snapshot(calling.as_ref(), called.as_ref());
+            for (own, reported) in [(&mut call.calling, calling), (&mut call.called, called)] {
+                if *own == DeviceRef::NotKnown {
+                    *own = names.device(reported.clone().unwrap_or_default(), Origin::Unknown);
+                }
+            }
+            let before = std::mem::take(&mut call.parties);
+            let mut unnamed = Vec::new();
+            for party in parties.iter().take(PARTIES_MAX) {
+                let device = party.device.as_device().unwrap_or(&party.connection.device);
+                let shown = names.text(device, Origin::Unknown);
+                if shown == cx.line {
+                    call.local = party.state.or(known.as_ref().map(|call| call.local)).unwrap_or(LocalState::Connected);
+                } else if party.state != Some(LocalState::Null) {
+                    if party.device.as_device().is_none() {
+                        unnamed.push(shown.clone());
+                    }
+                    party_names.extend(name_in(device).map(|name| (shown.clone(), name)));
+                    let state = party.state.or(before.get(&shown).copied());
+                    call.parties.insert(shown, state.unwrap_or(LocalState::Alerting));
+                }
+            }
+            keep_names(cx.line, &mut call, known.as_ref().filter(|known| !known.parties.is_empty()), &unnamed);
+        }
+        if call.local == LocalState::Null {
+            return self.end_unseen(id);
+        }
+        if known.is_none() {
+            self.find(id, call.local, cx.now);
+        }
+        for (party, name) in party_names {
+            self.parties.note_name(&party, name);
+        }
+        let mut is_new = false;
+        for leg in self.legs_of(id) {
+            if leg.is_bare {
+                leg.describe(&call, cx);
+                is_new = true;
+            }
+            leg.follow_snapshot(&call, cx);
+        }
+        if is_new {
+            self.calls.0.insert(id.to_owned(), call);
+        }
+    }
+
+    /// Begins a leg, unless the call has one.
+    fn begin(&mut self, id: &str, now: Moment) {
+        if self.legs_of(id).is_empty() && self.legs.len() < CALLS_MAX {
+            let ids = vec![id.to_owned()];
+            self.legs.push(Leg { id: id.to_owned(), ids, started_at: now, is_bare: true, ..Leg::default() });
+        }
+    }
+
+    /// A snapshot has a call that no event has shown.
+    fn find(&mut self, id: &str, state: LocalState, now: Moment) {
+        self.calls.0.insert(id.to_owned(), Call::new(state));
+        self.begin(id, now);
+        for leg in self.legs_of(id) {
+            leg.is_partial = true;
+        }
+    }
+
+    fn end_unseen(&mut self, id: &str) {
+        self.calls.0.remove(id);
+        for leg in self.legs_of(id) {
+            leg.departure = Some(Departure::Unseen);
+        }
+    }
+
+    fn legs_of(&mut self, id: &str) -> Vec<&mut Leg> {
+        self.legs.iter_mut().filter(|leg| leg.id == id && leg.departure.is_none()).collect()
+    }
+
+    /// The digits that clients have dialled for these calls, or for one whose id is not known yet.
+    fn placed_digits(&self, ids: &[String]) -> Vec<&str> {
+        let mut digits = Vec::from_iter(self.requests.iter().filter_map(|request| dialled_by(&request.service)));
+        if let Some((id, placed)) = &self.placed
+            && ids.contains(id)
+        {
+            digits.push(placed);
+        }
+        digits
+    }
+
+    fn names<'a>(&'a self, ids: &[String], cx: Context<'a>) -> Names<'a> {
+        let calls = ids.iter().filter_map(|id| self.calls.0.get(id)).collect();
+        Names::new(cx.numbers, cx.line, &self.device, calls, self.placed_digits(ids))
+    }
+}

@@ -1,0 +1,374 @@
+//! The stored call, which decides the result of each phone that has rung.
+//!
+//! | the phone has stopped ringing, and | its result |
+//! |---|---|
+//! | a colleague has answered since it began to ring | `answered_elsewhere`, with that colleague |
+//! | the phone system says that the call was taken | `answered_elsewhere` |
+//! | it rings again | none yet: the entry continues |
+//! | the call is at another phone, or may be on its way to one | none yet |
+//! | the call is over, and a client has rejected or deflected it | `declined` |
+//! | the call is over, but no link has seen how a ringing ended | `unknown` |
+//! | the call is over | `missed` |
+//!
+//! No monitor shows a call between two phones, so its end is only assumed. If it returns later, it keeps its key, and
+//! its [`Verdict`] is revised.
+
+use serde::{Deserialize, Serialize};
+
+use super::leg::{Departure, OtherParty};
+use super::part::Part;
+use super::{LegReport, Observer, SKEW_MS};
+use crate::id::Moment;
+use crate::machine::call_journal::result::CallResult;
+use crate::machine::call_journal::{PhoneCall, Whole};
+use crate::machine::device::is_same_number;
+use crate::machine::dial_plan::is_uncertain;
+use crate::machine::tel::Tel;
+
+/// A call that a group or a phone has sent on is expected at the next phone for this long.
+const GAP_MS: u64 = 5_000;
+/// An ended call is kept for this long, so that a slow link's reports are recognised.
+const KEPT_MS: u64 = 60_000;
+/// The same for a call that may still wait in a queue, or ring at phones without a monitor.
+const RETURN_MS: u64 = 300_000;
+/// The most parts of one call.
+const PARTS_MAX: usize = 128;
+
+/// What a call means for the call-backs.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Verdict {
+    /// The party of `call` has rung the phones of `users`, and has reached no person.
+    Lost { call: Box<PhoneCall>, users: Vec<String>, system: Option<String>, is_external: bool, is_revised: bool },
+    /// The call was taken for lost, but this line has answered it since.
+    Reached { key: String, by: String },
+}
+
+/// See the rules above.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct MonitoredCall {
+    pub key: String,
+    pub system: Option<String>,
+    /// The phone system's ids, beginning with the first one.
+    pub(super) ids: Vec<String>,
+    /// In the order of their reports.
+    pub(super) parts: Vec<Part>,
+    /// When it was found to be over.
+    pub(super) closed_at: Option<Moment>,
+    /// Its `call.completed` is sent.
+    pub(super) is_completed: bool,
+    /// It has had the verdict [`Verdict::Lost`].
+    was_lost: bool,
+    /// That is its last verdict.
+    is_lost: bool,
+}
+
+impl MonitoredCall {
+    pub(super) fn new(key: String, system: Option<String>) -> Self {
+        Self { key, system, ..Self::default() }
+    }
+
+    /// When the call needs a [`super::Check`].
+    pub fn deadline(&self) -> Option<Moment> {
+        if let Some(at) = self.closed_at {
+            return Some(at.after_ms(if self.may_return() { RETURN_MS } else { KEPT_MS }));
+        }
+        let missing = self.parts.iter().filter_map(Part::deadline);
+        missing.chain(self.parts.iter().filter_map(taken_at)).chain(self.over_at()).min()
+    }
+
+    /// The links on whose reports it depends.
+    pub fn observers(&self) -> Vec<Observer> {
+        self.parts.iter().filter(|part| part.left.is_none()).flat_map(Part::observers).collect()
+    }
+
+    /// Since when no link has followed one of its parts.
+    pub fn orphaned_at(&self) -> Option<Moment> {
+        self.parts.iter().filter_map(|part| part.orphaned_at).min()
+    }
+
+    /// When the last phone has left. `None`: a phone still has the call.
+    fn left_at(&self) -> Option<Moment> {
+        let mut last = None;
+        for part in &self.parts {
+            last = last.max(Some(part.left_at()?));
+        }
+        last
+    }
+
+    fn over_at(&self) -> Option<Moment> {
+        Some(self.left_at()?.after_ms(if self.may_return() { GAP_MS } else { 2 * SKEW_MS }))
+    }
+
+    /// Whether the caller may still be on the line, although the last phone has left.
+    fn may_return(&self) -> bool {
+        let Some(last) = self.parts.iter().max_by_key(|part| part.left_at()) else { return false };
+        last.is_sent_on() || (self.is_unreached(last) && !last.is_direct)
+    }
+
+    /// Whether a leg with one of this call's ids is in this call. Phone systems reuse their ids.
+    pub(super) fn includes(&self, report: &LegReport) -> bool {
+        let leg = &report.leg;
+        let party = &leg.party.number;
+        let Some(left_at) = self.left_at() else {
+            let has_party = self.parts.iter().any(|part| part.involves(party));
+            let has_line = self.parts.iter().any(|part| is_same_number(&part.entry.number, &report.line));
+            return has_party || has_line || party.is_empty() || leg.is_partial || leg.is_handed_on;
+        };
+        // The party that was left on the line has reached another phone, or a slow link reports that party's own phone.
+        let is_related = |part: &Part| {
+            let own = &part.entry;
+            let is_last = part.left_at().is_some_and(|at| left_at <= at.after_ms(SKEW_MS));
+            let is_just_over = leg.started_at <= left_at.after_ms(SKEW_MS);
+            let is_far_end = is_same_number(&own.line, party) || is_same_number(&own.number, &report.line);
+            is_last && (is_same_number(&own.number, party) || (is_just_over && is_far_end))
+        };
+        let is_new_call = (leg.is_outgoing || leg.is_direct) && !leg.is_handed_on && leg.answered_at.is_none();
+        let is_transferred = self.parts.iter().any(|part| part.left == Some((left_at, Departure::Transferred)));
+        let has_been_here = self.parts.iter().any(|part| part.phone == report.phone);
+        if !self.parts.iter().any(is_related) || (is_new_call && has_been_here && !is_transferred) {
+            return false;
+        }
+        let is_forwarded = !is_new_call && self.parts.iter().any(|part| self.is_unreached(part));
+        self.may_return() || is_forwarded || leg.started_at <= left_at.after_ms(SKEW_MS)
+    }
+
+    /// Whether a transfer or conference at this time, which names one of this call's ids, means this call.
+    pub(super) fn can_join(&self, other: &Self, at: Moment) -> bool {
+        let Some(left_at) = self.left_at() else { return true };
+        let is_just_over = at <= left_at.after_ms(SKEW_MS);
+        let has_same_party = |part: &Part| {
+            part.left_at() == Some(left_at) && other.parts.iter().any(|theirs| theirs.entry.number == part.entry.number)
+        };
+        is_just_over || (self.may_return() && self.parts.iter().any(has_same_party))
+    }
+
+    /// Of two joined calls, the lower one continues: the customer's, or else the older one.
+    pub(super) fn rank(&self) -> (bool, Option<u64>) {
+        let is_from_outside = self.first().is_some_and(|part| !part.entry.is_outgoing && !part.is_party_inside);
+        (!is_from_outside, self.first().map(|part| part.entry.started_ms))
+    }
+
+    fn first(&self) -> Option<&Part> {
+        self.parts.iter().min_by_key(|part| part.entry.started_ms)
+    }
+
+    pub(super) fn add(&mut self, mut part: Part) {
+        if self.parts.len() >= PARTS_MAX {
+            let Some(oldest) = self.parts.iter().position(|part| part.is_continued) else { return };
+            self.parts.remove(oldest);
+        }
+        for earlier in &mut self.parts {
+            if earlier.phone == part.phone && earlier.is_pending() && earlier.left.is_some() && !part.entry.is_outgoing
+            {
+                earlier.is_continued = true;
+                part.entry.id.clone_from(&earlier.entry.id);
+                part.entry.started_ms = earlier.entry.started_ms;
+                part.entry.change = earlier.entry.change;
+            }
+        }
+        self.parts.push(part);
+        self.closed_at = None;
+    }
+
+    /// Brings all pending entries up to date.
+    pub(super) fn decide(&mut self, now: Moment) -> Option<Verdict> {
+        let is_over = self.over_at().is_some_and(|at| at <= now);
+        let is_unseen = |part: &Part| self.is_unreached(part) && part.departure() == Some(&Departure::Unseen);
+        let unreached = if self.parts.iter().any(is_unseen) { CallResult::Unknown } else { CallResult::Missed };
+        for at in 0..self.parts.len() {
+            if !self.parts[at].is_pending() {
+                continue;
+            }
+            if let Some(party) = self.better_party(&self.parts[at]) {
+                self.parts[at].set_party(&party, now);
+                self.parts[at].is_handed_on = true;
+            }
+            let answerer = self.answerer(&self.parts[at]).map(str::to_owned);
+            let is_unreached = self.is_unreached(&self.parts[at]);
+            let part = &mut self.parts[at];
+            if part.left.is_none() {
+                continue;
+            }
+            if answerer.is_some() || taken_at(part).is_some_and(|at| at <= now) {
+                part.entry.answered_by = answerer.unwrap_or_default();
+                part.close(CallResult::AnsweredElsewhere);
+            } else if is_over && part.is_declined {
+                part.close(CallResult::Declined);
+            } else if is_over {
+                part.close(if is_unreached { unreached } else { CallResult::AnsweredElsewhere });
+            }
+        }
+        if self.is_lost && !self.parts.iter().any(|part| self.is_unreached(part) && part.left.is_some()) {
+            self.is_lost = false;
+            let by = self.parts.iter().find_map(|part| self.answerer(part)).unwrap_or_default().to_owned();
+            return Some(Verdict::Reached { key: self.key.clone(), by });
+        }
+        if !is_over || self.closed_at.is_some() {
+            return None;
+        }
+        self.closed_at = Some(now);
+        let verdict = self.loss()?;
+        self.was_lost = true;
+        self.is_lost = true;
+        Some(verdict)
+    }
+
+    /// The party of a part, if another phone's monitor has shown more than its own.
+    fn better_party(&self, part: &Part) -> Option<OtherParty> {
+        let number = &part.entry.number;
+        let others = || self.parts.iter().filter(|other| other.phone != part.phone);
+        if is_uncertain(number) {
+            let is_certain = |other: &str| !is_uncertain(other) && is_same_number(other, number);
+            return others().find(|other| is_certain(&other.entry.number)).map(Part::party);
+        }
+        // The colleague who has called this phone has transferred their other party to it.
+        let has_handed_over = |other: &&Part| {
+            let is_party = is_same_number(&other.entry.line, number)
+                || (number.is_empty() && part.is_handed_on && part.involves(&other.entry.line));
+            let is_back = others().any(|again| again.phone == other.phone && again.left.is_none());
+            let is_in_time = part.left_at().is_none_or(|at| other.left_at() <= Some(at.after_ms(SKEW_MS)));
+            is_party && is_in_time && !is_back && other.departure() == Some(&Departure::Transferred)
+        };
+        let first = others().filter(has_handed_over).min_by_key(|other| other.entry.started_ms)?;
+        let is_other_party = !first.involves(&part.entry.line) && first.entry.answered_ms.is_some();
+        (!part.entry.is_outgoing && is_other_party).then(|| first.party())
+    }
+
+    /// The line that has answered instead of this phone. A mailbox has no line in the user list.
+    fn answerer<'a>(&'a self, part: &'a Part) -> Option<&'a str> {
+        if let Some(Departure::Taken(line)) = part.departure()
+            && !line.is_empty()
+        {
+            return Some(line);
+        }
+        for other in &self.parts {
+            // The answer of the person who has then sent the call here does not count.
+            let slack_ms = if part.is_handed_on || other.is_sent_on() { 0 } else { SKEW_MS };
+            let is_later = other.entry.answered_ms.is_some_and(|at| at + slack_ms > part.entry.started_ms);
+            let is_caller = other.phone != part.phone && part.involves(&other.entry.line);
+            if !is_later {
+                continue;
+            }
+            if !is_caller && (!other.entry.is_outgoing || is_same_number(&other.entry.number, &part.entry.number)) {
+                return Some(&other.entry.line);
+            }
+            let has_own_part = self.parts.iter().any(|own| is_same_number(&own.entry.line, &other.entry.number));
+            if other.entry.is_outgoing && other.is_party_colleague && !has_own_part {
+                return Some(&other.entry.number);
+            }
+        }
+        None
+    }
+
+    /// Whether the phone has rung, and no person has answered since.
+    fn is_unreached(&self, part: &Part) -> bool {
+        let is_taken = |other: &Part| match &other.left {
+            Some((at, Departure::Taken(_))) => at.0 >= part.entry.started_ms && other.is_handed_on == part.is_handed_on,
+            _ => false,
+        };
+        part.is_unanswered()
+            && part.entry.result != Some(CallResult::AnsweredElsewhere)
+            && self.answerer(part).is_none()
+            && !self.parts.iter().any(is_taken)
+    }
+
+    fn loss(&self) -> Option<Verdict> {
+        let unreached = Vec::from_iter(self.parts.iter().filter(|part| !part.is_continued && self.is_unreached(part)));
+        let last = unreached.iter().max_by_key(|part| (!part.is_party_inside, part.left_at()))?;
+        // An invitation to a conference may show the customer, who has talked all the time.
+        let has_talked_on = |other: &Part| {
+            let has_stayed = !other.is_sent_on() && other.left_at() >= last.left_at();
+            let is_seen = other.departure() != Some(&Departure::Unseen);
+            has_stayed && is_seen && other.entry.answered_ms.is_some() && other.entry.number == last.entry.number
+        };
+        if self.parts.iter().any(has_talked_on) || unreached.iter().all(|part| part.is_declined) {
+            return None;
+        }
+        let mut users = Vec::new();
+        for part in unreached.iter().filter(|part| is_same_number(&part.entry.number, &last.entry.number)) {
+            users.extend(part.entry.users.iter().cloned());
+        }
+        users.sort();
+        users.dedup();
+        let PhoneCall { number, name, result, .. } = last.entry.clone();
+        let call = Box::new(PhoneCall { number, name, result, ..self.outline()? });
+        let system = self.system.clone();
+        Some(Verdict::Lost { call, users, system, is_external: !last.is_party_inside, is_revised: self.was_lost })
+    }
+
+    /// The members that the whole call and its call-back have in common.
+    fn outline(&self) -> Option<PhoneCall> {
+        let first = &self.first()?.entry;
+        Some(PhoneCall {
+            id: self.key.clone(),
+            key: self.key.clone(),
+            pbx_id: self.ids.first()?.clone(),
+            called: first.called.clone(),
+            group: self.group(&first.called),
+            has_origin: true,
+            started_ms: first.started_ms,
+            ended_ms: self.left_at().map(|at| at.0),
+            is_estimated: self.parts.iter().any(|part| part.entry.is_estimated),
+            ..PhoneCall::default()
+        })
+    }
+
+    /// The called number, if it has rung several phones and is none of theirs.
+    fn group(&self, called: &str) -> String {
+        let rung = Vec::from_iter(self.parts.iter().filter(|part| !part.entry.is_outgoing && !part.is_handed_on));
+        let has_several = rung.iter().any(|part| part.phone != rung[0].phone);
+        if !has_several || rung.iter().any(|part| part.is_direct) {
+            return String::new();
+        }
+        Tel::parse(called).map(|tel| tel.number).unwrap_or_default()
+    }
+
+    /// The entry for `call.completed`. `joined`: the key of the call in which it continues, if any.
+    pub(super) fn completion(&self, joined: &str, now: Moment) -> Option<PhoneCall> {
+        let first = self.first()?;
+        let mut call = self.outline()?;
+        call.ended_ms.get_or_insert(now.0);
+        call.is_outgoing = first.entry.is_outgoing || first.is_party_colleague;
+        if first.entry.is_outgoing {
+            call.number.clone_from(&first.entry.line);
+        } else {
+            call.number.clone_from(&first.entry.number);
+            call.name.clone_from(&first.entry.name);
+        }
+        // If a phone has rung, only a colleague's answer counts, and not that of its mailbox.
+        let is_unreached = self.parts.iter().any(|part| self.is_unreached(part));
+        let is_answer = |part: &&Part| {
+            part.entry.answered_ms.is_some() && !(part.entry.is_outgoing && is_unreached && !part.is_sent_on())
+        };
+        if let Some(Part { entry, .. }) = self.parts.iter().filter(is_answer).min_by_key(|part| part.entry.answered_ms)
+        {
+            call.answered_ms = entry.answered_ms;
+            call.answered_by.clone_from(if entry.is_outgoing { &entry.number } else { &entry.line });
+        } else if let Some(taken) = self.parts.iter().find(|part| matches!(part.departure(), Some(Departure::Taken(_))))
+        {
+            call.answered_ms = taken.entry.ended_ms;
+            call.answered_by.clone_from(&taken.entry.answered_by);
+        }
+        call.failure = first.entry.failure;
+        call.result = Some(match first.entry.result() {
+            _ if !joined.is_empty() => CallResult::AnsweredElsewhere,
+            CallResult::Missed | CallResult::Declined | CallResult::Answered if call.is_outgoing => {
+                CallResult::NoAnswer
+            }
+            CallResult::Declined => CallResult::Missed,
+            result => result,
+        });
+        let users = self.parts.iter().flat_map(|part| &part.entry.users).cloned().collect();
+        call.whole = Some(Whole { users, joined: joined.to_owned(), call_back: None });
+        Some(call)
+    }
+}
+
+/// When a part that was taken stops waiting for the report that names the colleague.
+fn taken_at(part: &Part) -> Option<Moment> {
+    match &part.left {
+        Some((at, Departure::Taken(_))) if part.is_pending() => Some(at.after_ms(SKEW_MS)),
+        _ => None,
+    }
+}
