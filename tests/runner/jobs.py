@@ -19,7 +19,7 @@ SUITE_PATH = {"PYTHONPATH": "tests/support:tests/asterisk"}
 # One profile and one set of features serve all jobs, because each other choice would compile the large crates again.
 CARGO_OPTIONS = ["--all-features", "--profile", "ci", "--locked"]
 # `--all-targets` would leave out the slow test programs, which have `test = false`.
-BUILD_ALL = ["cargo", "test", "--no-run", "--workspace", "--lib", "--test=*", "--bench=*", "--examples"]
+BUILD_ALL = ["cargo", "test", "--no-run", "--workspace", "--lib", "--bins", "--test=*", "--bench=*", "--examples"]
 CARGO_ENVIRONMENT = {"RUSTC_WORKSPACE_WRAPPER": str(Path(".ci/rustc").resolve()), "CARGO_TERM_COLOR": "never"}
 # The ignored tests are those that need the installed programs. Only the test programs may use unstable options.
 TEST_OPTIONS = ["--config", "target.'cfg(all())'.runner = ['env', 'RUSTC_BOOTSTRAP=1']", "--no-fail-fast"]
