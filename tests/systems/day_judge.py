@@ -66,7 +66,7 @@ class Judge:
 
     def phone_faults(self, customer: str, call: LoggedCall, phone: str) -> Iterator[str]:
         """A phone can take part several times, for example if it gets the call back."""
-        parts = self.crm.events("ended", f"ext={phone}", number=customer)
+        parts = self.crm.events("ended", e164(phone), number=customer)
         results = [part["result"] for part in parts]
         if results.count("missed") != (phone in call.unanswered):
             yield f"{phone} has {results}, and the call was missed at {sorted(call.unanswered)}"
