@@ -308,8 +308,9 @@ impl Phones {
                     let is_first = std::mem::take(&mut subscriber.awaits_first_snapshot);
                     // A later snapshot checks the events, and so does that of a sign-in. The picture cannot do that.
                     question.recorded = (is_first && !subscriber.has_calls).then_some(false);
-                    if !is_first && !subscriber.is_new && !subscriber.has_calls {
-                        priority = Priority::Unmonitored;
+                    if !is_first && !subscriber.has_calls {
+                        // Sign-ins that already wait go first, because each is refused if its monitor is late.
+                        priority = if subscriber.is_new { Priority::SignIn } else { Priority::Unmonitored };
                     }
                 }
             }

@@ -517,3 +517,11 @@ fn monitors_do_not_pile_up_while_the_phone_system_refuses_stops() {
     site.finish();
     assert!(site.monitors.is_empty());
 }
+
+#[test]
+fn simultaneous_sign_ins_all_get_their_monitors_before_their_snapshots() {
+    let mut site = Site::with_sessions(&[]);
+    site.start(0, Occasion::SignIn);
+    site.start(1, Occasion::SignIn);
+    assert_eq!(site.finish(), ["MonitorStart 0", "MonitorStart 1", "SnapshotDevice 0", "SnapshotDevice 1"]);
+}
