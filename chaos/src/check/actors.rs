@@ -69,6 +69,7 @@ pub fn check(history: &History) -> Checked {
     let mut sessions: BTreeMap<(&str, Option<&str>), BTreeMap<Actor, Acts>> = BTreeMap::new();
     let (mut observed, mut breaches) = check_writers(history);
     let mut preparing = BTreeSet::new();
+    let mut returns: BTreeMap<(&str, Option<&str>, Actor), usize> = BTreeMap::new();
     let faults = history.faults();
     // In these runs a link also follows the other node's phones: as a standby, or because its stops are still queued.
     let has_spare_monitors = history.run.is_simulated && history.run.scenario == "capacity";
@@ -124,12 +125,17 @@ pub fn check(history: &History) -> Checked {
         if preparing.remove(&(user, actor)) && asked.session.is_none() && asked.service == "SnapshotDevice" {
             continue;
         }
-        // With a spare monitor, no MonitorStart shows that the session has returned.
+        // With a spare monitor, no MonitorStart shows that the session has returned. A fault explains one return.
         if has_spare_monitors
             && let Some(last_us) = actors.values().map(|acts| acts.last_us).max()
+            && actors.get(&actor).is_some_and(|own| own.last_us < last_us)
             && may_have_got_sessions(history, &faults, asked.node, last_us, at_us)
         {
-            actors.remove(&actor);
+            let count = returns.entry((user, asked.session.as_deref(), actor)).or_default();
+            *count += 1;
+            if *count <= faults.iter().filter(|fault| fault.began_us < at_us).count() {
+                actors.remove(&actor);
+            }
         }
         let own = actors.entry(actor).or_insert(Acts { first_us: at_us, last_us: at_us });
         own.last_us = at_us;
@@ -229,6 +235,17 @@ mod tests {
         };
         holds(check, &returned(4_000));
         broken(check, &returned(6_000), "came from node 1");
+    }
+
+    #[test]
+    fn with_spare_monitors_a_switchover_does_not_excuse_two_owners() {
+        let mut golden = Golden::default().simulated().fault(Kind::Switchover, &[1]);
+        for (node, is_good) in [(1, true), (2, true), (1, true), (2, true), (1, false)] {
+            golden = golden.wait_ms(200).pbx_asked_in((node, 1), "10001", Some("a"));
+            let mut history = golden.history();
+            history.run.scenario = "capacity".to_owned();
+            assert_eq!(check(&history).1.is_empty(), is_good);
+        }
     }
 
     #[test]
