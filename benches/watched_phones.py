@@ -46,7 +46,7 @@ ADDRESSES = {voter: f"{HOST}:{CLUSTER + voter}" for voter in VOTERS}
 PBX_CONTROL, USERS_CONTROL = 28950, 28951
 NO_SESSIONS, LYNC, WATCHED = "no sessions", "Lync users", "watched"
 SETTLE_S, IDLE_S, CALLS_S = 4, 8, 12
-GIVES_UP_AFTER_S = 120
+GIVES_UP_AFTER_S = 300
 
 # Notes when the browser has accepted the notification of a ringing call.
 STOPWATCH = """
@@ -68,8 +68,8 @@ def ring(phone: int) -> None:
     at_phone("ring", phone, **{"from": "+12065550111"})
 
 
-def configuration(voter: int, phones: int, kind: str) -> str:
-    text = voter_tables(voter, ADDRESSES) + f'[admin]\nlisten = ["tcp://{HOST}:{ADMIN + voter}"]\n'
+def configuration(voter: int, phones: int, kind: str, cluster: str) -> str:
+    text = voter_tables(voter, ADDRESSES, cluster=cluster) + f'[admin]\nlisten = ["tcp://{HOST}:{ADMIN + voter}"]\n'
     if voter == WITNESS:
         return text
     return text + (
@@ -82,7 +82,7 @@ def configuration(voter: int, phones: int, kind: str) -> str:
 class Pair(Processes):
     """Two nodes, a witness and a simulated phone system. They end with `stack`."""
 
-    def __init__(self, stack: ExitStack, phones: int, kind: str) -> None:
+    def __init__(self, stack: ExitStack, phones: int, kind: str, cluster: str = "") -> None:
         self.stack, self.phones = stack, phones
         super().__init__(Path(stack.enter_context(tempfile.TemporaryDirectory())))
         stack.callback(self.close)
@@ -90,7 +90,7 @@ class Pair(Processes):
         (self.folder / "users.csv").write_text("sip,line,device\n" + "".join(rows))
         links = f"--listen {HOST}:{LINK + 1} --listen {HOST}:{LINK + 2}"
         self.start("pbx", f"lab pbx {links} --control {HOST}:{PBX_CONTROL} --first-extension {FIRST} --phones {phones}")
-        self.voters = {voter: self.start_voter(voter, configuration(voter, phones, kind), "--until-input-ends") for voter in VOTERS}
+        self.voters = {voter: self.start_voter(voter, configuration(voter, phones, kind, cluster), "--until-input-ends") for voter in VOTERS}
         until("the pair stores an account", self.add_account)
         if kind == LYNC:
             ports = f"--gateway {HOST}:{SIP + 1} --node {HOST}:{SIP + 1} --pbx {HOST}:{PBX_CONTROL} --control {HOST}:{USERS_CONTROL}"
