@@ -15,7 +15,8 @@ use std::time::Duration;
 use lyncpin_proto::config::Config;
 use lyncpin_proto::id::Moment;
 use lyncpin_proto::machine::call_back::CallBack;
-use lyncpin_proto::machine::call_journal::{Journal, WEEK_MS};
+use lyncpin_proto::machine::call_journal::{Journal, PhoneCall, WEEK_MS};
+use lyncpin_proto::machine::personal_phone::{PersonalPhone, older_calls};
 use parking_lot::Mutex;
 use tokio::time::sleep;
 use tracing::{debug, info};
@@ -23,6 +24,7 @@ use tracing::{debug, info};
 use self::plan::{PastCalls, Plan, stored_bytes};
 use super::CallFeed;
 use super::earlier::EarlierCalls;
+use crate::actor::personal_phone;
 use crate::runtime;
 use crate::store::site::{Edit, EditError};
 use crate::store::{RecordBody, job};
@@ -31,7 +33,8 @@ const MIB: usize = 1024 * 1024;
 /// The budget is this, and [`PHONE_BYTES`] for each phone. docs/install/sizing.md is measured with both.
 const SITE_BYTES: usize = 24 * MIB;
 const PHONE_BYTES: usize = 2 * 1024;
-/// The default of `[sip] sessions_max`. A site that has raised it has machines for that many phones.
+/// The default of `[sip] sessions_max`. A site that has raised it has machines for at least half as many
+/// phones, because watches may take half of the sessions.
 const DEFAULT_SESSIONS_MAX: usize = 25_000;
 /// Each journal keeps at least this many calls. The feed reads the calls that have just ended there.
 const RECENT_MIN: usize = 5;
@@ -56,10 +59,8 @@ impl Budget {
 
     /// The budget of a site at which this many phones have past calls.
     fn bytes(&self, phones: usize) -> usize {
-        if self.sessions_max > DEFAULT_SESSIONS_MAX {
-            return SITE_BYTES + PHONE_BYTES * self.sessions_max;
-        }
-        SITE_BYTES + PHONE_BYTES * phones.min(DEFAULT_SESSIONS_MAX)
+        let phones_min = if self.sessions_max > DEFAULT_SESSIONS_MAX { self.sessions_max / 2 } else { 0 };
+        SITE_BYTES + PHONE_BYTES * phones.clamp(phones_min, self.sessions_max)
     }
 }
 
@@ -125,17 +126,34 @@ impl CallFeed {
         let (Some(stored), Some(record)) = (stored, self.records.store().read(key)) else { return Edit::Keep };
         let count = stored.recent.len();
         let kept = (count * share_bytes / stored_bytes(&record)).max(RECENT_MIN);
+        let oldest = &stored.recent[..count.saturating_sub(kept)];
+        let removed = oldest.iter().take_while(|call| !self.awaits_conversion(call)).count();
         let mut journal = stored.clone();
-        journal.recent.drain(..count.saturating_sub(kept));
+        journal.recent.drain(..removed);
         journal.tidy(&|_| true);
         Edit::Put(journal)
+    }
+
+    /// Whether this entry of version 0.6 may still be the only record of a call-back on a person's phone page.
+    fn awaits_conversion(&self, call: &PhoneCall) -> bool {
+        if !self.has_page || !older_calls::is_undecided(call) {
+            return false;
+        }
+        for user in &call.users {
+            if let Ok(Some(person)) = self.records.load::<PersonalPhone>(&personal_phone::key(user))
+                && person.value.marks.converted_ms.is_none()
+            {
+                return true;
+            }
+        }
+        false
     }
 }
 
 /// A person may have reopened the call-back since the plan was made.
 fn remove_if_settled(stored: Option<&CallBack>) -> Edit<CallBack> {
     match stored {
-        Some(call_back) if call_back.settled_by.is_some() => Edit::Remove,
+        Some(call_back) if !call_back.is_pending() => Edit::Remove,
         _ => Edit::Keep,
     }
 }

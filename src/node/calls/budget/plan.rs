@@ -93,8 +93,8 @@ impl PastCalls {
         let mut settled = Vec::new();
         for record in &self.call_backs {
             let Ok(call_back) = part_of::<CallBack, CallBack>(record) else { continue };
-            if call_back.settled_by.is_some() {
-                settled.push((call_back.call.last_ms(), record.clone()));
+            if !call_back.is_pending() {
+                settled.push((call_back.last_ms(), record.clone()));
             }
         }
         settled.sort_by_key(|(at_ms, _)| Reverse(*at_ms));

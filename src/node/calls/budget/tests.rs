@@ -1,5 +1,5 @@
 use lyncpin_proto::config::{CallRecords, examine};
-use lyncpin_proto::machine::call_journal::{OpenCall, PhoneCall};
+use lyncpin_proto::machine::call_journal::OpenCall;
 use tokio::time::Instant;
 
 use super::plan::total_bytes;
@@ -114,6 +114,19 @@ async fn no_budget_deletes_an_open_call_back_or_the_last_calls() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_missed_call_of_an_older_version_stays_until_it_is_a_call_back() {
+    let feed = feed().await;
+    add_calls(&feed, 1, 20).await;
+    for (converted_ms, count) in [(None, 20), (Some(feed.clock.now().0), RECENT_MIN)] {
+        let mut person = PersonalPhone::default();
+        person.marks.converted_ms = converted_ms;
+        put(&feed, &personal_phone::key(USER), person).await;
+        feed.shorten(&plan_for(&feed, 0).unwrap()).await.unwrap();
+        assert_eq!(listed(&feed, 1), count);
+    }
+}
+
+#[tokio::test(start_paused = true)]
 async fn many_open_call_backs_leave_room_for_the_lists() {
     let feed = feed().await;
     add_calls(&feed, 1, 10).await;
@@ -141,6 +154,6 @@ fn the_budget_is_that_of_the_sizing_guide() {
     let mut config = examine("").config;
     assert_eq!(config.sip.sessions_max, DEFAULT_SESSIONS_MAX);
     assert_eq!([1_000, 25_000, 90_000].map(|phones| Budget::new(&config).bytes(phones) / MIB), [25, 72, 72]);
-    config.sip.sessions_max = 100_000;
+    config.sip.sessions_max = 200_000;
     assert_eq!(Budget::new(&config).bytes(10_000) / MIB, 219);
 }
