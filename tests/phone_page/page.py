@@ -4,6 +4,9 @@ import base64
 import json
 import os
 import shutil
+import time
+from collections.abc import Iterator
+from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
@@ -29,7 +32,15 @@ FINDINGS = """
     const rules = { "target-size": { enabled: true }, "label-content-name-mismatch": { enabled: true } };
     const { violations } = await axe.run({ exclude: ["#colleagues > :nth-child(n+40)"] }, { rules, resultTypes: ["violations"], preload: false });
     const wide = [...document.querySelectorAll("html, dialog, section, .telephone")].filter((one) => one.scrollWidth > one.clientWidth);
-    return [...violations.map(({ id, nodes }) => [id, nodes[0].html, nodes[0].failureSummary]), ...wide.map(({ id }) => ["too wide", id])];
+    const is_cut = (number) => {
+        const range = new Range();
+        range.selectNodeContents(number);
+        for (let box = number; box; box = box.parentElement)
+            if (range.getBoundingClientRect().right > box.getBoundingClientRect().right + 1) return true;
+            else if (box.matches("li")) return false;
+    };
+    const cut = [...document.querySelectorAll(".number")].filter(is_cut).map((one) => ["cut off", one.innerText]);
+    return [...cut, ...violations.map(({ id, nodes }) => [id, nodes[0].html, nodes[0].failureSummary]), ...wide.map(({ id }) => ["too wide", id])];
 """
 IS_COVERED = """(one) => {
     const { x, y, width, height } = one.getBoundingClientRect();
@@ -69,6 +80,43 @@ class Page(Browser):
     def places(self, selector: str) -> Any:
         return self.run("return [...document.querySelectorAll(arguments[0])].map((one) => one.getBoundingClientRect().toJSON())", selector)
 
+    def middle_of(self, selector: str) -> dict[str, float]:
+        self.has_in_sight(selector)
+        [place] = self.places(selector)
+        return {"x": place["x"] + place["width"] / 2, "y": place["y"] + place["height"] / 2}
+
+    def point_at(self, point: dict[str, float]) -> None:
+        self.devtools("Input.dispatchMouseEvent", type="mouseMoved", **point)
+
+    def click_at(self, point: dict[str, float]) -> None:
+        for kind in ("mousePressed", "mouseReleased"):
+            self.devtools("Input.dispatchMouseEvent", type=kind, button="left", clickCount=1, **point)
+
+    def tap_at(self, point: dict[str, float]) -> None:
+        self.devtools("Input.dispatchTouchEvent", type="touchStart", touchPoints=[point], timestamp=(now := time.time()))
+        self.devtools("Input.dispatchTouchEvent", type="touchEnd", touchPoints=[], timestamp=now)
+
+    def scroll_to_top(self) -> None:
+        """The key ends the page's regard for the mouse."""
+        self.press(SHIFT)
+        self.run("for (const pane of document.querySelectorAll('html, .pane')) pane.scrollTop = 0")
+
+    @contextmanager
+    def within_reaction_time(self) -> Iterator[None]:
+        """The page's guards do not expire, however slow this machine is."""
+        self.run("""
+            const [{ REACTION_MS }, original, due] = [await import("/page/phone_layout.js"), setTimeout, []];
+            window.setTimeout = (then, ms, ...rest) => (ms === REACTION_MS ? void due.push(then) : original(then, ms, ...rest));
+            window.resume = () => { window.setTimeout = original; due.forEach((then) => then()) };
+        """)
+        yield
+        self.run("resume()")
+
+    def unfold_queues(self, is_wanted: bool = True) -> None:
+        if not self.is_at_desk:
+            self.click("#show-queues")
+            self.has("document.getElementById('queues').checkVisibility()", is_wanted)
+
     def allow_notifications(self) -> None:
         self.shows("#notify")
         self.check("first")
@@ -79,7 +127,7 @@ class Page(Browser):
     def set_screen(self, is_at_desk: bool) -> None:
         """A desk has a light screen and only a keyboard. A phone has a dark screen and a pointer."""
         self.is_at_desk = is_at_desk
-        width, height, scheme = (*LAPTOP, "light") if is_at_desk else (390, 760, "dark")
+        width, height, scheme = (*LAPTOP, "light") if is_at_desk else (390, LAPTOP[1], "dark")
         self.devtools("Emulation.setDeviceMetricsOverride", width=width, height=height, deviceScaleFactor=1, mobile=not is_at_desk)
         media = {"prefers-color-scheme": scheme, "prefers-reduced-motion": "reduce"}
         self.devtools("Emulation.setEmulatedMedia", features=[{"name": name, "value": value} for name, value in media.items()])
@@ -99,7 +147,6 @@ class Page(Browser):
     def use(self, selector: str, key: str = ENTER) -> None:
         """With Alt, `key` is a shortcut and needs no focus."""
         self.shows(f"{selector}:not([aria-busy])")
-        self.lacks("[data-moving]")
         if not self.is_at_desk:
             return self.click(selector)
         if key.startswith(ALT):
@@ -131,7 +178,7 @@ class Page(Browser):
             self.click(f"#show-{name}")
 
     def check(self, name: str) -> None:
-        """Fails if axe-core finds anything, or the page scrolls sideways."""
+        """Fails if axe-core finds anything, a caller's number is cut off, or the page scrolls sideways."""
         if folder := os.environ.get("LYNCPIN_SCREENSHOTS"):
             picture = base64.b64decode(ask(f"{self.session}/screenshot"))
             Path(folder, f"{name}-{'desk' if self.is_at_desk else 'phone'}.png").write_bytes(picture)

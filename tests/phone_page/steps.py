@@ -4,6 +4,7 @@ To save processor time, each step runs at one width, and those that load many pa
 LYNCPIN_FIREFOX=1 runs the basic steps in Firefox. LYNCPIN_SCREENSHOTS names a folder for pictures.
 """
 
+import math
 import os
 import re
 import signal
@@ -33,6 +34,7 @@ from page import (
     ENTER,
     ESCAPE,
     IS_COVERED,
+    LAPTOP,
     NOTIFICATIONS,
     TAB,
     Firefox,
@@ -43,7 +45,7 @@ from suite import chosen, run_cases
 
 ZOE_CALLS = ["Zoë Weiß is calling", "Answer", "Decline"]
 NEWEST_CALL = "#recent-calls > [data-key=today] + li"
-CALL_BACK = "#recent-calls > [data-pending]"
+CALL_BACK = "#call-backs [data-pending]"
 
 
 class Steps:
@@ -90,8 +92,8 @@ class Steps:
         self.page.lacks("#calls li, #phone-outcome span")
 
     def clear_recent(self) -> None:
+        self.page.has("[...document.querySelectorAll('[data-do=done]')].map((one) => one.click()).length", 0)
         self.page.run("await (await import('/page/phone_actions.js')).execute({ do: 'clear_recent' })")
-        self.page.has("document.querySelector('[data-do=done]')?.click() ?? !document.querySelector('[data-do=done]')")
         self.page.shows("#recent-none")
 
     def notifications(self) -> None:
@@ -297,7 +299,6 @@ class Steps:
         page.run("const now = performance.now(); performance.now = () => now")
         office.ask(f"{anna} hangup")
         page.shows("[data-state=incoming]:only-child")
-        page.lacks("[data-moving]")
         page.press(ALT + "x", ALT + "t")
         page.lacks("dialog[open]")
         page.run("delete performance.now")
@@ -308,7 +309,7 @@ class Steps:
     def name_and_done(self) -> None:
         office, page = self.office, self.page
         self.clear_recent()
-        for about in ("Missed", "2 calls"):
+        for about in ("0304440", "2 calls"):
             office.ask(f"outside:0304440 dial {GRACE}")
             page.shows("[data-state=incoming]")
             self.hang_up("outside:0304440")
@@ -325,6 +326,99 @@ class Steps:
         page.use(f"{NEWEST_CALL} [data-do=name]")
         page.press(BACKSPACE, ENTER)
         page.shows(f"{NEWEST_CALL} b", "0304440")
+
+    def miss(self, number: str) -> str:
+        """Returns the selector of the caller's row."""
+        self.office.ask(f"outside:{number} dial {GRACE}")
+        self.page.shows("[data-state=incoming]")
+        self.hang_up(f"outside:{number}")
+        row = f"#call-backs [data-key$='{number}']"
+        self.page.shows(f"{row}[data-pending]")
+        return row
+
+    def dial_code(self, code: str, queue_state: str) -> None:
+        self.office.ask(f"{GRACE} dial {code}")
+        self.page.has(f"document.getElementById('queues').textContent.includes({queue_state!r})")
+        self.hang_up()
+
+    def busy_morning(self) -> None:
+        """Waiting callers come first, and no click reaches another caller than the one that Grace has aimed at."""
+        office, page = self.office, self.page
+        self.clear_recent()
+        self.dial_code("*45600", "0 waiting")
+        self.dial_code("*46600", "You are paused")
+        rows = [self.miss(number) for number in ("+4915112345670", "0405550", "02215550", "01725550")]
+        page.scroll_to_top()
+        page.has_in_sight(f"{CALL_BACK} button")
+        assert max(place["bottom"] for place in page.places(CALL_BACK)) <= LAPTOP[1], "four whole call-backs are in sight"
+        page.check("morning-idle")
+
+        done = f"{rows[2]} [data-do=done]"
+        aim = page.middle_of(done)
+
+        def is_in_place() -> bool:
+            return math.dist(page.middle_of(done).values(), aim.values()) < 2
+
+        page.point_at(aim)
+        ben = office.customer_dials("Ben Winter", "600")
+        page.shows("#queued", "Ben Winter")
+        assert is_in_place(), "a caller has entered the queue"
+        cem = office.customer_dials("Cem Herbst", ZOE)
+        page.shows("#ringing", "Cem Herbst")
+        assert is_in_place(), "a colleague's phone rings"
+        page.run("document.querySelector(arguments[0]).click()", f"{rows[3]} [data-do=done]")
+        page.lacks(f"{rows[3]}[data-pending]")
+        page.run("await (await import('/page/phone_actions.js')).execute({ do: 'clear_recent' })")
+        page.lacks(rows[3])
+        assert is_in_place(), "the row above has gone"
+        page.click_at(aim)
+        page.shows(f"{rows[2]}:not([data-pending])")
+        assert len(page.places(CALL_BACK)) == 2
+
+        anna = self.answer_customer("Anna Sommer")
+        page.use("[data-do=park]", ALT + "p")
+        office.phone_is(GRACE)
+        office.ask(f"{KENJI} dial {GRACE}")
+        page.use("[data-do=answer]", ALT + "a")
+        page.shows("[data-state=talking]")
+        office.ask(f"outside:02115550 dial {GRACE}")
+        page.shows("[data-state=incoming]", "Werft AG")
+        page.scroll_to_top()
+        page.has("document.title", "Ida Berg is calling · 1 parked · 1 waiting")
+        page.has_in_sight("#calls button, #waiting-part li")
+        page.check("morning-busy")
+        self.hang_up("outside:02115550", KENJI, anna, ben, cem)
+        self.dial_code("*45600", "You are logged out")
+
+    def late_tap_settles_nobody(self) -> None:
+        page = self.page
+        self.clear_recent()
+        first = self.miss("0306660")
+        page.scroll_to_top()
+        aim = page.middle_of(f"{first} [data-do=done]")
+        page.run("document.querySelector(arguments[0]).focus()", f"{first} [data-do=done]")
+        with page.within_reaction_time():
+            second = self.miss("0307770")
+            page.shows(f"{first} [data-do=done]:focus")
+            page.tap_at(aim)
+        page.tap_at(page.middle_of(f"{first} [data-do=done]"))
+        page.lacks(f"{first}[data-pending]")
+        assert page.middle_of(f"{second} [data-do=done]") == aim, "the caller who has taken that place still waits"
+
+    def not_reached(self) -> None:
+        page = self.page
+        self.clear_recent()
+        row = self.miss("0308880")
+        page.use(f"{row} .person")
+        page.shows("[data-state=talking]")
+        page.shows(f"{row} [data-do=not_reached]")
+        page.check("not-reached")
+        self.hang_up(GRACE)
+        page.use(f"{row} [data-do=not_reached]")
+        page.use(f"{row} [data-do=done]")
+        page.has("document.title", "Grace Hopper")
+        page.use("#recent-calls [data-do=not_reached]")
+        page.shows(f"{row}[data-pending]")
 
     def search_follows_the_phones(self) -> None:
         office, page = self.office, self.page
@@ -402,15 +496,21 @@ class Steps:
         assert in_sight >= 24 or not page.is_at_desk, in_sight
         olive = exchange("POST", f"{PAGE}/api/v1/phone/sign-in", {"name": WITHOUT_REMOTE_CONTROL, "password": PASSWORD})[1]["token"]
         assert len(exchange("GET", f"{PAGE}/api/v1/phone/people", token=olive)[1]["colleagues"]) == 4, "only those of her department"
+        if not page.is_at_desk:
+            page.scroll_to_top()
+            page.point_at(page.middle_of("#colleagues > :nth-child(2) .person"))
         before = page.places("#colleagues li")
         ben = office.customer_dials("Ben Winter", MARKED)
         page.shows("#ringing", "Ben Winter")
         anna = office.customer_dials("Anna Sommer", f"*1{ZOE}")
-        page.has("[...document.querySelectorAll('#ringing b')].map((one) => one.innerText)", [MARKUP, "Kenji Sato, Zoë Weiß"])
+        page.has("[...document.querySelectorAll('#ringing b')].map((one) => one.innerText)", ["Ben Winter", "Anna Sommer"])
+        first, second = page.places("#ringing li")
+        assert first["top"] < second["top"], "the question numbers the calls from the top"
         after = page.places("#colleagues li")
-        assert after == before, f"rows have moved: {len(before)} began with {before[0]}, and {len(after)} begin with {after[0]}"
+        assert all(abs(now["y"] - then["y"]) < 1 and now["x"] == then["x"] for now, then in zip(after, before, strict=True)), (before[0], after[0])
         page.check("five-hundred")
-        page.use_and_choose("#ringing > :last-child button", ALT + "u", f"Pick up, {MARKUP}", "Pick up, Kenji Sato, Zoë Weiß")
+        choices = f"Pick up, Ben Winter · Ringing: {MARKUP}", "Pick up, Anna Sommer · Ringing: Kenji Sato, Zoë Weiß"
+        page.use_and_choose("#ringing > :last-child button", ALT + "u", *choices)
         page.shows("[data-state=talking]", "Anna Sommer")
         self.hang_up(anna, ben)
         page.press("/")
@@ -427,8 +527,9 @@ class Steps:
 
     def pickup_parking_and_mailbox(self) -> None:
         office, page = self.office, self.page
+        page.scroll_to_top()
         anna = office.customer_dials("Anna Sommer", ZOE)
-        page.shows("#ringing", "Anna Sommer is calling")
+        page.shows("#ringing", "Anna Sommer")
         page.has_in_sight("#ringing button")
         page.has("document.title.includes('Ringing: Zoë Weiß')")
         page.check("pickup")
@@ -461,13 +562,13 @@ class Steps:
 
     def queue(self) -> None:
         office, page = self.office, self.page
-        page.choose_list("people")
+        page.unfold_queues()
         for code, state in [("45", "0 waiting"), ("46", "You are paused")]:
             page.use(f"#queues [data-number='*{code}600']")
             page.shows("#queues", state)
             self.hang_up()
         ben = office.customer_dials("Ben Winter", "600")
-        page.shows("#queues", "Ben Winter")
+        page.shows("#queued", "Ben Winter")
         page.shows("#queues [data-number='*46600']", "End pause")
         page.check("queue")
         page.use("#queues [data-number='*46600']")
@@ -479,7 +580,7 @@ class Steps:
         page.use("#queues [data-number='*45600']")
         page.shows("#queues", "You are logged out")
         self.hang_up()
-        page.choose_list("recent")
+        page.unfold_queues(False)
 
     def second_number_and_filter(self) -> None:
         page = self.page
@@ -657,7 +758,8 @@ class Steps:
             self.office.ask(f"outside:{number} dial {GRACE}")
             self.page.use("[data-do=answer]", ALT + "a")
             self.page.shows("#calls h2", title)
-            self.page.shows("#calls .who p", f"talking · {about}")
+            self.page.shows("#calls .who p", f"talking · {number}")
+            self.page.shows("#calls .who > :last-child", about)
             self.hang_up(GRACE)
 
     def numbers_in_links(self) -> None:
@@ -804,6 +906,9 @@ DAILY = [
     Steps.late_key_spares_the_waiting_caller,
     Steps.name_and_done,
     Steps.search_follows_the_phones,
+    Steps.busy_morning,
+    Steps.not_reached,
+    Steps.late_tap_settles_nobody,
 ]
 CHEAP = [Steps.numbers_in_links, Steps.no_text_is_missing]
 COSTLY = [Steps.lost_connection, Steps.several_tabs, Steps.app, Steps.phone_without_remote_control, Steps.languages]

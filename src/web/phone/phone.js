@@ -4,12 +4,14 @@ import { by, fill, set_text } from "./dom.js";
 import * as icons from "./icons.js";
 import { sentence } from "./labels.js";
 import { NO_DESK, can, execute, show_busy, shown } from "./phone_actions.js";
+import * as call_backs from "./phone_call_backs.js";
 import * as calls from "./phone_calls.js";
 import { offer_choice, offer_taking } from "./phone_choice.js";
 import * as colleagues from "./phone_colleagues.js";
 import { follow } from "./phone_events.js";
 import * as front_desk from "./phone_front_desk.js";
 import { problem_text, t, translate_page } from "./phone_language.js";
+import { redraw } from "./phone_layout.js";
 import * as link from "./phone_link.js";
 import { on_button } from "./phone_lists.js";
 import { name_button } from "./phone_names.js";
@@ -65,11 +67,13 @@ function show_outside() {
   void notifications.show(ringing);
   if (is_live) void notifications.show_missed(recent.unseen_calls());
   if (is_live && phone.status === "ready") void notifications.show_voicemail(phone.has_voicemail);
-  const missed = is_current ? recent.call_backs().length : 0;
+  const missed = is_current ? call_backs.pending().length : 0;
   const waiting = [colleagues.ringing_text(), ...front_desk.waiting_texts(), phone.has_voicemail && t("voicemail")];
   const words = people.dotted(...(is_live ? waiting : []), (is_current && phone.name) || t("my_phone"));
   const own = `${missed ? `(${missed}) ` : ""}${words}`;
-  document.title = ringing.length ? t("is_calling", { who: people.who(ringing[0]) }) : own;
+  document.title = ringing.length
+    ? people.dotted(t("is_calling", { who: people.who(ringing[0]) }), ...front_desk.waiting_texts())
+    : own;
   // Err: the page is not installed.
   if (tabs.is_leading()) navigator.setAppBadge?.(missed).catch(() => {});
 }
@@ -99,7 +103,7 @@ function show_switches({ status, is_do_not_disturb, forwarded_to, forwarded_if_b
 const listed = (phone) => phone && JSON.stringify({ ...phone, calls: null });
 
 function show_lists() {
-  for (const list of [recent, colleagues, front_desk, search, prompt.search]) list.show();
+  for (const list of [call_backs, recent, colleagues, front_desk, search, prompt.search]) list.show();
 }
 
 /** @param {Api.PhoneView} phone */
@@ -111,7 +115,9 @@ async function show(phone) {
   show_outside();
   if (phone.user) tabs.seek_lead(phone.user, ended.signal);
   await notifications.accepted();
-  if (shown.phone === phone) draw(phone);
+  if (shown.phone !== phone) return;
+  redraw(() => draw(phone));
+  calls.reveal_new();
 }
 
 /** @param {Api.PhoneView} phone */
@@ -136,8 +142,10 @@ function draw(phone) {
 /** @param {boolean} is_lost */
 function show_lost(is_lost) {
   if (by("phone-lost").hidden !== is_lost) return;
-  by("phone-lost").hidden = !is_lost;
-  by("phone-main").toggleAttribute("data-lost", is_lost);
+  redraw(() => {
+    by("phone-lost").hidden = !is_lost;
+    by("phone-main").toggleAttribute("data-lost", is_lost);
+  });
   show_outside();
 }
 
@@ -153,9 +161,11 @@ const follower = {
     // A node of an older version has no front desk.
     shown.people = { ...now, front_desk: now.front_desk ?? NO_DESK };
     await notifications.accepted();
-    show_lists();
+    redraw(() => {
+      show_lists();
+      if (shown.phone) calls.show(shown.phone);
+    });
     show_outside();
-    if (shown.phone) calls.show(shown.phone);
   },
   on_connection(is_live) {
     if (!is_live) return void (losing ??= setTimeout(show_lost, LOST_MS, true));
@@ -213,7 +223,7 @@ for (const button of document.querySelectorAll("[data-closes]"))
 // Some phone systems do not report what is set at the phone. And "today" may have become "yesterday".
 addEventListener("focus", () => {
   if (is_current) void execute({ do: "refresh" });
-  recent.show();
+  redraw(show_lists);
 });
 
 // The browser may keep a page for its Back button. That page must not keep the lead.

@@ -3,6 +3,7 @@
 import { by, el, set_text } from "./dom.js";
 import { command } from "./phone_commands.js";
 import { explain } from "./phone_language.js";
+import { redraw, reveal } from "./phone_layout.js";
 
 /** @type {Api.FrontDeskView} */
 export const NO_DESK = { park_number: null, own_mailbox_number: null, parked: [], queues: [] };
@@ -54,8 +55,8 @@ export function show_busy() {
  */
 export function report(text) {
   const is_shown = [...by("phone-outcome").children].some((line) => line.textContent === text);
-  if (!is_shown) by("phone-outcome").append(el("span", {}, text));
-  by("phone-outcome").scrollIntoView({ block: "nearest" });
+  if (!is_shown) redraw(() => by("phone-outcome").append(el("span", {}, text)));
+  reveal(by("phone-outcome"));
 }
 
 /**

@@ -8,9 +8,10 @@ import { now_ms } from "./phone_events.js";
 import { follow_calls, shortcut_of } from "./phone_keyboard.js";
 import { open_keypad } from "./phone_keypad.js";
 import { t } from "./phone_language.js";
-import { on_button, update, update_calls } from "./phone_lists.js";
+import { redraw, reveal } from "./phone_layout.js";
+import { on_button, update } from "./phone_lists.js";
 import { read } from "./phone_number.js";
-import { act_on_row, crm_link, dotted, face, plain_number, route_text, who } from "./phone_people.js";
+import { act_on_row, crm_link, dotted, face, number_label, route_text, who } from "./phone_people.js";
 import { prompt_number } from "./phone_prompt.js";
 
 /** @import { Person } from "./phone_people.js" */
@@ -49,6 +50,8 @@ const began = new Map();
 const answered = new Map();
 /** The call in progress, which takes the shortcuts. @type {string | undefined} */
 let current;
+/** A call has been drawn since the last `reveal_new`. */
+let has_new_call = false;
 
 /** The company of each party who is in a call now, by number. @type {Map<string, string>} */
 const companies = new Map();
@@ -63,9 +66,10 @@ function learn_companies(calls) {
     if (!name || companies.has(number) || shown.people.colleagues.some((one) => one.number === number)) continue;
     companies.set(number, "");
     void read(number).then(({ target }) => {
-      if (!target?.company || !shown.phone) return;
+      const { phone } = shown;
+      if (!target?.company || !phone) return;
       companies.set(number, target.company);
-      show(shown.phone);
+      redraw(() => show(phone));
     });
   }
 }
@@ -153,9 +157,11 @@ function round_button(what, call) {
 function card(call) {
   const { id, name, number, state, failure, others } = call;
   const is_conference = others > 1 && ["talking", "held"].includes(state);
-  const detail = is_conference ? who(call) : name && plain_number(number);
-  const company = !is_conference && companies.get(number) !== name && companies.get(number);
-  const about = dotted(t(failure ? `failure_${failure}` : `call_${state}`), company, detail);
+  const company = companies.get(number) === name ? "" : (companies.get(number) ?? "");
+  const has_number_as_title = !name && !is_conference;
+  const about = el("p", {}, t(failure ? `failure_${failure}` : `call_${state}`));
+  if (number && !has_number_as_title) about.append(" · ", number_label(number));
+  const detail = is_conference ? name : company;
   const since = answered.get(id) ?? began.get(id) ?? call.since_ms;
   const buttons = BUTTONS[state].filter((what) => is_possible(what, call)).map((what) => round_button(what, call));
   const pair = pair_of(call);
@@ -172,8 +178,10 @@ function card(call) {
   const heading = el(
     "div",
     { title: dotted(title_of(call), route) },
-    el("h2", {}, title_of(call)),
+    el(has_number_as_title ? "h2.number" : "h2", {}, title_of(call)),
     el("span.route", {}, route),
+    crm_link(call),
+    clock(since),
   );
   return el(
     "li.call-card",
@@ -185,8 +193,7 @@ function card(call) {
       "aria-current": id === current && "true",
     },
     is_conference ? el("span.face", {}, icon("users")) : face(name),
-    el("div.who", {}, heading, el("div", {}, el("p", {}, about), crm_link(call))),
-    clock(since),
+    el("div.who", {}, heading, el("div", {}, about, detail && el("span.company", { title: detail }, `· ${detail}`))),
     el("div.call-actions", {}, ...buttons),
     el("div.pair-actions", {}, ...for_pair),
   );
@@ -211,7 +218,7 @@ function note_answers(calls) {
 export function show({ calls, failed }) {
   note_answers(calls);
   learn_companies(calls);
-  const has_new = calls.some(({ id }) => !began.has(id));
+  has_new_call ||= calls.some(({ id }) => !began.has(id));
   for (const id of began.keys()) if (!calls.some((call) => call.id === id)) began.delete(id);
   for (const { id, since_ms } of calls.toSorted((one, other) => one.since_ms - other.since_ms))
     began.set(id, Math.min(began.get(id) ?? since_ms, since_ms));
@@ -219,11 +226,17 @@ export function show({ calls, failed }) {
     if ([dialog.dataset.call, dialog.dataset.active].some((id) => id && !began.has(id))) dialog.close();
   const sorted = [...began.keys()].flatMap((id) => calls.filter((call) => call.id === id));
   current = (talking() ?? in_progress())?.id;
-  update_calls(by("calls"), sorted.map(card));
+  update(by("calls"), sorted.map(card));
   follow_calls();
   update(by("call-failed"), failed && calls.every(({ state }) => state === "held") ? failure_note(failed) : []);
   set_text(by("calls-spoken"), sorted.map((call) => `${who(call)} ${t(`call_${call.state}`)}`).join(", "));
-  if (has_new && !by("calls").matches(":hover")) by("calls").lastElementChild?.scrollIntoView({ block: "nearest" });
+}
+
+/** Scrolls to a new call if it is out of sight, because a ringing call cannot wait. */
+export function reveal_new() {
+  const newest = by("calls").lastElementChild;
+  if (has_new_call && newest && !by("calls").matches(":hover")) reveal(newest);
+  has_new_call = false;
 }
 
 /**

@@ -4,8 +4,8 @@ import { by, el } from "./dom.js";
 import { can, shown } from "./phone_actions.js";
 import { follow_calls, shortcut_of } from "./phone_keyboard.js";
 import { t } from "./phone_language.js";
-import { changed_rows, ignore_clicks, update, update_calls, with_headings } from "./phone_lists.js";
-import { callable, pick_up_button, portrait, row, star, star_of, who } from "./phone_people.js";
+import { changed_rows, update, with_headings } from "./phone_lists.js";
+import { callable, caller_line, dotted, face, pick_up_button, row, star, star_of, who } from "./phone_people.js";
 
 /** More colleagues get small rows in two columns. */
 const ROOMY_MAX = 12;
@@ -26,10 +26,16 @@ export const ringing_text = () => (ringing.size ? t("rings_at", { who: names_of(
 
 /** @param {[string, Api.ColleagueView[]]} call */
 function ringing_row([id, people]) {
-  const person = { ...people[0], name: names_of(people), department: "" };
-  const data = { "data-key": id, "data-party": person.caller?.number };
-  const button = pick_up_button(person, { ...shortcut_of("pick_up"), "data-ringing": id });
-  return el("li", data, callable("", portrait(person)), button);
+  const { caller } = people[0];
+  const place = t("rings_at", { who: names_of(people) });
+  const label = `${t("do_pick_up")}, ${dotted(caller && who(caller), place)}`;
+  const title = caller_line(caller ?? { name: t("caller"), number: "" });
+  return el(
+    "li",
+    { "data-key": id, "data-party": caller?.number },
+    callable("", [face(caller?.name ?? "", "ringing"), el("span.lines", {}, title, el("span.quiet", {}, place))]),
+    pick_up_button(people[0], { ...shortcut_of("pick_up"), "data-ringing": id, "aria-label": label }),
+  );
 }
 
 /** @param {Api.ColleagueView[]} people */
@@ -40,11 +46,8 @@ function show_ringing(people) {
     const id = person.ringing_call ?? person.id;
     ringing.set(id, [...(ringing.get(id) ?? []), person]);
   }
-  const count = ringing.size;
   for (const [id, at_phones] of ringing) if (!at_phones.length) ringing.delete(id);
-  // A late click on Pick up would call the person in the row beneath it.
-  if (ringing.size < count) [by("people-lists"), by("recent-calls")].forEach(ignore_clicks);
-  update_calls(by("ringing"), [...ringing].map(ringing_row));
+  update(by("ringing"), [...ringing].map(ringing_row));
   follow_calls();
 }
 

@@ -1,28 +1,25 @@
 // Parked calls, queues and the own mailbox. Each button dials the number that the node names for it.
 
-import { by, el } from "./dom.js";
+import { by, el, set_text } from "./dom.js";
+import { icon } from "./icons.js";
 import { can, execute, shown } from "./phone_actions.js";
 import { clock } from "./phone_clock.js";
 import { t } from "./phone_language.js";
-import { on_button, update, update_calls } from "./phone_lists.js";
-import { act_on_row, callable, dotted, face, who } from "./phone_people.js";
+import { on_button, update } from "./phone_lists.js";
+import { act_on_row, callable, caller_line, dotted, face } from "./phone_people.js";
 
 /**
  * @param {Api.WaitingCallerView} caller
  * @param {string} place
  */
 function portrait(caller, place) {
-  const title = caller.number ? who(caller) : t("caller");
-  return [
-    face(caller.name),
-    el("span.lines", {}, el("b", {}, title), el("span.quiet", {}, place)),
-    clock(caller.since_ms),
-  ];
+  const title = caller_line(caller.number ? caller : { name: t("caller"), number: "" });
+  return [face(caller.name), el("span.lines", {}, title, el("span.quiet", {}, place)), clock(caller.since_ms)];
 }
 
 /** @param {Api.ParkedCallView} parked */
 const parked_row = ({ space, caller }) =>
-  el("li", { "data-key": space }, callable(space, portrait(caller, t("parked_at", { space }))));
+  el("li", { "data-key": `${space} ${caller.number}` }, callable(space, portrait(caller, t("parked_at", { space }))));
 
 /**
  * @param {string | null} number
@@ -40,25 +37,34 @@ function queue_button(number, label, queue) {
 }
 
 /** @param {Api.QueueView} queue */
-function queue_rows({ name, is_logged_in, is_paused, log_in_number, pause_number, callers }) {
+function queue_row({ name, is_logged_in, is_paused, log_in_number, pause_number, callers }) {
   const state = is_logged_in ? t("queue_waiting", { count: callers.length }) : t("queue_logged_out");
-  const heading = el(
+  return el(
     "li.queue",
     { "data-key": name },
+    icon("users"),
     el("span.lines", {}, el("b", {}, name), el("span.quiet", {}, dotted(state, is_paused && t("queue_paused")))),
     is_logged_in ? queue_button(pause_number, is_paused ? "queue_resume" : "queue_pause", name) : null,
     queue_button(log_in_number, is_logged_in ? "queue_log_out" : "queue_log_in", name),
   );
-  const row = (/** @type {Api.WaitingCallerView} */ caller) => el("li", {}, callable("", portrait(caller, "")));
-  return [heading, ...callers.map(row)];
 }
+
+/** @param {Api.QueueView} queue */
+const queued_rows = ({ name, callers }) =>
+  callers.map((caller) => el("li", {}, callable("", portrait(caller, t("queued_in", { queue: name })))));
 
 export function show() {
   const { parked, queues, own_mailbox_number } = shown.people.front_desk;
-  by("parked-title").hidden = parked.length === 0;
-  update_calls(by("parked"), parked.map(parked_row));
-  by("queues-title").hidden = queues.length === 0;
-  update(by("queues"), queues.flatMap(queue_rows));
+  update(by("parked"), parked.map(parked_row));
+  update(by("queued"), queues.flatMap(queued_rows));
+  update(by("queues"), queues.map(queue_row));
+  const own = queues.filter(({ is_logged_in }) => is_logged_in);
+  by("show-queues").hidden = queues.length === 0;
+  by("show-queues").toggleAttribute(
+    "data-on",
+    own.some(({ is_paused }) => is_paused),
+  );
+  set_text(by("queues-count"), `${own.length}/${queues.length}`);
   by("mailbox-part").hidden = !own_mailbox_number || !can("call");
   by("voicemail").disabled = !own_mailbox_number || !can("call");
 }
@@ -72,6 +78,9 @@ export function waiting_texts() {
 
 on_button(by("parked"), act_on_row);
 on_button(by("queues"), act_on_row);
+by("show-queues").addEventListener("click", () => {
+  by("show-queues").ariaExpanded = String(by("show-queues").ariaExpanded !== "true");
+});
 for (const button of [by("mailbox"), by("voicemail")])
   button.addEventListener("click", () => {
     const number = shown.people.front_desk.own_mailbox_number;

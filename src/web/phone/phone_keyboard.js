@@ -3,6 +3,7 @@
 
 import { by, el } from "./dom.js";
 import { on_command } from "./phone_actions.js";
+import { REACTION_MS } from "./phone_layout.js";
 
 /** The buttons for each letter, which is pressed with Alt. */
 export const SHORTCUTS = /** @type {const} */ ([
@@ -48,8 +49,11 @@ const buttons_of = (letter) =>
 /** Call it after calls were drawn. */
 export function follow_calls() {
   for (const [letter] of SHORTCUTS) {
-    const ended = targets.get(letter)?.find((row) => !row.isConnected && !ending.includes(row.dataset.key));
+    const gone = targets.get(letter)?.filter((row) => !row.isConnected) ?? [];
+    const ended = gone.find((row) => !ending.includes(row.dataset.key));
     if (ended) orphaned.set(letter, { party: ended.dataset.party, until_ms: performance.now() + UNNOTICED_MS });
+    // A key that is pressed twice must not act on the next call.
+    else if (gone.length && letter !== "A") orphaned.set(letter, { until_ms: performance.now() + REACTION_MS });
     targets.set(
       letter,
       buttons_of(letter).flatMap((button) => button.closest("li") ?? []),
@@ -110,7 +114,7 @@ function press_button(event) {
   const buttons = buttons_of(letter);
   if (!buttons.length || event.repeat || is_orphaned(letter) || by("which-dialog").open) return;
   // An open dialog belongs to one call, so no shortcut may open it for another one.
-  if (letter !== "A" && (buttons[0].closest("[data-moving]") || by("number-dialog").open)) return;
+  if (letter !== "A" && by("number-dialog").open) return;
   const ends_waiting_call = letter === "X" && buttons[0].closest('[data-state="incoming"], [data-state="held"]');
   if (buttons.length > 1 || ends_waiting_call) ask_which(buttons);
   else buttons[0].click();

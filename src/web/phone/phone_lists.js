@@ -2,6 +2,9 @@
 
 import { el } from "./dom.js";
 
+/** These are set after a row was drawn, here and in phone_layout.js. */
+const KEPT_ATTRIBUTES = ["tabindex", "style", "data-moving"];
+
 /** @param {Node} node */
 const key_of = (node) => `${node.nodeName} ${node instanceof Element ? node.getAttribute("data-key") : ""}`;
 
@@ -18,7 +21,7 @@ const rows_of = (list) => [...list.children].filter((row) => controls_of(row).le
 function patch_element(old, wanted) {
   if (old === wanted || old.isEqualNode(wanted)) return;
   for (const name of old.getAttributeNames())
-    if (name !== "tabindex" && !wanted.hasAttribute(name)) old.removeAttribute(name);
+    if (!KEPT_ATTRIBUTES.includes(name) && !wanted.hasAttribute(name)) old.removeAttribute(name);
   for (const { name, value } of wanted.attributes) if (old.getAttribute(name) !== value) old.setAttribute(name, value);
   patch(old, [...wanted.childNodes]);
 }
@@ -65,26 +68,6 @@ export function update(list, rows) {
   const next = focused && (focused.isConnected ? focused : list.closest("[tabindex]"));
   if (next instanceof HTMLElement) next.focus({ preventScroll: true });
   if (list.matches(".rows")) set_tab_stop(list);
-}
-
-const MOVING_MS = 500;
-
-/**
- * Updates a list of calls. If one has gone or moved, the list takes no click and no shortcut for a moment, because the
- * person has meant that one.
- * @param {HTMLElement} list
- * @param {Element[]} rows
- */
-export function update_calls(list, rows) {
-  const before = [...list.children];
-  update(list, rows);
-  if (rows.length && before.some((row, at) => row !== list.children[at])) ignore_clicks(list);
-}
-
-/** For a moment. @param {HTMLElement} list */
-export function ignore_clicks(list) {
-  clearTimeout(Number(list.dataset.moving));
-  list.dataset.moving = String(setTimeout(() => delete list.dataset.moving, MOVING_MS));
 }
 
 /** From what the rows of each list were drawn, by their keys. @type {Map<Element, Map<string, string>>} */

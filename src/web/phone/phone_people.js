@@ -48,6 +48,16 @@ export function whole_number(uri) {
 /** @param {Party} party */
 export const who = ({ name, number }) => name || plain_number(number) || t("unknown_number");
 
+/** @param {string} text a name, or a `tel:` URI */
+export const name_or_number = (text) => (text.startsWith("tel:") ? plain_number(text) : text);
+
+/** A caller's number, which the page never cuts off. @param {string} uri */
+export const number_label = (uri) => el("span.number", {}, plain_number(uri));
+
+/** The first line of a caller's row: the name and the number. @param {Party} party */
+export const caller_line = (party) =>
+  el("span.caller", {}, el("b", {}, who(party)), party.name && party.number && number_label(party.number));
+
 /** @param {Array<string | false | null | undefined>} parts */
 export const dotted = (...parts) => parts.filter(Boolean).join(" · ");
 
@@ -113,14 +123,15 @@ export function crm_link(party) {
   if (!party.crm_url) return null;
   const names = { title: t("crm"), "aria-label": `${t("crm")}, ${who(party)}` };
   const attributes = { href: party.crm_url, target: "_blank", rel: "noopener noreferrer", ...names };
-  return el("a.crm", attributes, icon("outside"), el("span", {}, t("crm")));
+  return el("a.crm.icon-button", attributes, icon("outside"));
 }
 
 /** @param {Person} person */
 export function portrait(person) {
   const { name, number, state, department, presence } = person;
   const in_lync = presence && (presence.text || t(`presence_${presence.availability}`));
-  const doing = person.caller
+  // This line may be cut off, so a caller's number is shown only among the waiting callers.
+  const doing = person.caller?.name
     ? t("is_calling", { who: who(person.caller) })
     : state !== "unknown" && t(`state_${state}`);
   const written = person.id.includes("@") ? plain_number(number) : whole_number(number);
@@ -139,7 +150,7 @@ export function pick_up_button(person, attributes) {
   if (person.state !== "ringing" || !can("pick_up")) return null;
   const data = { "data-key": "pick_up", "data-do": "pick_up", "data-id": person.number };
   const label = `${t("do_pick_up")}, ${who(person)}`;
-  return el("button.call-button", { type: "button", ...data, ...attributes, "aria-label": label }, t("do_pick_up"));
+  return el("button.call-button", { type: "button", ...data, "aria-label": label, ...attributes }, t("do_pick_up"));
 }
 
 /** @type {(person: Person, ...buttons: Array<Element | null>) => Element} */

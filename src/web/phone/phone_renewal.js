@@ -8,6 +8,7 @@ import { shown } from "./phone_actions.js";
 import { fetch_json, send } from "./phone_api.js";
 import { connection, now_ms } from "./phone_events.js";
 import { day_text, explain, t, time_text } from "./phone_language.js";
+import { redraw } from "./phone_layout.js";
 import * as sign_on from "./sign_on.js";
 
 const RENEWAL = "/api/v1/phone/renewal";
@@ -33,7 +34,8 @@ async function check() {
   const half_ms = ends_ms - due_ms;
   next_check_ms = Math.max(due_ms, now_ms() + Math.min(half_ms / 10, CHECK_MS_MAX));
   // It outlasts its end while the provider is down.
-  by("renewal").hidden = !needs_provider || now_ms() < ends_ms - half_ms / 2 || now_ms() > ends_ms;
+  const is_hidden = !needs_provider || now_ms() < ends_ms - half_ms / 2 || now_ms() > ends_ms;
+  if (by("renewal").hidden !== is_hidden) redraw(() => (by("renewal").hidden = is_hidden));
   set_text(by("renewal-says"), t("renewal_due", { day: day_text(ends_ms), time: time_text(ends_ms) }));
   if (now_ms() < due_ms) return;
   if (!needs_provider) return void (await send("PUT", RENEWAL, {}));

@@ -4,6 +4,7 @@ import { el } from "./dom.js";
 import { can } from "./phone_actions.js";
 import { fetch_json } from "./phone_api.js";
 import { explain, t } from "./phone_language.js";
+import { redraw } from "./phone_layout.js";
 import { update } from "./phone_lists.js";
 import { describe, is_plain, read } from "./phone_number.js";
 
@@ -136,7 +137,7 @@ export class Search {
       const entry = answer?.entries.find(({ user }) => user === person.id);
       [person.state, person.presence] = [entry?.state ?? "unknown", entry?.presence];
     }
-    this.show();
+    redraw(() => this.show());
   }
 
   show() {
