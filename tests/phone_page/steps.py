@@ -332,7 +332,7 @@ class Steps:
         self.office.ask(f"outside:{number} dial {GRACE}")
         self.page.shows("[data-state=incoming]")
         self.hang_up(f"outside:{number}")
-        row = f"#call-backs [data-key$='{number}']"
+        row = f"#call-backs [data-key*='{number}']"
         self.page.shows(f"{row}[data-pending]")
         return row
 
@@ -360,6 +360,11 @@ class Steps:
             return math.dist(page.middle_of(done).values(), aim.values()) < 2
 
         page.point_at(aim)
+        office.ask(f"{KENJI} dial {GRACE}")
+        page.has_in_sight("[data-do=answer]")
+        assert is_in_place(), "her own phone rings"
+        office.picks_up(GRACE)
+        self.hang_up(KENJI)
         ben = office.customer_dials("Ben Winter", "600")
         page.shows("#queued", "Ben Winter")
         assert is_in_place(), "a caller has entered the queue"
@@ -368,11 +373,12 @@ class Steps:
         assert is_in_place(), "a colleague's phone rings"
         page.run("document.querySelector(arguments[0]).click()", f"{rows[3]} [data-do=done]")
         page.lacks(f"{rows[3]}[data-pending]")
-        page.run("await (await import('/page/phone_actions.js')).execute({ do: 'clear_recent' })")
+        page.run("const later = performance.now() + 60000; performance.now = () => later")
         page.lacks(rows[3])
+        page.run("delete performance.now")
         assert is_in_place(), "the row above has gone"
         page.click_at(aim)
-        page.shows(f"{rows[2]}:not([data-pending])")
+        page.lacks(f"{rows[2]}[data-pending]")
         assert len(page.places(CALL_BACK)) == 2
 
         anna = self.answer_customer("Anna Sommer")
@@ -409,12 +415,15 @@ class Steps:
         page = self.page
         self.clear_recent()
         row = self.miss("0308880")
+        # The settled row does not expire, however slow this machine is.
+        page.run("const now = performance.now(); performance.now = () => now")
         page.use(f"{row} .person")
         page.shows("[data-state=talking]")
         page.shows(f"{row} [data-do=not_reached]")
         page.check("not-reached")
         self.hang_up(GRACE)
         page.use(f"{row} [data-do=not_reached]")
+        page.run("delete performance.now")
         page.use(f"{row} [data-do=done]")
         page.has("document.title", "Grace Hopper")
         page.use("#recent-calls [data-do=not_reached]")

@@ -6,7 +6,7 @@ import { can, execute, shown } from "./phone_actions.js";
 import { clock } from "./phone_clock.js";
 import { t } from "./phone_language.js";
 import { on_button, update } from "./phone_lists.js";
-import { act_on_row, callable, caller_line, dotted, face } from "./phone_people.js";
+import { act_on_row, callable, caller_line, face } from "./phone_people.js";
 
 /**
  * @param {Api.WaitingCallerView} caller
@@ -43,7 +43,12 @@ function queue_row({ name, is_logged_in, is_paused, log_in_number, pause_number,
     "li.queue",
     { "data-key": name },
     icon("users"),
-    el("span.lines", {}, el("b", {}, name), el("span.quiet", {}, dotted(state, is_paused && t("queue_paused")))),
+    el(
+      "span.lines",
+      {},
+      el("b", {}, name),
+      el("span.quiet", {}, is_logged_in && is_paused ? t("queue_paused") : state),
+    ),
     is_logged_in ? queue_button(pause_number, is_paused ? "queue_resume" : "queue_pause", name) : null,
     queue_button(log_in_number, is_logged_in ? "queue_log_out" : "queue_log_in", name),
   );

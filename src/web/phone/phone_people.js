@@ -55,8 +55,10 @@ export const name_or_number = (text) => (text.startsWith("tel:") ? plain_number(
 export const number_label = (uri) => el("span.number", {}, plain_number(uri));
 
 /** The first line of a caller's row: the name and the number. @param {Party} party */
-export const caller_line = (party) =>
-  el("span.caller", {}, el("b", {}, who(party)), party.name && party.number && number_label(party.number));
+export function caller_line(party) {
+  if (!party.name) return el("b.number", {}, who(party));
+  return el("span.caller", {}, el("b", { title: party.name }, party.name), party.number && number_label(party.number));
+}
 
 /** @param {Array<string | false | null | undefined>} parts */
 export const dotted = (...parts) => parts.filter(Boolean).join(" · ");
