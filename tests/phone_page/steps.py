@@ -887,6 +887,9 @@ class Steps:
             page.check(f"call-{accepted}")
             self.hang_up(ZOE)
             page.has("(await import('/page/phone_language.js')).day_text(Date.now())", today)
+        page.devtools("Emulation.setUserAgentOverride", userAgent="", acceptLanguage="en")
+        self.sign_out()
+        self.sign_in(GRACE)
 
 
 DAILY = [
