@@ -364,6 +364,7 @@ class Steps:
         page.has_in_sight("[data-do=answer]")
         assert is_in_place(), "her own phone rings"
         office.picks_up(GRACE)
+        office.phone_is(KENJI, "up")
         self.hang_up(KENJI)
         ben = office.customer_dials("Ben Winter", "600")
         page.shows("#queued", "Ben Winter")
@@ -394,6 +395,8 @@ class Steps:
         page.has_in_sight("#calls button, #waiting-part li")
         page.check("morning-busy")
         self.hang_up("outside:02115550", KENJI, anna, ben, cem)
+        for name in ("Ida Berg", "Ben Winter"):
+            page.shows(CALL_BACK, name)
         self.dial_code("*45600", "You are logged out")
 
     def late_tap_settles_nobody(self) -> None:

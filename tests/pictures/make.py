@@ -55,7 +55,7 @@ with tempfile.TemporaryDirectory() as folder, ExitStack() as cleanup:
     [node1] = map(int, re.findall(r"kill -9 (\d+)", printed))
 
     phone = sign_in(cleanup, printed, "Phone page", "phone-", 720)
-    phone.sees("#recent-calls", "Missed")
+    phone.sees("#call-backs", "Done")
     alice = int(phone.sees("#own-status", ""))
     for colleague in ("Carol", "Amara", "Elena", "Hiro"):
         phone.type("#dial-text", colleague)
@@ -68,9 +68,10 @@ with tempfile.TemporaryDirectory() as folder, ExitStack() as cleanup:
     control(pbx, "dial", device=str(alice - 1), to="70")  # The parking lot.
     phone.click("#recent-calls li:last-child .person")
     control(pbx, "ring", device=str(alice + 1), **{"from": "+12065550122"})
-    phone.sees("#favourites", "is calling")
+    phone.sees("#ringing", "Pick up")
     phone.sees("#calls", "talking")
     time.sleep(4)
+    phone.devtools("Input.dispatchMouseEvent", type="mouseMoved", x=0, y=0)
     phone.run("document.getElementById('recent-part').scrollTop = 0")
     save(phone, "phone.png")
 
