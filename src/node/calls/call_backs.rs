@@ -208,7 +208,48 @@ impl Room {
 
 #[cfg(test)]
 mod tests {
+    use lyncpin_proto::config::examine;
+
     use super::*;
+    use crate::clock::Clock;
+    use crate::store::{MemoryStore, Records};
+
+    const FRONT_DESK: &str = "callers_shown_to = ['desk@contoso.com']\nfront_desk_numbers = ['all']";
+
+    async fn feed(page: &str, list: &str) -> Arc<CallFeed> {
+        let records = Records::join(Arc::new(MemoryStore::new()), "node1").await.unwrap();
+        let text =
+            format!("[phone_page]\nlisten = ['tcp://127.0.0.1:8081']\n{page}\n[calls]\nwatch = true\nlist = '{list}'");
+        CallFeed::new(records, Clock::start(), &examine(&text).config)
+    }
+
+    fn lost(number: &str) -> LostCall {
+        let call = PhoneCall { number: number.into(), group: "600".into(), ..PhoneCall::default() };
+        LostCall { call, is_external: true, ..LostCall::default() }
+    }
+
+    #[tokio::test]
+    async fn nothing_is_stored_without_a_front_desk_a_list_or_a_number() {
+        assert_eq!(feed("", "full").await.call_back(lost("tel:5102")), None);
+        assert_eq!(feed(FRONT_DESK, "off").await.call_back(lost("tel:5102")), None);
+        assert_eq!(feed(FRONT_DESK, "full").await.call_back(lost("")), None);
+    }
+
+    #[tokio::test]
+    async fn a_masked_list_keeps_the_number_only_while_it_may_be_needed() {
+        let feed = feed(FRONT_DESK, "masked").await;
+        let now_ms = feed.clock.now().0;
+        let mut call_back = feed.call_back(lost("tel:5102")).unwrap();
+        call_back.call.started_ms = now_ms - 2 * CORRECTION_MS;
+        for (settled_ms, number) in
+            [(None, "tel:5102"), (Some(now_ms), "tel:5102"), (Some(now_ms - CORRECTION_MS), "xx02")]
+        {
+            call_back.settled_ms = settled_ms;
+            call_back.settled_by = settled_ms.map(|_| "Bob".to_owned());
+            assert!(keep_call_back(&feed, &mut call_back));
+            assert_eq!(call_back.call.number, number);
+        }
+    }
 
     #[test]
     fn a_chosen_number_matches_no_other_line() {

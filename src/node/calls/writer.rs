@@ -77,6 +77,21 @@ impl CallFeed {
         }
     }
 
+    /// A call from this number was answered in Lync, so this user's ringing phone will not have missed it. The trunk does
+    /// not have the PBX's id of the call.
+    #[doc(hidden)]
+    pub fn answer_in_lync(&self, user: &str, caller: &str, within_ms: u64) {
+        let at = self.clock.now();
+        for call in self.open_of(user) {
+            let is_caller = call.number == caller || call.number.is_empty() || caller.is_empty();
+            if is_caller && self.monitored.has(&call.key) {
+                let answered_in_lync = Some((call.id, at.after_ms(within_ms)));
+                let check = Check { key: call.key, at, answered_in_lync, ..Check::default() };
+                self.push(journal_of_call(&check.key), Update::Check(check));
+            }
+        }
+    }
+
     /// Enters a call that a link reports. `phone`: `None` for a whole call, which has a journal of its own.
     pub(crate) fn merge(&self, phone: Option<&Appearance>, call: OpenCall) -> bool {
         let journal = phone.map_or_else(|| journal_of_call(&call.call.key), Appearance::phone_hash);

@@ -50,7 +50,7 @@ use lyncpin_proto::machine::api_token::TokenScope;
 use lyncpin_proto::machine::call_back::Owner;
 use lyncpin_proto::machine::directory::Appearance;
 use lyncpin_proto::machine::person_id::Address;
-use lyncpin_proto::machine::personal_phone::{AnsweredElsewhere, PersonalPhone};
+use lyncpin_proto::machine::personal_phone::PersonalPhone;
 use lyncpin_proto::machine::refusal::Refusal;
 use lyncpin_users::UserList;
 use lyncpin_users::feature::Users;
@@ -333,10 +333,7 @@ impl PhonePage {
         let Some(device) = user_list.device_of_number(called, numbers.system) else { return };
         let number = if caller.is_empty() { String::new() } else { numbers.shown(caller) };
         for entry in user_list.entries_of_device(device, numbers.system) {
-            if self.record(entry.sip) != PersonalPhone::default() {
-                let answered = AnsweredElsewhere { number: number.clone(), at_ms: now_ms(), within_ms };
-                self.change_soon(entry.sip, move |phone| phone.answer_elsewhere(answered.clone()));
-            }
+            self.node.call_feed.answer_in_lync(entry.sip, &number, within_ms);
         }
     }
 

@@ -51,6 +51,8 @@ pub(super) struct Part {
     pub is_declined: bool,
     /// The phone has rung again, and a later part continues the entry.
     pub is_continued: bool,
+    /// If the phone stops ringing by this time, the call was answered in Lync.
+    taken_until: Option<Moment>,
     /// When a link has found that the call is gone.
     missing_since: Option<Moment>,
     /// When its last witness was lost.
@@ -259,6 +261,13 @@ impl Part {
     }
 
     pub fn check(&mut self, check: &Check) {
+        if let Some((id, until)) = &check.answered_in_lync
+            && *id == self.entry.id
+            && self.is_pending()
+        {
+            self.taken_until = Some(*until);
+            self.note_answer_in_lync();
+        }
         if self.left.is_some() {
             return;
         }
@@ -275,6 +284,16 @@ impl Part {
         }
     }
 
+    /// The trunk may report the answer before the phone has stopped ringing, or after it.
+    fn note_answer_in_lync(&mut self) {
+        if let Some(at) = self.left_at()
+            && Some(at) <= self.taken_until
+            && self.is_unanswered()
+        {
+            self.left = Some((at, Departure::Taken(String::new())));
+        }
+    }
+
     fn note_orphan(&mut self, now: Moment) {
         if self.observers().next().is_some() {
             self.orphaned_at = None;
@@ -287,6 +306,7 @@ impl Part {
         let is_unseen = departure == Departure::Unseen;
         self.entry.is_estimated |= is_unseen;
         self.left = Some((at, departure));
+        self.note_answer_in_lync();
         self.missing_since = None;
         self.orphaned_at = None;
         if self.is_unanswered() {

@@ -114,6 +114,23 @@ fn a_declined_call_is_no_call_back_although_the_standby_reports_it_first() {
 }
 
 #[test]
+fn a_call_that_was_answered_in_lync_is_missed_only_if_the_phone_rings_on() {
+    for (rings_on_ms, result, call_backs) in [(2_500, "AnsweredElsewhere", 0), (2_501, "Missed", 1)] {
+        let mut site = Site::new();
+        ring(&mut site, 0);
+        site.answer_in_lync();
+        site.wait(rings_on_ms);
+        hang_up(&mut site, 0);
+        assert_result(site, result, call_backs);
+    }
+    let mut site = Site::new();
+    ring(&mut site, 0);
+    hang_up(&mut site, 0);
+    site.answer_in_lync();
+    assert_result(site, "AnsweredElsewhere", 0);
+}
+
+#[test]
 fn a_queue_that_offers_a_call_again_makes_one_entry() {
     let mut site = Site::new();
     for _ in 0..3 {
