@@ -5,7 +5,7 @@ from collections.abc import Callable
 
 from cases import FOR_SALES, calls_back
 from office import RIGHTS, A, B, C, D, F, Office, request
-from rig import NotYet, until
+from rig import NODES, PASSWORD, NotYet, until
 
 
 def gives_up_in(office: Office, caller: str, queue: str) -> None:
@@ -43,23 +43,86 @@ def queue_without_a_team(office: Office) -> None:
     office.owes("+49307030", F)
 
 
-def status_asks_for_a_front_desk(office: Office) -> None:
-    def restart(rights: str) -> None:
-        office.rights = rights
-        office.stop(2, signal.SIGTERM)
-        office.start(2)
+def site_chooses_the_numbers_of_the_front_desk(office: Office) -> None:
+    def hangs_up_in(menu: str, caller: str) -> None:
+        office.ask(f"outside:{caller} dial {menu}")
+        office.phone_is(f"outside:{caller}", "up")
+        office.hang_up(f"outside:{caller}")
+
+    office.rights = f'{RIGHTS}\nfront_desk_numbers = ["660001"]'
+    for node in NODES:
+        office.stop(node, signal.SIGTERM)
+        office.start(node)
         office.until_whole()
-
-    def is_asked() -> bool:
-        return any(trouble["what"] == "call_backs_unseen" for trouble in request("http://127.0.0.1:8482/api/v1/node")["troubles"])
-
-    restart('callers_shown_to = ["has-left@contoso.com"]')
     office.begin_case()
-    gives_up_in(office, "0307130", f"64{D}")
-    until("the status asks", is_asked)
-    restart(RIGHTS)
-    office.owes("+49307130", F)
-    until("the question is answered", lambda: not is_asked())
+    hangs_up_in("660002", "0307130")
+    for caller in ("0307140", "0307150", "0307160"):
+        hangs_up_in("660001", caller)
+        office.owes(f"+49{caller[1:]}", F)
+    office.owes("+49307130")
+    calls_back(office, B, "0307140")
+    office.owes("+49307140")
+
+    misses(office, F, "0307170", F)
+    own = office.page_shows(F, "recent", number="tel:+49307170", is_pending=True, is_for_front_desk=False)
+    office.page(B, "/done-all", {"at_ms": own["at_ms"]})
+    office.page_shows(F, "recent", number="tel:+49307150", is_for_front_desk=True)
+    office.page(F, "/done-all", {"at_ms": own["at_ms"]})
+    office.owes("+49307150")
+    office.owes("+49307160")
+    office.owes("+49307170", F)
+
+
+def misses(office: Office, phone: str, caller: str, number: str) -> None:
+    office.ask(f"outside:{caller} dial {number}")
+    office.page_shows(phone, "calls", state="incoming")
+    office.hang_up(f"outside:{caller}")
+
+
+def customer_is_not_reached(office: Office) -> None:
+    def presses_not_reached(phone: str) -> None:
+        row = office.page_shows(phone, "recent", number="tel:+49307180", can_reopen=True)
+        office.page(phone, "/not-reached", {"number": row["number"], "at_ms": row["at_ms"]})
+        office.owes("+49307180", B, C)
+
+    misses(office, B, "0307180", "0891234")
+    office.owes("+49307180", B, C)
+    office.do(B, "call", number="0307180")
+    office.owes("+49307180")
+    # B still hears the mailbox, and the end of that call settles nothing.
+    presses_not_reached(B)
+    office.hang_up(B)
+    office.page_shows(B, "recent", number="tel:+49307180", result="answered")
+    office.presses_done(C, "+49307180")
+    office.page_shows(B, "recent", number="tel:+49307180", answered_by=f"Person {C}")
+    presses_not_reached(B)
+    calls_back(office, C, "0307180")
+    office.owes("+49307180")
+
+
+def colleague_answers_the_next_call(office: Office) -> None:
+    misses(office, C, "0307190", C)
+    office.owes("+49307190", C)
+    office.ask("outside:0307190 dial 0891234")
+    office.page_shows(C, "calls", state="incoming")
+    office.picks_up(B)
+    office.hang_up(B)
+    office.page_shows(C, "recent", number="tel:+49307190", result="missed", is_pending=False, answered_by=f"Person {B}")
+
+
+def only_agent_has_never_opened_the_page(office: Office) -> None:
+    request("http://127.0.0.1:8481/api/v1/people", {"name": "Agent", "device": "5190", "password": PASSWORD})
+    member = "member Local/5190@from-internal/n"
+    office.ask(f"cli queue add {member} to 600")
+    office.ask(f"cli queue pause {member}")
+    # B's page shows that the nodes have read the queue since.
+    for command, is_logged_in in [("add member {} to 600", True), ("remove member {} from 600", False)]:
+        office.ask("cli queue " + command.format(f"Local/{B}@from-internal/n"))
+        office.page_shows(B, "queues", is_logged_in=is_logged_in)
+    gives_up_in(office, "0307200", "600")
+    office.owes("+49307200", F)
+    office.presses_done(F, "+49307200")
+    office.ask(f"cli queue remove {member} from 600")
 
 
 def busy_phones(office: Office) -> None:
@@ -122,6 +185,9 @@ def empty_parking_space(office: Office) -> None:
 CASES: list[Callable[[Office], None]] = [
     empty_queue,
     queue_without_a_team,
+    only_agent_has_never_opened_the_page,
+    customer_is_not_reached,
+    colleague_answers_the_next_call,
     busy_phones,
     another_number_of_the_contact,
     ringing_call_is_sent_away,

@@ -1,0 +1,89 @@
+"""Call-backs through a restore, a removal, a stricter privacy setting, and an upgrade."""
+
+import os
+from collections.abc import Callable
+from pathlib import Path
+
+from installation import Person, Site
+from rig import PROGRAM, NotYet, until
+
+FIRST, SECOND, THIRD, FOURTH = (f"+493055501{n}" for n in range(4))
+
+
+def owes(person: Person, *callers: str) -> None:
+    def is_so() -> bool:
+        rows = person.page()["recent"]
+        if sorted(row["number"] for row in rows if row["is_pending"]) != [f"tel:{caller}" for caller in callers]:
+            raise NotYet(f"The page has {rows}")
+        return True
+
+    until(f"{person.account} owes {callers} a call", is_so)
+
+
+def presses(person: Person, button: str, caller: str) -> None:
+    [row] = [row for row in person.page()["recent"] if row["number"] == f"tel:{caller}"]
+    person.page("POST", f"/{button}", {"number": row["number"], "at_ms": row["at_ms"]})
+
+
+def stored_call_backs(site: Site) -> int:
+    file = site.folder / "counted"
+    file.unlink(missing_ok=True)
+    site.ctl("backup", str(file)).check_returncode()
+    return file.read_bytes().count(b"site/calls/back/")
+
+
+def call_backs_follow_a_restore_a_removal_and_the_privacy_setting(site: Site) -> None:
+    site.add("Anna", "5101")
+    site.add("Bert", "5102")
+    anna, bert = Person("5101"), Person("5102")
+    anna.misses_call(site, "5101", FIRST)
+    anna.misses_call(site, "5101", SECOND)
+    bert.misses_call(site, "5102", THIRD)
+    owes(anna, FIRST, SECOND)
+    presses(anna, "done", FIRST)
+    anna.page("POST", "/command", {"do": "clear_recent"})
+    until("only the open call-back is left", lambda: anna.callers() == [SECOND])
+
+    site.lose_machine()
+    restored = site.restore()
+    assert "2 call-backs" in restored.stdout, restored
+    anna = Person("5101")
+    owes(anna, SECOND)
+    assert stored_call_backs(site) == 2
+    site.remove("5102")
+    until("Bert's call-back has ended with him", lambda: stored_call_backs(site) == 1)
+
+    site.configure({"calls": {"watch": True, "list": "off"}})
+    until("no call-back is stored", lambda: stored_call_backs(site) == 0)
+    site.restore()
+    assert (stored_call_backs(site), anna.page()["missed"]) == (0, [])
+
+
+def upgrade_with_call_backs(site: Site) -> None:
+    """An upgrade, a rollback and another upgrade. Each version adds a call-back and settles one."""
+    newer = Path(os.environ["LYNCPIN_NEXT"])
+    site.add("Anna", "5101")
+    anna = Person("5101")
+    for caller in (FIRST, SECOND):
+        anna.misses_call(site, "5101", caller)
+    presses(anna, "done", FIRST)
+    owes(anna, SECOND)
+
+    site.restart_with("", newer)
+    owes(anna, SECOND)
+    presses(anna, "not-reached", FIRST)
+    presses(anna, "done", SECOND)
+    anna.misses_call(site, "5101", THIRD)
+    owes(anna, FIRST, THIRD)
+
+    site.restart_with("", PROGRAM)
+    owes(anna, FIRST, THIRD)
+    presses(anna, "done", FIRST)
+    anna.misses_call(site, "5101", FOURTH)
+
+    site.restart_with("", newer)
+    owes(anna, THIRD, FOURTH)
+    assert anna.callers() == [FOURTH, THIRD, SECOND, FIRST]
+
+
+CASES: list[Callable[[Site], None]] = [call_backs_follow_a_restore_a_removal_and_the_privacy_setting]
