@@ -13,6 +13,8 @@ GRACE, ZOE, KENJI, MARKED, WITHOUT_REMOTE_CONTROL = "5101", "5102", "5103", "510
 NAMES = {GRACE: "Grace Hopper", ZOE: "Zoë Weiß", KENJI: "Kenji Sato", MARKED: MARKUP, WITHOUT_REMOTE_CONTROL: "Olive Stone"}
 # This phone is plugged in, but has no person yet.
 SPARE = "5106"
+# A voice menu, whose lost callers go to the front desk.
+MENU = "660000"
 # Callers from outside, by their names.
 CUSTOMERS = {"Anna Sommer": "0301110", "Ben Winter": "0302220", "Cem Herbst": "0303330"}
 CONTACTS = """name,phone,mobile,company
@@ -51,6 +53,7 @@ list = "full"
 listen = ["tcp://127.0.0.1:8081"]
 crm_url = "{crm}?phone={{number}}&name={{name}}"
 callers_shown_to = ["all", "grace@contoso.com"]
+front_desk_numbers = ["{menu}"]
 """
 
 
@@ -63,7 +66,7 @@ class Office(Asterisk):
         (work / "contacts.csv").write_text(CONTACTS)
         self.users_file = work / "users.csv"
         self.list_users()
-        self.node = Processes(work).start_voter(1, CONFIGURATION.format(host=self.host, crm=CRM))
+        self.node = Processes(work).start_voter(1, CONFIGURATION.format(host=self.host, crm=CRM, menu=MENU))
         for phone in NAMES:
             self.add_person(phone)
 

@@ -22,6 +22,7 @@ from office import (
     KENJI,
     MARKED,
     MARKUP,
+    MENU,
     PAGE,
     SPARE,
     WITHOUT_REMOTE_CONTROL,
@@ -432,6 +433,26 @@ class Steps:
         page.use("#recent-calls [data-do=not_reached]")
         page.shows(f"{row}[data-pending]")
 
+    def give_up_in_the_menu(self, name: str) -> None:
+        phone = self.office.customer_dials(name, MENU)
+        self.office.phone_is(phone, "up")
+        self.hang_up(phone)
+        self.page.shows("#desk-call-backs [data-pending]", name)
+
+    def all_done(self) -> None:
+        """Her own caller stays, and so does one who gives up while the page asks."""
+        page = self.page
+        self.clear_recent()
+        self.miss("0309990")
+        for name in ("Anna Sommer", "Ben Winter"):
+            self.give_up_in_the_menu(name)
+        page.use("#all-done")
+        self.give_up_in_the_menu("Cem Herbst")
+        page.shows("#all-done-title", "(2)")
+        page.use("#all-done-yes")
+        page.has(f"[...document.querySelectorAll('{CALL_BACK} b')].map((one) => one.innerText)", ["0309990", "Cem Herbst"])
+        page.check("all-done")
+
     def search_follows_the_phones(self) -> None:
         office, page = self.office, self.page
         office.ask(f"{KENJI} dial 0305550")
@@ -504,6 +525,7 @@ class Steps:
         page.choose_list("people")
         office.list_users(*((str(6000 + n), f"Aaron Adler {n:03}") for n in range(500)))
         page.shows("#colleagues", "Aaron Adler 499")
+        page.lacks("[data-moving]")
         in_sight = page.run(f"return [...document.querySelectorAll('#colleagues .person')].filter((one) => !({IS_COVERED})(one)).length")
         assert in_sight >= 24 or not page.is_at_desk, in_sight
         olive = exchange("POST", f"{PAGE}/api/v1/phone/sign-in", {"name": WITHOUT_REMOTE_CONTROL, "password": PASSWORD})[1]["token"]
@@ -924,6 +946,7 @@ DAILY = [
     Steps.busy_morning,
     Steps.not_reached,
     Steps.late_tap_settles_nobody,
+    Steps.all_done,
 ]
 CHEAP = [Steps.numbers_in_links, Steps.no_text_is_missing]
 COSTLY = [Steps.lost_connection, Steps.several_tabs, Steps.app, Steps.phone_without_remote_control, Steps.languages]
