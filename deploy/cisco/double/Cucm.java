@@ -74,7 +74,6 @@ public final class Cucm {
     private int listingS;
     private boolean redirectsHeld = true;
     private final Map<String, HuntGroup> huntGroups = new HashMap<>();
-    private final CallRecords records = new CallRecords();
     /** Null: every draw takes its first choice. */
     private Random random;
     private List<String> forbidden = List.of();
@@ -174,8 +173,6 @@ public final class Cucm {
                 // The first draws of small seeds are alike.
                 random = new Random(new Random(Long.parseLong(a[0])).nextLong());
                 return "";
-            case "record":
-                return records.json();
             case "fail":
                 connection("ConnFailed", number(a[0]), call(number(a[0])).nowCalling, number(a[1]), 0);
                 return "";
@@ -227,7 +224,6 @@ public final class Cucm {
                 call.globalised = a[1];
                 call.name = a.length > 3 ? a[3] : "";
                 call.presentation = a.length > 4 ? a[4] : "";
-                records.begin(lastCall, call.calling, call.called);
                 connection("ConnEstablished", lastCall, call.calling, 0, 0);
                 route(lastCall, a[2], 0);
                 return String.valueOf(lastCall);
@@ -292,7 +288,6 @@ public final class Cucm {
             case "far-answers":
                 call(number(a[0])).parties.forEach((line, party) -> {
                     if (party.state.equals("ConnNetworkAlerting")) {
-                        records.add(number(a[0]), "answered", line);
                         connection("ConnEstablished", number(a[0]), line, 0, 0);
                     }
                 });
@@ -397,7 +392,6 @@ public final class Cucm {
         talk(id, line, phone, 0);
         connection("ConnDialing", id, line, 0, 0);
         connection("ConnEstablished", id, line, 0, 0);
-        records.begin(id, line, digits);
     }
 
     /** {@code searchSpace}: 2 for the rights of this line, else those of the other party. A trunk may not call outside. */
@@ -444,7 +438,6 @@ public final class Cucm {
     }
 
     private void ring(int id, String line, int reason) {
-        records.add(id, "rang", line);
         connection("ConnOffered", id, line, 0, reason);
         connection("ConnAlerting", id, line, 0, reason);
         phones.at(line).forEach(phone -> phone("TermConnRinging", id, line, phone, reason));
@@ -475,7 +468,7 @@ public final class Cucm {
     private void huntNext(int id) throws No {
         int reason = draw(6, 0);
         for (String member : List.copyOf(call(id).ringingMembers)) {
-            remove(id, member, reason == 0 ? 16 : 0, reason);
+            disconnect(id, member, reason == 0 ? 16 : 0, reason);
         }
         ringMembers(id, false, reason);
     }
@@ -484,7 +477,7 @@ public final class Cucm {
     private void releaseMembers(int id) {
         calls.get(id).nextMembers.clear();
         for (String member : List.copyOf(calls.get(id).ringingMembers)) {
-            remove(id, member, draw(26, 16, SIP_COMPLETED_ELSEWHERE), 0);
+            disconnect(id, member, draw(26, 16, SIP_COMPLETED_ELSEWHERE), 0);
         }
     }
 
@@ -494,7 +487,7 @@ public final class Cucm {
         call.nextMembers.clear();
         for (String line : List.copyOf(call.parties.keySet())) {
             if (isPilot(line) || call.ringingMembers.contains(line)) {
-                remove(id, line, 0, reason);
+                disconnect(id, line, 0, reason);
             }
         }
     }
@@ -517,10 +510,9 @@ public final class Cucm {
 
     /** The caller of the original call takes the place of a ringing or parked party. */
     private void take(int original, int surviving, String replaced, int reason) {
-        records.add(surviving, "answered", calls.get(original).calling);
         broadcast("!\tCallChanged\t" + original + "\t" + surviving + "\t" + reason);
         merge(original, surviving, replaced, reason, () -> {
-            remove(surviving, replaced, 0, reason);
+            disconnect(surviving, replaced, 0, reason);
             endHunt(surviving, reason);
         });
     }
@@ -532,7 +524,6 @@ public final class Cucm {
         Map<String, Party> moving = new LinkedHashMap<>(from.parties);
         Set<String> ringingMembers = new LinkedHashSet<>(from.ringingMembers);
         moving.remove(controller);
-        records.merge(original, surviving);
         Runnable arrive = () -> {
             if (!ringingMembers.isEmpty()) {
                 to.pilot = from.pilot;
@@ -562,7 +553,6 @@ public final class Cucm {
                 }
             }
         }
-        records.add(id, "answered", line);
         Runnable connect = () -> {
             connection("ConnEstablished", id, line, 0, 0);
             talk(id, line, phone, 0);
@@ -588,21 +578,13 @@ public final class Cucm {
         call.ringingMembers.remove(line);
     }
 
-    /** As {@link #disconnect}, with an entry in the call's record. */
-    private void remove(int id, String line, int cause, int reason) {
-        if (!isPilot(line)) {
-            records.add(id, reason == 2 ? "transferred" : "left", line);
-        }
-        disconnect(id, line, cause, reason);
-    }
-
-    /** As {@link #remove}. Unless a feature moves the call, it ends if only one party, or only ringing members, would remain. */
+    /** As {@link #disconnect}. Unless a feature moves the call, it ends if only one party, or only ringing members, would remain. */
     private void leave(int id, String line, int cause, int reason) {
         Call call = calls.get(id);
-        remove(id, line, cause, reason);
+        disconnect(id, line, cause, reason);
         List<String> others = call.parties.keySet().stream().filter(other -> !isPilot(other)).toList();
         if (reason == 0 && (others.size() < 2 || call.ringingMembers.containsAll(others))) {
-            List.copyOf(call.parties.keySet()).forEach(other -> remove(id, other, cause, 0));
+            List.copyOf(call.parties.keySet()).forEach(other -> disconnect(id, other, cause, 0));
             broadcast(eventLine("CallInvalid", id, line, "", cause, 0));
             calls.remove(id);
         }
@@ -618,7 +600,7 @@ public final class Cucm {
         boolean isTransfer = feature.equals("Transfer");
         int reason = isTransfer ? 2 : 9;
         String phone = party(second, by).phones.entrySet().stream().filter(at -> !at.getValue().equals("TermConnBridged")).findFirst().orElseThrow().getKey();
-        Runnable controllerStep = isTransfer ? () -> remove(first, by, 0, reason) : () -> talk(first, by, phone, reason);
+        Runnable controllerStep = isTransfer ? () -> disconnect(first, by, 0, reason) : () -> talk(first, by, phone, reason);
         if (isTransfer) {
             call.nowCalling = call.nowCalling.equals(by) ? call.nowCalled : call.nowCalling;
             call.nowCalled = call(second).nowCalling.equals(by) ? call(second).nowCalled : call(second).nowCalling;

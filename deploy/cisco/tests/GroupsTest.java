@@ -130,7 +130,6 @@ final class GroupsTest {
             gateway.expect(carol, "Delivered 5103 alerting redirected", "Established 5103 connected normal");
             same("2000", gateway.device(carol, "Delivered", "calledDevice"));
             talksToOne(gateway, "5103", call);
-            contains(office.does("record").replace("\"", ""), "[[rang,5101],[left,5101],[rang,5102],[left,5102],[rang,5103],[answered,5103]]");
         }
     }
 
