@@ -101,7 +101,8 @@ impl<'a> Ledger<'a> {
             return Some(call);
         }
         let leg = &report.leg;
-        let known = calls.iter().rev().find(|call| call.includes(report));
+        let resumed = calls.iter().find(|call| call.is_resumed_by(report));
+        let known = resumed.or_else(|| calls.iter().rev().find(|call| call.includes(report)));
         let is_gone = matches!(leg.departure, Some(Departure::Unseen | Departure::Unmonitored));
         if leg.is_bare || is_gone || (known.is_none() && report.users.is_empty()) {
             return None;

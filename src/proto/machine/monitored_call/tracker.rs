@@ -172,6 +172,14 @@ impl PhoneTracker {
         {
             local.get_or_insert(LocalState::Null);
         }
+        // Some phone systems clear a ringing phone's old call before they report its transfer.
+        if event.local() == Some(LocalState::Alerting) && !ids.iter().any(|id| self.calls.contains(id)) {
+            self.calls.0.insert(ids[0].clone(), Call::new(LocalState::Alerting));
+            self.begin(&ids[0], cx.now);
+            for leg in self.legs_of(&ids[0]) {
+                leg.is_bare = false;
+            }
+        }
         // The event may name the other party's old call, and this phone's only in its list.
         let own_id = ids.iter().find(|id| self.calls.contains(id));
         if let (Some(own_id), Some(primary)) = (own_id, event.call())

@@ -133,6 +133,13 @@ impl MonitoredCall {
         self.may_return() || is_forwarded || leg.started_at <= left_at.after_ms(SKEW_MS)
     }
 
+    /// Whether the call has just stopped ringing at the phone of this leg, which a transfer has begun.
+    pub(super) fn is_resumed_by(&self, report: &LegReport) -> bool {
+        let has_just_left = |part: &Part| part.left_at().is_some_and(|at| report.at <= at.after_ms(SKEW_MS));
+        let mut at_phone = self.parts.iter().filter(|part| part.phone == report.phone && part.is_pending());
+        report.leg.is_handed_on && at_phone.any(has_just_left)
+    }
+
     /// Whether a transfer or conference at this time, which names one of this call's ids, means this call.
     pub(super) fn can_join(&self, other: &Self, at: Moment) -> bool {
         let Some(left_at) = self.left_at() else { return true };

@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 
 use super::site::*;
-use crate::csta::EventBody;
+use crate::csta::{EventBody, LocalState};
 use crate::machine::call_journal::{CallEvent, Stage};
 use crate::machine::transaction::fingerprint;
 
@@ -149,6 +149,10 @@ impl Day {
         }
         let parties = if id == "2" && self.draw(2) == 0 { Vec::new() } else { vec![to, customer] };
         let mut steps = [(by, joins(&["1", "2"], id, by, to, &parties)), (to, joins(&["2"], id, by, to, &parties))];
+        if !is_answered && !parties.is_empty() && self.draw(3) == 0 {
+            self.send(to, leaves("2", to, "transfer"));
+            steps[1].1.set_local(Some(LocalState::Alerting));
+        }
         steps.rotate_left(self.draw(2) as usize);
         for (phone, event) in steps {
             self.send(phone, event);
