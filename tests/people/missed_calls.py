@@ -1,6 +1,7 @@
 """Call-backs through a restore, a removal, a stricter privacy setting, and an upgrade."""
 
 import os
+import signal
 from collections.abc import Callable
 from pathlib import Path
 
@@ -84,6 +85,24 @@ def upgrade_with_call_backs(site: Site) -> None:
     site.restart_with("", newer)
     owes(anna, THIRD, FOURTH)
     assert anna.callers() == [FOURTH, THIRD, SECOND, FIRST]
+
+
+def upgrade_a_pair_with_call_backs(site: Site) -> None:
+    """A call is missed before the upgrade, and after each of its steps. Either version serves the page of a mixed pair."""
+    newer = Path(os.environ["LYNCPIN_NEXT"])
+    site.add("Anna", "5101")
+    site.grow()
+    anna = Person("5101")
+    callers = [FIRST]
+    anna.misses_call(site, "5101", FIRST)
+    for node, program, caller in [("node2", newer, SECOND), ("node1", PROGRAM, THIRD), ("node1", newer, FOURTH)]:
+        site.kill(node, signal.SIGTERM)
+        site.spawn(node, program, "serve", "--config", site.folder / node / "lyncpin.toml")
+        until("the pair is whole", lambda: site.admin("GET", "cluster")["ready_for_upgrade"]["is_so"])
+        anna.misses_call(site, "5101", caller)
+        callers.append(caller)
+        owes(anna, *callers)
+    assert stored_call_backs(site) == len(callers)
 
 
 CASES: list[Callable[[Site], None]] = [call_backs_follow_a_restore_a_removal_and_the_privacy_setting]
