@@ -68,11 +68,11 @@ class Judge:
         """A phone can take part several times, for example if it gets the call back."""
         parts = self.crm.events("ended", e164(phone), number=customer)
         results = [part["result"] for part in parts]
-        if results.count("missed") != (phone in call.unanswered):
-            yield f"{phone} has {results}, and the call was missed at {sorted(call.unanswered)}"
+        if results.count("missed") != (phone in call.missed_at()):
+            yield f"{phone} has {results}, and the call was missed at {sorted(call.missed_at())}"
         elif ("answered" in results) != (phone in call.talked):
             yield f"{phone} has {results}, and {call.talked} have talked"
-        elif bool(results) != (phone in call.phones) or set(results) - {"answered", "answered_elsewhere", "missed"}:
+        elif bool(results) != (phone in call.phones | call.missed_at()) or set(results) - {"answered", "answered_elsewhere", "missed"}:
             yield f"{phone} has {results}, and the call was at {sorted(call.phones)}"
         for part in parts:
             if part["result"] == "answered_elsewhere" and part["answered_by"] not in map(e164, call.talked[:1]):
@@ -87,13 +87,13 @@ class Judge:
             for row in self.open_call_backs(phone):
                 owing.setdefault(row["number"].removeprefix("tel:"), []).append(phone)
         for number, phones in owing.items():
-            wanted = sorted(self.calls[number].unanswered) if number in self.calls.keys() - self.settled else []
+            wanted = sorted(self.calls[number].missed_at()) if number in self.calls.keys() - self.settled else []
             if phones != wanted:
                 yield f"{self.named(number)}: the call-back is open for {phones} instead of {wanted}"
 
     def press_done(self, customer: str) -> None:
         """One person does. If the team shares one call-back, that settles it for all."""
-        phone = min(self.calls[customer].unanswered)
+        phone = min(self.calls[customer].missed_at())
         [row] = [row for row in self.open_call_backs(phone) if row["number"] == f"tel:{customer}"]
         self.pages[phone].ask("/done", {"number": row["number"], "at_ms": row["at_ms"]})
         self.settled.add(customer)

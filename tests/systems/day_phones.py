@@ -33,6 +33,14 @@ class LoggedCall:
     unanswered: set[str] = field(default_factory=set)
     # The phone system's id, if the call has only one.
     pbx_id: str | None = field(default=None, compare=False)
+    # The dialled number, if the phone system also reports a phone that forwards without ringing.
+    dialled: str = field(default="", compare=False)
+
+    def missed_at(self) -> set[str]:
+        """The phones whose people owe the call-back."""
+        if self.dialled in PHONES and not self.talked:
+            return self.unanswered | {self.dialled}
+        return self.unanswered
 
     def rings(self, phone: str) -> None:
         self.phones.add(phone)
@@ -190,10 +198,10 @@ class AsteriskPhones(Phones):
                 joined |= {one: other, other: one}
         by_link: dict[str, LoggedCall] = {}
         calls: dict[str, LoggedCall] = {}
-        for kind, name, channel, link, number, *_ in rows:
+        for kind, name, channel, link, number, dialled, *_ in rows:
             phone = name.removeprefix("PJSIP/").rpartition("-")[0]
             if kind == "CHAN_START" and phone == self.PROVIDER and channel == link:
-                by_link[link] = calls[f"+49{number[1:]}"] = LoggedCall(pbx_id=link)
+                by_link[link] = calls[f"+49{number[1:]}"] = LoggedCall(pbx_id=link, dialled=dialled)
             call = by_link.get(last_link[channel]) or by_link.get(joined.get(last_link[channel], ""))
             if not call or phone not in PHONES:
                 continue
