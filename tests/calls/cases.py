@@ -72,7 +72,7 @@ def mailbox_of_a_mobile_lifts(office: Office) -> None:
     until("the mobile is asked for a key", lambda: "'application': 'Read'" in str(office.ask("channels")))
     until("the mobile is dropped", lambda: "'application': 'Read'" not in str(office.ask("channels")))
     office.hang_up(CUSTOMER)
-    assert recent(office, A, office.crm.gets("ended", A, result="missed"))["is_pending"]
+    office.page_shows(A, "recent", id=recent(office, A, office.crm.gets("ended", A, result="missed"))["id"], is_pending=True)
     office.crm.gets("completed", result="missed", answered_by=None)
 
 
