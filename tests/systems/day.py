@@ -25,7 +25,7 @@ from day_phones import TEAMS, phones_of
 from day_team import Team, stories
 from lync import Client
 from office import Office, Page, shows
-from phone_systems import PHONES, SYSTEMS, A, RealAsterisk
+from phone_systems import PHONES, SYSTEMS, A, Genesys, RealAsterisk
 from rig import NODES, NotYet, until
 from suite import run_cases
 
@@ -78,6 +78,10 @@ class Day:
         def work(at: int) -> None:
             for story in drawn[at :: len(TEAMS)]:
                 self.teams[at].play(story)
+                if not disturbance:
+                    # Otherwise the next command could name the last customer's call.
+                    for phone in TEAMS[at]:
+                        shows(self.clients[phone])
 
         with ThreadPoolExecutor(len(TEAMS)) as threads:
             working = [threads.submit(work, at) for at in range(len(TEAMS))]
@@ -128,8 +132,14 @@ class Day:
             self.shift()
         for failover in range(failovers):
             self.shift()
-            self.until_standing_by()
-            self.shift(partial(self.freeze if failover % 2 else self.kill, self.random.choice(NODES)))
+            fault = partial(self.freeze if failover % 2 else self.kill, self.random.choice(NODES))
+            if isinstance(self.office.system, Genesys):
+                # PureConnect has no standby monitors, so the steps of a call during a failover are unknown.
+                fault()
+                self.shift()
+            else:
+                self.until_standing_by()
+                self.shift(fault)
         self.until_ready()
         judge = self.judge()
         lost = [customer for customer, call in judge.calls.items() if call.unanswered]

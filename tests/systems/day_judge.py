@@ -67,6 +67,10 @@ class Judge:
     def phone_faults(self, customer: str, call: LoggedCall, phone: str) -> Iterator[str]:
         """A phone can take part several times, for example if it gets the call back."""
         parts = self.crm.events("ended", e164(phone), number=customer)
+        if call.is_conference:
+            # A colleague who was added keeps the party who has called them, so only the key leads to the customer.
+            for whole in self.crm.events("completed", number=customer):
+                parts += self.crm.events("ended", e164(phone), key=whole["key"], result="answered")
         results = [part["result"] for part in parts]
         if results.count("missed") != (phone in call.missed_at()):
             yield f"{phone} has {results}, and the call was missed at {sorted(call.missed_at())}"

@@ -35,6 +35,7 @@ class LoggedCall:
     pbx_id: str | None = field(default=None, compare=False)
     # The dialled number, if the phone system also reports a phone that forwards without ringing.
     dialled: str = field(default="", compare=False)
+    is_conference: bool = field(default=False, compare=False)
 
     def missed_at(self) -> set[str]:
         """The phones whose people owe the call-back."""
@@ -236,6 +237,7 @@ class DoublePhones(Phones):
     def log(self, parties: dict[str, str]) -> None:
         for customer in parties.keys() - set(PHONES):
             call = self.logged.setdefault(customer, LoggedCall())
+            call.is_conference |= list(parties.values()).count("up") > 2
             for phone in PHONES:
                 if parties.get(phone) == "ringing":
                     call.rings(phone)
