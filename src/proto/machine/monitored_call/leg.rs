@@ -227,6 +227,7 @@ impl Leg {
                 next = cx.other(transferred_to).filter(|target| *target != self.called);
             }
             self.set_party(next.unwrap_or_default(), cx);
+            self.add_former_party(by.unwrap_or_default().to_owned());
         }
         if cause == "callPickup" && self.is_outgoing && self.answered_at.is_none() && !self.party.is_colleague {
             self.is_outgoing = false;
@@ -287,7 +288,11 @@ impl Leg {
         let is_inside = is_colleague || cx.is_inside(number);
         let party = OtherParty { number: number.to_owned(), name: String::new(), is_colleague, is_inside };
         let former = std::mem::replace(&mut self.party, party).number;
-        if !former.is_empty() && self.former_parties.len() < PARTIES_MAX {
+        self.add_former_party(former);
+    }
+
+    fn add_former_party(&mut self, former: String) {
+        if !former.is_empty() && !self.former_parties.contains(&former) && self.former_parties.len() < PARTIES_MAX {
             self.former_parties.push(former);
         }
     }

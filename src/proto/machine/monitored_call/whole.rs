@@ -103,7 +103,8 @@ impl MonitoredCall {
     /// Whether the caller may still be on the line, although the last phone has left.
     fn may_return(&self) -> bool {
         let Some(last) = self.parts.iter().max_by_key(|part| part.left_at()) else { return false };
-        last.is_sent_on() || (self.is_unreached(last) && !last.is_direct)
+        let is_taken = matches!(last.departure(), Some(Departure::Taken(_)));
+        is_taken || last.is_sent_on() || (self.is_unreached(last) && !last.is_direct)
     }
 
     /// Whether a leg with one of this call's ids is in this call. Phone systems reuse their ids.
