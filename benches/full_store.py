@@ -35,6 +35,7 @@ RECENT_MAX = 50
 # The store counts this for each record, and the budget does not.
 RECORD_OVERHEAD_BYTES = 64
 PHONES_AT_ONCE = 20
+EMPTY_COMMIT = {"create": {"count": 0, "dictionary": ""}}
 
 
 def guide(phones: int) -> list[int]:
@@ -91,7 +92,7 @@ def fill(pair: Pair, wanted_bytes: int) -> int:
             print(json.dumps(request), *lines, sep="\n", file=filler.stdin, flush=True)
             return int(filler.stdout.readline())
 
-        records_bytes = other_bytes = ask({"create": {"count": 0, "dictionary": ""}})
+        records_bytes = other_bytes = ask(EMPTY_COMMIT)
         total, bytes_per_call = 0, 100.0
         for done in range(0, pair.phones, PHONES_AT_ONCE):
             count = round((wanted_bytes + other_bytes - records_bytes) / (pair.phones - done) / bytes_per_call)
@@ -100,10 +101,12 @@ def fill(pair: Pair, wanted_bytes: int) -> int:
             other_bytes += RECORD_OVERHEAD_BYTES * len(lines)
             total += count * PHONES_AT_ONCE
             bytes_per_call = (records_bytes - other_bytes) / total
-        full_log = {"fill_log": {"bytes": log_bytes_max(records_bytes) - MIB // 8, "at_once": 16}}
+        full_log = {"fill_log": {"bytes": log_bytes_max(records_bytes) - MIB // 4, "at_once": 256}}
+        ask(EMPTY_COMMIT)
         ask(full_log)
         ask("stop_witness")
-        ask({"create": {"count": 0, "dictionary": ""}})
+        ask(EMPTY_COMMIT)
+        ask(EMPTY_COMMIT)
         ask(full_log)
     report("all records / the log, MiB", f"{records_bytes // MIB} / {log_bytes_max(records_bytes) // MIB}")
     return total

@@ -83,7 +83,7 @@ impl FillPart {
                     writer.commit(changes).await?;
                 }
                 Request::FillLog { bytes, at_once } => {
-                    try_join_all(nodes.iter().map(|node| cut_log(node, &writer.leader))).await?;
+                    try_join_all(nodes.iter().map(cut_log)).await?;
                     while writer.leader.status().log_bytes < bytes {
                         try_join_all((0..at_once).map(|_| writer.log_a_change())).await?;
                     }
@@ -126,16 +126,14 @@ impl FillPart {
     }
 }
 
-/// Returns when this voter's snapshot has replaced all that the leader has applied.
-async fn cut_log(node: &Node, leader: &Node) -> Result<()> {
+/// Returns when this voter's snapshot has replaced its log.
+async fn cut_log(node: &Node) -> Result<()> {
     const REST_BYTES_MAX: u64 = 64 * 1024;
-    let upto = leader.status().applied.unwrap_or_default();
-    node.replica().records().applied(upto).await;
     let raft = node.replica().raft();
     while node.status().log_bytes > REST_BYTES_MAX {
         raft.trigger().snapshot().await?;
         sleep(10 * POLL_INTERVAL).await;
-        raft.trigger().purge_log(upto).await?;
+        raft.trigger().purge_log(node.status().applied.unwrap_or_default()).await?;
         sleep(POLL_INTERVAL).await;
     }
     Ok(())
