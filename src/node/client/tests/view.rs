@@ -423,10 +423,12 @@ proptest! {
         proptest::test_runner::FileFailurePersistence::WithSource("proptest-regressions")
     ))]
 
-    /// No event breaks the view; equal histories give equal views; ids stay unique; an ended call stays ended.
+    /// No event breaks the view; equal histories give equal views; ids stay unique; an ended call stays ended,
+    /// unless it has only rung here and the user now joins it.
     #[test]
     fn any_events_fold_the_same_way_twice(events in prop::collection::vec(any_event(), 0..60)) {
         let (mut one, mut two) = (view(), view());
+        let mut unanswered = std::collections::BTreeSet::new();
         for event in &events {
             let ended: Vec<&str> = ["1", "2", "3"].into_iter().filter(|c| one.has_ended(c)).collect();
             prop_assert_eq!(one.apply(event), two.apply(event));
@@ -438,7 +440,18 @@ proptest! {
             ids.dedup();
             prop_assert_eq!(ids.len(), one.calls().len());
             let is_merge = matches!(event.body, EventBody::Transferred { .. } | EventBody::Conferenced { .. });
-            prop_assert!(is_merge || ended.iter().all(|c| one.call(c).is_none()));
+            let is_own = |connection: &ConnectionId| connection.device == LINE || connection.device.is_empty();
+            let mut joined = None;
+            match &event.body {
+                EventBody::Delivered { connection, .. } if is_own(connection) => {
+                    unanswered.insert(connection.call.as_str());
+                }
+                EventBody::Established { connection, .. } if is_own(connection) => {
+                    joined = unanswered.take(connection.call.as_str());
+                }
+                _ => {}
+            }
+            prop_assert!(is_merge || ended.iter().all(|c| one.call(c).is_none() || joined == Some(*c)));
         }
     }
 }
