@@ -131,6 +131,10 @@ class Day:
         if not failovers:
             self.shift()
         for failover in range(failovers):
+            # The clients may still be behind the last shift.
+            if failover:
+                judge = self.judge()
+                judge.until_right(judge.crm_faults)
             self.shift()
             fault = partial(self.freeze if failover % 2 else self.kill, self.random.choice(NODES))
             if isinstance(self.office.system, Genesys):

@@ -1,6 +1,7 @@
 """Compares the CRM and the phone pages with the phone system's record.
 
-* A customer's call has one `call.completed`, and its key is in the `call.ended` of each phone that took part.
+* A customer's call has one `call.completed`, and its key is in the `call.ended` of each phone that took part. Only a call that the
+  phone system has split may have further keys.
 * If phones have rung since the last answer, their people share one open call-back with the customer's number. There is no other.
 """
 
@@ -40,9 +41,10 @@ class Judge:
         for customer, call in self.calls.items():
             for fault in self.call_faults(customer, call):
                 yield f"{self.named(customer)}: {fault}"
+        split = {event["key"] for customer, call in self.calls.items() if call.is_split for event in self.crm.events("ended", number=customer)}
         for event in self.crm.events("completed", joined=None):
             # At Asterisk, a code or a cancelled consultation on the page is a call of its own.
-            if event["number"] not in self.calls and not event["pbx_id"].startswith("lyncpin-"):
+            if event["number"] not in self.calls and event["key"] not in split and not event["pbx_id"].startswith("lyncpin-"):
                 yield f"the CRM has a further call: {event}"
         for event in self.crm.events("ended", result="missed"):
             if event["number"] not in self.calls:
@@ -50,6 +52,8 @@ class Judge:
 
     def call_faults(self, customer: str, call: LoggedCall) -> Iterator[str]:
         completed = self.crm.events("completed", number=customer, joined=None)
+        if call.is_split:
+            completed = sorted(completed, key=lambda event: event["started_at"])[:1]
         if len(completed) != 1:
             yield f"{len(completed)} times call.completed"
         wanted = {"result": "answered", "answered_by": e164(call.talked[0])} if call.talked else {"result": "missed", "answered_by": None}
@@ -59,7 +63,7 @@ class Judge:
             if call.pbx_id not in (None, event["pbx_id"]):
                 yield f"call.completed has the id {event['pbx_id']} instead of {call.pbx_id}"
         keys = {event["key"] for event in [*completed, *self.crm.events("ended", number=customer)]}
-        if len(keys) != 1 or None in keys:
+        if None in keys or (len(keys) != 1 and not call.is_split):
             yield f"its keys are {keys}"
         for phone in PHONES:
             yield from self.phone_faults(customer, call, phone)

@@ -11,7 +11,7 @@ from abc import ABC, abstractmethod
 from dataclasses import dataclass, field
 from random import Random
 
-from phone_systems import PHONES, Avaya, Cisco, RealAsterisk, Simulated, System
+from phone_systems import PHONES, Avaya, Cisco, Genesys, RealAsterisk, Simulated, System
 from rig import until
 
 # The members of each group, in the order in which they are hunted.
@@ -36,6 +36,8 @@ class LoggedCall:
     # The dialled number, if the phone system also reports a phone that forwards without ringing.
     dialled: str = field(default="", compare=False)
     is_conference: bool = field(default=False, compare=False)
+    # The call has continued under an id that the phone system does not relate to the first one.
+    is_split: bool = field(default=False, compare=False)
 
     def missed_at(self) -> set[str]:
         """The phones whose people owe the call-back."""
@@ -257,7 +259,7 @@ class SimulatedPhones(DoublePhones):
 
     def __init__(self, system: Simulated, seed: int) -> None:
         super().__init__()
-        self.ask = system.ask
+        self.system, self.ask = system, system.ask
         self.ask("vary", seed=seed, as_avaya=isinstance(system, Avaya))
 
     def call(self, customer: str, phone: str) -> None:
@@ -294,7 +296,16 @@ class SimulatedPhones(DoublePhones):
         self.ask("consult", device=phone, to=to)
 
     def complete_transfer(self, phone: str) -> None:
+        if isinstance(self.system, Genesys):
+            self.note_split(phone)
         self.ask("transfer", device=phone)
+
+    def note_split(self, phone: str) -> None:
+        """At PureConnect, no attribute is known that relates the two calls of a transfer by the phone's key."""
+        for parties in self.calls().values():
+            for customer in parties.keys() - set(PHONES):
+                if phone in parties:
+                    self.logged[customer].is_split = True
 
     def conference(self, phone: str) -> None:
         self.ask("conference", device=phone)

@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 
 use lyncpin_proto::csta::{ConnectionId, ConnectionListItem, DeviceRef, EventBody, LocalState, RedirectionRef};
 use lyncpin_proto::machine::call::Calls;
+use lyncpin_proto::machine::device::is_same_number;
 use lyncpin_proto::machine::reconcile::reconcile;
 
 use super::queue::{Leg, Legs};
@@ -154,28 +155,31 @@ impl Report<'_> {
         });
     }
 
-    /// Another party has replaced the other end: that one has transferred the call.
+    /// Another party has replaced the other end: that one has transferred the call, which may still ring here.
     fn joined_by_others(&mut self, id: &str, old: &Leg, new: &Leg) {
-        let is_up = |leg: &Leg| matches!(leg.call.local, LocalState::Connected | LocalState::Hold);
         let mut ends = (parties(old), parties(new));
         let (Some(was), None, Some(is), None) = (ends.0.next(), ends.0.next(), ends.1.next(), ends.1.next()) else {
             return;
         };
-        if new.conference.is_some()
-            || was == is
-            || !is_up(old)
-            || !is_up(new)
-            || old.call.parties.get(was) == Some(&LocalState::Alerting)
-        {
+        let is_dialling = old.call.local == LocalState::Initiated
+            || new.call.local == LocalState::Initiated
+            || old.call.parties.get(was) == Some(&LocalState::Alerting);
+        if new.conference.is_some() || was == is || is_dialling {
+            return;
+        }
+        let was_ringing = old.call.local == LocalState::Alerting;
+        // While a call rings, the contact centre may still add a prefix to the caller's number.
+        if was_ringing && is_same_number(&format!("tel:{was}"), &format!("tel:{is}")) {
             return;
         }
         self.report(EventBody::Transferred {
             primary: ConnectionId::new(id, was),
             secondary: None,
             transferring: DeviceRef::device(was),
-            transferred_to: DeviceRef::device(is),
+            transferred_to: DeviceRef::device(if was_ringing { self.device } else { is }),
             connections: rows(id, [self.device, is].into_iter()),
-            local: Some(new.call.local),
+            // An answer in the same message follows as an event of its own.
+            local: Some(if was_ringing { LocalState::Alerting } else { new.call.local }),
             cause: "transfer".into(),
         });
     }
