@@ -226,7 +226,7 @@ impl PhonePage {
             watches_all: config.calls.watch,
             systems: systems.collect(),
             caller_rights: CallerRights::from_config(&config.phone_page),
-            call_backs: Mutex::default(),
+            call_backs: Mutex::new(CallBackIndex::read(&node.records)),
             queue_members: Mutex::default(),
             polling: tokio::sync::Mutex::default(),
             is_closed: watch::Sender::default(),

@@ -3,6 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use lyncpin_node::calls::CALL_BACKS;
+use lyncpin_node::store::Records;
 use lyncpin_proto::machine::call_back::{CallBack, Owner, Shortlist};
 use lyncpin_proto::machine::personal_phone::MISSED_MAX;
 
@@ -19,6 +21,14 @@ pub(in crate::phone_page) struct CallBackIndex {
 }
 
 impl CallBackIndex {
+    pub fn read(records: &Records) -> Self {
+        let mut index = Self::default();
+        for stored in records.load_all::<CallBack>(CALL_BACKS).flatten() {
+            index.replace(&stored.key, Some(stored.value));
+        }
+        index
+    }
+
     /// `None`: the record is deleted. Returns the owners whose lists change.
     pub fn replace(&mut self, key: &Arc<str>, next: Option<CallBack>) -> BTreeSet<Owner> {
         let place = |one: &CallBack| (one.is_pending(), one.last_ms(), key.clone());

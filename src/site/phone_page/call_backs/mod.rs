@@ -122,14 +122,7 @@ impl PhonePage {
 
     async fn read_call_backs(&self) {
         let records = self.node.records.clone();
-        let reading = run_blocking(move || {
-            let mut index = CallBackIndex::default();
-            for stored in records.load_all::<CallBack>(CALL_BACKS).flatten() {
-                index.replace(&stored.key, Some(stored.value));
-            }
-            index
-        });
-        let index = reading.await;
+        let index = run_blocking(move || CallBackIndex::read(&records)).await;
         *self.call_backs.lock() = index;
         self.changed(None);
     }

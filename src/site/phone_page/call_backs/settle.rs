@@ -5,6 +5,7 @@
 
 use std::convert::Infallible;
 use std::sync::Arc;
+use std::time::Duration;
 
 use lyncpin_admin::{PhoneError, PhoneProblem};
 use lyncpin_cluster::backoff::Backoff;
@@ -23,6 +24,9 @@ use crate::phone_page::{PhonePage, not_stored};
 const RETRY: Backoff = Backoff { first_ms: 250, ceiling_ms: 4_000 };
 /// Together they take longer than an election.
 const ATTEMPTS_MAX: u32 = 10;
+/// Together, the searches for a call-back take longer than the nodes need to agree on a queue's members.
+const SEARCHES_MAX: u32 = 30;
+const SEARCH_GAP: Duration = Duration::from_millis(100);
 
 /// When the conversation with the call's present party began, at this phone or instead of it. `None`: there was none.
 fn conversation_ms(call: &PhoneCall) -> Option<u64> {
@@ -102,9 +106,7 @@ impl PhonePage {
         number: &str,
         until_ms: u64,
     ) -> Result<(), PhoneError> {
-        let teams = self.teams_of(user);
-        let mut meant = self.call_backs.lock().of_caller(number);
-        meant.retain(|one| teams.owe(one) && one.call.started_ms <= until_ms);
+        let meant = self.shown_call_backs(user, number, until_ms).await;
         let settlement = self.settlement_by(user, self.node.clock.now().0);
         self.change_call_backs(&meant, &|one| one.settle(&settlement)).await
     }
@@ -126,16 +128,31 @@ impl PhonePage {
         number: &str,
         until_ms: u64,
     ) -> Result<(), PhoneError> {
-        let teams = self.teams_of(user);
-        let mut meant = self.call_backs_of_contact(number);
-        let own =
-            meant.iter().filter(|one| teams.owe(one) && one.call.number == number && one.call.started_ms <= until_ms);
-        let Some(last) = own.max_by_key(|one| one.call.started_ms).cloned() else {
+        let own = self.shown_call_backs(user, number, until_ms).await;
+        let Some(last) = own.into_iter().max_by_key(|one| one.call.started_ms) else {
             return Err(PhoneProblem::CallEnded.refused());
         };
-        meant.retain(|one| *one == last || (one.settled_ms.is_some() && one.settled_ms == last.settled_ms));
+        let mut meant = self.call_backs_of_contact(number);
+        meant.retain(|one| {
+            one.call.key == last.call.key || (one.settled_ms.is_some() && one.settled_ms == last.settled_ms)
+        });
         let now_ms = self.node.clock.now().0;
         self.change_call_backs(&meant, &|one| one.reopen(now_ms)).await
+    }
+
+    /// The person's call-backs for this number that began until this time. The page may show the view of the other node,
+    /// which can be ahead, so this waits a moment if there is none.
+    async fn shown_call_backs(&self, user: &str, number: &str, until_ms: u64) -> Vec<Arc<CallBack>> {
+        for _ in 0..SEARCHES_MAX {
+            let teams = self.teams_of(user);
+            let mut found = self.call_backs.lock().of_caller(number);
+            found.retain(|one| teams.owe(one) && one.call.started_ms <= until_ms);
+            if !found.is_empty() {
+                return found;
+            }
+            sleep(SEARCH_GAP).await;
+        }
+        Vec::new()
     }
 
     fn settlement_by(&self, user: &str, at_ms: u64) -> Settlement {
