@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use lyncpin_proto::id::Moment;
 use lyncpin_proto::machine::call_back::{CallBack, Settlement};
-use lyncpin_proto::machine::monitored_call::{Check, MonitoredCall, Observer, Verdict, journal_of_call};
+use lyncpin_proto::machine::monitored_call::{Check, LegReport, MonitoredCall, Observer, Verdict, journal_of_call};
 use parking_lot::Mutex;
 use tracing::warn;
 
@@ -42,6 +42,8 @@ pub(super) struct MonitoredCalls {
     /// By the key of the call's journal.
     timers: Mutex<BTreeMap<Arc<str>, Timers>>,
     observers: Mutex<Vec<Weak<Observer>>>,
+    /// Reports that let the other node's go first, each until its time.
+    yielding: Mutex<Vec<(Moment, LegReport)>>,
 }
 
 impl MonitoredCalls {
@@ -85,6 +87,19 @@ fn searched_until(system: &Option<String>, links: &Links, up_since: &UpSince, no
 }
 
 impl CallFeed {
+    /// `has_standby`: both nodes monitor each phone. False: the queue is full.
+    pub(crate) fn report(&self, report: LegReport, has_standby: bool) -> bool {
+        let mut yielding = self.monitored.yielding.lock();
+        // The reports of one leg keep their order.
+        let mut until = yielding.iter().find(|(_, earlier)| earlier.has_leg_of(&report)).map(|(until, _)| *until);
+        if until.is_none() && has_standby && self.records.store().members().len() > 1 {
+            until = report.yields_until().filter(|until| report.at < *until);
+        }
+        let Some(until) = until else { return self.queue_leg(report) };
+        yielding.push((until, report));
+        true
+    }
+
     /// Names a link in its reports. The link counts as lost when it drops the result.
     pub(crate) fn new_observer(&self) -> Arc<Observer> {
         let run = runtime::random().unwrap_or(self.clock.now().0);
@@ -108,6 +123,7 @@ impl CallFeed {
                     up_since.remove(&link.name);
                 }
             }
+            self.monitored.yielding.lock().retain(|(until, report)| now < *until || !self.queue_leg(report.clone()));
             self.queue_checks(self.due_checks(links, &up_since, now));
         }
         std::future::pending().await

@@ -63,7 +63,7 @@ pub struct Queue {
 
 impl CallFeed {
     /// False: the queue is full.
-    pub(crate) fn report(&self, report: LegReport) -> bool {
+    pub(super) fn queue_leg(&self, report: LegReport) -> bool {
         self.push(report.phone, Update::Leg(report))
     }
 

@@ -9,21 +9,40 @@ use lyncpin_proto::id::{Moment, SessionId};
 use lyncpin_proto::machine::directory::Appearance;
 use lyncpin_proto::machine::link::Ticket;
 use lyncpin_proto::machine::monitored_call::{LegReport, Observer, PhoneTracker};
+use lyncpin_proto::machine::profile::is_phone_page;
+use lyncpin_proto::machine::session::Session;
+use serde::Deserialize;
 use tracing::warn;
 
 use super::phones::Phones;
 use super::whole_calls::owners;
 use crate::actor::node::Node;
 use crate::actor::node::links::LinkEntry;
+use crate::actor::record;
+use crate::store::part_of;
 
 /// The shortest interval between two searches for phones that the link no longer monitors.
 const SWEEP_MS: u64 = 250;
+
+/// The members of a session's record that show who uses its phone.
+#[derive(Deserialize)]
+struct SessionOutline {
+    appearance: Appearance,
+    dialog: Client,
+}
+
+/// The member of a dialog that names its client.
+#[derive(Deserialize)]
+struct Client {
+    user_agent: String,
+}
 
 /// The trackers of one link. An idle phone has none.
 pub(super) struct Legs {
     node: Arc<Node>,
     link: Arc<LinkEntry>,
     is_contact_centre: bool,
+    has_standby: bool,
     /// The journals rely on this link until it is dropped.
     observer: Arc<Observer>,
     serial: u64,
@@ -40,6 +59,7 @@ impl Legs {
             node,
             link,
             is_contact_centre: config.address.system.facts().is_contact_centre,
+            has_standby: config.has_standby_monitors(),
             serial: 0,
             trackers: BTreeMap::new(),
             requests: BTreeMap::new(),
@@ -108,12 +128,26 @@ impl Legs {
             if !in_phone_book.is_empty() {
                 leg.party.name = in_phone_book;
             }
-            if !self.node.call_feed.report(LegReport { leg, ..of_phone.clone() }) {
+            if !self.node.call_feed.report(LegReport { leg, ..of_phone.clone() }, self.has_standby) {
                 warn!(link = %self.link.name, "a call may be missing in its phone's journal: the store is too slow");
                 // Otherwise a call would wait for its lost end permanently.
                 self.observer = self.node.call_feed.new_observer();
             }
         }
+    }
+
+    /// The person for whom the phone page controls the phone. A site's token does that without a sign-in.
+    fn page_user(&self, sessions: &[SessionId]) -> Option<(Appearance, Vec<String>)> {
+        for id in sessions.iter().rev().filter(|id| !id.is_watch()) {
+            if let Some(stored) = self.node.records.store().read(&record::key(id))
+                && let Ok(session) = part_of::<Session, SessionOutline>(&stored)
+                && is_phone_page(&session.dialog.user_agent)
+            {
+                let user = session.appearance.sip.clone();
+                return Some((session.appearance, vec![user]));
+            }
+        }
+        None
     }
 
     /// A report without its leg.
@@ -124,7 +158,8 @@ impl Legs {
         // A contact centre's phones are only watched if the site allows that separately.
         let is_watched =
             self.node.call_feed.watches_all && (!self.is_contact_centre || sessions.iter().any(SessionId::is_watch));
-        let (phone, users) = match owners(&self.node, numbers, device, is_watched) {
+        let (phone, users) = match owners(&self.node, numbers, device, is_watched).or_else(|| self.page_user(&sessions))
+        {
             Some(owners) => owners,
             // Its user may have been removed during a call, whose end must still be reported.
             None => (

@@ -26,6 +26,8 @@ use crate::id::{Moment, SessionId};
 
 /// Two links receive one step of a call within this time, unless one of them is disturbed.
 const SKEW_MS: u64 = 500;
+/// See [`LegReport::yields_until`].
+const YIELD_MS: u64 = 2_500;
 
 /// One run of one link's actor.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -53,6 +55,21 @@ pub struct LegReport {
     pub is_inherited: bool,
     pub at: Moment,
     pub leg: Leg,
+}
+
+impl LegReport {
+    /// If the link may have missed the call's beginning: until when another link's reports should go first. Those may
+    /// have an earlier id of the call, so they could not be matched with this one afterwards.
+    pub fn yields_until(&self) -> Option<Moment> {
+        let leg = &self.leg;
+        let is_monitor_new = leg.started_at < self.monitored_since.after_ms(YIELD_MS);
+        let has_missed_ringing = is_monitor_new && leg.answered_at == Some(leg.started_at);
+        (leg.is_partial || has_missed_ringing).then(|| leg.started_at.after_ms(YIELD_MS))
+    }
+
+    pub fn has_leg_of(&self, other: &Self) -> bool {
+        self.observer == other.observer && self.leg.serial == other.leg.serial
+    }
 }
 
 /// The passing of time for one stored call.

@@ -41,8 +41,9 @@ pub(super) struct Part {
     pub pbx_id: String,
     sessions: Vec<SessionId>,
     witnesses: Vec<Witness>,
-    /// The first party, by which a late link's leg is recognised.
+    /// The first party and id, by which a late link's leg is recognised.
     first_party: String,
+    first_id: String,
     pub is_party_colleague: bool,
     pub is_party_inside: bool,
     pub is_direct: bool,
@@ -78,6 +79,7 @@ impl Part {
             entry,
             pbx_id: leg.id.clone(),
             first_party: leg.party.number.clone(),
+            first_id: leg.id.clone(),
             is_direct: leg.is_direct,
             ..Self::default()
         };
@@ -137,12 +139,15 @@ impl Part {
         if self.phone != report.phone || has_other_leg || was_over {
             return false;
         }
+        let has_same_id = leg.ids.contains(&self.pbx_id) || leg.ids.contains(&self.first_id);
         if leg.is_partial {
             let is_recent = self.left_at().is_none_or(|at| leg.started_at <= at.after_ms(SKEW_MS));
-            return is_recent && (leg.ids.contains(&self.pbx_id) || self.witnesses.iter().all(|one| one.is_lost));
+            return is_recent && (has_same_id || self.witnesses.iter().all(|one| one.is_lost));
         }
         let is_running = self.left.is_none() && self.orphaned_at.is_none() && leg.id == self.pbx_id;
-        is_running || self.involves(&leg.party.number)
+        // A link that has monitored the phone all the time must report this part before any later one.
+        let is_due = has_same_id && report.monitored_since.0 <= self.entry.started_ms;
+        is_running || is_due || self.involves(&leg.party.number)
     }
 
     pub fn apply(&mut self, report: &LegReport) {

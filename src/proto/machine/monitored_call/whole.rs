@@ -116,22 +116,26 @@ impl MonitoredCall {
             let has_line = self.parts.iter().any(|part| is_same_number(&part.entry.number, &report.line));
             return has_party || has_line || party.is_empty() || leg.is_partial || leg.is_handed_on;
         };
-        // The party that was left on the line has reached another phone, or a slow link reports that party's own phone.
-        let is_related = |part: &Part| {
+        let is_just_over = leg.started_at <= left_at.after_ms(SKEW_MS);
+        let mut is_related = false;
+        let mut is_transferred = false;
+        for part in self.parts.iter().filter(|part| part.left_at().is_some_and(|at| left_at <= at.after_ms(SKEW_MS))) {
+            // The party that was left on the line has reached another phone, or a slow link reports that party's own phone.
             let own = &part.entry;
-            let is_last = part.left_at().is_some_and(|at| left_at <= at.after_ms(SKEW_MS));
-            let is_just_over = leg.started_at <= left_at.after_ms(SKEW_MS);
+            let has_same_party = is_same_number(&own.number, party);
             let is_far_end = is_same_number(&own.line, party) || is_same_number(&own.number, &report.line);
-            is_last && (is_same_number(&own.number, party) || (is_just_over && is_far_end))
-        };
+            is_related |= has_same_party || (is_just_over && is_far_end);
+            // At PureConnect, a blind transfer only ends the call at one phone and rings the next one.
+            let has_moved = is_just_over && has_same_party && own.answered_ms.is_some() && part.phone != report.phone;
+            is_transferred |= has_moved || part.departure() == Some(&Departure::Transferred);
+        }
         let is_new_call = (leg.is_outgoing || leg.is_direct) && !leg.is_handed_on && leg.answered_at.is_none();
-        let is_transferred = self.parts.iter().any(|part| part.left == Some((left_at, Departure::Transferred)));
         let has_been_here = self.parts.iter().any(|part| part.phone == report.phone);
-        if !self.parts.iter().any(is_related) || (is_new_call && has_been_here && !is_transferred) {
+        if !is_related || (is_new_call && has_been_here && !is_transferred) {
             return false;
         }
         let is_forwarded = !is_new_call && self.parts.iter().any(|part| self.is_unreached(part));
-        self.may_return() || is_forwarded || leg.started_at <= left_at.after_ms(SKEW_MS)
+        self.may_return() || is_forwarded || is_just_over
     }
 
     /// Whether the call has just stopped ringing at the phone of this leg, which a transfer has begun.
@@ -252,7 +256,9 @@ impl MonitoredCall {
         }
         for other in &self.parts {
             // The answer of the person who has then sent the call here does not count.
-            let slack_ms = if part.is_handed_on || other.is_sent_on() { 0 } else { SKEW_MS };
+            let have_rung_together =
+                other.entry.called == part.entry.called && !part.is_handed_on && !other.is_sent_on();
+            let slack_ms = if have_rung_together { SKEW_MS } else { 0 };
             let is_later = other.entry.answered_ms.is_some_and(|at| at + slack_ms > part.entry.started_ms);
             let is_caller = other.phone != part.phone && part.involves(&other.entry.line);
             if !is_later {

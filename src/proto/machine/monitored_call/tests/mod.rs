@@ -131,6 +131,37 @@ fn a_call_that_was_answered_in_lync_is_missed_only_if_the_phone_rings_on() {
 }
 
 #[test]
+fn a_blind_transfer_without_its_event_is_one_call_in_either_order() {
+    for turn in [0, 1] {
+        let mut site = Site::new();
+        site.event(0, "5101", rings("1", "5101", CUSTOMER, "2000"));
+        site.event(0, "5102", answers("1", "5102", CUSTOMER, "2000"));
+        hang_up(&mut site, 0);
+        site.wait(100);
+        let mut steps = [("5102", leaves("1", "5102", "")), ("5101", rings("1", "5101", CUSTOMER, "5101"))];
+        steps.rotate_left(turn);
+        for (phone, event) in steps {
+            site.event(0, phone, event);
+        }
+        site.wait(2_000);
+        hang_up(&mut site, 0);
+        site.wait(6_000);
+        assert_eq!((site.call_backs.len(), site.calls_at(Stage::Completed).len()), (1, 1));
+    }
+}
+
+#[test]
+fn a_late_link_repeats_no_call_whose_beginning_the_other_one_has_missed() {
+    let mut site = Site::new();
+    site.event(0, "5101", answers("1", "5101", CUSTOMER, "5101"));
+    hang_up(&mut site, 0);
+    site.wait(2_000);
+    site.event(1, "5101", rings("1", "5101", "5102", "5101"));
+    hang_up(&mut site, 1);
+    assert_result(site, "Answered", 0);
+}
+
+#[test]
 fn a_queue_that_offers_a_call_again_makes_one_entry() {
     let mut site = Site::new();
     for _ in 0..3 {
