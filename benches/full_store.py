@@ -22,7 +22,7 @@ from typing import Any
 
 sys.path.append(str(Path(__file__).parents[1] / "tests/support"))
 from rig import NODES, PASSWORD, PROGRAM, VOTERS, WITNESS, accepted, control, until
-from watched_phones import ADDRESSES, ADMIN, FIRST, HOST, PAGE, PBX_CONTROL, WATCHED, Pair, calls
+from watched_phones import ADDRESSES, ADMIN, FIRST, HOST, NO_SESSIONS, PAGE, PBX_CONTROL, WATCHED, Pair, calls
 
 CHAOS = os.environ.get("LYNCPIN_CHAOS") or PROGRAM.with_name("chaos")
 GUIDE = Path(__file__).parents[1] / "docs/install/sizing.md"
@@ -140,10 +140,10 @@ def admin(pair: Pair, voter: int, path: str = "node") -> Any:
     return accepted("GET", f"http://{HOST}:{ADMIN + voter}/api/v1/{path}")
 
 
-def await_service(pair: Pair, node: int) -> None:
+def await_service(pair: Pair, node: int, watches: int) -> None:
     def is_served() -> bool:
         has_caught_up = admin(pair, node)["voter"] and admin(pair, node, "cluster")["spare_failures"] == len(pair.voters) - 2
-        return bool(has_caught_up and control(PBX_CONTROL, "stats")["monitors"] >= pair.phones)
+        return bool(has_caught_up and control(PBX_CONTROL, "stats")["monitors"] >= watches)
 
     until("all voters have caught up, and all phones are monitored", is_served, PATIENCE_S, every_s=1)
 
@@ -159,10 +159,11 @@ def report(name: str, value: object) -> None:
     print(f"| {name} | {value} |", flush=True)
 
 
-def measure(stack: ExitStack, phones: int, per_cent: int) -> None:
+def measure(stack: ExitStack, phones: int, per_cent: int, kind: str) -> None:
+    watches = phones if kind == WATCHED else 0
     node_bytes, witness_bytes, budget_bytes = guide(phones)
     limits = {voter: limited(stack, voter, witness_bytes if voter == WITNESS else node_bytes) for voter in VOTERS}
-    pair = Pair(stack, phones, WATCHED, cluster='pace = "wan"')
+    pair = Pair(stack, phones, kind, cluster='pace = "wan"')
     for voter in VOTERS:
         pair.kill(f"voter{voter}")
     report("past calls for each phone", fill(pair, budget_bytes * per_cent // 100) // phones)
@@ -172,7 +173,8 @@ def measure(stack: ExitStack, phones: int, per_cent: int) -> None:
         role, file = "witness" if voter == WITNESS else "serve", pair.folder / f"voter{voter}.toml"
         pair.voters[voter] = pair.spawn(file.stem, *limits[voter], PROGRAM, role, "--config", file, "--until-input-ends")
         threading.Thread(target=follow_peak, args=(pair.voters[voter], peaks, voter), daemon=True).start()
-    await_service(pair, 1)
+    await_service(pair, 1, watches)
+    report("peaks of the restart: node / node / witness, MiB", " / ".join(str(peaks[voter]) for voter in VOTERS))
     until("the phone page lists the past calls", listed_calls)
     listed = listed_calls()
     with calls(phones, 10):
@@ -186,8 +188,8 @@ def measure(stack: ExitStack, phones: int, per_cent: int) -> None:
     spare, working = sorted(NODES, key=lambda node: admin(pair, node)["service"]["sessions"])
     pair.kill(f"voter{working}")
     del pair.voters[working]
-    until("the other node has all sessions", lambda: admin(pair, spare)["service"]["sessions"] >= phones, PATIENCE_S, every_s=1)
-    await_service(pair, spare)
+    until("the other node has all sessions", lambda: admin(pair, spare)["service"]["sessions"] >= watches, PATIENCE_S, every_s=1)
+    await_service(pair, spare, watches)
     report("peak of a node / its limit, MiB", f"{max(peaks[node] for node in NODES)} / {node_bytes // MIB}")
     report("peak of the witness / its limit, MiB", f"{peaks[WITNESS]} / {witness_bytes // MIB}")
     report("the witness's store on disk, MiB", admin(pair, WITNESS)["voter"]["disk_bytes"] // MIB)
@@ -197,11 +199,12 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("phones", type=int, help="a number of users in the guide's table")
     parser.add_argument("--per-cent", type=int, default=100, help="of the budget; with more, as after an upgrade, the lists must shrink")
+    parser.add_argument("--unwatched", action="store_true", help="measure the store alone, without sessions")
     wanted = parser.parse_args()
     random.seed(1)
     print(f"| phones | {wanted.phones:,} |\n|---|---|")
     with ExitStack() as stack:
-        measure(stack, wanted.phones, wanted.per_cent)
+        measure(stack, wanted.phones, wanted.per_cent, NO_SESSIONS if wanted.unwatched else WATCHED)
 
 
 if __name__ == "__main__":
