@@ -210,8 +210,9 @@ spec:
             timeoutSeconds: 1
             failureThreshold: 2
           resources:
-            requests: { cpu: "1", memory: 512Mi }
-            limits: { memory: 1Gi }
+            # The limits of nodes and witness are for 25,000 users: docs/install/sizing.md.
+            requests: { cpu: "1", memory: 1Gi }
+            limits: { memory: 2Gi }
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
@@ -308,8 +309,8 @@ spec:
             timeoutSeconds: 1
             failureThreshold: 2
           resources:
-            requests: { cpu: 250m, memory: 128Mi }
-            limits: { memory: 512Mi }
+            requests: { cpu: 250m, memory: 512Mi }
+            limits: { memory: 1Gi }
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
