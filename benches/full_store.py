@@ -22,7 +22,18 @@ from typing import Any
 
 sys.path.append(str(Path(__file__).parents[1] / "tests/support"))
 from rig import NODES, PASSWORD, PROGRAM, VOTERS, WITNESS, accepted, control, until
-from watched_phones import ADDRESSES, ADMIN, FIRST, HOST, NO_SESSIONS, PAGE, PBX_CONTROL, WATCHED, Pair, calls
+from watched_phones import (
+    ADDRESSES,
+    ADMIN,
+    FIRST,
+    HOST,
+    NO_SESSIONS,
+    PAGE,
+    PBX_CONTROL,
+    WATCHED,
+    Pair,
+    calls,
+)
 
 CHAOS = os.environ.get("LYNCPIN_CHAOS") or PROGRAM.with_name("chaos")
 GUIDE = Path(__file__).parents[1] / "docs/install/sizing.md"
