@@ -49,7 +49,7 @@ def site_chooses_the_numbers_of_the_front_desk(office: Office) -> None:
         office.phone_is(f"outside:{caller}", "up")
         office.hang_up(f"outside:{caller}")
 
-    office.rights = f'{RIGHTS}\nfront_desk_numbers = ["660001"]'
+    office.rights = f'{RIGHTS}\nfront_desk_numbers = ["+4989660001"]'
     for node in NODES:
         office.stop(node, signal.SIGTERM)
         office.start(node)
