@@ -351,11 +351,11 @@ final class DoubleCall implements CiscoCall, CallControlCall {
         join("conference", (DoubleCall) second);
     }
 
-    /** The line that both calls have. */
+    /** The line that is still in both calls. */
     private void join(String command, DoubleCall second) throws InvalidStateException {
         String line;
         synchronized (provider) {
-            line = parties.keySet().stream().filter(second.parties::containsKey).findFirst().orElse("");
+            line = parties.keySet().stream().filter(one -> present.containsKey(one + "@") && second.present.containsKey(one + "@")).findFirst().orElse("");
         }
         ask(command, id, second.id, line);
     }
