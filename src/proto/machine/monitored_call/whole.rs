@@ -148,11 +148,11 @@ impl MonitoredCall {
     /// Whether a transfer or conference at this time, which names one of this call's ids, means this call.
     pub(super) fn can_join(&self, other: &Self, at: Moment) -> bool {
         let Some(left_at) = self.left_at() else { return true };
-        let is_just_over = at <= left_at.after_ms(SKEW_MS);
-        let has_same_party = |part: &Part| {
-            part.left_at() == Some(left_at) && other.parts.iter().any(|theirs| theirs.entry.number == part.entry.number)
+        let has_same_customer = |part: &Part| {
+            !part.is_party_inside && other.parts.iter().any(|theirs| theirs.entry.number == part.entry.number)
         };
-        is_just_over || (self.may_return() && self.parts.iter().any(has_same_party))
+        let is_recent = self.may_return() || at <= left_at.after_ms(GAP_MS);
+        at <= left_at.after_ms(SKEW_MS) || (is_recent && self.parts.iter().any(has_same_customer))
     }
 
     /// Of two joined calls, the lower one continues: the customer's, or else the older one.
@@ -254,7 +254,9 @@ impl MonitoredCall {
         {
             return Some(line);
         }
-        for other in &self.parts {
+        let mut answered = Vec::from_iter(self.parts.iter().filter(|other| other.entry.answered_ms.is_some()));
+        answered.sort_by_key(|other| (other.phone == part.phone, other.entry.answered_ms));
+        for other in answered {
             // The answer of the person who has then sent the call here does not count.
             let have_rung_together =
                 other.entry.called == part.entry.called && !part.is_handed_on && !other.is_sent_on();

@@ -162,6 +162,19 @@ fn a_late_link_repeats_no_call_whose_beginning_the_other_one_has_missed() {
 }
 
 #[test]
+fn a_pickup_that_a_slow_link_reports_joins_the_ended_call() {
+    let mut site = Site::new();
+    ring(&mut site, 0);
+    hang_up(&mut site, 0);
+    site.wait(1_500);
+    site.event(1, "5102", dials("2", "5102", "7100"));
+    site.event(1, "5102", joins(&["2"], "1", "7100", "5102", &["5102", CUSTOMER]));
+    assert_eq!(site.call_backs.len(), 1);
+    site.event(1, "5102", answers("1", CUSTOMER, CUSTOMER, "5101"));
+    assert!(site.call_backs.is_empty());
+}
+
+#[test]
 fn a_queue_that_offers_a_call_again_makes_one_entry() {
     let mut site = Site::new();
     for _ in 0..3 {

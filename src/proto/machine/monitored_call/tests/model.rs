@@ -226,7 +226,7 @@ fn each_call_has_one_record_and_each_lost_customer_one_call_back() {
         assert_eq!(ids.len(), site.events.len(), "seed {seed}: an event is repeated");
         let mut completed = site.calls_at(Stage::Completed);
         completed.retain(|call| call.whole.as_ref().unwrap().joined.is_empty());
-        assert_eq!(completed.len(), CALLS, "seed {seed}");
+        assert_eq!(completed.len(), CALLS, "seed {seed}: {completed:?}");
         for call in site.calls_at(Stage::Ended).into_iter().filter(|call| call.number.starts_with("tel:+4930")) {
             let has_key = completed.iter().any(|whole| whole.key == call.key && whole.number == call.number);
             assert!(has_key, "seed {seed}: {call:?}");
