@@ -60,6 +60,19 @@ def call_backs_follow_a_restore_a_removal_and_the_privacy_setting(site: Site) ->
     assert (stored_call_backs(site), anna.page()["missed"]) == (0, [])
 
 
+def a_caller_who_gets_through_at_once_is_owed_no_call(site: Site) -> None:
+    site.add("Anna", "5101")
+    anna = Person("5101")
+    anna.is_at("5101")
+    for steps in (["hangup"], ["answer", "hangup"]):
+        site.phone_system(op="ring", device="5101", **{"from": FIRST})
+        until("it rings", lambda: anna.page()["calls"])
+        for step in steps:
+            site.phone_system(op=step, device="5101")
+        until("it has ended", lambda: not anna.page()["calls"])
+    until("the call-back is settled", lambda: any(row["can_reopen"] for row in anna.page()["recent"]))
+
+
 def upgrade_with_call_backs(site: Site) -> None:
     """An upgrade, a rollback and another upgrade. Each version adds a call-back and settles one."""
     newer = Path(os.environ["LYNCPIN_NEXT"])
@@ -105,4 +118,7 @@ def upgrade_a_pair_with_call_backs(site: Site) -> None:
     assert stored_call_backs(site) == len(callers)
 
 
-CASES: list[Callable[[Site], None]] = [call_backs_follow_a_restore_a_removal_and_the_privacy_setting]
+CASES: list[Callable[[Site], None]] = [
+    call_backs_follow_a_restore_a_removal_and_the_privacy_setting,
+    a_caller_who_gets_through_at_once_is_owed_no_call,
+]

@@ -31,7 +31,7 @@ impl PhonePage {
         loop {
             match events.recv().await {
                 Ok(event) => {
-                    self.settle_by_conversation(&event.call);
+                    self.note_conversation(&event.call);
                     if event.stage == Stage::Ended || !event.call.key.is_empty() || !event.call.name.is_empty() {
                         event.call.users.iter().for_each(|user| self.changed(Some(&key(user))));
                     }

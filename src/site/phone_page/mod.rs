@@ -61,7 +61,7 @@ use tokio::sync::watch;
 use tokio::task::AbortHandle;
 use tracing::warn;
 
-use self::call_backs::CallBackIndex;
+use self::call_backs::{CallBackIndex, Conversations};
 use self::client::PhoneClient;
 use self::front_desk::CallerRights;
 use self::home::ClientOwner;
@@ -156,6 +156,7 @@ pub struct PhonePage {
     systems: HashMap<Option<String>, Cti>,
     caller_rights: CallerRights,
     call_backs: Mutex<CallBackIndex>,
+    conversations: Mutex<Conversations>,
     /// See [`Self::queues_by_member`].
     queue_members: Mutex<BTreeMap<String, Vec<Owner>>>,
     /// The clients queue here to poll their phones.
@@ -227,6 +228,7 @@ impl PhonePage {
             systems: systems.collect(),
             caller_rights: CallerRights::from_config(&config.phone_page),
             call_backs: Mutex::new(CallBackIndex::read(&node.records)),
+            conversations: Mutex::default(),
             queue_members: Mutex::default(),
             polling: tokio::sync::Mutex::default(),
             is_closed: watch::Sender::default(),

@@ -18,6 +18,7 @@ use lyncpin_proto::machine::person_id::{Address, PersonId};
 use tokio::time::sleep;
 
 pub(super) use self::index::CallBackIndex;
+pub(super) use self::settle::Conversations;
 use super::PhonePage;
 use crate::people::register::{self, Register};
 
@@ -114,7 +115,12 @@ impl PhonePage {
 
     fn read_call_back(&self, key: &Arc<str>) {
         let stored = self.node.records.load::<CallBack>(key).ok().flatten();
-        let owners = self.call_backs.lock().replace(key, stored.map(|stored| stored.value));
+        let owners = self.call_backs.lock().replace(key, stored.as_ref().map(|stored| stored.value.clone()));
+        if let Some(stored) = &stored
+            && stored.value.is_pending()
+        {
+            self.settle_if_reached(&stored.value.call);
+        }
         for person in BTreeSet::from_iter(owners.iter().flat_map(|owner| self.keys_of_people(owner))) {
             self.changed(Some(&person));
         }

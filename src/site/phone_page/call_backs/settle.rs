@@ -3,6 +3,7 @@
 //! A conversation with the caller settles the call-backs of the person's teams, those of the group that the caller has now
 //! reached, and those of the front desk. The PBX cannot tell a mailbox from a person, so people correct that with Not reached.
 
+use std::collections::VecDeque;
 use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
@@ -28,6 +29,30 @@ const ATTEMPTS_MAX: u32 = 10;
 const SEARCHES_MAX: u32 = 30;
 const SEARCH_GAP: Duration = Duration::from_millis(100);
 
+/// The most reports in [`Conversations`].
+const CONVERSATIONS_MAX: usize = 1_024;
+
+/// The last reports of conversations. The journal waits some seconds before it takes a call for lost, so a person may have
+/// talked to the caller before the call-back exists.
+#[derive(Default)]
+pub(in crate::phone_page) struct Conversations(VecDeque<PhoneCall>);
+
+impl Conversations {
+    fn add(&mut self, call: &PhoneCall) {
+        if self.0.len() >= CONVERSATIONS_MAX {
+            self.0.pop_front();
+        }
+        self.0.push_back(call.clone());
+    }
+
+    /// Those with the caller of this call that began after its end.
+    fn after(&self, lost: &PhoneCall) -> Vec<PhoneCall> {
+        let later =
+            self.0.iter().filter(|call| call.number == lost.number && conversation_ms(call) > Some(lost.last_ms()));
+        later.cloned().collect()
+    }
+}
+
 /// When the conversation with the call's present party began, at this phone or instead of it. `None`: there was none.
 fn conversation_ms(call: &PhoneCall) -> Option<u64> {
     if call.result() == CallResult::AnsweredElsewhere {
@@ -39,7 +64,22 @@ fn conversation_ms(call: &PhoneCall) -> Option<u64> {
 
 impl PhonePage {
     /// Settles the call-backs that this call has answered, if any.
-    pub(in crate::phone_page) fn settle_by_conversation(&self, call: &PhoneCall) {
+    pub(in crate::phone_page) fn note_conversation(&self, call: &PhoneCall) {
+        if conversation_ms(call).is_some() {
+            self.conversations.lock().add(call);
+            self.settle_by_conversation(call);
+        }
+    }
+
+    /// Settles a new call-back if its caller has been reached in the meantime.
+    pub(super) fn settle_if_reached(&self, lost: &PhoneCall) {
+        let conversations = self.conversations.lock().after(lost);
+        for call in &conversations {
+            self.settle_by_conversation(call);
+        }
+    }
+
+    fn settle_by_conversation(&self, call: &PhoneCall) {
         let Some(at_ms) = conversation_ms(call) else { return };
         if call.number.is_empty() {
             return;
