@@ -124,14 +124,14 @@ fn recent_calls_and_colleagues_reach_both_nodes_and_survive_a_kill() {
         page.until("has_voicemail", json!(true)).await;
 
         order(json!({ "do": "end", "call": ring().await })).await;
-        recent(&["declined false false"]).await;
+        recent(&["declined true true"]).await;
         page.until("calls", json!([])).await;
         ring().await;
         site.ask_pbx(hang_up(ZOE)).await;
-        recent(&["missed true true", "declined false false"]).await;
+        recent(&["missed true true", "declined true true"]).await;
         page.until_rows("missed", &["is_seen"], &["false"]).await;
         order(json!({ "do": "see_missed" })).await;
-        recent(&["missed true false", "declined false false"]).await;
+        recent(&["missed true false", "declined true false"]).await;
         order(json!({ "do": "call", "number": page.last("recent")[0]["number"] })).await;
         recent(&["missed false false", "declined false false"]).await;
         site.ask_pbx(hang_up(ZOE)).await;

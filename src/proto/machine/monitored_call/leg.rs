@@ -8,7 +8,8 @@
 //! | any other device answers while it rings | stays | still rings, because that may be a mailbox |
 //! | the party transfers the call | the new party, or else unknown | stays |
 //! | the phone picks a call up | the caller | answered and incoming |
-//! | a conference begins, or a party leaves | stays | stays |
+//! | the colleague leaves a conference while this phone rings | the customer, as after a transfer | stays |
+//! | a conference begins, or any other party leaves | stays | stays |
 //! | the phone transfers, parks or diverts the call | stays | sent on |
 
 use serde::{Deserialize, Serialize};
@@ -188,6 +189,15 @@ impl Leg {
                 self.is_covered |= !is_caller;
             }
             EventBody::Established { cause, .. } => self.follow_answer(device, cause, call, cx),
+            EventBody::ConnectionCleared { .. } if self.is_conference && self.is_ringing() && self.party.is_inside => {
+                let customer = call.parties.keys().find(|party| is_address(party) && !cx.is_inside(party));
+                if let Some(customer) = customer
+                    && device == self.party.number
+                {
+                    self.is_handed_on = true;
+                    self.set_party(customer, cx);
+                }
+            }
             EventBody::Held { .. } | EventBody::Retrieved { .. } if is_own && !self.is_outgoing => self.answer(cx.now),
             _ => {}
         }

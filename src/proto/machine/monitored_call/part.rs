@@ -42,7 +42,7 @@ pub(super) struct Part {
     sessions: Vec<SessionId>,
     witnesses: Vec<Witness>,
     /// The first party and id, by which a late link's leg is recognised.
-    first_party: String,
+    pub first_party: String,
     first_id: String,
     pub is_party_colleague: bool,
     pub is_party_inside: bool,

@@ -111,8 +111,8 @@ impl MonitoredCall {
     pub(super) fn includes(&self, report: &LegReport) -> bool {
         let leg = &report.leg;
         let party = &leg.party.number;
+        let has_party = self.parts.iter().any(|part| part.involves(party));
         let Some(left_at) = self.left_at() else {
-            let has_party = self.parts.iter().any(|part| part.involves(party));
             let has_line = self.parts.iter().any(|part| is_same_number(&part.entry.number, &report.line));
             return has_party || has_line || party.is_empty() || leg.is_partial || leg.is_handed_on;
         };
@@ -124,10 +124,14 @@ impl MonitoredCall {
             let own = &part.entry;
             let has_same_party = is_same_number(&own.number, party);
             let is_far_end = is_same_number(&own.line, party) || is_same_number(&own.number, &report.line);
-            is_related |= has_same_party || (is_just_over && is_far_end);
+            // A colleague who was added to a conference can send on the customer of another part.
+            let has_sent_party = part.is_sent_on() && has_party && !leg.party.is_inside;
+            is_related |= has_same_party || has_sent_party || (is_just_over && is_far_end);
             // At PureConnect, a blind transfer only ends the call at one phone and rings the next one.
-            let has_moved = is_just_over && has_same_party && own.answered_ms.is_some() && part.phone != report.phone;
-            is_transferred |= has_moved || part.departure() == Some(&Departure::Transferred);
+            let is_other_phone = part.phone != report.phone;
+            let has_moved = is_just_over && has_same_party && is_other_phone;
+            // A caller whom this very phone has sent to its mailbox can only have dialled again.
+            is_transferred |= has_moved || (part.is_sent_on() && (is_other_phone || own.answered_ms.is_some()));
         }
         let is_new_call = (leg.is_outgoing || leg.is_direct) && !leg.is_handed_on && leg.answered_at.is_none();
         let has_been_here = self.parts.iter().any(|part| part.phone == report.phone);
@@ -161,8 +165,14 @@ impl MonitoredCall {
         (!is_from_outside, self.first().map(|part| part.entry.started_ms))
     }
 
+    /// The part with which the call began. A called phone may be reported before its caller's.
     fn first(&self) -> Option<&Part> {
-        self.parts.iter().min_by_key(|part| part.entry.started_ms)
+        let first = self.parts.iter().min_by_key(|part| part.entry.started_ms)?;
+        if first.entry.is_outgoing {
+            return Some(first);
+        }
+        let is_caller = |part: &&Part| part.entry.is_outgoing && is_same_number(&part.entry.line, &first.first_party);
+        Some(self.parts.iter().find(is_caller).unwrap_or(first))
     }
 
     pub(super) fn add(&mut self, mut part: Part) {
@@ -298,7 +308,8 @@ impl MonitoredCall {
             let is_seen = other.departure() != Some(&Departure::Unseen);
             has_stayed && is_seen && other.entry.answered_ms.is_some() && other.entry.number == last.entry.number
         };
-        if self.parts.iter().any(has_talked_on) || unreached.iter().all(|part| part.is_declined) {
+        let is_colleague_declined = last.is_party_inside && unreached.iter().all(|part| part.is_declined);
+        if self.parts.iter().any(has_talked_on) || is_colleague_declined {
             return None;
         }
         let mut users = Vec::new();

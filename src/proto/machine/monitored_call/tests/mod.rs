@@ -6,7 +6,7 @@ mod site;
 use serde_json::json;
 
 use self::site::*;
-use crate::csta::{CallInSnapshot, ConnectionId, LocalState, Outcome, Service};
+use crate::csta::{CallInSnapshot, ConnectionId, EventBody, LocalState, Outcome, Service};
 use crate::machine::call_journal::Stage;
 use crate::machine::link::Ticket;
 
@@ -102,7 +102,7 @@ fn a_caller_who_redials_under_the_same_id_makes_a_second_call() {
 }
 
 #[test]
-fn a_declined_call_is_no_call_back_although_the_standby_reports_it_first() {
+fn a_call_is_declined_although_the_standby_reports_it_first() {
     let mut site = Site::new();
     ring(&mut site, 0);
     ring(&mut site, 1);
@@ -110,7 +110,7 @@ fn a_declined_call_is_no_call_back_although_the_standby_reports_it_first() {
     ask(&mut site, 0, decline, Outcome::ClearConnection);
     hang_up(&mut site, 1);
     hang_up(&mut site, 0);
-    assert_result(site, "Declined", 0);
+    assert_result(site, "Declined", 1);
 }
 
 #[test]
@@ -172,6 +172,70 @@ fn a_pickup_that_a_slow_link_reports_joins_the_ended_call() {
     assert_eq!(site.call_backs.len(), 1);
     site.event(1, "5102", answers("1", CUSTOMER, CUSTOMER, "5101"));
     assert!(site.call_backs.is_empty());
+}
+
+/// Sends these events a second apart. Returns the caller of each whole call, and the number of each call-back.
+fn play(steps: Vec<(&str, EventBody)>) -> (Vec<String>, Vec<String>) {
+    let mut site = Site::new();
+    for (phone, event) in steps {
+        site.event(0, phone, event);
+        site.wait(1_000);
+    }
+    site.wait(6_000);
+    let mut completed = site.calls_at(Stage::Completed);
+    completed.retain(|call| call.whole.as_ref().unwrap().joined.is_empty());
+    let callers = completed.iter().map(|call| call.number.clone()).collect();
+    (callers, site.call_backs.values().map(|(number, _)| number.clone()).collect())
+}
+
+#[test]
+fn a_transfer_that_returns_to_the_first_phone_is_one_call() {
+    let steps = vec![
+        ("5101", answers("1", "5101", CUSTOMER, "5101")),
+        ("5101", leaves("1", "5101", "transfer")),
+        ("5102", rings("1", "5102", CUSTOMER, "5102")),
+        ("5102", leaves("1", "5102", "callForwardNoAnswer")),
+        ("5101", rings("1", "5101", CUSTOMER, "5101")),
+        ("5101", answers("1", "5101", CUSTOMER, "5101")),
+        ("5101", leaves("1", "5101", "")),
+    ];
+    assert_eq!(play(steps), (vec![format!("tel:{CUSTOMER}")], Vec::new()));
+}
+
+#[test]
+fn a_customer_who_is_left_in_a_conference_and_then_lost_is_owed_the_call_back() {
+    for is_transferred in [false, true] {
+        let all = ["5101", "5102", CUSTOMER];
+        let mut steps = vec![
+            ("5101", answers("1", "5101", CUSTOMER, "5101")),
+            ("5102", rings("2", "5102", "5101", "5102")),
+            ("5102", joins(&["2"], "1", "5101", "5102", &all)),
+            ("5101", leaves("1", "5101", "")),
+        ];
+        if is_transferred {
+            steps.push(("5102", answers("1", "5102", "5101", "5102")));
+            steps.push(("5102", leaves("1", "5102", "transfer")));
+            steps.push(("5103", rings("1", "5103", CUSTOMER, "5103")));
+            steps.push(("5103", leaves("1", "5103", "")));
+        } else {
+            steps.push(("5102", leaves("1", "5101", "")));
+            steps.push(("5102", leaves("1", "5102", "")));
+        }
+        let customer = vec![format!("tel:{CUSTOMER}")];
+        assert_eq!(play(steps), (customer.clone(), customer));
+    }
+}
+
+#[test]
+fn a_transfer_does_not_change_the_caller_of_an_internal_call() {
+    let steps = vec![
+        ("5102", answers("1", "5102", "5101", "5102")),
+        ("5101", answers("1", "5102", "5101", "5102")),
+        ("5102", joins(&["1"], "1", "5101", "5103", &["5102", "5103"])),
+        ("5101", leaves("1", "5101", "transfer")),
+        ("5102", leaves("1", "5102", "")),
+    ];
+    assert_eq!(play(steps).0, [line("5101")]);
 }
 
 #[test]
