@@ -78,10 +78,6 @@ class Day:
         def work(at: int) -> None:
             for story in drawn[at :: len(TEAMS)]:
                 self.teams[at].play(story)
-                if not disturbance:
-                    # Otherwise the next command could name the last customer's call.
-                    for phone in TEAMS[at]:
-                        shows(self.clients[phone])
 
         with ThreadPoolExecutor(len(TEAMS)) as threads:
             working = [threads.submit(work, at) for at in range(len(TEAMS))]
@@ -131,10 +127,6 @@ class Day:
         if not failovers:
             self.shift()
         for failover in range(failovers):
-            # The clients may still be behind the last shift.
-            if failover:
-                judge = self.judge()
-                judge.until_right(judge.crm_faults)
             self.shift()
             fault = partial(self.freeze if failover % 2 else self.kill, self.random.choice(NODES))
             if isinstance(self.office.system, Genesys):

@@ -147,16 +147,24 @@ class Team:
 
     # The commands of the phone page and of Lync.
 
+    def command(self, name: str, number: str) -> None:
+        """Acts on the talking call. On a busy machine the client may still show an earlier call, for which the command is refused."""
+        client = self.clients[self.one]
+        [call] = shows(client, "talking")
+        try:
+            client.do(name, call=call, number=number)
+        except Refused as refusal:
+            until(f"the call has ended, which explains {refusal}", lambda: call not in client.view())
+            self.command(name, number)
+
     def client_consults(self, number: str) -> dict[str, str]:
         """Returns both calls, while the number rings."""
-        client = self.clients[self.one]
-        client.do("consult", call=shows(client, "talking")[0], number=number)
-        held, active = shows(client, "held", "ringing")
+        self.command("consult", number)
+        held, active = shows(self.clients[self.one], "held", "ringing")
         return {"held": held, "active": active}
 
     def client_blind_transfer(self) -> None:
-        client = self.clients[self.one]
-        client.do("transfer", call=shows(client, "talking")[0], number=self.other)
+        self.command("transfer", self.other)
         self.change_places()
         self.rings(self.one)
 
