@@ -31,7 +31,7 @@ from suite import run_cases
 
 # The freeze is longer than a lease. Afterwards the node has time to report what it has missed.
 FREEZE_S, AWAKE_S = 8.0, 2.0
-ASTERISK_KEYS = {
+ASTERISK_KEYS: dict[str, object] = {
     "park_number": "700",
     "queues": ["600"],
     "queue_log_in_code": "*45",
@@ -156,7 +156,7 @@ def main() -> None:
     folder, system, seed = Path(tempfile.gettempdir()), SYSTEMS[os.environ["ROUND"]], int(os.environ.get("SEED", "1"))
     failovers = int(os.environ.get("FAILOVERS", "1"))
     print(f"SEED={seed} FAILOVERS={failovers}")
-    link = {"standby_monitors": failovers > 0, **(ASTERISK_KEYS if system is RealAsterisk else {})}
+    link = ASTERISK_KEYS if system is RealAsterisk else {"standby_monitors": failovers > 0 and system is not Genesys}
     office = Office(folder, system, link=link, with_password=PHONES)
     try:
         run_cases(["random_day"], lambda _: Day(office, seed).run(failovers), share_a_site=True)

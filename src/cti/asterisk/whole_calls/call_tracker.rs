@@ -426,7 +426,13 @@ impl CallTracker {
 
     /// The caller is as the first called phone shows it. Until one rings, it is as it has arrived.
     fn name_caller(&mut self, channels: &Channels, members: &HashMap<ChannelId, Member>) {
-        if self.call.changes > 0 {
+        // A slow or new link may have missed what the first phone has shown. Then a later phone counts.
+        let has_missed_caller = self.call.caller.number.is_empty() && (self.call.changes > 0 || self.call.is_partial);
+        if has_missed_caller && let Some(caller) = self.shown_caller() {
+            self.call.caller = caller;
+        }
+        let is_settled = self.call.is_partial && self.call.answer.is_some() && !self.call.caller.number.is_empty();
+        if self.call.changes > 0 || is_settled {
             return;
         }
         let is_at_phone = |open: &&OpenPart| !open.part.is_outgoing && open.address == open.part.device;
@@ -439,6 +445,18 @@ impl CallTracker {
             let is_shown = !party_at(channel, members.get(id)).number.is_empty();
             self.call.caller = if is_shown { caller.clone() } else { Party::default() };
         }
+    }
+
+    /// The party of the call's first channel, if a called phone shows its number.
+    fn shown_caller(&self) -> Option<Party> {
+        for open in &self.parts {
+            let is_at_phone = !open.part.is_outgoing && open.address == open.part.device;
+            let has_caller = open.remote.as_deref() == Some(self.call.id.as_str());
+            if is_at_phone && has_caller && !open.part.other.number.is_empty() {
+                return Some(open.part.other.clone());
+            }
+        }
+        None
     }
 
     fn result(&self) -> CallResult {
