@@ -78,11 +78,16 @@ pub fn call_back_key(call: &PhoneCall) -> Arc<str> {
     format!("{CALL_BACKS}{}", call.key).into()
 }
 
-/// Applies the site's privacy setting. A masked list keeps the number while it may be needed. False: the record must go.
+/// Whether the site's privacy setting allows call-backs.
+pub fn keeps_call_backs(feed: &CallFeed) -> bool {
+    feed.privacy.keeps_call_backs
+}
+
+/// Applies the site's privacy setting, but keeps the number while it may be needed. False: the record must go.
 pub fn keep_call_back(feed: &CallFeed, call_back: &mut CallBack) -> bool {
     let now = feed.clock.now();
     if call_back.is_pending() || now.0.saturating_sub(call_back.last_ms()) < CORRECTION_MS {
-        return feed.list() != CallRecords::Off && !feed.has_expired(call_back.call.last_ms());
+        return keeps_call_backs(feed) && !feed.has_expired(call_back.call.last_ms());
     }
     if feed.list() == CallRecords::Masked {
         call_back.settled_by = Some(String::new());
@@ -94,13 +99,14 @@ pub fn keep_call_back(feed: &CallFeed, call_back: &mut CallBack) -> bool {
 impl CallFeed {
     /// `None`: the caller is owed no call-back.
     pub(crate) fn call_back(&self, lost: LostCall) -> Option<CallBack> {
-        if !self.has_page || self.list() == CallRecords::Off || lost.call.number.is_empty() {
+        if !self.has_page || !keeps_call_backs(self) || lost.call.number.is_empty() {
             return None;
         }
         let owed_by = self.team(&lost);
         if owed_by.is_empty() {
             return None;
         }
+        let accounts = self.domain_accounts(&lost.users);
         let result =
             if lost.call.result == Some(CallResult::Unknown) { CallResult::Unknown } else { CallResult::Missed };
         let call = PhoneCall {
@@ -114,7 +120,7 @@ impl CallFeed {
             whole: None,
             ..lost.call
         };
-        Some(CallBack { call, owed_by, ..CallBack::default() })
+        Some(CallBack { call, owed_by, accounts, ..CallBack::default() })
     }
 
     fn team(&self, lost: &LostCall) -> Vec<Owner> {
@@ -134,6 +140,22 @@ impl CallFeed {
         team.sort();
         team.dedup();
         team
+    }
+
+    /// The domain accounts that hold these users' addresses, each with its person.
+    fn domain_accounts(&self, users: &[String]) -> BTreeMap<String, PersonId> {
+        let mut accounts = BTreeMap::new();
+        let Some(person_at) = self.person_at.get() else { return accounts };
+        for user in users {
+            let Ok(Some(stored)) = self.records.load::<PersonalPhone>(&personal_phone::key(user)) else { continue };
+            if let Some(account) = stored.value.domain_holder()
+                && let Some(person) = person_at(&Address::of(user))
+                && stored.value.person.as_ref().is_none_or(|named| *named == person)
+            {
+                accounts.insert(account.to_owned(), person);
+            }
+        }
+        accounts
     }
 
     /// Applies the privacy setting and the owners' limits to the stored call-backs.
@@ -217,9 +239,12 @@ mod tests {
     const FRONT_DESK: &str = "callers_shown_to = ['desk@contoso.com']\nfront_desk_numbers = ['all']";
 
     async fn feed(page: &str, list: &str) -> Arc<CallFeed> {
+        feed_with(page, &format!("list = '{list}'")).await
+    }
+
+    async fn feed_with(page: &str, more: &str) -> Arc<CallFeed> {
         let records = Records::join(Arc::new(MemoryStore::new()), "node1").await.unwrap();
-        let text =
-            format!("[phone_page]\nlisten = ['tcp://127.0.0.1:8081']\n{page}\n[calls]\nwatch = true\nlist = '{list}'");
+        let text = format!("[phone_page]\nlisten = ['tcp://127.0.0.1:8081']\n{page}\n[calls]\nwatch = true\n{more}");
         CallFeed::new(records, Clock::start(), &examine(&text).config)
     }
 
@@ -248,6 +273,21 @@ mod tests {
             call_back.settled_by = settled_ms.map(|_| "Bob".to_owned());
             assert!(keep_call_back(&feed, &mut call_back));
             assert_eq!(call_back.call.number, number);
+        }
+    }
+
+    #[tokio::test]
+    async fn a_site_without_a_history_keeps_a_call_back_only_while_it_may_be_needed() {
+        for history in ["[history]\ndays_max = 0", "[history]\ncalls = 'off'"] {
+            let feed = feed_with(FRONT_DESK, history).await;
+            let now_ms = feed.clock.now().0;
+            let mut call_back = feed.call_back(lost("tel:5102")).unwrap();
+            call_back.call.started_ms = now_ms - 2 * CORRECTION_MS;
+            for (settled_ms, is_kept) in [(None, true), (Some(now_ms), true), (Some(now_ms - CORRECTION_MS), false)] {
+                call_back.settled_ms = settled_ms;
+                call_back.settled_by = settled_ms.map(|_| "Bob".to_owned());
+                assert_eq!(keep_call_back(&feed, &mut call_back), is_kept, "{history}");
+            }
         }
     }
 

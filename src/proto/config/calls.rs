@@ -13,7 +13,7 @@ settings! {
         watch_contact_centre: bool = false;
         /// What each person's list of recent calls stores. off: nothing; masked: the last two digits of the other number;
         /// full: number and name, for redialling. Default: as much as the history stores. A call-back keeps its whole
-        /// number while it is open; with off there are none.
+        /// number while it is open. Call-backs are stopped and deleted only if this key itself is set to off.
         list: Option<CallRecords> = None;
         /// Calls are deleted from these lists after this number of days.
         days_max: u32 = 30, 1 to 366;

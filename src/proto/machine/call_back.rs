@@ -8,7 +8,7 @@
 //!
 //! Version 0.6 reads the same record. It could not decode a further variant of [`Owner`].
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
@@ -26,6 +26,9 @@ pub struct CallBack {
     /// The missed call. Its `key` names this record.
     pub call: PhoneCall,
     pub owed_by: Vec<Owner>,
+    /// The owners who have a domain account, by its objectGUID. The call-back follows that account to another address.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub accounts: BTreeMap<String, PersonId>,
     /// The name or number of the person who has talked to the caller since, or has pressed Done. `None`: it is open.
     pub settled_by: Option<String>,
     /// The person whose removal deletes that name.
@@ -92,9 +95,25 @@ impl CallBack {
         self.settled_ms = None;
     }
 
+    /// Passes this domain account's share to the person at its new address.
+    pub fn move_account(&mut self, account: &str, to: &PersonId) {
+        let Some(person) = self.accounts.get_mut(account) else { return };
+        let from = std::mem::replace(person, to.clone());
+        // In a swap of two addresses, the other account may have arrived already.
+        if !self.accounts.values().any(|person| *person == from) {
+            let former = Owner::Person(from);
+            self.owed_by.retain(|owner| *owner != former);
+        }
+        let owner = Owner::Person(to.clone());
+        if !self.owed_by.contains(&owner) {
+            self.owed_by.push(owner);
+        }
+    }
+
     /// Deletes these people's ids and names. The record must be deleted if no owner is left.
     pub fn remove_people(&mut self, is_removed: impl Fn(&PersonId) -> bool) {
         self.owed_by.retain(|owner| !matches!(owner, Owner::Person(person) if is_removed(person)));
+        self.accounts.retain(|_, person| !is_removed(person));
         if self.settler.as_ref().is_some_and(is_removed) {
             self.settler = None;
             self.settled_by = Some(String::new());
@@ -146,6 +165,20 @@ mod tests {
         call_back.remove_people(|person| *person == anna);
         assert!(!format!("{call_back:?}").contains("anna") && !call_back.is_pending());
         assert_eq!(call_back.owed_by, [Owner::FrontDesk]);
+    }
+
+    #[test]
+    fn two_owners_who_swap_their_addresses_both_keep_the_call_back() {
+        let [left, right] = ["sip:left@contoso.com", "sip:right@contoso.com"]
+            .map(|address| PersonId { first_address: Address::of(address), generation: 0 });
+        let mut call_back = CallBack {
+            owed_by: vec![Owner::Person(left.clone()), Owner::Person(right.clone())],
+            accounts: BTreeMap::from([("1".to_owned(), left.clone()), ("2".to_owned(), right.clone())]),
+            ..CallBack::default()
+        };
+        call_back.move_account("1", &right);
+        call_back.move_account("2", &left);
+        assert_eq!(call_back.owed_by, [Owner::Person(right), Owner::Person(left)]);
     }
 
     #[test]

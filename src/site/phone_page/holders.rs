@@ -12,10 +12,9 @@ use tracing::{info, warn};
 use super::{PhonePage, now_ms};
 use crate::accounts::domain_sign_ins::{Check, Review};
 
-/// The domain accounts that have something to lose at this address.
+/// The domain accounts that have something to lose at this address. The holder gets its call-backs even while signed out.
 fn holders_of(phone: &PersonalPhone) -> impl Iterator<Item = &str> {
-    let holder = if phone.has_belongings() { phone.domain_holder() } else { None };
-    holder.into_iter().chain(with_access(phone))
+    phone.domain_holder().into_iter().chain(with_access(phone))
 }
 
 /// The domain accounts that have a sign-in or a token.
@@ -51,7 +50,11 @@ impl PhonePage {
 
     /// `records`: all of them, each with its user.
     pub(super) async fn check_accounts(&self, records: &[(String, PersonalPhone)]) {
-        let ids: BTreeSet<&str> = records.iter().flat_map(|(_, phone)| accounts_of(phone)).collect();
+        let call_backs = self.call_backs_of_accounts();
+        let mut ids: BTreeSet<&str> = records.iter().flat_map(|(_, phone)| accounts_of(phone)).collect();
+        for by_account in call_backs.values() {
+            ids.extend(by_account.keys().map(String::as_str));
+        }
         let ids: Vec<String> = ids.into_iter().map(str::to_owned).collect();
         let is_anybody_signed_in = records.iter().any(|(_, phone)| with_access(phone).next().is_some());
         let review = match &self.domain {
@@ -66,8 +69,9 @@ impl PhonePage {
                 self.adopt(user, phone).await?;
                 self.review_provided(user, phone).await?;
                 // Without an answer, or without the section in this node's file, no account has lost its address.
-                if review.is_answered() && self.domain.is_some() && accounts_of(phone).next().is_some() {
+                if review.is_answered() && self.domain.is_some() {
                     self.follow_accounts(user, phone, &review).await?;
+                    self.pass_call_backs_on(user, &call_backs, &review).await?;
                     self.pass_belongings_on(user, &ids, &review).await?;
                 }
                 self.suspend_tokens(user, phone, &review).await?;

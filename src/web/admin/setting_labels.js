@@ -222,7 +222,7 @@ const USUAL = {
   "calls.watch_contact_centre": ["Also at PureConnect", "This logs its users in, so they may get ACD calls."],
   "calls.list": [
     "People's recent calls",
-    "Redialling needs whole numbers. Open call-backs have them, unless nothing is stored. By default as in the history.",
+    "Redialling needs whole numbers. Open call-backs have them, unless you turn this off. By default as in the history.",
   ],
   "calls.days_max": ["Days to keep", ""],
   "history.days_max": ["Days to keep", "With 0, nothing is recorded."],

@@ -7,10 +7,9 @@ use std::time::Duration;
 
 use lyncpin_admin::PhoneError;
 use lyncpin_node::actor::personal_phone::{PREFIX, key};
-use lyncpin_node::calls::{Stage, call_back_key, keep_call_back};
+use lyncpin_node::calls::{Stage, call_back_key, keep_call_back, keeps_call_backs};
 use lyncpin_node::store::changes::Changed;
 use lyncpin_node::store::site::Edit;
-use lyncpin_proto::config::CallRecords;
 use lyncpin_proto::machine::call_back::{CallBack, Owner};
 use lyncpin_proto::machine::person_id::Address;
 use lyncpin_proto::machine::personal_phone::{PersonalPhone, older_calls};
@@ -102,10 +101,10 @@ impl PhonePage {
         let now_ms = self.node.clock.now().0;
         let calls = self.own_calls(user, &record, |address| feed.recent(address));
         let found = older_calls::convert(&record, &calls, now_ms);
-        self.store_converted(user, found.call_backs).await?;
+        self.store_converted(user, record.domain_holder(), found.call_backs).await?;
         let finish = |record: &mut PersonalPhone| {
             record.marks.converted_ms = record.marks.converted_ms.max(found.converted_ms);
-            older_calls::delete(record, |at_ms| feed.list() == CallRecords::Off || feed.has_expired(at_ms));
+            older_calls::delete(record, |at_ms| !keeps_call_backs(feed) || feed.has_expired(at_ms));
         };
         let mut finished = record.clone();
         finish(&mut finished);
@@ -119,9 +118,15 @@ impl PhonePage {
     }
 
     /// A record that exists keeps its state. It only gains this owner, who may share the phone.
-    async fn store_converted(&self, user: &str, call_backs: Vec<CallBack>) -> Result<(), PhoneError> {
+    async fn store_converted(
+        &self,
+        user: &str,
+        account: Option<&str>,
+        call_backs: Vec<CallBack>,
+    ) -> Result<(), PhoneError> {
         let feed = &self.node.call_feed;
-        let owner = Owner::Person(self.people.register.person_at(&Address::of(user)));
+        let person = self.people.register.person_at(&Address::of(user));
+        let owner = Owner::Person(person.clone());
         let mut missing: BTreeMap<Arc<str>, CallBack> = BTreeMap::new();
         for mut call_back in call_backs {
             let stored = self.call_backs.lock().of_caller(&call_back.call.number);
@@ -139,6 +144,9 @@ impl PhonePage {
             let mut call_back = stored.unwrap_or(&missing[key]).clone();
             if !call_back.owed_by.contains(&owner) {
                 call_back.owed_by.push(owner.clone());
+            }
+            if let Some(account) = account {
+                call_back.accounts.insert(account.to_owned(), person.clone());
             }
             Ok(Edit::Put(call_back))
         };

@@ -1,5 +1,6 @@
 //! Shows each person the call-backs of that person's teams. `machine::call_back` describes the record.
 
+mod accounts;
 mod index;
 mod migration;
 mod settle;
@@ -34,6 +35,8 @@ pub(super) struct Teams {
     owners: Vec<Owner>,
     /// Earlier calls at the person's phone were for another account.
     own_since_ms: u64,
+    /// The person's domain account, which may have brought earlier calls from another address.
+    account: Option<String>,
 }
 
 impl Teams {
@@ -48,8 +51,12 @@ impl Teams {
     }
 
     fn owe_as(&self, owner: &Owner, call_back: &CallBack) -> bool {
-        let is_of_former_holder = matches!(owner, Owner::Person(_)) && call_back.call.last_ms() < self.own_since_ms;
-        self.owners.contains(owner) && !is_of_former_holder
+        if !self.owners.contains(owner) {
+            return false;
+        }
+        let Owner::Person(person) = owner else { return true };
+        let is_of_own_account = self.account.as_ref().is_some_and(|id| call_back.accounts.get(id) == Some(person));
+        is_of_own_account || call_back.call.last_ms() >= self.own_since_ms
     }
 }
 
@@ -79,9 +86,10 @@ impl PhonePage {
         if self.caller_rights.is_front_desk(user) {
             owners.push(Owner::FrontDesk);
         }
-        let marks = self.record(user).marks;
+        let record = self.record(user);
+        let marks = &record.marks;
         let own_since_ms = if marks.is_of_former_holder { u64::MAX } else { marks.holder_since_ms.unwrap_or(0) };
-        Teams { owners, own_since_ms }
+        Teams { owners, own_since_ms, account: record.domain_holder().map(str::to_owned) }
     }
 
     /// The open call-backs of these teams, and those that were settled after the list was cleared.
