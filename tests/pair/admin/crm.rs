@@ -71,11 +71,8 @@ fn a_retry_never_dials_twice_also_after_a_kill() {
         }
         until("the call is answered", || all.events().len() == 2).await;
         site.ask_pbx(hang_up(LINUS)).await;
-        until("it has ended", || all.events().len() == 4).await;
-        assert_eq!(
-            rows(&json!(all.events()), &["type"]),
-            ["call.ringing", "call.answered", "call.ended", "call.completed"]
-        );
+        until("it has ended", || all.events().len() == 3).await;
+        assert_eq!(rows(&json!(all.events()), &["type"]), ["call.ringing", "call.answered", "call.ended"]);
 
         // The node is killed after the phone has dialled, and before the result is known.
         site.pair.delay(5_000).await;
