@@ -110,7 +110,7 @@ class Cisco(System):
 
     def __init__(self, processes: Processes) -> None:
         jars, folder = TESTS.parent / "target/cisco", processes.folder
-        java = ["java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"]
+        java = ["java", "-XX:-UsePerfData", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"]
         phones = [f"SEP00000000{phone}={phone}" for phone in PHONES]
         self.cucm = subprocess.Popen([*java, "-cp", jars / "cucm-double.jar", "lyncpin.cucm.Cucm", *phones], stdout=subprocess.PIPE)
         assert self.cucm.stdout
