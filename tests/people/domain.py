@@ -7,6 +7,7 @@ from pathlib import Path
 from typing import Any
 
 from installation import PAGE, Person, Site
+from missed_calls import FIRST, SECOND, owes
 from rig import Lab, exchange, until
 
 PASSWORD = "Reader-Passw0rd"
@@ -32,11 +33,14 @@ class Domain(Lab):
         """`/users` shows a change as soon as it is stored. Sign-ins follow this list, which is merged a moment later."""
         return self.site.admin("GET", "node")["service"]["users"]
 
+    def change_account(self, *arguments: str) -> None:
+        command = ["chroot", str(self.folder.parent), "samba-tool", "user", *arguments, f"--configfile=/{self.folder.name}/smb.conf"]
+        subprocess.run(command, check=True, stdout=subprocess.DEVNULL)
+
     def change_user(self, *arguments: str) -> None:
         """Returns when the node uses the change."""
         before = self.list_in_use()["digest"]
-        command = ["chroot", str(self.folder.parent), "samba-tool", "user", *arguments, f"--configfile=/{self.folder.name}/smb.conf"]
-        subprocess.run(command, check=True, stdout=subprocess.DEVNULL)
+        self.change_account(*arguments)
         until(f"the node uses the result of {arguments[0]}", lambda: self.list_in_use()["digest"] != before)
 
     def is_listed(self, name: str) -> bool:
@@ -84,4 +88,33 @@ def changes_in_the_domain(site: Site) -> None:
         again.has_no_access()
 
 
-CASES: list[Callable[[Site], None]] = [changes_in_the_domain]
+def call_backs_follow_an_account_outside_the_user_list(site: Site) -> None:
+    def rename(old: str, new: str) -> None:
+        domain.change_account("rename", old, f"--samaccountname={new}", f"--upn={new}@contoso.test")
+
+    with closing(Domain(site)) as domain:
+        for name, device in [("left", "5107"), ("right", "5108")]:
+            site.admin("POST", "users", {"user": f"sip:{name}@contoso.test", "line": f"tel:+1425555{device};ext={device}", "device": device})
+        domain.change_account("add", "left", PASSWORD)
+        mover = Person("left", PASSWORD)
+        mover.misses_call(site, "5107", FIRST)
+        owes(mover, FIRST)
+
+        rename("left", "right")
+        domain.change_account("add", "left", PASSWORD, "--surname=Newcomer")
+        newcomer = Person("left", PASSWORD)
+        assert newcomer.callers() == []
+        owes(Person("right", PASSWORD), FIRST)
+        newcomer.misses_call(site, "5107", SECOND)
+        owes(newcomer, SECOND)
+
+        for old, new in [("left", "between"), ("right", "left"), ("between", "right")]:
+            rename(old, new)
+        mover, newcomer = Person("left", PASSWORD), Person("right", PASSWORD)
+        assert SECOND not in mover.callers()
+        assert FIRST not in newcomer.callers()
+        owes(mover, FIRST)
+        owes(newcomer, SECOND)
+
+
+CASES: list[Callable[[Site], None]] = [changes_in_the_domain, call_backs_follow_an_account_outside_the_user_list]

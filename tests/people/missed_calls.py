@@ -60,6 +60,19 @@ def call_backs_follow_a_restore_a_removal_and_the_privacy_setting(site: Site) ->
     assert (stored_call_backs(site), anna.page()["missed"]) == (0, [])
 
 
+def a_site_without_a_history_keeps_its_call_backs(site: Site) -> None:
+    site.add("Anna", "5101")
+    anna = Person("5101")
+    anna.misses_call(site, "5101", FIRST)
+    owes(anna, FIRST)
+    site.configure({"calls": {"watch": True}, "history": {"days_max": 0}})
+    until("the list is off", lambda: anna.page()["recent_list"] == "off")
+    anna.misses_call(site, "5101", SECOND)
+    owes(anna, FIRST, SECOND)
+    presses(anna, "done", FIRST)
+    owes(anna, SECOND)
+
+
 def a_caller_who_gets_through_at_once_is_owed_no_call(site: Site) -> None:
     site.add("Anna", "5101")
     anna = Person("5101")
@@ -120,5 +133,6 @@ def upgrade_a_pair_with_call_backs(site: Site) -> None:
 
 CASES: list[Callable[[Site], None]] = [
     call_backs_follow_a_restore_a_removal_and_the_privacy_setting,
+    a_site_without_a_history_keeps_its_call_backs,
     a_caller_who_gets_through_at_once_is_owed_no_call,
 ]

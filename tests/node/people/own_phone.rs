@@ -112,42 +112,6 @@ fn two_people_who_swap_their_addresses_keep_their_own_phones_and_calls() {
 
 #[test]
 #[ignore = "needs Samba and root"]
-fn call_backs_follow_an_account_outside_the_user_list_through_a_rename_and_a_swap() {
-    run(async {
-        let mut domain = Domain::part("Unlisted").await;
-        domain.add_account("mover", "desk1").await;
-        let site = domain.site("").await;
-        site.enter("desk1", "10001", true).await;
-        site.enter("desk2", "10002", true).await;
-        site.miss_a_call(&site.token("desk1@contoso.test").await, "10001").await;
-
-        log_on_as(&mut domain, "mover", "desk2").await;
-        domain.add_account("newcomer", "desk1").await;
-        only_one_has_the_call(&site, "desk2@contoso.test", "desk1@contoso.test").await;
-
-        for (account, name) in [("mover", "desk3"), ("newcomer", "desk2"), ("mover", "desk1")] {
-            log_on_as(&mut domain, account, name).await;
-        }
-        only_one_has_the_call(&site, "desk1@contoso.test", "desk2@contoso.test").await;
-    });
-}
-
-async fn log_on_as(domain: &mut Domain, account: &str, name: &str) {
-    let principal = format!("{name}@contoso.test");
-    domain.set(account, &[("sAMAccountName", name), ("userPrincipalName", principal.as_str())]).await;
-}
-
-async fn only_one_has_the_call(site: &Site, owner: &str, other: &str) {
-    let other = site.token(other).await;
-    assert_eq!(site.missed(&other).await, 0);
-    let owner = site.token(owner).await;
-    let is_open = async || site.phone(&owner).await.1["recent"][0]["is_pending"] == true;
-    WAIT_FOR_API.until_async("the call-back has followed its account", is_open).await;
-    assert_eq!((site.missed(&owner).await, site.missed(&other).await), (1, 0));
-}
-
-#[test]
-#[ignore = "needs Samba and root"]
 fn a_new_account_with_the_name_of_a_deleted_one_inherits_nothing() {
     run(async {
         let mut domain = Domain::part("Recreated").await;
