@@ -122,6 +122,7 @@ def table() -> list[Job]:
         *small_test_programs(),
         *trunk(),
         *(suite("systems", system) for system in SYSTEMS),
-        *(replace(suite("systems", system, "day.py"), subject="day") for system in SYSTEMS),
+        # A day has only one job beside it, because its calls are shorter than the delays of a saturated node.
+        *(replace(suite("systems", system, "day.py"), subject="day", load=2) for system in SYSTEMS),
         suite("systems", "countries", "countries.py"),
     ]

@@ -96,10 +96,33 @@ pub fn keep_call_back(feed: &CallFeed, call_back: &mut CallBack) -> bool {
     feed.privacy.keep(&mut call_back.call, now)
 }
 
+/// Takes the proposed call-back out of a completed call. A slow link cannot ask a caller who has left whether their number
+/// may be shown. Then the number counts that the other node's link has seen at a phone.
+pub(super) fn take_call_back(completed: &mut PhoneCall) -> Option<CallBack> {
+    let mut call_back = *completed.whole.as_mut()?.call_back.take()?;
+    let has_phone_shown_caller = completed.changes() > 0 && completed.answered_ms.is_none() && !completed.is_outgoing;
+    if call_back.call.number.is_empty() && has_phone_shown_caller {
+        call_back.call.number.clone_from(&completed.number);
+        call_back.call.name.clone_from(&completed.name);
+    }
+    if call_back.call.number.is_empty() {
+        return None;
+    }
+    Some(call_back)
+}
+
 impl CallFeed {
     /// `None`: the caller is owed no call-back.
     pub(crate) fn call_back(&self, lost: LostCall) -> Option<CallBack> {
-        if !self.has_page || !keeps_call_backs(self) || lost.call.number.is_empty() {
+        if lost.call.number.is_empty() {
+            return None;
+        }
+        self.propose_call_back(lost)
+    }
+
+    /// The same for a link that may lack the caller's number. [`take_call_back`] decides.
+    pub(crate) fn propose_call_back(&self, lost: LostCall) -> Option<CallBack> {
+        if !self.has_page || !keeps_call_backs(self) {
             return None;
         }
         let owed_by = self.team(&lost);
@@ -231,6 +254,7 @@ impl Room {
 #[cfg(test)]
 mod tests {
     use lyncpin_proto::config::examine;
+    use lyncpin_proto::machine::call_journal::{PartyChange, Whole};
 
     use super::*;
     use crate::clock::Clock;
@@ -251,6 +275,19 @@ mod tests {
     fn lost(number: &str) -> LostCall {
         let call = PhoneCall { number: number.into(), group: "600".into(), ..PhoneCall::default() };
         LostCall { call, is_external: true, ..LostCall::default() }
+    }
+
+    #[test]
+    fn a_call_back_without_a_number_gets_the_one_that_a_phone_has_shown() {
+        let shown = Some(PartyChange { count: 1, at_ms: 0 });
+        for (number, change, wanted) in
+            [("tel:5102", shown, Some("tel:5102")), ("tel:5102", None, None), ("", shown, None)]
+        {
+            let whole =
+                Some(Whole { users: Default::default(), joined: String::new(), call_back: Some(Box::default()) });
+            let mut completed = PhoneCall { number: number.to_owned(), change, whole, ..PhoneCall::default() };
+            assert_eq!(take_call_back(&mut completed).map(|taken| taken.call.number).as_deref(), wanted);
+        }
     }
 
     #[tokio::test]

@@ -14,6 +14,7 @@ use tokio::sync::Notify;
 use tokio::time::sleep;
 use tracing::warn;
 
+use super::call_backs::take_call_back;
 use super::{CallFeed, JOURNALS, QueuedEvent, call_back_key};
 use crate::store::site::{Edit, EditError};
 use crate::store::{Change, CommitRefused};
@@ -241,8 +242,8 @@ impl CallFeed {
         }
         journal.tidy(&|call| self.privacy.keep(call, now));
         let mut call_back = draft.and_then(|draft| self.call_back_for(draft.verdicts.first()?));
-        for whole in events.iter_mut().filter_map(|event| event.call.whole.as_mut()) {
-            call_back = whole.call_back.take().map(|call_back| *call_back).or(call_back);
+        for event in &mut events {
+            call_back = take_call_back(&mut event.call).or(call_back);
         }
         if let Some(call_back) = call_back {
             outbox.extend(self.records.creation(&call_back_key(&call_back.call), &call_back)?);

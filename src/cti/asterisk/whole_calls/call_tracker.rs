@@ -27,6 +27,8 @@ use crate::asterisk::view::{Leg, device_of, precedence, view_of};
 
 /// A link that has missed the beginning of a call lets the other node report its end first.
 const PARTIAL_END_MS: u64 = 1_000;
+/// The same if it cannot know the result. The other node may still be busy with a failover.
+const UNKNOWN_END_MS: u64 = 5_000;
 /// The end of a call waits this long for the answer whether its caller may be shown.
 const CALLER_TIMEOUT_MS: u64 = 2_000;
 
@@ -248,7 +250,12 @@ impl CallTracker {
         }
         self.name_caller(channels, members);
         if self.channels.is_empty() {
-            let ends_at = self.last_hang_up.after_ms(if self.call.is_partial { PARTIAL_END_MS } else { 0 });
+            let wait_ms = match self.result() {
+                CallResult::Unknown => UNKNOWN_END_MS,
+                _ if self.call.is_partial => PARTIAL_END_MS,
+                _ => 0,
+            };
+            let ends_at = self.last_hang_up.after_ms(wait_ms);
             let ends_at = ends_at.max(self.awaits_caller_until.unwrap_or_default());
             if ends_at <= now {
                 self.call.is_abandoned = self.has_queue && self.is_waiting;

@@ -109,7 +109,7 @@ impl Entries<'_> {
         let end = End { at: end.at, result: CallResult::Missed, failure: None };
         let entry = self.entry(caller, Origin::Caller, 0, Some(&end));
         let has_queue = self.link.front_desk.load().queues.iter().any(|queue| queue.name == call.group);
-        self.node.call_feed.call_back(LostCall {
+        self.node.call_feed.propose_call_back(LostCall {
             call: PhoneCall { started_ms: call.started_at.0, ..entry },
             users: phones.iter().filter_map(|device| self.owners(device)).flat_map(|(_, users)| users).collect(),
             system: self.link.system.clone(),

@@ -43,7 +43,10 @@ impl PhoneCall {
         let knows_no_caller = reported.whole.is_some() && reported.is_estimated && reported.number.is_empty();
         if reported.changes() > self.changes() && !knows_no_caller {
             let is_other = self.number != reported.number || self.key != reported.key;
-            self.change = if is_other { reported.change } else { self.change };
+            // A whole call has no event for a change. Its count keeps a slower link from erasing the caller.
+            if is_other || reported.whole.is_some() {
+                self.change = reported.change;
+            }
             self.is_outgoing = reported.is_outgoing;
             self.number.clone_from(&reported.number);
             self.name.clone_from(&reported.name);
