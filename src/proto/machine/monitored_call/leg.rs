@@ -166,7 +166,8 @@ impl Leg {
             }
             EventBody::CallInformation { calling: Some(calling), .. } => self.follow_caller(calling, cx),
             EventBody::Delivered { .. } if self.is_outgoing && self.answered_at.is_none() => {
-                if is_address(device) && !call.parties.contains_key(&self.party.number) {
+                let has_party_left = !call.parties.contains_key(&self.party.number);
+                if is_address(device) && has_party_left {
                     self.set_party(device, cx);
                 }
             }
