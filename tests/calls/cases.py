@@ -445,6 +445,41 @@ def one_link_cut(office: Office) -> None:
         office.crm.gets("ended", A, number=f"+49{caller[1:]}", result="missed")
 
 
+def delayed_transfer(office: Office) -> None:
+    customer, number = "outside:0304810", "+49304810"
+    office.ask(f"{customer} dial {A}")
+    office.crm.gets("ringing", A, number=number)
+    time.sleep(GIVES_UP_AFTER_S)
+    with office.delayed_links():
+        office.ask(f"{A} answer")
+        until("both are connected", lambda: all(channel["bridge"] for channel in office.ask("channels")))
+        office.ask(f"{A} transfer {B}")
+        office.phone_is(A)
+        until_ringing(office, 1)
+        office.hang_up(customer)
+    office.crm.gets("ended", B, number=number, result="missed")
+    office.owes(number, B)
+    office.presses_done(B, number)
+
+
+def delayed_group(office: Office) -> None:
+    with office.delayed_links():
+        office.ask(f"{CUSTOMER} dial *1{B}")
+        until_ringing(office, 2)
+        office.ask(f"{B} answer")
+        office.phone_is(C)
+    office.crm.gets("ended", C, number=ITS_NUMBER, result="answered_elsewhere", answered_by=whole(B))
+    office.hang_up(CUSTOMER)
+    office.crm.gets("completed", number=ITS_NUMBER, result="answered")
+
+
+def until_ringing(office: Office, phones: int) -> None:
+    def ringing() -> int:
+        return sum(channel["state"] == "Ringing" and channel["channel"].startswith("PJSIP/") for channel in office.ask("channels"))
+
+    until(f"Asterisk has {phones} ringing phones", lambda: ringing() == phones)
+
+
 def two_machines_lost(office: Office) -> None:
     office.stop(1, signal.SIGTERM)
     office.start(1, without_quorum="serve_alone")
@@ -622,6 +657,8 @@ CASES: list[Callable[[Office], None]] = [
     both_links_cut,
     links_return_during_a_transfer,
     one_link_cut,
+    delayed_transfer,
+    delayed_group,
     both_nodes_monitor_each_phone,
     states_of_colleagues,
     slash_in_a_number,

@@ -2,6 +2,8 @@
 
 import signal
 import subprocess
+from collections.abc import Iterator
+from contextlib import contextmanager
 from functools import partial
 from pathlib import Path
 from typing import Any
@@ -128,6 +130,18 @@ class Office(Asterisk):
 
     def cut_link(self, node: int) -> None:
         self.processes.kill(f"link{node}")
+
+    @contextmanager
+    def delayed_links(self) -> Iterator[None]:
+        """Both nodes receive the events of this block at once, when it ends."""
+        links = [self.processes.running[f"link{node}"] for node in NODES]
+        for link in links:
+            link.send_signal(signal.SIGSTOP)
+        try:
+            yield
+        finally:
+            for link in links:
+                link.send_signal(signal.SIGCONT)
 
     def is_ready(self, node: int) -> bool:
         service = request(f"http://127.0.0.1:848{node}/api/v1/node")["service"]

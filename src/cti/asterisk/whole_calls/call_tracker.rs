@@ -18,7 +18,7 @@ use lyncpin_proto::machine::whole_call::{Answer, CallChange, CallNews, End, Part
 
 use super::questions::Lending;
 use super::{Member, party, party_at};
-use crate::asterisk::channel::{Channel, ChannelId, Stage};
+use crate::asterisk::channel::{Channel, ChannelId, Presentation, Stage};
 use crate::asterisk::channels::Channels;
 use crate::asterisk::number::is_extension;
 use crate::asterisk::report::{cause, only_party, refusal_for};
@@ -66,6 +66,10 @@ pub(super) struct CallTracker {
     is_from_outside: bool,
     order: u64,
     last_answer: Option<Answer>,
+    /// The channels and legs that it had at the last answer. Delayed events arrive at once, so their times show no order.
+    before_answer: BTreeSet<ChannelId>,
+    /// The channels that have rung while no called phone was off-hook.
+    rung_in_time: BTreeSet<ChannelId>,
     last_hang_up: Moment,
     failure: Option<CallFailure>,
 }
@@ -80,6 +84,8 @@ struct OpenPart {
     is_hidden: bool,
     /// The number that was passed to an outside line, or else the device.
     address: String,
+    /// The caller ID of the phone's channel, while Asterisk has not answered whether it may be shown.
+    unconfirmed_number: Option<Arc<str>>,
     /// When its last channel ended, with that channel's cause (Q.850).
     hung_up: Option<(Moment, u16)>,
     /// It has stopped ringing, and its result is open.
@@ -129,6 +135,8 @@ impl CallTracker {
             is_from_outside: is_caller && first.purpose().is_none() && !is_extension(&first.number),
             order,
             last_answer: None,
+            before_answer: BTreeSet::new(),
+            rung_in_time: BTreeSet::new(),
             last_hang_up: now,
             failure: None,
         }
@@ -190,13 +198,33 @@ impl CallTracker {
         }
     }
 
+    /// Notes the ringing at once, because the part begins only after Asterisk has answered the questions about it.
+    pub fn note_ringing(&mut self, channel: &Channel, channels: &Channels) {
+        let is_new = channel.stage == Stage::Ringing && !self.call.devices.contains(device_of(channel));
+        if is_new && !self.has_phone_off_hook(channels) {
+            self.rung_in_time.insert(channel.id.clone());
+        }
+    }
+
+    /// Whether a called phone or line is off-hook.
+    fn has_phone_off_hook(&self, channels: &Channels) -> bool {
+        let mut own = self.channels.iter().filter_map(|id| channels.get(id));
+        own.any(|channel| channel.dialled.is_none() && channel.stage == Stage::Up)
+    }
+
+    /// The last answer, if the channel or leg `id` has begun before it.
+    fn answer_after(&self, id: &str, since: Moment) -> Option<&Answer> {
+        self.last_answer.as_ref().filter(|answer| since < answer.at || self.before_answer.contains(id))
+    }
+
     pub fn hung_up(&mut self, channel: &Channel, member: &Member, cause: u16, now: Moment) {
         let was_called = channel.dialled.is_none() && channel.purpose().is_none() && channel.stage < Stage::Up;
-        let is_after_answer = self.last_answer.as_ref().is_none_or(|answer| member.since > answer.at);
+        let is_after_answer = self.answer_after(&channel.id, member.since).is_none();
         if was_called && is_after_answer && !matches!(member.lending, Lending::Lent) {
             self.unanswered_at.insert(device_of(channel).to_owned());
         }
         self.channels.remove(&channel.id);
+        self.rung_in_time.remove(&channel.id);
         self.last_hang_up = now;
         if self.is_caller(&channel.id) {
             self.origin_cause = cause;
@@ -249,6 +277,7 @@ impl CallTracker {
             }
         }
         self.name_caller(channels, members);
+        self.confirm_numbers();
         if self.channels.is_empty() {
             let wait_ms = match self.result() {
                 CallResult::Unknown => UNKNOWN_END_MS,
@@ -280,7 +309,7 @@ impl CallTracker {
         own.sort_by_key(|channel| precedence(channel));
         let mut legs = Legs::new();
         let mut again_at = None;
-        let is_answered = own.iter().any(|channel| channel.dialled.is_none() && channel.stage == Stage::Up);
+        let is_answered = self.has_phone_off_hook(channels);
         for channel in own {
             let (leg, settles_at) = view_of(channels, channel, now);
             again_at = again_at.into_iter().chain(settles_at).min();
@@ -288,7 +317,8 @@ impl CallTracker {
             let is_settled = settles_at.is_none() && !member.is_some_and(|member| member.lending.is_open());
             let has_part = || self.parts.iter().any(|open| open.part.leg == *channel.call);
             let is_last_chance = member.is_some_and(|member| member.is_hanging_up) && !has_part();
-            let is_too_late = || is_answered && !has_part() && member.is_some_and(|member| self.has_lost(member));
+            let is_too_late =
+                || is_answered && !has_part() && member.is_some_and(|member| self.has_lost(channel, member));
             let leg = leg.filter(|leg| match leg.call.local {
                 LocalState::Initiated => false,
                 LocalState::Alerting if is_too_late() => false,
@@ -303,8 +333,11 @@ impl CallTracker {
 
     /// Whether a phone that begins to ring in an answered call is one of a group. Asterisk cancels the others only some
     /// time after the answer. Their ringing would be one more call, and a missed one.
-    fn has_lost(&self, member: &Member) -> bool {
-        member.is_hanging_up || self.last_answer.as_ref().is_some_and(|answer| member.since <= answer.at)
+    fn has_lost(&self, channel: &Channel, member: &Member) -> bool {
+        if self.rung_in_time.contains(&channel.id) {
+            return false;
+        }
+        member.is_hanging_up || self.answer_after(&channel.id, member.since).is_some()
     }
 
     fn follow_ended_legs(&mut self, legs: &Legs<'_>, channels: &Channels, now: Moment) {
@@ -352,6 +385,7 @@ impl CallTracker {
                 && of_call.any(|other| Some(&other.call) == open.remote.as_ref());
             if !is_party_waiting {
                 follow_party(open, channel, leg, channels);
+                open.unconfirmed_number = unconfirmed_number(channel);
             }
             if leg.call.parties.values().any(|state| *state == LocalState::Fail) {
                 open.failure = Some(CallFailure::from_cause(cause(refusal_for(channels, channel))));
@@ -425,6 +459,8 @@ impl CallTracker {
             let answer = Answer { at: now, by: open.address.clone() };
             self.call.answer.get_or_insert_with(|| answer.clone());
             self.last_answer = Some(answer);
+            self.before_answer.clone_from(&self.channels);
+            self.before_answer.extend(self.parts.iter().map(|open| ChannelId::from(open.part.leg.as_str())));
             self.is_waiting = false;
             self.transferred_to.clear();
             self.unanswered_at.clear();
@@ -454,6 +490,19 @@ impl CallTracker {
         }
     }
 
+    /// A channel that has ended cannot be asked whether its caller ID may be shown. It may if another phone has shown it.
+    fn confirm_numbers(&mut self) {
+        let caller = &self.call.caller;
+        if self.call.changes == 0 || caller.number.is_empty() {
+            return;
+        }
+        for open in self.parts.iter_mut().filter(|open| open.is_waiting && open.part.other.number.is_empty()) {
+            if open.unconfirmed_number.as_deref() == Some(caller.number.as_str()) {
+                open.part.other.clone_from(caller);
+            }
+        }
+    }
+
     /// The party of the call's first channel, if a called phone shows its number.
     fn shown_caller(&self) -> Option<Party> {
         for open in &self.parts {
@@ -477,10 +526,11 @@ impl CallTracker {
 
     fn end_waiting_parts(&mut self, now: Moment) {
         let has_group = self.has_group();
-        for open in self.parts.iter_mut().filter(|open| open.is_waiting) {
+        let mut parts = std::mem::take(&mut self.parts);
+        for open in parts.iter_mut().filter(|open| open.is_waiting) {
             if open.is_declined() && !has_group {
                 open.end(CallResult::Declined, now);
-            } else if let Some(answer) = self.last_answer.as_ref().filter(|answer| answer.at >= open.part.started_at) {
+            } else if let Some(answer) = self.answer_after(&open.part.leg, open.part.started_at) {
                 open.part.answered_by.clone_from(&answer.by);
                 open.end(CallResult::AnsweredElsewhere, now);
             } else if self.origin_cause == ANSWERED_ELSEWHERE {
@@ -490,6 +540,7 @@ impl CallTracker {
                 open.end(if open.is_declined() { CallResult::Declined } else { CallResult::Missed }, now);
             }
         }
+        self.parts = parts;
     }
 
     /// Returns the changes since the last report.
@@ -526,6 +577,14 @@ fn is_connected(channel: &Channel, channels: &Channels) -> bool {
     let reach = channels.reach(channel);
     let reaches_it = |other: &Channel| channels.reach(other).parties().any(|party| party.id == channel.id);
     reach.has_room || reach.parties().any(reaches_it)
+}
+
+/// See [`OpenPart::unconfirmed_number`].
+fn unconfirmed_number(channel: &Channel) -> Option<Arc<str>> {
+    match channel.dial.as_ref()?.presentation {
+        Presentation::Unknown | Presentation::Requested(_) => Some(channel.connected.clone()),
+        Presentation::Allowed | Presentation::Withheld => None,
+    }
 }
 
 /// A part keeps its party for as long as that one is in the call.

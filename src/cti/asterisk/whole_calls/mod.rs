@@ -149,6 +149,9 @@ impl WholeCalls {
                 || is_extension(dialled) && channels.all().any(|one| one.parking_space.as_ref() == Some(dialled));
             member.is_fetching = Some(is_feature_code(dialled) || is_space());
         }
+        if let Some(tracker) = self.trackers.get_mut(&member.call) {
+            tracker.note_ringing(channel, channels);
+        }
         let call = member.call.clone();
         self.check_at(&call, now.after_ms(COLLECT_MS));
     }
