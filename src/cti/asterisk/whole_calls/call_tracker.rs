@@ -478,8 +478,12 @@ impl CallTracker {
         if self.call.changes > 0 || is_settled {
             return;
         }
-        let is_at_phone = |open: &&OpenPart| !open.part.is_outgoing && open.address == open.part.device;
-        if let Some(open) = self.parts.iter().find(is_at_phone).filter(|_| !self.call.is_partial) {
+        // A part that has come from a joined consultation has changed, and may still show the colleague.
+        let shows_caller =
+            |open: &&OpenPart| !open.part.is_outgoing && open.address == open.part.device && open.part.changes == 0;
+        if !self.call.is_partial
+            && let Some(open) = self.parts.iter().find(shows_caller)
+        {
             self.call.caller = open.part.other.clone();
             self.call.changes = 1;
         } else if let Some((id, caller)) = &self.origin
