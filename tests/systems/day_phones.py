@@ -5,10 +5,13 @@ A customer is an E.164 number, and calls once.
 
 import csv
 import json
+import shutil
+import tempfile
 import threading
 import time
 from abc import ABC, abstractmethod
 from dataclasses import dataclass, field
+from pathlib import Path
 from random import Random
 
 from phone_systems import PHONES, Avaya, Cisco, Genesys, RealAsterisk, Simulated, System
@@ -190,29 +193,48 @@ class AsteriskPhones(Phones):
         return [call["state"] for call in self.lab.ask(f"{party.replace('+49', 'outside:0')} state")["calls"]]
 
     def record(self) -> dict[str, LoggedCall]:
-        """A phone's channel belongs to its last `linkedid`. A consultation that is transferred while it rings keeps its own."""
-        with (self.lab.folder / "log/cel-custom/Master.csv").open() as file:
-            rows = [row for row in csv.reader(file) if row[1].startswith("PJSIP/")]
-        last_link = {channel: link for _, _, channel, link, *_ in rows}
-        joined: dict[str, str] = {}
-        for kind, _, channel, *_, details in rows:
-            if kind == "ATTENDEDTRANSFER":
-                one, other = last_link[channel], last_link[json.loads(details)["channel2_uniqueid"]]
-                joined |= {one: other, other: one}
-        by_link: dict[str, LoggedCall] = {}
+        # The copy stays with the files of a failed job.
+        copy = shutil.copy(self.lab.folder / "log/cel-custom/Master.csv", Path(tempfile.gettempdir()) / "cel.csv")
+        rows = list(csv.reader(Path(copy).read_text().splitlines()))
+        related = related_ids(rows)
+        by_channel: dict[str, LoggedCall] = {}
         calls: dict[str, LoggedCall] = {}
+        # The phone of each channel that has talked and has not ended.
+        talking: dict[str, str] = {}
         for kind, name, channel, link, number, dialled, *_ in rows:
             phone = name.removeprefix("PJSIP/").rpartition("-")[0]
             if kind == "CHAN_START" and phone == self.PROVIDER and channel == link:
-                by_link[link] = calls[f"+49{number[1:]}"] = LoggedCall(pbx_id=link, dialled=dialled)
-            call = by_link.get(last_link[channel]) or by_link.get(joined.get(last_link[channel], ""))
+                calls[f"+49{number[1:]}"] = begun = LoggedCall(pbx_id=link, dialled=dialled)
+                by_channel |= dict.fromkeys(related[channel], begun)
+            call = by_channel.get(channel)
+            if call and kind == "CHAN_END" and channel == call.pbx_id:
+                call.is_conference = len({talking[other] for other in related[channel] & talking.keys()}) > 1
             if not call or phone not in PHONES:
                 continue
             if kind == "CHAN_START" and channel != link:
                 call.rings(phone)
             elif kind == "BRIDGE_ENTER":
                 call.talks(phone)
+                talking[channel] = phone
+            elif kind == "CHAN_END":
+                talking.pop(channel, None)
         return calls
+
+
+def related_ids(rows: list[list[str]]) -> dict[str, set[str]]:
+    """For each id in Asterisk's event log, all ids of its call.
+
+    A `linkedid` does not spread across a Local pair, nor to a consultation that is transferred while it rings.
+    """
+    related: dict[str, set[str]] = {}
+    for kind, _, channel, link, *_, details in rows:
+        ids = {channel, link}
+        if kind == "ATTENDEDTRANSFER":
+            ids.add(json.loads(details)["channel2_uniqueid"])
+        for known in ids & related.keys():
+            ids |= related[known]
+        related |= dict.fromkeys(ids, ids)
+    return related
 
 
 class DoublePhones(Phones):

@@ -159,8 +159,12 @@ class Team:
 
     def client_consults(self, number: str) -> dict[str, str]:
         """Returns both calls, while the number rings."""
+        client = self.clients[self.one]
         self.command("consult", number)
-        held, active = shows(self.clients[self.one], "held", "ringing")
+        held, active = shows(client, "held", "ringing")
+        if isinstance(client, Client) and isinstance(self.phones, AsteriskPhones):
+            # Asterisk calls the user's own phone first, and Lync already shows that as ringing.
+            until(f"{number} rings", lambda: client.is_delivered(active))
         return {"held": held, "active": active}
 
     def client_blind_transfer(self) -> None:

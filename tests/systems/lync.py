@@ -123,6 +123,9 @@ class Client:
         front_end.flow().sendall(self.message("ACK", token(), "").bytes())
         self.do("monitor")
 
+    def is_delivered(self, call: str) -> bool:
+        return any(event.tag.endswith("DeliveredEvent") and call in event.itertext() for event in self.documents)
+
     def message(self, method: str, branch: str, body: str) -> Message:
         headers = [
             ("Via", f"SIP/2.0/TCP 127.0.0.1:{PORT};branch={branch}"),
