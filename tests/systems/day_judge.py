@@ -80,7 +80,7 @@ class Judge:
             yield f"{phone} has {results}, and the call was missed at {sorted(call.missed_at())}"
         elif ("answered" in results) != (phone in call.talked):
             yield f"{phone} has {results}, and {call.talked} have talked"
-        elif bool(results) != (phone in call.phones | call.missed_at()) or set(results) - {"answered", "answered_elsewhere", "missed"}:
+        elif bool(results) != (phone in call.phones | {call.dialled}) or set(results) - {"answered", "answered_elsewhere", "missed"}:
             yield f"{phone} has {results}, and the call was at {sorted(call.phones)}"
         for part in parts:
             if part["result"] == "answered_elsewhere" and part["answered_by"] not in map(e164, call.talked[:1]):
