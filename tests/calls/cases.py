@@ -29,7 +29,8 @@ def recent(office: Office, phone: str, call: dict[str, str]) -> dict[str, object
 
 def ring_group(office: Office) -> None:
     office.ask(f"{CUSTOMER} dial *1{B}")
-    office.phone_is(C, "ringing")
+    for phone in (B, C):
+        office.crm.gets("ringing", phone)
     office.picks_up(B)
     office.hang_up(CUSTOMER)
     other = office.crm.gets("ended", C, result="answered_elsewhere", answered_by=whole(B))
