@@ -55,6 +55,11 @@ use crate::csta::{ConnectionId, Failure, Service};
 use crate::id::{Moment, SessionId};
 use crate::machine::service_request::ServiceId;
 
+/// The longest delay between two nodes' copies of an event that a switchover allows for.
+const LINK_LAG_MS: u64 = 2_000;
+/// A transfer ends two calls at once.
+const CALLS_ENDED_MAX: usize = 2;
+
 /// Monitors one dialog may hold.
 pub const MONITORS_MAX: usize = 8;
 
@@ -78,6 +83,9 @@ pub struct Session {
     /// When each call began, for the admin API.
     #[serde(default)]
     pub calls_began: BTreeMap<String, Moment>,
+    /// The last calls that have ended, and when. The link of the next owner may not have seen their end yet.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    calls_ended: Vec<(String, Moment)>,
     #[serde(default, skip_serializing_if = "Parties::is_empty")]
     parties: Parties,
     /// The calls as the client sees them, from the events that it was sent.
@@ -208,6 +216,7 @@ impl Session {
             monitors: Vec::new(),
             calls: Calls::default(),
             calls_began: BTreeMap::new(),
+            calls_ended: Vec::new(),
             parties: Parties::default(),
             reported_calls: Calls::default(),
             pbx_call_ids: BTreeMap::new(),
@@ -278,10 +287,16 @@ impl Session {
     }
 
     fn note_calls(&mut self, now: Moment) {
-        let Self { calls, calls_began, parties, pbx, .. } = self;
+        let Self { calls, calls_began, calls_ended, parties, pbx, .. } = self;
         parties.drop_former_names(calls);
         if !pbx.has_unreported() {
             parties.forget_ended(calls);
+        }
+        for call in calls_began.keys().filter(|call| !calls.contains(call)) {
+            calls_ended.truncate(CALLS_ENDED_MAX - 1);
+            calls_ended.retain(|(_, at)| now.ms_from(*at) < LINK_LAG_MS);
+            calls_ended.insert(0, (call.clone(), now));
+            calls_ended.shrink_to_fit();
         }
         calls_began.retain(|call, _| calls.contains(call));
         for call in calls.0.keys() {

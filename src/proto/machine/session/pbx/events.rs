@@ -1,7 +1,7 @@
 //! Events of the PBX's monitor. They are translated for the client, and held back until the answer that names
 //! their call.
 
-use super::super::{Asked, Context, Session};
+use super::super::{Asked, Context, LINK_LAG_MS, Session};
 use super::connections::names_in;
 use super::{EARLY_MAX, Pbx, Sync, View};
 use crate::csta::{ConnectionId, Event, EventBody, LocalState, Service};
@@ -99,7 +99,8 @@ impl Session {
     /// Only an event that does not follow from the client's view waits for the snapshot.
     fn report_now(&mut self, cx: Context<'_>, event: EventBody, effects: &mut Vec<Effect>) {
         if matches!(self.pbx.view, View::Syncing(_)) {
-            let is_reported = self.follows(&event) && !self.is_reported_by_former_owner(&event);
+            let is_reported =
+                self.follows(&event) && !self.is_reported_by_former_owner(&event) && !self.has_just_ended(cx, &event);
             if self.pbx.since.len() < EARLY_MAX {
                 self.pbx.since.push_back(Since { event: event.clone(), is_reported });
             } else {
@@ -134,6 +135,14 @@ impl Session {
             && self.pbx.inherited.iter().any(|call| event.call() == Some(call.as_str()))
             && !is_stateless
             && !self.changes_calls(event)
+    }
+
+    /// Whether the client has just seen the end of this event's call. Only the snapshot can show whether the event is a
+    /// late copy, or the call has returned.
+    fn has_just_ended(&self, cx: Context<'_>, event: &EventBody) -> bool {
+        let Some(call) = event.call() else { return false };
+        !self.calls.contains(call)
+            && self.calls_ended.iter().any(|(ended, at)| ended == call && cx.now.ms_from(*at) < LINK_LAG_MS)
     }
 
     pub(super) fn changes_calls(&self, event: &EventBody) -> bool {
