@@ -113,6 +113,8 @@ def table() -> list[Job]:
         Job("chaos", ["target/ci/chaos", "sim", "--seeds", "24", "--no-corpus", "--twice", "2"], "sim", BUILT, load=IDLE),
         # The build above has planted bugs, OpenSSL and the simulator's runtime. A user's own build has none of these.
         Job("shipped", [".ci/build", "cargo", "check", "--no-default-features", "--locked"], after=BUILT, load=IDLE),
+        # The calls of a day are shorter than the delays of a saturated node.
+        *(replace(suite("systems", system, "day.py"), subject="day", load=ALONE) for system in SYSTEMS),
         *module_tests("pair"),
         rust_tests("unit", ["--lib", "--bins", "--exclude", "lyncpin-tidy"]),
         suite("people"),
@@ -122,7 +124,5 @@ def table() -> list[Job]:
         *small_test_programs(),
         *trunk(),
         *(suite("systems", system) for system in SYSTEMS),
-        # A day has only one job beside it, because its calls are shorter than the delays of a saturated node.
-        *(replace(suite("systems", system, "day.py"), subject="day", load=2) for system in SYSTEMS),
         suite("systems", "countries", "countries.py"),
     ]
