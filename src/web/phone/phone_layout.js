@@ -18,10 +18,23 @@ const TOLERANCE_PX = 1;
 /** Null: there is no mouse over the page. @type {{ x: number, y: number } | null} */
 let mouse = null;
 
+/**
+ * Sets a length until the result is cancelled. It is an animation without a duration, because the pages have no inline styles.
+ * @param {HTMLElement} element
+ * @param {"marginTop" | "--scroll-height"} property
+ * @param {number} length_px
+ */
+function hold_length(element, property, length_px) {
+  const frame = { [property]: `${length_px}px` };
+  return element.animate([frame, frame], { fill: "both" });
+}
+
 /** A pane that is scrolled or padded to keep a control in its place. */
 class PinnedPane {
-  /** The element that has the gap above it. @type {HTMLElement | undefined} */
-  #below_gap;
+  /** The gap above the control. @type {Animation | undefined} */
+  #gap;
+  /** The length that the pane needs to scroll far enough. @type {Animation | undefined} */
+  #scroll_height;
   /** The scroll position that the person has chosen. */
   #chosen_top = 0;
   /** The scroll position after the last correction. */
@@ -48,10 +61,10 @@ class PinnedPane {
     change();
     const has_moved_vertically = shift_of(control) !== 0 && control.getBoundingClientRect().left === left;
     if (control.offsetParent && has_moved_vertically) {
-      this.#below_gap?.style.removeProperty("margin-top");
+      this.#gap?.cancel();
       this.#scroll_by(shift_of(control));
-      this.#below_gap = [...tops.keys()].findLast((one) => shift_of(one) < -TOLERANCE_PX);
-      this.#below_gap?.style.setProperty("margin-top", `${-shift_of(control)}px`);
+      const below_gap = [...tops.keys()].findLast((one) => shift_of(one) < -TOLERANCE_PX);
+      if (below_gap) this.#gap = hold_length(below_gap, "marginTop", -shift_of(control));
     }
     this.#corrected_top = pane.scrollTop;
   }
@@ -59,14 +72,16 @@ class PinnedPane {
   /** Lengthens the pane if its content is too short for that. @param {number} distance_px */
   #scroll_by(distance_px) {
     const top = Math.round(this.element.scrollTop + distance_px);
-    this.element.style.setProperty("--scroll-height", `${top + this.element.clientHeight}px`);
+    const height_px = top + this.element.clientHeight;
+    this.#scroll_height?.cancel();
+    this.#scroll_height = hold_length(this.element, "--scroll-height", height_px);
     this.element.scrollTop = top;
   }
 
   release() {
     if (this.element.scrollTop === this.#corrected_top) this.element.scrollTop = this.#chosen_top;
-    this.element.style.removeProperty("--scroll-height");
-    this.#below_gap?.style.removeProperty("margin-top");
+    this.#scroll_height?.cancel();
+    this.#gap?.cancel();
   }
 }
 
