@@ -2,10 +2,11 @@
 
 import signal
 from collections.abc import Callable
+from urllib.parse import quote
 
 from cases import FOR_SALES, calls_back
 from office import RIGHTS, A, B, C, D, F, Office, request
-from rig import NODES, PASSWORD, NotYet, until
+from rig import NODES, PASSWORD, NotYet, accepted, until
 
 
 def gives_up_in(office: Office, caller: str, queue: str) -> None:
@@ -123,6 +124,10 @@ def only_agent_has_never_opened_the_page(office: Office) -> None:
     office.owes("+49307200", F)
     office.presses_done(F, "+49307200")
     office.ask(f"cli queue remove {member} from 600")
+    # Asterisk has no such phone, and a later case expects a monitor for every user.
+    users = "http://127.0.0.1:8481/api/v1/users"
+    [agent] = [entry for entry in request(users)["users"] if entry["device"] == "5190"]
+    accepted("DELETE", f"{users}/{quote(agent['id'])}?version={agent['version']}")
 
 
 def busy_phones(office: Office) -> None:
