@@ -1,12 +1,16 @@
 //! The real readers, list and register over a store in memory.
 
 mod cases;
+mod company;
+mod history;
 mod model;
+mod stories;
 
 use lyncpin_admin::Role;
 use lyncpin_admin::backend::account_book::Account;
 use lyncpin_node::store::{MemoryStore, Records};
 use lyncpin_proto::config::Config;
+use lyncpin_proto::machine::call_journal::PhoneCall;
 use lyncpin_proto::machine::person_id::Address;
 use lyncpin_proto::machine::user_list::{ListedUser, Source};
 use lyncpin_users::FileRead;
@@ -96,12 +100,39 @@ impl People {
         self.review().await.unwrap();
     }
 
+    fn users_at(&self, phone: &str) -> Vec<Address> {
+        let in_use = self.list.in_use();
+        in_use.directory.iter().filter(|entry| entry.device == phone).map(|entry| Address::of(entry.sip)).collect()
+    }
+
     /// The only user of a phone.
     fn user_at(&self, phone: &str) -> Address {
-        let in_use = self.list.in_use();
-        let users = Vec::from_iter(in_use.directory.iter().filter(|entry| entry.device == phone));
+        let mut users = self.users_at(phone);
         assert_eq!(users.len(), 1, "{phone}: {users:?}");
-        Address::of(users[0].sip)
+        users.remove(0)
+    }
+
+    /// `None`: no account opens this phone, so it is not watched.
+    async fn miss_call(&mut self, phone: &str) -> Option<PhoneCall> {
+        let started_ms = self.clock.now().0 + 1_000;
+        self.clock = self.clock.ahead(2_000);
+        let book = self.accounts.load().unwrap();
+        let account = book.accounts().iter().find(|one| self.phones_of(&one.name).iter().any(|own| own == phone))?;
+        let address = self.address_of_account(&account.name)?;
+        let people = Vec::from_iter(self.register.address_record(&address).present_person());
+        let id = format!("{phone}-{started_ms}");
+        Some(PhoneCall { id, users: vec![address.sip()], people, started_ms, ..PhoneCall::default() })
+    }
+
+    /// Returns whether the phone page of an account shows a call.
+    fn page_of(&self, name: &str) -> impl Fn(&PhoneCall) -> bool + use<> {
+        let is_open = !self.phones_of(name).is_empty();
+        let record = self.address_of_account(name).map(|address| self.register.address_record(&address));
+        move |call: &PhoneCall| {
+            let Some(machine::AddressRecord { address, holder, .. }) = &record else { return false };
+            let mut stays = holder.stays(address);
+            is_open && stays.any(|stay| call.users.contains(&stay.address.sip()) && holder.has_made(call, &stay))
+        }
     }
 
     async fn add_account(&self, name: &str, phone: &str) {

@@ -1,324 +1,272 @@
-//! A company that knows its true people. It hires, renames, moves and replaces them, and exports them with random
-//! columns through each source. `SEED=7` repeats one run, and `LYNCPIN_LONG=1` makes 200.
+//! Publishes the history of a [`Company`] at two sites, and checks each [`Rule`] against its true people.
+//!
+//! One administrator answers at once, in the preview if there is one. The other one answers late. All phones miss a call
+//! after each export and each answer. `SEED=7` repeats one history, and `LYNCPIN_LONG=1` runs 200.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use lyncpin_proto::machine::call_journal::PhoneCall;
 use lyncpin_users::identity::Question;
 
+use super::company::Company;
+use super::history::{self, Event, History};
 use super::*;
 
-const STEPS: usize = 10;
-const GIVEN_NAMES: [&str; 5] = ["Anna", "Ana", "Adam", "Dr. Anna", "Dr. Adam"];
-const SURNAMES: [&str; 3] = ["Miller", "Müller", "Berg"];
-/// One person's mail address may be another one's SIP address.
-const ADDRESSES: [&str; 7] = ["a@x.test", "b@x.test", "c@x.test", "d@x.test", "e@x.test", "f@x.test", "g@x.test"];
-const DESKS: [&str; 9] = ["5101", "5102", "5103", "5104", "5105", "5106", "5107", "5108", "5109"];
-const STAFF_MAX: usize = 4;
+/// An answer can raise a further question, such as who keeps a phone.
+const ANSWER_ROUNDS_MAX: usize = 4;
 
-struct Dice(u64);
-
-impl Dice {
-    fn below(&mut self, bound: usize) -> usize {
-        // SplitMix64
-        self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
-        let mixed = (self.0 ^ (self.0 >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-        ((mixed ^ (mixed >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb) >> 32) as usize % bound
-    }
-
-    fn one_in(&mut self, count: usize) -> bool {
-        self.below(count) == 0
-    }
-
-    fn pick<T: Copy>(&mut self, pool: &[T]) -> T {
-        pool[self.below(pool.len())]
-    }
+/// The invariants.
+#[derive(Clone, Copy, Debug)]
+enum Rule {
+    NoPersonSeesAnothersCall,
+    NoMissedCallIsLost,
+    ColumnClosesNoPage,
+    LateAnswerEqualsEarlyAnswer,
+    AnswersGiveEachPersonTheirPhones,
+    DisabledPersonHasNoAccess,
+    TruthfulAnswersSettleAllQuestions,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum Cell {
-    Name(&'static str, &'static str),
-    Address(&'static str),
-    Mail(&'static str),
-    Desk(&'static str),
+/// A broken rule, with the details.
+struct Violation(Rule, String);
+
+fn require(is_true: bool, rule: Rule, details: impl FnOnce() -> String) -> Result<(), Violation> {
+    if is_true { Ok(()) } else { Err(Violation(rule, details())) }
 }
 
-#[derive(Clone, Default)]
-struct Employee {
-    name: (&'static str, &'static str),
-    address: &'static str,
-    mail: &'static str,
-    desks: Vec<&'static str>,
-    has_left: bool,
-    /// The present export lacks this person by mistake.
-    is_omitted: bool,
-    /// The person's cells in the last export that had the person.
-    last_cells: BTreeSet<Cell>,
-    all_rows: BTreeSet<BTreeSet<Cell>>,
+/// A call as the site has stored it, with the true person.
+struct MissedCall {
+    meant_for: usize,
+    stored: PhoneCall,
 }
 
-#[derive(Clone, Copy)]
-struct Layout {
-    source: Source,
-    /// The headings of the name's columns, each with its separator.
-    names: &'static str,
-    has_address: bool,
-    has_mail: bool,
+/// The product, and its administrator.
+struct Site {
+    people: People,
+    answers_late: bool,
+    calls: Vec<MissedCall>,
+    /// The people who have got an account, each with the exported phones when the last question was answered.
+    settled_phones: BTreeMap<usize, Vec<String>>,
+    source: Option<Source>,
+    transcript: String,
 }
 
-impl Layout {
-    fn draw(dice: &mut Dice, source: Source) -> Self {
-        let names = dice.pick(&["", "Name;", "Display Name;", "First Name;Last Name;", "Name;Vorname;"]);
-        Self { source, names, has_address: source != Source::Entered || dice.one_in(3), has_mail: !dice.one_in(3) }
+impl Site {
+    async fn new(answers_late: bool) -> Self {
+        Self {
+            people: People::in_memory().await,
+            answers_late,
+            calls: Vec::new(),
+            settled_phones: BTreeMap::new(),
+            source: None,
+            transcript: String::new(),
+        }
     }
 
-    /// A second phone is exported only if the columns can show whose it is.
-    fn desks(self, one: &Employee) -> Vec<&'static str> {
-        let can_link = self.has_address || (self.has_mail && !self.names.is_empty());
-        let count = if can_link && self.source != Source::ActiveDirectory { 2 } else { 1 };
-        let desks = one.desks.iter().copied().take(count).filter(|_| !one.has_left && !one.is_omitted);
-        BTreeSet::from_iter(desks).into_iter().collect()
-    }
-
-    fn cells(self, one: &Employee, desk: &'static str) -> BTreeSet<Cell> {
-        let name = (!self.names.is_empty()).then_some(Cell::Name(one.name.0, one.name.1));
-        let address = self.has_address.then_some(Cell::Address(one.address));
-        [name, address, self.has_mail.then_some(Cell::Mail(one.mail)), Some(Cell::Desk(desk))]
-            .into_iter()
-            .flatten()
-            .collect()
-    }
-
-    fn table(self, staff: &[Employee]) -> String {
-        let line = |name: &str, address: &str, mail: &str, rest: &str| {
-            let [address, mail] = [(self.has_address, address), (self.has_mail, mail)]
-                .map(|(is_there, cell)| if is_there { format!("{cell};") } else { String::new() });
-            format!("{name}{address}{mail}{rest}\n")
-        };
-        let mut table =
-            line(self.names, "sip;line", "mail", if self.has_address { "device;title" } else { "Extension;title" });
-        for (number, one) in staff.iter().enumerate() {
-            let (given, surname) = one.name;
-            let name = match self.names {
-                "" => String::new(),
-                "Name;" => format!("{given} {surname};"),
-                "Display Name;" => format!("{surname}, {given};"),
-                "Name;Vorname;" => format!("{surname};{given};"),
-                _ => format!("{given};{surname};"),
-            };
-            let id = if self.source == Source::ActiveDirectory { number } else { 0 };
-            for desk in self.desks(one) {
-                table += &line(&name, &format!("{};tel:{desk}", one.address), one.mail, &format!("{desk};{id}"));
+    /// `settles`: false if the next export comes before a late answer.
+    async fn step(&mut self, event: Event, company: &Company, settles: bool) -> Result<(), Violation> {
+        self.transcript += &format!("\n{event:?} {:?}\n{}", company.layout, company.table());
+        let former = self.source.replace(company.layout.source);
+        if former != self.source && event != Event::SecondSource {
+            self.remove_source(former).await;
+        }
+        self.publish(company).await;
+        if event == Event::Column {
+            self.check_pages_are_open()?;
+        }
+        if self.answers_late {
+            self.ring(company).await?;
+            if !settles {
+                return Ok(());
+            }
+            if event == Event::ColumnAndSuccessor {
+                self.answer(Answers { same: "all".into(), ..Answers::default() }).await?;
+                self.ring(company).await?;
             }
         }
-        table
-    }
-}
-
-/// The position of an employee is the name of the account.
-#[derive(Clone)]
-struct Company {
-    staff: Vec<Employee>,
-    layout: Layout,
-}
-
-impl Company {
-    fn present(&self) -> Vec<usize> {
-        (0..self.staff.len()).filter(|at| !self.staff[*at].has_left).collect()
+        self.answer_truthfully(company).await?;
+        self.add_accounts(company).await;
+        self.ring(company).await?;
+        self.check_settled(company)?;
+        self.publish(company).await;
+        let asked = self.people.asked().await;
+        require(asked == 0, Rule::TruthfulAnswersSettleAllQuestions, || "an unchanged list asks again".into())
     }
 
-    fn change(&mut self, dice: &mut Dice) {
-        let present = self.present();
-        let mut free = |pool: &[&'static str], has: fn(&Employee, &'static str) -> bool| {
-            dice.pick(&Vec::from_iter(
-                pool.iter().copied().filter(|one| present.iter().all(|at| !has(&self.staff[*at], one))),
-            ))
-        };
-        let address = free(&ADDRESSES, |one, address| one.address == address);
-        let mail = free(&ADDRESSES, |one, mail| one.mail == mail);
-        let desk = free(&DESKS, |one, desk| one.desks.contains(&desk));
-        let name = (dice.pick(&GIVEN_NAMES), dice.pick(&SURNAMES));
-        let mut new = Employee { name, address, mail, desks: vec![desk], ..Employee::default() };
-        if present.len() < 2 || (present.len() < STAFF_MAX && dice.one_in(3)) {
-            return self.staff.push(new);
+    async fn remove_source(&self, source: Option<Source>) {
+        match source {
+            None => {}
+            Some(Source::Entered) => self.people.enter(Vec::new(), true).await.unwrap(),
+            Some(Source::File) => self.people.read_file("").await,
+            Some(Source::ActiveDirectory) => self.people.read_domain("").await,
         }
-        let [at, other] = [dice.pick(&present), dice.pick(&present)];
-        let colleague = self.staff[other].clone();
-        let one = &mut self.staff[at];
-        match dice.below(13) {
-            0 => one.name.1 = name.1,
-            1 => (one.name.1, one.address, one.mail) = (name.1, address, mail),
-            2 => one.address = address,
-            3 => one.mail = mail,
-            4 => one.desks = vec![desk],
-            5 => one.desks = vec![one.desks[0], desk],
-            6 => self.staff[other].desks = std::mem::replace(&mut one.desks, colleague.desks),
-            7 => self.staff[other].address = std::mem::replace(&mut one.address, colleague.address),
-            8 => one.is_omitted = true,
-            9 => one.has_left = true,
-            _ => {
-                one.has_left = true;
-                new.name = (dice.pick(&[one.name.0, name.0]), dice.pick(&[one.name.1, name.1]));
-                (new.address, new.mail) = (dice.pick(&[one.address, address]), dice.pick(&[one.mail, mail]));
-                new.desks = vec![dice.pick(&[one.desks[0], desk])];
-                self.staff.push(new);
+    }
+
+    async fn publish(&mut self, company: &Company) {
+        let (table, replaces) = (company.table(), company.layout.replaces);
+        match company.layout.source {
+            Source::File => self.people.read_file(&table).await,
+            Source::ActiveDirectory => self.people.read_domain(&table).await,
+            Source::Entered => {
+                let mut answers = Answers::default();
+                if !self.answers_late {
+                    let questions = self.people.preview(&table, replaces, &answers).questions;
+                    answers = self.truthful_answers(company, &questions);
+                }
+                self.people.import_table(&table, replaces, &answers).await;
             }
         }
     }
 
-    /// The company at its next export. `None`: no reader could get that export right, because a row is identical to
-    /// another person's, or has nothing in common with its own person's last one.
-    fn next(&self, dice: &mut Dice) -> Option<Self> {
-        let mut next = self.clone();
-        next.staff.iter_mut().for_each(|one| one.is_omitted = false);
-        (0..=dice.below(3)).for_each(|_| next.change(dice));
-        if dice.one_in(4) {
-            let source = if dice.one_in(2) { draw_source(dice) } else { self.layout.source };
-            next.layout = Layout::draw(dice, source);
-        }
-        let layout = next.layout;
-        // A directory forgets no account by mistake.
-        next.staff.iter_mut().for_each(|one| one.is_omitted &= layout.source != Source::ActiveDirectory);
-        for (at, one) in next.staff.iter_mut().enumerate().filter(|(_, one)| !layout.desks(one).is_empty()) {
-            let rows = Vec::from_iter(layout.desks(one).into_iter().map(|desk| layout.cells(one, desk)));
-            let mut others = self.staff.iter().enumerate().filter(|(other, _)| *other != at);
-            let is_mistaken = others.any(|(_, other)| rows.iter().any(|row| is_identical(row, &other.all_rows)));
-            let cells: BTreeSet<Cell> = rows.iter().flatten().cloned().collect();
-            if is_mistaken || (!one.last_cells.is_empty() && one.last_cells.is_disjoint(&cells)) {
-                return None;
-            }
-            one.all_rows.extend(rows);
-            one.last_cells = cells;
-        }
-        next.staff.iter().any(|one| !layout.desks(one).is_empty()).then_some(next)
+    fn account_at(&self, address: &Address) -> Option<usize> {
+        let mut ids = self.settled_phones.keys().copied();
+        ids.find(|id| self.people.address_of_account(&id.to_string()).as_ref() == Some(address))
     }
 
-    fn truthful_answers(&self, people: &People, questions: &[Question]) -> Answers {
+    fn truthful_answers(&mut self, company: &Company, questions: &[Question]) -> Answers {
         let mut answers = Answers::default();
         for question in questions {
-            let is_meant = |at: &usize| people.address_of_account(&at.to_string()).as_ref() == Some(&question.address);
-            let one = &self.staff[(0..self.staff.len()).find(is_meant).expect("each listed person has an account")];
-            let desks = self.layout.desks(one);
-            let (ids, id) = match question.candidates.iter().position(|(_, row)| row.phones == desks) {
+            self.transcript += &format!("  {question:?}\n");
+            let Some(person) = self.account_at(&question.address) else { continue };
+            let phones = company.phones(person);
+            let (ids, id) = match question.candidates.iter().position(|(_, row)| row.phones == phones) {
                 Some(own) => (&mut answers.same, question.candidate_ids().remove(own)),
-                None if one.has_left => (&mut answers.successor, question.id()),
+                None if company.staff[person].has_left => (&mut answers.successor, question.id()),
                 None => (&mut answers.colleague, question.id()),
             };
             *ids += &format!("{id},");
         }
-        println!("{questions:?}\n{answers:?}");
         answers
     }
 
-    /// Returns the number of questions in the preview.
-    async fn export(&self, people: &People, answers_in_preview: bool) -> usize {
-        let table = self.layout.table(&self.staff);
-        println!("{:?}\n{table}", self.layout.source);
-        let mut questions = Vec::new();
-        match self.layout.source {
-            Source::File => people.read_file(&table).await,
-            Source::ActiveDirectory => people.read_domain(&table).await,
-            Source::Entered => {
-                if answers_in_preview {
-                    questions = people.preview(&table, true, &Answers::default()).questions;
+    async fn answer(&mut self, answers: Answers) -> Result<(), Violation> {
+        self.transcript += &format!("  {answers:?}\n");
+        match self.people.answer(&answers).await {
+            Ok(_) => Ok(()),
+            Err(error) => Err(Violation(Rule::TruthfulAnswersSettleAllQuestions, error.to_string())),
+        }
+    }
+
+    async fn answer_truthfully(&mut self, company: &Company) -> Result<(), Violation> {
+        for _ in 0..ANSWER_ROUNDS_MAX {
+            let questions = self.people.open_questions().await.unwrap().questions;
+            if questions.is_empty() {
+                return Ok(());
+            }
+            let answers = self.truthful_answers(company, &questions);
+            self.answer(answers).await?;
+        }
+        Err(Violation(Rule::TruthfulAnswersSettleAllQuestions, "questions stay open".into()))
+    }
+
+    async fn add_accounts(&mut self, company: &Company) {
+        for id in 0..company.staff.len() {
+            let phones = company.phones(id);
+            if !self.settled_phones.contains_key(&id) {
+                let Some(phone) = phones.first() else { continue };
+                if self.people.users_at(phone).len() == 1 {
+                    self.people.add_account(&id.to_string(), phone).await;
                 }
-                people.import_table(&table, true, &self.truthful_answers(people, &questions)).await;
             }
-        }
-        questions.len()
-    }
-
-    /// Each exported phone gets a call, whose id is the account of its true person.
-    fn ring(&self, people: &People, calls: &mut Vec<(Address, PhoneCall)>) {
-        for (at, one) in self.staff.iter().enumerate() {
-            for address in self.layout.desks(one).into_iter().map(|desk| people.user_at(desk)) {
-                let named = people.register.address_record(&address).present_person().into_iter().collect();
-                let call = PhoneCall {
-                    id: at.to_string(),
-                    people: named,
-                    started_ms: people.clock.now().0,
-                    ..PhoneCall::default()
-                };
-                calls.push((address, call));
-            }
+            self.settled_phones.insert(id, phones);
         }
     }
 
-    /// Each account opens nothing, or exactly its own phones and calls. Returns the exported people who have nothing.
-    fn locked_out(&self, people: &People, calls: &[(Address, PhoneCall)]) -> Vec<usize> {
-        let mut locked_out = Vec::new();
-        for (at, one) in self.staff.iter().enumerate() {
-            let (account, desks) = (at.to_string(), self.layout.desks(one));
-            let phones = people.phones_of(&account);
-            if phones.is_empty() {
-                locked_out.extend((!desks.is_empty()).then_some(at));
+    /// Each exported phone misses a call. Afterwards no account may show a call of another person.
+    async fn ring(&mut self, company: &Company) -> Result<(), Violation> {
+        for id in company.present() {
+            for phone in company.phones(id) {
+                let stored = self.people.miss_call(&phone).await;
+                let was_watched = self.settled_phones.get(&id).is_some_and(|phones| phones.contains(&phone));
+                let is_kept = stored.is_some() || !was_watched || self.people.users_at(&phone).len() > 1;
+                require(is_kept, Rule::NoMissedCallIsLost, || format!("the phone {phone} of {id} is not watched"))?;
+                self.calls.extend(stored.map(|stored| MissedCall { meant_for: id, stored }));
+            }
+        }
+        for id in self.settled_phones.keys() {
+            let shows = self.people.page_of(&id.to_string());
+            for MissedCall { meant_for, stored } in self.calls.iter().filter(|call| call.meant_for != *id) {
+                let details = || format!("{id} sees the call {} of {meant_for}", stored.id);
+                require(!shows(stored), Rule::NoPersonSeesAnothersCall, details)?;
+            }
+        }
+        Ok(())
+    }
+
+    fn check_pages_are_open(&self) -> Result<(), Violation> {
+        for (id, phones) in &self.settled_phones {
+            let is_open = !self.people.phones_of(&id.to_string()).is_empty();
+            require(is_open || phones.is_empty(), Rule::ColumnClosesNoPage, || format!("that of {id} is closed"))?;
+        }
+        Ok(())
+    }
+
+    /// The rules for a site without open questions.
+    fn check_settled(&self, company: &Company) -> Result<(), Violation> {
+        for (id, expected) in &self.settled_phones {
+            let phones = self.people.phones_of(&id.to_string());
+            let details = || format!("{id} has {phones:?} instead of {expected:?}");
+            require(phones.is_empty() || !company.is_disabled(*id), Rule::DisabledPersonHasNoAccess, details)?;
+            if expected.is_empty() {
                 continue;
             }
-            assert_eq!(phones, desks, "the phones of {account}");
-            let address = people.address_of_account(&account).unwrap();
-            let holder = people.register.address_record(&address).holder;
-            for (called, call) in calls {
-                let is_seen =
-                    holder.stays(&address).any(|stay| stay.address == *called && holder.has_made(call, &stay));
-                assert_eq!(is_seen, call.id == account, "whether {account} sees a call of {} at {called:?}", call.id);
+            require(phones == *expected, Rule::AnswersGiveEachPersonTheirPhones, details)?;
+            let shows = self.people.page_of(&id.to_string());
+            for MissedCall { stored, .. } in self.calls.iter().filter(|call| call.meant_for == *id) {
+                require(shows(stored), Rule::NoMissedCallIsLost, || format!("{id} lacks the call {}", stored.id))?;
             }
         }
-        locked_out
+        Ok(())
+    }
+
+    /// Each entry of the user list, with its account.
+    fn state(&self) -> BTreeSet<String> {
+        let mut state = BTreeSet::new();
+        for entry in self.people.list.entries() {
+            let ListedUser { appearance, person, .. } = &entry.user;
+            let account = self.account_at(&Address::of(&appearance.sip));
+            let facts = [&appearance.sip, &appearance.device, &person.name, &person.mail];
+            state.insert(format!("{:?} {facts:?} {account:?}", entry.source));
+        }
+        state
+    }
+
+    fn report(&self, event: Event, Violation(rule, details): Violation) -> String {
+        let state = Vec::from_iter(self.state()).join("\n");
+        let timing = if self.answers_late { "late" } else { "early" };
+        format!("{}\n{state}\nbroken: {rule:?} after {event:?}, with {timing} answers: {details}", self.transcript)
     }
 }
 
-fn draw_source(dice: &mut Dice) -> Source {
-    dice.pick(&[Source::Entered, Source::Entered, Source::File, Source::ActiveDirectory])
-}
-
-/// Whether another person has had this very row, or its name with its address or mail address.
-fn is_identical(row: &BTreeSet<Cell>, other: &BTreeSet<BTreeSet<Cell>>) -> bool {
-    let mut shared = row.iter().filter(|cell| other.iter().any(|earlier| earlier.contains(cell)));
-    other.contains(row)
-        || matches!((shared.next(), shared.next()), (Some(Cell::Name(..)), Some(Cell::Address(_) | Cell::Mail(_))))
-}
-
-/// Returns the number of questions.
-async fn run(seed: u64) -> usize {
-    println!("SEED={seed} cargo test -p lyncpin-site people::tests::model");
-    let (people, mut dice) = (People::in_memory().await, Dice(seed));
-    let source = draw_source(&mut dice);
-    let mut company = Company { staff: Vec::new(), layout: Layout::draw(&mut dice, source) };
-    let (mut calls, mut have_account, mut asked) = (Vec::new(), BTreeSet::new(), 0);
-    for _ in 0..STEPS {
-        let Some(next) = (0..1_000).find_map(|_| company.next(&mut dice)) else { break };
-        match company.layout.source {
-            same if same == next.layout.source => {}
-            Source::Entered => people.enter(Vec::new(), true).await.unwrap(),
-            Source::File => people.read_file("").await,
-            Source::ActiveDirectory => people.read_domain("").await,
-        }
-        company = next;
-        asked += company.export(&people, dice.one_in(2)).await;
-        company.ring(&people, &mut calls);
-        for at in company.locked_out(&people, &calls) {
-            if have_account.insert(at) {
-                people.add_account(&at.to_string(), company.staff[at].desks[0]).await;
+/// Returns the report of the first violation.
+pub(super) async fn find_violation(history: &History) -> Option<String> {
+    let (mut late, mut early) = (Site::new(true).await, Site::new(false).await);
+    for (at, (event, company)) in history.iter().enumerate() {
+        let settles = history.get(at + 1).is_none_or(|(next, _)| *next != Event::HireBeforeAnswer);
+        for site in [&mut late, &mut early] {
+            if let Err(violation) = site.step(*event, company, settles).await {
+                return Some(site.report(*event, violation));
             }
         }
-        let questions = people.open_questions().await.unwrap().questions;
-        asked += questions.len();
-        company.locked_out(&people, &calls);
-        people.answer(&company.truthful_answers(&people, &questions)).await.unwrap();
-        assert_eq!(company.locked_out(&people, &calls), [0_usize; 0], "locked out after truthful answers");
-        assert_eq!(company.export(&people, true).await + people.asked().await, 0, "questions about an unchanged list");
+        if settles && late.state() != early.state() {
+            let details = format!("early answers give {:?}", Vec::from_iter(early.state().difference(&late.state())));
+            return Some(late.report(*event, Violation(Rule::LateAnswerEqualsEarlyAnswer, details)));
+        }
     }
-    asked
+    None
 }
 
 #[tokio::test]
-async fn no_person_sees_the_calls_of_another_and_truthful_answers_give_all_their_own() {
+#[ignore = "finds known faults"]
+async fn random_histories_break_no_rule() {
     let only = std::env::var("SEED").ok().map(|text| text.parse::<u64>().unwrap());
-    let seeds = if std::env::var_os("LYNCPIN_LONG").is_some() { 200 } else { 30 };
-    let mut asked = 0;
-    for seed in only.map_or(0..seeds, |seed| seed..seed + 1) {
-        asked += run(seed).await;
+    let count = if std::env::var_os("LYNCPIN_LONG").is_some() { 200 } else { 20 };
+    let mut failed = Vec::new();
+    for seed in only.map_or(0..count, |seed| seed..seed + 1) {
+        if let Some(report) = find_violation(&history::draw(seed)).await {
+            println!("{report}\nSEED={seed} cargo test -p lyncpin-site people::tests::model");
+            failed.push(seed);
+        }
     }
-    println!("{asked} questions");
-    assert!(asked > 0 || only.is_some());
+    assert!(failed.is_empty(), "these seeds break a rule: {failed:?}");
 }

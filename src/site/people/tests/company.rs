@@ -1,0 +1,190 @@
+//! A company that knows its true people, and the tables that it exports. This file uses no rule of the product.
+
+use lyncpin_proto::machine::user_list::Source;
+
+/// A true person. The position in [`Company::staff`] is the person's id and the name of the account.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct Employee {
+    pub given_name: String,
+    pub surname: String,
+    /// The local part of the SIP address.
+    pub address: String,
+    /// The local part of the mail address.
+    pub mail: String,
+    pub desks: Vec<usize>,
+    pub has_left: bool,
+    /// The present export lacks this person by mistake.
+    pub is_omitted: bool,
+}
+
+impl Employee {
+    /// A person who shares no fact with any other number.
+    pub fn stranger(number: usize) -> Self {
+        Self {
+            given_name: format!("Kim{number}"),
+            surname: format!("Lee{number}"),
+            address: format!("s{number}"),
+            mail: format!("m{number}"),
+            desks: vec![100 + number],
+            ..Self::default()
+        }
+    }
+}
+
+/// The source and the columns of an export.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub struct Layout {
+    pub source: Source,
+    /// The headings of the name's columns. Empty: there is no name.
+    pub names: &'static str,
+    pub has_address: bool,
+    pub has_mail: bool,
+    pub has_id: bool,
+    /// Leavers keep their rows, which are marked as disabled.
+    pub marks_leavers: bool,
+    /// False: an import keeps the entries of people whom it lacks.
+    pub replaces: bool,
+}
+
+/// A column that changes for all people at once.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub enum Column {
+    MailDomain,
+    SipDomain,
+    MiddleInitial,
+    Extension,
+}
+
+/// The facts that an export states about one person and phone.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Row {
+    /// The given name and the surname.
+    pub name: Option<(String, String)>,
+    pub address: Option<String>,
+    pub mail: Option<String>,
+    pub phone: String,
+}
+
+impl Row {
+    /// Whether name, address, mail address and phone are equal. `None`: one of the rows lacks that column.
+    pub fn compare(&self, other: &Self) -> [Option<bool>; 4] {
+        fn equal<T: PartialEq>(one: &Option<T>, other: &Option<T>) -> Option<bool> {
+            Some(one.as_ref()? == other.as_ref()?)
+        }
+        [
+            equal(&self.name, &other.name),
+            equal(&self.address, &other.address),
+            equal(&self.mail, &other.mail),
+            Some(self.phone == other.phone),
+        ]
+    }
+}
+
+/// The company at the time of one export.
+#[derive(Clone, Debug)]
+pub struct Company {
+    pub staff: Vec<Employee>,
+    pub layout: Layout,
+    /// All changes of a whole column so far.
+    pub changed_columns: Vec<Column>,
+}
+
+impl Company {
+    pub fn new(layout: Layout, strangers: usize) -> Self {
+        Self { staff: (0..strangers).map(Employee::stranger).collect(), layout, changed_columns: Vec::new() }
+    }
+
+    pub fn present(&self) -> Vec<usize> {
+        (0..self.staff.len()).filter(|id| !self.staff[*id].has_left).collect()
+    }
+
+    /// A person leaves, and a stranger gets the desks.
+    pub fn hire_successor(&mut self, id: usize) {
+        self.staff[id].has_left = true;
+        let desks = self.staff[id].desks.clone();
+        self.staff.push(Employee { desks, ..Employee::stranger(self.staff.len()) });
+    }
+
+    pub fn swap_desks(&mut self, one: usize, other: usize) {
+        let desks = self.staff[one].desks.clone();
+        self.staff[one].desks = std::mem::replace(&mut self.staff[other].desks, desks);
+    }
+
+    /// The rows that entitle a person to a phone.
+    pub fn rows(&self, id: usize) -> Vec<Row> {
+        let one = &self.staff[id];
+        if one.has_left || one.is_omitted { Vec::new() } else { self.describe(one) }
+    }
+
+    /// The phones of those rows, sorted.
+    pub fn phones(&self, id: usize) -> Vec<String> {
+        self.rows(id).into_iter().map(|row| row.phone).collect()
+    }
+
+    /// Whether the export has a disabled row for this person. It is deleted before one of its addresses is used again.
+    pub fn is_disabled(&self, id: usize) -> bool {
+        let one = &self.staff[id];
+        let holders = self.staff.iter().filter(|other| other.address == one.address || other.mail == one.mail);
+        self.layout.marks_leavers && one.has_left && holders.count() == 1
+    }
+
+    pub fn describe(&self, one: &Employee) -> Vec<Row> {
+        let changes = |column| self.changed_columns.iter().filter(|changed| **changed == column).count();
+        let Layout { names, has_address, has_mail, .. } = self.layout;
+        let given_name = one.given_name.clone() + &" M.".repeat(changes(Column::MiddleInitial));
+        let mut desks = one.desks.clone();
+        desks.sort_unstable();
+        let row = |desk: usize| Row {
+            name: (!names.is_empty()).then(|| (given_name.clone(), one.surname.clone())),
+            address: has_address.then(|| format!("{}@x{}.test", one.address, changes(Column::SipDomain))),
+            mail: has_mail.then(|| format!("{}@x{}.test", one.mail, changes(Column::MailDomain))),
+            phone: format!("{}{desk:03}", 1 + changes(Column::Extension)),
+        };
+        desks.into_iter().map(row).collect()
+    }
+
+    pub fn table(&self) -> String {
+        let mut lines = Vec::new();
+        for (id, one) in self.staff.iter().enumerate() {
+            let rows = if self.is_disabled(id) { self.describe(one) } else { self.rows(id) };
+            for row in rows {
+                let (headings, cells): (Vec<&str>, Vec<String>) = self.cells(id, row).into_iter().unzip();
+                if lines.is_empty() {
+                    lines.push(headings.join(";"));
+                }
+                lines.push(cells.join(";"));
+            }
+        }
+        lines.join("\n") + "\n"
+    }
+
+    /// Each cell with its heading.
+    fn cells(&self, id: usize, Row { name, address, mail, phone }: Row) -> Vec<(&'static str, String)> {
+        let mut cells = Vec::new();
+        if let Some((given_name, surname)) = name {
+            let name = match self.layout.names {
+                "Name" => format!("{given_name} {surname}"),
+                "Display Name" => format!("{surname}, {given_name}"),
+                "Name;Vorname" => format!("{surname};{given_name}"),
+                _ => format!("{given_name};{surname}"),
+            };
+            cells.push((self.layout.names, name));
+        }
+        match address {
+            Some(address) => cells.push(("sip;line;device", format!("{address};tel:{phone};{phone}"))),
+            None => cells.push(("Extension", phone)),
+        }
+        if let Some(mail) = mail {
+            cells.push(("mail", mail));
+        }
+        if self.layout.source == Source::ActiveDirectory {
+            cells.push(("title", id.to_string()));
+        } else if self.layout.has_id {
+            cells.push(("Employee ID", format!("E{id}")));
+        }
+        if self.layout.marks_leavers {
+            cells.push(("accountEnabled", (!self.staff[id].has_left).to_string()));
+        }
+        cells
+    }
+}

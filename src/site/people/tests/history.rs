@@ -1,0 +1,252 @@
+//! Draws the history of a company from a seed. Names, addresses and desks are few, so they are often used again.
+
+use lyncpin_proto::machine::user_list::Source;
+
+use super::company::{Column, Company, Employee, Layout};
+
+const STEPS: usize = 8;
+/// Steps that are drawn for one history. The undecidable ones are discarded.
+const ATTEMPTS_MAX: usize = 200;
+const GIVEN_NAMES: [&str; 5] = ["Anna", "Ana", "Adam", "Dr. Anna", "Dr. Adam"];
+const SURNAMES: [&str; 3] = ["Miller", "Müller", "Berg"];
+/// One person's mail address may be another one's SIP address.
+const ADDRESSES: [&str; 7] = ["a", "b", "c", "d", "e", "f", "g"];
+const DESKS: [usize; 9] = [1, 2, 3, 4, 5, 6, 7, 8, 9];
+/// A company of this size hires only successors.
+const SMALL_COMPANY: usize = 4;
+pub const LARGE_COMPANY: usize = 24;
+
+/// The difference between an export and the one before it.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub enum Event {
+    /// People join, leave, move or are renamed. The layout may change too.
+    People,
+    /// Only a whole column is added or changed.
+    Column,
+    /// A whole column changes, and a stranger gets a leaver's desk. The administrator answers "same person" for all.
+    ColumnAndSuccessor,
+    /// A users file or a directory is connected, and the imported entries are not removed.
+    SecondSource,
+    /// A stranger joins before the administrator has answered the last questions.
+    HireBeforeAnswer,
+}
+
+pub type History = Vec<(Event, Company)>;
+
+/// The random number generator SplitMix64.
+struct Dice(u64);
+
+impl Dice {
+    fn below(&mut self, bound: usize) -> usize {
+        self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
+        let mixed = (self.0 ^ (self.0 >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
+        ((mixed ^ (mixed >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb) >> 32) as usize % bound
+    }
+
+    fn one_in(&mut self, count: usize) -> bool {
+        self.below(count) == 0
+    }
+
+    fn pick<T: Copy>(&mut self, pool: &[T]) -> T {
+        pool[self.below(pool.len())]
+    }
+}
+
+pub fn draw(seed: u64) -> History {
+    let dice = &mut Dice(seed);
+    let source = draw_source(dice);
+    let mut first = Company::new(draw_layout(dice, source), if dice.one_in(10) { LARGE_COMPANY } else { 0 });
+    for _ in 0..3 {
+        let newcomer = draw_newcomer(dice, &first);
+        first.staff.extend(newcomer);
+    }
+    let mut history = vec![(Event::People, first)];
+    for _ in 0..ATTEMPTS_MAX {
+        let (event, next) = draw_step(dice, &history[history.len() - 1].1);
+        if is_decidable(&history, &next) {
+            history.push((event, next));
+        }
+        if history.len() == STEPS {
+            break;
+        }
+    }
+    history
+}
+
+fn draw_source(dice: &mut Dice) -> Source {
+    dice.pick(&[Source::Entered, Source::Entered, Source::Entered, Source::File, Source::ActiveDirectory])
+}
+
+fn draw_layout(dice: &mut Dice, source: Source) -> Layout {
+    let names = dice.pick(&["", "Name", "Display Name", "First Name;Last Name", "Name;Vorname"]);
+    let has_mail = !dice.one_in(3);
+    Layout {
+        source,
+        names,
+        has_address: source != Source::Entered || dice.one_in(3),
+        has_mail,
+        has_id: source == Source::ActiveDirectory || dice.one_in(5),
+        marks_leavers: source != Source::ActiveDirectory && has_mail && !names.is_empty() && dice.one_in(3),
+        replaces: source != Source::Entered || dice.one_in(2),
+    }
+}
+
+fn draw_step(dice: &mut Dice, before: &Company) -> (Event, Company) {
+    let mut next = before.clone();
+    let event = match dice.below(10) {
+        0 => {
+            next.staff.push(Employee::stranger(next.staff.len()));
+            Event::HireBeforeAnswer
+        }
+        1 | 2 => {
+            change_column(dice, &mut next);
+            Event::Column
+        }
+        3 => {
+            next.changed_columns.push(dice.pick(&[Column::MailDomain, Column::MiddleInitial]));
+            next.hire_successor(dice.pick(&before.present()));
+            Event::ColumnAndSuccessor
+        }
+        4 if before.layout.source == Source::Entered => {
+            let source = dice.pick(&[Source::File, Source::ActiveDirectory]);
+            next.layout = draw_layout(dice, source);
+            change_people(dice, before, &mut next);
+            Event::SecondSource
+        }
+        _ => {
+            if dice.one_in(4) {
+                let source = if dice.one_in(2) { draw_source(dice) } else { before.layout.source };
+                next.layout = draw_layout(dice, source);
+            }
+            change_people(dice, before, &mut next);
+            Event::People
+        }
+    };
+    (event, next)
+}
+
+fn change_column(dice: &mut Dice, company: &mut Company) {
+    if dice.one_in(4) {
+        company.layout = Layout { names: "Name", has_mail: true, ..company.layout };
+    } else {
+        let columns = [Column::MailDomain, Column::SipDomain, Column::MiddleInitial, Column::Extension];
+        company.changed_columns.push(dice.pick(&columns));
+    }
+}
+
+fn change_people(dice: &mut Dice, before: &Company, next: &mut Company) {
+    for _ in 0..=dice.below(3) {
+        change_person(dice, next);
+    }
+    // A person has a second phone only if the columns can show whose it is.
+    let Layout { source, names, has_address, has_mail, .. } = next.layout;
+    let links_phones = source != Source::ActiveDirectory && (has_address || (has_mail && !names.is_empty()));
+    for one in &mut next.staff {
+        one.desks.truncate(if links_phones { 2 } else { 1 });
+        one.is_omitted = false;
+    }
+    // A directory omits no account by mistake.
+    let id = dice.pick(&before.present());
+    if source != Source::ActiveDirectory && next.staff[id] == before.staff[id] && dice.one_in(6) {
+        next.staff[id].is_omitted = true;
+    }
+}
+
+/// A person whose addresses and desk no present person has. `None`: none was found.
+fn draw_newcomer(dice: &mut Dice, company: &Company) -> Option<Employee> {
+    for _ in 0..100 {
+        let (address, mail, desk) = (dice.pick(&ADDRESSES), dice.pick(&ADDRESSES), dice.pick(&DESKS));
+        let mut present = company.staff.iter().filter(|one| !one.has_left);
+        if present.all(|one| one.address != address && one.mail != mail && !one.desks.contains(&desk)) {
+            return Some(Employee {
+                given_name: dice.pick(&GIVEN_NAMES).into(),
+                surname: dice.pick(&SURNAMES).into(),
+                address: address.into(),
+                mail: mail.into(),
+                desks: vec![desk],
+                ..Employee::default()
+            });
+        }
+    }
+    None
+}
+
+fn change_person(dice: &mut Dice, company: &mut Company) {
+    let Some(mut new) = draw_newcomer(dice, company) else { return };
+    let present = company.present();
+    if present.len() < 2 || (present.len() < SMALL_COMPANY && dice.one_in(3)) {
+        return company.staff.push(new);
+    }
+    let [id, other] = [dice.pick(&present), dice.pick(&present)];
+    let other_address = company.staff[other].address.clone();
+    let one = &mut company.staff[id];
+    match dice.below(14) {
+        0 => one.surname = new.surname,
+        1 => (one.surname, one.address, one.mail) = (new.surname, new.address, new.mail),
+        2 => one.address = new.address,
+        3 => one.mail = new.mail,
+        4 => one.desks = new.desks,
+        5 => one.desks = vec![one.desks[0], new.desks[0]],
+        6 | 7 => company.swap_desks(id, other),
+        8 => company.staff[other].address = std::mem::replace(&mut one.address, other_address),
+        9 => one.has_left = true,
+        10 => {
+            one.has_left = true;
+            company.staff[other].desks = one.desks.clone();
+        }
+        _ => {
+            one.has_left = true;
+            let facts = [&mut new.given_name, &mut new.surname, &mut new.address, &mut new.mail];
+            for (fact, inherited) in facts.into_iter().zip([&one.given_name, &one.surname, &one.address, &one.mail]) {
+                if dice.one_in(2) {
+                    fact.clone_from(inherited);
+                }
+            }
+            new.desks = vec![dice.pick(&[one.desks[0], new.desks[0]])];
+            company.staff.push(new);
+        }
+    }
+}
+
+/// Whether a reader can get this export right: each person can be recognised, and none looks exactly like another.
+fn is_decidable(history: &History, next: &Company) -> bool {
+    let exported = Vec::from_iter((0..next.staff.len()).filter(|id| !next.rows(*id).is_empty()));
+    for known in 0..next.staff.len() {
+        let mut exports = Vec::from_iter(history.iter().map(|(_, company)| company));
+        exports.retain(|company| known < company.staff.len() && !company.rows(known).is_empty());
+        let Some(last) = exports.last().copied() else { continue };
+        if last.layout.has_id && next.layout.has_id && last.layout.source == next.layout.source {
+            continue;
+        }
+        // A disabled row must show whose it is.
+        if next.is_disabled(known) && next.describe(&next.staff[known]) != last.rows(known) {
+            return false;
+        }
+        for id in exported.iter().copied() {
+            if id == known && !comparisons(&[last], known, next, id).as_flattened().contains(&Some(true)) {
+                return false;
+            }
+            if id != known && is_identical(&comparisons(&exports, known, next, id)) {
+                return false;
+            }
+        }
+    }
+    !exported.is_empty()
+}
+
+/// Compares each earlier row of the person `known` with each new row of the person `id`.
+fn comparisons(exports: &[&Company], known: usize, next: &Company, id: usize) -> Vec<[Option<bool>; 4]> {
+    let rows = next.rows(id);
+    let mut results = Vec::new();
+    for earlier in exports.iter().flat_map(|company| company.rows(known)) {
+        results.extend(rows.iter().map(|row| row.compare(&earlier)));
+    }
+    results
+}
+
+/// Whether two rows are equal in all columns that both have, or in the name and in an address.
+fn is_identical(comparisons: &[[Option<bool>; 4]]) -> bool {
+    let is_equal = |column: usize| comparisons.iter().any(|columns| columns[column] == Some(true));
+    let [name, address, mail] = [0, 1, 2].map(is_equal);
+    (name && (address || mail)) || comparisons.iter().any(|columns| !columns.contains(&Some(false)))
+}
