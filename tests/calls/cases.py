@@ -394,18 +394,27 @@ def conference(office: Office) -> None:
 def both_links_cut(office: Office) -> None:
     office.ask(f"{CUSTOMER} dial {A}")
     office.picks_up(A)
-    office.ask(f"outside:0305 dial {B}")
+    office.ask(f"outside:0304840 dial {C}")
+    office.picks_up(C)
+    office.ask(f"{C} transfer {D}")
+    office.crm.gets("ringing", D)
+    office.ask(f"outside:0304830 dial {B}")
     office.crm.gets("answered", A)
     office.crm.gets("ringing", B)
     for node in NODES:
         office.cut_link(node)
     office.ask(f"{B} answer")
-    office.hang_up(CUSTOMER, B)
+    office.hang_up(CUSTOMER, B, "outside:0304840")
     for node in NODES:
         office.connect_link(node)
     office.until_whole()
     office.crm.gets("ended", A, result="answered", is_estimated=True)
-    assert not recent(office, B, office.crm.gets("ended", B, result="unknown", is_estimated=True))["is_pending"]
+    for phone, number in {B: "+49304830", D: "+49304840"}.items():
+        office.crm.gets("ended", phone, result="unknown", is_estimated=True)
+        office.owes(number, phone)
+        office.page_shows(phone, "recent", number=f"tel:{number}", result="unknown", is_pending=True)
+        office.presses_done(phone, number)
+    assert not recent(office, A, office.crm.gets("ended", A))["is_pending"]
 
 
 def links_return_during_a_transfer(office: Office) -> None:
@@ -461,6 +470,47 @@ def delayed_transfer(office: Office) -> None:
     office.crm.gets("ended", B, number=number, result="missed")
     office.owes(number, B)
     office.presses_done(B, number)
+
+
+def callers_leave_before_their_events_arrive(office: Office) -> None:
+    office.ask("outside:0307778 mode withheld")
+    office.ask(f"cli database put DND {D} YES")
+    with office.delayed_links():
+        for number, ringing, shown in [(A, 1, "0304821"), (f"*1{B}", 2, "0304822"), (D, 0, "0304823")]:
+            for caller in ("outside:0307778", f"outside:{shown}"):
+                office.ask(f"{caller} dial {number}")
+                if ringing:
+                    until_ringing(office, ringing)
+                    office.ask(f"{caller} hangup")
+                office.phone_is(caller)
+                office.hang_up()
+    office.ask(f"cli database del DND {D}")
+    for phone, number in {A: "+49304821", B: "+49304822", D: "+49304823"}.items():
+        office.crm.gets("ended", phone, result="missed", number=number)
+        office.crm.gets("ended", phone, result="missed", number="")
+        assert "307778" not in str(office.page(phone))
+    assert "307778" not in str(office.crm.by_id)
+    for number, team in {"+49304821": [A], "+49304822": [B, C]}.items():
+        office.owes(number, *team)
+        office.presses_done(team[0], number)
+
+
+def nested_transfers(office: Office) -> None:
+    office.ask(f"outside:0304850 dial {A}")
+    for phone, colleague in [(A, B), (B, C)]:
+        office.picks_up(phone)
+        office.ask(f"{phone} hold")
+        office.ask(f"{phone} dial {colleague}")
+    office.page_shows(C, "calls", state="incoming")
+    for phone, caller in [(B, whole(A)), (A, "+49304850")]:
+        office.ask(f"{phone} join")
+        office.phone_is(phone)
+        office.page_shows(C, "calls", number=f"tel:{caller}")
+    office.hang_up("outside:0304850")
+    users = office.crm.gets("completed", number="+49304850")["users"]
+    assert len(users) == 3, users
+    office.owes("+49304850", C)
+    office.presses_done(C, "+49304850")
 
 
 def delayed_group(office: Office) -> None:
@@ -659,6 +709,8 @@ CASES: list[Callable[[Office], None]] = [
     links_return_during_a_transfer,
     one_link_cut,
     delayed_transfer,
+    callers_leave_before_their_events_arrive,
+    nested_transfers,
     delayed_group,
     both_nodes_monitor_each_phone,
     states_of_colleagues,

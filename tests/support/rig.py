@@ -131,6 +131,10 @@ class Asterisk(Lab):
         self.asking = threading.Lock()
         [node] = json.loads(self.read())["nodes"]
         self.host, self.folder = node["host"], Path(node["folder"])
+        # As in the guide. The Rust tests use the lab without this setting.
+        with (self.folder / "etc/manager.conf").open("a") as file:
+            file.write("\n[general](+)\nchannelvars = CALLERID(num-pres),CONNECTEDLINE(num-pres)\n")
+        self.ask("cli manager reload")
 
     def ask(self, line: str) -> Any:
         with self.asking:

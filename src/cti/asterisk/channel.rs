@@ -71,7 +71,7 @@ impl Kind {
     }
 }
 
-/// Whether a number may be shown. No event has this, so it is asked for.
+/// Whether a number may be shown. It is asked for, unless the site has added it to the events.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Presentation {
     Unknown,

@@ -11,6 +11,7 @@ use tokio::sync::mpsc;
 
 use super::Output;
 use super::block::Block;
+use super::channels::presentation::has_presentations;
 use super::dial_plan::{local_channel, local_pair};
 use super::modules::Module;
 use super::originated::check_id;
@@ -30,6 +31,8 @@ const RING_TIME_IS_BILLED: &str = "the record of a call from a client counts its
 const CHANNEL_IS_HIDDEN: &str = "check whether your dial plan bars calls by a phone's channel or by its set_var. A call \
     from a client runs on a Local channel, and would pass such a bar. If it does, set \"Channel for calls from \
     clients\" (dial_channel) to \"phone\"";
+const NO_PRESENTATIONS: &str = "a caller who hangs up while the link is slow may be listed without a number, and get no \
+    call-back. In manager.conf, add channelvars = CALLERID(num-pres),CONNECTEDLINE(num-pres) to [general]";
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Finding {
@@ -77,6 +80,9 @@ impl Examination {
             && missing.is_empty()
         {
             *until = now;
+            if !block.get("Uniqueid").is_empty() && !has_presentations(block) {
+                self.report(Finding::Advice(NO_PRESENTATIONS.to_owned()));
+            }
             self.tick(now);
         }
     }

@@ -212,6 +212,9 @@ impl AsteriskDriver {
     fn channel_event(&mut self, event: &str, block: &Block, now: Moment, outputs: &mut Vec<Output>) {
         // Its readable parts still apply.
         outputs.extend(lost_events::unreadable(event, block));
+        if let "DialBegin" | "Hangup" = event {
+            self.channels.read_own_presentation(block);
+        }
         if let ("DialEnd" | "BridgeLeave" | "Hangup", Some(whole_calls)) = (event, &mut self.whole_calls) {
             whole_calls.before_loss(block.get("Uniqueid"), event == "Hangup", &self.channels, now);
         }

@@ -100,6 +100,7 @@ pub fn keep_call_back(feed: &CallFeed, call_back: &mut CallBack) -> bool {
 /// may be shown. Then the number counts that the other node's link has seen at a phone.
 pub(super) fn take_call_back(completed: &mut PhoneCall) -> Option<CallBack> {
     let mut call_back = *completed.whole.as_mut()?.call_back.take()?;
+    call_back.call.ended_ms = call_back.call.ended_ms.or(completed.ended_ms);
     let has_phone_shown_caller = completed.changes() > 0 && completed.answered_ms.is_none() && !completed.is_outgoing;
     if call_back.call.number.is_empty() && has_phone_shown_caller {
         call_back.call.number.clone_from(&completed.number);

@@ -69,6 +69,8 @@ pub struct WholeCall {
     pub transferred_to: String,
     /// It has ended, and these devices were called since the last answer. A busy one may have had no part.
     pub unanswered_at: BTreeSet<String>,
+    /// It has not ended, and these devices ring or have rung since the last answer, each for this caller.
+    pub ringing: Vec<(String, Party)>,
 }
 
 #[derive(Clone, Debug, PartialEq)]

@@ -108,6 +108,7 @@ impl Channels {
 
     /// Reads the fields that every event of a channel has.
     fn describe(&mut self, id: &str, block: &Block, now: Moment) {
+        self.read_sent_presentation(id, block.get("ConnectedLineNum"), block, "ChanVariable");
         let Some(channel) = self.all.get_mut(id) else { return };
         let number = given(block.get("CallerIDNum"));
         if *channel.number != *number {
@@ -173,6 +174,7 @@ impl Channels {
         }
         called.moved_at = Some(now);
         let (has_rung, is_own_number) = (called.has_rung, *called.number == *presented);
+        self.read_sent_presentation(called_id, presented, block, "DestChanVariable");
         // The phone of a call from the client shows the number that it will call.
         self.set_dialled(called_id, if is_own_number { "" } else { presented });
         let Some(caller) = self.all.get_mut(id) else { return };

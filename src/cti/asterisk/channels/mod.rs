@@ -4,6 +4,7 @@ mod events;
 mod first_list;
 mod former_hold;
 mod graph;
+pub mod presentation;
 
 use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;

@@ -251,9 +251,9 @@ impl CallTracker {
         self.links.append(&mut other.links);
         self.connected.append(&mut other.connected);
         self.met.append(&mut other.met);
+        self.call.devices.extend(other.call.devices.iter().cloned());
         for mut open in other.parts.drain(..) {
             open.part.changes += 1;
-            self.call.devices.insert(open.part.device.clone());
             self.parts.push(open);
         }
         if self.call.answer.is_none() && other.call.answer.is_some() {
@@ -547,6 +547,18 @@ impl CallTracker {
         self.parts = parts;
     }
 
+    /// See [`WholeCall::ringing`].
+    fn ringing(&self) -> Vec<(String, Party)> {
+        let mut ringing = Vec::new();
+        for OpenPart { part, is_hidden, .. } in &self.parts {
+            let is_answered = part.answered_at.is_some() || self.answer_after(&part.leg, part.started_at).is_some();
+            if !is_hidden && !part.is_outgoing && !is_answered {
+                ringing.push((part.device.clone(), part.other.clone()));
+            }
+        }
+        ringing
+    }
+
     /// Returns the changes since the last report.
     pub fn report(&mut self) -> Option<CallNews> {
         // A phone may ring before its group is known.
@@ -560,6 +572,7 @@ impl CallTracker {
             }
         }
         self.parts.retain(|open| open.part.end.is_none());
+        self.call.ringing = self.ringing();
         let is_new = self.reported.as_ref() != Some(&self.call);
         if parts.is_empty() && !(is_new && self.reported.is_some()) {
             return None;

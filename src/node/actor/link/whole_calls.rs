@@ -82,11 +82,16 @@ impl Entries<'_> {
             return;
         }
         let devices = self.call.devices.iter().chain(passed_by.iter().map(|part| &part.device));
-        let users = devices.filter_map(|device| self.owners(device)).flat_map(|(_, users)| users).collect();
+        let users: BTreeSet<String> =
+            devices.filter_map(|device| self.owners(device)).flat_map(|(_, users)| users).collect();
         let joined = if self.call.joined.is_empty() { String::new() } else { self.hash("key", &self.call.joined) };
-        let call_back = self.call_back(change.parts.iter().chain(&passed_by)).map(Box::new);
-        let whole = Whole { users, joined, call_back };
-        if self.node.call_feed.watches_all || !whole.users.is_empty() || whole.call_back.is_some() {
+        let is_recorded = self.node.call_feed.watches_all || !users.is_empty();
+        let call_back = match self.call.end {
+            None if is_recorded => self.call_back_for_unseen_end(),
+            _ => self.call_back(change.parts.iter().chain(&passed_by)),
+        };
+        let whole = Whole { users, joined, call_back: call_back.map(Box::new) };
+        if is_recorded || whole.call_back.is_some() {
             self.merge(None, PhoneCall { whole: Some(whole), ..self.of_whole() });
         }
     }
@@ -101,19 +106,55 @@ impl Entries<'_> {
         // A transfer that calls no phone, as to a mailbox, is what the person has meant.
         let has_transfer_failed = !call.transferred_to.is_empty() && !call.unanswered_at.is_empty();
         let is_lost = is_unanswered || call.is_abandoned || has_transfer_failed;
-        let is_customer_lost = is_lost && !self.is_phone(&call.origin) && !self.numbers.is_inside(&call.origin);
+        let is_customer_lost = is_lost && self.is_from_customer();
         let caller = missed.first().map(|part| &part.other).or(is_customer_lost.then_some(&call.caller))?;
         let rung = missed.iter().filter(|part| part.other.number == caller.number).map(|part| &part.device);
         let tried = call.unanswered_at.iter().filter(|device| is_customer_lost && self.is_phone(device));
         let phones: BTreeSet<&String> = rung.chain(tried).collect();
         let end = End { at: end.at, result: CallResult::Missed, failure: None };
-        let entry = self.entry(caller, Origin::Caller, 0, Some(&end));
+        self.propose(self.entry(caller, Origin::Caller, 0, Some(&end)), caller, &phones, call.is_abandoned)
+    }
+
+    /// The call-back that is due if this open call ends while no node has a link. `None`: no caller waits.
+    fn call_back_for_unseen_end(&self) -> Option<CallBack> {
+        let call = self.call;
+        let is_customer_waiting = call.answer.is_none() && !call.is_partial && self.is_from_customer();
+        let caller = match call.ringing.iter().find(|(device, _)| self.is_phone(device)) {
+            Some((_, caller)) => caller,
+            None if is_customer_waiting => &call.caller,
+            None => return None,
+        };
+        let mut phones = BTreeSet::new();
+        for (device, party) in &call.ringing {
+            if party.number == caller.number {
+                phones.insert(device);
+            }
+        }
+        let mut entry = self.entry(caller, Origin::Caller, 0, None);
+        entry.result = Some(CallResult::Unknown);
+        entry.is_estimated = true;
+        self.propose(entry, caller, &phones, is_customer_waiting)
+    }
+
+    fn is_from_customer(&self) -> bool {
+        !self.is_phone(&self.call.origin) && !self.numbers.is_inside(&self.call.origin)
+    }
+
+    /// `is_waiting`: no person has answered since the caller entered the call's group.
+    fn propose(
+        &self,
+        entry: PhoneCall,
+        caller: &Party,
+        phones: &BTreeSet<&String>,
+        is_waiting: bool,
+    ) -> Option<CallBack> {
+        let call = self.call;
         let has_queue = self.link.front_desk.load().queues.iter().any(|queue| queue.name == call.group);
         self.node.call_feed.propose_call_back(LostCall {
             call: PhoneCall { started_ms: call.started_at.0, ..entry },
             users: phones.iter().filter_map(|device| self.owners(device)).flat_map(|(_, users)| users).collect(),
             system: self.link.system.clone(),
-            is_in_queue: call.is_abandoned && has_queue,
+            is_in_queue: is_waiting && has_queue,
             is_external: !self.numbers.is_inside(&caller.number),
         })
     }

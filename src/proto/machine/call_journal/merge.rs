@@ -72,10 +72,13 @@ impl PhoneCall {
         if self.answered_by.is_empty() {
             self.answered_by.clone_from(&reported.answered_by);
         }
+        let keeps_call_back = self.has_better_call_back_than(reported);
         if let Some((own, theirs)) = self.whole.as_mut().zip(reported.whole.as_ref()) {
             own.users.extend(theirs.users.iter().cloned());
             own.joined.clone_from(&theirs.joined);
-            own.call_back.clone_from(&theirs.call_back);
+            if !keeps_call_back {
+                own.call_back.clone_from(&theirs.call_back);
+            }
         }
         self.leg.clone_from(&reported.leg);
         // The clocks of two nodes may differ.
@@ -85,6 +88,18 @@ impl PhoneCall {
             self.failure = reported.failure;
             self.has_failed = reported.has_failed;
         }
+    }
+
+    /// A slow link still reports the ringing of an answered call. A new link has not seen which phones have rung.
+    fn has_better_call_back_than(&self, reported: &Self) -> bool {
+        let Some(whole) = &reported.whole else { return false };
+        if reported.answered_ms.is_some() || !whole.joined.is_empty() {
+            return false;
+        }
+        if reported.is_estimated {
+            return !self.is_estimated && whole.call_back.is_none();
+        }
+        self.answered_ms.is_some() && reported.ended_ms.is_none()
     }
 
     /// The members that all phones of a call share, each with its value in `other`.

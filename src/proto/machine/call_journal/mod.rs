@@ -116,7 +116,7 @@ pub struct Whole {
     pub users: BTreeSet<String>,
     /// The key of the call in which it continues.
     pub joined: String,
-    /// It has ended, and a team owes the caller this call-back.
+    /// A team owes the caller this call-back. In an open call, that applies only if no link sees the end.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub call_back: Option<Box<CallBack>>,
 }
