@@ -1,98 +1,113 @@
-//! Merges the entries of several sources about one person.
+//! Merges the entries of several sources about one person. Names that contradict each other are never merged.
+//!
+//! Entries with the same SIP address are one person, and so are [`Namesakes`] with a number or a mail address in common.
+//! Only a colleague may also have a shortened name, because a phone system labels Anna Beck's phone "A. Beck".
 
 use std::collections::HashMap;
 
 use super::fold::{Spelling, fold};
-use super::{Contact, hash_of};
+use super::{Contact, Namesakes, hash_of};
 use crate::machine::appearance::address_of_record;
 use crate::machine::tel::Tel;
 use crate::machine::user_list::Person;
 
 /// Numbers of one person.
 const NUMBERS_MAX: usize = 8;
-/// People who are compared because they have the same number.
+/// The most people with one number or mail address among whom a shortened name is looked up.
 const SHARERS_MAX: usize = 4;
 
+/// The people so far, with indexes of hashes. The texts would take as much memory as the people.
 #[derive(Default)]
 struct Merging {
     people: Vec<Contact>,
-    /// By the hash of SIP address and mail address. The texts would take as much memory as the people.
-    by_address: HashMap<u64, usize>,
-    by_number: HashMap<u64, Vec<usize>>,
+    namesakes: Namesakes,
+    /// The first people with each number or address. A list that exceeds [`SHARERS_MAX`] may be incomplete.
+    sharers: HashMap<u64, Vec<usize>>,
+    /// The longest name of each person with several entries. Once "Beck" is Anna Beck, it cannot be Hans Beck too.
+    full_names: HashMap<usize, String>,
 }
 
-/// If two sources have different names for a person, the first one counts.
-///
-/// Entries are of one person if they have the same SIP address, or the same mail address and either name or number in
-/// common. The same number is enough only if one of them has no address and the names do not contradict each other,
-/// because colleagues may share a phone.
+/// If two sources have different texts for a person, the first one counts.
 pub(super) fn merge(contacts: impl IntoIterator<Item = Contact>) -> Vec<Contact> {
     let mut merging = Merging::default();
-    // An entry without a SIP address joins that of a Lync user, so the Lync users come first.
+    // An entry without a SIP address joins that of a user, so the users come first.
+    let mut users = HashMap::new();
     let mut others = Vec::new();
     for contact in contacts {
-        match address_hash(&contact.sip) {
-            Some(address) => {
-                let existing = merging.by_address.get(&address).copied();
-                let at = merging.add(existing, contact);
-                merging.by_address.insert(address, at);
-            }
-            None => others.push(Contact { sip: String::new(), ..contact }),
-        }
-    }
-    for at in 0..merging.people.len() {
-        if let Some(mail) = address_hash(&merging.people[at].person.mail) {
-            merging.by_address.entry(mail).or_insert(at);
-        }
+        let Some(address) = address_key(&contact.sip) else {
+            others.push(Contact { sip: String::new(), ..contact });
+            continue;
+        };
+        let at = *users.entry(hash_of(&address)).or_insert(merging.people.len());
+        merging.add(at, &keys_of(&contact), contact);
     }
     for contact in others {
-        let mail = address_hash(&contact.person.mail);
-        let existing = mail.as_ref().and_then(|mail| merging.by_address.get(mail).copied());
-        let existing = existing.filter(|at| !are_two_people(&merging.people[*at], &contact));
-        let existing = existing.or_else(|| merging.with_number_of(&contact));
-        let at = merging.add(existing, contact);
-        if let Some(mail) = mail {
-            merging.by_address.entry(mail).or_insert(at);
-        }
+        let keys = keys_of(&contact);
+        let known = merging.namesakes.find(&contact.person, &keys).or_else(|| merging.colleague(&contact, &keys));
+        merging.add(known.unwrap_or(merging.people.len()), &keys, contact);
     }
     merging.people
 }
 
-/// Several people may have the mail address of their team.
-fn are_two_people(one: &Contact, other: &Contact) -> bool {
-    let has_number = |number: &String| other.numbers.iter().any(|its| number_key(its) == number_key(number));
-    !is_one_name(&one.person.name, &other.person.name) && !one.numbers.iter().any(has_number)
-}
-
-fn address_hash(address: &str) -> Option<u64> {
-    address_key(address).map(|key| hash_of(&key))
+/// The addresses and numbers of an entry, as they are compared.
+fn keys_of(contact: &Contact) -> Vec<String> {
+    let mut keys = Vec::from_iter(address_key(&contact.sip));
+    keys.extend(address_key(&contact.person.mail));
+    keys.extend(contact.numbers.iter().filter_map(|number| number_key(number)));
+    keys
 }
 
 impl Merging {
-    /// Adds to a known person, or adds a new one.
-    fn add(&mut self, existing: Option<usize>, contact: Contact) -> usize {
-        let at = existing.unwrap_or(self.people.len());
-        for number in contact.numbers.iter().filter_map(|number| number_key(number)) {
-            let sharers = self.by_number.entry(hash_of(&number)).or_default();
-            if !sharers.contains(&at) && sharers.len() < SHARERS_MAX {
+    /// Adds an entry to the person at this position, or as a new person at the end.
+    fn add(&mut self, at: usize, keys: &[String], contact: Contact) {
+        self.namesakes.insert(at, &contact.person, keys);
+        for key in keys {
+            let sharers = self.sharers.entry(hash_of(key)).or_default();
+            if !sharers.contains(&at) && sharers.len() <= SHARERS_MAX {
                 sharers.push(at);
             }
         }
-        match self.people.get_mut(at) {
-            Some(person) => person.absorb(contact),
-            None => self.people.push(contact),
+        if at == self.people.len() {
+            self.people.push(contact);
+            return;
         }
-        at
+        if contact.person.name.len() > self.full_name(at).len() {
+            self.full_names.insert(at, contact.person.name.clone());
+        }
+        self.people[at].absorb(contact);
     }
 
-    fn with_number_of(&self, contact: &Contact) -> Option<usize> {
-        let is_same = |at: &usize| {
-            let (one, other) = (&self.people[*at].person, &contact.person);
-            (one.mail.is_empty() || other.mail.is_empty()) && is_one_name(&one.name, &other.name)
-        };
-        let mut numbers =
-            contact.numbers.iter().filter_map(|number| self.by_number.get(&hash_of(&number_key(number)?)));
-        numbers.find_map(|sharers| sharers.iter().copied().find(is_same))
+    fn full_name(&self, at: usize) -> &str {
+        self.full_names.get(&at).unwrap_or(&self.people[at].person.name)
+    }
+
+    /// The only person with one of these keys who may be the same colleague as this entry.
+    fn colleague(&self, entry: &Contact, keys: &[String]) -> Option<usize> {
+        for key in keys {
+            let Some(sharers) = self.sharers.get(&hash_of(key)) else { continue };
+            let fitting = Vec::from_iter(sharers.iter().filter(|at| self.may_be_colleague(**at, entry)));
+            if fitting.len() == 1 && sharers.len() <= SHARERS_MAX {
+                return Some(*fitting[0]);
+            }
+        }
+        None
+    }
+
+    fn may_be_colleague(&self, at: usize, entry: &Contact) -> bool {
+        let known = &self.people[at];
+        if known.is_outside() && entry.is_outside() {
+            return false;
+        }
+        if let (Some(mail), Some(known_mail)) = (address_key(&entry.person.mail), address_key(&known.person.mail))
+            && mail != known_mail
+            && Some(mail) != address_key(&known.sip)
+        {
+            return false;
+        }
+        [Spelling::Plain, Spelling::Long].into_iter().any(|spelling| {
+            let (one, other) = (fold(self.full_name(at), spelling), fold(&entry.person.name, spelling));
+            is_short_for(&one, &other) || is_short_for(&other, &one)
+        })
     }
 }
 
@@ -124,14 +139,18 @@ impl Contact {
     }
 }
 
-/// "Beck, Anna", "A. Beck" and "Anna Beck (Sales)", or no name at all.
-fn is_one_name(one: &str, other: &str) -> bool {
-    let (one, other) = (fold(one, Spelling::Plain), fold(other, Spelling::Plain));
-    let stands_for = |short: &str, word: &str| short == word || (short.len() == 1 && word.starts_with(short));
-    let is_within = |short: &str, long: &str| {
-        short.split_whitespace().all(|part| long.split_whitespace().any(|word| stands_for(part, word)))
-    };
-    is_within(&one, &other) || is_within(&other, &one)
+/// Whether each word or initial of a folded name stands for another word of `long`: "a beck" for "beck anna sales".
+fn is_short_for(short: &str, long: &str) -> bool {
+    let mut words = Vec::from_iter(long.split_whitespace());
+    let mut parts = Vec::from_iter(short.split_whitespace());
+    // An initial must not use up a word that is written out.
+    parts.sort_by_key(|part| part.len() == 1);
+    for part in parts {
+        let found = words.iter().position(|word| *word == part || (part.len() == 1 && word.starts_with(part)));
+        let Some(at) = found else { return false };
+        words.swap_remove(at);
+    }
+    true
 }
 
 /// An address as it is compared. `None`: it is none.

@@ -2,6 +2,7 @@
 
 mod fold;
 mod merge;
+mod namesakes;
 mod phones;
 mod search;
 mod sharers;
@@ -13,9 +14,10 @@ use serde::{Deserialize, Serialize};
 
 use self::fold::{Spelling, fold};
 use self::merge::{address_key, merge, number_key};
+pub use self::namesakes::{Namesakes, name_key};
 pub use self::phones::{NamedPhone, NamesOfUsers, find_users};
 pub use self::search::Search;
-use self::sharers::{Sharer, callers, company};
+use self::sharers::{SHARERS_MAX, Sharer};
 pub use self::written_number::uri_of_number;
 use super::tel::Tel;
 use super::text_rows::TextRows;
@@ -46,8 +48,8 @@ pub struct PhoneBook {
     folded: TextRows,
     /// Hashes of numbers and addresses, with the rows that have them. Sorted.
     keys: Box<[(u64, u32)]>,
-    /// Hashes of the numbers that several contacts of one company share, with its name. Sorted.
-    companies: Box<[(u64, Box<str>)]>,
+    /// Hashes of the numbers that several contacts share, with their company or their names. Sorted.
+    shared_names: Box<[(u64, Box<str>)]>,
     /// The rows with a SIP address, in order of departments and then of names.
     users: Box<[u32]>,
 }
@@ -69,13 +71,28 @@ impl PhoneBook {
         book.folded.shrink_to_fit();
         keys.sort_unstable();
         keys.dedup_by_key(|sharer| (sharer.hash, sharer.row));
-        let by_key = || keys.chunk_by(|one, other| one.hash == other.hash);
-        book.keys = by_key().flat_map(|sharers| callers(sharers, &people)).collect();
-        book.companies = by_key().filter_map(|all| Some((all[0].hash, company(all, &people)?.into()))).collect();
+        book.index(&keys, &people);
         let rows = (0_u32..).zip(&people).filter(|(_, contact)| !contact.sip.is_empty());
         book.users = rows.map(|(row, _)| row).collect();
         book.users.sort_by_key(|row| &people[*row as usize].person.department);
         book
+    }
+
+    /// Decides whom each number or address names. `all` is sorted.
+    fn index(&mut self, all: &[Sharer], people: &[Contact]) {
+        let (mut keys, mut shared_names) = (Vec::new(), Vec::new());
+        for with_key in all.chunk_by(|one, other| one.hash == other.hash) {
+            let hash = with_key[0].hash;
+            let callers = sharers::callers(with_key, people);
+            keys.extend(callers.iter().take(SHARERS_MAX).map(|caller| (hash, caller.row)));
+            if let Some(company) = sharers::company(with_key, people) {
+                shared_names.push((hash, Box::<str>::from(company)));
+            } else if let Some(names) = sharers::names(&callers, people) {
+                shared_names.push((hash, names.into_boxed_str()));
+            }
+        }
+        self.keys = keys.into_boxed_slice();
+        self.shared_names = shared_names.into_boxed_slice();
     }
 
     pub fn len(&self) -> usize {
@@ -88,8 +105,8 @@ impl PhoneBook {
 
     /// Bytes on the heap.
     pub fn heap_bytes(&self) -> usize {
-        let names: usize = self.companies.iter().map(|(_, name)| name.len()).sum();
-        let indexes = size_of_val(&*self.keys) + size_of_val(&*self.companies) + size_of_val(&*self.users);
+        let names: usize = self.shared_names.iter().map(|(_, name)| name.len()).sum();
+        let indexes = size_of_val(&*self.keys) + size_of_val(&*self.shared_names) + size_of_val(&*self.users);
         self.people.heap_bytes() + self.folded.heap_bytes() + indexes + names
     }
 
@@ -127,13 +144,13 @@ impl PhoneBook {
         (found.into_iter().take(max).map(|(_, row)| self.contact(row)).collect(), total)
     }
 
-    /// The name that belongs to a number or SIP address. If contacts of one company share it, it is that company's.
-    /// `None`: it is unknown, or several other people have it.
+    /// The name that belongs to a number or SIP address. If contacts share it, this is their company or their names.
+    /// `None`: it is unknown, or several colleagues have it.
     pub fn name_of(&self, number_or_address: &str) -> Option<&str> {
         let key = number_key(number_or_address).or_else(|| address_key(number_or_address))?;
         let hash = hash_of(&key);
-        if let Ok(at) = self.companies.binary_search_by_key(&hash, |(hash, _)| *hash) {
-            return Some(&self.companies[at].1);
+        if let Ok(at) = self.shared_names.binary_search_by_key(&hash, |(hash, _)| *hash) {
+            return Some(&self.shared_names[at].1);
         }
         self.people.fields(self.row_of(&key)?).next().filter(|name| !name.is_empty())
     }
@@ -170,6 +187,11 @@ impl PhoneBook {
 }
 
 impl Contact {
+    /// The person has no phone of this site.
+    fn is_outside(&self) -> bool {
+        self.sip.is_empty() && self.phones.is_empty()
+    }
+
     /// Only its phone system names it.
     fn is_phone(&self) -> bool {
         !self.phones.is_empty() && self.sip.is_empty() && self.person.mail.is_empty()
@@ -231,7 +253,7 @@ pub fn sort_key(text: &str) -> Option<String> {
 }
 
 /// A hash of `key` that is the same in every process, because decisions have no randomness.
-fn hash_of(key: &str) -> u64 {
+fn hash_of(key: &(impl Hash + ?Sized)) -> u64 {
     let mut hasher = DefaultHasher::new();
     key.hash(&mut hasher);
     hasher.finish()

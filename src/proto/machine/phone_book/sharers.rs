@@ -4,7 +4,9 @@ use super::merge::{address_key, number_key};
 use super::{Contact, hash_of};
 
 /// People under one key. Two are enough to show that it is ambiguous.
-const SHARERS_MAX: usize = 2;
+pub(super) const SHARERS_MAX: usize = 2;
+/// The most names that are shown for one number.
+const NAMES_MAX: usize = 3;
 /// Stands between company and department in a contact.
 const DEPARTMENT_AFTER: &str = ", ";
 
@@ -34,27 +36,39 @@ impl Sharer {
         &people[self.row as usize]
     }
 
-    /// The person has no phone of this site.
     fn is_outside(self, people: &[Contact]) -> bool {
-        let contact = self.contact(people);
-        contact.sip.is_empty() && contact.phones.is_empty()
+        self.contact(people).is_outside()
     }
 }
 
 /// The rows among those with one key that name a caller. If several people share a phone, its own name does. The site's
 /// main number names none of the colleagues behind it.
-pub(super) fn callers(sharers: &[Sharer], people: &[Contact]) -> Vec<(u64, u32)> {
+pub(super) fn callers(sharers: &[Sharer], people: &[Contact]) -> Vec<Sharer> {
     let mut named: Vec<Sharer> = sharers.iter().copied().filter(|sharer| !sharer.is_behind).collect();
     if named.is_empty() && sharers.iter().all(|sharer| sharer.is_outside(people)) {
         named = sharers.to_vec();
     }
     let (phones, others): (Vec<Sharer>, Vec<Sharer>) = named.iter().partition(|one| one.contact(people).is_phone());
-    let callers = match (others.len(), phones.len()) {
+    match (others.len(), phones.len()) {
         (1, _) => others,
         (_, 1) => phones,
         _ => named,
-    };
-    callers.into_iter().take(SHARERS_MAX).map(|sharer| (sharer.hash, sharer.row)).collect()
+    }
+}
+
+/// The names of several possible callers: "Udo Zwei / Ute Eins". A phone that colleagues share has its own name instead.
+pub(super) fn names(callers: &[Sharer], people: &[Contact]) -> Option<String> {
+    if callers.len() < 2 || callers.iter().filter(|caller| !caller.is_outside(people)).count() > 1 {
+        return None;
+    }
+    let mut names = Vec::from_iter(callers.iter().map(|caller| caller.contact(people).person.name.as_str()));
+    names.retain(|name| !name.is_empty());
+    names.dedup();
+    if names.len() > NAMES_MAX {
+        names.truncate(NAMES_MAX);
+        names.push("…");
+    }
+    if names.is_empty() { None } else { Some(names.join(" / ")) }
 }
 
 /// The company of several outside contacts with one number: "Acme" for "Acme, Sales" and "Acme, Service".

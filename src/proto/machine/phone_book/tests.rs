@@ -39,6 +39,55 @@ fn people_with_the_mail_address_of_their_team_stay_apart() {
     assert_eq!(others.map(|(_, number)| book.name_of(number)), [Some("Carl"), Some("Dora"), Some("Anna Beck")]);
 }
 
+const SWITCHBOARD: &str = "tel:+49695550100";
+
+fn behind_switchboard(name: &str, mail: &str, mobile: &str) -> Contact {
+    Contact { person: person(name, "", mail), ..contact("", "", &[SWITCHBOARD, mobile]) }
+}
+
+#[test]
+fn contacts_with_different_names_keep_their_own_numbers() {
+    for pair in [
+        ["Ute Eins", "Udo Zwei"],
+        ["Ute Eins", "U. Eins"],
+        ["Eins", "Ute Eins"],
+        ["Jan Berg", "Jan Berg jun."],
+        ["Martin Thomas", "Thomas Martin"],
+        ["Lê Hùng", "Lê Hưng"],
+        ["Ute Eins", ""],
+    ] {
+        for mail in ["", "info@example.com"] {
+            let mobiles = ["tel:+491715550101", "tel:+491715550102"];
+            let both = [0, 1].map(|at| behind_switchboard(pair[at], mail, mobiles[at]));
+            let book = PhoneBook::new(both.clone());
+            assert_eq!(mobiles.map(|mobile| book.contact_of(mobile).unwrap()), both);
+        }
+    }
+}
+
+#[test]
+fn a_shared_number_shows_the_first_names_and_each_sharer_is_listed_once() {
+    let all = ["A", "B", "C", "D", "E", "F"].map(|name| behind_switchboard(name, "info@example.com", "tel:600"));
+    assert_eq!(PhoneBook::new(all[..2].to_vec()).name_of(SWITCHBOARD), Some("A / B"));
+    let book = PhoneBook::new([all.clone(), all].concat());
+    assert_eq!((book.len(), book.name_of(SWITCHBOARD)), (6, Some("A / B / C / …")));
+    assert_eq!(book.contact_of(SWITCHBOARD), None);
+}
+
+#[test]
+fn a_colleague_gets_no_number_of_another_person() {
+    for (colleague, others, people) in [
+        ("Anna Beck", ["Hans Roth", "Hans Roth"], 2),
+        ("Beck", ["Anna Beck", "Hans Beck"], 2),
+        ("Bert Adam", ["A. Adam", "A. Adam"], 2),
+        ("Joerg Mueller", ["Jörg Müller", "J. Müller"], 1),
+    ] {
+        let mut entries = vec![user(colleague, "team", SWITCHBOARD, "5100")];
+        entries.extend(others.map(|name| behind_switchboard(name, "team@contoso.com", "tel:+491715550101")));
+        assert_eq!(PhoneBook::new(entries).len(), people, "{colleague}");
+    }
+}
+
 #[test]
 fn parts_of_names_departments_and_numbers_find_people_in_any_order() {
     let book = book();
@@ -163,7 +212,7 @@ fn a_number_of_several_contacts_names_their_company_and_an_extension_hides_no_co
         ("tel:+49405550;ext=205", None),
         ("tel:+49305550", Some("Werft")),
         ("tel:+49305550;ext=12", Some("Kai Sand")),
-        ("tel:+49215550", None),
+        ("tel:+49215550", Some("Lea Moor / Max Tal")),
         ("tel:+49891230", None),
     ] {
         assert_eq!(book.name_of(number), name, "{number}");
