@@ -1,8 +1,13 @@
 //! The facts of the phone systems that come with Lyncpin. Their drivers are in `src/cti`.
 
 use super::Facts;
+use super::phone_system::Capability;
 
 pub(super) const ALL: [Facts; 4] = [ASTERISK, CSTA, DMCC, ICWS];
+
+/// Each with the scheme of the phone system that has it.
+pub(super) const CAPABILITIES: [(&str, Capability); 2] =
+    [(ASTERISK.scheme, Capability::WholeCalls), (ASTERISK.scheme, Capability::FeaturesByPhone)];
 
 pub const ASTERISK: Facts = Facts {
     scheme: "ami",

@@ -4,6 +4,7 @@ use std::path::PathBuf;
 
 use super::address::{CtiAddress, Host};
 use super::astdb::AstDb;
+use super::phone_system::Capability;
 use super::reader::settings;
 use super::secret::SecretSource;
 use super::value::choice;
@@ -176,14 +177,13 @@ impl Cti {
     /// Whether its driver answers GetCSTAFeatures for a single phone.
     #[doc(hidden)]
     pub fn has_features_by_phone(&self) -> bool {
-        // Its phones differ in the remote control that they obey.
-        self.address.system.facts().uses.contains(&"talk_events")
+        self.address.system.can(Capability::FeaturesByPhone)
     }
 
     /// Whether its driver follows all calls without monitors. It then also has the parked calls and the queues.
     #[doc(hidden)]
     pub fn has_whole_calls(&self) -> bool {
-        self.address.system.facts().uses.contains(&"queues")
+        self.address.system.can(Capability::WholeCalls)
     }
 
     /// Whether a node also monitors the phones of the other node's users. A driver that follows all calls needs no

@@ -28,6 +28,15 @@ pub struct Facts {
     pub is_contact_centre: bool,
 }
 
+/// An ability that only some drivers have.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Capability {
+    /// It follows all calls without monitors.
+    WholeCalls,
+    /// It answers GetCSTAFeatures for a single phone, because its phones differ in their remote control.
+    FeaturesByPhone,
+}
+
 impl PhoneSystem {
     /// In the order of their schemes.
     pub fn all() -> Vec<Self> {
@@ -39,6 +48,10 @@ impl PhoneSystem {
 
     pub const fn facts(self) -> Facts {
         *self.0
+    }
+
+    pub(super) fn can(self, capability: Capability) -> bool {
+        built_in::CAPABILITIES.contains(&(self.0.scheme, capability))
     }
 
     /// Keys of `[[cti]]` that only other systems use, in alphabetical order.
