@@ -20,6 +20,7 @@ use tracing::{debug, error, info};
 
 use super::Trunk;
 use super::connections::Requester;
+use super::desk_calls::DeskCalls;
 use super::in_flight::{InFlight, Loss};
 use super::load::Counted;
 use super::machine::{self as trunk, Call, Effect, Input, Note, begins_call};
@@ -62,6 +63,7 @@ pub(super) struct CallActor {
     resumed_at: Moment,
     is_resume_due: bool,
     in_flight: InFlight,
+    desk_calls: DeskCalls,
     /// It has started with [`Start::Continue`].
     is_continued: bool,
     /// `ctx.wait` holds back the mailbox, but not a timer that is due in the same turn.
@@ -104,6 +106,7 @@ impl CallActor {
             resumed_at: Moment::default(),
             is_resume_due: false,
             in_flight: InFlight::default(),
+            desk_calls: DeskCalls::default(),
             is_committing: false,
             is_over: false,
             supervised,
@@ -194,7 +197,10 @@ impl CallActor {
                 }
                 Effect::Respond { peer, flow, message } => self.trunk.respond(&peer, flow, &message),
                 Effect::Tried { peer, is_good } => self.trunk.tried(&peer, is_good),
-                Effect::AnsweredInLync(answered) => (self.trunk.options.answered_in_lync)(answered),
+                Effect::AnsweredInLync(answered) => {
+                    self.desk_calls.answer(&self.trunk, &answered);
+                    (self.trunk.options.answered_in_lync)(answered);
+                }
                 Effect::Note(note) => {
                     debug!(call = %self.id, ?note, "call");
                     self.trunk.count(note.name());
@@ -212,6 +218,9 @@ impl CallActor {
                     self.stop(ctx);
                 }
             }
+        }
+        for parties in self.call.ringing_parties() {
+            self.desk_calls.bind(&self.trunk, &parties);
         }
         self.in_flight.update(&self.call);
         self.supervised.child.end_input();

@@ -18,7 +18,6 @@ use parking_lot::Mutex;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep, timeout};
 
-use super::machine::AnsweredInLync;
 use crate::{Inheritance, Moved, Options, PeerState, connect, is_in_set_up};
 
 /// The calls of a node move within this time, or stay.
@@ -141,32 +140,19 @@ impl Feature for Trunk {
 }
 
 impl Trunk {
-    /// `on_answer` is told of each call that was answered in Lync, with the link of its phone system, and the time in
-    /// which a call at the desk phone counts as the same one.
-    pub fn new(
-        context: &Context<'_>,
-        listeners: &Listeners,
-        on_answer: impl Fn(&str, &AnsweredInLync, u64) + Send + Sync + 'static,
-        may_serve_alone: bool,
-    ) -> Self {
+    /// Installs the trunk at the node. `may_serve_alone`: another trunk follows if the quorum is lost or returns.
+    pub fn new(context: &Context<'_>, listeners: &Listeners, may_serve_alone: bool) -> Self {
         let Context { config, node, .. } = *context;
         let endpoint = listeners.endpoint.clone();
         let config = Arc::new(config.trunk.clone());
         let connector = Connector::new(ConnectOptions::default(), endpoint.engines.client());
-        let peers = config.clone();
         let for_pools = Some(connector.clone());
-        let answered_in_lync = move |call: AnsweredInLync| {
-            if peers.same_call_ms > 0 {
-                let link = peers.peer(&call.peer).and_then(|peer| peer.link.as_deref()).unwrap_or(&call.peer);
-                on_answer(link, &call, peers.same_call_ms);
-            }
-        };
         let options = Options {
             config: config::Trunk::clone(&config),
             tcp: endpoint.tcp.clone(),
             tls: endpoint.tls.clone(),
             connect: Box::new(move |peer, hop| Box::pin(connect(connector.clone(), peer, hop))),
-            answered_in_lync: Box::new(answered_in_lync),
+            answered_in_lync: Box::new(drop),
         };
         let calls = crate::Trunk::install_with(node, options, for_pools, may_serve_alone);
         Self { calls, config, in_set_up: Arc::default(), paused: Arc::default(), endpoint }

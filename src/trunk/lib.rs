@@ -17,6 +17,7 @@ mod actor;
 mod addresses;
 mod begin;
 mod connections;
+mod desk_calls;
 mod earlier_calls;
 mod embedded;
 pub mod feature;
@@ -82,7 +83,7 @@ pub struct Options {
     pub tls: String,
     /// Opens a connection to a server of a peer.
     pub connect: Box<dyn Fn(TrunkPeer, NextHop) -> BoxFuture<'static, io::Result<Stream>> + Send + Sync>,
-    /// Receives the calls that were answered in Lync, for the missed calls of desk phones.
+    /// Receives the calls that were answered in Lync. The trunk itself reports them to the node's journal.
     pub answered_in_lync: Box<dyn Fn(AnsweredInLync) + Send + Sync>,
 }
 

@@ -5,11 +5,12 @@ use std::net::SocketAddr;
 use lyncpin::lab::accounts::line_of;
 use lyncpin::lab::pbx::{Reply, Request};
 use lyncpin::lab::ports::free_address;
+use lyncpin::lab::trunk::{Answering, Phase, Sides};
 use serde_json::{Value, json};
 
 use crate::dashboard::fake_node::PASSWORD;
 use crate::support::http::ask;
-use crate::support::pair::{Beside, Pair, device, run};
+use crate::support::pair::{Beside, Pair, device, run, until};
 use crate::support::retry::sign_in;
 use crate::support::wait::{WAIT, Wait, accept_if};
 
@@ -99,6 +100,54 @@ fn a_phone_has_one_monitor_and_its_call_is_listed_once_whoever_follows_it() {
         until_sessions(&pair, 2, &[("watch", 0), ("watch", 0)]).await;
         for (name, results) in [("user10001", &["answered"][..]), ("user10002", NOT_ANSWERED)] {
             until_recent(pages[1], &open_page(pages[1], name).await, results).await;
+        }
+    });
+}
+
+/// A phone has one monitor, so one of the first two calls has its trunk and its link at different nodes.
+#[test]
+fn an_answer_in_lync_counts_only_for_the_one_call_that_has_rung_with_it() {
+    const CUSTOMER: &str = "+4930555012";
+    run(async {
+        let (pages, mut beside) = watching();
+        let gateways = [free_address().unwrap(), free_address().unwrap()];
+        let hosts = [[127_u8, 0, 0, 2].into(), [127_u8, 0, 0, 3].into()];
+        let sides = Sides::start(hosts, gateways, Answering::Rings).await.unwrap();
+        for (node, sections) in beside.links.values_mut().enumerate() {
+            sections.push_str(&sides.section(node));
+        }
+        let pair = Pair::start_beside("wan", 1, false, None, beside).await;
+        add_account(&pair, "user10001").await;
+        let token = open_page(pages[0], "user10001").await;
+        until_recent(pages[0], &token, &[]).await;
+        until_sessions(&pair, 1, &[("phone_page", 0)]).await;
+        until_monitors(&pair, 1).await;
+        let mut wanted = Vec::new();
+        for (node, callers, result) in [
+            (0, vec![CUSTOMER], "answered_elsewhere"),
+            (1, vec![CUSTOMER], "answered_elsewhere"),
+            (0, vec!["+4930555099"], "unknown"),
+            (0, vec![CUSTOMER, CUSTOMER], "unknown"),
+        ] {
+            for caller in &callers {
+                pair.ask_pbx(Request::Ring { device: device(0), from: Some(caller.to_string()) }).await;
+            }
+            until_sessions(&pair, 1, &[("phone_page", callers.len())]).await;
+            let known = sides.lync.calls().len();
+            let ours = sides.phones.call_through(Some(node), CUSTOMER, &device(0)).await;
+            until("Lync rings", || sides.phones.seen(ours).unwrap().phase == Phase::Ringing).await;
+            sides.lync.answer(sides.lync.calls()[known].id, 200);
+            until("they talk", || sides.phones.seen(ours).unwrap().phase == Phase::Talking).await;
+            for _ in &callers {
+                pair.ask_pbx(Request::Hangup { device: device(0), call: None }).await;
+                wanted.insert(0, result);
+            }
+            let results = async || {
+                let phone = ask(pages[0], &token, "GET", "/api/v1/phone", Value::Null).await.1;
+                Value::from_iter(phone["recent"].as_array().into_iter().flatten().map(|call| call["result"].clone()))
+            };
+            WAIT.until_async("the results", async || accept_if(results().await, |found| *found == json!(wanted))).await;
+            sides.phones.hang_up(ours).await;
         }
     });
 }

@@ -164,7 +164,7 @@ class Person:
         self.is_at(device)
         site.phone_system(op="ring", device=device, **{"from": caller})
         until("it rings", lambda: self.page()["calls"])
-        site.phone_system(op="hangup", device=device)
+        site.phone_system(op="hangup", device=caller)
         until(f"{self.account} has the call", lambda: caller in self.callers())
 
     def dials_from(self, site: Site, device: str) -> None:

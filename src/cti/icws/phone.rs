@@ -9,7 +9,7 @@ use lyncpin_proto::id::Moment;
 use lyncpin_proto::machine::link::Ticket;
 use serde_json::Value;
 
-use super::queue::{Leg, Legs, Queue};
+use super::queue::{Leg, Legs, Queue, is_disconnected};
 use super::refusal::Refusal;
 use super::report::{Ending, Endings, events};
 use super::station::Station;
@@ -156,6 +156,11 @@ impl Phone {
         legs.retain(|id, _| !self.left.contains(id));
         if legs == self.reported {
             return;
+        }
+        for (id, leg) in &self.reported {
+            if leg.call.local == LocalState::Alerting && !legs.contains_key(id) && is_disconnected(message, id) {
+                self.endings.entry(id.clone()).or_insert(Ending::Abandoned);
+            }
         }
         for event in events(device, &self.reported, &mut legs, &mut self.endings) {
             self.report(&event, outputs);

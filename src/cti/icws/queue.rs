@@ -123,6 +123,19 @@ impl Queue {
     }
 }
 
+/// Whether a `queueContentsMessage` reports that this interaction was disconnected, internally or externally.
+pub fn is_disconnected(message: &Value, id: &str) -> bool {
+    let changes = message["interactionsChanged"].as_array().into_iter().flatten();
+    for changed in changes.filter(|changed| changed["interactionId"] == id) {
+        for (name, value) in changed["attributes"].as_object().into_iter().flatten() {
+            if name.eq_ignore_ascii_case("Eic_State") && matches!(value.as_str(), Some("I" | "9" | "E" | "10")) {
+                return true;
+            }
+        }
+    }
+    false
+}
+
 fn text<'a>(interaction: &'a Interaction, name: &str) -> &'a str {
     interaction.attributes.get(&name.to_ascii_lowercase()).map_or("", String::as_str)
 }

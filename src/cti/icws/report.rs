@@ -21,6 +21,8 @@ pub enum Ending {
     Joined { active: String },
     /// It was sent to this number.
     SentTo(String),
+    /// It was disconnected while it rang, so it does not continue in another queue.
+    Abandoned,
 }
 
 struct Report<'a> {
@@ -103,10 +105,16 @@ impl Report<'_> {
         });
     }
 
-    /// The user has joined this call with another one, or has sent it elsewhere.
+    /// The call has left the phone for a known reason.
     fn left(&mut self, id: &str, leg: &Leg, before: &Legs, ending: &Ending) {
         let transferring = DeviceRef::device(self.device);
         let event = match ending {
+            Ending::Abandoned => EventBody::ConnectionCleared {
+                connection: self.local_connection(id),
+                releasing: DeviceRef::device(self.device),
+                local: Some(LocalState::Null),
+                cause: "callCancelled".into(),
+            },
             Ending::Joined { active } => {
                 let Some(other) = before.get(active).filter(|_| self.reported.contains(active)) else { return };
                 EventBody::Transferred {

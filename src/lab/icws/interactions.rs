@@ -84,6 +84,13 @@ impl Interactions {
         self.set.entry((call, user.to_owned())).or_default().extend(given);
     }
 
+    /// Whether all calls that have had this interaction are over.
+    pub fn is_disconnected(&self, pbx: &SharedPbx, id: &str) -> bool {
+        let has_moved = self.ids.iter().any(|((call, _), kept)| kept == id && pbx.has_call(*call));
+        let is_transferred = self.transferred.iter().any(|(call, kept)| kept == id && pbx.has_call(*call));
+        !(has_moved || is_transferred || id.parse().is_ok_and(|call| pbx.has_call(call)))
+    }
+
     /// The interactions of the phone's user.
     pub fn of(&self, pbx: &SharedPbx, device: &str) -> Vec<Interaction> {
         pbx.calls_of(device).unwrap_or_default().iter().flat_map(|call| self.of_call(call, device)).collect()

@@ -183,6 +183,11 @@ impl Queue {
             }
         }
         let removed: Vec<&String> = sent.keys().filter(|id| !now.contains_key(*id)).collect();
+        for id in &removed {
+            if interactions.is_disconnected(pbx, id) {
+                changed.push(json!({"interactionId": id, "attributes": {"Eic_State": "E"}}));
+            }
+        }
         Some(json!({
             "__type": "urn:inin.com:queues:queueContentsMessage", "subscriptionId": id, "isDelta": !is_first,
             "interactionsAdded": added, "interactionsChanged": changed, "interactionsRemoved": removed,

@@ -29,6 +29,10 @@ impl SharedPbx {
         Some(device.calls.iter().filter_map(|call| switch.model.call_with(*call)).cloned().collect())
     }
 
+    pub(crate) fn has_call(&self, id: u64) -> bool {
+        lock(&self.0).model.call_with(id).is_some()
+    }
+
     pub fn device(&self, name: &str) -> Option<Device> {
         lock(&self.0).model.device_named(name).cloned()
     }

@@ -27,7 +27,6 @@ use lyncpin_site::setup::feature::Setup;
 use lyncpin_site::sign_on::SignOn;
 use lyncpin_site::turn::StopTurn;
 use lyncpin_trunk::feature::{Listeners, Trunk};
-use lyncpin_trunk::machine::AnsweredInLync;
 use lyncpin_users::UserList;
 use lyncpin_users::feature::Users;
 use lyncpin_users::files::DirectoryWatch;
@@ -92,14 +91,7 @@ impl Features {
         let certificate = all.add(PageCertificate::new(context, page_certificate));
         let backups = all.add(Backups::new(context, &users, &accounts, &people, &settings, certificate));
         let presence = all.add_if_on(Presence::new(context));
-        let phones = phone_page.phones.clone();
-        let on_answer = move |link: &str, call: &AnsweredInLync, within_ms| {
-            if let Some(phones) = &phones {
-                phones.answered_in_lync(link, &call.called, &call.caller, within_ms);
-            }
-        };
-        let trunk =
-            all.add_if_on(trunk_listeners.map(|listeners| Trunk::new(context, listeners, on_answer, may_serve_alone)));
+        let trunk = all.add_if_on(trunk_listeners.map(|listeners| Trunk::new(context, listeners, may_serve_alone)));
         all.add(WatchedCalls::new(context));
         all.add(Webhooks::new(context));
         all.add_if_on(Teams::new(context));

@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use lyncpin_proto::id::Moment;
 use lyncpin_proto::machine::call_back::{CallBack, Settlement};
+use lyncpin_proto::machine::call_journal::{Journal, PhoneCall};
 use lyncpin_proto::machine::monitored_call::{Check, LegReport, MonitoredCall, Observer, Verdict, journal_of_call};
 use parking_lot::Mutex;
 use tracing::warn;
@@ -98,6 +99,15 @@ impl CallFeed {
         let Some(until) = until else { return self.queue_leg(report) };
         yielding.push((until, report));
         true
+    }
+
+    /// Whether a monitor at any node shows that the phone of this open entry rings.
+    #[doc(hidden)]
+    pub fn is_ringing(&self, entry: &PhoneCall) -> bool {
+        let Ok(Some(journal)) = self.records.load::<Journal>(&journal_key(journal_of_call(&entry.key))) else {
+            return false;
+        };
+        journal.value.monitored.is_some_and(|call| call.is_ringing(&entry.id))
     }
 
     /// Names a link in its reports. The link counts as lost when it drops the result.

@@ -15,7 +15,7 @@ use tokio::time::sleep;
 use tracing::warn;
 
 use super::call_backs::take_call_back;
-use super::{CallFeed, JOURNALS, QueuedEvent, call_back_key};
+use super::{CallFeed, JOURNALS, PhoneCall, QueuedEvent, call_back_key};
 use crate::store::site::{Edit, EditError};
 use crate::store::{Change, CommitRefused};
 
@@ -31,6 +31,11 @@ pub(super) enum Update {
     /// A monitor reports this leg. Like a check, it may change the journals of all phones in its call.
     Leg(LegReport),
     Check(Check),
+    /// The trunk reports the answer of the call that it has bound to this one.
+    AnswerInLync {
+        key: String,
+        entry_id: String,
+    },
     /// A driver reports this entry of a whole call.
     Merge(OpenCall),
     /// No link has had this call since then.
@@ -78,19 +83,11 @@ impl CallFeed {
         }
     }
 
-    /// A call from this number was answered in Lync, so this user's ringing phone will not have missed it. The trunk does
-    /// not have the PBX's id of the call.
+    /// The call of this entry was answered in Lync, so its phone has not missed it.
     #[doc(hidden)]
-    pub fn answer_in_lync(&self, user: &str, caller: &str, within_ms: u64) {
-        let at = self.clock.now();
-        for call in self.open_of(user) {
-            let is_caller = call.number == caller || call.number.is_empty() || caller.is_empty();
-            if is_caller && self.monitored.has(&call.key) {
-                let answered_in_lync = Some((call.id, at.after_ms(within_ms)));
-                let check = Check { key: call.key, at, answered_in_lync, ..Check::default() };
-                self.push(journal_of_call(&check.key), Update::Check(check));
-            }
-        }
+    pub fn answer_in_lync(&self, entry: &PhoneCall) {
+        let update = Update::AnswerInLync { key: entry.key.clone(), entry_id: entry.id.clone() };
+        self.push(journal_of_call(&entry.key), update);
     }
 
     /// Enters a call that a link reports. `phone`: `None` for a whole call, which has a journal of its own.
@@ -202,6 +199,7 @@ impl CallFeed {
             match update {
                 Update::Leg(report) => ledger.report(report),
                 Update::Check(check) => ledger.check(check),
+                Update::AnswerInLync { key, entry_id } => ledger.answer_in_lync(key, entry_id, self.clock.now()),
                 _ => {}
             }
         }
@@ -224,7 +222,7 @@ impl CallFeed {
         let now = self.clock.now();
         for update in updates {
             match update {
-                Update::Leg(_) | Update::Check(_) => {}
+                Update::Leg(_) | Update::Check(_) | Update::AnswerInLync { .. } => {}
                 Update::Merge(call) => events.extend(journal.merge(call, now)),
                 Update::Abandoned(open, since) => events.extend(journal.end_abandoned(open, *since)),
                 // Version 0.6 deletes a stored call without removing its key here.

@@ -42,8 +42,8 @@ settings! {
         ring_timeout_s: u32 = 300, 10 to 3600;
         /// How often each side of a call is asked whether the call still exists (RFC 4028).
         session_expires_s: u32 = 1800, 90 to 86400;
-        /// A call can ring in Lync and on the desk phone of the same person. If it is answered in Lync, and the desk
-        /// phone stops ringing within this time, the phone page does not list it as missed. 0: it does.
+        /// A call can ring in Lync and on the desk phone of the same person. If it is answered in Lync, the desk
+        /// phone has not missed it. 0 turns this off, and all other values turn it on.
         same_call_ms: u64 = 2500, 0 to 10000;
         /// Most phones that ring for one call with a dialog of their own.
         early_dialogs_max: usize = 20, 1 to 64;

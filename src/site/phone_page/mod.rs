@@ -326,19 +326,6 @@ impl PhonePage {
         edit(&self.node, &key(user), &change).await
     }
 
-    /// A call was answered in Lync. The desk phone with the called number, which may have rung too, has not missed it.
-    /// Both numbers are as the phone system of this link writes them.
-    pub fn answered_in_lync(&self, link: &str, called: &str, caller: &str, within_ms: u64) {
-        let rules = self.node.rules.load_full();
-        let numbers = rules.numbers(link);
-        let user_list = &rules.directory;
-        let Some(device) = user_list.device_of_number(called, numbers.system) else { return };
-        let number = if caller.is_empty() { String::new() } else { numbers.shown(caller) };
-        for entry in user_list.entries_of_device(device, numbers.system) {
-            self.node.call_feed.answer_in_lync(entry.sip, &number, within_ms);
-        }
-    }
-
     fn change_soon(&self, user: &str, change: impl Fn(&mut PersonalPhone) + Send + Sync + 'static) {
         let itself = self.itself.clone();
         let user = user.to_owned();

@@ -53,6 +53,11 @@ impl Row {
     }
 }
 
+/// Whether the phone has rung, and no answer is known.
+fn may_be_missed(call: &PhoneCall) -> bool {
+    !call.is_outgoing && matches!(call.result(), CallResult::Missed | CallResult::Unknown)
+}
+
 /// A number that is uncertain, or that an older version may have invented, stays in the list, but a click does not dial it.
 fn can_redial(call: &PhoneCall, plan: &DialPlan, is_colleague: impl Fn(&Tel) -> bool) -> bool {
     let origin = if call.is_outgoing { Origin::Called } else { Origin::Caller };
@@ -74,8 +79,9 @@ impl PhonePage {
             }
             let is_lost = row.is_pending || row.is_settled || row.call.number.is_empty();
             let at_ms = row.call.last_ms();
+            let is_missed = may_be_missed(&row.call);
             let view = self.row_view(user, record, row);
-            if is_lost && view.result == RecentResult::Missed && missed.len() < MISSED_MAX {
+            if is_lost && is_missed && missed.len() < MISSED_MAX {
                 missed.push(MissedCallView {
                     number: view.number.clone(),
                     name: view.name.clone(),
@@ -161,7 +167,7 @@ impl PhonePage {
         let in_book = (can_redial && (call.name.is_empty() || is_outside())).then(|| self.name_of(&call.number));
         let name = record.contacts.get(&call.number).cloned().or(in_book).filter(|name| !name.is_empty());
         let name = name.unwrap_or_else(|| call.name.clone());
-        let is_missed_without_number = result == RecentResult::Missed && call.number.is_empty() && !is_settled;
+        let is_missed_without_number = may_be_missed(&call) && call.number.is_empty() && !is_settled;
         RecentCallView {
             is_outgoing: call.is_outgoing,
             result,

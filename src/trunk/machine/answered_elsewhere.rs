@@ -3,8 +3,28 @@
 
 use lyncpin_proto::sip::{Message, NameAddr, Uri};
 
+use super::setup::Origin;
 use super::step::Step;
-use super::{AnsweredInLync, Effect, Side};
+use super::{AnsweredInLync, Call, Effect, Side};
+
+impl Call {
+    /// The parties of each unanswered INVITE from or to a phone system, as an answer in Lync would report them.
+    pub(crate) fn ringing_parties(&self) -> Vec<AnsweredInLync> {
+        let mut ringing = Vec::new();
+        let Some(setup) = &self.setup else { return ringing };
+        if let Origin::Invite { served, .. } = &setup.origin
+            && served.side == Side::Phones
+        {
+            ringing.push(parties(&served.peer, &setup.invite));
+        }
+        for attempt in &self.attempts {
+            if attempt.is_live() && attempt.side == Side::Phones {
+                ringing.push(parties(&attempt.peer, &attempt.invite));
+            }
+        }
+        ringing
+    }
+}
 
 impl Step<'_> {
     /// The caller gives up, because another phone has answered. Those that still ring receive that reason.
@@ -20,13 +40,13 @@ impl Step<'_> {
 
 /// `invite`: the phone system's own INVITE, or ours to it.
 pub(super) fn answered_in_lync(peer: &str, invite: &Message) -> Effect {
+    Effect::AnsweredInLync(parties(peer, invite))
+}
+
+fn parties(peer: &str, invite: &Message) -> AnsweredInLync {
     let user = |uri: Uri| uri.user_name().to_owned();
     let called = invite.request_uri().and_then(|uri| Uri::parse(uri).ok()).map(user);
     let is_known = |from: &NameAddr| !super::identity::is_anonymous(&from.uri);
     let caller = invite.headers.from().ok().filter(is_known).map(|from| user(from.uri));
-    Effect::AnsweredInLync(AnsweredInLync {
-        peer: peer.to_owned(),
-        called: called.unwrap_or_default(),
-        caller: caller.unwrap_or_default(),
-    })
+    AnsweredInLync { peer: peer.to_owned(), called: called.unwrap_or_default(), caller: caller.unwrap_or_default() }
 }

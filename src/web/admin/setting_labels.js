@@ -286,7 +286,7 @@ const ADVANCED = {
   recovery_window: "Most requests at once for a recovery",
   reload_s: "Check files every",
   require_client_eku: "Require client authentication usage",
-  same_call_ms: "Window for calls answered in Lync",
+  same_call_ms: "Recognise calls answered in Lync",
   second_password_file: "Second secret",
   session_expires_s: "Session timer",
   side_effects: "Allowed side effects",

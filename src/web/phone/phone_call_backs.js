@@ -60,10 +60,11 @@ export function result_button(call) {
 }
 
 /** @param {CallBack} call */
-function about({ at_ms, count, route, is_pending, answered_by }) {
+function about({ at_ms, count, route, result, is_pending, answered_by }) {
   if (!is_pending) return dotted(t("call_back_done"), name_or_number(answered_by));
   const day = day_text(at_ms) !== day_text(Date.now()) && day_text(at_ms);
-  return dotted(day, time_text(at_ms), count > 1 && t("call_back_count", { count }), route_text(route));
+  const doubt = result === "unknown" && t("possibly_missed");
+  return dotted(day, time_text(at_ms), doubt, count > 1 && t("call_back_count", { count }), route_text(route));
 }
 
 /** @param {CallBack} call */

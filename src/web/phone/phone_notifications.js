@@ -136,7 +136,8 @@ export async function show_missed(missed) {
   const tag = `${shown.phone?.user} missed`;
   if (missed.length > before) {
     const options = { tag, body: route_text(missed[0].route), data: { page: location.pathname } };
-    display(t("missed_call", { who: who(missed[0]) }), options);
+    const title = missed[0].result === "unknown" ? "possibly_missed_call" : "missed_call";
+    display(t(title, { who: who(missed[0]) }), options);
   }
   if (missed_count === 0) for (const one of await listed(registration, { tag })) one.close();
 }

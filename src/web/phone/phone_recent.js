@@ -54,22 +54,24 @@ export const unseen_calls = () => recent().filter(({ is_new }) => is_new);
 const unseen = () => unseen_calls().length;
 
 /** @param {Api.RecentCallView} call */
-function outcome_text({ result, duration_s, answered_by, failure, is_estimated }) {
+function outcome_text({ result, duration_s, answered_by, failure, is_estimated, is_outgoing }) {
   const duration = duration_text(duration_s ?? 0);
   if (result === "answered") return is_estimated ? t("duration_estimated", { duration }) : duration;
   if (answered_by)
     return t(result === "answered_elsewhere" ? "answered_by" : "settled_by", {
       who: name_or_number(answered_by),
     });
+  if (result === "unknown" && !is_outgoing) return t("possibly_missed");
   return t(failure ? `failure_${failure}` : `result_${result}`);
 }
 
 /** @param {Api.RecentCallView} call */
-function is_wanted({ name, number, result, route, is_pending }) {
+function is_wanted({ name, number, result, route, is_pending, is_outgoing }) {
   const text = by("recent-filter").value.normalize("NFKC").trim().toLocaleLowerCase();
   const digits = /^[\d\s+()./-]+$/.test(text) && text.replace(/\D/g, "").replace(/^0+/, "");
   const has_text = digits ? number.includes(digits) : `${name} ${route_text(route)}`.toLocaleLowerCase().includes(text);
-  return has_text && (result === "missed" || is_pending || !by("recent-missed").checked);
+  const may_be_missed = result === "missed" || (result === "unknown" && !is_outgoing);
+  return has_text && (may_be_missed || is_pending || !by("recent-missed").checked);
 }
 
 /** @param {Api.RecentCallView} call */

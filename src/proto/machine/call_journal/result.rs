@@ -14,7 +14,7 @@ pub enum CallResult {
     /// The called party has not answered.
     NoAnswer,
     Failed,
-    /// It has ended while no node had a link.
+    /// It has left the monitored phones, or has ended while no node had a link. It may have been answered.
     Unknown,
 }
 

@@ -85,6 +85,15 @@ impl<'a> Ledger<'a> {
         self.store(call, &written, check.at);
     }
 
+    /// The call with this key was answered in Lync instead of at the phone of this entry.
+    pub fn answer_in_lync(&mut self, key: &str, entry_id: &str, now: Moment) {
+        let Some(mut call) = self.call(key) else { return };
+        let written = entries(&call);
+        let Some(part) = call.parts.iter_mut().rfind(|part| part.entry.id == entry_id) else { return };
+        part.answer_in_lync();
+        self.store(call, &written, now);
+    }
+
     /// Returns the leg's call, with the report applied. `calls`: those with one of its ids, oldest first.
     fn enter(&mut self, report: &LegReport, calls: &[MonitoredCall]) -> Option<MonitoredCall> {
         let searches: [fn(&Part, &LegReport) -> bool; 2] = [Part::has_leg, Part::is_seen_by];

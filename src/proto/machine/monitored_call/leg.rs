@@ -6,6 +6,7 @@
 //! | a called party rings or answers | that party | answered with the party |
 //! | a colleague answers while it rings | stays | taken |
 //! | any other device answers while it rings | stays | still rings, because that may be a mailbox |
+//! | the caller hangs up before any device has answered | stays | abandoned |
 //! | the party transfers the call | the new party, or else unknown | stays |
 //! | the phone picks a call up | the caller | answered and incoming |
 //! | the colleague leaves a conference while this phone rings | the customer, as after a transfer | stays |
@@ -78,6 +79,8 @@ pub struct Leg {
     pub(super) is_conference: bool,
     /// An unlisted device has answered. The phone may keep a bridged appearance, which is no answer.
     pub(super) is_covered: bool,
+    /// The caller has hung up before any device has answered.
+    pub(super) is_abandoned: bool,
     /// A client has rejected or deflected the ringing call.
     pub(super) is_declined: bool,
     pub(super) started_at: Moment,
@@ -156,6 +159,7 @@ impl Leg {
         let Some(connection) = event.connection() else { return };
         let device = connection.device.as_str();
         let is_own = device == cx.line;
+        self.is_abandoned |= self.is_abandoned_by(event, cx);
         match event {
             EventBody::Failed { cause, .. } if self.answered_at.is_none() && (is_own || self.is_outgoing) => {
                 self.failure.get_or_insert(CallFailure::from_cause(cause));
@@ -249,6 +253,7 @@ impl Leg {
     /// The call has left the phone with this event.
     pub(super) fn depart(&mut self, event: &EventBody, cx: Context<'_>) {
         let cause = event.cause().unwrap_or_default();
+        self.is_abandoned |= self.is_abandoned_by(event, cx);
         let is_taken = self.is_ringing() && is_answered_elsewhere(cause);
         self.departure = Some(match event {
             EventBody::Diverted { new_destination, .. } if is_taken => {
@@ -262,6 +267,30 @@ impl Leg {
             _ if event.is_handed_on() || cause.starts_with("callForward") => Departure::SentOn,
             _ => Departure::Cleared,
         });
+    }
+
+    /// Whether this event shows that the caller has given up. The end of the phone's own connection does not, because
+    /// the call may continue at a device without a monitor.
+    fn is_abandoned_by(&self, event: &EventBody, cx: Context<'_>) -> bool {
+        if !self.is_ringing() || self.is_covered || event.is_handed_on() {
+            return false;
+        }
+        match event {
+            EventBody::CallCleared { .. } => true,
+            EventBody::ConnectionCleared { connection, releasing, cause, .. } if connection.device == cx.line => {
+                cause == "callCancelled" || cx.other(releasing).is_some_and(|device| self.is_party(device, cx))
+            }
+            EventBody::ConnectionCleared { connection, .. } => self.is_party(&connection.device, cx),
+            _ => false,
+        }
+    }
+
+    fn is_party(&self, device: &str, cx: Context<'_>) -> bool {
+        if !self.party.number.is_empty() {
+            return is_same_number(device, &self.party.number);
+        }
+        // The number is withheld, or a transfer has not named the customer.
+        !is_address(device) || (self.is_handed_on && !cx.is_colleague(device) && !cx.is_inside(device))
     }
 
     /// After a transfer, some phone systems still name the first caller.
@@ -295,6 +324,7 @@ impl Leg {
         if self.party.number == number {
             return;
         }
+        self.is_abandoned = false;
         let is_colleague = cx.is_colleague(number);
         let is_inside = is_colleague || cx.is_inside(number);
         let party = OtherParty { number: number.to_owned(), name: String::new(), is_colleague, is_inside };

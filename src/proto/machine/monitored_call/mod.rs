@@ -81,6 +81,4 @@ pub struct Check {
     pub lost: Vec<Observer>,
     /// A part that no link has followed since this time has ended, because a snapshot would have found it.
     pub searched_until: Moment,
-    /// The id of an entry whose call was answered in Lync, and the time by which its phone then stops ringing.
-    pub answered_in_lync: Option<(String, Moment)>,
 }

@@ -52,8 +52,10 @@ pub(super) struct Part {
     pub is_declined: bool,
     /// The phone has rung again, and a later part continues the entry.
     pub is_continued: bool,
-    /// If the phone stops ringing by this time, the call was answered in Lync.
-    taken_until: Option<Moment>,
+    /// The caller has hung up while the phone rang.
+    pub is_abandoned: bool,
+    /// The trunk's call that is bound to this part was answered.
+    is_answered_in_lync: bool,
     /// When a link has found that the call is gone.
     missing_since: Option<Moment>,
     /// When its last witness was lost.
@@ -154,6 +156,7 @@ impl Part {
         let leg = &report.leg;
         // Only the link that has sent the command knows this, and it may be the second one to report the end.
         self.is_declined |= leg.is_declined && leg.departure.is_some();
+        self.is_abandoned |= leg.is_abandoned && leg.departure == Some(Departure::Cleared);
         let witness = Witness {
             observer: report.observer,
             serial: leg.serial,
@@ -266,13 +269,6 @@ impl Part {
     }
 
     pub fn check(&mut self, check: &Check) {
-        if let Some((id, until)) = &check.answered_in_lync
-            && *id == self.entry.id
-            && self.is_pending()
-        {
-            self.taken_until = Some(*until);
-            self.note_answer_in_lync();
-        }
         if self.left.is_some() {
             return;
         }
@@ -289,10 +285,15 @@ impl Part {
         }
     }
 
+    pub fn answer_in_lync(&mut self) {
+        self.is_answered_in_lync = true;
+        self.note_answer_in_lync();
+    }
+
     /// The trunk may report the answer before the phone has stopped ringing, or after it.
     fn note_answer_in_lync(&mut self) {
         if let Some(at) = self.left_at()
-            && Some(at) <= self.taken_until
+            && self.is_answered_in_lync
             && self.is_unanswered()
         {
             self.left = Some((at, Departure::Taken(String::new())));

@@ -3,12 +3,14 @@
 //! | the phone has stopped ringing, and | its result |
 //! |---|---|
 //! | a colleague has answered since it began to ring | `answered_elsewhere`, with that colleague |
-//! | the phone system says that the call was taken | `answered_elsewhere` |
+//! | the phone system reports that the call was taken, or the trunk that it was answered in Lync | `answered_elsewhere` |
 //! | it rings again | none yet: the entry continues |
 //! | the call is at another phone, or may be on its way to one | none yet |
 //! | the call is over, and a client has rejected or deflected it | `declined` |
-//! | the call is over, but no link has seen how a ringing ended | `unknown` |
-//! | the call is over | `missed` |
+//! | the call is over, and a monitor has shown that the caller gave up | `missed` |
+//! | the call has left the monitored phones in any other way | `unknown` |
+//!
+//! With the last three results, the caller may have spoken to no person, and is owed a call-back.
 //!
 //! No monitor shows a call between two phones, so its end is only assumed. If it returns later, it keeps its key, and
 //! its [`Verdict`] is revised.
@@ -80,6 +82,11 @@ impl MonitoredCall {
     /// The links on whose reports it depends.
     pub fn observers(&self) -> Vec<Observer> {
         self.parts.iter().filter(|part| part.left.is_none()).flat_map(Part::observers).collect()
+    }
+
+    /// Whether the phone of this entry still rings.
+    pub fn is_ringing(&self, entry_id: &str) -> bool {
+        self.parts.iter().any(|part| part.entry.id == entry_id && part.is_unanswered() && part.left.is_none())
     }
 
     /// Since when no link has followed one of its parts.
@@ -196,8 +203,7 @@ impl MonitoredCall {
     /// Brings all pending entries up to date.
     pub(super) fn decide(&mut self, now: Moment) -> Option<Verdict> {
         let is_over = self.over_at().is_some_and(|at| at <= now);
-        let is_unseen = |part: &Part| self.is_unreached(part) && part.departure() == Some(&Departure::Unseen);
-        let unreached = if self.parts.iter().any(is_unseen) { CallResult::Unknown } else { CallResult::Missed };
+        let unreached = self.unreached_result();
         for at in 0..self.parts.len() {
             if !self.parts[at].is_pending() {
                 continue;
@@ -234,6 +240,25 @@ impl MonitoredCall {
         self.was_lost = true;
         self.is_lost = true;
         Some(verdict)
+    }
+
+    /// The result if no monitor has shown an answer. Only the end of the last ringing counts, because some phone systems
+    /// also clear the caller's connection at a phone from which the call moves on.
+    fn unreached_result(&self) -> CallResult {
+        let unreached = Vec::from_iter(self.parts.iter().filter(|part| self.is_unreached(part)));
+        let Some(last) = unreached.iter().max_by_key(|part| part.left_at()) else { return CallResult::Unknown };
+        if unreached.iter().any(|part| part.departure() == Some(&Departure::Unseen)) {
+            return CallResult::Unknown;
+        }
+        for part in &self.parts {
+            let Some((at, Departure::Cleared)) = &part.left else { continue };
+            let is_caller = part.entry.is_outgoing && is_same_number(&part.entry.line, &last.entry.number);
+            let has_given_up = part.is_abandoned || (is_caller && part.entry.answered_ms.is_none());
+            if has_given_up && last.left_at() <= Some(at.after_ms(SKEW_MS)) {
+                return CallResult::Missed;
+            }
+        }
+        CallResult::Unknown
     }
 
     /// The party of a part, if another phone's monitor has shown more than its own.
@@ -318,7 +343,8 @@ impl MonitoredCall {
         }
         users.sort();
         users.dedup();
-        let PhoneCall { number, name, result, .. } = last.entry.clone();
+        let PhoneCall { number, name, .. } = last.entry.clone();
+        let result = Some(self.unreached_result());
         let call = Box::new(PhoneCall { number, name, result, ..self.outline()? });
         let system = self.system.clone();
         Some(Verdict::Lost { call, users, system, is_external: !last.is_party_inside, is_revised: self.was_lost })
@@ -383,7 +409,7 @@ impl MonitoredCall {
             CallResult::Missed | CallResult::Declined | CallResult::Answered if call.is_outgoing => {
                 CallResult::NoAnswer
             }
-            CallResult::Declined => CallResult::Missed,
+            CallResult::Declined => self.unreached_result(),
             result => result,
         });
         let users = self.parts.iter().flat_map(|part| &part.entry.users).cloned().collect();

@@ -6,7 +6,7 @@ mod site;
 use serde_json::json;
 
 use self::site::*;
-use crate::csta::{CallInSnapshot, ConnectionId, EventBody, LocalState, Outcome, Service};
+use crate::csta::{CallInSnapshot, ConnectionId, DeviceRef, EventBody, LocalState, Outcome, Service};
 use crate::machine::call_journal::Stage;
 use crate::machine::link::Ticket;
 
@@ -34,7 +34,7 @@ fn ring(site: &mut Site, node: u64) {
 }
 
 fn hang_up(site: &mut Site, node: u64) {
-    site.event(node, "5101", leaves("1", "5101", ""));
+    site.event(node, "5101", leaves("1", "5101", "callCancelled"));
 }
 
 /// Asserts the only record and the number of call-backs, after all timers.
@@ -114,20 +114,62 @@ fn a_call_is_declined_although_the_standby_reports_it_first() {
 }
 
 #[test]
-fn a_call_that_was_answered_in_lync_is_missed_only_if_the_phone_rings_on() {
-    for (rings_on_ms, result, call_backs) in [(2_500, "AnsweredElsewhere", 0), (2_501, "Missed", 1)] {
-        let mut site = Site::new();
-        ring(&mut site, 0);
-        site.answer_in_lync();
-        site.wait(rings_on_ms);
-        hang_up(&mut site, 0);
-        assert_result(site, result, call_backs);
-    }
+fn an_answer_in_lync_applies_to_its_key_in_either_order_and_after_any_time() {
     let mut site = Site::new();
     ring(&mut site, 0);
-    hang_up(&mut site, 0);
     site.answer_in_lync();
+    site.wait(15_000);
+    hang_up(&mut site, 0);
     assert_result(site, "AnsweredElsewhere", 0);
+
+    // An ended entry is final, but its call-back is settled.
+    for (delay_ms, result) in [(0, "AnsweredElsewhere"), (15_000, "Unknown")] {
+        let mut site = Site::new();
+        ring(&mut site, 0);
+        site.event(0, "5101", leaves("1", "5101", ""));
+        site.wait(delay_ms);
+        site.answer_in_lync();
+        assert_result(site, result, 0);
+    }
+}
+
+#[test]
+fn a_call_is_missed_only_if_the_caller_is_seen_to_give_up() {
+    const MOBILE: &str = "+491725550100";
+    let mut released = leaves("1", "5101", "");
+    if let EventBody::ConnectionCleared { releasing, .. } = &mut released {
+        *releasing = DeviceRef::device(CUSTOMER);
+    }
+    let cases = [
+        (vec![leaves("1", CUSTOMER, "")], "Missed"),
+        (vec![released], "Missed"),
+        (vec![], "Unknown"),
+        (vec![leaves("1", MOBILE, "")], "Unknown"),
+        (vec![leaves("1", CUSTOMER, ""), leaves("1", "5101", "callForwardNoAnswer")], "Unknown"),
+        (vec![answers("1", MOBILE, CUSTOMER, "5101"), leaves("1", CUSTOMER, "")], "Unknown"),
+    ];
+    for (events, result) in cases {
+        let mut site = Site::new();
+        ring(&mut site, 0);
+        for event in events {
+            site.event(0, "5101", event);
+        }
+        site.event(0, "5101", leaves("1", "5101", "normalClearing"));
+        site.wait(6_000);
+        assert_eq!(format!("{:?}", site.calls_at(Stage::Completed)[0].result()), result);
+        assert_result(site, result, 1);
+    }
+}
+
+#[test]
+fn the_monitor_of_a_calling_colleague_shows_that_the_call_was_missed() {
+    let mut site = Site::new();
+    site.event(1, "5102", dials("1", "5102", "5101"));
+    site.event(0, "5101", rings("1", "5101", "5102", "5101"));
+    site.event(0, "5101", leaves("1", "5101", ""));
+    site.event(1, "5102", leaves("1", "5102", ""));
+    site.wait(6_000);
+    assert_eq!(site.records()[0], format!("5101 {} Missed", line("5102")));
 }
 
 #[test]

@@ -18,6 +18,8 @@ struct Day {
     now_ms: u64,
     customer: String,
     events: Vec<(u64, &'static str, EventBody)>,
+    /// The last hang-up has shown the end of the customer's connection.
+    has_customer_left: bool,
     records: Vec<String>,
     call_backs: Vec<(String, Vec<String>)>,
 }
@@ -43,18 +45,20 @@ impl Day {
 
     fn hang_up(&mut self, id: &str, phones: &[&'static str]) {
         self.pause();
+        self.has_customer_left = false;
         for &phone in phones {
             if self.draw(2) == 0 {
+                self.has_customer_left = true;
                 self.send(phone, leaves(id, &self.customer, ""));
             }
             self.send(phone, leaves(id, phone, "normalClearing"));
         }
     }
 
-    fn lose(&mut self, phones: &[&str]) {
+    fn lose(&mut self, phones: &[&str], is_abandoned: bool) {
         let mut users = Vec::new();
         for phone in phones {
-            self.record(phone, "Missed");
+            self.record(phone, if is_abandoned { "Missed" } else { "Unknown" });
             users.push(phone.to_string());
         }
         users.sort();
@@ -95,7 +99,7 @@ impl Day {
                 _ => vec![first],
             };
             self.hang_up("1", &ringing);
-            return self.lose(&phones[..if kind < 2 { 2 } else { 1 }]);
+            return self.lose(&phones[..if kind < 2 { 2 } else { 1 }], self.has_customer_left && kind != 2);
         }
         self.pause();
         if kind == 3 {
@@ -170,10 +174,10 @@ impl Day {
             self.pause();
             self.send(to, answers(id, to, calling, to));
             self.record(to, "Answered");
-        } else {
-            self.lose(&[to]);
+            return self.hang_up(id, &[to]);
         }
         self.hang_up(id, &[to]);
+        self.lose(&[to], self.has_customer_left);
     }
 
     /// If both nodes monitor all phones, the first one fails at some time.

@@ -87,13 +87,8 @@ impl Site {
             }
         }
         for key in due {
-            let check = Check {
-                key,
-                at: self.now,
-                lost: self.lost.clone(),
-                searched_until: Moment(self.now.0 - 5_000),
-                ..Check::default()
-            };
+            let check =
+                Check { key, at: self.now, lost: self.lost.clone(), searched_until: Moment(self.now.0 - 5_000) };
             self.commit(|ledger| ledger.check(&check));
         }
     }
@@ -101,9 +96,8 @@ impl Site {
     /// The trunk reports that the first call was answered in Lync.
     pub fn answer_in_lync(&mut self) {
         let PhoneCall { id, key, .. } = self.events[0].call.clone();
-        let answered_in_lync = Some((id, self.now.after_ms(2_500)));
-        let check = Check { key, at: self.now, answered_in_lync, ..Check::default() };
-        self.commit(|ledger| ledger.check(&check));
+        let now = self.now;
+        self.commit(|ledger| ledger.answer_in_lync(&key, &id, now));
     }
 
     pub fn calls_at(&self, stage: Stage) -> Vec<&PhoneCall> {
