@@ -3,4 +3,6 @@
 mod csta;
 mod session_flows;
 mod sip;
+#[path = "../support/size.rs"]
+mod size;
 mod trunk_flows;

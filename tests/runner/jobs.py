@@ -62,7 +62,11 @@ def small_test_programs() -> Iterator[Job]:
     for package in workspace["packages"]:
         for target in package["targets"]:
             if target["kind"] == ["test"] and target["name"] not in MODULES:
-                yield rust_tests(target["name"], ["--test", target["name"]])
+                job = rust_tests(target["name"], ["--test", target["name"]])
+                if job.subject == "protocol":
+                    # The README's command tries only a sample of the inputs.
+                    job = replace(job, environment=CARGO_ENVIRONMENT | {"LYNCPIN_LONG": "1"})
+                yield job
     if any(target["doctest"] for package in workspace["packages"] for target in package["targets"]):
         yield rust_tests("examples", ["--doc"])
 

@@ -12,14 +12,12 @@ pub mod memory;
 pub mod pair;
 pub mod programs;
 pub mod retry;
+mod size;
 pub mod users;
 pub mod voters;
 pub mod wait;
 
-/// The size of a costly test. `LYNCPIN_LONG` selects the larger one, as `.ci/long` does.
-pub fn size(usual: usize, long: usize) -> usize {
-    if std::env::var_os("LYNCPIN_LONG").is_some() { long } else { usual }
-}
+pub use self::size::size;
 
 /// Sends a signal by its name, such as `STOP`. It uses the shell's own `kill`, because a small system has no such program.
 pub fn signal(pid: u32, name: &str) {

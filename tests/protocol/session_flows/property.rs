@@ -623,7 +623,7 @@ fn acts() -> impl Strategy<Value = Acts> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { max_shrink_iters: 600, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig { max_shrink_iters: 600, ..ProptestConfig::with_cases(crate::size::size(40, 256) as u32) })]
 
     #[test]
     fn each_info_is_answered_once_and_executed_at_most_once_in_any_order(

@@ -230,12 +230,13 @@ fn an_anomaly_in_other_headers_or_body_never_panics_multiplies_or_blocks_the_str
     judge(11..PLACES.len());
 }
 
-/// Tests every anomaly in these places. A valid message follows each of them.
+/// Tests the anomalies in these places: every seventh, or all in a long run. A valid message follows each of them.
 fn judge(places: Range<usize>) {
     let marker =
         message(usize::MAX, b"").iter().map(|b| char::from(*b)).collect::<String>().replace("c7a1f0b2", "marker00");
     let (mut count, mut known, mut usable, mut closed) = (0, 0, 0, 0);
-    for (place, text) in cases(places) {
+    let step = crate::size::size(7, 1);
+    for (place, text) in cases(places).step_by(step) {
         let case = message(place, &text);
         let at = || {
             format!("place {place}, {} bytes, {:?}", text.len(), String::from_utf8_lossy(&text[..text.len().min(80)]))
@@ -264,7 +265,7 @@ fn judge(places: Range<usize>) {
         closed += usize::from(error.is_some());
     }
     println!("{count} cases: {known} with a known end, {usable} usable, {closed} closed");
-    assert!(count >= 10_000 && known > count / 2 && usable > 1_000 && closed > 1_000);
+    assert!(count >= 10_000 / step && known > count / 2 && usable > 1_000 / step && closed > 1_000 / step);
 }
 
 #[test]

@@ -229,7 +229,7 @@ fn a_takeover_repeats_the_answer_that_a_caller_has_not_received() {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { cases: 300, ..ProptestConfig::default() })]
+    #![proptest_config(ProptestConfig::with_cases(crate::size::size(40, 300) as u32))]
 
     #[test]
     fn no_side_keeps_a_call_that_the_other_has_ended(
