@@ -82,6 +82,7 @@ alert_names! {
         PageCertificate = "page_certificate",
         UsersDiffer = "users_differ",
         PeopleInDoubt = "people_in_doubt",
+        PersonUnknown = "person_unknown",
         EventsRefused = "events_refused",
         EventsUndelivered = "events_undelivered",
         Mail = "mail",

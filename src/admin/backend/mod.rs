@@ -120,7 +120,7 @@ pub struct Author {
 #[serde(deny_unknown_fields)]
 #[schema(as = TraceWish)]
 pub struct TraceRequest {
-    /// A user's SIP address or its part before the `@`, a Line URI, a number or a device.
+    /// A user's mail address, SIP address or its part before the `@`, a Line URI, a number or a device.
     pub who: String,
     /// Show whole numbers instead of their last two digits.
     #[serde(default)]

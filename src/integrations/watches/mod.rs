@@ -12,13 +12,12 @@ use lyncpin_node::actor::node::Node;
 use lyncpin_node::actor::record;
 use lyncpin_node::supervision::spec::ChildSpec;
 
-use self::scheduler::{WatchScheduler, watched_systems};
+use self::scheduler::{WatchScheduler, WatchScope};
 
 pub struct WatchedCalls {
     node: Arc<Node>,
     alerts: Arc<Alerts>,
-    /// The phone systems whose phones are watched.
-    systems: Vec<Option<String>>,
+    scope: WatchScope,
 }
 
 impl Feature for WatchedCalls {
@@ -29,13 +28,17 @@ impl Feature for WatchedCalls {
 
 impl WatchedCalls {
     pub fn new(context: &Context<'_>) -> Self {
-        Self { node: context.node.clone(), alerts: context.alerts.clone(), systems: watched_systems(context.config) }
+        Self {
+            node: context.node.clone(),
+            alerts: context.alerts.clone(),
+            scope: WatchScope::from_config(context.config),
+        }
     }
 
     async fn run(self: Arc<Self>) {
         let feed = &self.node.call_feed;
         tokio::select! {
-            () = WatchScheduler::run(self.node.clone(), self.alerts.clone(), self.systems.clone()) => {}
+            () = WatchScheduler::run(self.node.clone(), self.alerts.clone(), self.scope.clone()) => {}
             never = feed.enforce_budget() => match never {},
             () = feed.follow() => {}
             never = feed.keep_seat() => match never {},

@@ -20,6 +20,7 @@ use lyncpin_proto::config::Config;
 use lyncpin_proto::id::{Moment, SessionId};
 use lyncpin_proto::machine::directory::{Appearance, Directory};
 use lyncpin_proto::machine::input::Retire;
+use lyncpin_proto::machine::person_id::Address;
 use lyncpin_proto::machine::personal_phone::{Choice, own_phones};
 use lyncpin_proto::machine::profile::is_phone_page;
 use lyncpin_proto::machine::session::Session;
@@ -37,12 +38,26 @@ const SECOND_CHOICE_MS: u64 = 2_000;
 /// Shortest time between two readings of all users.
 const USERS_EVERY_MS: u64 = 1_000;
 
-/// The phone systems whose phones are watched.
-pub(super) fn watched_systems(config: &Config) -> Vec<Option<String>> {
-    let links = config.cti.iter().filter(|link| {
-        config.calls.watch && (config.calls.watch_contact_centre || !link.address.system.facts().is_contact_centre)
-    });
-    links.map(|link| config.system_of(link)).collect()
+/// Which phones are watched.
+#[derive(Clone)]
+pub(super) struct WatchScope {
+    /// The phone systems at which the site allows watches.
+    systems: Vec<Option<String>>,
+    /// False: only the phones of people in doubt are watched, because their pages no longer record their calls.
+    has_all_users: bool,
+}
+
+impl WatchScope {
+    pub fn from_config(config: &Config) -> Self {
+        let mut systems = Vec::new();
+        for link in &config.cti {
+            let is_allowed = config.calls.watch_contact_centre || !link.address.system.facts().is_contact_centre;
+            if is_allowed && (config.calls.watch || config.phone_page.is_on()) {
+                systems.push(config.system_of(link));
+            }
+        }
+        Self { systems, has_all_users: config.calls.watch }
+    }
 }
 
 /// The members of a session's record that are read.
@@ -61,7 +76,9 @@ struct Client {
 pub(super) struct WatchScheduler {
     node: Arc<Node>,
     alerts: Arc<Alerts>,
-    systems: Vec<Option<String>>,
+    scope: WatchScope,
+    /// The people in doubt, as they were last read.
+    in_doubt: Arc<BTreeSet<Address>>,
     watches: Watches,
     /// The sessions that were read, and whether each is one of the phone page. Only those are read again.
     is_page: HashMap<SessionId, bool>,
@@ -74,12 +91,12 @@ pub(super) struct WatchScheduler {
 
 impl WatchScheduler {
     /// Runs until the store is closed.
-    pub async fn run(node: Arc<Node>, alerts: Arc<Alerts>, systems: Vec<Option<String>>) {
+    pub async fn run(node: Arc<Node>, alerts: Arc<Alerts>, scope: WatchScope) {
         // Both sessions and the phones that people choose.
         let mut changes = node.records.follow("");
-        let (watches, is_page, choices) = Default::default();
+        let (in_doubt, watches, is_page, choices) = Default::default();
         let scheduler =
-            Self { node, alerts, systems, watches, is_page, users: None, users_read_at: Moment(0), choices };
+            Self { node, alerts, scope, in_doubt, watches, is_page, users: None, users_read_at: Moment(0), choices };
         let mut scheduler = scheduler.run_blocking(Self::read_sessions).await;
         let mut rounds = interval(ROUND);
         rounds.set_missed_tick_behavior(MissedTickBehavior::Delay);
@@ -91,6 +108,9 @@ impl WatchScheduler {
                     None => return,
                 },
                 _ = rounds.tick() => {
+                    if scheduler.are_doubts_outdated() {
+                        scheduler = scheduler.run_blocking(Self::read_doubts).await;
+                    }
                     if scheduler.are_users_outdated() {
                         scheduler = scheduler.run_blocking(Self::read_users).await;
                     }
@@ -110,8 +130,23 @@ impl WatchScheduler {
         working.await
     }
 
+    /// Whether no phone needs a watch. Then the sessions of clients are not read.
+    fn is_idle(&self) -> bool {
+        self.scope.systems.is_empty() || (!self.scope.has_all_users && self.in_doubt.is_empty())
+    }
+
+    fn are_doubts_outdated(&self) -> bool {
+        !self.scope.has_all_users && self.in_doubt != self.node.call_feed.users_in_doubt.load_full()
+    }
+
+    fn read_doubts(&mut self) {
+        self.in_doubt = self.node.call_feed.users_in_doubt.load_full();
+        self.read_sessions();
+        self.read_users();
+    }
+
     fn read_sessions(&mut self) {
-        let prefix = if self.systems.is_empty() { record::WATCHES } else { record::PREFIX };
+        let prefix = if self.is_idle() { record::WATCHES } else { record::PREFIX };
         let stored = self.node.records.store().scan(prefix).into_iter().map(|record| record.key.to_string());
         let keys: BTreeSet<String> = stored.chain(self.is_page.keys().map(record::key)).collect();
         keys.iter().for_each(|key| self.read(key));
@@ -119,7 +154,7 @@ impl WatchScheduler {
     }
 
     fn read(&mut self, key: &str) {
-        if self.systems.is_empty() && !key.starts_with(record::WATCHES) {
+        if self.is_idle() && !key.starts_with(record::WATCHES) {
             return;
         }
         if let Some(user) = key.strip_prefix(personal_phone::PREFIX)
@@ -145,21 +180,25 @@ impl WatchScheduler {
 
     fn are_users_outdated(&self) -> bool {
         let is_current = self.users.as_ref().is_some_and(|users| Arc::ptr_eq(users, &self.node.rules.load().directory));
-        !self.systems.is_empty() && !is_current && self.node.clock.now().ms_from(self.users_read_at) >= USERS_EVERY_MS
+        !self.is_idle() && !is_current && self.node.clock.now().ms_from(self.users_read_at) >= USERS_EVERY_MS
     }
 
     fn read_users(&mut self) {
         let users = self.node.rules.load().directory.clone();
         self.choices = personal_phone::choices(&self.node.records).collect();
         // In the same order on every node, so that all want the same user for a shared phone.
-        let names: BTreeSet<&str> = users.iter().map(|entry| entry.sip).collect();
+        let names: BTreeSet<&str> = if self.scope.has_all_users {
+            users.iter().map(|entry| entry.sip).collect()
+        } else {
+            self.in_doubt.iter().map(Address::as_str).collect()
+        };
         let phones =
             names.iter().flat_map(|user| own_phones(&users, user, self.choices.get(&personal_phone::key(user))));
         // The other half is left for clients.
         let mut wanted = Phones::new();
         let max = self.node.sessions_max / 2;
         let mut left_out = 0;
-        for phone in phones.filter(|phone| self.systems.contains(&phone.system)) {
+        for phone in phones.filter(|phone| self.scope.systems.contains(&phone.system)) {
             if wanted.len() < max || wanted.contains_key(&phone.phone_hash()) {
                 wanted.entry(phone.phone_hash()).or_insert(phone);
             } else {

@@ -38,7 +38,7 @@ pub(super) struct Link {
 enum What {
     /// The acceptance test: try every service with real calls between three phones.
     Test {
-        /// The extensions of three users, or their SIP addresses. The first phone is tested.
+        /// The extensions of three users, or their mail or SIP addresses. The first phone is tested.
         #[arg(num_args = 3, required = true, value_name = "PHONE")]
         phones: Vec<String>,
         /// Do not ask before the phones ring.

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use lyncpin_proto::machine::api_token::TokenScope;
 use lyncpin_proto::machine::directory::{Appearance, address_of_record};
+use lyncpin_proto::machine::person_id::Address;
 use lyncpin_proto::machine::personal_phone::{Choice, PersonalPhone, own_phones};
 use tokio::time::sleep;
 use tracing::warn;
@@ -60,10 +61,11 @@ pub fn users_of_phone(node: &Node, phone: &Appearance) -> Vec<String> {
 }
 
 /// The users who get the calls of a phone. Of those who use it on the phone page, that is the one who has taken it last.
-/// If none does, all users get the calls of a watched phone.
+/// If none does, all users get the calls of a watched phone. So they do while it is in doubt whose phone it is.
 pub(crate) fn credited_users(node: &Node, phone: &Appearance, is_watched: bool) -> Vec<String> {
     let all = users_of_phone(node, phone);
-    if is_watched && all.len() == 1 {
+    let in_doubt = node.call_feed.users_in_doubt.load();
+    if (is_watched && all.len() == 1) || all.iter().any(|user| in_doubt.contains(&Address::of(user))) {
         return all;
     }
     let with_shift = |user: &String| {

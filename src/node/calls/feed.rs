@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::{Arc, OnceLock};
 
+use arc_swap::ArcSwap;
 use lyncpin_proto::config::{CallRecords, Config};
 use lyncpin_proto::id::Moment;
 use lyncpin_proto::machine::call_journal::{Journal, OpenCall, RECENT_MAX, WEEK_CALLS_MAX};
@@ -49,6 +50,8 @@ pub struct CallFeed {
     /// Set by the register of people, before the first call is written.
     #[doc(hidden)]
     pub person_at: OnceLock<PersonAt>,
+    /// The people whose access is closed until an administrator answers. Their phones are watched meanwhile.
+    pub users_in_doubt: ArcSwap<BTreeSet<Address>>,
     index: Mutex<Index>,
     events: broadcast::Sender<Arc<CallEvent>>,
     details: broadcast::Sender<Arc<PhoneCall>>,
@@ -138,6 +141,7 @@ impl CallFeed {
             watches_all: config.calls.watch,
             has_page: config.phone_page.is_on(),
             person_at: OnceLock::new(),
+            users_in_doubt: ArcSwap::default(),
             index: Mutex::default(),
             events,
             details: broadcast::Sender::new(UNREAD_MAX),

@@ -29,7 +29,8 @@ pub(super) fn check(config: &Config, found: &mut Vec<Problem>) {
         }
     }
     if !config.phone_page.callers_shown_to.iter().all(|user| user == EVERYONE || user.contains('@')) {
-        let problem = Problem::fault("form", "phone_page.callers_shown_to").allowed("SIP addresses, or \"all\"");
+        let problem =
+            Problem::fault("form", "phone_page.callers_shown_to").allowed("mail addresses, SIP addresses, or \"all\"");
         found.push(problem.remedy("enter one such as \"alice@contoso.com\""));
     }
     let is_number = |number: &String| number == EVERYONE || is_dialable(number.strip_prefix('+').unwrap_or(number));

@@ -36,8 +36,8 @@ settings! {
         /// The link from a call to its record in a CRM, such as "https://crm.contoso.com/find?phone={number}".
         /// docs/features/crm.md lists the placeholders.
         crm_url: Option<String> = None;
-        /// The SIP addresses of the people who see who calls a colleague, who is parked, and who waits in their queues.
-        /// ["all"]: everybody. The others see only that there is a call.
+        /// The mail addresses or SIP addresses of the people who see who calls a colleague, who is parked, and who waits in
+        /// their queues. ["all"]: everybody. The others see only that there is a call.
         callers_shown_to: Vec<String> = Vec::new();
         /// People see who calls the colleagues of their own department.
         callers_shown_in_department: bool = false;

@@ -1,4 +1,4 @@
-//! Finds the person and the account that a mail address means, for passwords and for single sign-on.
+//! Finds the person and the account that a mail address means, for sign-ins, settings and the API.
 //!
 //! The first search after a change of the user list or of the accounts builds an index. Later ones read neither.
 
@@ -6,13 +6,14 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Weak};
 
 use lyncpin_admin::auth::guesses::Page;
-use lyncpin_admin::{Account, AccountBook, PageRefusal, Role};
+use lyncpin_admin::{Account, AccountBook, Backend, PageRefusal, Role};
 use lyncpin_node::runtime::run_blocking;
 use lyncpin_proto::machine::person_id::Address;
 use lyncpin_proto::machine::user_list::ListedUser;
 use lyncpin_users::{InUse, UserList};
 use tokio::sync::Mutex;
 
+use super::Accounts;
 use crate::people::People;
 
 /// The part of a person's entry that an account's name has fitted.
@@ -48,6 +49,32 @@ impl Names {
         listed.person(names, is_address)
     }
 
+    /// The person whom a name in a setting or a request means: the one with this SIP address, or else the only one with
+    /// this mail address. `NotCertain`: several people have it.
+    pub async fn resolve(&self, name: &str) -> Result<Address, PageRefusal> {
+        let Some(mail) = self.as_mail(name) else { return Ok(Address::of(name.trim())) };
+        Ok(self.person((&mail, None), false).await?.0)
+    }
+
+    /// Replaces a person's mail address with the SIP address. Any other text stays as it is.
+    pub async fn to_sip(&self, text: &str) -> String {
+        if text.contains('@')
+            && let Ok(address) = self.resolve(text).await
+            && address != Address::of(text.trim())
+        {
+            return address.sip();
+        }
+        text.to_owned()
+    }
+
+    /// `None`: the name is a listed SIP address.
+    fn as_mail(&self, name: &str) -> Option<String> {
+        if self.users.in_use().directory.appearances_of(name.trim()).next().is_some() {
+            return None;
+        }
+        Some(name.trim().to_lowercase())
+    }
+
     /// The account of the gateway whose person has the typed mail address. Of several, it is the only one for this page.
     pub async fn account(&self, book: &Arc<AccountBook>, people: &People, typed: &str, page: Page) -> Option<Account> {
         if !typed.contains('@') {
@@ -78,6 +105,25 @@ impl Names {
         }
         if own.len() == 1 { own.pop().cloned() } else { None }
     }
+}
+
+impl Accounts {
+    /// The SIP address of the only person with this mail address, unless it is a SIP address itself. It reads the whole
+    /// list, so call it on a thread that may block.
+    pub fn sip_of_mail(&self, text: &str) -> Option<String> {
+        if !text.contains('@') {
+            return None;
+        }
+        let mail = self.names.as_mail(text)?;
+        let listed = ListedNames::new(self.users.entries().map(|entry| entry.user));
+        Some(listed.person((&mail, None), false).ok()?.0.sip())
+    }
+}
+
+/// Applies [`Names::to_sip`] to a parameter of a route.
+pub(crate) async fn to_sip(node: &dyn Backend, text: &str) -> String {
+    let Ok(accounts) = node.feature::<Accounts>() else { return text.to_owned() };
+    accounts.names.to_sip(text).await
 }
 
 fn account_places(book: &AccountBook) -> AccountPlaces {

@@ -24,13 +24,12 @@ struct Saved {
     objection: Option<Skip>,
 }
 
-/// `also_removed`: an account whose person was removed comes back, unless another person has the address now.
+/// The account of a removed person comes back only with that person.
 pub(super) async fn restore(
     accounts: &SiteAccounts,
     book: &AccountBook,
     people: &SavedPeople,
     is_removed: impl Fn(&str) -> bool,
-    also_removed: bool,
 ) -> Result<Tally, NotDone> {
     let judge = |account: &Account| {
         let address = account.user.as_deref().map(Address::of);
@@ -39,9 +38,11 @@ pub(super) async fn restore(
         let mut saved = Saved { account: account.clone(), person, objection };
         let (Some(address), Some(person)) = (address, &saved.person) else { return saved };
         let without_person = match people.address_of(person) {
-            None if also_removed && people.returns_to(&address) => return Saved { person: None, ..saved },
             Some(present) if present != address || !people.is_left_out(&address) => return saved,
-            None if !people.is_left_out(&address) => Skip::Removed,
+            None if !people.is_left_out(&address) => match people.returned_person(&address) {
+                Ok(_) => return Saved { person: None, ..saved },
+                Err(reason) => reason,
+            },
             _ => Skip::NoPerson,
         };
         if account.role == Role::User {

@@ -37,7 +37,15 @@ pub(super) async fn restore(
                         }
                         _ if !phone.has_belongings() => {}
                         Some(_) => tally.skip(Skip::NoPerson, address.as_str()),
-                        None => tally.skip(Skip::Removed, address.as_str()),
+                        None => match people.returned_person(&address) {
+                            Ok(person) => {
+                                phone.person = Some(person);
+                                // The removal has revoked them.
+                                phone.tokens.all.clear();
+                                phones.insert(key(address.as_str()).into(), phone);
+                            }
+                            Err(reason) => tally.skip(reason, address.as_str()),
+                        },
                     }
                 }
                 Err(_) => tally.skip(Skip::Unreadable, record.key.trim_start_matches(PREFIX)),

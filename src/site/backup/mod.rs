@@ -213,13 +213,14 @@ impl Backups {
             let (list, saved, is_removed) = (self.users.list.clone(), saved_users.clone(), is_removed.clone());
             run_blocking(move || list.returning(&saved, is_removed)).await.map_err(interrupted)?
         };
+        self.people.catch_up().await?;
         let register = self.people.register.clone();
-        let people = SavedPeople::new(register, &contents.people, of_records.map(Address::of), returning);
+        let people = SavedPeople::new(register, &contents.people, of_records.map(Address::of), returning, also_removed);
         let people = people.without_forgotten(&is_revoked);
 
         records.add_removals(&saved_removals).await.map_err(interrupted)?;
         people.restore().await.map_err(interrupted)?;
-        let accounts = accounts::restore(&self.accounts, &book, &people, &is_removed, also_removed).await?;
+        let accounts = accounts::restore(&self.accounts, &book, &people, &is_removed).await?;
         // Before the people's records, whose older missed calls would be converted a second time.
         let call_backs = call_backs::restore(&self.node, contents.call_backs, &people).await.map_err(interrupted)?;
         // Before the users: a client that signs in as soon as its user is back must find the chosen phone.

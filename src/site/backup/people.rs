@@ -7,10 +7,11 @@ use std::sync::Arc;
 use lyncpin_node::store::site::{Edit, EditError};
 use lyncpin_node::store::{Record, part_of};
 use lyncpin_proto::machine::person_id::{Address, PersonId};
+use lyncpin_proto::machine::restore::Skip;
 
 use super::tokens::IsRevoked;
 use crate::people::binding::right_of;
-use crate::people::machine::{AddressRecord, State};
+use crate::people::machine::{AddressRecord, Holder, State};
 use crate::people::register::{Register, key};
 
 /// Records in one change.
@@ -22,6 +23,8 @@ pub(super) struct SavedPeople {
     address_records: BTreeMap<Arc<str>, AddressRecord>,
     /// For each address with an entry in the backup: whether that person is in the list after the restore.
     returning: BTreeMap<Address, bool>,
+    /// Removals after the backup are undone.
+    also_removed: bool,
 }
 
 impl SavedPeople {
@@ -31,6 +34,7 @@ impl SavedPeople {
         saved: &[Record],
         named: impl Iterator<Item = Address>,
         returning: BTreeMap<Address, bool>,
+        also_removed: bool,
     ) -> Self {
         let mut address_records: BTreeMap<Arc<str>, AddressRecord> = saved
             .iter()
@@ -39,7 +43,7 @@ impl SavedPeople {
         for address in named {
             address_records.entry(key(&address)).or_insert_with(|| AddressRecord::first(address, State::Restored));
         }
-        Self { register, address_records, returning }
+        Self { register, address_records, returning, also_removed }
     }
 
     /// Leaves out the accounts of single sign-on that an administrator has made the site forget since.
@@ -69,10 +73,22 @@ impl SavedPeople {
         self.returning.get(address) == Some(&false)
     }
 
-    /// Whether the restore enters the backup's person at an address that is free.
-    pub fn returns_to(&self, address: &Address) -> bool {
-        self.returning.get(address) == Some(&true)
-            && self.register.address_record(address).holder.state == State::Vacant
+    /// The new id of the backup's person of this address, who has been removed since. Err: the person stays removed.
+    pub fn returned_person(&self, address: &Address) -> Result<PersonId, Skip> {
+        if !self.also_removed {
+            return Err(Skip::Removed);
+        }
+        if self.returns_to(address) { Ok(self.register.person_at(address)) } else { Err(Skip::NoPerson) }
+    }
+
+    /// Whether the restore enters the backup's person at an address that is free, or a source lists that person again.
+    fn returns_to(&self, address: &Address) -> bool {
+        let present = self.register.address_record(address).holder;
+        if present.state == State::Vacant {
+            return self.returning.get(address) == Some(&true);
+        }
+        let Some(saved) = self.address_records.get(&key(address)) else { return false };
+        self.also_removed && self.address_of(&saved.holder.id).is_none() && is_listed_again(&saved.holder, &present)
     }
 
     /// Removals and renames at this site stay. An invitation is not restored, because it may have been used since.
@@ -103,13 +119,30 @@ impl SavedPeople {
     }
 }
 
-/// A removal has barred the person's account at the provider. It is theirs again when the removal is undone.
+/// Whether the list has exactly the rows of the saved person. An entry without a name may be a successor's.
+fn is_listed_again(saved: &Holder, present: &Holder) -> bool {
+    let Some(rows) = &saved.description else { return false };
+    present.state == State::Listed
+        && present.description == saved.description
+        && present.marks.domain == saved.marks.domain
+        && (present.marks.entries.is_empty() || !rows.names.is_empty())
+}
+
+/// A removal has barred the person's account at the provider. It is theirs again when the removal is undone. So is the
+/// guard, because the phone may have a successor.
 fn rebound(present: &AddressRecord, saved: &AddressRecord) -> Edit<AddressRecord> {
-    let Some(subject) = saved.holder.subject.as_ref().filter(|one| present.bars(one)) else { return Edit::Keep };
     let mut address_record = present.clone();
-    address_record.forget(subject);
-    address_record.holder.subject = Some(subject.clone());
-    address_record.holder.binding.clone_from(&saved.holder.binding);
+    if !present.holder.is_guarded() {
+        address_record.holder.guard.clone_from(&saved.holder.guard);
+    }
+    if let Some(subject) = &saved.holder.subject
+        && present.bars(subject)
+        && present.holder.subject.is_none()
+    {
+        address_record.forget(subject);
+        address_record.holder.subject = Some(subject.clone());
+        address_record.holder.binding.clone_from(&saved.holder.binding);
+    }
     Edit::Put(address_record)
 }
 

@@ -8,6 +8,7 @@ use lyncpin_users::identity::Description;
 use serde::{Deserialize, Serialize};
 
 use super::binding::Binding;
+use super::guard::PhoneGuard;
 
 /// The register's entry for one address.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -47,6 +48,12 @@ pub struct Holder {
     pub binding: Option<Binding>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub invitation: Option<Invitation>,
+    #[serde(default, skip_serializing_if = "PhoneGuard::is_empty")]
+    pub guard: PhoneGuard,
+    /// The names under which the settings give this person a right. Each has the person's id, because an older version
+    /// leaves this member in place for the next holder.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub names_in_settings: BTreeMap<String, PersonId>,
     /// The people who may be this one. An administrator decides that.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub candidates: Vec<PersonId>,
@@ -140,6 +147,8 @@ impl Holder {
             subject: None,
             binding: None,
             invitation: None,
+            guard: PhoneGuard::default(),
+            names_in_settings: BTreeMap::new(),
             candidates: Vec::new(),
             colleagues: Vec::new(),
             aliases: Vec::new(),
@@ -152,7 +161,7 @@ impl Holder {
 
     /// Whether an administrator must answer a question before a sign-in or token works.
     pub fn awaits_answer(&self) -> bool {
-        self.is_in_doubt() || (self.is_contested && self.state == State::Listed)
+        self.is_in_doubt() || (self.is_contested && self.state == State::Listed) || !self.newcomers().is_empty()
     }
 
     /// Whether this may be the same person as another one.
@@ -168,6 +177,9 @@ impl Holder {
 
     /// Whether a call at the address of this stay is this person's. Only its time shows that if it names no person.
     pub fn has_made(&self, call: &PhoneCall, stay: &Stay) -> bool {
+        if self.guard.withholds(call.started_ms, &Vec::from_iter(&call.people)) {
+            return false;
+        }
         match call.people.as_slice() {
             [] => (stay.from_ms..stay.until_ms).contains(&call.started_ms),
             people => people.iter().any(|person| self.has_id(person)),

@@ -6,18 +6,20 @@
 //!
 //! `listing` and `copies` read the user list, `succession` decides, and `review` carries that out. `questions` lets an
 //! administrator settle a doubt. `binding` ties accounts of single sign-on to people. `access` shows and ends sign-ins
-//! and tokens.
+//! and tokens. `guard` asks if a phone gains a person, and `rights` finds the people whom the settings name.
 
 pub(crate) mod access;
 pub(crate) mod binding;
 mod copies;
 mod entries;
+pub(crate) mod guard;
 pub(crate) mod invitations;
 mod listing;
 pub(crate) mod machine;
 mod questions;
 pub(crate) mod register;
 mod review;
+mod rights;
 pub mod routes;
 mod succession;
 #[cfg(test)]
@@ -41,7 +43,9 @@ use tracing::{debug, warn};
 
 use self::machine::AddressRecord;
 use self::register::Register;
+use self::rights::Rights;
 use crate::accounts::Accounts;
+use crate::accounts::names::Names;
 use crate::accounts::provider::registration;
 use crate::accounts::records::SiteAccounts;
 
@@ -59,6 +63,8 @@ const ATTEMPTS_MAX: usize = 4;
 
 pub struct People {
     pub register: Register,
+    pub(crate) rights: Rights,
+    names: Arc<Names>,
     list: Arc<UserList>,
     accounts: Arc<SiteAccounts>,
     calls: Arc<CallFeed>,
@@ -115,7 +121,7 @@ impl Feature for People {
     }
 
     fn alerts(&self) -> Vec<TroubleView> {
-        questions::alert(self.in_doubt.lock().len()).into_iter().collect()
+        questions::alert(self.in_doubt.lock().len()).into_iter().chain(self.rights.alert()).collect()
     }
 }
 
@@ -127,8 +133,13 @@ impl People {
         node.call_feed
             .person_at
             .get_or_init(|| Box::new(move |address| for_calls.address_record(address).present_person()));
+        let rights = Rights::from_config(config);
+        // The first requests wait for the first review, if it has rights to find.
+        let settled = if rights.names_people() { Weak::new() } else { Arc::downgrade(&list.in_use()) };
         Self {
             register,
+            rights,
+            names: accounts.names.clone(),
             list: list.clone(),
             accounts: accounts.local.clone(),
             calls: node.call_feed.clone(),
@@ -139,7 +150,7 @@ impl People {
             notices: AtomicU64::new(0),
             in_doubt: parking_lot::Mutex::default(),
             reviewed: tokio::sync::Mutex::default(),
-            newest: NewestList { list: Arc::downgrade(&list.in_use()), awaited_until: Instant::now() }.into(),
+            newest: NewestList { list: settled, awaited_until: Instant::now() }.into(),
         }
     }
 
@@ -213,12 +224,23 @@ impl People {
         let mut reviewed = self.reviewed.lock().await;
         for _ in 0..ATTEMPTS_MAX {
             let inputs = self.inputs()?;
-            if self.serves_alone || inputs.is_same(&reviewed) || self.compare(&[]).await? {
+            if inputs.is_same(&reviewed) {
+                break;
+            }
+            let is_compared = self.serves_alone || self.compare(&[]).await?;
+            if is_compared && (inputs.differs_at_most_in_callers(&reviewed) || self.review_access(&inputs).await?) {
                 *reviewed = inputs;
                 break;
             }
         }
         Ok(())
+    }
+
+    /// Guards the phones and assigns the rights, after the register has followed this list. False: it must be repeated.
+    async fn review_access(&self, inputs: &Inputs) -> Result<bool, NotDone> {
+        let Some(list) = inputs.list.upgrade() else { return Ok(false) };
+        let is_guarded = self.serves_alone || self.guard_phones(&list).await?;
+        Ok(self.review_rights().await? && is_guarded)
     }
 
     async fn is_urgent(&self) -> bool {

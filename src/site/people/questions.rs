@@ -98,6 +98,8 @@ impl People {
                     *self.in_doubt.lock() = in_doubt;
                 }
             }
+            let in_doubt = self.in_doubt.lock().values().map(|record| record.address.clone()).collect();
+            self.calls.users_in_doubt.store(Arc::new(in_doubt));
             next = changes.next().await;
         }
     }

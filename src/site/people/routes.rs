@@ -23,6 +23,7 @@ use utoipa_axum::routes;
 use super::People;
 use super::access::{AccessView, AllAccessView, end_admin_sign_ins};
 use super::invitations::InvitationView;
+use crate::accounts::names::to_sip;
 
 pub fn declare(table: &mut RouteTable<AdminState>) {
     table.add(routes!(all_access), Role::Administrator, Audit::None);
@@ -99,10 +100,11 @@ async fn sign_out(State(state): Shared, Path(name): Path<String>) -> Response {
 /// A person's sign-ins to the phone page, and personal tokens.
 #[utoipa::path(
     get, path = "/api/v1/people/{user}/access", operation_id = "personAccess", tag = "Account",
-    params(("user" = String, Path, description = "The SIP address.")),
+    params(("user" = String, Path, description = "The mail address or SIP address.")),
     responses((status = 200, body = AccessView, description = "Those that are stored now."), Refused, Failed),
 )]
 async fn access(State(state): Shared, Path(user): Path<String>) -> Response {
+    let user = to_sip(&*state.backend(), &user).await;
     match state.backend().feature::<People>().and_then(|people| people.access(&Address::of(&user))) {
         Ok(view) => Json(view).into_response(),
         Err(error) => answer(Err(error)),
@@ -112,20 +114,22 @@ async fn access(State(state): Shared, Path(user): Path<String>) -> Response {
 /// End all sign-ins of a person to both pages, and revoke the person's tokens and invitation.
 #[utoipa::path(
     delete, path = "/api/v1/people/{user}/access", operation_id = "endPersonAccess", tag = "Account",
-    params(("user" = String, Path, description = "The SIP address.")),
+    params(("user" = String, Path, description = "The mail address or SIP address.")),
     responses(Executed, Refused, Failed),
 )]
 async fn end_access(State(state): Shared, Path(user): Path<String>) -> Response {
+    let user = to_sip(&*state.backend(), &user).await;
     answer(async { state.backend().feature::<People>()?.end_access(Address::of(&user)).await }.await)
 }
 
 /// Forget a person's account at the provider of single sign-on, and end its access. The next one that fits is bound.
 #[utoipa::path(
     delete, path = "/api/v1/people/{user}/binding", operation_id = "unbindPerson", tag = "Account",
-    params(("user" = String, Path, description = "The SIP address.")),
+    params(("user" = String, Path, description = "The mail address or SIP address.")),
     responses(Executed, Refused, Failed),
 )]
 async fn unbind(State(state): Shared, Path(user): Path<String>) -> Response {
+    let user = to_sip(&*state.backend(), &user).await;
     let unbound = async { state.backend().feature::<People>()?.unbind(Address::of(&user)).await };
     answer(unbound.await.map(|()| Done::new("the next account that signs in as this person is bound instead")))
 }
@@ -133,7 +137,7 @@ async fn unbind(State(state): Shared, Path(user): Path<String>) -> Response {
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct InvitationRequest {
-    /// A SIP address. Without one, all people who have no account here or in Active Directory are invited.
+    /// A mail or SIP address. Without one, all people who have no account here or in Active Directory are invited.
     user: Option<String>,
 }
 
@@ -155,6 +159,10 @@ struct InvitationsView {
     responses((status = 200, body = InvitationsView, description = "The links, which are shown only once."), Refused, Failed),
 )]
 async fn invite(State(state): Shared, JsonBody(InvitationRequest { user }): JsonBody<InvitationRequest>) -> Response {
+    let user = match user {
+        Some(user) => Some(to_sip(&*state.backend(), &user).await),
+        None => None,
+    };
     let invitations = match async { state.backend().feature::<People>()?.invite(user).await }.await {
         Ok(invitations) => invitations,
         Err(error) => return answer(Err(error)),

@@ -6,7 +6,7 @@ use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use futures_util::future::OptionFuture;
-use lyncpin_admin::{Done, OrderError, PhoneError, PhoneProblem, PhoneStatus, PhoneView};
+use lyncpin_admin::{Done, OrderError, PhoneBackend, PhoneError, PhoneProblem, PhoneStatus, PhoneView};
 use lyncpin_cluster::backoff::Backoff;
 use lyncpin_node::actor::personal_phone::key;
 use lyncpin_node::client::{CallView, RccUser, Reply, SignInError};
@@ -145,7 +145,7 @@ impl PhoneClient {
     /// may be faster than its sign-in's record.
     fn phone_to_control(&self, phones: &PhonePage) -> Result<Appearance, (PhoneStatus, Option<PhoneProblem>)> {
         let is_lent = self.state(|state| state.lent_until > Some(Instant::now()));
-        if is_lent || phones.is_signed_in(&self.user, &phones.record(&self.user)) {
+        if (is_lent && !phones.is_in_doubt(&self.user)) || phones.is_signed_in(&self.user, &phones.record(&self.user)) {
             phones.own_phone(&self.user)
         } else {
             Err((PhoneStatus::Connecting, None))

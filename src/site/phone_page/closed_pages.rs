@@ -44,8 +44,13 @@ impl PhonePage {
         let present = || (self.node.rules.load().directory.clone(), self.accounts.load().unwrap_or_default());
         let (mut users, mut book) = present();
         let mut names = Arc::downgrade(&self.users.phone_book_at_hand());
+        let mut front_desk = self.people.rights.front_desk();
         loop {
             polls::pause(RIGHTS_EVERY).await;
+            let former_desk = std::mem::replace(&mut front_desk, self.people.rights.front_desk());
+            for key in front_desk.symmetric_difference(&former_desk) {
+                self.changed(Some(key));
+            }
             let former_names = std::mem::replace(&mut names, Arc::downgrade(&self.users.phone_book_at_hand()));
             let former_users = users;
             let former_book = book;

@@ -19,11 +19,9 @@ use lyncpin_proto::machine::whole_call::{Queue, WaitingCaller};
 use super::PhonePage;
 use crate::phone_check::can_decline;
 
-/// The rights to see the callers of other people.
+/// The rights to see the callers of other people that need no name in the settings.
 pub(super) struct CallerRights {
     is_everyone: bool,
-    /// The keys of the people whom the setting names.
-    pub front_desk: BTreeSet<String>,
     pub is_department: bool,
 }
 
@@ -31,21 +29,20 @@ impl CallerRights {
     pub fn from_config(page: &config::PhonePage) -> Self {
         Self {
             is_everyone: page.callers_shown_to.iter().any(|user| user == EVERYONE),
-            front_desk: page.callers_shown_to.iter().filter(|user| *user != EVERYONE).map(|user| key(user)).collect(),
             is_department: page.callers_shown_in_department,
         }
-    }
-
-    pub fn sees_all(&self, user: &str) -> bool {
-        self.is_everyone || self.is_front_desk(user)
-    }
-
-    pub fn is_front_desk(&self, user: &str) -> bool {
-        self.front_desk.contains(&key(user))
     }
 }
 
 impl PhonePage {
+    pub(super) fn sees_all_callers(&self, user: &str) -> bool {
+        self.caller_rights.is_everyone || self.is_front_desk(user)
+    }
+
+    pub(super) fn is_front_desk(&self, user: &str) -> bool {
+        self.people.rights.front_desk().contains(&key(user))
+    }
+
     /// The settings of a phone's system.
     fn link_of(&self, phone: &Appearance) -> Option<&Cti> {
         self.systems.get(&phone.system)
@@ -119,7 +116,7 @@ impl PhonePage {
                 let entries = devices.flat_map(|device| users.entries_of_device(device, system.as_deref()));
                 let mut keys = BTreeSet::from_iter(entries.map(|entry| key(entry.sip)));
                 keys.retain(|key| self.node.records.store().read(key).is_some());
-                for key in if keys.is_empty() { self.caller_rights.front_desk.clone() } else { keys } {
+                for key in if keys.is_empty() { BTreeSet::clone(&self.people.rights.front_desk()) } else { keys } {
                     let queue = Owner::Queue { system: system.clone(), name: name.clone() };
                     queues.entry(key).or_default().push(queue);
                 }
@@ -142,7 +139,7 @@ impl PhonePage {
         };
         let rules = self.node.rules.load();
         let numbers = rules.numbers(&link.name);
-        let sees_callers = self.caller_rights.sees_all(user);
+        let sees_callers = self.sees_all_callers(user);
         let is_known = |waiting: &WaitingCaller| waiting.known_to.contains(&phone.device);
         let caller = |waiting @ WaitingCaller { party, since, .. }: &WaitingCaller| {
             if !(sees_callers || is_known(waiting)) || party.number.is_empty() {

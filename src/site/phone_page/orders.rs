@@ -117,16 +117,21 @@ impl PhonePage {
         match command {
             PhoneCommand::SeeMissed => self.change_record(user, see).await,
             PhoneCommand::ClearRecent => self.change_record(user, |phone| phone.clear_recent(now_ms())).await,
-            PhoneCommand::AddFavourite { number } => self.add_favourite(user, checked(number)?).await,
+            PhoneCommand::AddFavourite { number } => {
+                let favourite = self.names.to_sip(number).await;
+                self.add_favourite(user, checked(&favourite)?).await
+            }
             PhoneCommand::RemoveFavourite { number } => {
-                self.change_record(user, |phone| phone.favourites.retain(|one| one != number.trim())).await
+                let sip = self.names.to_sip(number).await;
+                self.change_record(user, |phone| phone.favourites.retain(|one| one != number.trim() && *one != sip))
+                    .await
             }
             PhoneCommand::Refresh => {
                 client.refresh.notify_one();
                 Ok(())
             }
             _ => {
-                let (command, pin) = self.read_command(user, command)?;
+                let (command, pin) = self.read_command(user, command).await?;
                 return self.execute_at_phone(client, &self.as_dialled(user, &command)?, pin, id, deadline).await;
             }
         }?;

@@ -38,6 +38,7 @@ struct Lists {
     further: Vec<u64>,
     ringing: BTreeSet<String>,
     department: String,
+    is_front_desk: bool,
     chosen: Option<Choice>,
     /// The phone book and the version of the person's record, from which they were made.
     book: Weak<PhoneBook>,
@@ -51,7 +52,7 @@ impl Lists {
         let rights = &phones.caller_rights;
         let is_near = rights.is_department && !self.department.is_empty() && person.department == self.department;
         self.users.push(user_hash(&sip));
-        self.addresses.push((sip.clone(), rights.sees_all(user) || is_near));
+        self.addresses.push((sip.clone(), phones.sees_all_callers(user) || is_near));
         let is_number = favourite.as_ref().is_some_and(|id| !id.contains('@'));
         let id = favourite.unwrap_or(sip);
         let number = numbers.into_iter().next().filter(|_| !is_number).unwrap_or_else(|| id.clone());
@@ -86,7 +87,7 @@ impl Lists {
             self.view.favourites.push(row);
         }
         let left_out = [&self.users[..], &[user_hash(user)]].concat();
-        let is_front_desk = phones.caller_rights.is_front_desk(user);
+        let is_front_desk = self.is_front_desk;
         let near = book.users_from(&department).take_while(|one| is_front_desk || one.person.department == department);
         let mut others = near.filter(|contact| !left_out.contains(&user_hash(&contact.sip)));
         let max = if is_front_desk { AT_FRONT_DESK_MAX } else { COLLEAGUES_MAX };
@@ -113,9 +114,11 @@ impl Lists {
     fn changes(&mut self, phones: &PhonePage, user: &str) -> Option<PeopleView> {
         let book = phones.users.phone_book_at_hand();
         let version = phones.node.records.store().read(&key(user)).map(|record| record.version);
-        let mut has_changed = version != self.version || !self.book.ptr_eq(&Arc::downgrade(&book));
+        let is_front_desk = phones.is_front_desk(user);
+        let mut has_changed =
+            version != self.version || is_front_desk != self.is_front_desk || !self.book.ptr_eq(&Arc::downgrade(&book));
         if has_changed {
-            *self = Self { book: Arc::downgrade(&book), version, ..Self::default() };
+            *self = Self { book: Arc::downgrade(&book), version, is_front_desk, ..Self::default() };
             self.make(phones, user, &book);
         }
         has_changed |= self.follow_ringing(phones, user, &book);

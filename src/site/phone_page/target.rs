@@ -81,7 +81,7 @@ impl PhonePage {
 
     /// The command with its number as a session reads it, and the keys to send after the answer. Only the person's own
     /// call can have such keys.
-    pub(super) fn read_command(
+    pub(super) async fn read_command(
         &self,
         user: &str,
         command: &PhoneCommand,
@@ -95,6 +95,7 @@ impl PhonePage {
             | PhoneCommand::ToMailbox { number, .. } => (number, false),
             _ => return Ok((command, None)),
         };
+        *number = self.names.to_sip(number).await;
         let rules = self.node.rules.load();
         let numbers = self.link_name(user).map(|link| rules.numbers(link));
         let (text, pin) = read(numbers, checked(number)?).map_err(|_| PhoneProblem::InvalidNumber.refused())?;

@@ -150,7 +150,7 @@ const USUAL = {
     "Link to the CRM",
     "The full address of a search, with `{number}` for the caller. Also `{digits}`, `{name}` and `{user}`.",
   ],
-  "phone_page.callers_shown_to": ["Who sees the callers of others", "One SIP address a line, or `all`."],
+  "phone_page.callers_shown_to": ["Who sees the callers of others", "One mail or SIP address a line, or `all`."],
   "phone_page.front_desk_numbers": [
     "Numbers of the front desk",
     "The front desk calls back their lost callers. One a line, such as +14255550100, or `all`.",

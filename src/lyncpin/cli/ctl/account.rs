@@ -25,7 +25,7 @@ pub enum Account {
         /// What the account may do.
         #[arg(long, value_parser = role())]
         role: Role,
-        /// SIP address of the person whose phone the account controls on the phone page. The role `user` needs it.
+        /// Mail or SIP address of the person whose phone the account controls on the phone page. The role `user` needs it.
         #[arg(long)]
         user: Option<String>,
     },

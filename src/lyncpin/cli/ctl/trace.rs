@@ -22,7 +22,7 @@ const WIDE: usize = 40;
 /// Follow one user's SIP and CSTA live, numbers masked.
 #[derive(Debug, Args)]
 pub struct Trace {
-    /// The user's SIP address or its part before the @, a Line URI, a number or a phone.
+    /// The user's mail address, SIP address or its part before the @, a Line URI, a number or a phone.
     #[arg(value_name = "USER|LINE")]
     pub who: String,
     /// Show whole numbers instead of their last two digits.

@@ -399,7 +399,10 @@ impl Backend for NodeBackend {
         Box::pin(self.features.backups.restore_file(file, also_removed, self.memory_limits()))
     }
 
-    fn trace(&self, request: TraceRequest) -> Result<Tracing, NotDone> {
+    fn trace(&self, mut request: TraceRequest) -> Result<Tracing, NotDone> {
+        if let Some(sip) = self.features.accounts.sip_of_mail(&request.who) {
+            request.who = sip;
+        }
         follow(&self.node, &self.name, &request)
     }
 

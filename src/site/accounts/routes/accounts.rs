@@ -24,6 +24,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 use utoipa_axum::routes;
 
+use crate::accounts::names::to_sip;
 use crate::accounts::phone_holders::{Release, release_local};
 
 const PASSWORD_CHARS_MIN: usize = 12;
@@ -56,7 +57,7 @@ pub struct NewAccount {
     pub role: Role,
     #[schema(min_length = 12)]
     pub password: String,
-    /// SIP address of the person whose phone it controls on the phone page.
+    /// The mail address or SIP address of the person whose phone it controls on the phone page.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub user: Option<String>,
@@ -163,7 +164,7 @@ async fn add(State(state): Shared, JsonBody(new): JsonBody<NewAccount>) -> Respo
         let store = backend.accounts()?;
         let NewAccount { name, role, password, user } = new;
         let name = account_name(&name)?;
-        let user = phone_user(&user.unwrap_or_default())?;
+        let user = phone_user(&to_sip(&*backend, &user.unwrap_or_default()).await)?;
         let account = Account { name: name.clone(), role, password: hashed(password).await?, user };
         check_user(&account)?;
         let added = account.clone();
@@ -210,7 +211,10 @@ async fn change(
             Some(password) => Some(hashed(password).await?),
             None => None,
         };
-        let user = user.as_deref().map(phone_user).transpose()?;
+        let user = match user {
+            Some(user) => Some(phone_user(&to_sip(&*backend, &user).await)?),
+            None => None,
+        };
         let warning = unknown_user(&state, user.clone().flatten()).await.unwrap_or_default();
         let keeps_administrator = !state.authenticator.has_secret();
         // Also with the same address: the account then takes the phone of the person who has that address now.

@@ -32,8 +32,11 @@ impl People {
             FileUsers::default(),
             FileRead::WhileRunning,
         );
+        let list = list.await;
         Self {
-            list: list.await,
+            rights: Rights::default(),
+            names: Arc::new(Names::new(list.clone())),
+            list,
             accounts: Arc::new(SiteAccounts::new(records.clone())),
             calls: CallFeed::new(records.clone(), clock, &config),
             register: Register(records),

@@ -7,7 +7,7 @@ use utoipa::ToSchema;
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct AcceptanceRequest {
-    /// Three extensions of users, or their SIP addresses. The first phone is tested.
+    /// Three extensions of users, or their mail or SIP addresses. The first phone is tested.
     pub phones: Vec<String>,
     /// Only describe what would happen.
     #[serde(default)]

@@ -14,6 +14,7 @@ use lyncpin_admin::view::role::Role;
 use lyncpin_node::trace::masked;
 use utoipa_axum::routes;
 
+use crate::accounts::names::to_sip;
 use crate::phone_check::acceptance::{Acceptance, AcceptanceRequest, AcceptanceView};
 
 pub(super) fn declare(table: &mut RouteTable<AdminState>) {
@@ -45,7 +46,10 @@ async fn show(State(state): Shared) -> Response {
     request_body = AcceptanceRequest,
     responses((status = 200, body = AcceptanceView, description = "What the test will do."), Refused),
 )]
-async fn begin(State(state): Shared, JsonBody(request): JsonBody<AcceptanceRequest>) -> Response {
+async fn begin(State(state): Shared, JsonBody(mut request): JsonBody<AcceptanceRequest>) -> Response {
+    for name in &mut request.phones {
+        *name = to_sip(&*state.backend(), name).await;
+    }
     let begun = state.backend().feature::<Acceptance>().and_then(|test| test.begin(&request));
     let phones = Vec::from_iter(request.phones.iter().filter(|_| begun.is_ok()).map(|phone| masked(phone.trim())));
     let detail = if request.dry_run { "only its plan".to_owned() } else { phones.join(", ") };

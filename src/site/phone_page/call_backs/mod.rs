@@ -21,6 +21,7 @@ use tokio::time::sleep;
 pub(super) use self::index::CallBackIndex;
 pub(super) use self::settle::Conversations;
 use super::PhonePage;
+use crate::people::guard::PhoneGuard;
 use crate::people::register::{self, Register};
 
 /// As often as a link reads its queues.
@@ -37,6 +38,7 @@ pub(super) struct Teams {
     own_since_ms: u64,
     /// The person's domain account, which may have brought earlier calls from another address.
     account: Option<String>,
+    guard: PhoneGuard,
 }
 
 impl Teams {
@@ -55,6 +57,9 @@ impl Teams {
             return false;
         }
         let Owner::Person(person) = owner else { return true };
+        if self.guard.withholds(call_back.call.started_ms, &people_in(call_back)) {
+            return false;
+        }
         let is_of_own_account = self.account.as_ref().is_some_and(|id| call_back.accounts.get(id) == Some(person));
         is_of_own_account || call_back.call.last_ms() >= self.own_since_ms
     }
@@ -83,13 +88,13 @@ impl PhonePage {
         let holder = self.people.register.address_record(&Address::of(user)).holder;
         let mut owners: Vec<Owner> = holder.aliases.into_iter().chain([holder.id]).map(Owner::Person).collect();
         owners.extend(self.queue_members.lock().get(&key(user)).cloned().unwrap_or_default());
-        if self.caller_rights.is_front_desk(user) {
+        if self.is_front_desk(user) {
             owners.push(Owner::FrontDesk);
         }
         let record = self.record(user);
         let marks = &record.marks;
         let own_since_ms = if marks.is_of_former_holder { u64::MAX } else { marks.holder_since_ms.unwrap_or(0) };
-        Teams { owners, own_since_ms, account: record.domain_holder().map(str::to_owned) }
+        Teams { owners, own_since_ms, account: record.domain_holder().map(str::to_owned), guard: holder.guard }
     }
 
     /// The open call-backs of these teams, and those that were settled after the list was cleared.
@@ -166,7 +171,7 @@ impl PhonePage {
                 let members = self.queue_members.lock();
                 members.iter().filter(|(_, queues)| queues.contains(owner)).map(|(key, _)| key.clone()).collect()
             }
-            Owner::FrontDesk => self.caller_rights.front_desk.iter().cloned().collect(),
+            Owner::FrontDesk => self.people.rights.front_desk().iter().cloned().collect(),
         }
     }
 

@@ -26,6 +26,7 @@ use utoipa_axum::routes;
 use super::bearer::Bearer;
 use super::control::order_with;
 use super::state::{PhoneState, Shared};
+use crate::accounts::names::to_sip;
 use crate::accounts::routes::accounts::phone_user;
 
 const KEY_BYTES_MAX: usize = 255;
@@ -37,9 +38,9 @@ pub(super) fn declare(table: &mut RouteTable<PhoneState>) {
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct DialRequest {
-    /// A number as people write it, or a colleague's SIP address. Keys after commas are sent after the answer.
+    /// A number as people write it, or a colleague's mail or SIP address. Keys after commas are sent after the answer.
     number: String,
-    /// The SIP address of the person whose phone dials. A token of the site requires it.
+    /// The mail address or SIP address of the person whose phone dials. A token of the site requires it.
     user: Option<String>,
 }
 
@@ -76,6 +77,10 @@ async fn dial(
         return problem(StatusCode::BAD_REQUEST, format!("Idempotency-Key must have 1 to {KEY_BYTES_MAX} bytes"));
     }
     let key = key.map(|key| DialKey { id: fingerprint(key), request: fingerprint(&[number.as_bytes(), key].concat()) });
+    let user = match user {
+        Some(user) => Some(to_sip(&*state.backend(), &user).await),
+        None => None,
+    };
     if bearer.user().zip(user.as_deref()).is_some_and(|(own, named)| user_hash(own) != user_hash(named)) {
         return phone_problem(StatusCode::FORBIDDEN, PhoneProblem::TokenScope);
     }
@@ -83,6 +88,9 @@ async fn dial(
     let Some(user) = user.filter(|user| state.backend().phone().is_ok_and(|backend| backend.has_phone(user))) else {
         return answer(Err(PhoneProblem::UnknownUser.refused()));
     };
+    if state.backend().phone().is_ok_and(|backend| backend.is_in_doubt(&user)) {
+        return answer(Err(PhoneProblem::InDoubt.refused()));
+    }
     info!(target: AUDIT, user, token = bearer.id(), "audit: a program requested a call");
     let dialled = |Done { done, pbx_id, .. }| Json(DialledView { done, pbx_id }).into_response();
     order_with(state, user, &headers, PhoneAction::Dial { number, key }, dialled).await

@@ -47,7 +47,7 @@ async fn read_number(
     JsonBody(NumberRequest { text }): JsonBody<NumberRequest>,
 ) -> Response {
     match state.page() {
-        Ok(phones) => Json(phones.reading_view(&owner.user, &text)).into_response(),
+        Ok(phones) => Json(phones.reading_view(&owner.user, &phones.names.to_sip(&text).await)).into_response(),
         Err(error) => answer(Err(error)),
     }
 }

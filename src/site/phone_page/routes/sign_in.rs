@@ -157,8 +157,10 @@ impl PhoneState {
             begin(phone, &book, &address, sign_in.clone(), person.as_deref());
         };
         self.change(user.clone(), Box::new(change)).await?;
-        // A review reads the whole list. It has nothing to note about a person whom it has seen there.
-        if let Some(people) = people.filter(|people| !people.register.is_listed(&Address::of(&user))) {
+        // A review reads the whole list. It has nothing to note about a person whose phone it guards already.
+        if let Some(people) = people
+            && !holder.is_some_and(|holder| holder.is_guarded())
+        {
             people.note_first_sign_in(&user).await?;
             if backend.is_in_doubt(&user) {
                 return Err(PhoneProblem::InDoubt.refused());

@@ -1,0 +1,342 @@
+//! Guards each phone against a leaver whose entry has stayed in the list.
+//!
+//! If a phone gains a person while another one with access to the phone page keeps it, the earlier person's access is
+//! closed. The guard reads only the merged list, so it does not matter which source, edit or restore has changed it.
+//! Meanwhile the phone is watched, and its calls are credited to both people.
+//!
+//! | the question ends because | the earlier person |
+//! |---|---|
+//! | they share the phone, or the newcomer leaves it | has access again, and gets the calls of that time |
+//! | the earlier person loses the phone | never sees those calls |
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::convert::Infallible;
+use std::sync::Arc;
+
+use lyncpin_admin::{AccountBook, AccountStore, NotDone};
+use lyncpin_node::actor::personal_phone;
+use lyncpin_node::runtime::run_blocking;
+use lyncpin_node::store::site::EditError;
+use lyncpin_proto::machine::directory::{Appearance, Directory};
+use lyncpin_proto::machine::person_id::{Address, PersonId};
+use lyncpin_users::InUse;
+use serde::{Deserialize, Serialize};
+
+use super::People;
+use super::machine::{AddressRecord, Holder, State};
+use super::register::Register;
+
+/// The most other people who are noted for one phone. A phone that so many share is a team's, and raises no question.
+const SHARERS_MAX: usize = 16;
+/// The most periods that are kept for one person. The oldest one is dropped first.
+const WITHHELD_MAX: usize = 16;
+/// Records in one commit.
+const BATCH: usize = 64;
+
+/// The other people at each of a person's phones, by [`Appearance::phone_hash`].
+type Neighbours = BTreeMap<u64, BTreeSet<PersonId>>;
+
+/// The guard's part of a person's record. Only a person with access to the phone page has phones here.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct PhoneGuard {
+    phones: Vec<GuardedPhone>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    withheld: Vec<WithheldCalls>,
+}
+
+/// One of a person's phones, and the other people whom the list has there.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+struct GuardedPhone {
+    hash: u64,
+    /// They were there first, or an administrator has confirmed them.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    sharers: BTreeSet<PersonId>,
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    newcomers: BTreeSet<PersonId>,
+    /// When the last question about this phone began.
+    asked_ms: u64,
+}
+
+/// The calls during a question that has ended with the loss of the phone. They belong to its newcomers.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+struct WithheldCalls {
+    from_ms: u64,
+    until_ms: u64,
+    newcomers: BTreeSet<PersonId>,
+}
+
+#[derive(Debug, thiserror::Error)]
+#[error("the other node has changed the person's record meanwhile")]
+struct Outdated;
+
+impl GuardedPhone {
+    fn update(&mut self, others: BTreeSet<PersonId>, now_ms: u64) {
+        if self.sharers.len() >= SHARERS_MAX {
+            self.sharers.clone_from(&others);
+        }
+        let was_asked = !self.newcomers.is_empty();
+        self.newcomers = &others - &self.sharers;
+        self.sharers = &others & &self.sharers;
+        if !was_asked && !self.newcomers.is_empty() {
+            self.asked_ms = now_ms;
+        }
+    }
+}
+
+impl PhoneGuard {
+    pub fn is_empty(&self) -> bool {
+        *self == Self::default()
+    }
+
+    /// Whether a call that began at this time, and is credited to these people, is hidden from this person.
+    pub fn withholds(&self, started_ms: u64, people: &[&PersonId]) -> bool {
+        self.withheld.iter().any(|calls| {
+            (calls.from_ms..=calls.until_ms).contains(&started_ms)
+                && people.iter().any(|person| calls.newcomers.contains(*person))
+        })
+    }
+
+    /// Compares the noted phones with those that the list has now.
+    fn update(&mut self, mut listed: Neighbours, now_ms: u64) {
+        let is_missing = listed.is_empty();
+        for mut phone in std::mem::take(&mut self.phones) {
+            if let Some(others) = listed.remove(&phone.hash) {
+                phone.update(others, now_ms);
+                self.phones.push(phone);
+                continue;
+            }
+            let newcomers = std::mem::take(&mut phone.newcomers);
+            if !newcomers.is_empty() {
+                self.withheld.push(WithheldCalls { from_ms: phone.asked_ms, until_ms: now_ms, newcomers });
+            }
+            // An outdated list or a restore may bring a leaver back to a phone that has a successor by then.
+            if is_missing {
+                self.phones.push(phone);
+            }
+        }
+        for (hash, sharers) in listed {
+            self.phones.push(GuardedPhone { hash, sharers, ..GuardedPhone::default() });
+        }
+        self.withheld.drain(..self.withheld.len().saturating_sub(WITHHELD_MAX));
+    }
+
+    /// Accepts these newcomers as people who share the phone.
+    fn share_with(&mut self, people: &[PersonId]) {
+        for phone in &mut self.phones {
+            for person in people {
+                phone.sharers.extend(phone.newcomers.take(person));
+            }
+        }
+    }
+}
+
+impl Holder {
+    /// Whether a further person at one of this person's phones raises a question.
+    pub fn is_guarded(&self) -> bool {
+        !self.guard.phones.is_empty()
+    }
+
+    /// The people who have come to this person's phones, and about whom an administrator must decide.
+    pub fn newcomers(&self) -> Vec<PersonId> {
+        let all: BTreeSet<&PersonId> = self.guard.phones.iter().flat_map(|phone| &phone.newcomers).collect();
+        all.into_iter().cloned().collect()
+    }
+}
+
+/// The changes of the register that one list requires.
+#[derive(Default)]
+struct Changes {
+    /// Each holder as it was read, and its next guard.
+    guards: BTreeMap<Address, (Holder, PhoneGuard)>,
+    /// People at guarded phones who need a record, so that they keep their ids at a new address.
+    unregistered: BTreeSet<Address>,
+}
+
+impl Changes {
+    fn find(register: &Register, list: &Directory, book: &AccountBook, now_ms: u64) -> Self {
+        let users = book.accounts().iter().flat_map(|account| &account.user);
+        let with_account: BTreeSet<Address> = users.map(|user| Address::of(user)).collect();
+        let mut changes = Self::default();
+        for AddressRecord { address, holder, .. } in register.all() {
+            if !matches!(holder.state, State::Listed | State::Away) {
+                continue;
+            }
+            let has_access = with_account.contains(&address)
+                || holder.subject.is_some()
+                || holder.invitation.is_some()
+                || register.0.store().read(&personal_phone::key(address.as_str())).is_some();
+            let mut guard = holder.guard.clone();
+            if has_access {
+                guard.update(changes.neighbours(register, list, &address), now_ms);
+            } else {
+                guard.update(Neighbours::new(), now_ms);
+                guard.phones.clear();
+            }
+            if guard != holder.guard {
+                changes.guards.insert(address, (holder, guard));
+            }
+        }
+        changes
+    }
+
+    fn neighbours(&mut self, register: &Register, list: &Directory, own: &Address) -> Neighbours {
+        let mut neighbours = Neighbours::new();
+        for entry in list.appearances_of(own.as_str()).filter(|entry| entry.licensed) {
+            let phone = Appearance::from(entry);
+            let others = neighbours.entry(phone.phone_hash()).or_default();
+            for address in others_at(list, &phone) {
+                let holder = register.address_record(&address).holder;
+                if holder.state == State::Vacant {
+                    self.unregistered.insert(address);
+                }
+                others.insert(holder.id);
+            }
+        }
+        neighbours
+    }
+}
+
+/// The other people who may use the phone of this entry.
+fn others_at(list: &Directory, phone: &Appearance) -> BTreeSet<Address> {
+    let own = Address::of(&phone.sip);
+    let mut others = BTreeSet::new();
+    for entry in list.entries_of_device(&phone.device, phone.system.as_deref()) {
+        let address = Address::of(entry.sip);
+        if entry.licensed && address != own && Appearance::from(entry).phone_hash() == phone.phone_hash() {
+            others.insert(address);
+        }
+        if others.len() == SHARERS_MAX {
+            break;
+        }
+    }
+    others
+}
+
+impl People {
+    /// Asks and withdraws the questions that this list requires. False: it must be repeated.
+    pub(super) async fn guard_phones(&self, list: &Arc<InUse>) -> Result<bool, NotDone> {
+        let (register, directory) = (self.register.clone(), list.directory.clone());
+        let book = self.accounts.load()?;
+        let now_ms = self.clock.now().0;
+        let Changes { guards, unregistered } =
+            run_blocking(move || Changes::find(&register, &directory, &book, now_ms)).await;
+        if guards.is_empty() {
+            return Ok(true);
+        }
+        // The other node may have noted a newer list, which this node has not merged yet.
+        self.list.rebuild().await;
+        if !Arc::ptr_eq(list, &self.list.in_use()) {
+            return Ok(false);
+        }
+        let store = |record: &mut AddressRecord| {
+            let Some((read, guard)) = guards.get(&record.address) else { return Ok(()) };
+            if record.holder != *read {
+                return Err(Outdated);
+            }
+            record.holder.guard.clone_from(guard);
+            Ok(())
+        };
+        let addresses: Vec<Address> = unregistered.iter().chain(guards.keys()).cloned().collect();
+        for some in addresses.chunks(BATCH) {
+            match self.register.edit(some, store).await {
+                Ok(()) => {}
+                Err(EditError::Rejected(Outdated)) => return Ok(false),
+                Err(error) => return Err(NotDone::failed(error)),
+            }
+        }
+        Ok(unregistered.is_empty())
+    }
+
+    /// Carries out the answer that the people at these addresses share their phones with their newcomers.
+    pub async fn share_phones(&self, addresses: &[Address]) -> Result<(), NotDone> {
+        let mut accepted: BTreeMap<Address, Vec<PersonId>> = BTreeMap::new();
+        for address in addresses {
+            let holder = self.register.address_record(address).holder;
+            for newcomer in holder.newcomers() {
+                // If a person has returned to a phone, each of the two is the other one's newcomer.
+                if let Some(other) = self.register.address_of(&newcomer) {
+                    accepted.entry(other).or_default().push(holder.id.clone());
+                }
+                accepted.entry(address.clone()).or_default().push(newcomer);
+            }
+        }
+        let share = |record: &mut AddressRecord| {
+            record.holder.guard.share_with(&accepted[&record.address]);
+            Ok::<_, Infallible>(())
+        };
+        for some in Vec::from_iter(accepted.keys().cloned()).chunks(BATCH) {
+            self.register.edit(some, share).await.map_err(NotDone::failed)?;
+        }
+        Ok(())
+    }
+
+    /// Undoes [`Self::share_phones`], so that the question about these people is open again.
+    pub async fn unshare_phones(&self, address: &Address, people: &[PersonId]) -> Result<(), NotDone> {
+        let ask = |record: &mut AddressRecord| {
+            for phone in &mut record.holder.guard.phones {
+                for person in people {
+                    phone.newcomers.extend(phone.sharers.take(person));
+                }
+            }
+            Ok::<_, Infallible>(())
+        };
+        self.register.edit(std::slice::from_ref(address), ask).await.map_err(NotDone::failed)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn id(name: &str) -> PersonId {
+        PersonId { first_address: Address::of(&format!("{name}@contoso.com")), generation: 0 }
+    }
+
+    fn at(phone: u64, others: &[&str]) -> Neighbours {
+        Neighbours::from([(phone, others.iter().map(|name| id(name)).collect())])
+    }
+
+    /// Anna's record after these lists, of which the first is read at 0 ms, the second at 100 ms, and so on.
+    fn anna_after(lists: &[Neighbours]) -> Holder {
+        let mut anna = AddressRecord::first(id("anna").first_address, State::Listed).holder;
+        for (step, list) in (0..).zip(lists) {
+            anna.guard.update(list.clone(), step * 100);
+        }
+        anna
+    }
+
+    #[test]
+    fn only_a_further_person_at_a_kept_phone_is_a_question() {
+        for (case, lists, newcomer) in [
+            ("a newcomer", vec![at(1, &[]), at(1, &["bert"])], Some("bert")),
+            ("shared from the start", vec![at(1, &["bert"]), at(1, &["bert"])], None),
+            ("a third person", vec![at(1, &["bert"]), at(1, &["bert", "carl"])], Some("carl")),
+            ("she is the newcomer", vec![at(1, &[]), at(2, &["bert"])], None),
+            ("a corrected mistake", vec![at(1, &[]), at(1, &["bert"]), at(1, &[])], None),
+            ("a former sharer returns", vec![at(1, &["bert"]), at(1, &[]), at(1, &["bert"])], Some("bert")),
+            ("she returns to her successor", vec![at(1, &[]), Neighbours::new(), at(1, &["bert"])], Some("bert")),
+        ] {
+            assert_eq!(anna_after(&lists).newcomers(), Vec::from_iter(newcomer.map(id)), "{case}");
+        }
+    }
+
+    #[test]
+    fn a_confirmed_sharer_raises_no_further_question() {
+        let mut anna = anna_after(&[at(1, &[]), at(1, &["bert", "carl"])]);
+        anna.guard.share_with(&[id("bert")]);
+        anna.guard.update(at(1, &["bert", "carl"]), 200);
+        assert_eq!(anna.newcomers(), [id("carl")]);
+    }
+
+    #[test]
+    fn the_calls_during_a_question_stay_with_the_phone() {
+        let (anna, bert) = (id("anna"), id("bert"));
+        let moved = anna_after(&[at(1, &[]), at(1, &["bert"]), at(1, &["bert"]), at(2, &[])]).guard;
+        assert_eq!([50, 150, 350].map(|at_ms| moved.withholds(at_ms, &[&anna, &bert])), [false, true, false]);
+        assert!(!moved.withholds(150, &[&anna]), "a call at her other phone");
+        let stayed = anna_after(&[at(1, &[]), at(1, &["bert"]), at(1, &[])]).guard;
+        assert!(!stayed.withholds(150, &[&anna, &bert]));
+    }
+}

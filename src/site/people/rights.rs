@@ -1,0 +1,133 @@
+//! Finds the people whom the setting `callers_shown_to` names.
+//!
+//! A name is bound to the first person whom it fits. That person keeps the right with any later name or address, until
+//! the person leaves the list or the name leaves the setting. The status reports a name that fits no single person, or
+//! that has passed to another one.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::convert::Infallible;
+use std::sync::Arc;
+
+use lyncpin_admin::{NotDone, PageRefusal, TroubleView};
+use lyncpin_node::actor::personal_phone;
+use lyncpin_node::runtime::run_blocking;
+use lyncpin_proto::alert_name::AlertName;
+use lyncpin_proto::config::Config;
+use lyncpin_proto::config::front_desk::EVERYONE;
+use lyncpin_proto::machine::person_id::Address;
+use parking_lot::Mutex;
+
+use super::People;
+use super::machine::AddressRecord;
+use super::register::Register;
+
+/// The most names in the alert.
+const REPORTED_MAX: usize = 5;
+
+/// The names in the setting, and what the last review has found for them.
+#[derive(Default)]
+pub(crate) struct Rights {
+    names: BTreeSet<String>,
+    front_desk: Mutex<Arc<BTreeSet<String>>>,
+    problems: Mutex<Vec<String>>,
+}
+
+impl Rights {
+    pub fn from_config(config: &Config) -> Self {
+        let names = config.phone_page.callers_shown_to.iter().filter(|name| *name != EVERYONE);
+        Self { names: names.map(|name| name.trim().to_lowercase()).collect(), ..Self::default() }
+    }
+
+    pub fn names_people(&self) -> bool {
+        !self.names.is_empty()
+    }
+
+    /// The keys of the records of the named people.
+    pub fn front_desk(&self) -> Arc<BTreeSet<String>> {
+        self.front_desk.lock().clone()
+    }
+
+    pub fn alert(&self) -> Option<TroubleView> {
+        let problems = self.problems.lock();
+        if problems.is_empty() {
+            return None;
+        }
+        let first = problems[..problems.len().min(REPORTED_MAX)].join("; ");
+        Some(TroubleView {
+            what: AlertName::PersonUnknown.into(),
+            says: format!("in [phone_page] callers_shown_to, {first}"),
+            remedy: "under Settings > Phone page, replace it with the person's present mail address or SIP address"
+                .to_owned(),
+        })
+    }
+}
+
+/// The present address of the person to whom each name is bound. Reads every record.
+fn bound_names(register: &Register) -> BTreeMap<String, Address> {
+    let mut bound = BTreeMap::new();
+    for AddressRecord { address, holder, .. } in register.all() {
+        for (name, person) in holder.names_in_settings {
+            if person == holder.id {
+                bound.insert(name, address.clone());
+            }
+        }
+    }
+    bound
+}
+
+impl People {
+    /// Binds new names, and publishes the front desk. False: the register has changed, so the review must be repeated.
+    pub(super) async fn review_rights(&self) -> Result<bool, NotDone> {
+        let register = self.register.clone();
+        let bound = run_blocking(move || bound_names(&register)).await;
+        for (name, address) in &bound {
+            // Otherwise the binding stays, because the settings that need it may not have reached this node yet.
+            if !self.rights.names.contains(name) && self.names.resolve(name).await.is_ok_and(|now| now != *address) {
+                self.bind_name(name, Some(address), None).await?;
+            }
+        }
+        let list = self.list.in_use();
+        let is_listed = |address: &Address| list.directory.appearances_of(address.as_str()).next().is_some();
+        let mut front_desk = BTreeSet::new();
+        let mut problems = Vec::new();
+        let mut is_complete = true;
+        for name in &self.rights.names {
+            match (bound.get(name), self.names.resolve(name).await) {
+                (Some(address), fitting) if is_listed(address) => {
+                    front_desk.insert(personal_phone::key(address.as_str()));
+                    if fitting.is_ok_and(|other| other != *address) {
+                        problems.push(format!("{name} has passed to another person, who does not get the right"));
+                    }
+                }
+                (former, Ok(address)) => {
+                    self.bind_name(name, former, Some(&address)).await?;
+                    front_desk.insert(personal_phone::key(address.as_str()));
+                    is_complete = self.serves_alone;
+                }
+                (_, Err(PageRefusal::NotCertain)) => problems.push(format!("{name} fits several people")),
+                (_, Err(_)) => problems.push(format!("{name} fits no person in the user list")),
+            }
+        }
+        *self.rights.front_desk.lock() = Arc::new(front_desk);
+        *self.rights.problems.lock() = problems;
+        Ok(is_complete)
+    }
+
+    /// Takes a name from one person, and gives it to another.
+    async fn bind_name(&self, name: &str, from: Option<&Address>, to: Option<&Address>) -> Result<(), NotDone> {
+        if self.serves_alone {
+            return Ok(());
+        }
+        let bind = |AddressRecord { address, holder, .. }: &mut AddressRecord| {
+            if to == Some(&*address) {
+                holder.names_in_settings.insert(name.to_owned(), holder.id.clone());
+            } else {
+                holder.names_in_settings.remove(name);
+            }
+            Ok::<_, Infallible>(())
+        };
+        let mut addresses: Vec<Address> = from.into_iter().chain(to).cloned().collect();
+        addresses.dedup();
+        self.register.edit(&addresses, bind).await.map_err(NotDone::failed)
+    }
+}
