@@ -1,6 +1,7 @@
 """A phone gains a person, and the settings and the API name people by their mail addresses."""
 
 from collections.abc import Callable
+from urllib.request import Request, urlopen
 
 from installation import PAGE, Person, Site
 from questions import users, with_account
@@ -8,7 +9,7 @@ from rig import PASSWORD, accepted, exchange, until
 
 HEADER = "Name,Extension,E-Mail\n"
 ANNA, BERT = "Anna Berg,5101,anna@contoso.com\n", "Bert Kern,5102,bert@contoso.com\n"
-FIRST, SECOND, THIRD = "+15035550101", "+15035550102", "+15035550103"
+FIRST, SECOND = "+15035550101", "+15035550102"
 
 
 def call_backs(person: Person) -> list[str]:

@@ -44,11 +44,6 @@ impl Register {
             .await
     }
 
-    /// Whether the last review has found the holder of this address in the user list.
-    pub fn is_listed(&self, address: &Address) -> bool {
-        self.address_record(address).holder.state == State::Listed
-    }
-
     pub fn person_at(&self, address: &Address) -> PersonId {
         self.address_record(address).holder.id
     }
