@@ -7,6 +7,7 @@ use std::ops::Range;
 
 use lyncpin_proto::config::Text;
 
+use super::employee_id;
 use super::records::Record;
 use super::table::{Column, Table};
 
@@ -22,7 +23,7 @@ const fn column(aliases: &'static [&'static str]) -> Column {
 
 /// In the order of the constants below.
 #[rustfmt::skip]
-pub(super) const COLUMNS: [Column; PHONES.end + LABELLED_PHONES.end - LABELLED_PHONES.start] = [
+pub(super) const COLUMNS: [Column; STATUS + 1] = [
     own("sip", &["sipaddress", "msrtcsipprimaryuseraddress"]),
     own("line", &["lineuri", "msrtcsipline"]),
     own("device", &["Device Name"]),
@@ -105,6 +106,15 @@ pub(super) const COLUMNS: [Column; PHONES.end + LABELLED_PHONES.end - LABELLED_P
     column(&["Phone 2 - Label", "Phone 2 - Type"]),
     column(&["Phone 3 - Label", "Phone 3 - Type"]),
     column(&["Phone 4 - Label", "Phone 4 - Type"]),
+    // The person's account.
+    column(&[
+        "Employee ID", "Employee Number", "Employee No", "Personnel Number", "Staff ID", "Staff Number", "Worker ID",
+        "Personalnummer", "Personalnr", "Pers.-Nr.", "Mitarbeiternummer", "Matricule", "Número de empleado", "社員番号",
+    ]),
+    column(&["objectGUID", "Guid", "Object ID", "entryUUID", "UUID", "id"]),
+    column(&["Account Enabled", "Is Enabled", "Active", "Is Active", "Aktiv", "Aktiviert", "Actif", "Activo"]),
+    column(&["Disabled", "Account Disabled", "Is Disabled", "Suspended", "Inactive", "Block credential", "Deaktiviert"]),
+    column(&["Account Status", "User Status", "Employee Status", "Employment Status", "Status [READ ONLY]", "Status"]),
 ];
 pub(super) const SIP: usize = 0;
 pub(super) const LINE: usize = 1;
@@ -137,6 +147,11 @@ pub(super) const WORK_PHONE: usize = 26;
 pub(super) const PHONES: Range<usize> = 26..40;
 /// Google's numbers. The columns of their labels follow.
 pub(super) const LABELLED_PHONES: Range<usize> = 36..40;
+pub(super) const EMPLOYEE_ID: usize = 44;
+pub(super) const GUID: usize = 45;
+pub(super) const ACCOUNT_ENABLED: usize = 46;
+pub(super) const ACCOUNT_DISABLED: usize = 47;
+pub(super) const STATUS: usize = 48;
 
 pub const SIP_COLUMN: Column = Column { is_required: true, ..COLUMNS[SIP] };
 pub const LINE_COLUMN: Column = Column { is_required: true, ..COLUMNS[LINE] };
@@ -162,6 +177,7 @@ pub(super) fn resolve_ambiguous(table: &mut Table<'_>) {
     if !table.has(LAST_NAME) && (table.has(FIRST_NAME) || !table.has(NAME)) {
         table.set_field(LAST_NAME, table.field(SN));
     }
+    employee_id::choose_column(table);
 }
 
 /// The values of a cell, into which Google puts several.

@@ -10,6 +10,8 @@ use super::file_users::FileUsers;
 const COLUMNS: usize = 5;
 /// The columns of the person, if anything is known. An empty system may stand before them.
 const PERSON: usize = 6;
+/// The number of [`Person::texts`]. An employee id may follow them.
+pub(super) const PERSON_TEXTS: usize = 4;
 /// First field of the first line. The second field is the digest of all other lines.
 const HEAD: &str = "users";
 
@@ -39,7 +41,8 @@ pub(super) fn read(bytes: &[u8]) -> Option<FileUsers> {
     let mut people = Vec::new();
     for record in records {
         let record = record.ok().filter(|record| record.len() >= COLUMNS)?;
-        people.push(Person::of_texts(&mut record.iter().skip(PERSON)));
+        let employee_id = record.get(PERSON + PERSON_TEXTS).filter(|id| !id.is_empty()).map(str::to_owned);
+        people.push((Person::of_texts(&mut record.iter().skip(PERSON)), employee_id));
         entries.push(Appearance {
             sip: record[0].to_owned(),
             line: record[1].to_owned(),
@@ -50,7 +53,8 @@ pub(super) fn read(bytes: &[u8]) -> Option<FileUsers> {
         });
     }
     let user_list = Directory::new(entries).ok().filter(|user_list| digest(user_list.iter()).to_string() == head[1])?;
-    Some(FileUsers { directory: user_list.into(), people: People::new(&people).into() })
+    let people = People::with_employee_ids(people.iter().map(|(person, id)| (person, id.as_deref())));
+    Some(FileUsers { directory: user_list.into(), people: people.into() })
 }
 
 /// The system is the last field and only present if set: version 0.1.0 has no such field.

@@ -9,14 +9,14 @@ use lyncpin_proto::text::plural::counted;
 
 use super::boolean::parse_boolean;
 use super::columns::{
-    COLUMNS, CONTROLLED, DEVICE, ENABLED, EXTENSION, FULL_NAME, LICENSED, LINE, NAME, OF_USERS_FILE, PARTITION, SIP,
-    SYSTEM, resolve_ambiguous,
+    ACCOUNT_DISABLED, ACCOUNT_ENABLED, COLUMNS, CONTROLLED, DEVICE, ENABLED, EXTENSION, FULL_NAME, LICENSED, LINE,
+    NAME, OF_USERS_FILE, PARTITION, SIP, STATUS, SYSTEM, resolve_ambiguous,
 };
-use super::person;
 use super::phone::PhoneColumn;
 use super::records::Record;
 use super::row::{Absent, Place, Row};
 use super::table::{Table, uncertain_name};
+use super::{employee_id, person};
 
 /// Columns whose text is used unchanged.
 const TEXTS: [usize; 5] = [SIP, LINE, DEVICE, PARTITION, SYSTEM];
@@ -24,10 +24,28 @@ const TEXTS: [usize; 5] = [SIP, LINE, DEVICE, PARTITION, SYSTEM];
 /// Parameters of a Line URI. A field that begins with one shows that the separator `;` has cut the URI.
 const LINE_PARAMETERS: [&str; 5] = ["ext=", "phone-context=", "isub=", "device=", "partition="];
 
-/// Returns the rows in order and all problems. Stops after `rows_max` rows or `problems_max` problems.
+/// The values of a status column that mark a person as disabled.
+const DISABLED_STATES: [&str; 9] = [
+    "disabled",
+    "deactivated",
+    "inactive",
+    "suspended",
+    "archived",
+    "terminated",
+    "deaktiviert",
+    "inaktiv",
+    "ausgeschieden",
+];
+
+/// Returns the enabled rows in order and all problems. Stops after `rows_max` rows or `problems_max` problems.
 pub(super) fn read(text: &Text, file: &Arc<str>, rows_max: usize, problems_max: usize) -> (Vec<Row>, Vec<Problem>) {
     match Table::open(&text.text, &OF_USERS_FILE) {
-        Ok(table) => read_rows(as_users_file(table), PhoneColumn::Device, text, file, rows_max, problems_max),
+        Ok(table) => {
+            let (mut rows, problems) =
+                read_rows(as_users_file(table), PhoneColumn::Device, text, file, rows_max, problems_max);
+            rows.retain(|row| !row.is_disabled);
+            (rows, problems)
+        }
         Err(faults) => {
             (Vec::new(), faults.into_iter().map(|fault| Problem { file: Some(file.to_string()), ..fault }).collect())
         }
@@ -47,7 +65,7 @@ pub(super) fn as_users_file(mut table: Table<'_>) -> Table<'_> {
     table
 }
 
-/// Reads the rows like [`read`], below a header that is already found.
+/// Reads the rows like [`read`], below a header that is already found. Up to `rows_max` disabled rows follow them.
 pub(super) fn read_rows(
     mut table: Table<'_>,
     phones: PhoneColumn<'_>,
@@ -64,6 +82,7 @@ pub(super) fn read_rows(
     let places = COLUMNS.iter().enumerate().filter_map(|(n, column)| Some((column.name, table.field(n)? + 1)));
     let columns: Arc<[(&'static str, usize)]> = places.filter(|(name, _)| !name.is_empty()).collect();
     let mut rows = Vec::new();
+    let mut disabled = Vec::new();
     let mut left_out = 0;
     let mut first_left_out = None;
     let mut uncertain = None;
@@ -77,36 +96,81 @@ pub(super) fn read_rows(
     };
     while rows.len() < rows_max && problems.len() < problems_max {
         let Some(record) = table.next_row() else { break };
-        problems.extend(record.as_ref().ok().and_then(|record| swallowed_rows(record, &table)).map(in_file));
-        let line = record.as_ref().ok().map(|record| record.line);
-        let found = record.map_err(|problem| vec![problem]).and_then(|record| {
-            let found = user(&record, &table, phones, text);
-            let place = || Place::Line { file: file.clone(), line: record.line, columns: columns.clone() };
-            let row = |appearance: Appearance| {
-                let absent = Absent { partition: absent.partition && appearance.partition.is_none(), ..absent };
-                Row { appearance, person: person::read(&record, &table), absent, place: place() }
-            };
-            found.map(|appearance| appearance.map(row))
-        });
-        match found {
-            Ok(Some(row)) => {
-                uncertain = uncertain.or_else(|| uncertain_name(text, row.person.texts(), row.line()?));
-                rows.push(row);
+        let record = match record {
+            Ok(record) => record,
+            Err(fault) => {
+                problems.push(in_file(fault));
+                continue;
             }
+        };
+        problems.extend(swallowed_rows(&record, &table).map(in_file));
+        let is_disabled = is_disabled(&record, &table, text);
+        let appearance = match user(&record, &table, phones, text) {
+            _ if is_disabled => disabled_user(&record, &table, phones),
+            Ok(Some(appearance)) => appearance,
             Ok(None) => {
                 left_out += 1;
-                first_left_out = first_left_out.or(line);
+                first_left_out = first_left_out.or(Some(record.line));
+                continue;
             }
-            Err(faults) => problems.extend(faults.into_iter().map(in_file)),
+            Err(faults) => {
+                problems.extend(faults.into_iter().map(in_file));
+                continue;
+            }
+        };
+        let row = Row {
+            absent: Absent { partition: absent.partition && appearance.partition.is_none(), ..absent },
+            appearance,
+            person: person::read(&record, &table),
+            employee_id: employee_id::read(&record, &table),
+            is_disabled,
+            place: Place::Line { file: file.clone(), line: record.line, columns: columns.clone() },
+        };
+        if !is_disabled {
+            uncertain = uncertain.or_else(|| uncertain_name(text, row.person.texts(), record.line));
+            rows.push(row);
+        } else if disabled.len() < rows_max {
+            disabled.push(row);
         }
     }
     problems.extend(uncertain.map(in_file));
     if left_out > 0 && !matches!(phones, PhoneColumn::Device) {
         problems.push(in_file(without_phone(left_out).at(first_left_out)));
     } else if rows.is_empty() && rows_max > 0 && problems.iter().all(|problem| !problem.is_fault()) {
-        problems.push(in_file(no_user(left_out).at(Some(table.line))));
+        problems.push(in_file(no_user(left_out + disabled.len()).at(Some(table.line))));
     }
+    rows.append(&mut disabled);
+    employee_id::remove_shared(&mut rows);
     (rows, problems)
+}
+
+/// Whether the row states that its person is disabled. An unknown word does not, nor does a row with shifted cells.
+fn is_disabled(record: &Record, table: &Table<'_>, text: &Text) -> bool {
+    let flag = |column: usize| parse_boolean(table.first_value(record, [column])?, text);
+    let status = table.first_value(record, [STATUS, ACCOUNT_ENABLED]).unwrap_or_default();
+    let is_marked = flag(ENABLED) == Some(false)
+        || flag(ACCOUNT_ENABLED) == Some(false)
+        || flag(ACCOUNT_DISABLED) == Some(true)
+        || DISABLED_STATES.iter().any(|state| status.eq_ignore_ascii_case(state));
+    is_marked && shifted(record, table, text).is_none()
+}
+
+/// The entry of a disabled person. It only identifies the person, so it needs no line or phone.
+fn disabled_user(record: &Record, table: &Table<'_>, phones: PhoneColumn<'_>) -> Appearance {
+    let line = table.value(record, LINE);
+    let (mut device, partition) = phones.read(record, table).unwrap_or_default();
+    if !table.has(DEVICE) {
+        device = Tel::parse(line).ok().and_then(|line| line.ext).unwrap_or_default();
+    }
+    entry(record, table, device, partition)
+}
+
+/// `partition`: the one in the phone's cell, which a column of partitions overrides.
+fn entry(record: &Record, table: &Table<'_>, device: String, partition: Option<&str>) -> Appearance {
+    let mut appearance = Appearance::new(table.value(record, SIP), table.value(record, LINE), device);
+    appearance.partition = table.first_value(record, [PARTITION]).or(partition).map(str::to_owned);
+    appearance.system = Some(table.value(record, SYSTEM).to_owned());
+    appearance
 }
 
 /// Warns of two stray quotes, which turn the rows between them into one cell.
@@ -210,12 +274,7 @@ fn user(
             vec![at(problem.remedy("add a column `device` with the call manager's names for the phones"), LINE)]
         })?,
     };
-    let partition = table.first_value(record, [PARTITION]).or(partition);
-    let mut appearance = Appearance::new(table.value(record, SIP), line, device);
-    appearance.partition = partition.map(str::to_owned);
-    appearance.licensed = licensed;
-    appearance.system = Some(table.value(record, SYSTEM).to_owned());
-    Ok(Some(appearance))
+    Ok(Some(Appearance { licensed, ..entry(record, table, device, partition) }))
 }
 
 /// Detects that values may be in the wrong columns. Spreadsheets only omit or add empty fields at the end of a row.

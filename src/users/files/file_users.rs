@@ -5,7 +5,7 @@ use std::sync::Arc;
 use lyncpin_proto::machine::directory::Directory;
 use lyncpin_proto::machine::user_list::People;
 
-use super::copy::{digest, digest_of_person};
+use super::copy::{PERSON_TEXTS, digest, digest_of_person};
 
 #[derive(Clone, Debug, Default)]
 pub struct FileUsers {
@@ -20,6 +20,10 @@ impl FileUsers {
         let entries = self.directory.iter().enumerate();
         let people = entries.filter_map(|(row, entry)| Some(digest_of_person(&entry, self.people.texts(row)?)));
         people.fold(digest(self.directory.iter()), u64::wrapping_add)
+    }
+
+    pub(crate) fn employee_id(&self, row: usize) -> Option<String> {
+        self.people.texts(row)?.nth(PERSON_TEXTS).map(str::to_owned)
     }
 }
 

@@ -8,7 +8,9 @@ use std::sync::Arc;
 use lyncpin_proto::config::{Problem, Severity, Text, sort};
 use lyncpin_proto::machine::dial_plan::DialPlan;
 use lyncpin_proto::machine::directory::{Appearance, Directory, user_hash};
+use lyncpin_proto::machine::transaction::fingerprint;
 use lyncpin_proto::machine::user_list::{ListedUser, Person};
+use serde::{Deserialize, Serialize};
 
 use super::columns::SIP;
 use super::completion::{complete_line, is_generated, unused_address};
@@ -31,10 +33,13 @@ pub struct Import {
 }
 
 /// A valid row of a file.
-#[derive(Debug)]
-pub(crate) struct ImportedRow {
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ImportedRow {
     /// Without an id.
     pub user: ListedUser,
+    pub employee_id: Option<String>,
+    /// The file marks this person as disabled. The row has an address, but may lack a line and a phone.
+    pub is_disabled: bool,
     pub absent: Absent,
     pub line: Option<usize>,
 }
@@ -52,11 +57,13 @@ pub struct ImportRules<'r> {
 pub fn import(name: &str, bytes: &[u8], users_max: usize) -> Import {
     let rules =
         ImportRules { bytes_max: usize::MAX, users_max, columns: &ColumnChoice::default(), plan: &DialPlan::default() };
-    let (rows, problems, _) = import_rows(name, bytes.to_vec(), &rules);
+    let (mut rows, problems, _) = import_rows(name, bytes.to_vec(), &rules);
+    rows.retain(|row| !row.is_disabled);
     Import { users: rows.into_iter().map(|row| (row.user.appearance, row.user.person)).collect(), problems }
 }
 
 /// Imports a file like [`import`]. It holds the text and the rows in memory once, and the text only while it reads.
+/// The rows of disabled people come last.
 pub(crate) fn import_rows(
     name: &str,
     bytes: Vec<u8>,
@@ -76,10 +83,10 @@ pub(crate) fn import_rows(
         let warning = found.table.field(SIP).is_none().then(without_addresses);
         let phones = found.phones(rules.plan);
         let (mut rows, mut problems) = csv::read_rows(found.table, phones, text, file, rows_max, problems_max);
-        if !found.is_users_file {
-            give_addresses(&mut rows);
+        give_addresses(&mut rows, found.is_users_file);
+        for row in &mut rows {
+            complete(row, found.is_users_file, rules.plan);
         }
-        rows.iter_mut().for_each(|row| complete(row, found.is_users_file, rules.plan));
         problems.extend(warning);
         (rows, problems)
     };
@@ -96,22 +103,28 @@ fn without_addresses() -> Problem {
         .remedy("for Lync, choose the column with the SIP addresses (--columns sip=NAME)")
 }
 
-/// Generates an address for each person who has none.
-fn give_addresses(rows: &mut [Row]) {
+/// Generates an address for each person who has none. Rows get the same one if they have the same employee id, or the
+/// same name and mail address. In the form of a users file, only a disabled person may lack an address.
+fn give_addresses(rows: &mut [Row], is_users_file: bool) {
     let generated = rows.iter().map(|row| &row.appearance.sip).filter(|sip| is_generated(sip));
     let mut taken = generated.filter_map(|sip| user_hash(sip)).collect();
     let mut first_rows = BTreeMap::new();
     for at in 0..rows.len() {
-        let Row { appearance, person, .. } = &rows[at];
-        if appearance.sip.is_empty() {
-            let first = *first_rows.entry(Description::new(appearance, person).person_key()).or_insert(at);
-            rows[at].appearance.sip = if first == at {
-                unused_address(&person.name, appearance, &mut taken)
-            } else {
-                rows[first].appearance.sip.clone()
-            };
-            rows[at].absent.address = true;
+        let Row { appearance, person, employee_id, is_disabled, .. } = &rows[at];
+        if !appearance.sip.is_empty() || (is_users_file && !is_disabled) {
+            continue;
         }
+        let key = match employee_id {
+            Some(id) => fingerprint(id.as_bytes()),
+            None => Description::new(appearance, person).person_key(),
+        };
+        let first = *first_rows.entry((key, *is_disabled)).or_insert(at);
+        rows[at].appearance.sip = if first == at {
+            unused_address(&person.name, appearance, &mut taken)
+        } else {
+            rows[first].appearance.sip.clone()
+        };
+        rows[at].absent.address = true;
     }
 }
 
@@ -132,6 +145,7 @@ fn valid_rows(
     users_max: usize,
 ) -> (Vec<ImportedRow>, Vec<Problem>) {
     let refused = |rule, allowed: String, hint: &str| (Vec::new(), whole(path, rule, allowed, hint).1);
+    let mut disabled = Vec::from_iter(rows.extract_if(.., |row| row.is_disabled));
     if rows.len() > users_max {
         let allowed = format!("the file has more than users_max = {users_max} users");
         return refused("too_many_users", allowed, "raise [users] users_max (up to 200000), or import fewer users");
@@ -157,11 +171,12 @@ fn valid_rows(
     }
     problems.extend(rows.iter().filter_map(Row::damage).take(PROBLEMS_MAX));
     sort(&mut problems);
+    rows.append(&mut disabled);
     let imported = |row: Row| {
         let line = row.line();
         let absent = row.absent;
         let user = ListedUser { id: String::new(), appearance: plain(row.appearance), person: row.person };
-        ImportedRow { user, absent, line }
+        ImportedRow { user, employee_id: row.employee_id, is_disabled: row.is_disabled, absent, line }
     };
     (rows.into_iter().map(imported).collect(), problems)
 }
@@ -193,7 +208,8 @@ fn plain(appearance: Appearance) -> Appearance {
 /// The faults of one entry that is entered by hand. The key of each problem is its field.
 pub fn faults_of(appearance: &Appearance) -> Vec<Problem> {
     let place = Place::Line { file: "".into(), line: 0, columns: Arc::new([]) };
-    Row { appearance: appearance.clone(), person: Person::default(), absent: Absent::default(), place }.faults()
+    let (person, absent) = (Person::default(), Absent::default());
+    Row { appearance: appearance.clone(), person, employee_id: None, is_disabled: false, absent, place }.faults()
 }
 
 #[cfg(test)]

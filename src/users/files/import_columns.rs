@@ -8,9 +8,9 @@ use lyncpin_proto::machine::user_list::PERSON_CHARS_MAX;
 use serde::Deserialize;
 
 use super::columns::{
-    COLUMNS, CUCM_LABELS, CUCM_LINE, CUCM_PARTITION, DEPARTMENT, DEVICE, DISPLAY_NAME, EXTENSION, FIRST_NAME,
-    FULL_NAME, JOB_TITLE, LABELLED_PHONES, LAST_NAME, LICENSED, LINE, MAIL, NAME, OF_USERS_FILE, PARTITION, SIP,
-    SYSTEM, TITLE, WORK_PHONE, resolve_ambiguous,
+    ACCOUNT_ENABLED, COLUMNS, CUCM_LABELS, CUCM_LINE, CUCM_PARTITION, DEPARTMENT, DEVICE, DISPLAY_NAME, EMPLOYEE_ID,
+    EXTENSION, FIRST_NAME, FULL_NAME, JOB_TITLE, LABELLED_PHONES, LAST_NAME, LICENSED, LINE, MAIL, NAME, OF_USERS_FILE,
+    PARTITION, SIP, STATUS, SYSTEM, TITLE, WORK_PHONE, resolve_ambiguous,
 };
 use super::csv::as_users_file;
 use super::phone::PhoneColumn;
@@ -20,7 +20,7 @@ use super::table::{Table, folded};
 const OFFERED_MAX: usize = 512;
 
 /// The fields whose column can be chosen.
-const FIELDS: [(&str, usize); 12] = [
+const FIELDS: [(&str, usize); 14] = [
     ("name", NAME),
     ("first_name", FIRST_NAME),
     ("last_name", LAST_NAME),
@@ -33,6 +33,8 @@ const FIELDS: [(&str, usize); 12] = [
     ("system", SYSTEM),
     ("partition", PARTITION),
     ("licensed", LICENSED),
+    ("id", EMPLOYEE_ID),
+    ("enabled", ACCOUNT_ENABLED),
 ];
 
 /// The columns that can fill a field, the best one first.
@@ -40,6 +42,7 @@ fn sources(field: usize) -> Range<usize> {
     match field {
         NAME => DISPLAY_NAME..CUCM_LABELS.end,
         TITLE => JOB_TITLE..TITLE + 1,
+        ACCOUNT_ENABLED => ACCOUNT_ENABLED..STATUS + 1,
         _ => field..field + 1,
     }
 }

@@ -70,8 +70,8 @@ pub(super) fn load_within(config: &Config, lines: &Lines, room: Room) -> Result<
             warnings.extend(shared_stations(&user_list, &rows));
             warnings.extend(systems(config, &user_list, &rows));
             warnings.extend(rows.iter().filter_map(Row::damage).take(PROBLEMS_MAX));
-            let people = Arc::new(People::new(rows.iter().map(|row| &row.person)));
-            let users = FileUsers { directory: Arc::new(user_list), people };
+            let people = People::with_employee_ids(rows.iter().map(|row| (&row.person, row.employee_id.as_deref())));
+            let users = FileUsers { directory: Arc::new(user_list), people: Arc::new(people) };
             Ok(Loaded { users, warnings: shortened(warnings) })
         }
         Ok(_) => Err(shortened(faults)),

@@ -16,6 +16,7 @@ mod contacts;
 mod copy;
 mod csv;
 mod dial_plan;
+mod employee_id;
 mod export;
 mod file_users;
 mod import;
@@ -45,8 +46,8 @@ pub use copy::digest;
 pub use dial_plan::{UNKNOWN_GROUP, dial_plan, dial_plan_at_start, unknown_groups};
 pub use export::csv_of;
 pub use file_users::FileUsers;
-pub use import::{Import, ImportRules, faults_of, import};
-pub(crate) use import::{ImportedRow, import_rows};
+pub(crate) use import::import_rows;
+pub use import::{Import, ImportRules, ImportedRow, faults_of, import};
 pub(crate) use import_columns::{ColumnChoice, ImportColumn};
 pub(crate) use load::unlinked_system;
 pub use load::{Loaded, PROBLEMS_MAX, load};
@@ -56,6 +57,7 @@ pub use lyncpin_proto::machine::directory::{Appearance, AppearanceRef, Directory
 pub use lyncpin_proto::machine::refusal::Refusal;
 pub use lyncpin_proto::text::csv_cell::csv_cell;
 pub use records::Record;
+pub use row::Absent;
 pub use table::{Column, Table};
 pub use watch::{DirectoryWatch, NO_COPY, Reload, UsersList};
 

@@ -6,6 +6,7 @@ use lyncpin_proto::config::{Lines, Problem, Severity, UserEntry};
 use lyncpin_proto::machine::directory::{Appearance, Fault};
 use lyncpin_proto::machine::tel::Tel;
 use lyncpin_proto::machine::user_list::{PERSON_CHARS_MAX, Person};
+use serde::{Deserialize, Serialize};
 
 use super::spreadsheet::{Damage, has_lost_letters, has_lost_zeros};
 use super::visible;
@@ -24,8 +25,8 @@ pub(super) enum Place {
 }
 
 /// The optional columns that a file does not have. Their values in the entry are only defaults.
-#[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Absent {
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Absent {
     pub address: bool,
     pub line: bool,
     pub licensed: bool,
@@ -33,10 +34,14 @@ pub(crate) struct Absent {
     pub system: bool,
 }
 
+/// An entry as a file states it.
 #[derive(Clone, Debug)]
 pub(super) struct Row {
     pub appearance: Appearance,
     pub person: Person,
+    pub employee_id: Option<String>,
+    /// The file marks this person as disabled. The entry may be incomplete.
+    pub is_disabled: bool,
     pub absent: Absent,
     pub place: Place,
 }
@@ -73,6 +78,8 @@ impl Row {
                     title: short(&user.title),
                     mail: short(&user.mail),
                 },
+                employee_id: None,
+                is_disabled: false,
                 absent: Absent {
                     address: false,
                     line: false,

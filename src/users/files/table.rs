@@ -178,6 +178,11 @@ impl<'t> Table<'t> {
         columns.into_iter().map(|column| self.value(row, column)).find(|value| !value.is_empty())
     }
 
+    /// The next row, which stays unread.
+    pub(super) fn peek_row(&self) -> Option<Record> {
+        self.records.clone().next()?.ok()
+    }
+
     /// The next row, or the problem of an unreadable line.
     pub fn next_row(&mut self) -> Option<Result<Record, Problem>> {
         Some(self.records.next()?.map_err(problem_of))

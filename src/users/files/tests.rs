@@ -3,7 +3,7 @@
 use lyncpin_proto::config::{self, Config, Lines};
 use lyncpin_proto::machine::dial_plan::DialPlan;
 
-use super::{ColumnChoice, ImportRules, contacts, import_rows, load};
+use super::{ColumnChoice, ImportRules, ImportedRow, contacts, copy, import_rows, load};
 
 fn plan() -> DialPlan {
     let settings = config::DialPlan {
@@ -127,4 +127,58 @@ fn chosen_columns_replace_the_guess() {
     assert_eq!(imported(text, "first_name=1,last_name=Sukunimi"), ["Eva Lang||5101|"]);
     assert_eq!(imported(text, "name=2,device=Phone"), ["Lang||+498912345101|"]);
     assert_eq!(imported("Who,Desk,Team\nEva,5101,Service\n", "name=1,device=2"), ["Eva||5101|"]);
+}
+
+/// The rows of an import that has no fault.
+fn rows(text: &str, choice: &str) -> Vec<ImportedRow> {
+    let columns = &ColumnChoice::try_from(choice.to_owned()).unwrap();
+    let rules = ImportRules { bytes_max: usize::MAX, users_max: 10, columns, plan: &plan() };
+    let (rows, problems, _) = import_rows("users.csv", text.into(), &rules);
+    assert!(problems.iter().all(|problem| !problem.is_fault()), "{problems:?}");
+    rows
+}
+
+#[test]
+fn only_a_value_that_identifies_one_person_is_an_id() {
+    let guid = "0f8fad5b-d9cb-469f-a165-70867728950e";
+    for (header, choice, [anna, bert], expected) in [
+        ("Employee ID", "", ["0042", "E7"], [Some("42"), Some("e7")]),
+        ("Personalnummer", "", ["0", "extern"], [None, None]),
+        ("employeeNumber", "", ["4.93E+11", "#N/A"], [None, None]),
+        ("Employee ID", "", ["99999", "99999"], [None, None]),
+        ("id", "", ["1", "2"], [None, None]),
+        ("id", "id=id", ["1", "2"], [Some("1"), Some("2")]),
+        ("id", "", [guid, ""], [Some(guid), None]),
+        ("objectGUID", "id=", [guid, ""], [None, None]),
+    ] {
+        let rows = rows(&format!("Name,Extension,{header}\nAnna,5101,{anna}\nBert,5102,{bert}\n"), choice);
+        assert_eq!(Vec::from_iter(rows.iter().map(|row| row.employee_id.as_deref())), expected, "{header} {anna}");
+    }
+}
+
+#[test]
+fn an_import_returns_a_disabled_row_apart_from_its_successor() {
+    for (header, off, on) in [
+        ("accountEnabled", "False", "True"),
+        ("Enabled", "FALSCH", ""),
+        ("Block credential", "True", "False"),
+        ("Status [READ ONLY]", "Suspended", "Active"),
+        ("Active", "no", "since May"),
+    ] {
+        let rows = rows(&format!("Name,Phone,{header}\nAnna,5101,{off}\nBert,,{off}\nAnna,5101,{on}\n"), "");
+        let read = Vec::from_iter(rows.iter().map(|row| (row.user.appearance.device.as_str(), row.is_disabled)));
+        assert_eq!(read, [("5101", false), ("5101", true), ("", true)], "{header}");
+        assert_ne!(rows[0].user.appearance.sip, rows[1].user.appearance.sip);
+    }
+}
+
+#[test]
+fn the_users_file_and_its_copy_have_ids_and_no_disabled_people() {
+    let text =
+        "sip,line,device,employee_id,disabled\na@contoso.com,tel:5101,5101,7,yes\nb@contoso.com,tel:5101,5101,8,\n";
+    let users = with_file(text, |config| load(config, &Lines::default()).unwrap().users);
+    let copied = copy::read(&copy::write(&users)).unwrap();
+    for users in [users, copied] {
+        assert_eq!((users.directory.len(), users.employee_id(0)), (1, Some("8".to_owned())));
+    }
 }

@@ -79,16 +79,21 @@ pub struct People(TextRows);
 
 impl People {
     pub fn new<'p>(people: impl IntoIterator<Item = &'p Person>) -> Self {
+        Self::with_employee_ids(people.into_iter().map(|person| (person, None)))
+    }
+
+    #[doc(hidden)]
+    pub fn with_employee_ids<'p>(people: impl IntoIterator<Item = (&'p Person, Option<&'p str>)>) -> Self {
         let (mut rows, mut is_any_known) = (TextRows::default(), false);
-        for person in people {
-            is_any_known |= *person != Person::default();
-            rows.push(person.texts());
+        for (person, employee_id) in people {
+            is_any_known |= *person != Person::default() || employee_id.is_some();
+            rows.push(person.texts().into_iter().chain(employee_id));
         }
         rows.shrink_to_fit();
         if is_any_known { Self(rows) } else { Self::default() }
     }
 
-    /// The texts of one person. `None`: nothing is known.
+    /// The texts of one person, and then the employee id if the file has one. `None`: nothing is known.
     pub fn texts(&self, row: usize) -> Option<impl Iterator<Item = &str>> {
         self.0.fields(row).any(|text| !text.is_empty()).then(|| self.0.fields(row))
     }

@@ -69,6 +69,7 @@ impl Plan {
         terms: Terms<'_>,
     ) -> Result<Self, AnswerError> {
         let (mut rows, mut problems, columns) = import_rows(name, bytes, rules);
+        rows.retain(|row| !row.is_disabled);
         let (identities, questions) = people::identify(list, &mut rows, terms)?;
         let after_moves = |visit: &mut dyn FnMut(Source, ListedUser)| {
             (list.visit)(&mut |source, mut entry| {
