@@ -29,6 +29,9 @@ pub(super) struct ContactBucket {
 pub(super) struct ListedContact {
     pub id: String,
     pub contact: Contact,
+    /// The `UID` of the vCard from which it was imported. Empty: none.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub uid: String,
 }
 
 impl RecordBody for ContactBucket {
@@ -58,7 +61,8 @@ impl UserList {
         let comparing = spawn_blocking(move || {
             let mut buckets: BTreeMap<Arc<str>, ContactBucket> = BTreeMap::new();
             for (id, contact) in contacts {
-                buckets.entry(bucket_of(prefix, &id).into()).or_default().contacts.push(ListedContact { id, contact });
+                let bucket = buckets.entry(bucket_of(prefix, &id).into()).or_default();
+                bucket.contacts.push(ListedContact { id, contact, uid: String::new() });
             }
             buckets.values_mut().for_each(|bucket| bucket.contacts.sort_by(|one, other| one.id.cmp(&other.id)));
             changed(&records, prefix, buckets, &compared)

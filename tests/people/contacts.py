@@ -63,10 +63,12 @@ def contacts_as_people_save_them(site: Site) -> None:
         [zoe] = listed(site)
         assert zoe["contact"] == ZOE, zoe
         command(site, "remove", zoe["id"])
-    command(site, "add", "--name", '=1+1; "x"', *(f"--number={number}" for number in ("0305550", "+49 69 5550,,77#", "600", "040 555 x12")))
+    command(site, "add", "--name", '=1+1; "<x>"', *(f"--number={number}" for number in ("0305550", "+49 69 5550,,77#", "600", "040 555 x12")))
     exported = command(site, "export")
     assert "77#" not in exported and '"=' not in exported, exported
-    assert "0 new, 0 changed, 1 as before" in imports(site, exported.encode(), "--replace")
+    command(site, "export", "--workbook", str(site.folder / "export.xlsx"))
+    for file in (exported.encode(), (site.folder / "export.xlsx").read_bytes()):
+        assert "0 new, 0 changed, 1 as before" in imports(site, file, "--replace")
     assert "cannot be dialled" in command(site, "add", "--name", "x", "--number", "see intranet", status=1)
     imports(site, many(30))
     assert "`phone` is missing" in imports(site, b"name,town\nAnna,Ulm\n", "--replace", status=1)
@@ -82,8 +84,7 @@ def contacts_follow_the_dial_plan_and_a_restore(site: Site) -> None:
     imports(site, table(";", "cp1252"))
     site.configure({"dial_plan": {"country_code": "49"}})
     sees_name(anna, "Zoë Weiß")
-    for number in ("1711234567", "491711234567", "1.711.234.567", "3 012 345"):
-        assert "lost a zero" in imports(site, f"name,phone\nTom,030 5550\nEve,{number}\n".encode(), status=1)
+    assert "lost a zero" in imports(site, "Kunde;Büro\nZoë Weiß;030 555012\nEve;1711234567\n".encode(), "--columns=name=1,phone=Büro")
     assert len(listed(site)) == 1
     command(site, "edit", listed(site)[0]["id"], "--name", "Zoë Roth")
     sees_name(anna, "Zoë Roth")
@@ -114,7 +115,7 @@ def own_names_leave_with_their_person(site: Site) -> None:
 
 
 def contacts_on_the_admin_page(site: Site) -> None:
-    (site.folder / "cards.vcf").write_text(CARD)
+    (site.folder / "customers.csv").write_bytes(table(";", "utf-8").replace(b"Telefon", b"Zentrale"))
     browser = open_users(site)
     browser.click("#views [href='#directory']")
     browser.click("#add-contact")
@@ -123,7 +124,10 @@ def contacts_on_the_admin_page(site: Site) -> None:
     browser.click("#contact-yes")
     browser.sees("#contacts", "<b>Sales</b>")
     browser.click("#import-contacts")
-    browser.type("#import-file", str(site.folder / "cards.vcf"))
+    browser.type("#import-file", str(site.folder / "customers.csv"))
+    browser.sees("#import-preview", "seems to have numbers")
+    browser.click("#import-columns-says")
+    browser.click("#import-column-phone [value='3']")
     browser.sees("#import-preview", "Zoë Weiß: 030 555012")
     browser.click("#import-yes:enabled")
     browser.sees("#import-outcome", "The contacts were imported")

@@ -16,7 +16,7 @@ const EXAMPLES: &str = "\
 Examples:
   lyncpin contacts add --name 'Anna Sommer' --company 'Hafen GmbH' --number '+49 40 555012'
   lyncpin contacts import customers.xlsx --dry-run
-  lyncpin contacts export > contacts.csv";
+  lyncpin contacts export --workbook contacts.xlsx";
 
 /// List, add, edit, remove, export and import the outside contacts of a running node or pair.
 #[derive(Debug, Parser)]
@@ -53,7 +53,11 @@ enum What {
         id: String,
     },
     /// Print all contacts as CSV, which `import` reads again.
-    Export,
+    Export {
+        /// Write this workbook (.xlsx) instead, for Excel or LibreOffice.
+        #[arg(long, value_name = "FILE")]
+        workbook: Option<PathBuf>,
+    },
     /// Add the contacts of a spreadsheet (Excel, LibreOffice, CSV) or of a vCard file.
     Import {
         /// The file to import.
@@ -70,6 +74,9 @@ enum What {
         /// The sheet of a workbook.
         #[arg(long, value_name = "NAME")]
         sheet: Option<String>,
+        /// Correct the guessed columns, by name or number: phone=Office,name=2,home=
+        #[arg(long, value_name = "FIELD=COLUMN,...")]
+        columns: Option<String>,
     },
 }
 
@@ -121,11 +128,14 @@ impl Contacts {
                 call.send(Method::Put, &format!("{PATH}/{id}"), &fields.over(stored.contact))?
             }
             What::Remove { id } => call.send(Method::Delete, &format!("{PATH}/{}", escaped(id)), &[])?,
-            What::Export => return Ok(out.write_all(&call.bytes(&format!("{PATH}.csv"))?)?),
-            &What::Import { ref file, dry_run, replace, accept_loss, ref sheet } => {
-                let (sheet, json) = (sheet.as_deref(), self.json);
-                let import =
-                    Import { noun: "contact", file, sheet, columns: None, dry_run, replace, accept_loss, json };
+            What::Export { workbook: Some(file) } => {
+                let written = std::fs::write(file, call.bytes(&format!("{PATH}.xlsx"))?);
+                return written.map_err(|error| Failed::Reason(format!("{}: {error}", file.display())));
+            }
+            What::Export { workbook: None } => return Ok(out.write_all(&call.bytes(&format!("{PATH}.csv"))?)?),
+            &What::Import { ref file, dry_run, replace, accept_loss, ref sheet, ref columns } => {
+                let (sheet, columns, json) = (sheet.as_deref(), columns.as_deref(), self.json);
+                let import = Import { noun: "contact", file, sheet, columns, dry_run, replace, accept_loss, json };
                 return import.run(&call, out);
             }
         };

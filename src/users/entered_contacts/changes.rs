@@ -1,74 +1,80 @@
-//! Changes of the entered contacts. Two entries are one contact if they have the same name and share a number.
+//! Changes of the entered contacts. [`Namesakes`] decides whether an entry is one of them.
 
-use std::cell::OnceCell;
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 
 use lyncpin_proto::machine::dial_plan::DialPlan;
-use lyncpin_proto::machine::phone_book::{Contact, uri_of_number};
+use lyncpin_proto::machine::phone_book::{Contact, Namesakes, name_key, uri_of_number};
 
 use super::{CONTACTS_MAX, ContactRefused};
 use crate::contacts::ListedContact;
 use crate::records::stable_hash;
 
+/// The stored contacts, and the changes of one request.
 pub(super) struct ContactChanges {
     pub plan: Arc<DialPlan>,
     /// By id, before any change.
-    pub stored: BTreeMap<String, Contact>,
+    pub stored: BTreeMap<String, ListedContact>,
     /// `None`: it is removed.
-    pub changed: BTreeMap<String, Option<Contact>>,
-    /// By the name in lower case.
-    namesakes: HashMap<String, Namesakes>,
+    pub changed: BTreeMap<String, Option<ListedContact>>,
+    /// By [`name_key`].
+    by_name: HashMap<String, WithName>,
 }
 
+/// The stored contacts with one name.
 #[derive(Default)]
-struct Namesakes {
+struct WithName {
     ids: Vec<String>,
-    /// The ids by `tel:` URI. Translating all contacts would delay each single change.
-    by_number: OnceCell<HashMap<String, String>>,
+    /// Kept only for a name of several contacts. Translating all numbers in advance would delay each single change.
+    index: Option<Box<Namesakes>>,
+}
+
+/// The numbers of a contact as they are compared.
+pub(super) fn uris(contact: &Contact, plan: &DialPlan) -> Vec<String> {
+    contact.numbers.iter().filter_map(|number| uri_of_number(plan, number)).collect()
 }
 
 impl ContactChanges {
     pub fn new(stored: impl Iterator<Item = ListedContact>, plan: Arc<DialPlan>) -> Self {
-        let stored: BTreeMap<String, Contact> = stored.map(|listed| (listed.id, listed.contact)).collect();
-        let mut namesakes: HashMap<String, Namesakes> = HashMap::new();
-        for (id, contact) in &stored {
-            namesakes.entry(contact.person.name.to_lowercase()).or_default().ids.push(id.clone());
+        let stored = BTreeMap::from_iter(stored.map(|listed| (listed.id.clone(), listed)));
+        let mut by_name: HashMap<String, WithName> = HashMap::new();
+        for (id, listed) in &stored {
+            by_name.entry(name_key(&listed.contact.person.name)).or_default().ids.push(id.clone());
         }
-        Self { plan, stored, changed: BTreeMap::new(), namesakes }
-    }
-
-    pub fn uris(&self, contact: &Contact) -> impl Iterator<Item = String> {
-        contact.numbers.iter().filter_map(|number| uri_of_number(&self.plan, number))
+        Self { plan, stored, changed: BTreeMap::new(), by_name }
     }
 
     /// The id under which this contact is stored.
-    pub fn find(&self, contact: &Contact) -> Option<&String> {
-        let Namesakes { ids, by_number } = self.namesakes.get(&contact.person.name.to_lowercase())?;
-        if let [only] = ids.as_slice()
-            && self.stored[only].numbers == contact.numbers
-        {
-            return Some(only);
+    pub fn find(&mut self, contact: &Contact) -> Option<String> {
+        let WithName { ids, index } = self.by_name.get_mut(&name_key(&contact.person.name))?;
+        if self.stored[&ids[0]].contact == *contact {
+            return Some(ids[0].clone());
         }
-        let by_number = by_number.get_or_init(|| {
-            let numbered = ids.iter().flat_map(|id| self.uris(&self.stored[id]).enumerate().map(move |one| (one, id)));
-            let mut all = Vec::from_iter(numbered);
-            // Of two namesakes with a number, the one whose first number it is comes last, and so stays.
-            all.sort();
-            all.into_iter().rev().map(|((_, uri), id)| (uri, id.clone())).collect()
+        let namesakes = index.take().unwrap_or_else(|| {
+            let mut namesakes = Namesakes::default();
+            for (at, id) in ids.iter().enumerate() {
+                let stored = &self.stored[id].contact;
+                namesakes.insert(at, &stored.person, &uris(stored, &self.plan));
+            }
+            Box::new(namesakes)
         });
-        self.uris(contact).find_map(|uri| by_number.get(&uri))
+        let found = namesakes.find(&contact.person, &uris(contact, &self.plan));
+        if ids.len() > 1 {
+            *index = Some(namesakes);
+        }
+        Some(ids[found?].clone())
     }
 
     /// The id follows from the contact, so two nodes that add it at the same time store it once.
-    pub fn insert(&mut self, contact: Contact) {
+    pub fn insert(&mut self, contact: Contact, uid: String) {
         let mut id = format!("{} {:?}", contact.person.name, contact.numbers);
         loop {
             id = format!("{:016x}", stable_hash(&id));
             if !self.stored.contains_key(&id) && !self.changed.contains_key(&id) {
-                self.changed.insert(id, Some(contact));
+                self.changed.insert(id.clone(), Some(ListedContact { id, contact, uid }));
                 return;
             }
+            id += &contact.person.mail;
         }
     }
 
@@ -79,13 +85,14 @@ impl ContactChanges {
         if self.stored.len() >= CONTACTS_MAX {
             return Err(ContactRefused::TooMany);
         }
-        self.insert(contact);
+        self.insert(contact, String::new());
         Ok(())
     }
 
     /// `None` removes it.
     pub fn replace(&mut self, id: String, next: Option<Contact>) -> Result<(), ContactRefused> {
-        self.stored.get(&id).ok_or(ContactRefused::Unknown)?;
+        let stored = self.stored.get(&id).ok_or(ContactRefused::Unknown)?;
+        let next = next.map(|contact| ListedContact { contact, ..stored.clone() });
         self.changed.insert(id, next);
         Ok(())
     }

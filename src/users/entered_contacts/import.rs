@@ -1,23 +1,27 @@
-//! Compares a file with the entered contacts.
+//! Compares a file with the entered contacts. A row with an unusable number removes nothing that is stored under its name.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use lyncpin_node::memory_limit::{FILE_CONTACT, ListSize, Room};
 use lyncpin_proto::config::{Config, Problem};
-use lyncpin_proto::machine::phone_book::{Contact, uri_of_number};
+use lyncpin_proto::machine::phone_book::{Contact, name_key, uri_of_number};
 use serde::Deserialize;
 use utoipa::IntoParams;
 
-use super::changes::ContactChanges;
-use super::{CONTACTS_MAX, ContactRefused, stored_number};
-use crate::files::{LoadedContacts, Loss, NUMBERS_MAX, import_contacts};
-use crate::view::{ImportChangeView, ImportView, RowProblemView};
+use super::changes::{ContactChanges, uris};
+use super::{CONTACTS_MAX, ContactRefused};
+use crate::contacts::ListedContact;
+use crate::files::{
+    ContactColumns, FileContact, FileContacts, Loss, NUMBERS_MAX, Purpose, complete_person, import_contacts,
+};
+use crate::view::{ImportChangeView, ImportColumnView, ImportView, RowProblemView};
 
 /// Changes, or problems, in a preview.
 const SHOWN_MAX: usize = 200;
-/// Shorter numbers are extensions, queues or local ones.
-const NATIONAL_DIGITS_MIN: usize = 7;
+/// A shorter `UID` may be a counter, which another address book has for another person.
+const UNIQUE_UID_BYTES_MIN: usize = 16;
 
+/// The options of an import.
 #[derive(Default, Deserialize, IntoParams)]
 #[serde(default)]
 #[into_params(parameter_in = Query)]
@@ -28,6 +32,9 @@ pub(super) struct ImportTerms {
     pub replace: bool,
     /// Do so even if that removes more than half of them.
     accept_loss: bool,
+    /// Corrects the guessed columns, by name or by number from 1: `phone=Office,name=2,home=`.
+    #[param(value_type = Option<String>)]
+    columns: ContactColumns,
     /// The sheet of a workbook.
     pub sheet: Option<String>,
 }
@@ -40,17 +47,22 @@ impl ContactChanges {
         config: &Config,
     ) -> Result<ImportView, ContactRefused> {
         let room = Room::now().replacing(self.stored.len());
-        let LoadedContacts { people, warnings: mut problems } = self.read(file, config.users.file_bytes_max)?;
+        let FileContacts { contacts, faults, warnings, columns, incomplete } =
+            self.read(file, &terms.columns, config.users.file_bytes_max)?;
+        let mut problems = if faults.is_empty() { warnings } else { faults };
         let mut size = ListSize::default();
-        people.iter().for_each(|(_, contact)| size.add_contact(contact));
+        for row in &contacts {
+            size.add_contact(&row.contact);
+        }
         room.check_list(size, FILE_CONTACT, config)?;
-        let mut view = self.compare(people.into_iter().map(|(_, contact)| contact).collect(), terms.replace);
+        let mut view = self.compare(contacts, &incomplete, terms.replace);
+        view.columns = columns.into_iter().map(ImportColumnView::from_column).collect();
         let after = self.stored.len() + view.new - view.removed;
         if after > CONTACTS_MAX {
             return Err(ContactRefused::TooMany);
         }
         view.faults = problems.iter().filter(|problem| problem.is_fault()).count();
-        let loss = Loss::detect(self.stored.len(), after).filter(|_| !terms.accept_loss);
+        let loss = if terms.accept_loss { None } else { Loss::detect(self.stored.len(), after) };
         if let Some(Loss { before, after }) = loss {
             let problem =
                 Problem::warning("most_lost", "accept_loss").remedy("if that is meant, confirm it (--accept-loss)");
@@ -60,7 +72,13 @@ impl ContactChanges {
             problems
                 .push(Problem::fault("empty", "file").allowed("the file has no contact").remedy("choose another one"));
         }
-        view.problems = problems.iter().take(SHOWN_MAX).map(RowProblemView::from_problem).collect();
+        if problems.len() > SHOWN_MAX {
+            let further = format!("at least {} further problems are not listed", problems.len() - SHOWN_MAX);
+            problems.truncate(SHOWN_MAX);
+            problems
+                .push(Problem::warning("more", "file").allowed(further).remedy("correct these, and import it again"));
+        }
+        view.problems = problems.iter().map(RowProblemView::from_problem).collect();
         if terms.dry_run {
             self.changed.clear();
         } else if view.users == 0 || loss.is_some() {
@@ -70,66 +88,92 @@ impl ContactChanges {
         Ok(ImportView { is_entered: !terms.dry_run, ..view })
     }
 
-    /// A faulty file has no people, and its faults as warnings.
-    fn read(&self, file: Vec<u8>, bytes_max: usize) -> Result<LoadedContacts, ContactRefused> {
-        // Reading the numbers takes most of the time, so a long file is first counted without that.
+    fn read(&self, file: Vec<u8>, columns: &ContactColumns, bytes_max: usize) -> Result<FileContacts, ContactRefused> {
         if file.iter().filter(|byte| **byte == b'\n').count() > CONTACTS_MAX
-            && import_contacts(file.clone(), bytes_max, &|text| Some(text.to_owned()))
-                .is_ok_and(|loaded| loaded.people.len() > CONTACTS_MAX)
+            && import_contacts(file.clone(), bytes_max, columns, &self.plan, Purpose::Count).contacts.len()
+                > CONTACTS_MAX
         {
             return Err(ContactRefused::TooMany);
         }
-        let loaded = import_contacts(file, bytes_max, &|text| stored_number(text, &self.plan));
-        let loaded = loaded.and_then(|loaded| self.check_zeros(&loaded.people).map(|()| loaded));
-        Ok(loaded.unwrap_or_else(|warnings| LoadedContacts { people: Vec::new(), warnings }))
+        let numbers = self.stored.values().flat_map(|listed| &listed.contact.numbers);
+        let stored_numbers = &BTreeSet::from_iter(numbers.map(String::as_str));
+        Ok(import_contacts(file, bytes_max, columns, &self.plan, Purpose::Import { stored_numbers }))
     }
 
-    /// Spreadsheets drop a zero in front. So a new number is refused if that zero would make another one of it.
-    fn check_zeros(&self, people: &[(String, Contact)]) -> Result<(), Vec<Problem>> {
-        let whole = |number: &str| uri_of_number(&self.plan, number).filter(|uri| uri.starts_with("tel:+"));
-        let is_doubtful = |number: &&String| {
-            is_figure(number) && whole(&format!("0{number}")).is_some_and(|other| Some(other) != whole(number))
-        };
-        let fault = |number: &String| {
-            Problem::fault("contact_zero", "phone")
-                .value(format!("{number:?}"))
-                .allowed(format!("{number} may have lost a zero or a plus in front, and could reach another person"))
-                .remedy("format the column as text in the spreadsheet, and begin each number with its zero or plus")
-        };
-        let stored = BTreeSet::from_iter(self.stored.values().flat_map(|contact| &contact.numbers));
-        let new = people.iter().flat_map(|(_, contact)| &contact.numbers).filter(|number| !stored.contains(number));
-        let faults = Vec::from_iter(new.filter(is_doubtful).take(SHOWN_MAX).map(fault));
-        if faults.is_empty() { Ok(()) } else { Err(faults) }
+    /// For each row, the id of the stored contact with its `UID`.
+    fn identify_by_uid(&self, rows: &[FileContact]) -> Vec<Option<String>> {
+        let stored = only_ones(self.stored.values().map(|listed| (listed.uid.as_str(), listed)));
+        let mut ids = vec![None; rows.len()];
+        for (uid, at) in only_ones(rows.iter().enumerate().map(|(at, row)| (row.uid.as_str(), at))) {
+            let Some(listed) = stored.get(uid) else { continue };
+            let has_same_name = name_key(&listed.contact.person.name) == name_key(&rows[at].contact.person.name);
+            if has_same_name || uid.len() >= UNIQUE_UID_BYTES_MIN {
+                ids[at] = Some(listed.id.clone());
+            }
+        }
+        ids
     }
 
-    fn compare(&mut self, contacts: Vec<Contact>, replaces: bool) -> ImportView {
-        let mut view = ImportView { users: contacts.len(), ..ImportView::default() };
+    /// For each row, the id of its stored contact. Two rows with different mail addresses never get the same one.
+    fn identify(&mut self, rows: &[FileContact]) -> Vec<Option<String>> {
+        let mut ids = self.identify_by_uid(rows);
+        let mut taken = BTreeSet::from_iter(ids.iter().flatten().cloned());
+        // A contact that no row has with its mail address may have a new one.
+        for ignores_mail in [false, true] {
+            for (row, id) in rows.iter().zip(&mut ids).filter(|(_, id)| id.is_none()) {
+                let mut contact = row.contact.clone();
+                if ignores_mail {
+                    contact.person.mail.clear();
+                }
+                let Some(found) = self.find(&contact) else { continue };
+                let mail = &row.contact.person.mail;
+                let adds_no_mail = mail.is_empty() || *mail == self.stored[&found].contact.person.mail;
+                if taken.insert(found.clone()) || (adds_no_mail && row.uid.is_empty()) {
+                    *id = Some(found);
+                }
+            }
+        }
+        ids
+    }
+
+    fn compare(&mut self, rows: Vec<FileContact>, incomplete: &BTreeSet<String>, replaces: bool) -> ImportView {
+        let mut view = ImportView { users: rows.len(), ..ImportView::default() };
+        let may_remove_from = |contact: &Contact| replaces && !incomplete.contains(&name_key(&contact.person.name));
         let mut found = BTreeSet::new();
-        for contact in contacts {
-            let Some(id) = self.find(&contact).cloned() else {
+        for (id, FileContact { mut contact, uid }) in self.identify(&rows).into_iter().zip(rows) {
+            let Some(id) = id else {
                 view.new += 1;
                 note(&mut view, "new", &contact, contact.numbers.clone());
-                self.insert(contact);
+                self.insert(contact, uid);
                 continue;
             };
             let is_repeated = !found.insert(id.clone());
-            let before = &self.stored[&id];
-            let next = if replaces && !is_repeated {
-                contact
-            } else {
-                self.completed(contact, self.changed.get(&id).and_then(Option::as_ref).unwrap_or(before))
-            };
-            let details = self.differences(before, &next);
+            let before = self.changed.get(&id).and_then(Option::as_ref).unwrap_or(&self.stored[&id]);
+            if is_repeated || !may_remove_from(&contact) {
+                complete_person(&mut contact.person, &before.contact.person);
+                // The newer version of a card decides which number is dialled first.
+                contact.numbers = if !uid.is_empty() && uid == before.uid {
+                    self.joined_numbers(&contact, &before.contact)
+                } else {
+                    self.joined_numbers(&before.contact, &contact)
+                };
+            }
+            let details = self.differences(&before.contact, &contact);
             if details.is_empty() {
                 view.unchanged += 1;
+                contact.clone_from(&before.contact);
             } else {
                 view.changed += 1;
-                note(&mut view, "changed", &next, details);
+                note(&mut view, "changed", &contact, details);
+            }
+            let uid = if uid.is_empty() { before.uid.clone() } else { uid };
+            let next = ListedContact { id: id.clone(), contact, uid };
+            if next != *before {
                 self.changed.insert(id, Some(next));
             }
         }
-        if replaces && view.users > 0 {
-            for (id, contact) in self.stored.iter().filter(|(id, _)| !found.contains(*id)) {
+        for (id, ListedContact { contact, .. }) in &self.stored {
+            if view.users > 0 && !found.contains(id) && may_remove_from(contact) {
                 view.removed += 1;
                 note(&mut view, "removed", contact, contact.numbers.clone());
                 self.changed.insert(id.clone(), None);
@@ -138,20 +182,20 @@ impl ContactChanges {
         view
     }
 
-    /// A row keeps the numbers and texts that its file lacks.
-    fn completed(&self, mut row: Contact, known: &Contact) -> Contact {
-        let (own, other) = (&mut row.person, &known.person);
-        let texts =
-            [(&mut own.department, &other.department), (&mut own.title, &other.title), (&mut own.mail, &other.mail)];
-        for (own, other) in texts.into_iter().filter(|(own, _)| own.is_empty()) {
-            own.clone_from(other);
+    /// The numbers of `first`, then the further ones of `second`.
+    fn joined_numbers(&self, first: &Contact, second: &Contact) -> Vec<String> {
+        let mut numbers = first.numbers.clone();
+        if numbers == second.numbers {
+            return numbers;
         }
-        if row.numbers != known.numbers {
-            let uris = Vec::from_iter(self.uris(known));
-            row.numbers.retain(|number| uri_of_number(&self.plan, number).is_some_and(|uri| !uris.contains(&uri)));
-            row.numbers = known.numbers.iter().cloned().chain(row.numbers).take(NUMBERS_MAX).collect();
+        let known = uris(first, &self.plan);
+        for number in &second.numbers {
+            if numbers.len() < NUMBERS_MAX && uri_of_number(&self.plan, number).is_none_or(|uri| !known.contains(&uri))
+            {
+                numbers.push(number.clone());
+            }
         }
-        row
+        numbers
     }
 
     /// `company: Acme → Acme AG`
@@ -161,22 +205,23 @@ impl ContactChanges {
         let changed = texts.filter(|((_, before), after)| before != after);
         let mut details =
             Vec::from_iter(changed.map(|((field, before), after)| format!("{field}: {before} → {after}")));
-        if before.numbers != after.numbers && self.uris(before).ne(self.uris(after)) {
+        if before.numbers != after.numbers && uris(before, &self.plan) != uris(after, &self.plan) {
             details.push(format!("numbers: {} → {}", before.numbers.join(", "), after.numbers.join(", ")));
         }
         details
     }
 }
 
-/// Whether a spreadsheet may have written it as a figure, with or without separators between the thousands.
-fn is_figure(number: &str) -> bool {
-    let groups = Vec::from_iter(number.split(['.', ',', ' ', '\'', '’']));
-    let has_thousands = groups[0].len() <= 3 && groups[1..].iter().all(|group| group.len() == 3);
-    let digits = groups.concat();
-    (groups.len() == 1 || has_thousands)
-        && digits.len() >= NATIONAL_DIGITS_MIN
-        && !digits.starts_with(['0', '+'])
-        && digits.parse::<u64>().is_ok()
+/// The values by their `UID`, without those whose `UID` is empty or repeated.
+fn only_ones<'u, T>(all: impl Iterator<Item = (&'u str, T)>) -> BTreeMap<&'u str, T> {
+    let (mut by_uid, mut repeated) = (BTreeMap::new(), BTreeSet::from([""]));
+    for (uid, value) in all {
+        if by_uid.insert(uid, value).is_some() {
+            repeated.insert(uid);
+        }
+    }
+    by_uid.retain(|uid, _| !repeated.contains(uid));
+    by_uid
 }
 
 fn note(view: &mut ImportView, change: &str, contact: &Contact, details: Vec<String>) {

@@ -3,8 +3,11 @@
 //! A number is stored as it was written, so that it follows a corrected dial plan.
 
 mod changes;
+mod export;
 mod import;
 pub(crate) mod routes;
+#[cfg(test)]
+mod tests;
 mod view;
 
 use std::collections::BTreeMap;
@@ -20,7 +23,6 @@ use lyncpin_proto::machine::dial_plan::DialPlan;
 use lyncpin_proto::machine::phone_book::{Contact, uri_of_number};
 use lyncpin_proto::machine::restore::{Skip, Tally};
 use lyncpin_proto::machine::user_list::PERSON_CHARS_MAX;
-use lyncpin_proto::machine::written_number::WrittenNumber;
 
 use self::changes::ContactChanges;
 pub use self::view::{ContactFields, ContactView, ContactsView};
@@ -50,13 +52,6 @@ enum ContactRefused {
     NoNumber { number: String },
     #[error("{says}; {remedy}")]
     File { says: String, remedy: String },
-}
-
-/// The text that is stored for a number. A PIN is left out, because everybody can read the phone book.
-fn stored_number(text: &str, plan: &DialPlan) -> Option<String> {
-    uri_of_number(plan, text)?;
-    let written = WrittenNumber::read(text).ok()?;
-    Some(if written.pin.is_some() { written.text } else { text.trim().to_owned() })
 }
 
 /// A stored contact with `tel:` URIs.
@@ -89,7 +84,7 @@ impl Users {
         let (result, changed) = deciding.await.map_err(NotDone::refused)?;
         let removed = Vec::from_iter(changed.iter().filter(|(_, next)| next.is_none()).map(|(id, _)| right_of(id)));
         records.note_removed(&removed, self.list.now_ms()).await.map_err(NotDone::failed)?;
-        let mut by_key: BTreeMap<Arc<str>, BTreeMap<String, Option<Contact>>> = BTreeMap::new();
+        let mut by_key: BTreeMap<Arc<str>, BTreeMap<String, Option<ListedContact>>> = BTreeMap::new();
         for (id, next) in changed {
             by_key.entry(bucket_of(ENTERED_CONTACTS, &id).into()).or_default().insert(id, next);
         }
@@ -97,7 +92,7 @@ impl Users {
             let mut bucket = stored.cloned().unwrap_or_default();
             for (id, next) in &by_key[key] {
                 bucket.contacts.retain(|listed| listed.id != *id);
-                bucket.contacts.extend(next.clone().map(|contact| ListedContact { id: id.clone(), contact }));
+                bucket.contacts.extend(next.clone());
             }
             if bucket.contacts.is_empty() { Edit::Remove } else { Edit::Put(bucket) }
         };
@@ -116,16 +111,16 @@ impl Users {
             for record in saved {
                 let bucket = part_of::<ContactBucket, ContactBucket>(&record);
                 let bucket = bucket.inspect_err(|_| tally.skip(Skip::Unreadable, &record.key)).unwrap_or_default();
-                for ListedContact { id, contact } in bucket.contacts {
-                    let name = contact.person.name.clone();
-                    if changes.stored.contains_key(&id) || changes.find(&contact).is_some() {
+                for listed in bucket.contacts {
+                    let (id, name) = (listed.id.clone(), listed.contact.person.name.clone());
+                    if changes.stored.contains_key(&id) || changes.find(&listed.contact).is_some() {
                         tally.skip(Skip::Present, &name);
                     } else if is_removed(&right_of(&id)) {
                         tally.skip(Skip::Removed, &name);
                     } else if changes.stored.len() + tally.restored >= CONTACTS_MAX {
                         tally.skip(Skip::Limit, &name);
                     } else {
-                        changes.changed.insert(id, Some(contact));
+                        changes.changed.insert(id, Some(listed));
                         tally.restored += 1;
                     }
                 }

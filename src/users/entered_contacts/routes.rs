@@ -34,6 +34,7 @@ const LISTED_USUAL: usize = 50;
 pub(crate) fn declare(table: &mut RouteTable<AdminState>, imports: Arc<ImportQueue>) {
     table.add(routes!(list), Role::Operator, Audit::None);
     table.add(routes!(export), Role::Operator, Audit::Download("exported the contacts"));
+    table.add(routes!(export_workbook), Role::Operator, Audit::Download("exported the contacts"));
     table.add(routes!(add), Role::Operator, Audit::Change("added a contact"));
     table.add(routes!(edit), Role::Operator, Audit::Change("changed the contact"));
     table.add(routes!(remove), Role::Operator, Audit::Change("removed the contact"));
@@ -76,7 +77,7 @@ async fn list(State(state): Shared, Query(Parameters { search, limit }): Query<P
     read(&state, move |users| Json(find(users)).into_response()).await
 }
 
-/// All of those contacts as a table that a spreadsheet opens and an import reads again.
+/// All of those contacts as CSV, which an import reads again.
 #[utoipa::path(
     get, path = "/api/v1/contacts.csv", operation_id = "exportContacts", tag = "Look",
     responses(
@@ -90,8 +91,33 @@ async fn export(State(state): Shared) -> Response {
         (header::CONTENT_TYPE, "text/csv; charset=utf-8"),
         (header::CONTENT_DISPOSITION, "attachment; filename=\"contacts.csv\""),
     ];
-    let all = |users: &Users| ContactsView::find(users.list.listed_contacts(ENTERED_CONTACTS), "", usize::MAX);
     read(&state, move |users| (headers, all(users).csv(&users.dial_plan())).into_response()).await
+}
+
+/// All of those contacts as a workbook, which opens in every country and which an import reads again.
+#[utoipa::path(
+    get, path = "/api/v1/contacts.xlsx", operation_id = "exportContactsWorkbook", tag = "Look",
+    responses(
+        (status = 200, body = inline(File), description = "Every cell is text.",
+            content_type = "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet"),
+        Refused,
+        Failed,
+    ),
+)]
+async fn export_workbook(State(state): Shared) -> Response {
+    let headers = [
+        (header::CONTENT_TYPE, "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet"),
+        (header::CONTENT_DISPOSITION, "attachment; filename=\"contacts.xlsx\""),
+    ];
+    let respond = move |users: &Users| match all(users).workbook(&users.dial_plan()) {
+        Ok(file) => (headers, file).into_response(),
+        Err(error) => answer(Err(NotDone::failed(error))),
+    };
+    read(&state, respond).await
+}
+
+fn all(users: &Users) -> ContactsView {
+    ContactsView::find(users.list.listed_contacts(ENTERED_CONTACTS), "", usize::MAX)
 }
 
 /// Add a contact.
@@ -129,7 +155,8 @@ async fn remove(State(state): Shared, Path(id): Path<String>) -> Response {
 
 /// Add the contacts of a file, or show what that would change.
 ///
-/// A row with the name and a number of a stored contact changes that contact. In the result, `users` counts contacts.
+/// A row with the name and a number of a stored contact, or a card with its `UID`, changes that contact.
+/// In the result, `users` counts contacts.
 #[utoipa::path(
     post, path = "/api/v1/contacts/import", operation_id = "importContacts", tag = "Act",
     params(ImportTerms),

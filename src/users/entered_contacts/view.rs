@@ -1,16 +1,15 @@
-//! Contacts in requests, answers and exports.
+//! Contacts in requests and answers.
 
 use lyncpin_admin::http::json_body::RequestBody;
 use lyncpin_proto::machine::dial_plan::DialPlan;
 use lyncpin_proto::machine::phone_book::{Contact, sort_key, uri_of_number};
 use lyncpin_proto::machine::user_list::{PERSON_CHARS_MAX, Person};
-use lyncpin_proto::text::csv_cell::csv_cell;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use super::{ContactRefused, stored_number};
+use super::ContactRefused;
 use crate::contacts::ListedContact;
-use crate::files::{NUMBERS_MAX, visible};
+use crate::files::{NUMBERS_MAX, visible, without_pin};
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
@@ -53,8 +52,13 @@ impl ContactFields {
         if name.is_empty() || !(1..=NUMBERS_MAX).contains(&self.numbers.len()) {
             return Err(ContactRefused::Incomplete);
         }
-        let stored = |number: String| stored_number(&number, plan).ok_or(ContactRefused::NoNumber { number });
-        let numbers = self.numbers.into_iter().map(stored).collect::<Result<_, _>>()?;
+        let mut numbers = Vec::new();
+        for number in self.numbers {
+            if uri_of_number(plan, &number).is_none() {
+                return Err(ContactRefused::NoNumber { number });
+            }
+            numbers.push(without_pin(&number));
+        }
         Ok(Contact { person: Person { name, department, title, mail }, numbers, ..Contact::default() })
     }
 }
@@ -65,7 +69,7 @@ impl ContactsView {
         let words = sort_key(search).unwrap_or_default();
         let digits = |text: &str| text.replace(|c: char| !c.is_ascii_digit(), "").trim_start_matches('0').to_owned();
         let number = Some(digits(search)).filter(|digits| !digits.is_empty() && !search.contains(char::is_alphabetic));
-        let is_match = |ListedContact { id, contact }: &ListedContact| {
+        let is_match = |ListedContact { id, contact, .. }: &ListedContact| {
             let text = sort_key(&contact.person.texts().join(" ")).unwrap_or_default();
             let has_number = |wanted: &String| contact.numbers.iter().any(|own| digits(own).contains(wanted));
             id == search
@@ -74,28 +78,10 @@ impl ContactsView {
         };
         let mut found = Vec::from_iter(all.filter(|listed| words.is_empty() || is_match(listed)));
         found.sort_by_cached_key(|listed| sort_key(&listed.contact.person.name));
-        let view = |ListedContact { id, contact: Contact { person, numbers, .. } }| {
+        let view = |ListedContact { id, contact: Contact { person, numbers, .. }, .. }| {
             let Person { name, department: company, title, mail } = person;
             ContactView { id, contact: ContactFields { name, company, title, mail, numbers } }
         };
         Self { total: found.len(), contacts: found.into_iter().take(max).map(view).collect() }
-    }
-
-    /// A table that a spreadsheet opens and an import reads again.
-    pub(super) fn csv(self, plan: &DialPlan) -> String {
-        // A spreadsheet would remove the zero before mere digits.
-        let safe = |number: String| {
-            let is_at_risk = number.starts_with('0') && number.bytes().all(|byte| byte.is_ascii_digit());
-            let whole = || Some(format!("+{}", uri_of_number(plan, &number)?.strip_prefix("tel:+")?));
-            if is_at_risk { whole().unwrap_or_else(|| format!("tel:{number}")) } else { number }
-        };
-        let mut table = "\u{feff}name,company,title,mail,phone,phone 2,other phone\r\n".to_owned();
-        for ContactView { contact: ContactFields { name, company, title, mail, numbers }, .. } in self.contacts {
-            let mut numbers = numbers.into_iter().map(safe);
-            let [first, second] = [numbers.next(), numbers.next()].map(Option::unwrap_or_default);
-            let cells = [name, company, title, mail, first, second, Vec::from_iter(numbers).join(" ::: ")];
-            table += &(cells.map(|cell| csv_cell(&cell)).join(",") + "\r\n");
-        }
-        table
     }
 }

@@ -144,6 +144,12 @@ pub(super) const JOB_TITLE: usize = 23;
 pub(super) const TITLE: usize = 24;
 pub(super) const MAIL: usize = 25;
 pub(super) const WORK_PHONE: usize = 26;
+pub(super) const WORK_PHONE_2: usize = 27;
+pub(super) const MOBILE: usize = 30;
+pub(super) const MOBILE_2: usize = 31;
+pub(super) const HOME_PHONE: usize = 32;
+pub(super) const HOME_PHONE_2: usize = 33;
+pub(super) const OTHER_PHONE: usize = 34;
 pub(super) const PHONES: Range<usize> = 26..40;
 /// Google's numbers. The columns of their labels follow.
 pub(super) const LABELLED_PHONES: Range<usize> = 36..40;

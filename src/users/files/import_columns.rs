@@ -52,15 +52,49 @@ fn sources(field: usize) -> Range<usize> {
 #[serde(try_from = "String")]
 pub struct ColumnChoice(Vec<(usize, String)>);
 
+/// A part of a choice that names no field.
 #[derive(Debug, thiserror::Error)]
-#[error("{:?} is not FIELD=COLUMN; the fields are {}", .0, field_names())]
-pub struct BadChoice(String);
-
-fn field_names() -> String {
-    FIELDS.map(|(name, _)| name).join(", ")
+#[error("{pair:?} is not FIELD=COLUMN; the fields are {fields}")]
+pub struct BadChoice {
+    pair: String,
+    fields: String,
 }
 
 impl ColumnChoice {
+    /// Reads a choice among these fields.
+    pub(super) fn parse(text: &str, fields: &[(&str, usize)]) -> Result<Self, BadChoice> {
+        let mut choice = Vec::new();
+        for pair in text.split_terminator(',') {
+            let (name, column) = pair.split_once('=').unwrap_or_default();
+            let Some((_, field)) = fields.iter().find(|(known, _)| *known == name.trim()) else {
+                let fields = Vec::from_iter(fields.iter().map(|(name, _)| *name)).join(", ");
+                return Err(BadChoice { pair: pair.to_owned(), fields });
+            };
+            choice.push((*field, column.trim().to_owned()));
+        }
+        Ok(Self(choice))
+    }
+
+    /// Makes the table read each chosen field from its column.
+    pub(super) fn apply(&self, table: &mut Table<'_>) -> Result<(), Vec<Problem>> {
+        let fault = Problem::fault("csv_header", "header").at(Some(table.line));
+        for (field, column) in &self.0 {
+            let position = match column.parse::<usize>() {
+                Ok(number) => number.checked_sub(1).filter(|position| *position < table.width()),
+                Err(_) if column.is_empty() => None,
+                Err(_) => table.header.iter().position(|name| folded(name) == folded(column)),
+            };
+            if position.is_none() && !column.is_empty() {
+                let fault = fault.value(format!("{column:?}")).allowed("the file has no such column");
+                return Err(vec![fault.remedy("choose a name of the header, or a column's number")]);
+            }
+            sources(*field).for_each(|source| table.set_field(source, None));
+            table.set_field(*field, position);
+        }
+        prefer_chosen_names(table, self);
+        Ok(())
+    }
+
     fn has(&self, field: usize) -> bool {
         self.0.iter().any(|(chosen, _)| *chosen == field)
     }
@@ -70,13 +104,7 @@ impl TryFrom<String> for ColumnChoice {
     type Error = BadChoice;
 
     fn try_from(text: String) -> Result<Self, BadChoice> {
-        let parse = |pair: &str| {
-            let (field, column) = pair.split_once('=')?;
-            let (_, field) = FIELDS.into_iter().find(|(name, _)| *name == field.trim())?;
-            Some((field, column.trim().to_owned()))
-        };
-        let pairs = text.split_terminator(',').map(|pair| parse(pair).ok_or_else(|| BadChoice(pair.to_owned())));
-        pairs.collect::<Result<_, _>>().map(Self)
+        Self::parse(&text, &FIELDS)
     }
 }
 
@@ -131,24 +159,13 @@ impl<'t> ImportTable<'t> {
             table.set_field(DEVICE, table.field(CUCM_LINE));
             table.set_field(PARTITION, table.field(PARTITION).or(table.field(CUCM_PARTITION)));
         }
-        let fault = Problem::fault("csv_header", "header").at(Some(table.line));
-        for (field, column) in &choice.0 {
-            let position = match column.parse::<usize>() {
-                Ok(number) => number.checked_sub(1).filter(|position| *position < table.width()),
-                Err(_) if column.is_empty() => None,
-                Err(_) => table.header.iter().position(|name| folded(name) == folded(column)),
-            };
-            if position.is_none() && !column.is_empty() {
-                let fault = fault.value(format!("{column:?}")).allowed("the file has no such column");
-                return vec![fault.remedy("choose a name of the header, or a column's number")];
-            }
-            sources(*field).for_each(|source| table.set_field(source, None));
-            table.set_field(*field, position);
+        if let Err(faults) = choice.apply(table) {
+            return faults;
         }
-        prefer_chosen_names(table, choice);
         if table.field(DEVICE).is_some() || table.is_alias(LINE) {
             return Vec::new();
         }
+        let fault = Problem::fault("csv_header", "header").at(Some(table.line));
         let hint = "choose it (--columns device=NAME). A line above the first user must name the columns";
         vec![fault.allowed("the column with the extensions was not found").remedy(hint)]
     }
@@ -164,15 +181,19 @@ impl<'t> ImportTable<'t> {
     }
 
     pub fn columns(&self) -> Vec<ImportColumn> {
-        let table = &self.table;
-        let position_of = |field: usize| sources(field).find_map(|source| table.field(source));
-        let column = |(position, name): (usize, &String)| {
-            let filled = FIELDS.into_iter().filter(|(_, field)| position_of(*field) == Some(position));
-            let fields = filled.map(|(field, _)| field).collect();
-            ImportColumn { name: name.chars().take(PERSON_CHARS_MAX).collect(), fields }
-        };
-        table.header.iter().take(OFFERED_MAX).enumerate().map(column).collect()
+        offered_columns(&self.table, &FIELDS)
     }
+}
+
+/// The columns of a table, each with those of these fields that it fills.
+pub(super) fn offered_columns(table: &Table<'_>, fields: &[(&'static str, usize)]) -> Vec<ImportColumn> {
+    let position_of = |field: usize| sources(field).find_map(|source| table.field(source));
+    let column = |(position, name): (usize, &String)| {
+        let filled = fields.iter().copied().filter(|(_, field)| position_of(*field) == Some(position));
+        let fields = filled.map(|(field, _)| field).collect();
+        ImportColumn { name: name.chars().take(PERSON_CHARS_MAX).collect(), fields }
+    };
+    table.header.iter().take(OFFERED_MAX).enumerate().map(column).collect()
 }
 
 /// Ignores a guessed whole name if a part of the name was chosen. `Name` stays while it may be the other part.

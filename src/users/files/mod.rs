@@ -40,8 +40,11 @@ pub mod workbook;
 
 pub use columns::{LINE_COLUMN, SIP_COLUMN};
 pub use completion::{complete_line, is_generated, unused_address};
+pub(crate) use contacts::{
+    ContactColumns, FileContact, FileContacts, NATIONAL_DIGITS_MIN, NUMBERS_MAX, Purpose, complete_person,
+    import_contacts, without_pin,
+};
 pub use contacts::{ContactsFile, LoadedContacts, NewContacts, contacts};
-pub(crate) use contacts::{NUMBERS_MAX, import_contacts};
 pub use copy::digest;
 pub use dial_plan::{UNKNOWN_GROUP, dial_plan, dial_plan_at_start, unknown_groups};
 pub use export::csv_of;

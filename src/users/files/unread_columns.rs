@@ -45,7 +45,7 @@ impl UnreadColumns {
                 .at(Some(record.line))
                 .value(format!("{:?}", table.header[field]))
                 .allowed("this column is not read, but seems to have numbers")
-                .remedy("to import them, rename it to `phone 2`, `mobile` or `other phone`")
+                .remedy("rename it to `phone 2`, `mobile` or `other phone`, or choose it in an import (--columns)")
         };
         self.others.extract_if(.., has_number).map(warning).collect()
     }

@@ -6,6 +6,7 @@ use std::str::Lines;
 
 use lyncpin_proto::config::{Problem, Text};
 use lyncpin_proto::machine::user_list::Person;
+use lyncpin_proto::text::charset;
 
 use super::person::{short, whole_name, with_company};
 use super::spreadsheet::plain_value;
@@ -20,28 +21,33 @@ pub(super) fn is_vcard(text: &str) -> bool {
     text.trim_start().get(..BEGIN.len()).is_some_and(|start| start.eq_ignore_ascii_case(BEGIN))
 }
 
+/// The parts of a card that a contact has.
 #[derive(Default)]
 pub(super) struct Card {
     /// The line on which it begins.
     pub line: usize,
     pub person: Person,
+    /// In lower case, without `urn:uuid:`. Empty: it has none.
+    pub uid: String,
     /// Without those of fax machines. That of the desk is the first.
     pub numbers: Vec<CardNumber>,
-    /// A quoted-printable text is not in UTF-8, so its letters may be wrong.
+    /// A text is neither in UTF-8 nor in a declared character set, so its letters may be wrong.
     pub is_guess: bool,
     company: String,
 }
 
+/// A number as it is written on a card.
 pub(super) struct CardNumber {
     pub line: usize,
     pub text: String,
     is_at_desk: bool,
+    is_preferred: bool,
 }
 
 impl Card {
-    fn add(&mut self, property: &Property) {
+    fn add(&mut self, property: &Property, is_file_guessed: bool) {
         let mut decoded = || {
-            let value = property.decoded();
+            let value = property.decoded(is_file_guessed);
             self.is_guess |= value.is_guess;
             value.text
         };
@@ -53,18 +59,21 @@ impl Card {
                 person.name = short(&whole_name(&first, &last));
             }
             "ORG" => [self.company, person.department] = components(&decoded()),
+            "UID" => self.uid = unescaped(&decoded()).to_lowercase().replace("urn:uuid:", ""),
             "TITLE" => person.title = unescaped(&decoded()),
             "EMAIL" if person.mail.is_empty() => person.mail = unescaped(&decoded()),
             "TEL" if !property.is_only_fax() && !property.value.is_empty() && self.numbers.len() < NUMBERS_MAX => {
                 let is_at_desk = property.has("WORK") && !property.has("CELL");
-                self.numbers.push(CardNumber { line: property.line, text: unescaped(&decoded()), is_at_desk });
+                let is_preferred = property.parameter("PREF").map_or(property.has("PREF"), |rank| rank == "1");
+                let text = unescaped(&decoded());
+                self.numbers.push(CardNumber { line: property.line, text, is_at_desk, is_preferred });
             }
             _ => {}
         }
     }
 
     fn finished(mut self) -> Self {
-        self.numbers.sort_by_key(|number| !number.is_at_desk);
+        self.numbers.sort_by_key(|number| (!number.is_at_desk, !number.is_preferred));
         Self { person: with_company(self.person, &self.company), ..self }
     }
 }
@@ -91,7 +100,7 @@ impl Property {
         let (name, parameters) = head.split_once(';').unwrap_or((head, ""));
         // Files that were joined keep their byte order marks.
         let name = plain_value(name.rsplit('.').next().unwrap_or_default()).to_ascii_uppercase();
-        Self { line, name, parameters: parameters.to_ascii_uppercase(), value: value.trim().to_owned() }
+        Self { line, name, parameters: parameters.to_ascii_uppercase(), value: value.trim_ascii().to_owned() }
     }
 
     fn has(&self, word: &str) -> bool {
@@ -106,23 +115,39 @@ impl Property {
         self.has("QUOTED-PRINTABLE")
     }
 
-    fn decoded(&self) -> Text {
-        if !self.is_quoted_printable() {
-            return Text { text: self.value.clone(), is_guess: false };
+    fn parameter(&self, name: &str) -> Option<&str> {
+        let mut pairs = self.parameters.split(';').filter_map(|pair| pair.split_once('='));
+        pairs.find(|(own, _)| own.trim() == name).map(|(_, value)| value.trim_matches(['"', ' ']))
+    }
+
+    /// The value in its declared character set. A file that was saved as Unicode overrules that for unescaped letters.
+    fn decoded(&self, is_file_guessed: bool) -> Text {
+        let as_written = |is_guess| Text { text: self.value.clone(), is_guess };
+        let bytes = if self.is_quoted_printable() && self.value.contains('=') {
+            from_quoted_printable(&self.value)
+        } else if !is_file_guessed {
+            return as_written(false);
+        } else if let Some(bytes) = charset::bytes_of_guess(&self.value) {
+            bytes
+        } else {
+            return as_written(true);
+        };
+        match self.parameter("CHARSET").and_then(|name| charset::decode(name, &bytes)) {
+            Some(text) => Text { text, is_guess: false },
+            None => Text::of(&bytes).unwrap_or_else(|_| as_written(true)),
         }
-        Text::of(&from_quoted_printable(&self.value))
-            .unwrap_or_else(|_| Text { text: self.value.clone(), is_guess: true })
     }
 }
 
 /// The cards of a text. A card without an end is a fault, because the file may have been cut off.
 pub(super) struct Cards<'t> {
     lines: Peekable<Zip<RangeFrom<usize>, Lines<'t>>>,
+    is_guess: bool,
 }
 
 impl<'t> Cards<'t> {
-    pub fn new(text: &'t str) -> Self {
-        Self { lines: (1..).zip(text.lines()).peekable() }
+    pub fn new(text: &'t Text) -> Self {
+        Self { lines: (1..).zip(text.text.lines()).peekable(), is_guess: text.is_guess }
     }
 
     /// Joins the lines of a property: one that begins with a blank (RFC 6350 §3.2), and one after a soft line break
@@ -158,7 +183,7 @@ impl Iterator for Cards<'_> {
                 "END" if !property.value.eq_ignore_ascii_case("VCARD") => break,
                 "END" if depth == 0 => return Some(Ok(card.finished())),
                 "END" => depth -= 1,
-                _ if depth == 0 => card.add(&property),
+                _ if depth == 0 => card.add(&property, self.is_guess),
                 _ => {}
             }
         }

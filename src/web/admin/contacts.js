@@ -57,7 +57,7 @@ async function store(method, contact) {
 
 async function export_contacts() {
   try {
-    save(await fetch_blob("/api/v1/contacts.csv"), "contacts.csv");
+    save(await fetch_blob("/api/v1/contacts.xlsx"), "contacts.xlsx");
   } catch (error) {
     set_text(by("phone-book-status"), error_text(error, "Not exported"));
   }

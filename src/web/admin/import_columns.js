@@ -2,7 +2,7 @@
 
 import { by, el, set_text } from "./dom.js";
 
-const FIELDS = {
+const USER_FIELDS = {
   name: "Name",
   first_name: "First name",
   last_name: "Last name",
@@ -15,6 +15,23 @@ const FIELDS = {
   system: "Phone system",
   partition: "Partition",
   licensed: "May sign in",
+};
+
+const CONTACT_FIELDS = {
+  name: "Name",
+  first_name: "First name",
+  last_name: "Last name",
+  company: "Company",
+  department: "Department",
+  title: "Title",
+  mail: "E-mail",
+  phone: "Phone",
+  phone_2: "Second phone",
+  mobile: "Mobile",
+  mobile_2: "Second mobile",
+  home: "Home phone",
+  home_2: "Second home phone",
+  other: "Other phone",
 };
 
 /**
@@ -45,8 +62,9 @@ export function reset() {
 /**
  * Builds the lists once for each table, so that a correction keeps the focus.
  * @param {Api.ImportView} view
+ * @param {"user" | "contact"} noun
  */
-export function show({ columns, sheets, users }) {
+export function show({ columns, sheets, users }, noun) {
   if (by("import-sheet-part").hidden)
     by("import-sheet").replaceChildren(...sheets.map((name) => new Option(name, name)));
   by("import-sheet-part").hidden = by("import-sheet").length < 2;
@@ -58,7 +76,7 @@ export function show({ columns, sheets, users }) {
     if (!corrections.has(field)) list.selectedIndex = columns.findIndex(({ fields }) => fields.includes(field)) + 1;
   }
   if (!by("import-columns-part").hidden || columns.length === 0) return;
-  const lists = Object.entries(FIELDS).map(([field, label]) => {
+  const lists = Object.entries(noun === "user" ? USER_FIELDS : CONTACT_FIELDS).map(([field, label]) => {
     const id = `import-column-${field}`;
     const options = columns.map(
       ({ name, fields }, at) => new Option(name || `Column ${at + 1}`, `${at + 1}`, false, fields.includes(field)),

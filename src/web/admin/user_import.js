@@ -116,7 +116,7 @@ async function show_preview() {
     /** @type {Api.ImportResult} */
     const view = await send("POST", path(true), file);
     if (request !== requests) return;
-    columns.show(view);
+    columns.show(view, noun);
     if (noun === "user") questions.show(view);
     fill(by("import-preview"), preview(view));
     const changes = view.new + view.changed + view.removed;

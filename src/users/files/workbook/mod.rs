@@ -7,6 +7,7 @@ mod number_format;
 mod open_document;
 pub mod process;
 mod sheet;
+pub(crate) mod write;
 mod xml;
 
 use std::io::{Read, Seek};

@@ -1,0 +1,51 @@
+//! Writes contacts as a table that an import reads again, also after a spreadsheet has saved it.
+
+use std::io;
+
+use lyncpin_proto::machine::dial_plan::DialPlan;
+use lyncpin_proto::machine::phone_book::uri_of_number;
+use lyncpin_proto::text::csv_cell::csv_cell;
+
+use super::{ContactFields, ContactsView};
+use crate::files::NATIONAL_DIGITS_MIN;
+use crate::files::workbook::write::xlsx;
+
+const HEADER: [&str; 7] = ["name", "company", "title", "mail", "phone", "phone 2", "other phone"];
+
+impl ContactsView {
+    /// A CSV file for programs. It begins with a byte order mark, by which Excel recognizes UTF-8.
+    pub(super) fn csv(self, plan: &DialPlan) -> String {
+        let mut table = format!("\u{feff}{}\r\n", HEADER.join(","));
+        for listed in self.contacts {
+            table += &row(listed.contact, plan).map(|cell| csv_cell(&cell)).join(",");
+            table += "\r\n";
+        }
+        table
+    }
+
+    /// A workbook for people. Unlike a CSV file, it does not depend on a country's separator.
+    pub(super) fn workbook(self, plan: &DialPlan) -> io::Result<Vec<u8>> {
+        let rows = self.contacts.into_iter().map(|listed| row(listed.contact, plan));
+        xlsx(std::iter::once(HEADER.map(str::to_owned)).chain(rows))
+    }
+}
+
+fn row(ContactFields { name, company, title, mail, numbers }: ContactFields, plan: &DialPlan) -> [String; 7] {
+    let mut numbers = numbers.into_iter().map(|number| exported_number(number, plan));
+    let [first, second] = [numbers.next(), numbers.next()].map(Option::unwrap_or_default);
+    [name, company, title, mail, first, second, Vec::from_iter(numbers).join(" ::: ")]
+}
+
+/// A form that no spreadsheet reads as another figure or a date: E.164 if the number is whole, otherwise a `tel:` URI.
+fn exported_number(number: String, plan: &DialPlan) -> String {
+    let is_figure = !number.starts_with('0') && number.bytes().all(|byte| byte.is_ascii_digit());
+    if is_figure && number.len() < NATIONAL_DIGITS_MIN {
+        return number;
+    }
+    let Some(uri) = uri_of_number(plan, &number) else { return number };
+    let readable = match uri.strip_prefix("tel:+") {
+        Some(digits) => format!("+{}", digits.replace(";ext=", " x")),
+        None => format!("tel:{}", number.trim_start_matches("tel:")),
+    };
+    if readable == number || uri_of_number(plan, &readable).as_ref() == Some(&uri) { readable } else { uri }
+}

@@ -1,0 +1,41 @@
+//! The written numbers of contacts. A spreadsheet reads some of them as figures, and drops their zeros.
+
+use lyncpin_proto::machine::dial_plan::DialPlan;
+use lyncpin_proto::machine::phone_book::uri_of_number;
+use lyncpin_proto::machine::written_number::WrittenNumber;
+
+/// Shorter numbers are extensions, queues or local ones.
+pub(crate) const NATIONAL_DIGITS_MIN: usize = 7;
+const AREA_CODE_DIGITS_MAX: usize = 5;
+
+/// The text that is stored for a number. A PIN is left out, because everybody can read the phone book.
+pub(crate) fn without_pin(number: &str) -> String {
+    match WrittenNumber::read(number) {
+        Ok(written) if written.pin.is_some() => written.text,
+        _ => number.trim().to_owned(),
+    }
+}
+
+/// Whether a cell may have held another number than `uri` before a spreadsheet saved it.
+pub(super) fn may_lack_zero(cell: &str, uri: &str, plan: &DialPlan) -> bool {
+    let groups = Vec::from_iter(cell.split(['.', ',', ' ', '\'', '’']));
+    let digits = groups.concat();
+    if digits.len() < NATIONAL_DIGITS_MIN || digits.starts_with(['0', '+']) || digits.parse::<u64>().is_err() {
+        return false;
+    }
+    if groups.len() == 2 && cell.contains(['.', ',']) {
+        // `069.5550120` becomes `69.555012`. North America has no zero in front, and writes `555.0123`.
+        let is_american = uri.starts_with("tel:+1") && groups[1].len() == 4;
+        return groups[0].len() <= AREA_CODE_DIGITS_MAX && !cell.ends_with('0') && !is_american;
+    }
+    let has_thousands = groups[0].len() <= 3 && groups[1..].iter().all(|group| group.len() == 3);
+    if groups.len() > 1 && !has_thousands {
+        return false;
+    }
+    uri_of_number(plan, &format!("0{digits}")).is_some_and(|other| other.starts_with("tel:+") && other != uri)
+}
+
+/// Italy's mobile numbers have no zero, although a few area codes begin with a zero and the same digits.
+pub(super) fn is_italian_mobile(uri: &str) -> bool {
+    uri.strip_prefix("tel:+39").is_some_and(|national| national.starts_with('3') && national.len() == 10)
+}

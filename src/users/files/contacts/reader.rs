@@ -1,0 +1,265 @@
+//! Collects the contacts of a file from its rows or cards. A bad number is a warning about its row, and never a fault
+//! of the file.
+
+use std::collections::BTreeSet;
+
+use lyncpin_proto::config::{Problem, Text};
+use lyncpin_proto::machine::dial_plan::DialPlan;
+use lyncpin_proto::machine::directory::USERS_MAX;
+use lyncpin_proto::machine::phone_book::{Contact, Namesakes, name_key, uri_of_number};
+use lyncpin_proto::machine::user_list::Person;
+
+use super::NUMBERS_MAX;
+use super::number::{is_italian_mobile, may_lack_zero, without_pin};
+use super::table::{ContactColumns, ContactTable};
+use crate::files::columns::in_code_page;
+use crate::files::import_columns::ImportColumn;
+use crate::files::load::PROBLEMS_MAX;
+use crate::files::spreadsheet::Damage;
+use crate::files::table::misread_name;
+use crate::files::vcard::{Cards, is_vcard};
+
+/// The most warnings that are kept for one file.
+const WARNINGS_MAX: usize = 10_000;
+
+/// Why a file is read, which decides how its numbers are kept.
+#[derive(Clone, Copy)]
+pub(crate) enum Purpose<'p> {
+    /// Numbers become URIs. Doubtful ones are used, because a program writes this file, and no spreadsheet.
+    ContactsFile,
+    /// Numbers stay as they are written. Doubtful ones are left out, unless they are among the stored ones.
+    Import { stored_numbers: &'p BTreeSet<&'p str> },
+    /// Numbers are not checked, which saves most of the time.
+    Count,
+}
+
+/// The content of a file. With a fault, it has no contacts.
+#[derive(Default)]
+pub(crate) struct FileContacts {
+    pub contacts: Vec<FileContact>,
+    pub faults: Vec<Problem>,
+    pub warnings: Vec<Problem>,
+    pub columns: Vec<ImportColumn>,
+    /// The [`name_key`] of each entry of which a number was left out.
+    pub incomplete: BTreeSet<String>,
+}
+
+/// A contact of a file, from one or more entries.
+pub(crate) struct FileContact {
+    pub contact: Contact,
+    /// The `UID` of its vCard. Empty: it has none.
+    pub uid: String,
+}
+
+/// A row or a card.
+#[derive(Default)]
+pub(super) struct Entry {
+    pub line: usize,
+    pub person: Person,
+    pub uid: String,
+    pub numbers: Vec<Number>,
+    /// Its letters beyond ASCII may be wrong.
+    pub is_guess: bool,
+    /// It has further numbers, which cannot be used.
+    pub is_incomplete: bool,
+    pub warnings: Vec<Problem>,
+}
+
+/// A number as it is written, and its place.
+pub(super) struct Number {
+    pub text: String,
+    pub line: usize,
+    /// `None`: it is on a card, which no spreadsheet has saved.
+    pub column: Option<usize>,
+}
+
+/// The state while one file is read.
+struct Reader<'r> {
+    plan: &'r DialPlan,
+    purpose: Purpose<'r>,
+    file: FileContacts,
+    namesakes: Namesakes,
+    /// One warning stands for all names of the file.
+    misread_name: Option<Problem>,
+    lines_without_number: Vec<usize>,
+}
+
+/// Reads a table or vCards.
+pub(super) fn read(text: Text, columns: &ContactColumns, plan: &DialPlan, purpose: Purpose<'_>) -> FileContacts {
+    let (file, namesakes) = (FileContacts::default(), Namesakes::default());
+    let mut reader = Reader { plan, purpose, file, namesakes, misread_name: None, lines_without_number: Vec::new() };
+    if is_vcard(&text.text) {
+        reader.read_cards(&text);
+    } else {
+        reader.read_table(&in_code_page(text), columns);
+    }
+    if !reader.file.faults.is_empty() {
+        reader.file.contacts.clear();
+    }
+    reader.file
+}
+
+impl Reader<'_> {
+    fn read_cards(&mut self, text: &Text) {
+        self.add_all(Cards::new(text).map(|card| {
+            let card = card?;
+            let numbers = card.numbers.into_iter().map(|one| Number { text: one.text, line: one.line, column: None });
+            let (line, person, uid, is_guess) = (card.line, card.person, card.uid, card.is_guess);
+            Ok(Entry { line, person, uid, numbers: numbers.collect(), is_guess, ..Entry::default() })
+        }));
+        self.warn_of_left_out("card", "", "add the numbers");
+    }
+
+    fn read_table(&mut self, text: &Text, columns: &ContactColumns) {
+        let table = match ContactTable::new(text, columns) {
+            Ok(table) => table,
+            Err(faults) => {
+                self.file.faults = faults;
+                return;
+            }
+        };
+        self.file.columns = table.columns();
+        if let Some(fault) = table.missing_columns() {
+            self.file.faults.push(fault);
+            return;
+        }
+        let place = format!(" in the columns {:?}", table.phone_headings());
+        self.add_all(table);
+        let remedy = "add the numbers; if another column has them, rename it to `phone`, or choose it in an import";
+        self.warn_of_left_out("row", &place, remedy);
+    }
+
+    fn add_all(&mut self, entries: impl Iterator<Item = Result<Entry, Problem>>) {
+        for entry in entries {
+            match entry {
+                Ok(entry) => self.add(entry),
+                Err(fault) => self.file.faults.push(fault),
+            }
+            self.file.warnings.truncate(WARNINGS_MAX);
+            if self.file.contacts.len() > USERS_MAX || self.file.faults.len() > PROBLEMS_MAX {
+                break;
+            }
+        }
+        self.file.warnings.extend(self.misread_name.take());
+    }
+
+    fn add(&mut self, entry: Entry) {
+        let Entry { line, person, uid, numbers, is_guess, mut is_incomplete, warnings } = entry;
+        self.file.warnings.extend(warnings);
+        let (mut keys, mut kept) = (Vec::new(), Vec::new());
+        for number in &numbers {
+            let Some(uri) = self.checked_uri(number, &person.name) else {
+                is_incomplete = true;
+                continue;
+            };
+            if !keys.contains(&uri) && keys.len() <= NUMBERS_MAX {
+                let is_import = matches!(self.purpose, Purpose::Import { .. });
+                kept.push(if is_import { without_pin(&number.text) } else { uri.clone() });
+                keys.push(uri);
+            }
+        }
+        if is_incomplete && self.file.incomplete.len() < USERS_MAX {
+            self.file.incomplete.insert(name_key(&person.name));
+        }
+        if kept.is_empty() {
+            self.lines_without_number.push(line);
+            return;
+        }
+        if is_guess && self.misread_name.is_none() {
+            let uncertain = person.texts().into_iter().find(|text| !text.is_ascii());
+            self.misread_name = uncertain.map(|text| misread_name(text, line));
+        }
+        if !uid.is_empty() {
+            keys.push(uid.clone());
+        }
+        let at = self.namesakes.find(&person, &keys).unwrap_or(self.file.contacts.len());
+        if let Some(known) = self.file.contacts.get(at) {
+            let uris = Vec::from_iter(known.contact.numbers.iter().map(|number| uri_of_number(self.plan, number)));
+            kept.retain(|number| !uris.contains(&uri_of_number(self.plan, number)));
+        } else {
+            self.file.contacts.push(FileContact { contact: Contact::default(), uid });
+        }
+        // A full contact gains no keys, so repeated rows cannot fill the memory.
+        if self.file.contacts[at].contact.numbers.len() < NUMBERS_MAX {
+            self.namesakes.insert(at, &person, &keys);
+        }
+        if let Some(loss) = merge(&mut self.file.contacts[at].contact, &person, kept) {
+            self.file.warnings.push(loss.at(Some(line)));
+        }
+    }
+
+    /// The URI of a number of the contact with this name. `None`: it is left out, with a warning.
+    fn checked_uri(&mut self, number: &Number, name: &str) -> Option<String> {
+        let (text, is_cell) = (number.text.as_str(), number.column.is_some());
+        let is_trusted = match self.purpose {
+            Purpose::Count => return Some(text.to_owned()),
+            Purpose::ContactsFile => true,
+            Purpose::Import { stored_numbers } => stored_numbers.contains(text),
+        };
+        let mut warn = |rule: &'static str, reason: &str, remedy: &str| {
+            let problem = Problem::warning(rule, "phone").value(format!("{text:?}")).at(Some(number.line));
+            let problem = problem.allowed(format!("{reason} (contact {name:?})")).remedy(remedy);
+            self.file.warnings.push(Problem { column: number.column, ..problem });
+        };
+        if is_cell && let Some(damage) = Damage::find_in_number(text) {
+            warn("contact_number", &damage.to_string(), damage.remedy());
+            return None;
+        }
+        let Some(uri) = uri_of_number(self.plan, text) else {
+            warn("contact_number", "this number cannot be dialled", "write e.g. +49 89 1234-5130");
+            return None;
+        };
+        if !is_cell || is_trusted || !may_lack_zero(text, &uri, self.plan) {
+            return Some(uri);
+        }
+        let remedy = "format the column as text in the spreadsheet, and write the whole number with its zero or plus";
+        if is_italian_mobile(&uri) {
+            warn("contact_zero", "this is read as a mobile number; a landline would have lost a zero", remedy);
+            return Some(uri);
+        }
+        warn("contact_zero", "this number is left out, because it may have lost a zero or a plus", remedy);
+        None
+    }
+
+    fn warn_of_left_out(&mut self, kind: &str, place: &str, remedy: &str) {
+        let left_out = match self.lines_without_number.len() {
+            0 => return,
+            1 => format!("1 {kind} is left out"),
+            count => format!("{count} {kind}s are left out, first this one"),
+        };
+        let problem = Problem::warning("contact_without_number", "entry").at(Some(self.lines_without_number[0]));
+        self.file
+            .warnings
+            .push(problem.allowed(format!("{left_out}: there is no usable number{place}")).remedy(remedy));
+    }
+}
+
+/// Fills the empty texts of a person from another entry.
+pub(crate) fn complete_person(person: &mut Person, other: &Person) {
+    let texts = [&mut person.name, &mut person.department, &mut person.title, &mut person.mail];
+    for (text, other) in texts.into_iter().zip(other.texts()) {
+        if text.is_empty() {
+            other.clone_into(text);
+        }
+    }
+}
+
+/// Adds an entry's texts and new numbers to its contact. Warns if a part of the entry is lost.
+fn merge(contact: &mut Contact, person: &Person, mut numbers: Vec<String>) -> Option<Problem> {
+    complete_person(&mut contact.person, person);
+    let room = NUMBERS_MAX - contact.numbers.len();
+    let surplus = numbers.split_off(room.min(numbers.len()));
+    contact.numbers.reserve_exact(numbers.len());
+    contact.numbers.extend(numbers);
+    if let Some(number) = surplus.first() {
+        let problem = Problem::warning("contact_numbers", "phone").value(format!("{number:?}"));
+        let problem = problem.allowed(format!("a contact has at most {NUMBERS_MAX} numbers, so the rest is left out"));
+        return Some(problem.remedy("make a second contact of them"));
+    }
+    let mut details = person.texts().into_iter().zip(contact.person.texts()).skip(1);
+    let (lost, _) = details.find(|(own, kept)| !own.is_empty() && own != kept)?;
+    let problem = Problem::warning("contact_twice", "entry").value(format!("{lost:?}"));
+    let problem =
+        problem.allowed("an earlier entry has this name and number; both become one contact, without this text");
+    Some(problem.remedy("if they are two people, give them different names"))
+}

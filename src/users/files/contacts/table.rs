@@ -1,0 +1,178 @@
+//! Reads the rows of a table of contacts. Its columns are guessed from the header, or chosen by the administrator.
+
+use lyncpin_proto::config::{Problem, Text};
+use serde::Deserialize;
+
+use super::NUMBERS_MAX;
+use super::reader::{Entry, Number};
+use crate::files::columns::{
+    COLUMNS, COMPANY, CUCM_LINE, DEPARTMENT, DISPLAY_NAME, EXTENSION, FIRST_NAME, FULL_NAME, HOME_PHONE, HOME_PHONE_2,
+    LAST_NAME, MAIL, MOBILE, MOBILE_2, NAME, OTHER_PHONE, PHONES, TITLE, WORK_PHONE, WORK_PHONE_2, is_labelled,
+    resolve_ambiguous, values,
+};
+use crate::files::csv::swallowed_rows;
+use crate::files::import_columns::{BadChoice, ColumnChoice, ImportColumn, offered_columns};
+use crate::files::person::{self, with_company};
+use crate::files::phone::split_cucm_line;
+use crate::files::records::Record;
+use crate::files::table::{Table, folded};
+use crate::files::unread_columns::UnreadColumns;
+
+/// Names of a header that a message lists.
+const SHOWN_NAMES_MAX: usize = 100;
+
+/// The fields whose column can be chosen.
+const FIELDS: [(&str, usize); 14] = [
+    ("name", NAME),
+    ("first_name", FIRST_NAME),
+    ("last_name", LAST_NAME),
+    ("company", COMPANY),
+    ("department", DEPARTMENT),
+    ("title", TITLE),
+    ("mail", MAIL),
+    ("phone", WORK_PHONE),
+    ("phone_2", WORK_PHONE_2),
+    ("mobile", MOBILE),
+    ("mobile_2", MOBILE_2),
+    ("home", HOME_PHONE),
+    ("home_2", HOME_PHONE_2),
+    ("other", OTHER_PHONE),
+];
+
+/// Folded headings that omit the word "phone", as those of 3CX do. Beside `Phone`, `Business` may be a company.
+const SHORT_HEADINGS: [(&str, usize); 8] = [
+    ("business", WORK_PHONE),
+    ("work", WORK_PHONE),
+    ("business2", WORK_PHONE_2),
+    ("cell", MOBILE),
+    ("mobile2", MOBILE_2),
+    ("home", HOME_PHONE),
+    ("home2", HOME_PHONE_2),
+    ("other", OTHER_PHONE),
+];
+
+/// Corrections of the guess: `phone=Office,name=2,home=`.
+#[derive(Default, Deserialize)]
+#[serde(try_from = "String")]
+pub(crate) struct ContactColumns(ColumnChoice);
+
+impl TryFrom<String> for ContactColumns {
+    type Error = BadChoice;
+
+    fn try_from(text: String) -> Result<Self, BadChoice> {
+        ColumnChoice::parse(&text, &FIELDS).map(Self)
+    }
+}
+
+/// The entries of a table.
+pub(super) struct ContactTable<'t> {
+    table: Table<'t>,
+    /// The columns with numbers.
+    phones: Vec<usize>,
+    unread: UnreadColumns,
+    is_guess: bool,
+}
+
+impl<'t> ContactTable<'t> {
+    pub fn new(text: &'t Text, choice: &ContactColumns) -> Result<Self, Vec<Problem>> {
+        // Not `open`: among the hundred columns of an export, a similar name is not misspelt.
+        let mut table = Table::find_widest(&text.text, &COLUMNS)?;
+        resolve_ambiguous(&mut table);
+        if table.has(NAME) {
+            table.set_field(DISPLAY_NAME, None);
+            table.set_field(FULL_NAME, None);
+        }
+        if !table.has(WORK_PHONE) {
+            for (heading, column) in SHORT_HEADINGS {
+                let position = table.header.iter().position(|name| folded(name) == heading);
+                table.set_field(column, table.field(column).or(position));
+            }
+        }
+        choice.0.apply(&mut table)?;
+        Ok(Self { phones: phone_columns(&table), unread: UnreadColumns::new(&table), table, is_guess: text.is_guess })
+    }
+
+    /// The columns for a preview. A further column of numbers fills the field `number`.
+    pub fn columns(&self) -> Vec<ImportColumn> {
+        let mut fields = FIELDS.to_vec();
+        for phone in &self.phones {
+            if FIELDS.iter().all(|(_, column)| column != phone) {
+                fields.push(("number", *phone));
+            }
+        }
+        offered_columns(&self.table, &fields)
+    }
+
+    pub fn phone_headings(&self) -> Vec<&String> {
+        self.phones.iter().filter_map(|column| self.table.header.get(self.table.field(*column)?)).collect()
+    }
+
+    pub fn missing_columns(&self) -> Option<Problem> {
+        let table = &self.table;
+        let has_name = (DISPLAY_NAME..=LAST_NAME).chain([COMPANY]).any(|column| table.has(column));
+        let missing = match (has_name, !self.phones.is_empty()) {
+            (true, true) => return None,
+            (false, true) => "the column `name` is missing",
+            (true, false) => "the column `phone` is missing",
+            (false, false) => "the columns `name` and `phone` are missing",
+        };
+        let found = table.header.iter().filter(|name| !name.is_empty()).take(SHOWN_NAMES_MAX);
+        let found = found.map(String::as_str).collect::<Vec<_>>().join(", ");
+        let problem = Problem::fault("csv_header", "header").at(Some(table.line)).value(format!("{found:?}"));
+        let hint = "rename the columns in this line to name, phone, mobile, company, department, title and mail, \
+                    or choose them in an import (--columns); if the file has no header, add one";
+        Some(problem.allowed(missing).remedy(hint))
+    }
+
+    /// Leaves out the numbers that could reach another person.
+    fn read_row(&mut self, record: &Record) -> Entry {
+        let table = &self.table;
+        let person = with_company(person::read(record, table), table.value(record, COMPANY));
+        let mut numbers = numbers(record, table, &self.phones);
+        let written = numbers.len();
+        let mut warnings = Vec::from_iter(swallowed_rows(record, table));
+        if !warnings.is_empty() && person.texts().iter().any(|text| text.contains('\n')) {
+            numbers.clear();
+        }
+        if self.unread.has_prefix(record) {
+            for part in numbers.extract_if(.., |number| !number.text.starts_with('+')) {
+                let problem =
+                    Problem::warning("contact_prefix", "phone").at(Some(part.line)).value(format!("{:?}", part.text));
+                let problem = problem.allowed("this number is left out, because its prefix may be in another column");
+                warnings.push(problem.remedy("write each whole number in one cell, and remove the column of prefixes"));
+            }
+        }
+        warnings.extend(self.unread.warnings(record, table));
+        let (is_guess, is_incomplete) = (self.is_guess, numbers.len() < written);
+        Entry { line: record.line, person, uid: String::new(), numbers, is_guess, is_incomplete, warnings }
+    }
+}
+
+impl Iterator for ContactTable<'_> {
+    type Item = Result<Entry, Problem>;
+
+    fn next(&mut self) -> Option<Self::Item> {
+        let row = self.table.next_row()?;
+        Some(row.map(|record| self.read_row(&record)))
+    }
+}
+
+/// The table's columns with numbers. An extension counts only alone: beside a supplier's number, it would name a
+/// colleague's phone.
+fn phone_columns(table: &Table<'_>) -> Vec<usize> {
+    let columns: Vec<usize> = PHONES.chain([CUCM_LINE]).filter(|column| table.has(*column)).collect();
+    if columns.is_empty() && table.has(EXTENSION) { vec![EXTENSION] } else { columns }
+}
+
+/// The numbers of a row, without those of fax machines.
+fn numbers(record: &Record, table: &Table<'_>, phones: &[usize]) -> Vec<Number> {
+    let mut numbers = Vec::new();
+    for &phone in phones.iter().filter(|phone| !is_labelled(record, table, **phone, "fax")) {
+        let column = table.field(phone).map(|field| field + 1);
+        for value in values(table.value(record, phone)).take(NUMBERS_MAX + 1) {
+            let text = if phone == CUCM_LINE { split_cucm_line(value).0 } else { value.trim_start_matches('\\') };
+            numbers.push(Number { text: text.to_owned(), line: record.line, column });
+        }
+    }
+    numbers
+}
