@@ -21,7 +21,7 @@ def misses_call_unseen(site: Site, device: str, caller: str) -> None:
     token = site.admin("POST", "tokens", {"name": caller[1:], "scope": "events"})["token"]
     request = Request(f"{PAGE}/api/v1/phone/call-events", headers={"Authorization": f"Bearer {token}"})
     with urlopen(request, timeout=30) as events:
-        until("the page has left the phone", lambda: not site.admin("GET", f"sessions?search={device}")["sessions"])
+        until("the page has left the phone", lambda: all(one["device"] != device for one in site.admin("GET", "sessions")["sessions"]))
         site.phone_system(op="ring", device=device, **{"from": caller})
         until("it rings", lambda: b"call.ringing" in events.readline())
         site.phone_system(op="hangup", device=caller)

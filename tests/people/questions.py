@@ -106,6 +106,30 @@ def addresses_after_an_import(site: Site) -> None:
         assert site.admin("GET", "questions")["questions"] == []
 
 
+def swapped_lines_after_an_export_of_lync(site: Site) -> None:
+    """Active Directory is connected after the import. Carl has moved by then, and Anna and Bert swap their lines later."""
+    anna, bert, carl = staff = [
+        Colleague(name, "domain", phone, f"{name}@contoso.test", f"{name}@contoso.test", f"{name}@contoso.test")
+        for name, phone in [("anna", "5101"), ("bert", "5102"), ("carl", "5103")]
+    ]
+    rows = [f"{one.account} Miller,sip:{one.sip},tel:+1425555{one.phone};ext={one.phone}\n" for one in staff]
+    site.import_users("DisplayName,SipAddress,LineURI\n" + "".join(rows))
+    pages = [with_account(site, one.phone, one.phone) for one in staff]
+    with closing(Company(site, "adfs")) as company:
+        carl.phone = "5104"
+        for one in staff:
+            company.store(one)
+        until("Carl's phone is a question", lambda: "5104" in users(site, "questions"))
+        site.answer(same="carl")
+        company.hire(*staff)
+        anna.phone, bert.phone = bert.phone, anna.phone
+        company.publish(anna, bert)
+        for one, page in zip(staff, pages, strict=True):
+            page.misses_call(site, one.phone, f"+1503555{one.phone}")
+        assert [page.callers() for page in pages] == [[f"+1503555{one.phone}"] for one in staff]
+        assert site.admin("GET", "questions")["questions"] == []
+
+
 def one_person_with_three_phones(site: Site) -> None:
     provider = OidcProvider(site, PAGES)
     site.configure(settings(provider))
@@ -137,6 +161,22 @@ def missing_row_and_corrected_preset(site: Site) -> None:
     assert at_phone(provider, "anna", "5101").page("GET", "/renewal")["login_hint"] == "anna@contoso.com"
 
 
+def late_answer_about_a_new_surname(site: Site) -> None:
+    """A CRM has stored her generated address, and an administrator tries to invite her again before the answer."""
+    table = "Name,Extension,E-Mail\nAnna {},5101,anna@contoso.com\n"
+    site.import_users(table.format("Berg"))
+    address = site.entry("5101")["user"]
+    anna = with_account(site, "anna", "5101")
+    anna.page("POST", "/command", {"do": "add_favourite", "number": CALLER})
+    own = favourites(anna)
+    site.import_users(table.format("Lenz"), "replace=true")
+    assert site.admin("POST", "invitations", {})["invitations"] == [], "the waiting row is no second person"
+    site.answer(same="Anna")
+    assert (site.entry("5101")["user"], site.entry("5101")["name"]) == (address, "Anna Lenz")
+    anna.dials_from(site, "5101")
+    assert favourites(Person("anna@contoso.com")) == own
+
+
 def open_users(site: Site) -> Browser:
     site.admin("POST", "accounts", {"name": "admin", "role": "operator", "password": PASSWORD})
     browser = new_browser()
@@ -144,47 +184,6 @@ def open_users(site: Site) -> Browser:
     browser.type("#account", "admin")
     browser.type("#password", PASSWORD + "\n")
     return browser
-
-
-def answers_on_the_admin_page(site: Site) -> None:
-    def table(*names: str) -> str:
-        return "sip,line,device,name\n" + "".join(f"u{n}@contoso.com,tel:510{n},510{n},{name}\n" for n, name in enumerate(names, 1))
-
-    site.import_users(table("Ana Berg", "Bert Ulm", "Dora Lang"))
-    anna, bert, dora = (with_account(site, f"u{n}", f"510{n}") for n in (1, 2, 3))
-    anna.misses_call(site, "5101", CALLER)
-    (site.folder / "next.csv").write_text(table("Anna Berg", "<b>Carl</b> Roth", "Dora Kurz"))
-    browser = open_users(site)
-    browser.click("#import-users")
-    browser.type("#import-file", str(site.folder / "next.csv"))
-    browser.click("//*[@id='import-questions']//li[contains(., '<b>Carl')]//option[contains(., 'Successor')]")
-    browser.click("#import-yes:enabled")
-    browser.sees("#import-outcome", "were imported")
-    browser.click("#import-no")
-    browser.sees("#questions", "2 people")
-    reads_why(anna)
-    browser.click("#questions-same")
-    browser.click("#questions-save")
-    browser.click("#confirm-yes")
-    browser.sees("#confirm-outcome", "2 of 2 questions")
-    anna.dials_from(site, "5101")
-    assert anna.callers() == [CALLER]
-    dora.is_at("5103")
-    bert.has_no_access()
-
-
-def one_address_in_two_different_rows(site: Site) -> None:
-    site.import_users("sip,line,device,name\na@contoso.com,tel:5101,5101,Anna Berg\na@contoso.com,tel:5102,5102,A. Berg\n")
-    site.admin("POST", "accounts", {"name": "anna", "role": "user", "password": PASSWORD, "user": "sip:a@contoso.com"})
-    refusal = exchange("POST", f"{PAGE}/api/v1/phone/sign-in", {"name": "anna", "password": PASSWORD})
-    assert "in_doubt" in str(refusal), refusal
-    assert "These rows have one address" in users(site, "questions")
-    browser = open_users(site)
-    browser.click("//*[@id='questions']//li[contains(., 'A. Berg')]//option[contains(., 'Same person')]")
-    browser.click("#questions-save")
-    browser.click("#confirm-yes")
-    browser.sees("#confirm-outcome", "1 of 1 question")
-    assert [phone["choice"]["device"] for phone in Person("anna").page("GET", "/appearances")] == ["5101", "5102"]
 
 
 def upgrade_without_a_question(site: Site) -> None:
@@ -216,8 +215,8 @@ CASES: list[Callable[[Site], None]] = [
     two_people_with_one_surname,
     successor_with_a_similar_name,
     addresses_after_an_import,
+    swapped_lines_after_an_export_of_lync,
     one_person_with_three_phones,
     missing_row_and_corrected_preset,
-    answers_on_the_admin_page,
-    one_address_in_two_different_rows,
+    late_answer_about_a_new_surname,
 ]

@@ -18,6 +18,7 @@ import questions
 import restores
 import sign_ins
 import single_sign_on
+import upgrades
 from changes import random_changes, random_changes_of_the_file
 from installation import Site
 from suite import chosen, run_cases
@@ -27,7 +28,7 @@ CASES += [*single_sign_on.CASES, *access.CASES, *names.CASES, *sign_ins.CASES, *
 CASES += missed_calls.CASES
 CASES += phones.CASES
 IF_NAMED = [names.upgrade, questions.upgrade_without_a_question, cost.sign_in_cost, contacts.contacts_and_week_cost]
-IF_NAMED += [missed_calls.upgrade_with_call_backs, missed_calls.upgrade_a_pair_with_call_backs]
+IF_NAMED += [missed_calls.upgrade_with_call_backs, missed_calls.upgrade_a_pair_with_call_backs, *upgrades.CASES]
 BY_NAME = {case.__name__: case for case in [*CASES, *IF_NAMED]}
 
 
