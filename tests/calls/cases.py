@@ -7,7 +7,7 @@ from collections.abc import Callable
 from functools import partial
 from pathlib import Path
 
-from office import PHONES, SPARE, A, B, C, D, Office, request
+from office import PHONES, SPARE, A, B, C, D, E, F, Office, request
 from rig import NODES, WITNESS, until
 
 CUSTOMER, ITS_NUMBER = "outside:0301234", "+49301234"
@@ -475,7 +475,14 @@ def delayed_transfer(office: Office) -> None:
 def callers_leave_before_their_events_arrive(office: Office) -> None:
     office.ask("outside:0307778 mode withheld")
     office.ask(f"cli database put DND {D} YES")
+    for step in ("1,Set(CALLERID(num-pres)=prohib)", f"2,Dial(PJSIP/{E})"):
+        office.ask(f"cli dialplan add extension 798,{step} into from-trunk")
+    office.ask(f"cli queue add member PJSIP/{F} to 600")
     with office.delayed_links():
+        for caller, number in [("outside:03077781", "798"), ("outside:0307778", "600")]:
+            office.ask(f"{caller} dial {number}")
+            until_ringing(office, 1)
+            office.hang_up(caller)
         for number, ringing, shown in [(A, 1, "0304821"), (f"*1{B}", 2, "0304822"), (D, 0, "0304823")]:
             for caller in ("outside:0307778", f"outside:{shown}"):
                 office.ask(f"{caller} dial {number}")
@@ -485,6 +492,9 @@ def callers_leave_before_their_events_arrive(office: Office) -> None:
                 office.phone_is(caller)
                 office.hang_up()
     office.ask(f"cli database del DND {D}")
+    office.ask(f"cli queue remove member PJSIP/{F} from 600")
+    for phone in (E, F):
+        office.crm.gets("ended", phone, result="missed", number="")
     for phone, number in {A: "+49304821", B: "+49304822", D: "+49304823"}.items():
         office.crm.gets("ended", phone, result="missed", number=number)
         office.crm.gets("ended", phone, result="missed", number="")

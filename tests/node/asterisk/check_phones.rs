@@ -38,9 +38,10 @@ fn a_test_call_checks_each_function_of_a_phone() {
 
 #[test]
 #[ignore = "needs Asterisk and root"]
-fn billed_ring_time_is_named() {
+fn billed_ring_time_and_missing_channelvars_are_named() {
     let (_, report) = check(shared(), Wanted { is_freepbx: false, ..Wanted::default() }, numbers(1).start, "");
     assert!(report.contains("counts its ring time as billed time"), "{report}");
+    assert!(report.contains("channelvars"), "{report}");
 }
 
 #[test]
