@@ -16,12 +16,16 @@ def call_backs(person: Person) -> list[str]:
     return sorted(call["number"].removeprefix("tel:") for call in person.page()["recent"] if call["is_pending"])
 
 
+def monitoring_clients(site: Site, device: str) -> list[str]:
+    return [one["client"] for one in site.admin("GET", "sessions")["sessions"] if one["device"] == device and one["monitors"]]
+
+
 def misses_call_unseen(site: Site, device: str, caller: str) -> None:
     """The phone has no page, so only the site's stream of events shows that its call is recorded."""
     token = site.admin("POST", "tokens", {"name": caller[1:], "scope": "events"})["token"]
     request = Request(f"{PAGE}/api/v1/phone/call-events", headers={"Authorization": f"Bearer {token}"})
     with urlopen(request, timeout=30) as events:
-        until("the page has left the phone", lambda: all(one["device"] != device for one in site.admin("GET", "sessions")["sessions"]))
+        until("only a watch has the phone", lambda: monitoring_clients(site, device) == ["watch"])
         site.phone_system(op="ring", device=device, **{"from": caller})
         until("it rings", lambda: b"call.ringing" in events.readline())
         site.phone_system(op="hangup", device=caller)

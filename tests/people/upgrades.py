@@ -86,8 +86,9 @@ def is_settled(site: Site, people: dict[str, Person]) -> None:
     names = ["Anna Berg", "Carl Kern", "Dora Kurz", "Finn Wolf", "Müller", "Müller", "Gus Holm", "G. Holm", "Hans Neu"]
     assert listed == [(f"510{n}", name) for n, name in enumerate(names, 1)], listed
     leavers_are_closed(people)
-    staying = {"anna": [], "dora": [DURING_DOUBT], "mia": [], "gus": [], "hans": ["+15035550109"]}
-    until("only the leavers' accounts end", lambda: {one["name"] for one in site.admin("GET", "accounts")} == set(staying))
+    staying = {"anna": [], "dora": [DURING_DOUBT], "mia": [], "hans": ["+15035550109"]}
+    until("only the leavers' accounts end", lambda: {one["name"] for one in site.admin("GET", "accounts")} == {*staying, "gus"})
+    until("Gus has both phones", lambda: len(people["gus"].page("GET", "/appearances")) == 2)
     for name, later_calls in staying.items():
         people[name].dials_from(site, ACCOUNTS[name])
         assert people[name].callers() == [*later_calls, f"+1503555{ACCOUNTS[name]}"], (name, people[name].callers())
