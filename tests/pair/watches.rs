@@ -123,25 +123,33 @@ fn an_answer_in_lync_counts_only_for_the_one_call_that_has_rung_with_it() {
         until_sessions(&pair, 1, &[("phone_page", 0)]).await;
         until_monitors(&pair, 1).await;
         let mut wanted = Vec::new();
-        for (node, callers, result) in [
-            (0, vec![CUSTOMER], "answered_elsewhere"),
-            (1, vec![CUSTOMER], "answered_elsewhere"),
-            (0, vec!["+4930555099"], "unknown"),
-            (0, vec![CUSTOMER, CUSTOMER], "unknown"),
+        let ring = async |caller: &str| {
+            assert!(pair.ask_pbx(Request::Ring { device: device(0), from: Some(caller.to_owned()) }).await.is_ok());
+            until_sessions(&pair, 1, &[("phone_page", 1)]).await;
+        };
+        let stop_ringing = async || {
+            pair.ask_pbx(Request::Hangup { device: device(0), call: None }).await;
+            until_sessions(&pair, 1, &[("phone_page", 0)]).await;
+        };
+        for (node, caller, has_second_call, result) in [
+            (0, CUSTOMER, false, "answered_elsewhere"),
+            (1, CUSTOMER, false, "answered_elsewhere"),
+            (0, "+4930555099", false, "unknown"),
+            (0, CUSTOMER, true, "unknown"),
         ] {
-            for caller in &callers {
-                pair.ask_pbx(Request::Ring { device: device(0), from: Some(caller.to_string()) }).await;
-            }
-            until_sessions(&pair, 1, &[("phone_page", callers.len())]).await;
+            ring(caller).await;
             let known = sides.lync.calls().len();
             let ours = sides.phones.call_through(Some(node), CUSTOMER, &device(0)).await;
             until("Lync rings", || sides.phones.seen(ours).unwrap().phase == Phase::Ringing).await;
+            if has_second_call {
+                stop_ringing().await;
+                wanted.insert(0, result);
+                ring(caller).await;
+            }
             sides.lync.answer(sides.lync.calls()[known].id, 200);
             until("they talk", || sides.phones.seen(ours).unwrap().phase == Phase::Talking).await;
-            for _ in &callers {
-                pair.ask_pbx(Request::Hangup { device: device(0), call: None }).await;
-                wanted.insert(0, result);
-            }
+            stop_ringing().await;
+            wanted.insert(0, result);
             let results = async || {
                 let phone = ask(pages[0], &token, "GET", "/api/v1/phone", Value::Null).await.1;
                 Value::from_iter(phone["recent"].as_array().into_iter().flatten().map(|call| call["result"].clone()))

@@ -26,7 +26,14 @@ final class Reports {
         // When a call leaves the last observed line, the library first drops the other parties, too. They have not left.
         boolean isLeaving = (phone != null && phone.departure != null) || (before.own() == State.ALERTING && Causes.isDiversion(Causes.reason(event)));
         if (isLeaving || (now.own() == State.NULL && Causes.hasFeature(event))) {
-            now = new Known.View(now.own(), before.parties());
+            Map<String, State> parties = new TreeMap<>(before.parties());
+            // A call that is forwarded to this line reports its caller after the ringing, with the same reason.
+            for (var party : now.parties().entrySet()) {
+                if (now.own() == State.ALERTING && party.getValue() == State.CONNECTED && known.isCaller(party.getKey())) {
+                    parties.put(party.getKey(), State.CONNECTED);
+                }
+            }
+            now = new Known.View(now.own(), parties);
         }
         known.shown.put(line, now);
         if (now.own() != State.NULL) {
