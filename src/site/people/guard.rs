@@ -15,6 +15,7 @@ use std::sync::Arc;
 
 use lyncpin_admin::{AccountBook, AccountStore, NotDone};
 use lyncpin_node::actor::personal_phone;
+use lyncpin_node::calls::CallFeed;
 use lyncpin_node::runtime::run_blocking;
 use lyncpin_node::store::site::EditError;
 use lyncpin_proto::machine::directory::{Appearance, Directory};
@@ -23,6 +24,7 @@ use lyncpin_users::InUse;
 use serde::{Deserialize, Serialize};
 
 use super::People;
+use super::kept_calls::KeptCalls;
 use super::machine::{AddressRecord, Holder, State};
 use super::register::Register;
 
@@ -43,6 +45,9 @@ pub struct PhoneGuard {
     phones: Vec<GuardedPhone>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     withheld: Vec<WithheldCalls>,
+    /// The calls that this person has inherited with a phone, or has lost with one.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(super) passed: Vec<KeptCalls>,
 }
 
 /// One of a person's phones, and the other people whom the list has there.
@@ -107,6 +112,13 @@ impl PhoneGuard {
                 self.phones.push(phone);
                 continue;
             }
+            // If the newcomer has moved along, the phone has only got another number.
+            if let Some((&hash, _)) = listed.iter().find(|(_, others)| !others.is_disjoint(&phone.newcomers)) {
+                phone.hash = hash;
+                phone.update(listed.remove(&hash).unwrap_or_default(), now_ms);
+                self.phones.push(phone);
+                continue;
+            }
             let newcomers = std::mem::take(&mut phone.newcomers);
             if !newcomers.is_empty() {
                 self.withheld.push(WithheldCalls { from_ms: phone.asked_ms, until_ms: now_ms, newcomers });
@@ -155,7 +167,7 @@ struct Changes {
 }
 
 impl Changes {
-    fn find(register: &Register, list: &Directory, book: &AccountBook, now_ms: u64) -> Self {
+    fn find(register: &Register, list: &Directory, book: &AccountBook, feed: &CallFeed, now_ms: u64) -> Self {
         let users = book.accounts().iter().flat_map(|account| &account.user);
         let with_account: BTreeSet<Address> = users.map(|user| Address::of(user)).collect();
         let mut changes = Self::default();
@@ -168,6 +180,8 @@ impl Changes {
                 || holder.invitation.is_some()
                 || register.0.store().read(&personal_phone::key(address.as_str())).is_some();
             let mut guard = holder.guard.clone();
+            guard.passed.retain(|calls| !feed.has_expired(calls.stay.until_ms));
+            guard.withheld.retain(|calls| !feed.has_expired(calls.until_ms));
             if has_access {
                 guard.update(changes.neighbours(register, list, &address), now_ms);
             } else {
@@ -186,7 +200,10 @@ impl Changes {
         for entry in list.appearances_of(own.as_str()).filter(|entry| entry.licensed) {
             let phone = Appearance::from(entry);
             let others = neighbours.entry(phone.phone_hash()).or_default();
-            for address in others_at(list, &phone) {
+            for address in people_at(list, &phone) {
+                if address == *own {
+                    continue;
+                }
                 let holder = register.address_record(&address).holder;
                 if holder.state == State::Vacant {
                     self.unregistered.insert(address);
@@ -198,20 +215,18 @@ impl Changes {
     }
 }
 
-/// The other people who may use the phone of this entry.
-fn others_at(list: &Directory, phone: &Appearance) -> BTreeSet<Address> {
-    let own = Address::of(&phone.sip);
-    let mut others = BTreeSet::new();
+/// The people who may use the phone of this entry.
+pub(super) fn people_at(list: &Directory, phone: &Appearance) -> BTreeSet<Address> {
+    let mut people = BTreeSet::new();
     for entry in list.entries_of_device(&phone.device, phone.system.as_deref()) {
-        let address = Address::of(entry.sip);
-        if entry.licensed && address != own && Appearance::from(entry).phone_hash() == phone.phone_hash() {
-            others.insert(address);
+        if entry.licensed && Appearance::from(entry).phone_hash() == phone.phone_hash() {
+            people.insert(Address::of(entry.sip));
         }
-        if others.len() == SHARERS_MAX {
+        if people.len() > SHARERS_MAX {
             break;
         }
     }
-    others
+    people
 }
 
 impl People {
@@ -219,15 +234,14 @@ impl People {
     pub(super) async fn guard_phones(&self, list: &Arc<InUse>) -> Result<bool, NotDone> {
         let (register, directory) = (self.register.clone(), list.directory.clone());
         let book = self.accounts.load()?;
+        let feed = self.calls.clone();
         let now_ms = self.clock.now().0;
         let Changes { guards, unregistered } =
-            run_blocking(move || Changes::find(&register, &directory, &book, now_ms)).await;
+            run_blocking(move || Changes::find(&register, &directory, &book, &feed, now_ms)).await;
         if guards.is_empty() {
             return Ok(true);
         }
-        // The other node may have noted a newer list, which this node has not merged yet.
-        self.list.rebuild().await;
-        if !Arc::ptr_eq(list, &self.list.in_use()) {
+        if !self.is_newest(list).await {
             return Ok(false);
         }
         let store = |record: &mut AddressRecord| {
@@ -247,6 +261,12 @@ impl People {
             }
         }
         Ok(unregistered.is_empty())
+    }
+
+    /// False: the register may reflect a newer list, which the other node has merged first.
+    pub(super) async fn is_newest(&self, list: &Arc<InUse>) -> bool {
+        self.list.rebuild().await;
+        Arc::ptr_eq(list, &self.list.in_use())
     }
 
     /// Carries out the answer that the people at these addresses share their phones with their newcomers.
@@ -313,6 +333,7 @@ mod tests {
             ("a newcomer", vec![at(1, &[]), at(1, &["bert"])], Some("bert")),
             ("shared from the start", vec![at(1, &["bert"]), at(1, &["bert"])], None),
             ("a third person", vec![at(1, &["bert"]), at(1, &["bert", "carl"])], Some("carl")),
+            ("new extensions", vec![at(1, &[]), at(1, &["bert"]), at(2, &["bert"])], Some("bert")),
             ("she is the newcomer", vec![at(1, &[]), at(2, &["bert"])], None),
             ("a corrected mistake", vec![at(1, &[]), at(1, &["bert"]), at(1, &[])], None),
             ("a former sharer returns", vec![at(1, &["bert"]), at(1, &[]), at(1, &["bert"])], Some("bert")),

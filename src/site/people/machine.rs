@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use super::binding::Binding;
 use super::guard::PhoneGuard;
+use super::kept_calls::KeptCalls;
 
 /// The register's entry for one address.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -26,6 +27,9 @@ pub struct AddressRecord {
     /// By subject. An older version has stored none.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub barred_bindings: BTreeMap<String, Binding>,
+    /// They outlast their holder, because the successor may be added later.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub kept_calls: Vec<KeptCalls>,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -175,10 +179,18 @@ impl Holder {
         self.former.iter().cloned().chain([present])
     }
 
+    /// The stays whose journals may have this person's calls, including inherited ones.
+    pub fn stays_with_calls(&self, present: &Address) -> impl Iterator<Item = Stay> {
+        self.stays(present).chain(self.guard.passed.iter().map(|passed| passed.stay.clone()))
+    }
+
     /// Whether a call at the address of this stay is this person's. Only its time shows that if it names no person.
     pub fn has_made(&self, call: &PhoneCall, stay: &Stay) -> bool {
         if self.guard.withholds(call.started_ms, &Vec::from_iter(&call.people)) {
             return false;
+        }
+        if let Some(passed) = self.guard.passed.iter().rfind(|passed| passed.includes(call)) {
+            return passed.person != self.id;
         }
         match call.people.as_slice() {
             [] => (stay.from_ms..stay.until_ms).contains(&call.started_ms),
@@ -201,6 +213,7 @@ impl AddressRecord {
             moved: Vec::new(),
             barred_subjects: Vec::new(),
             barred_bindings: BTreeMap::new(),
+            kept_calls: Vec::new(),
         }
     }
 

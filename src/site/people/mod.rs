@@ -14,6 +14,7 @@ mod copies;
 mod entries;
 pub(crate) mod guard;
 pub(crate) mod invitations;
+mod kept_calls;
 mod listing;
 pub(crate) mod machine;
 mod questions;
@@ -240,7 +241,8 @@ impl People {
     async fn review_access(&self, inputs: &Inputs) -> Result<bool, NotDone> {
         let Some(list) = inputs.list.upgrade() else { return Ok(false) };
         let is_guarded = self.serves_alone || self.guard_phones(&list).await?;
-        Ok(self.review_rights().await? && is_guarded)
+        let are_calls_kept = self.serves_alone || self.review_kept_calls(&list).await?;
+        Ok(self.review_rights().await? && is_guarded && are_calls_kept)
     }
 
     async fn is_urgent(&self) -> bool {

@@ -116,7 +116,7 @@ impl PhonePage {
         let address = Address::of(user);
         let holder = self.people.register.address_record(&address).holder;
         let mut calls: Vec<PhoneCall> = Vec::new();
-        for stay in holder.stays(&address) {
+        for stay in holder.stays_with_calls(&address) {
             calls.extend(calls_at(stay.address.as_str()).into_iter().filter(|call| holder.has_made(call, &stay)));
         }
         // A person can return to a former address.

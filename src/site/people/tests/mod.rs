@@ -133,7 +133,7 @@ impl People {
         let record = self.address_of_account(name).map(|address| self.register.address_record(&address));
         move |call: &PhoneCall| {
             let Some(machine::AddressRecord { address, holder, .. }) = &record else { return false };
-            let mut stays = holder.stays(address);
+            let mut stays = holder.stays_with_calls(address);
             is_open && stays.any(|stay| call.users.contains(&stay.address.sip()) && holder.has_made(call, &stay))
         }
     }

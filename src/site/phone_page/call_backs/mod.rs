@@ -68,7 +68,7 @@ impl Teams {
 /// The call-backs that name a person who has been removed.
 fn naming_removed_people(register: &Register, mut call_backs: Vec<Arc<CallBack>>) -> Vec<Arc<CallBack>> {
     let mut removed: BTreeSet<PersonId> = call_backs.iter().flat_map(|one| people_in(one)).cloned().collect();
-    removed.retain(|person| register.address_of(person).is_none());
+    removed.retain(|person| register.is_forgotten(person));
     call_backs.retain(|one| people_in(one).into_iter().any(|person| removed.contains(person)));
     call_backs
 }
@@ -148,7 +148,7 @@ impl PhonePage {
 
     /// Deletes each removed person from the call-backs. Returns when the store is closed.
     async fn follow_removed_people(&self) {
-        let remove = |one: &mut CallBack| one.remove_people(|person| self.people.register.address_of(person).is_none());
+        let remove = |one: &mut CallBack| one.remove_people(|person| self.people.register.is_forgotten(person));
         loop {
             // One search covers all earlier changes, so each round follows only the later ones.
             let mut changes = self.node.records.follow(register::PREFIX);
