@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use lyncpin_node::store::contents::Contents;
-use lyncpin_node::store::{Loaded, Record, Unreadable, part_of};
+use lyncpin_node::store::{Record, Unreadable, part_of};
 use lyncpin_proto::machine::directory::Appearance;
 use lyncpin_proto::machine::user_list::merge::{CONFLICTS_MAX, Conflict, SourceEntry, merge};
 use lyncpin_proto::machine::user_list::{ListedUser, Source};
@@ -16,6 +16,8 @@ use super::list::{InUse, UserList};
 use super::records::{
     Bucket, ENTERED, EnteredUser, Head, OutlineOfBucket, OutlineOfEntered, OutlineOfUser, SourceUser, head_key, prefix,
 };
+use super::source_rows::{self, SourceRow};
+use super::waiting::{self, Mask, QUESTIONS};
 
 /// Records, and users, that are merged by themselves after a change. If there are more, all users are merged.
 const CHANGES_MAX: usize = 256;
@@ -26,6 +28,8 @@ pub(super) struct Basis {
     records: Contents,
     /// Digest of this node's file, and whether its users count.
     file: Option<(u64, bool)>,
+    questions: Contents,
+    mask: Arc<Mask>,
 }
 
 /// An entry as its source has it.
@@ -74,35 +78,48 @@ impl UserList {
         if !local_file_counts {
             records.extend(store.scan(&prefix(Source::File)));
         }
-        let basis = Basis { records: Contents::of(&records), file: Some((node_file.digest, local_file_counts)) };
+        let questions = Contents::of(&store.scan(QUESTIONS));
+        let mask = if questions == previous.basis.questions {
+            previous.basis.mask.clone()
+        } else {
+            Arc::new(Mask::new(&waiting::questions(self.records())))
+        };
+        let file = Some((node_file.digest, local_file_counts));
+        let basis = Basis { records: Contents::of(&records), file, questions, mask };
         if basis == previous.basis {
             return None;
         }
         let mut index = self.index.lock();
-        if local_file_counts && !has_others {
+        if local_file_counts && !has_others && basis.mask.is_empty() {
             index.clear();
             let user_list = node_file.users.directory;
             let counts = BTreeMap::from([(Source::File, user_list.len())]);
             return Some(InUse::new(user_list, counts, basis));
         }
         let node_file = local_file_counts.then_some(&node_file);
-        let is_comparable = !index.is_empty() && basis.file == previous.basis.file;
+        let is_unmasked = basis.mask.is_empty() && previous.basis.mask.is_empty();
+        let is_comparable = is_unmasked && !index.is_empty() && basis.file == previous.basis.file;
         let updated = is_comparable.then(|| self.updated(previous, &records, node_file, &mut index)).flatten();
-        let next = updated.or_else(|| self.merged(&records, node_file, &mut index))?;
+        let next = updated.or_else(|| self.merged(&records, node_file, &basis.mask, &mut index))?;
         Some(InUse { basis, ..next })
     }
 
     /// Merges all entries. `file`: this node's file, if its users count.
-    fn merged(&self, records: &[Record], file: Option<&LocalFile>, index: &mut Index) -> Option<InUse> {
+    fn merged(&self, records: &[Record], file: Option<&LocalFile>, mask: &Mask, index: &mut Index) -> Option<InUse> {
         index.clear();
         let mut entries = Vec::new();
         for record in records {
-            let some = self.entries_in(record);
+            let mut some = self.entries_in(record);
+            some.retain(|entry| !mask.hides(entry.source, &entry.appearance.sip));
             index.put(record, &some);
             entries.extend(some);
         }
         let of_file = file.iter().flat_map(|file| source_users(file.users.clone()));
+        let of_file = of_file.filter(|one| !mask.hides(Source::File, &one.user.appearance.sip));
         entries.extend(of_file.map(|one| self.source_entry(Source::File, one)));
+        entries.extend(
+            mask.kept.iter().map(|user| self.placed(Source::File, user.id.clone(), 0, user.appearance.clone())),
+        );
         let read = entries.len();
         let merged = merge(entries);
         let mut counts = BTreeMap::new();
@@ -205,7 +222,7 @@ impl UserList {
         users.into_iter().map(entry).collect()
     }
 
-    fn source_entry(&self, source: Source, SourceUser { user, rank }: SourceUser) -> SourceEntry {
+    fn source_entry(&self, source: Source, SourceUser { user, rank, .. }: SourceUser) -> SourceEntry {
         self.placed(source, user.id, rank, user.appearance)
     }
 
@@ -214,30 +231,17 @@ impl UserList {
         SourceEntry { source, id, rank, appearance: Appearance { system, ..appearance } }
     }
 
-    /// Every entry of every source, also those that are not in use. Reads every record: call it on a thread that
-    /// serves no session.
+    /// Every entry of every source, also those that are overridden, but none that waits for an answer. Reads every
+    /// record: call it on a thread that serves no session.
     pub fn entries(&self) -> impl Iterator<Item = ListedEntry> {
-        let file = Some(self.local_file()).filter(|file| self.counts(file));
-        let of_source = |source| move |one: SourceUser| ListedEntry { source, user: one.user, revision: 0 };
-        let entered = readable(self.records().load_all::<EnteredUser>(ENTERED));
-        let buckets = |source| {
-            let records = self.records().store().scan(&prefix(source)).into_iter();
-            readable(records.filter_map(|record| self.records().load::<Bucket>(&record.key).transpose()))
-        };
-        let in_store = file.is_none().then(|| buckets(Source::File)).into_iter().flatten();
-        let in_file = file.map(|file| source_users(file.users)).into_iter().flatten();
-        let of_file = in_store.flat_map(|bucket| bucket.users).chain(in_file).map(of_source(Source::File));
-        let of_active_directory = buckets(Source::ActiveDirectory).flat_map(|bucket| bucket.users);
-        entered
-            .map(|one| ListedEntry { source: Source::Entered, user: one.user, revision: one.revision })
-            .chain(of_file)
-            .chain(of_active_directory.map(of_source(Source::ActiveDirectory)))
+        let mask = self.in_use().basis.mask.clone();
+        let listed = |SourceRow { source, user, revision, .. }| ListedEntry { source, user, revision };
+        let kept = mask.kept.clone().into_iter().map(|user| ListedEntry { source: Source::File, user, revision: 0 });
+        let read =
+            source_rows::read_from(self, Source::File).chain(source_rows::read_from(self, Source::ActiveDirectory));
+        let read = read.filter(move |row| !mask.hides(row.source, &row.user.appearance.sip));
+        source_rows::entered(self).map(listed).chain(kept).chain(read.map(listed))
     }
-}
-
-/// An unreadable record costs its own users only.
-fn readable<T>(loaded: impl Iterator<Item = Result<Loaded<T>, Unreadable>>) -> impl Iterator<Item = T> {
-    loaded.filter_map(|loaded| loaded.inspect_err(log_unreadable).ok()).map(|loaded| loaded.value)
 }
 
 pub(super) fn log_unreadable(cause: &Unreadable) {

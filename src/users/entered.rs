@@ -10,7 +10,7 @@ use lyncpin_node::store::{CommitError, CommitRefused, Loaded, Records};
 use lyncpin_proto::config::Problem;
 use lyncpin_proto::machine::directory::{FIELD_BYTES_MAX, Fault, USERS_MAX, address_of_record, user_hash};
 use lyncpin_proto::machine::person_id::Address;
-use lyncpin_proto::machine::user_list::ListedUser;
+use lyncpin_proto::machine::user_list::{ListedUser, Source};
 
 use super::files::unlinked_system;
 use super::records::{ENTERED, EnteredUser, OutlineOfEntered, entered_key, stable_hash};
@@ -30,6 +30,14 @@ pub struct Imported {
     pub removed: usize,
 }
 
+/// The employee ids that an import sets or removes, by the hash of the address.
+pub(crate) type EmployeeIds = BTreeMap<u64, Option<String>>;
+
+/// The id of this user after an import. A missing column deletes nothing.
+fn employee_id_after(ids: &EmployeeIds, user: &ListedUser, stored: &Option<String>) -> Option<String> {
+    user_hash(&user.appearance.sip).and_then(|user| ids.get(&user)).unwrap_or(stored).clone()
+}
+
 /// The records that an import changes. Stored users are read one at a time.
 struct ImportPlan {
     to_write: Vec<ListedUser>,
@@ -38,7 +46,12 @@ struct ImportPlan {
 }
 
 impl ImportPlan {
-    fn new(records: &Records, mut users: Vec<ListedUser>, replaces: bool) -> Result<Self, UserRefused> {
+    fn new(
+        records: &Records,
+        mut users: Vec<ListedUser>,
+        ids: &EmployeeIds,
+        replaces: bool,
+    ) -> Result<Self, UserRefused> {
         let faulty = |(n, user): (usize, &ListedUser)| {
             Some(FaultyUser { row: n + 1, sip: user.appearance.sip.clone(), fault: fault_of(user)? })
         };
@@ -59,10 +72,10 @@ impl ImportPlan {
         let mut done = Imported { added: users.len(), ..Imported::default() };
         let mut others = 0;
         for stored in records.load_all::<EnteredUser>(ENTERED) {
-            let Loaded { key, value: EnteredUser { user: stored, .. }, .. } = stored?;
+            let Loaded { key, value: EnteredUser { user: stored, employee_id, .. }, .. } = stored?;
             match users.binary_search_by(|user| user.id.cmp(&stored.id)) {
                 Ok(at) => {
-                    is_same[at] = users[at] == stored;
+                    is_same[at] = users[at] == stored && employee_id_after(ids, &stored, &employee_id) == employee_id;
                     done.added -= 1;
                     done.changed += usize::from(!is_same[at]);
                 }
@@ -106,12 +119,17 @@ impl UserList {
 
     async fn save_as(&self, user: &ListedUser, expected: u64) -> Result<(), UserRefused> {
         check_id(&user.id)?;
+        let in_use = self.in_use();
+        let overrides =
+            in_use.directory.appearances_of(&user.appearance.sip).any(|row| in_use.source_of(&row) != Source::Entered);
         let decide = |stored: Option<&EnteredUser>| match stored {
             Some(stored) if stored.user == *user => Ok(Edit::Keep),
-            Some(stored) if stored.revision == expected => Ok(Edit::Put(self.entry(user.clone(), stored.revision))),
+            Some(stored) if stored.revision == expected => Ok(Edit::Put(self.entry(user.clone(), Some(stored)))),
             Some(stored) if expected == 0 => Err(exists(stored)),
             Some(stored) => Err(changed(stored, user)),
-            None if expected == 0 => Ok(Edit::Put(self.entry(user.clone(), 0))),
+            None if expected == 0 => {
+                Ok(Edit::Put(EnteredUser { is_exception: Some(overrides), ..self.entry(user.clone(), None) }))
+            }
             None => Err(UserRefused::Removed),
         };
         let key = entered_key(&user.id).into();
@@ -140,8 +158,17 @@ impl UserList {
     /// Enters many users. The entries of a user replace all that the user had. `replaces`: entered users who are not
     /// among them are removed. It may be repeated after an error.
     pub async fn import(&self, users: Vec<ListedUser>, replaces: bool) -> Result<Imported, UserRefused> {
-        let records = self.records().clone();
-        let planning = spawn_blocking(move || ImportPlan::new(&records, users, replaces));
+        self.import_with_ids(users, Arc::default(), replaces).await
+    }
+
+    pub(crate) async fn import_with_ids(
+        &self,
+        users: Vec<ListedUser>,
+        ids: Arc<EmployeeIds>,
+        replaces: bool,
+    ) -> Result<Imported, UserRefused> {
+        let (records, planned_ids) = (self.records().clone(), ids.clone());
+        let planning = spawn_blocking(move || ImportPlan::new(&records, users, &planned_ids, replaces));
         let ImportPlan { mut to_write, to_remove, done } =
             planning.await.map_err(|_| CommitRefused::from(CommitError::Closed))??;
         let keys: Vec<Arc<str>> = to_write.iter().map(|user| entered_key(&user.id).into()).collect();
@@ -156,11 +183,13 @@ impl UserList {
             to_write.shrink_to_fit();
             let some: BTreeMap<Arc<str>, ListedUser> =
                 some.into_iter().map(|user| (entered_key(&user.id).into(), user)).collect();
-            let decide = |key: &str, stored: Option<&EnteredUser>| match some.get(key) {
-                Some(user) if stored.is_none_or(|stored| stored.user != *user) => {
-                    Edit::Put(self.entry(user.clone(), stored.map_or(0, |stored| stored.revision)))
+            let decide = |key: &str, stored: Option<&EnteredUser>| {
+                let mut entry = self.entry(some[key].clone(), stored);
+                entry.employee_id = employee_id_after(&ids, &entry.user, &entry.employee_id);
+                match stored {
+                    Some(stored) if stored.user == entry.user && stored.employee_id == entry.employee_id => Edit::Keep,
+                    _ => Edit::Put(entry),
                 }
-                _ => Edit::Keep,
             };
             self.edit_many(&some.keys().cloned().collect::<Vec<_>>(), BATCH, decide).await?;
         }
@@ -174,20 +203,6 @@ impl UserList {
         Some(Address::of(&self.records().load::<EnteredUser>(&entered_key(id)).ok()??.value.user.appearance.sip))
     }
 
-    /// Replaces the entered users with these ids, or removes them (`None`).
-    #[doc(hidden)]
-    pub async fn revise(&self, changes: Vec<(String, Option<ListedUser>)>) -> Result<(), UserRefused> {
-        let keys: Vec<Arc<str>> = changes.iter().map(|(id, _)| entered_key(id).into()).collect();
-        let changes: BTreeMap<Arc<str>, Option<ListedUser>> =
-            keys.iter().cloned().zip(changes.into_iter().map(|(_, user)| user)).collect();
-        self.note_replaced(Vec::from_iter(changes.iter().map(|(key, user)| (key, user.as_ref())))).await?;
-        let decide = |key: &str, stored: Option<&EnteredUser>| match (&changes[key], stored) {
-            (Some(user), Some(stored)) => Edit::Put(self.entry(user.clone(), stored.revision)),
-            _ => Edit::Remove,
-        };
-        self.edit_many(&keys, BATCH, decide).await
-    }
-
     /// A warning if no link leads to this phone system.
     #[doc(hidden)]
     pub fn unlinked_system(&self, system: &str) -> Option<Problem> {
@@ -195,8 +210,14 @@ impl UserList {
     }
 
     /// A revision is a time, so that an entry that was removed and added again gets a new one.
-    pub(super) fn entry(&self, user: ListedUser, previous: u64) -> EnteredUser {
-        EnteredUser { user, revision: self.now_ms().max(previous + 1), node: self.node().to_owned() }
+    pub(super) fn entry(&self, user: ListedUser, previous: Option<&EnteredUser>) -> EnteredUser {
+        EnteredUser {
+            user,
+            revision: self.now_ms().max(previous.map_or(0, |previous| previous.revision) + 1),
+            node: self.node().to_owned(),
+            employee_id: previous.and_then(|previous| previous.employee_id.clone()),
+            is_exception: previous.map_or(Some(false), |previous| previous.is_exception),
+        }
     }
 
     /// The next free id of this user: the same that another administrator would get at this time. `Err`: the user has

@@ -222,7 +222,11 @@ pub(super) fn source_users(users: FileUsers) -> impl Iterator<Item = SourceUser>
         let n = next(&mut of_user, user_hash(&appearance.sip).unwrap_or_default());
         let id = nth_id(&appearance.sip, n as usize);
         let rank = next(&mut of_device, stable_hash(&appearance.device.to_ascii_lowercase()));
-        SourceUser { user: ListedUser { id, appearance, person: users.people.get(row) }, rank }
+        SourceUser {
+            user: ListedUser { id, appearance, person: users.people.get(row) },
+            rank,
+            employee_id: users.employee_id(row),
+        }
     })
 }
 
@@ -232,7 +236,11 @@ pub(super) fn source_users_of(file: &FileUsers, users: &BTreeSet<u64>) -> Vec<So
     let one = |(n, (rank, entry)): (usize, (usize, AppearanceRef<'_>))| {
         let id = nth_id(entry.sip, n);
         let appearance = Appearance::from(entry);
-        SourceUser { user: ListedUser { id, appearance, person: Person::default() }, rank: rank as u32 }
+        SourceUser {
+            user: ListedUser { id, appearance, person: Person::default() },
+            rank: rank as u32,
+            employee_id: None,
+        }
     };
     users.iter().flat_map(of_user).map(one).collect()
 }

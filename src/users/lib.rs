@@ -13,6 +13,7 @@
 //! | `active-directory/000` … | the same for Active Directory |
 //! | `contacts/000` … | people of Active Directory without remote call control, for the phone book |
 //! | `contacts-file/000` … | people of the contacts file |
+//! | `waiting/…`, `held/…`, `answered/…` | open questions with their rows, an import that is held back, and answers that can be undone |
 //! | `head/file`, `head/active-directory`, `head/contacts-file` | when a source was read, by which node, and why it cannot be read now |
 //!
 //! [`UserList`] merges them into the user list with which users sign in, and follows every change.
@@ -48,10 +49,12 @@ mod refused;
 mod requests;
 mod restore;
 pub mod routes;
+pub mod source_rows;
 mod sources;
 #[cfg(test)]
 mod tests;
 pub mod view;
+pub mod waiting;
 
 pub use builder::ListedEntry;
 pub use contacts_file::OwnContacts;
@@ -61,3 +64,4 @@ pub use list::{InUse, UserList};
 pub use phone_book_view::entry_view;
 pub use records::{Head, SourceTrouble};
 pub use refused::{Difference, FaultyUser, UserRefused};
+pub use requests::not_done;

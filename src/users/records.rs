@@ -27,6 +27,11 @@ pub struct EnteredUser {
     pub revision: u64,
     /// The node at which it was changed last.
     pub node: String,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub employee_id: Option<String>,
+    /// See [`crate::source_rows::SourceRow`].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub is_exception: Option<bool>,
 }
 
 impl RecordBody for EnteredUser {
@@ -45,6 +50,8 @@ pub struct SourceUser {
     /// See [`lyncpin_proto::machine::user_list::merge::SourceEntry`].
     #[serde(default, skip_serializing_if = "is_zero")]
     pub rank: u32,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub employee_id: Option<String>,
 }
 
 impl RecordBody for Bucket {

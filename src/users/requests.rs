@@ -164,7 +164,8 @@ impl Users {
     }
 }
 
-fn not_done(error: UserRefused) -> NotDone {
+/// Tells a failure of the store from a refusal.
+pub fn not_done(error: UserRefused) -> NotDone {
     match error {
         UserRefused::Store(_) | UserRefused::Unreadable(_) => NotDone::failed(error),
         _ => NotDone::refused(error),

@@ -107,7 +107,7 @@ impl UserList {
             let missing;
             (missing, merge) = spawn_blocking(move || (merge.next_part(), merge)).await.map_err(panicked)?;
             let decide = |key: &str, stored: Option<&EnteredUser>| match (missing.get(key), stored) {
-                (Some(user), None) => Edit::Put(self.entry(user.clone(), 0)),
+                (Some(saved), None) => Edit::Put(self.entry(saved.user.clone(), Some(saved))),
                 _ => Edit::Keep,
             };
             self.edit_many(&missing.keys().cloned().collect::<Vec<_>>(), BATCH, decide).await?;
@@ -154,14 +154,16 @@ impl<F: Fn(&str) -> bool> Merge<F> {
     }
 
     /// The next entries to write, by key.
-    fn next_part(&mut self) -> BTreeMap<Arc<str>, ListedUser> {
+    fn next_part(&mut self) -> BTreeMap<Arc<str>, EnteredUser> {
         let mut missing = BTreeMap::new();
         for record in self.saved.by_ref().take(PART).collect::<Vec<_>>() {
-            let read = part_of::<EnteredUser, EnteredUser>(&record).ok().map(|saved| saved.user);
-            let Some(mut user) = read.filter(|user| fault_of(user).is_none() && check_id(&user.id).is_ok()) else {
+            let read = part_of::<EnteredUser, EnteredUser>(&record).ok();
+            let Some(mut saved) = read.filter(|one| fault_of(&one.user).is_none() && check_id(&one.user.id).is_ok())
+            else {
                 self.tally.skip(Skip::Unreadable, record.key.trim_start_matches(ENTERED));
                 continue;
             };
+            let user = &mut saved.user;
             if let Some(reason) = self.objection(&user.appearance) {
                 self.tally.skip(reason, &format!("{} at {}", user.appearance.sip, user.appearance.device));
                 continue;
@@ -172,7 +174,7 @@ impl<F: Fn(&str) -> bool> Merge<F> {
                 user.id = nth_id(&user.appearance.sip, n);
             }
             self.tally.restored += 1;
-            missing.insert(entered_key(&user.id).into(), user);
+            missing.insert(entered_key(&saved.user.id).into(), saved);
         }
         missing
     }

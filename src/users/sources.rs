@@ -14,7 +14,7 @@ use parking_lot::Mutex;
 use super::active_directory::LeftOutAccounts;
 use super::files::digest;
 use super::records::{Bucket, Head, SourceTrouble, SourceUser, bucket_key, head_key, prefix};
-use super::{UserList, UserRefused};
+use super::{UserList, UserRefused, source_rows};
 
 /// Records in one change: about 35 kB with 25,000 users.
 const BATCH: usize = 16;
@@ -47,7 +47,7 @@ impl UserList {
         self.records().store().catch_up().await.map_err(CommitRefused::from)?;
         let list = self.clone();
         let narrowing = spawn_blocking(move || {
-            let of_source = list.entries().filter(|entry| entry.source == source);
+            let of_source = source_rows::read_from(&list, source);
             let existing: BTreeSet<String> = of_source.map(|entry| entry.user.id).collect();
             users.retain(|user| existing.contains(&user.id));
             users
@@ -69,7 +69,7 @@ impl UserList {
         }
         let count = users.len();
         let digest = digest(users.iter().map(|user| user.appearance.borrowed()));
-        let users = move || users.into_iter().map(|user| SourceUser { user, rank: 0 }).collect();
+        let users = move || users.into_iter().map(|user| SourceUser { user, rank: 0, employee_id: None }).collect();
         let changed = self.write_users(source, users).await?;
         let node = self.node().to_owned();
         let read_at_ms = self.now_ms();

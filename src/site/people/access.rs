@@ -96,7 +96,7 @@ pub(crate) async fn end_admin_sign_ins(
 }
 
 impl People {
-    fn record_at(&self, address: &Address) -> Result<PersonalPhone, NotDone> {
+    pub(super) fn record_at(&self, address: &Address) -> Result<PersonalPhone, NotDone> {
         let stored = self.register.0.load::<PersonalPhone>(&key(address.as_str())).map_err(NotDone::failed)?;
         Ok(self.register.own_record(address, stored.map(|stored| stored.value).unwrap_or_default()))
     }

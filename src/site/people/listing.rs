@@ -1,94 +1,97 @@
-//! The part of the user list that concerns the register, and where it proves each person to be.
+//! The rows of all sources that concern the register, and the ids by which they identify its people.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use lyncpin_proto::machine::person_id::Address;
-use lyncpin_proto::machine::user_list::Source;
-use lyncpin_users::identity::{Closest, Description, Resemblances};
-use lyncpin_users::{ListedEntry, UserList};
+use lyncpin_proto::machine::user_list::{ListedUser, Source};
+use lyncpin_users::UserList;
+use lyncpin_users::identity::{Description, Resemblances};
+use lyncpin_users::source_rows::{self, SourceRow};
+use lyncpin_users::waiting::Mask;
 
 use super::machine::{AddressRecord, FileRow, Holder, Marks, State};
-use super::review::{AddressRecords, add_vacant};
+use super::review::AddressRecords;
 
 /// The rows of all sources at one address.
 #[derive(Default)]
-pub(super) struct Rows {
+pub(super) struct ListedRows {
     pub marks: Marks,
     pub description: Description,
-    /// Only the rows of the entries that the address's holder had before. An administrator has made their changes.
-    edited: Description,
-    /// One of the rows is unchanged since the last review.
-    has_unchanged: bool,
+    pub in_file: Vec<ListedUser>,
     /// Each row, with the id of its entry or domain account.
     each: Vec<(Option<String>, Description)>,
 }
 
+/// The rows at the register's addresses, and at those to which its people may have moved.
 #[derive(Default)]
 pub(super) struct Listing {
-    pub rows: BTreeMap<Address, Rows>,
+    pub rows: BTreeMap<Address, ListedRows>,
     by_domain: BTreeMap<String, Address>,
     by_entry: BTreeMap<String, Address>,
-    /// For each address whose holder is missing: the addresses with similar rows.
-    similar: BTreeMap<Address, Closest>,
-}
-
-/// What the list proves about the holder of an address.
-#[derive(Clone, Copy, PartialEq)]
-pub(super) enum Fate<'l> {
-    Stays,
-    /// The id of the domain account, or of an edited entry, is at another address or beside a stranger's row.
-    MovesTo(&'l Address),
-    Missing,
-    Ends,
 }
 
 impl Listing {
-    /// Adds the addresses to which people may have moved to `address_records`.
-    pub fn read(list: &UserList, address_records: &mut AddressRecords) -> Self {
-        let marks = address_records.values().map(|address_record| &address_record.holder.marks);
+    pub fn read(list: &UserList, mask: &Mask, records: &AddressRecords) -> Self {
+        if records.is_empty() {
+            return Self::default();
+        }
+        let marks = records.values().map(|record| &record.holder.marks);
         let ids: BTreeSet<&String> = marks.flat_map(|marks| marks.entries.iter().chain(&marks.domain)).collect();
-        let identified = list.entries().filter(|entry| entry.source != Source::File && ids.contains(&entry.user.id));
-        for address in Vec::from_iter(identified.map(|entry| Address::of(&entry.user.appearance.sip))) {
-            add_vacant(address_records, &address);
-        }
-        let listing = Self::at(list, address_records);
-        let similar = listing.find_similar(list, address_records);
-        let count = address_records.len();
-        for address in similar.values().flat_map(Closest::addresses) {
-            add_vacant(address_records, address);
-        }
-        let listing = if address_records.len() == count { listing } else { Self::at(list, address_records) };
-        Self { similar, ..listing }
+        let with_ids = source_rows::entered(list).chain(source_rows::read_from(list, Source::ActiveDirectory));
+        let identified = with_ids.filter(|row| ids.contains(&row.user.id)).map(|row| row.address());
+        Self::at(list, mask, records, &identified.collect())
     }
 
-    fn at(list: &UserList, address_records: &AddressRecords) -> Self {
+    /// Adds the addresses whose rows share a fact with one of these people.
+    pub fn with_similar_rows(
+        mut self,
+        list: &UserList,
+        mask: &Mask,
+        records: &AddressRecords,
+        people: &Resemblances,
+    ) -> Self {
+        let similar = source_rows::all(list).filter(|row| !people.find(&row.description()).is_empty());
+        let further: BTreeSet<Address> =
+            similar.map(|row| row.address()).filter(|one| !records.contains_key(one)).collect();
+        if !further.is_empty() {
+            for (address, rows) in Self::at(list, mask, &AddressRecords::new(), &further).rows {
+                self.rows.entry(address).or_insert(rows);
+            }
+        }
+        self
+    }
+
+    fn at(list: &UserList, mask: &Mask, records: &AddressRecords, further: &BTreeSet<Address>) -> Self {
         let mut listing = Self::default();
         let mut accounts = BTreeMap::new();
-        for ListedEntry { source, user, .. } in list.entries() {
-            let address = Address::of(&user.appearance.sip);
-            let Some(AddressRecord { holder, .. }) = address_records.get(&address) else { continue };
+        for row in source_rows::all(list) {
+            let address = row.address();
+            let is_concerned = records.contains_key(&address) || further.contains(&address);
+            if !is_concerned || mask.hides(row.source, &row.user.appearance.sip) {
+                continue;
+            }
+            let description = row.description();
+            let SourceRow { source, user, .. } = row;
             let rows = listing.rows.entry(address.clone()).or_default();
-            let row = Description::from(&user);
-            rows.description.add(&row);
-            rows.each.push(((source != Source::File).then(|| user.id.clone()), row.clone()));
-            rows.has_unchanged |= holder.description.as_ref().is_some_and(|before| before.is_repeated_by(&row));
+            rows.description.add(&description);
+            rows.each.push(((source != Source::File).then(|| user.id.clone()), description));
             match source {
                 Source::Entered => {
-                    if holder.state == State::Listed && holder.marks.entries.contains(&user.id) {
-                        rows.edited.add(&row);
-                    }
                     rows.marks.entries.push(user.id.clone());
                     listing.by_entry.insert(user.id, address);
                 }
                 Source::ActiveDirectory => _ = accounts.insert(user.id, address),
                 Source::File => {
-                    let row = FileRow { name: user.person.name, device: user.appearance.device };
+                    let row = FileRow { name: user.person.name.clone(), device: user.appearance.device.clone() };
                     let both = rows.marks.in_file.take().into_iter().chain([row]);
                     rows.marks.in_file = both.min_by(|one, other| one.device.cmp(&other.device));
+                    // Both nodes must store the same order, although one reads the file and the other the store.
+                    let place = rows.in_file.partition_point(|other| other.id < user.id);
+                    rows.in_file.insert(place, user);
                 }
             }
         }
-        listing.place_accounts(&accounts, address_records);
+        listing.place_accounts(&accounts, records);
         listing
     }
 
@@ -111,25 +114,6 @@ impl Listing {
         }
     }
 
-    fn find_similar(&self, list: &UserList, address_records: &AddressRecords) -> BTreeMap<Address, Closest> {
-        let missing = address_records.values().filter(|address_record| self.fate(address_record) == Fate::Missing);
-        let missing: Vec<(&AddressRecord, &Description)> =
-            missing.filter_map(|one| Some((one, one.holder.description.as_ref()?))).collect();
-        let mut similar: BTreeMap<Address, Closest> = BTreeMap::new();
-        if missing.is_empty() {
-            return similar;
-        }
-        let resemblances = Resemblances::new(missing.iter().map(|(_, before)| (*before).clone()).enumerate());
-        for ListedEntry { user, .. } in list.entries() {
-            let row = Description::from(&user);
-            for (address_record, before) in resemblances.find(&row).into_iter().map(|at| missing[at]) {
-                let closest = similar.entry(address_record.address.clone()).or_default();
-                closest.offer(&Address::of(&user.appearance.sip), before.likeness(&row));
-            }
-        }
-        similar
-    }
-
     /// Whether the holder's domain account is no longer listed.
     pub fn lacks_account_of(&self, holder: &Holder) -> bool {
         holder.marks.domain.as_ref().is_some_and(|id| !self.by_domain.contains_key(id))
@@ -139,54 +123,47 @@ impl Listing {
         self.rows.get(address)?.marks.domain.as_ref()
     }
 
-    /// The listed addresses at which the missing holder of this address may be. Another domain account is none of them.
-    pub fn similar_to(&self, AddressRecord { address, holder, .. }: &AddressRecord) -> Vec<&Address> {
-        let others =
-            self.similar.get(address).into_iter().flat_map(Closest::addresses).filter(|other| *other != address);
-        let listed = [address].into_iter().chain(others).filter_map(|one| self.rows.get_key_value(one));
-        listed
-            .filter(|(_, rows)| holder.marks.domain.is_none() || rows.marks.domain.is_none())
-            .map(|(one, _)| one)
-            .collect()
-    }
-
-    pub fn fate(&self, AddressRecord { address, holder, .. }: &AddressRecord) -> Fate<'_> {
-        let Holder { state, marks, .. } = holder;
+    /// Whether the holder has certainly left.
+    pub fn shows_end_of(&self, AddressRecord { address, holder, .. }: &AddressRecord) -> bool {
         let here = self.rows.get(address);
         if holder.is_contested {
             // It is not known whose accounts and calls these are, so none of the people inherits them.
-            let both = holder.description.as_ref().zip(here);
-            let is_unchanged = both.is_some_and(|(before, here)| before.is_proved_by(&here.description));
-            return if is_unchanged { Fate::Stays } else { Fate::Ends };
+            let Some((before, here)) = holder.description.as_ref().zip(here) else { return true };
+            let now = &here.description;
+            return !before.has_names_and_mails_of(now) || !now.has_names_and_mails_of(before);
         }
-        let is_joined = || {
-            holder.description.is_some() && !holder.awaits_rows && here.is_some_and(|here| here.has_stranger(holder))
-        };
-        match marks.domain.as_ref().map(|id| self.by_domain.get(id)) {
-            Some(Some(present)) if present == address && !is_joined() => return Fate::Stays,
-            Some(Some(elsewhere)) => return Fate::MovesTo(elsewhere),
-            Some(None) if self.domain_at(address).is_some() => return Fate::Ends,
-            _ => {}
+        let Marks { domain, in_file, .. } = &holder.marks;
+        let is_unknown = holder.description.is_none() && in_file.is_none() && domain.is_none();
+        (self.lacks_account_of(holder) && self.domain_at(address).is_some())
+            || (holder.state == State::Away && is_unknown && here.is_some())
+    }
+
+    /// The address that has the holder's domain account or edited entry, unless it also has another person's row.
+    pub fn identify(&self, record: &AddressRecord, records: &AddressRecords) -> Option<&Address> {
+        let AddressRecord { address, holder, .. } = record;
+        let of_account = holder.marks.domain.as_ref().and_then(|id| self.by_domain.get(id));
+        let found = of_account.or_else(|| self.address_of_entries(record))?;
+        let rows = &self.rows[found];
+        if holder.description.is_some() && rows.has_stranger(holder) {
+            return None;
         }
-        let has_other_source = here.is_some_and(|here| here.marks.domain.is_some() || here.marks.in_file.is_some());
-        let mut of_entries = marks.entries.iter().filter_map(|id| self.by_entry.get(id));
-        if *state == State::Listed
-            && !has_other_source
-            && of_entries.clone().all(|other| other != address)
-            && let Some(elsewhere) = of_entries.next()
-        {
-            return Fate::MovesTo(elsewhere);
+        let is_occupied = found != address && records.get(found).is_some_and(|other| rows.has_row_of(&other.holder));
+        (!is_occupied).then_some(found)
+    }
+
+    /// An entry identifies only a listed person, because a later one may get its id.
+    fn address_of_entries(&self, AddressRecord { address, holder, .. }: &AddressRecord) -> Option<&Address> {
+        if holder.state != State::Listed {
+            return None;
         }
-        match (state, here) {
-            (State::Vacant, _) | (State::Restored, None) => Fate::Stays,
-            (State::Away, Some(_)) if holder.description.is_none() && marks.in_file.is_none() => Fate::Ends,
-            (_, Some(here)) if here.prove(holder) => Fate::Stays,
-            _ => Fate::Missing,
-        }
+        let mut addresses = holder.marks.entries.iter().filter_map(|id| self.by_entry.get(id));
+        let own = addresses.clone().find(|other| *other == address);
+        let has_other_source = self.rows.get(address).is_some_and(|here| here.marks.entries.len() < here.each.len());
+        if own.is_some() || has_other_source { own } else { addresses.next() }
     }
 }
 
-impl Rows {
+impl ListedRows {
     /// Domain accounts have ids, which keep them apart.
     pub fn may_be_several_people(&self) -> bool {
         self.description.is_mixed() && (self.marks.in_file.is_some() || !self.marks.entries.is_empty())
@@ -206,45 +183,17 @@ impl Rows {
         !known.has_names_and_mails_of(&self.description)
     }
 
-    /// Whether a person who moves here would get another person's row. `former`: the holder of this address so far.
-    pub fn has_other_than(&self, mover: &Holder, former: &Holder) -> bool {
-        (self.has_unchanged && former.marks.domain.is_none()) || self.has_stranger(mover)
+    /// Whether the holder's domain account, or one of the holder's entries, is among the rows.
+    pub fn has_id_of(&self, Holder { marks, .. }: &Holder) -> bool {
+        (marks.domain.is_some() && marks.domain == self.marks.domain)
+            || marks.entries.iter().any(|id| self.marks.entries.contains(id))
     }
 
-    /// Whether these rows at the holder's address are certainly the holder's.
-    fn prove(&self, holder: &Holder) -> bool {
-        let Some(mut before) = holder.description.clone() else { return self.continue_older(holder) };
-        let now = &self.description;
-        if before == *now || before.is_proved_by(now) {
-            return true;
-        }
-        let is_only_entered = self.marks.in_file.is_none() && self.marks.domain.is_none();
-        if is_only_entered && holder.awaits_rows {
-            return true;
-        }
-        // It is not known whose entry has gone.
-        if before.is_mixed() && holder.marks.entries.iter().any(|id| !self.marks.entries.contains(id)) {
+    /// Whether one of the rows is the unchanged row of a listed person without a domain account.
+    fn has_row_of(&self, holder: &Holder) -> bool {
+        let (State::Listed, None, Some(before)) = (holder.state, &holder.marks.domain, &holder.description) else {
             return false;
-        }
-        if is_only_entered {
-            return self.edited == *now || self.edited.is_proved_by(now);
-        }
-        // Another source may add facts to an unchanged row, and a removed entry takes its facts along.
-        let sources = |marks: &Marks| (marks.entries.is_empty(), marks.in_file.is_none(), marks.domain.is_none());
-        let has_new_source = self.has_unchanged && !now.is_mixed() && sources(&self.marks) != sources(&holder.marks);
-        let has_same_file_row = self.marks.in_file.is_some() && self.marks.in_file == holder.marks.in_file;
-        before.add(&self.edited);
-        has_new_source || (has_same_file_row && !holder.marks.entries.is_empty() && before.agrees_with(now))
-    }
-
-    /// An older version has noted only a row of the file, and has read no more than one column of its name.
-    fn continue_older(&self, holder: &Holder) -> bool {
-        match (&holder.marks.in_file, &self.marks.in_file) {
-            (Some(before), Some(now)) if before.device == now.device => {
-                before.name.split_whitespace().all(|word| now.name.split_whitespace().any(|other| other == word))
-            }
-            (Some(before), Some(now)) => !before.name.is_empty() && before.name == now.name,
-            _ => holder.state != State::Away,
-        }
+        };
+        self.each.iter().any(|(_, row)| before.is_repeated_by(row))
     }
 }

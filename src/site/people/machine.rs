@@ -4,12 +4,16 @@ use std::collections::BTreeMap;
 
 use lyncpin_proto::machine::call_journal::PhoneCall;
 use lyncpin_proto::machine::person_id::{Address, PersonId};
+use lyncpin_proto::machine::user_list::ListedUser;
 use lyncpin_users::identity::Description;
 use serde::{Deserialize, Serialize};
 
 use super::binding::Binding;
 use super::guard::PhoneGuard;
 use super::kept_calls::KeptCalls;
+
+/// The account, calls and favourites of a missing person are kept for this long, and while a question is open.
+pub(super) const AWAY_MS_MAX: u64 = 7 * 24 * 3_600_000;
 
 /// The register's entry for one address.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -58,31 +62,31 @@ pub struct Holder {
     /// leaves this member in place for the next holder.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub names_in_settings: BTreeMap<String, PersonId>,
-    /// The people who may be this one. An administrator decides that.
+    /// The people who may be this one, according to version 0.6.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub candidates: Vec<PersonId>,
     /// Similar people who are known to be others.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub colleagues: Vec<PersonId>,
-    /// The ids of candidates who have turned out to be this person.
+    /// The ids that new addresses had before this person moved there.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub aliases: Vec<PersonId>,
     /// The person's last rows. `None`: the person was never listed, or an older version has written this record.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub description: Option<Description>,
-    /// The rows of the last answer "same person". An entry may have more facts than these.
+    /// The person's last rows in the users file. They stay in use while newer ones wait.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub file_rows: Vec<ListedUser>,
+    /// Since when a waiting row closes the phone page to this person.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub confirmed: Option<Description>,
+    pub closed_since_ms: Option<u64>,
     /// The rows may be those of several people, so they open no phone page. This holder ends if they are corrected.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_contested: bool,
-    /// An import is about to replace the rows. The new ones may be those of a missing person.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub awaits_rows: bool,
 }
 
 /// ```text
-///  Unchecked ──┐            ┌── no row proves the person ──▶ Away ── proof, or "same person" ──▶ Listed
+///  Unchecked ──┐            ┌── the list lacks the person ─▶ Away ── proof, or "same person" ──▶ Listed
 ///  Restored ───┼─▶ Listed ──┤                                 └── "successor", or a week without a question ──▶ a new id
 ///  Vacant ─────┘            └── is removed, or gets another address ──▶ a new id, Vacant
 /// ```
@@ -157,9 +161,9 @@ impl Holder {
             colleagues: Vec::new(),
             aliases: Vec::new(),
             description: None,
-            confirmed: None,
+            file_rows: Vec::new(),
+            closed_since_ms: None,
             is_contested: false,
-            awaits_rows: false,
         }
     }
 
@@ -168,9 +172,9 @@ impl Holder {
         self.is_in_doubt() || (self.is_contested && self.state == State::Listed) || !self.newcomers().is_empty()
     }
 
-    /// Whether this may be the same person as another one.
+    /// Whether a successor may have this person's phone.
     pub fn is_in_doubt(&self) -> bool {
-        !self.candidates.is_empty()
+        self.closed_since_ms.is_some() || !self.candidates.is_empty()
     }
 
     /// All addresses with their times, the present one last.

@@ -4,27 +4,32 @@
 //! calls and the records of the phone page name a [`PersonId`](lyncpin_proto::machine::person_id::PersonId), and the register decides
 //! whether that person still has the address. It has a record only for a person with something to lose.
 //!
-//! `listing` and `copies` read the user list, `succession` decides, and `review` carries that out. `questions` lets an
-//! administrator settle a doubt. `binding` ties accounts of single sign-on to people. `access` shows and ends sign-ins
+//! `review` compares the register with the sources: `listing` reads them, `yielding` and `following` call the one rule in
+//! [`lyncpin_users::identity`], and `moves` changes the records. `imports`, `questions` and `undo` carry out an
+//! administrator's requests. `binding` ties accounts of single sign-on to people. `access` shows and ends sign-ins
 //! and tokens. `guard` asks if a phone gains a person, and `rights` finds the people whom the settings name.
 
 pub(crate) mod access;
 pub(crate) mod binding;
-mod copies;
-mod entries;
+mod columns;
+mod following;
 pub(crate) mod guard;
+mod imports;
 pub(crate) mod invitations;
 mod kept_calls;
 mod listing;
 pub(crate) mod machine;
+mod moves;
+mod older;
 mod questions;
 pub(crate) mod register;
 mod review;
 mod rights;
 pub mod routes;
-mod succession;
 #[cfg(test)]
 mod tests;
+mod undo;
+mod yielding;
 
 use std::collections::BTreeMap;
 use std::convert::Infallible;
@@ -44,6 +49,7 @@ use tracing::{debug, warn};
 
 use self::machine::AddressRecord;
 use self::register::Register;
+use self::review::LastReview;
 use self::rights::Rights;
 use crate::accounts::Accounts;
 use crate::accounts::names::Names;
@@ -60,7 +66,7 @@ const SETTLE_TIMEOUT: Duration = Duration::from_secs(2);
 const SETTLE_RETRY: Duration = Duration::from_millis(20);
 const PAUSE_MAX: Duration = Duration::from_secs(30);
 /// Reviews in a row, while the other node reviews too or a source of the list is being written.
-const ATTEMPTS_MAX: usize = 4;
+const ATTEMPTS_MAX: usize = 8;
 
 pub struct People {
     pub register: Register,
@@ -81,6 +87,9 @@ pub struct People {
     in_doubt: parking_lot::Mutex<BTreeMap<Arc<str>, AddressRecord>>,
     /// The inputs of the last complete review. Locked during a review.
     reviewed: tokio::sync::Mutex<Inputs>,
+    last_review: parking_lot::Mutex<LastReview>,
+    /// Locked while an import or an answer is carried out.
+    answering: tokio::sync::Mutex<()>,
     newest: parking_lot::Mutex<NewestList>,
 }
 
@@ -122,7 +131,7 @@ impl Feature for People {
     }
 
     fn alerts(&self) -> Vec<TroubleView> {
-        questions::alert(self.in_doubt.lock().len()).into_iter().chain(self.rights.alert()).collect()
+        self.questions_alert().into_iter().chain(self.rights.alert()).collect()
     }
 }
 
@@ -151,6 +160,8 @@ impl People {
             notices: AtomicU64::new(0),
             in_doubt: parking_lot::Mutex::default(),
             reviewed: tokio::sync::Mutex::default(),
+            last_review: parking_lot::Mutex::default(),
+            answering: tokio::sync::Mutex::default(),
             newest: NewestList { list: settled, awaited_until: Instant::now() }.into(),
         }
     }
@@ -223,12 +234,13 @@ impl People {
 
     async fn review(&self) -> Result<(), NotDone> {
         let mut reviewed = self.reviewed.lock().await;
+        let mut decisions = BTreeMap::new();
         for _ in 0..ATTEMPTS_MAX {
             let inputs = self.inputs()?;
             if inputs.is_same(&reviewed) {
                 break;
             }
-            let is_compared = self.serves_alone || self.compare(&[]).await?;
+            let is_compared = self.serves_alone || self.compare(&mut decisions).await?;
             if is_compared && (inputs.differs_at_most_in_callers(&reviewed) || self.review_access(&inputs).await?) {
                 *reviewed = inputs;
                 break;

@@ -1,4 +1,4 @@
-//! Lists the questions "same person, or successor?", and carries out answers, imports and removals.
+//! Lists the questions "same person, or successor?", and carries out answers and removals.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -8,71 +8,72 @@ use lyncpin_admin::{Done, NotDone, Refusal, TroubleView};
 use lyncpin_node::runtime::run_blocking;
 use lyncpin_node::store::changes::Changed;
 use lyncpin_proto::alert_name::AlertName;
-use lyncpin_proto::machine::person_id::Address;
+use lyncpin_proto::machine::person_id::{Address, PersonId};
 use lyncpin_proto::text::plural::counted;
-use lyncpin_users::identity::{Answer, Answers, Description, Identities, PeopleRegister, Question};
+use lyncpin_users::identity::{Answer, Answers, Kind, Question, summary};
+use lyncpin_users::source_rows::{self, SourceRow};
+use lyncpin_users::{not_done, waiting};
 use tokio::time::sleep;
 use tracing::{info, warn};
 
-use super::entries::Revision;
 use super::machine::{AddressRecord, State};
-use super::register::{PREFIX, key};
+use super::moves::{Decision, address_of};
+use super::register::{PREFIX, Register, key};
 use super::review::AddressRecords;
-use super::succession::{Fact, Order, address_of};
-use super::{ATTEMPTS_MAX, CHECK_INTERVAL, People};
+use super::{ATTEMPTS_MAX, CHECK_INTERVAL, People, older};
 
 #[derive(Debug, thiserror::Error)]
 #[error("the user list is being changed; try again")]
 struct ListChanges;
 
-pub(super) struct OpenQuestions {
-    pub questions: Vec<Question>,
-    /// The register from which they were read.
-    records: AddressRecords,
-}
-
-impl OpenQuestions {
-    fn new(records: AddressRecords) -> Self {
-        let question = |record: &AddressRecord| {
-            let candidates = record.holder.candidates.iter().filter_map(|person| address_of(&records, person));
-            Question {
-                address: record.address.clone(),
-                before: describe(record),
-                candidates: candidates.map(|address| (address.clone(), describe(&records[&address]))).collect(),
-                is_listed: record.holder.state == State::Listed,
-            }
-        };
-        // The question about a missing person also settles the contested rows of a candidate.
-        let candidates = records.values().flat_map(|record| &record.holder.candidates);
-        let candidates: BTreeSet<Address> = candidates.filter_map(|person| address_of(&records, person)).collect();
-        let is_asked = |AddressRecord { address, holder, .. }: &&AddressRecord| {
-            holder.is_in_doubt() || (holder.awaits_answer() && !candidates.contains(address))
-        };
-        let mut questions = Vec::from_iter(records.values().filter(is_asked).map(question));
-        questions.sort_by_cached_key(|question| question.before.to_string());
-        Self { questions, records }
+/// The questions about waiting rows, and those that the register itself has. A person has one at a time.
+fn all_questions(register: &Register) -> Vec<Question> {
+    let mut questions = waiting::questions(&register.0);
+    let records: AddressRecords = register.all().map(|record| (record.address.clone(), record)).collect();
+    questions.extend(records.values().filter_map(|record| older::question(&records, record)));
+    let candidates: BTreeSet<Address> =
+        questions.iter().flat_map(|one| &one.candidates).map(|(address, _)| address.clone()).collect();
+    for AddressRecord { address, holder, .. } in records.values().filter(|record| record.holder.awaits_answer()) {
+        // The question about a missing person also settles the mixed rows of a candidate.
+        if holder.is_contested && !candidates.contains(address) {
+            questions.push(Question::new(address.clone(), older::describe(holder), Vec::new(), Kind::MixedRows));
+        }
+        let mut newcomers = Vec::new();
+        for other in holder.newcomers().iter().filter_map(|person| address_of(&records, person)) {
+            newcomers.push((other.clone(), older::describe(&records[&other].holder)));
+        }
+        if !newcomers.is_empty() {
+            let question = Question::new(address.clone(), older::describe(holder), newcomers, Kind::SharedPhone);
+            questions.push(Question { is_listed: true, ..question });
+        }
     }
-}
-
-/// An older version has stored only the row of the file.
-fn describe(AddressRecord { holder, .. }: &AddressRecord) -> Description {
-    holder.description.clone().unwrap_or_else(|| Description {
-        address: holder.former.last().map(|stay| stay.address.clone()),
-        names: holder.marks.in_file.iter().map(|row| row.name.clone()).filter(|name| !name.is_empty()).collect(),
-        mails: Vec::new(),
-        phones: holder.marks.in_file.iter().map(|row| row.device.clone()).collect(),
-    })
-}
-
-pub(super) fn alert(questions: usize) -> Option<TroubleView> {
-    (questions > 0).then(|| TroubleView {
-        what: AlertName::PeopleInDoubt.into(),
-        says: format!("the phone page is closed to {} after a change of the user list", counted(questions, "user")),
-        remedy: "answer \"same person, or successor?\" under Users, or run `lyncpin users questions`".to_owned(),
-    })
+    let mut asked = BTreeSet::new();
+    questions.retain(|question| asked.insert(question.address.clone()));
+    questions.sort_by_cached_key(|question| question.before.to_string());
+    questions
 }
 
 impl People {
+    pub(super) fn questions_alert(&self) -> Option<TroubleView> {
+        let closed = self.in_doubt.lock().len();
+        let last = self.last_review.lock();
+        let mut parts = Vec::from_iter(last.held_back.clone());
+        if closed > 0 {
+            parts.push(format!(
+                "the phone page is closed to {} after a change of the user list",
+                counted(closed, "user")
+            ));
+        }
+        if last.held_back.is_none() && last.waiting_count > closed {
+            parts.push(format!("the new rows of {} wait for an answer", counted(last.waiting_count, "user")));
+        }
+        (!parts.is_empty()).then(|| TroubleView {
+            what: AlertName::PeopleInDoubt.into(),
+            says: parts.join("; "),
+            remedy: "answer \"same person, or successor?\" under Users, or run `lyncpin users questions`".to_owned(),
+        })
+    }
+
     /// Follows the register, because the other node asks and answers too. Returns when the store is closed.
     pub(super) async fn count_questions(self: Arc<Self>) {
         let mut changes = self.register.0.follow(PREFIX);
@@ -113,48 +114,112 @@ impl People {
         self.in_doubt.lock().values().find(had_it).map(|record| record.address.clone())
     }
 
-    pub(super) async fn open_questions(&self) -> Result<OpenQuestions, NotDone> {
+    pub(super) async fn open_questions(&self) -> Result<Vec<Question>, NotDone> {
         self.catch_up().await?;
         let register = self.register.clone();
-        Ok(run_blocking(move || OpenQuestions::new(register.all().map(|one| (one.address.clone(), one)).collect()))
-            .await)
+        Ok(run_blocking(move || all_questions(&register)).await)
     }
 
     pub(super) async fn answer(&self, answers: &Answers) -> Result<Done, NotDone> {
         if self.serves_alone {
             return Err(Refusal::ServesAlone.into());
         }
+        let _turn = self.answering.lock().await;
         self.register.0.store().catch_up().await.map_err(NotDone::failed)?;
-        let OpenQuestions { questions, records } = self.open_questions().await?;
-        let answers = answers.assign(&questions).map_err(NotDone::refused)?;
-        let answered = answers.iter().flatten().count();
-        let (mut orders, mut confirmations) = (Vec::new(), Vec::new());
-        let mut revisions = BTreeMap::new();
-        for (Question { address, before, .. }, answer) in questions.iter().zip(answers) {
-            let person = records[address].holder.id.clone();
-            let fact = match answer {
-                None => continue,
-                Some(Answer::Same(own)) if own == *address => Fact::IsOne,
-                Some(Answer::Same(other)) => {
-                    revisions.insert(address.clone(), Revision::Join(other.clone()));
-                    revisions.entry(other.clone()).or_insert_with(|| Revision::Complete(before.clone()));
-                    confirmations
-                        .push(Order { person: person.clone(), fact: Fact::HasRows(describe(&records[&other])) });
-                    Fact::Is(records[&other].holder.id.clone())
-                }
-                Some(Answer::Successor) => {
-                    revisions.insert(address.clone(), Revision::Remove);
-                    Fact::HasLeft
-                }
-                Some(Answer::Colleague) => Fact::IsAnother,
-            };
-            info!(%person, answer = ?fact, "an administrator has answered who a person is");
-            orders.push(Order { person, fact });
+        self.list.rebuild().await;
+        self.review().await?;
+        if !answers.undo.is_empty() {
+            return self.undo(&answers.undo).await;
         }
+        let (answers, register) = (answers.clone(), self.register.clone());
+        let (answered, questions) = run_blocking(move || {
+            let questions = all_questions(&register);
+            (answers.assign(&questions), questions)
+        })
+        .await;
+        let answered = answered.map_err(NotDone::refused)?;
+        let (of_imports, others): (Vec<_>, Vec<_>) = answered.iter().cloned().partition(|(one, _)| one.is_of_import());
+        let applying = Box::pin(async {
+            self.answer_sources(others).await?;
+            self.answer_imports(of_imports).await
+        });
+        self.around_answers(&questions, &answered, applying).await?;
+        let count = format!("answered {} of {}", answered.len(), counted(questions.len(), "question"));
+        Ok(Done::new(if answered.is_empty() { count } else { format!("{count} ({})", summary(&answered)) }))
+    }
+
+    /// Runs `apply`, which changes the list for these answers, with the steps that all answers share.
+    pub(super) async fn around_answers(
+        &self,
+        questions: &[Question],
+        answered: &[(Question, Answer)],
+        apply: BoxFuture<'_, Result<(), NotDone>>,
+    ) -> Result<(), NotDone> {
+        if answered.is_empty() {
+            return apply.await;
+        }
+        let asked: BTreeSet<PersonId> = questions.iter().map(|one| self.register.person_at(&one.address)).collect();
+        let saved = self.before_answers(answered).await?;
+        let mut sharing = Vec::new();
+        for (question, answer) in answered {
+            let person = self.register.person_at(&question.address);
+            info!(%person, ?answer, "an administrator has answered who a person is");
+            if *answer == Answer::Colleague && question.is_listed && question.kind != Kind::OtherPhone {
+                sharing.push(question.address.clone());
+            }
+        }
+        apply.await?;
+        self.keep_answers(saved, &asked).await?;
+        self.request_review();
+        self.review().await?;
+        self.share_phones(&sharing).await
+    }
+
+    /// Carries out the answers to all questions but those of imports.
+    async fn answer_sources(&self, answered: Vec<(Question, Answer)>) -> Result<(), NotDone> {
+        let addresses: BTreeSet<Address> = answered.iter().map(|(question, _)| question.address.clone()).collect();
+        let mut entries = self.entries_at(addresses).await;
+        let (mut revisions, mut decisions) = (Vec::new(), BTreeMap::new());
+        for (Question { address, candidates, is_listed, kind, .. }, answer) in answered {
+            let holder = self.register.address_record(&address).holder;
+            for entry in entries.remove(&address).unwrap_or_default() {
+                let id = entry.user.id.clone();
+                match answer {
+                    Answer::Same(_) | Answer::Successor if is_listed => revisions.push((id, None)),
+                    Answer::Successor if holder.marks.entries.contains(&id) => revisions.push((id, None)),
+                    Answer::Colleague if kind == Kind::OtherPhone => {
+                        revisions.push((id, Some(SourceRow { is_exception: Some(true), ..entry })));
+                    }
+                    _ => {}
+                }
+            }
+            let decision = match answer {
+                Answer::Same(other) => Decision::IsAt(other),
+                Answer::Successor => Decision::HasLeft,
+                Answer::Colleague => Decision::IsNoneOf(candidates.into_iter().map(|(other, _)| other).collect()),
+            };
+            decisions.insert(holder.id, decision);
+        }
+        let _no_review = self.reviewed.lock().await;
         // The entries come first, so that the questions stay open after an interruption.
-        self.revise_entries(revisions).await?;
-        self.carry_out(&[orders, confirmations].concat()).await?;
-        Ok(Done::new(format!("answered {answered} of {}", counted(questions.len(), "question"))))
+        source_rows::revise(&self.list, revisions).await.map_err(not_done)?;
+        self.decide(decisions).await
+    }
+
+    /// The entered users with these addresses.
+    pub(super) async fn entries_at(&self, addresses: BTreeSet<Address>) -> BTreeMap<Address, Vec<SourceRow>> {
+        let mut entries: BTreeMap<Address, Vec<SourceRow>> = BTreeMap::new();
+        if addresses.is_empty() {
+            return entries;
+        }
+        let list = self.list.clone();
+        run_blocking(move || {
+            for entry in source_rows::entered(&list).filter(|entry| addresses.contains(&entry.address())) {
+                entries.entry(entry.address()).or_default().push(entry);
+            }
+            entries
+        })
+        .await
     }
 
     /// Carries out the removal of the entry with this id. If it was a person's last one, the person ends at once.
@@ -164,86 +229,38 @@ impl People {
         removal: impl Future<Output = Result<T, NotDone>>,
     ) -> Result<T, NotDone> {
         self.review().await?;
-        let address = self.list.address_of_entry(id).filter(|address| self.has_belongings(address));
-        let order = address.map(|address| self.order(&address, Fact::HasLostEntry));
+        let holder = self.list.address_of_entry(id).map(|address| self.register.address_record(&address).holder);
+        let decision =
+            holder.filter(|holder| holder.state != State::Vacant).map(|one| (one.id, Decision::HasLostEntry));
         let removed = self.around(removal).await?;
-        if let Err(error) = self.carry_out(order.as_slice()).await {
+        if let Err(error) = self.carry_out(BTreeMap::from_iter(decision)).await {
             warn!(reason = %error, "the removed person has no access, but the account ends only after a week");
         }
         Ok(removed)
     }
 
-    fn order(&self, address: &Address, fact: Fact) -> Order {
-        Order { person: self.register.person_at(address), fact }
+    pub(super) async fn carry_out(&self, decisions: BTreeMap<PersonId, Decision>) -> Result<(), NotDone> {
+        let _no_review = self.reviewed.lock().await;
+        self.decide(decisions).await
     }
 
-    async fn carry_out(&self, orders: &[Order]) -> Result<(), NotDone> {
-        if orders.is_empty() {
+    /// Reviews the list with these decisions. The caller has locked out other reviews.
+    pub(super) async fn decide(&self, mut decisions: BTreeMap<PersonId, Decision>) -> Result<(), NotDone> {
+        if decisions.is_empty() {
             return Ok(());
         }
         if self.serves_alone {
             return Err(Refusal::ServesAlone.into());
         }
-        let _no_review = self.reviewed.lock().await;
-        for _ in 0..ATTEMPTS_MAX {
-            if self.compare(orders).await? {
+        self.request_review();
+        for attempt in 0..ATTEMPTS_MAX {
+            if self.compare(&mut decisions).await? {
                 return Ok(());
             }
-            sleep(CHECK_INTERVAL).await;
+            if attempt > 0 {
+                sleep(CHECK_INTERVAL).await;
+            }
         }
         Err(NotDone::failed(ListChanges))
-    }
-
-    async fn around_import(
-        &self,
-        identities: Identities,
-        write: BoxFuture<'_, Result<(), NotDone>>,
-    ) -> Result<(), NotDone> {
-        self.review().await?;
-        let overwritten = identities.overwritten().filter(|address| self.has_belongings(address));
-        let before: Vec<Order> = overwritten.map(|address| self.order(address, Fact::IsOverwritten)).collect();
-        let confirmed = identities.confirmed.into_iter().filter(|(address, _)| self.has_belongings(address));
-        let mut after: Vec<Order> =
-            confirmed.map(|(address, rows)| self.order(&address, Fact::HasRows(rows))).collect();
-        let mut leavers = BTreeMap::new();
-        for (Question { address, candidates, is_listed, .. }, answer) in identities.doubts {
-            if !is_listed && !self.has_belongings(&address) {
-                continue;
-            }
-            if answer == Some(Answer::Successor) {
-                after.push(self.order(&address, Fact::HasLeft));
-                leavers.extend(is_listed.then_some((address, Revision::Remove)));
-            } else {
-                after.push(self.order(&address, Fact::MayBe(candidates.into_iter().map(|(other, _)| other).collect())));
-                after.extend(answer.map(|_| self.order(&address, Fact::IsAnother)));
-            }
-        }
-        self.carry_out(&before).await?;
-        let moves = identities.moves.into_iter().map(|(from, to)| (from, to.map_or(Revision::Remove, Revision::Move)));
-        self.revise_entries(moves.chain(leavers).collect()).await?;
-        write.await?;
-        self.carry_out(&after).await
-    }
-}
-
-impl PeopleRegister for People {
-    fn update(&self) -> BoxFuture<'_, Result<(), NotDone>> {
-        Box::pin(self.review())
-    }
-
-    fn has_belongings(&self, address: &Address) -> bool {
-        self.register.address_record(address).holder.state != State::Vacant
-    }
-
-    fn confirmed_rows(&self, address: &Address) -> Option<Description> {
-        self.register.address_record(address).holder.confirmed
-    }
-
-    fn import<'i>(
-        &'i self,
-        identities: Identities,
-        write: BoxFuture<'i, Result<(), NotDone>>,
-    ) -> BoxFuture<'i, Result<(), NotDone>> {
-        Box::pin(self.around_import(identities, write))
     }
 }

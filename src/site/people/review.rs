@@ -11,18 +11,22 @@ use lyncpin_admin::{AccountBook, AccountStore, NotDone};
 use lyncpin_node::actor::personal_phone;
 use lyncpin_node::runtime::run_blocking;
 use lyncpin_node::store::site::{Edit, EditError};
+use lyncpin_proto::machine::directory::Directory;
 use lyncpin_proto::machine::person_id::{Address, PersonId};
 use lyncpin_proto::machine::personal_phone::PersonalPhone;
+use lyncpin_users::identity::{Extent, Question, Stake, held_back};
+use lyncpin_users::waiting::{self, Mask};
+use lyncpin_users::{UserList, not_done, source_rows};
 use tracing::info;
 
 use super::People;
 use super::binding::Binding;
-use super::copies::{Copies, may_have_copies};
-use super::entries::Revision;
-use super::listing::Listing;
+use super::columns::Columns;
+use super::following::follow;
 use super::machine::{AddressRecord, State};
+use super::moves::{Decision, Draft};
 use super::register::{Register, key};
-use super::succession::{Order, Succession};
+use super::yielding::Yielding;
 
 /// Records, or accounts, in one commit.
 const BATCH: usize = 64;
@@ -38,6 +42,136 @@ struct Survey {
     /// With the address records that have no record yet.
     address_records: AddressRecords,
     stored: BTreeSet<Address>,
+    stakes: Stakes,
+}
+
+/// The addresses of the people who have access to the phone page.
+#[derive(Clone, Default)]
+pub(super) struct Stakes(Arc<BTreeSet<Address>>);
+
+impl Stakes {
+    pub fn get(&self, record: &AddressRecord) -> Stake {
+        if self.0.contains(&record.address) {
+            return Stake::Access;
+        }
+        // At a site with only Lync, no person ever looks at recent calls.
+        if record.holder.state == State::Vacant || self.0.is_empty() { Stake::Nothing } else { Stake::Calls }
+    }
+}
+
+/// The findings of this node's last review.
+#[derive(Clone, Default)]
+pub(super) struct LastReview {
+    pub stakes: Stakes,
+    /// The number of people whose rows wait.
+    pub waiting_count: usize,
+    pub held_back: Option<String>,
+    /// `None`: there was no review since the start.
+    list: Option<Arc<Directory>>,
+    columns: Arc<Columns>,
+}
+
+/// The facts besides the register and the rows on which a review depends.
+pub(super) struct Context {
+    pub stakes: Stakes,
+    /// The stored questions, except those of imports, by the address of their person.
+    pub asked: BTreeMap<Address, Question>,
+    /// The change of the users file since the last review.
+    pub file: Extent,
+    candidates: BTreeSet<Address>,
+    last_list: Option<Arc<Directory>>,
+}
+
+impl Context {
+    /// Whether the rows of this address wait, or have come since the last review. `None`: it is not known.
+    pub fn is_new(&self, address: &Address) -> Option<bool> {
+        if self.candidates.contains(address) {
+            return Some(true);
+        }
+        Some(self.last_list.as_ref()?.appearances_of(address.as_str()).next().is_none())
+    }
+}
+
+/// The changes that one review stores.
+struct Outcome {
+    draft: Draft,
+    stored_questions: Vec<Question>,
+    questions: Vec<Question>,
+    /// The addresses of the people whose domain account has just left the list.
+    leavers: Vec<Address>,
+    columns: Arc<Columns>,
+}
+
+/// The next step of a review.
+enum Step {
+    /// Entries change first, and then the review begins again.
+    Revise(Yielding),
+    Store(Outcome),
+}
+
+/// Decides about all people. It only reads: call it on a thread that serves no session.
+fn next_step(
+    list: &UserList,
+    register: &Register,
+    survey: &Survey,
+    last: LastReview,
+    decisions: &BTreeMap<PersonId, Decision>,
+    now_ms: u64,
+) -> Step {
+    let stored_questions = waiting::questions(&register.0);
+    let (mut of_imports, asked): (Vec<Question>, Vec<Question>) =
+        stored_questions.iter().cloned().partition(Question::is_of_import);
+    let columns = if survey.stakes.0.is_empty() { Columns::default() } else { Columns::read(list) };
+    let context = Context {
+        stakes: survey.stakes.clone(),
+        candidates: asked.iter().flat_map(|one| &one.candidates).map(|(address, _)| address.clone()).collect(),
+        asked: asked.into_iter().map(|question| (question.address.clone(), question)).collect(),
+        file: Extent { people_count: last.columns.people_count(), changed_count: last.columns.replaced_in(&columns) },
+        last_list: last.list,
+    };
+    let mut draft = Draft { records: survey.address_records.clone(), linked: Vec::new(), now_ms };
+    for (person, decision) in decisions {
+        draft.prepare(person, decision);
+    }
+    let yielding = Yielding::find(list, &context, &draft);
+    if !yielding.revisions.is_empty() {
+        return Step::Revise(yielding);
+    }
+    let (mut questions, listing) = follow(list, &Mask::new(&yielding.questions), &context, decisions, &mut draft);
+    // A person has one question at a time.
+    questions.extend(yielding.questions);
+    questions.sort_by(|one, other| one.address.cmp(&other.address));
+    questions.dedup_by(|one, other| one.address == other.address);
+    for question in &mut questions {
+        let former = context.asked.get(&question.address);
+        question.is_held_back |= former.is_some_and(|former| former.is_held_back && former.kind == question.kind);
+        question.continue_from(former, now_ms);
+    }
+    of_imports.retain(|question| awaits_import(&draft, question));
+    questions.extend(of_imports);
+
+    let closed: BTreeMap<&Address, u64> =
+        questions.iter().filter(|one| one.closes()).map(|one| (&one.address, one.since_ms)).collect();
+    let mut leavers = Vec::new();
+    for AddressRecord { address, holder, .. } in draft.records.values_mut() {
+        holder.closed_since_ms = closed.get(&*address).copied();
+        // A domain account is disabled on purpose, whereas a file may lack a row by mistake.
+        let was_listed = survey.address_records.get(&*address).is_none_or(|before| before.holder.left_ms.is_none());
+        if was_listed && holder.left_ms.is_some() && listing.lacks_account_of(holder) {
+            leavers.push(address.clone());
+        }
+    }
+    Step::Store(Outcome { draft, stored_questions, questions, leavers, columns: Arc::new(columns) })
+}
+
+/// False: an administrator has removed the person of an import's question, or has entered the waiting row by hand.
+fn awaits_import(draft: &Draft, question: &Question) -> bool {
+    let Some(AddressRecord { holder, .. }) = draft.records.get(&question.address) else { return true };
+    let is_entered = question.candidates.iter().any(|(_, rows)| {
+        holder.description.as_ref().is_some_and(|own| own.agrees_with(rows)) && !question.before.agrees_with(rows)
+    });
+    holder.state == State::Restored
+        || (holder.state == State::Listed && !holder.marks.entries.is_empty() && !is_entered)
 }
 
 pub(super) fn phone_records(register: &Register) -> impl Iterator<Item = (Address, PersonalPhone)> {
@@ -64,7 +198,11 @@ impl Survey {
         };
         let mut named: Vec<Address> =
             book.accounts().iter().flat_map(|one| &one.user).map(|user| Address::of(user)).collect();
+        let mut with_access: BTreeSet<Address> = named.iter().cloned().collect();
         for (address, phone) in phone_records(register) {
+            if phone != phone.clone().left_behind() {
+                with_access.insert(address.clone());
+            }
             add(address, State::Unchecked, phone.domain_holder());
             named.extend(phone.favourite_addresses().map(|(_, address)| address));
         }
@@ -75,7 +213,12 @@ impl Survey {
         for address in named {
             add(address, State::Vacant, None);
         }
-        Self { address_records, stored }
+        for AddressRecord { address, holder, .. } in address_records.values() {
+            if holder.subject.is_some() || holder.invitation.is_some() || !holder.names_in_settings.is_empty() {
+                with_access.insert(address.clone());
+            }
+        }
+        Self { address_records, stored, stakes: Stakes(Arc::new(with_access)) }
     }
 }
 
@@ -107,44 +250,72 @@ fn commits(changed: impl Iterator<Item = Address>, linked: Vec<(Address, Address
 
 impl People {
     /// False: a source of the list is being written, so nothing was compared, or the list must be compared again.
-    pub(super) async fn compare(&self, orders: &[Order]) -> Result<bool, NotDone> {
+    ///
+    /// It adds to `decisions` those that the next attempt needs.
+    pub(super) async fn compare(&self, decisions: &mut BTreeMap<PersonId, Decision>) -> Result<bool, NotDone> {
         self.register.0.store().catch_up().await.map_err(NotDone::failed)?;
-        let register = self.register.clone();
+        let (list, register) = (self.list.clone(), self.register.clone());
         let book = self.accounts.load()?;
         let callers = self.calls.users();
-        // The register is read before the list. So the list is never older than a change that the other node has noted.
-        let mut survey = run_blocking(move || Survey::new(&register, &book, &callers)).await;
-        for address in orders.iter().flat_map(Order::addresses) {
-            add_vacant(&mut survey.address_records, address);
-        }
-        if survey.address_records.is_empty() && !may_have_copies(&self.list) {
-            return Ok(true);
-        }
-        let list = self.list.clone();
         let now_ms = self.clock.now().0;
-        let registration = self.registration.clone();
-        let orders = orders.to_vec();
-        let decided = run_blocking(move || {
+        let last = self.last_review.lock().clone();
+        let directory = list.in_use().directory.clone();
+        let given = decisions.clone();
+        let deciding = run_blocking(move || {
+            // The register is read before the list. So the list is never older than a change that the other node has noted.
+            let survey = Survey::new(&register, &book, &callers);
             let was_whole = list.is_whole();
-            let copies = Copies::find(&list, &mut survey.address_records);
-            let listing = Listing::read(&list, &mut survey.address_records);
-            let mut next = survey.address_records.clone();
-            let linked = Succession::decide(&listing, &mut next, copies.orders.iter().chain(&orders), now_ms);
+            let step = next_step(&list, &register, &survey, last, &given, now_ms);
+            let is_idle = survey.address_records.is_empty()
+                && matches!(&step, Step::Store(one) if one.questions == one.stored_questions);
+            (is_idle || (was_whole && list.is_whole())).then_some((survey, step))
+        });
+        let (survey, outcome) = match deciding.await {
+            None => return Ok(false),
+            Some((survey, Step::Store(outcome))) => (survey, outcome),
+            Some((_, Step::Revise(yielding))) => {
+                source_rows::revise(&self.list, yielding.revisions).await.map_err(not_done)?;
+                decisions.extend(yielding.decisions);
+                return Ok(false);
+            }
+        };
+        let Outcome { draft, stored_questions, questions, leavers, columns } = outcome;
+        let stakes = survey.stakes.clone();
+        // New rows are masked before the register changes, and released only afterwards.
+        let has_changed = waiting::add_questions(&self.list, &stored_questions, &questions).await.map_err(not_done)?;
+        if !self.store_draft(survey, draft, leavers).await? {
+            return Ok(false);
+        }
+        decisions.clear();
+        if waiting::remove_questions(&self.list, &stored_questions, &questions).await.map_err(not_done)? || has_changed
+        {
+            self.list.rebuild().await;
+        }
+        *self.last_review.lock() = LastReview {
+            stakes,
+            waiting_count: questions.len(),
+            held_back: held_back(&questions),
+            list: Some(directory),
+            columns,
+        };
+        self.forget_old_answers().await?;
+        Ok(true)
+    }
+
+    /// Stores the changed records, and updates the data that names their people. False: the other node was faster.
+    async fn store_draft(&self, mut survey: Survey, draft: Draft, leavers: Vec<Address>) -> Result<bool, NotDone> {
+        let Draft { records: mut next, linked, .. } = draft;
+        let registration = self.registration.clone();
+        let (survey, next) = run_blocking(move || {
             for AddressRecord { address, holder, .. } in next.values_mut() {
                 if let (Some(registration), Some(_), None) = (&registration, &holder.subject, &holder.binding) {
                     holder.binding = Some(Binding::of_older(address, registration));
                 }
             }
             next.retain(|address, address_record| add_vacant(&mut survey.address_records, address) != address_record);
-            // A domain account is disabled on purpose, whereas a file may lack a row by mistake.
-            let has_left = |AddressRecord { address, holder, .. }: &&AddressRecord| {
-                let was_listed = survey.address_records[address].holder.left_ms.is_none();
-                was_listed && holder.left_ms.is_some() && listing.lacks_account_of(holder)
-            };
-            let leavers = Vec::from_iter(next.values().filter(has_left).map(|leaver| leaver.address.clone()));
-            (was_whole && list.is_whole()).then_some((survey, next, linked, leavers, copies.proved))
-        });
-        let Some((survey, next, linked, leavers, copies)) = decided.await else { return Ok(false) };
+            (survey, next)
+        })
+        .await;
         self.name_people(&survey.address_records, &next).await?;
         self.end_sign_ins_and_tokens(&leavers, |_| true).await?;
         for addresses in commits(next.keys().cloned(), linked) {
@@ -162,9 +333,7 @@ impl People {
         }
         self.move_accounts().await?;
         self.move_records().await?;
-        let is_done = copies.is_empty();
-        self.revise_entries(copies.into_iter().map(|(copy, person)| (copy, Revision::Join(person))).collect()).await?;
-        Ok(is_done)
+        Ok(true)
     }
 
     /// Gives accounts the ids of their people. Records get them if a holder is about to leave.
@@ -251,7 +420,7 @@ impl People {
         .await
     }
 
-    async fn change_accounts<T: Clone + Send + Sync + 'static>(
+    pub(super) async fn change_accounts<T: Clone + Send + Sync + 'static>(
         &self,
         changes: Vec<T>,
         apply: fn(&mut AccountBook, &T),

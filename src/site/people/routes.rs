@@ -11,6 +11,7 @@ use lyncpin_admin::routes::responses::{Executed, Failed, Refused};
 use lyncpin_admin::routes::state::{AdminState, Shared};
 use lyncpin_admin::routes::table::RouteTable;
 use lyncpin_admin::{Done, NotDone, Role};
+use lyncpin_node::runtime::run_blocking;
 use lyncpin_proto::machine::person_id::Address;
 use lyncpin_proto::text::csv_cell::csv_cell;
 use lyncpin_proto::text::plural::counted;
@@ -36,19 +37,26 @@ pub fn declare(table: &mut RouteTable<AdminState>) {
     table.add(routes!(answer_questions), Role::Operator, Audit::DetailedChange("answered who people are"));
 }
 
-/// The people whom the user list no longer proves. Their sign-ins and tokens do not work until the answer.
+/// The people whose new rows wait for an answer, grouped by what has changed.
 #[utoipa::path(
     get, path = "/api/v1/questions", operation_id = "questions", tag = "Look",
     responses((status = 200, body = QuestionsView, description = "The open questions."), Refused, Failed),
 )]
 async fn questions(State(state): Shared) -> Response {
-    match async { state.backend().feature::<People>()?.open_questions().await }.await {
-        Ok(open) => Json(QuestionsView::new(&open.questions)).into_response(),
+    let node = state.backend();
+    let reading = async {
+        let people = node.feature::<People>()?;
+        let open = people.open_questions().await?;
+        let view = run_blocking(move || QuestionsView::new(&open, &open)).await;
+        Ok::<_, NotDone>(QuestionsView { answered: people.recent_answers(), ..view })
+    };
+    match reading.await {
+        Ok(view) => Json(view).into_response(),
         Err(error) => answer(Err(error)),
     }
 }
 
-/// Answer "same person, or successor?" for one or many people.
+/// Answer "same person, or successor?" for one or many people, or undo earlier answers.
 #[utoipa::path(
     post, path = "/api/v1/questions", operation_id = "answerQuestions", tag = "Act",
     request_body = Answers,

@@ -1,6 +1,5 @@
 //! The facts that the user list states about a person, and when they prove who that is.
 
-use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::fmt;
 
@@ -17,8 +16,6 @@ use crate::files::is_generated;
 const FACTS_MAX: usize = 32;
 /// A fact that more people share, such as a team's mail address, leads to none of them.
 const SHARING_MAX: usize = 64;
-/// Rows that a question offers.
-const CANDIDATES_MAX: usize = 8;
 
 /// The facts of one row, or of all rows of a person. Each list is sorted.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -30,6 +27,8 @@ pub struct Description {
     /// In lower case, as the phones are.
     pub mails: Vec<String>,
     pub phones: Vec<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub employee_id: Option<String>,
 }
 
 impl From<&ListedUser> for Description {
@@ -50,12 +49,14 @@ impl Description {
             names: stated(&person.name),
             mails: stated(&person.mail.to_lowercase()),
             phones: stated(&phone.to_lowercase()),
+            employee_id: None,
         }
     }
 
     /// Adds the facts of a further row.
     pub fn add(&mut self, row: &Self) {
         self.address = row.address.clone().or(self.address.take());
+        self.employee_id = row.employee_id.clone().or(self.employee_id.take());
         for (facts, more) in
             [(&mut self.names, &row.names), (&mut self.mails, &row.mails), (&mut self.phones, &row.phones)]
         {
@@ -66,46 +67,108 @@ impl Description {
         }
     }
 
-    /// Whether `row` is certainly this person: it is unchanged, or its name and its address or mail address are.
+    /// Whether `row` agrees with this person, or has the name with the address or the mail address.
     ///
     /// If all other facts differ, it may be a namesake who has got that address.
     pub fn is_proved_by(&self, row: &Self) -> bool {
-        if self.is_mixed() || row.is_mixed() {
-            return self.has_names_of(row)
-                && row.has_names_of(self)
-                && (&self.address, &self.mails) == (&row.address, &row.mails);
+        if self.agrees_with(row) {
+            return true;
         }
-        let has_name = !row.names.is_empty() && self.has_names_of(row);
+        if row.names.is_empty() || !self.has_names_of(row) || self.differs_in_employee_id(row) {
+            return false;
+        }
         let has_address = row.address.is_some() && row.address == self.address;
-        let has_mail = overlap(&self.mails, &row.mails);
-        let both_state = |lacks: fn(&Self) -> bool| !lacks(self) && !lacks(row);
-        let differs =
-            (!has_address && both_state(Self::lacks_address)) || (!has_mail && both_state(|one| one.mails.is_empty()));
-        (has_name && (has_address || has_mail) && (!differs || self.shares_phone(row))) || self.is_repeated_by(row)
+        if self.is_mixed() || row.is_mixed() {
+            return has_address && row.has_names_of(self) && self.mails == row.mails;
+        }
+        let differs = self.differs_in_address(row) || self.differs_in_mail(row);
+        (has_address || overlap(&self.mails, &row.mails)) && (!differs || self.shares_phone(row))
     }
 
     /// Whether the rows have several names or mail addresses, and so may be those of several people.
     pub fn is_mixed(&self) -> bool {
-        self.mails.len() > 1 || self.names.windows(2).any(|pair| comparable(&pair[0]) != comparable(&pair[1]))
+        self.mails.len() > 1 || self.names.windows(2).any(|pair| !is_same_name(&pair[0], &pair[1]))
     }
 
     /// Whether `row` is unchanged.
     pub fn is_repeated_by(&self, row: &Self) -> bool {
-        self.agrees_with(row) && self.missing_facts() == row.missing_facts()
+        self.missing_facts() == row.missing_facts() && self.has_names_of(row) && self.agrees_with(row)
     }
 
-    /// Whether `row` is unchanged, apart from facts that it lacks. Those may be all that differs for a successor.
+    /// Whether `row` has the same phone, and only adds or lacks facts.
     pub fn agrees_with(&self, row: &Self) -> bool {
-        overlap(&self.phones, &row.phones)
-            && (row.address.is_none() || row.address == self.address)
-            && self.has_names_and_mails_of(row)
-            && (self.is_only_a_phone() || !row.is_only_a_phone())
+        let has_stranger = row.is_mixed() && !self.has_names_and_mails_of(row);
+        let is_linked = self.likeness(row) > 1 || self.is_only_a_phone() || row.is_only_a_phone();
+        self.shares_phone(row) && is_linked && !has_stranger && !self.is_contradicted_by(row)
+    }
+
+    /// Whether a disabled row is about this person. It may have lost its phone.
+    pub(super) fn is_meant_by(&self, row: &Self) -> bool {
+        let has_address = row.address.is_some() && row.address == self.address;
+        if self.shares_employee_id(row) || self.is_proved_by(row) {
+            return true;
+        }
+        !self.differs_in_employee_id(row)
+            && (has_address || (self.shares_mail(row) && (self.shares_phone(row) || !self.is_contradicted_by(row))))
+    }
+
+    fn is_contradicted_by(&self, row: &Self) -> bool {
+        self.differs_in_name(row)
+            || self.differs_in_address(row)
+            || self.differs_in_mail(row)
+            || self.differs_in_employee_id(row)
+    }
+
+    /// Like the other differences, it needs a value on both sides.
+    pub(super) fn differs_in_name(&self, row: &Self) -> bool {
+        !self.names.is_empty() && !row.names.is_empty() && !self.shares_name(row)
+    }
+
+    pub(super) fn differs_in_address(&self, row: &Self) -> bool {
+        !self.lacks_address() && !row.lacks_address() && self.address != row.address
+    }
+
+    pub(super) fn differs_in_mail(&self, row: &Self) -> bool {
+        !self.mails.is_empty() && !row.mails.is_empty() && !overlap(&self.mails, &row.mails)
+    }
+
+    pub(super) fn differs_in_employee_id(&self, row: &Self) -> bool {
+        self.employee_id.is_some() && row.employee_id.is_some() && self.employee_id != row.employee_id
+    }
+
+    /// Whether the address or the mail address differs after its `@`, and no other fact but the phone does.
+    pub(super) fn differs_only_in_domains(&self, row: &Self) -> bool {
+        let without_domains = |one: &Self| {
+            let local = |address: &str| format!("{}@domain", address.split('@').next().unwrap_or_default());
+            let address = one.address.as_ref().filter(|address| !is_generated(address.as_str()));
+            Self {
+                address: address.map(|address| Address::of(&local(address.as_str()))),
+                mails: one.mails.iter().map(|mail| local(mail.as_str())).collect(),
+                ..one.clone()
+            }
+        };
+        self.is_contradicted_by(row) && !without_domains(self).is_contradicted_by(&without_domains(row))
+    }
+
+    pub(super) fn shares_employee_id(&self, row: &Self) -> bool {
+        self.employee_id.is_some() && self.employee_id == row.employee_id && !row.is_mixed()
+    }
+
+    /// Whether two names have a word in common, other than a title or an initial.
+    pub(super) fn has_similar_name(&self, row: &Self) -> bool {
+        let [own, other] = [self, row].map(|one| comparable(&one.names.join(" ")));
+        let mut words = own.split([' ', '-']).filter(|word| !word.ends_with('.') && !is_initial(word));
+        words.any(|word| !word.is_empty() && other.split([' ', '-']).any(|another| another == word))
+    }
+
+    /// One source's SIP address may be another one's mail address.
+    fn shares_mail(&self, other: &Self) -> bool {
+        self.addresses().any(|one| other.addresses().any(|another| one == another))
     }
 
     /// In how many of name, mail address and phone the two agree. That is a reason to ask, and never proof.
     pub fn likeness(&self, other: &Self) -> usize {
-        let shares_mail = self.addresses().any(|one| other.addresses().any(|another| one == another));
-        [self.shares_name(other), shares_mail, self.shares_phone(other)].into_iter().map(usize::from).sum()
+        [self.shares_name(other), self.shares_mail(other), self.shares_phone(other)].into_iter().map(usize::from).sum()
     }
 
     pub fn has_names_and_mails_of(&self, row: &Self) -> bool {
@@ -113,7 +176,7 @@ impl Description {
     }
 
     pub fn shares_name(&self, other: &Self) -> bool {
-        other.names.iter().any(|name| self.has_name(name))
+        other.names.iter().any(|name| self.names.iter().any(|own| is_same_name(own, name)))
     }
 
     pub fn shares_phone(&self, other: &Self) -> bool {
@@ -154,7 +217,9 @@ impl Description {
     fn hashes(&self) -> impl Iterator<Item = u64> {
         let names = self.names.iter().map(|name| fingerprint(comparable(name).as_bytes()));
         let others = self.addresses().chain(self.phones.iter().map(String::as_str));
-        names.chain(others.map(|fact| fingerprint(fact.as_bytes())))
+        // An id may have the same digits as another person's extension.
+        let id = self.employee_id.iter().map(|id| !fingerprint(id.as_bytes()));
+        names.chain(others.map(|fact| fingerprint(fact.as_bytes()))).chain(id)
     }
 }
 
@@ -164,6 +229,9 @@ impl fmt::Display for Description {
         let addresses: BTreeSet<&str> = self.addresses().filter(|address| !is_generated(address)).collect();
         for fact in self.names.iter().map(String::as_str).chain(addresses) {
             write!(f, "{fact}, ")?;
+        }
+        if let Some(id) = &self.employee_id {
+            write!(f, "id {id}, ")?;
         }
         write!(f, "phone {}", self.phones.join(" and "))
     }
@@ -178,6 +246,29 @@ fn comparable(name: &str) -> String {
     let name = ComposingNormalizerBorrowed::new_nfc().normalize(name).to_lowercase();
     let (surname, rest) = name.split_once(',').unwrap_or(("", &name));
     Vec::from_iter(rest.split_whitespace().chain(surname.split_whitespace())).join(" ")
+}
+
+/// Whether two names are equal, or one only adds middle initials: `Anna Berg` and `Berg, Anna M.`
+fn is_same_name(one: &str, other: &str) -> bool {
+    if one == other {
+        return true;
+    }
+    let [one, other] = [one, other].map(comparable);
+    one == other || without_middle_initials(&one) == other || without_middle_initials(&other) == one
+}
+
+fn without_middle_initials(name: &str) -> String {
+    let words = Vec::from_iter(name.split(' '));
+    let [first, middle @ .., last] = words.as_slice() else { return name.to_owned() };
+    let mut kept = vec![*first];
+    kept.extend(middle.iter().copied().filter(|word| !is_initial(word)));
+    kept.push(*last);
+    kept.join(" ")
+}
+
+/// `m` or `m.`, in lower case.
+fn is_initial(word: &str) -> bool {
+    word.starts_with(char::is_lowercase) && word.trim_end_matches('.').chars().count() == 1
 }
 
 /// Finds the descriptions that share a fact with a row. It takes 16 bytes for each fact.
@@ -203,26 +294,6 @@ impl Resemblances {
     }
 }
 
-/// The addresses whose rows resemble a person most.
-#[derive(Default)]
-pub struct Closest(Vec<(Reverse<usize>, Address)>);
-
-impl Closest {
-    pub fn offer(&mut self, address: &Address, likeness: usize) {
-        match self.0.iter_mut().find(|(_, other)| other == address) {
-            Some((Reverse(best), _)) => *best = likeness.max(*best),
-            None => self.0.push((Reverse(likeness), address.clone())),
-        }
-        self.0.sort();
-        self.0.truncate(CANDIDATES_MAX);
-    }
-
-    /// The closest one first.
-    pub fn addresses(&self) -> impl Iterator<Item = &Address> {
-        self.0.iter().map(|(_, address)| address)
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -236,32 +307,36 @@ mod tests {
     }
 
     #[test]
-    fn an_unchanged_row_or_an_unchanged_name_with_its_address_is_proof() {
+    fn a_row_without_a_contradiction_or_an_unchanged_name_with_its_address_is_proof() {
         for (before, after) in [
             ("Anna Berg|a@x||1", "BERG,  Anna|A@x||2"),
             ("Zoë Berg|a@x|m@x|1", "Zoe\u{308} Berg|b@x|M@x|1"),
             ("Anna Berg|||1", "Anna Berg|||1"),
             ("|a@x||1", "|a@x||1"),
             ("|||1", "|||1"),
+            ("Müller||petra@x|1", "Müller|||1"),
+            ("Anna Miller|a@x||1", "|a@x||1"),
+            ("|a@x||1", "|||1"),
+            ("|a@x||1", "Anna Berg|a@x|m@x|1"),
+            ("Anna Berg|a@x||1", "Berg, Anna M.|a@x||1"),
         ] {
             assert!(row(before).is_proved_by(&row(after)), "{before} and {after}");
         }
     }
 
     #[test]
-    fn a_phone_a_similar_name_or_a_missing_name_is_no_proof() {
+    fn a_phone_or_a_similar_name_is_no_proof() {
         for (before, after) in [
             ("Dr. Anna Miller|a@x|m@x|1", "Dr. Adam Miller|a@x|m@x|1"),
+            ("Anna K. Berg|a@x||1", "Anna M. Berg|a@x||1"),
+            ("Room A|||1", "Room|||1"),
             ("Jan Roth|a@x||1", "Jana Roth|a@x||1"),
-            ("Müller||petra@x|1", "Müller|||1"),
-            ("Anna Miller|a@x||1", "|a@x||1"),
             ("Müller|||1", "Müller|||2"),
             ("Müller||petra@x|1", "Müller||jonas@x|1"),
             ("Anna Berg|a@x||1", "Anna Berg|b@x||1"),
             ("||anna@x|1", "||carl@x|1"),
             ("||team@x|1", "||team@x|2"),
             ("|a@x||1", "|a@x||2"),
-            ("|a@x||1", "|||1"),
         ] {
             assert!(!row(before).is_proved_by(&row(after)), "{before} and {after}");
         }

@@ -1,64 +1,29 @@
-//! Whether two rows of the user list are one person. Imports and the register of people use this one rule.
+//! Whether the new rows of a source are the present people.
 //!
-//! A directory's id is proof, and so is an administrator's edit; the register checks these two. Otherwise
-//! [`Description::is_proved_by`] decides. A row that only resembles a person causes a [`Question`].
+//! `comparison` has the one rule, for imports, the users file and Active Directory. A doubt becomes a [`Question`], and
+//! [`crate::waiting`] keeps its rows out of the list until the answer.
 
+mod comparison;
 mod description;
+mod kind;
 mod question;
-
-use std::collections::BTreeMap;
+mod view;
 
 use futures_util::future::BoxFuture;
 use lyncpin_admin::NotDone;
-use lyncpin_proto::machine::person_id::Address;
-use lyncpin_proto::machine::user_list::{ListedUser, Source};
 
-pub use self::description::{Closest, Description, Resemblances};
-pub use self::question::{Answer, AnswerError, Answers, Question, QuestionView, QuestionsView};
+pub use self::comparison::{Comparison, Extent, MatchResult, Person, Rows, Stake, WithoutRow, compare};
+pub use self::description::{Description, Resemblances};
+pub use self::kind::Kind;
+pub use self::question::{Answer, AnswerError, Answers, Question, WaitingRows};
+pub use self::view::{AnsweredView, CandidateView, GroupView, QuestionView, QuestionsView, held_back, summary};
+use crate::routes::import::{Plan, Stakeholders};
 
-/// The changes of an import that concern who the entered people are.
-#[derive(Debug, Default)]
-pub struct Identities {
-    /// The new SIP addresses of entered people. `None`: the entries give way to a person who moves to their address.
-    pub moves: BTreeMap<Address, Option<String>>,
-    /// The questions, except those with the answer "same person".
-    pub doubts: Vec<(Question, Option<Answer>)>,
-    /// The people with that answer, each with the new rows.
-    pub confirmed: Vec<(Address, Description)>,
-}
-
-impl Identities {
-    /// The addresses whose entries are replaced by rows that may be another person's.
-    pub fn overwritten(&self) -> impl Iterator<Item = &Address> {
-        let questions = self.doubts.iter().map(|(question, _)| question);
-        let reused =
-            questions.filter(|question| question.candidates.iter().any(|(other, _)| *other == question.address));
-        reused.map(|question| &question.address)
-    }
-
-    pub(crate) fn move_of(&self, source: Source, entry: &ListedUser) -> Option<&Option<String>> {
-        if source != Source::Entered || self.moves.is_empty() {
-            return None;
-        }
-        self.moves.get(&Address::of(&entry.appearance.sip))
-    }
-}
-
-/// The register of people, as an import needs it.
-pub trait PeopleRegister: Send + Sync {
-    /// Notes the people who have just got an account or a call.
+/// The register of people, as the sources need it.
+pub trait PeopleRegister: Stakeholders + Send + Sync {
+    /// Compares the register with the sources, and notes the people who have just got an account or a call.
     fn update(&self) -> BoxFuture<'_, Result<(), NotDone>>;
 
-    /// Whether the person at this address has something to lose.
-    fn has_belongings(&self, address: &Address) -> bool;
-
-    /// The rows of the last answer "same person" about the person at this address.
-    fn confirmed_rows(&self, address: &Address) -> Option<Description>;
-
-    /// Carries out `write`, which stores the rows of an import. People in doubt lose their access first.
-    fn import<'i>(
-        &'i self,
-        identities: Identities,
-        write: BoxFuture<'i, Result<(), NotDone>>,
-    ) -> BoxFuture<'i, Result<(), NotDone>>;
+    /// Stores the certain rows of an import, and its questions.
+    fn import(&self, plan: Plan) -> BoxFuture<'_, Result<(), NotDone>>;
 }

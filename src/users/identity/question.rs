@@ -5,28 +5,47 @@ use std::collections::{BTreeMap, BTreeSet};
 use lyncpin_admin::http::json_body::RequestBody;
 use lyncpin_proto::machine::person_id::Address;
 use lyncpin_proto::machine::transaction::fingerprint;
+use lyncpin_proto::machine::user_list::{ListedUser, Source};
 use serde::{Deserialize, Serialize};
 use utoipa::{IntoParams, ToSchema};
 
-use super::Description;
+use super::{Description, Kind};
+use crate::files::ImportedRow;
 
-/// Questions in one response.
-const QUESTIONS_SHOWN_MAX: usize = 200;
 /// Stands for all questions that have no other answer.
 const ALL: &str = "all";
 
 /// A person whom the list no longer proves, with the rows that resemble the person.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Question {
     pub address: Address,
     pub before: Description,
     /// Empty: the rows at the person's own address differ, and the question is whether they are one person.
     pub candidates: Vec<(Address, Description)>,
-    /// The person's earlier entries are still in the list.
+    /// The person has entries that stay if the candidates are colleagues.
     pub is_listed: bool,
+    pub kind: Kind,
+    /// It is part of a change of many people.
+    pub is_held_back: bool,
+    /// When the doubt began. 0: it is not stored.
+    pub since_ms: u64,
+    pub rows: WaitingRows,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq)]
+/// The rows that wait for the answer to a question. See [`crate::waiting`].
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct WaitingRows {
+    pub imported: Vec<ImportedRow>,
+    /// The addresses whose rows in the users file or Active Directory do not apply.
+    pub hidden: Vec<(Source, Address)>,
+    /// The person's former rows in the users file, which apply instead.
+    pub kept: Vec<ListedUser>,
+}
+
+/// An administrator's decision about one person.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
 pub enum Answer {
     /// The candidate at this address is the same person.
     Same(Address),
@@ -37,11 +56,44 @@ pub enum Answer {
 }
 
 impl Question {
+    pub fn new(address: Address, before: Description, candidates: Vec<(Address, Description)>, kind: Kind) -> Self {
+        let rows = WaitingRows::default();
+        Self { address, before, candidates, is_listed: false, kind, is_held_back: false, since_ms: 0, rows }
+    }
+
+    pub fn is_of_import(&self) -> bool {
+        !self.rows.imported.is_empty()
+    }
+
+    /// Whether the phone page is closed to the person, because new calls may be meant for a successor.
+    pub fn closes(&self) -> bool {
+        !self.is_held_back && self.kind != Kind::MailDomain
+    }
+
+    /// Dates the question. If it replaces a `former` one about this person, the doubt has lasted since then.
+    pub fn continue_from(&mut self, former: Option<&Self>, now_ms: u64) {
+        self.since_ms = former.map_or(now_ms, |former| former.since_ms);
+        // A later change of many people must not open the page of a leaver.
+        self.is_held_back &= !former.is_some_and(Self::closes);
+    }
+
+    /// Whether this answer can be carried out. Two listed people cannot have one address.
+    fn allows(&self, answer: &Answer) -> bool {
+        match answer {
+            Answer::Same(_) => self.kind != Kind::SharedPhone,
+            Answer::Successor => !self.candidates.is_empty(),
+            Answer::Colleague => {
+                let shares_address = self.is_listed && self.rows.hidden.iter().any(|(_, other)| *other == self.address);
+                !self.candidates.is_empty() && !shares_address
+            }
+        }
+    }
+
     /// It changes with the facts, so an answer never applies to rows that the administrator has not seen.
     pub fn id(&self) -> String {
         let facts = self.candidates.iter().map(|(address, row)| format!("\n{} {row}", address.as_str()));
         let facts = format!("{} {}{}", self.address.as_str(), self.before, String::from_iter(facts));
-        format!("{:012x}", fingerprint(facts.as_bytes()) >> 16)
+        short_hash(&facts)
     }
 
     /// The id of each candidate. An only one has the id of its question.
@@ -53,31 +105,69 @@ impl Question {
     }
 }
 
-/// For each question, its only candidate, unless another question has that one too.
-fn only_candidates(questions: &[Question]) -> Vec<Option<&Address>> {
-    let mut counts: BTreeMap<&Address, usize> = BTreeMap::new();
-    for (address, _) in questions.iter().flat_map(|question| &question.candidates) {
-        *counts.entry(address).or_default() += 1;
-    }
-    let only = questions.iter().map(|question| match question.candidates.as_slice() {
-        [(address, _)] if counts[address] == 1 => Some(address),
-        _ => None,
-    });
-    only.collect()
+fn short_hash(text: &str) -> String {
+    format!("{:012x}", fingerprint(text.as_bytes()) >> 16)
 }
 
-/// Each member has ids with commas between them. `all` means all questions that have no other answer.
+/// The questions of one kind, by their positions.
+pub(super) struct Group {
+    pub id: String,
+    pub kind: Kind,
+    pub members: Vec<usize>,
+}
+
+/// The likeliest successors come first.
+pub(super) fn groups(questions: &[Question]) -> Vec<Group> {
+    let mut by_kind: BTreeMap<Kind, Vec<usize>> = BTreeMap::new();
+    for (at, question) in questions.iter().enumerate() {
+        by_kind.entry(question.kind).or_default().push(at);
+    }
+    let mut groups = Vec::new();
+    for (kind, members) in by_kind {
+        let ids: BTreeSet<String> = members.iter().map(|at| questions[*at].id()).collect();
+        groups.push(Group { id: short_hash(&String::from_iter(ids)), kind, members });
+    }
+    groups
+}
+
+/// For each question, the candidate that fits its person better than any other one does, and than it fits any other.
+pub(super) fn clear_candidates(questions: &[Question]) -> Vec<Option<&Address>> {
+    let mut likenesses: BTreeMap<&Address, Vec<usize>> = BTreeMap::new();
+    for question in questions {
+        for (address, rows) in &question.candidates {
+            likenesses.entry(address).or_default().push(question.before.likeness(rows));
+        }
+    }
+    let mut clear = Vec::new();
+    for Question { address, before, candidates, .. } in questions {
+        let Some(((first, rows), others)) = candidates.split_first() else {
+            clear.push(Some(address));
+            continue;
+        };
+        let best = before.likeness(rows);
+        let is_best_row = others.iter().all(|(_, other)| before.likeness(other) < best);
+        let is_best_person = likenesses[first].iter().filter(|likeness| **likeness >= best).count() == 1;
+        clear.push((is_best_row && is_best_person).then_some(first));
+    }
+    clear
+}
+
+/// Each answer has a list with commas: ids of questions, ids of groups, kinds of groups, or `all`. The narrowest counts.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, ToSchema, IntoParams)]
 #[serde(default)]
 #[into_params(parameter_in = Query)]
 #[schema(as = QuestionAnswers)]
 pub struct Answers {
-    /// The ids of candidates who are the same person, with commas between them. `all` skips ambiguous questions.
+    /// The candidates or groups that are the same people, with commas between them. A group skips ambiguous questions,
+    /// and `all` also skips rows that share only the phone.
     pub same: String,
-    /// The ids of questions whose person has left, or `all`. The entry, account, tokens and recent calls end.
+    /// The questions or groups whose person has left, or `all`. The entry, account, tokens and recent calls end.
     pub successor: String,
-    /// The ids of questions whose person stays, and is none of the candidates, or `all`.
+    /// The questions or groups whose person stays, and is none of the candidates, or `all`.
     pub colleague: String,
+    /// The id of earlier answers, whose questions open again. An import ignores it.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub undo: String,
 }
 
 impl RequestBody for Answers {
@@ -97,93 +187,94 @@ pub enum AnswerError {
 }
 
 impl Answers {
-    /// The answer to each question, in their order.
-    pub fn assign(&self, questions: &[Question]) -> Result<Vec<Option<Answer>>, AnswerError> {
-        let mut lists = [&self.same, &self.successor, &self.colleague]
+    /// The questions that have an answer, each with it.
+    pub fn assign(&self, questions: &[Question]) -> Result<Vec<(Question, Answer)>, AnswerError> {
+        let lists = [&self.same, &self.successor, &self.colleague]
             .map(|ids| ids.split(',').map(str::trim).filter(|id| !id.is_empty()).collect::<BTreeSet<&str>>());
-        let is_for_all = lists.each_mut().map(|ids| ids.remove(ALL));
-        let [same, successor, colleague] = &mut lists;
-        let mut answers = Vec::new();
-        let mut chosen = BTreeSet::new();
-        for (question, only) in questions.iter().zip(only_candidates(questions)) {
-            let id = question.id();
-            if question.candidates.is_empty() {
-                if successor.contains(id.as_str()) || colleague.contains(id.as_str()) {
-                    return Err(AnswerError::OneAddress { id });
+        let mut unused = lists.clone();
+        let groups = groups(questions);
+        let clear = clear_candidates(questions);
+        let mut answers = vec![None; questions.len()];
+        for Group { id, kind, members } in &groups {
+            let word = kind.word();
+            for at in members {
+                let question = &questions[*at];
+                let mut given = take_own_answers(question, &mut unused)?;
+                // A successor looks the same as these kinds do, so "same person" must name them.
+                let is_risky = *kind == Kind::Phone || (*kind == Kind::SimilarName && groups.len() > 1);
+                for (name, may_be_same) in
+                    [(id.as_str(), true), (word.as_str(), *kind != Kind::Phone), (ALL, !is_risky)]
+                {
+                    let [same, successor, colleague] = lists.each_ref().map(|names| names.contains(name));
+                    if !given.is_empty() || !(same || successor || colleague) {
+                        continue;
+                    }
+                    if same && may_be_same {
+                        given.extend(clear[*at].cloned().map(Answer::Same));
+                    }
+                    given.extend(successor.then_some(Answer::Successor));
+                    given.extend(colleague.then_some(Answer::Colleague));
+                    given.retain(|answer| question.allows(answer));
+                    break;
                 }
-                let is_one = same.remove(id.as_str()) || is_for_all[0];
-                answers.push(is_one.then(|| Answer::Same(question.address.clone())));
-                continue;
-            }
-            let candidates = question.candidate_ids().into_iter().zip(&question.candidates);
-            let named = candidates.filter(|(id, _)| same.remove(id.as_str()));
-            let mut given: Vec<Answer> = named.map(|(_, (address, _))| Answer::Same(address.clone())).collect();
-            given.extend(successor.remove(id.as_str()).then_some(Answer::Successor));
-            given.extend(colleague.remove(id.as_str()).then_some(Answer::Colleague));
-            if given.is_empty() {
-                let general = [only.cloned().map(Answer::Same), Some(Answer::Successor), Some(Answer::Colleague)];
-                given
-                    .extend(general.into_iter().zip(is_for_all).filter_map(|(one, is_given)| one.filter(|_| is_given)));
-            }
-            match given.as_slice() {
-                [_, _, ..] => return Err(AnswerError::Contradictory { id }),
-                [Answer::Same(address)] if !chosen.insert(address.clone()) => return Err(AnswerError::Shared),
-                _ => answers.push(given.pop()),
+                if given.len() > 1 {
+                    return Err(AnswerError::Contradictory { id: question.id() });
+                }
+                answers[*at] = given.pop();
             }
         }
-        // Rows that differ may include those of a second person in doubt.
-        for (question, _) in questions.iter().zip(&answers).filter(|(_, answer)| answer.is_none()) {
-            if question.candidates.iter().any(|(address, rows)| rows.is_mixed() && chosen.contains(address)) {
-                return Err(AnswerError::OneAddress { id: question.id() });
+        for name in unused.into_iter().flatten() {
+            if name != ALL && Kind::from_word(name).is_none() && groups.iter().all(|group| group.id != name) {
+                return Err(AnswerError::Unknown { id: name.to_owned() });
             }
         }
-        match lists.iter().flatten().next() {
-            Some(id) => Err(AnswerError::Unknown { id: (*id).to_owned() }),
-            None => Ok(answers),
-        }
+        check_people_stay_apart(questions, &answers)?;
+        Ok(questions
+            .iter()
+            .zip(answers)
+            .filter_map(|(one, answer)| answer.map(|answer| (one.clone(), answer)))
+            .collect())
     }
 }
 
-#[derive(Debug, Default, Serialize, Deserialize, ToSchema)]
-pub struct QuestionsView {
-    /// The first 200.
-    pub questions: Vec<QuestionView>,
-    pub questions_count: usize,
-}
-
-/// Is one of the candidates the same person, or is it a successor?
-#[derive(Debug, Serialize, Deserialize, ToSchema)]
-pub struct QuestionView {
-    pub id: String,
-    /// The person's name, addresses and phones so far.
-    pub before: String,
-    /// Empty: the rows of one address differ. The only answer is `same`, with the id of the question.
-    pub candidates: Vec<CandidateView>,
-    /// It has several candidates, or shares one with another question.
-    pub is_ambiguous: bool,
-}
-
-#[derive(Debug, Serialize, Deserialize, ToSchema)]
-pub struct CandidateView {
-    pub id: String,
-    /// The name, addresses and phones in the new rows.
-    pub now: String,
-}
-
-impl QuestionsView {
-    pub fn new(questions: &[Question]) -> Self {
-        let view = |(question, only): (&Question, Option<&Address>)| {
-            let candidates = question.candidate_ids().into_iter().zip(&question.candidates);
-            QuestionView {
-                id: question.id(),
-                before: question.before.to_string(),
-                candidates: candidates.map(|(id, (_, row))| CandidateView { id, now: row.to_string() }).collect(),
-                is_ambiguous: only.is_none() && !question.candidates.is_empty(),
-            }
-        };
-        let shown = questions.iter().zip(only_candidates(questions)).take(QUESTIONS_SHOWN_MAX);
-        Self { questions: shown.map(view).collect(), questions_count: questions.len() }
+/// The answers that name this question or one of its candidates. Their ids are removed from the lists.
+fn take_own_answers(question: &Question, lists: &mut [BTreeSet<&str>; 3]) -> Result<Vec<Answer>, AnswerError> {
+    let [same, successor, colleague] = lists;
+    let id = question.id();
+    let mut given = Vec::new();
+    if question.candidates.is_empty() && same.remove(id.as_str()) {
+        given.push(Answer::Same(question.address.clone()));
     }
+    for (id, (address, _)) in question.candidate_ids().iter().zip(&question.candidates) {
+        if same.remove(id.as_str()) {
+            given.push(Answer::Same(address.clone()));
+        }
+    }
+    given.extend(successor.remove(id.as_str()).then_some(Answer::Successor));
+    given.extend(colleague.remove(id.as_str()).then_some(Answer::Colleague));
+    match given.iter().find(|answer| !question.allows(answer)) {
+        Some(Answer::Same(_)) => Err(AnswerError::Unknown { id }),
+        Some(_) => Err(AnswerError::OneAddress { id }),
+        None => Ok(given),
+    }
+}
+
+fn check_people_stay_apart(questions: &[Question], answers: &[Option<Answer>]) -> Result<(), AnswerError> {
+    let mut chosen = BTreeSet::new();
+    for answer in answers {
+        if let Some(Answer::Same(address)) = answer
+            && !chosen.insert(address)
+        {
+            return Err(AnswerError::Shared);
+        }
+    }
+    // Rows that differ may include those of a second person in doubt.
+    for (question, _) in questions.iter().zip(answers).filter(|(_, answer)| answer.is_none()) {
+        if question.candidates.iter().any(|(address, rows)| rows.is_mixed() && chosen.contains(address)) {
+            return Err(AnswerError::OneAddress { id: question.id() });
+        }
+    }
+    Ok(())
 }
 
 #[cfg(test)]
@@ -192,19 +283,18 @@ mod tests {
 
     #[test]
     fn no_answer_makes_two_people_one_or_applies_to_another_question() {
-        let question = |(person, candidate)| Question {
-            address: Address::of(person),
-            before: Description::default(),
-            candidates: vec![(Address::of(candidate), Description::default())],
-            is_listed: false,
+        let question = |(person, candidate)| {
+            let candidates = vec![(Address::of(candidate), Description::default())];
+            Question::new(Address::of(person), Description::default(), candidates, Kind::Name)
         };
         let questions = [("a@x", "new@x"), ("b@x", "new@x"), ("c@x", "other@x")].map(question);
         let [a, b, _] = questions.each_ref().map(Question::id);
         let assign = |same: &str, successor: &str| {
             Answers { same: same.into(), successor: successor.into(), ..Answers::default() }.assign(&questions)
         };
-        let same = Some(Answer::Same(Address::of("other@x")));
-        assert_eq!(assign("all", &a), Ok(vec![Some(Answer::Successor), None, same]));
+        let same = (questions[2].clone(), Answer::Same(Address::of("other@x")));
+        assert_eq!(assign("all", &a), Ok(vec![(questions[0].clone(), Answer::Successor), same.clone()]));
+        assert_eq!(assign("name, mail_domain", "all"), Ok(vec![same]));
         assert_eq!(assign(&format!("{a}, {b}"), ""), Err(AnswerError::Shared));
         assert_eq!(assign(&a, &a), Err(AnswerError::Contradictory { id: a }));
         assert_eq!(assign("all", "x"), Err(AnswerError::Unknown { id: "x".into() }));

@@ -166,7 +166,10 @@ fn address_for(backend: &dyn Backend, user: &ListedUser) -> String {
     let (mut taken, mut proved) = (BTreeSet::new(), BTreeSet::new());
     backend.visit_users(&mut |source, entry| {
         taken.extend(user_hash(&entry.appearance.sip));
-        if source == Source::Entered && Description::from(&entry).is_proved_by(&row) {
+        let before = Description::from(&entry);
+        // A further person at a phone must not join an entry that only lacks a name.
+        let is_same = before.is_repeated_by(&row) || (before.shares_name(&row) && before.is_proved_by(&row));
+        if source == Source::Entered && is_same {
             proved.insert(entry.appearance.sip);
         }
     });

@@ -2,7 +2,7 @@
 
 use lyncpin_proto::machine::call_journal::PhoneCall;
 
-use super::super::succession::AWAY_MS_MAX;
+use super::super::machine::AWAY_MS_MAX;
 use super::*;
 
 const NO_PHONE: [&str; 0] = [];
@@ -100,7 +100,7 @@ async fn a_missing_person_is_kept_for_a_week_and_a_person_in_doubt_until_the_ans
 async fn an_answer_applies_only_to_the_rows_that_were_shown() {
     let people = anna_in_a_file().await;
     people.read_file(&file("Anna Berg")).await;
-    let same = people.open_questions().await.unwrap().questions[0].id();
+    let same = people.open_questions().await.unwrap()[0].id();
     people.read_file(&file("Carl")).await;
     people.answer(&Answers { same, ..Answers::default() }).await.unwrap_err();
     assert_eq!(people.phones_of("anna"), NO_PHONE);
@@ -189,7 +189,7 @@ async fn rows_of_one_address_that_differ_from_the_beginning_are_one_person_only_
         let rows = [ANN, ["Ann Lee (cordless)", "ann", "ann", "5102"]];
         publish(&people, source, &rows).await;
         people.add_account("ann", "5101").await;
-        let successor = people.open_questions().await.unwrap().questions[0].id();
+        let successor = people.open_questions().await.unwrap()[0].id();
         people.answer(&Answers { successor, ..Answers::default() }).await.unwrap_err();
         people.answer(&all("successor")).await.unwrap();
         assert_eq!((people.asked().await, people.phones_of("ann").len()), (1, 0), "{source:?}");
@@ -229,9 +229,9 @@ async fn neither_person_of_a_shared_address_inherits_its_accounts_and_calls() {
 
 /// An administrator gives the entry of this phone another address.
 async fn edit_address(people: &People, phone: &str, address: &str) {
-    let mut user = people.list.entries().find(|entry| entry.user.appearance.device == phone).unwrap().user;
-    user.appearance.sip = format!("sip:{address}@x.test");
-    people.list.revise(vec![(user.id.clone(), Some(user))]).await.unwrap();
+    let mut entry = people.list.entries().find(|entry| entry.user.appearance.device == phone).unwrap();
+    entry.user.appearance.sip = format!("sip:{address}@x.test");
+    people.list.save(entry.user, entry.revision).await.unwrap();
     people.list.rebuild().await;
     people.review().await.unwrap();
 }
@@ -247,7 +247,7 @@ async fn an_edit_to_the_address_of_a_colleague_opens_nothing_until_it_is_undone(
         let phones = || ["ann", "bert"].map(|name| people.phones_of(name));
         edit_address(&people, "5102", "ann").await;
         assert_eq!((phones().concat().len(), people.asked().await), (0, 2), "{source:?}");
-        let same = people.open_questions().await.unwrap().questions[0].id();
+        let same = people.open_questions().await.unwrap()[0].id();
         people.answer(&Answers { same, ..Answers::default() }).await.unwrap_err();
         edit_address(&people, "5102", "bert").await;
         assert_eq!(phones(), [["5101"], ["5102"]], "{source:?}");

@@ -47,6 +47,8 @@ impl People {
             notices: AtomicU64::default(),
             in_doubt: parking_lot::Mutex::default(),
             reviewed: tokio::sync::Mutex::default(),
+            last_review: parking_lot::Mutex::default(),
+            answering: tokio::sync::Mutex::default(),
             newest: NewestList { list: Weak::new(), awaited_until: Instant::now() }.into(),
         }
     }
@@ -80,8 +82,7 @@ impl People {
     }
 
     async fn import_table(&self, table: &str, replace: bool, answers: &Answers) {
-        let Plan { users, identities, .. } = self.preview(table, replace, answers);
-        self.import(identities, Box::pin(self.enter(users, replace))).await.unwrap();
+        self.import(self.preview(table, replace, answers)).await.unwrap();
     }
 
     /// An empty table stands for no file.
@@ -165,6 +166,6 @@ impl People {
     }
 
     async fn asked(&self) -> usize {
-        self.open_questions().await.unwrap().questions.len()
+        self.open_questions().await.unwrap().len()
     }
 }

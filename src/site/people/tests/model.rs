@@ -149,7 +149,7 @@ impl Site {
 
     async fn answer_truthfully(&mut self, company: &Company) -> Result<(), Violation> {
         for _ in 0..ANSWER_ROUNDS_MAX {
-            let questions = self.people.open_questions().await.unwrap().questions;
+            let questions = self.people.open_questions().await.unwrap();
             if questions.is_empty() {
                 return Ok(());
             }

@@ -1,6 +1,6 @@
 //! `POST /api/v1/users/import`: enters the users of a file, or shows what that would change.
 
-mod people;
+mod identities;
 mod phones;
 mod plan;
 pub(crate) mod upload;
@@ -13,7 +13,7 @@ use axum::extract::{Query, Request, State};
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use lyncpin_admin::backend::{AdminCommand, Backend, NotDone};
-use lyncpin_admin::http::response::{Problem, answer, problem};
+use lyncpin_admin::http::response::{AuditDetail, Problem, answer, problem};
 use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::responses::{Failed, Refused};
 use lyncpin_admin::routes::state::{AdminState, Shared};
@@ -24,13 +24,14 @@ use utoipa::{IntoParams, ToSchema};
 use utoipa_axum::router::UtoipaMethodRouterExt;
 use utoipa_axum::routes;
 
-pub use self::plan::{Plan, PresentList, Terms};
+pub use self::identities::Identities;
+pub use self::plan::{Plan, PresentList, Stakeholders, Terms};
 use self::upload::Upload;
 use super::import_queue::ImportQueue;
 use super::list::dial_plan;
 use crate::feature::Users;
 use crate::files::{ColumnChoice, ImportRules};
-use crate::identity::{AnswerError, Answers, PeopleRegister, QuestionsView};
+use crate::identity::{AnswerError, Answers, PeopleRegister, QuestionsView, summary};
 use crate::view::ImportView;
 
 const EXAMPLE_FILE: &str =
@@ -41,7 +42,7 @@ const EXAMPLE_FILE: &str =
 pub(crate) struct File(());
 
 pub(super) fn declare(table: &mut RouteTable<AdminState>, imports: Arc<ImportQueue>) {
-    table.add(routes!(import).layer(Extension(imports)), Role::Operator, Audit::Change("imported users"));
+    table.add(routes!(import).layer(Extension(imports)), Role::Operator, Audit::DetailedChange("imported users"));
 }
 
 #[derive(Deserialize, IntoParams)]
@@ -87,8 +88,8 @@ fn csv() -> String {
 /// Enter the users of a file, or show what that would change.
 ///
 /// The file has all lines of its users; other users stay. Faulty rows are left out and listed, and then no line is
-/// removed. Rows that Active Directory or the users file has too are skipped, and count as unchanged. Questions
-/// without an answer stay open, at `/api/v1/questions`.
+/// removed. Rows that Active Directory or the users file has too are skipped, and count as unchanged. The rows
+/// of unanswered questions wait at `/api/v1/questions`. If those are many, the whole import waits, and the status is 409.
 #[utoipa::path(
     post, path = "/api/v1/users/import", operation_id = "importUsers", tag = "Act",
     params(ImportOptions, Answers),
@@ -162,15 +163,21 @@ async fn import(
         let reason = format!("{all} users would be entered, more than [users] users_max = {users_max}");
         return problem(StatusCode::CONFLICT, reason);
     }
-    let questions = QuestionsView::new(&plan.questions);
+    let questions = QuestionsView::new(&plan.questions, &plan.identities.waiting);
     if dry_run {
         return Json(ImportResult { view: plan.view, questions }).into_response();
     }
     if let Some(reason) = objection(&plan, replace) {
         return problem(StatusCode::CONFLICT, reason);
     }
-    match enter(&*state.backend(), plan, replace).await {
-        Ok(view) => Json(ImportResult { view, questions }).into_response(),
+    let is_held_back = plan.is_held_back;
+    let detail = (!plan.answered.is_empty()).then(|| Extension(AuditDetail(summary(&plan.answered))));
+    match enter(&*state.backend(), plan).await {
+        Ok(_) if is_held_back => {
+            let reason = questions.held_back.as_deref().unwrap_or("the import is held back");
+            problem(StatusCode::CONFLICT, format!("{reason}; answer under Users, or run `lyncpin users questions`"))
+        }
+        Ok(view) => (detail, Json(ImportResult { view, questions })).into_response(),
         Err(error) => answer(Err(error)),
     }
 }
@@ -189,7 +196,7 @@ fn plan_at(
     let list = PresentList {
         visit: &|visit| backend.visit_users(visit),
         accounts: &backend.accounts().and_then(|accounts| accounts.load()).unwrap_or_default(),
-        register: register.as_deref(),
+        register: register.as_deref().map(|register| register as &dyn Stakeholders),
         unlinked_system: &|system| backend.unlinked_system(system),
     };
     let mut plan = Plan::new(&list, file, rules, terms)?;
@@ -201,21 +208,21 @@ fn plan_at(
     Ok(plan)
 }
 
-async fn enter(backend: &dyn Backend, plan: Plan, replaces: bool) -> Result<ImportView, NotDone> {
-    let Plan { users, view, identities, .. } = plan;
-    if view.new + view.changed + view.removed + identities.confirmed.len() > 0 {
-        let write = Box::pin(async { backend.execute(AdminCommand::ImportUsers { users, replaces }).await.map(drop) });
-        match register(backend) {
-            Some(register) => register.import(identities, write).await?,
-            None => write.await?,
-        }
+async fn enter(backend: &dyn Backend, mut plan: Plan) -> Result<ImportView, NotDone> {
+    let view = std::mem::take(&mut plan.view);
+    if let Some(register) = register(backend) {
+        register.import(plan).await?;
+        backend.feature::<Users>()?.use_list();
+    } else if view.new + view.changed + view.removed > 0 {
+        backend.execute(AdminCommand::ImportUsers { users: plan.users, replaces: plan.replaces }).await?;
     }
     Ok(ImportView { is_entered: true, ..view })
 }
 
 /// Why the users of this file are not entered.
 fn objection(Plan { view, obstacle, .. }: &Plan, replace: bool) -> Option<String> {
-    if view.users == 0 {
+    // A file may have only disabled people.
+    if view.users == 0 && (replace || view.removed == 0) {
         let first = view.problems.first().map(|first| format!(": {}; {}", first.says, first.remedy));
         return Some(format!("the file has no valid user{}", first.unwrap_or_default()));
     }

@@ -15,8 +15,12 @@ use crate::files::ImportedRow;
 const NAMED_MAX: usize = 20;
 
 /// Warns of the accounts that end if the import replaces the entered users.
-pub(super) fn ending_accounts(visit: &Visit<'_>, book: &AccountBook, rows: &[ImportedRow]) -> Option<Problem> {
-    let mut staying: BTreeSet<_> = rows.iter().map(|row| user_hash(&row.user.appearance.sip)).collect();
+/// `staying`: the hashes of the addresses whose people have a row.
+pub(super) fn ending_accounts(
+    visit: &Visit<'_>,
+    book: &AccountBook,
+    mut staying: BTreeSet<Option<u64>>,
+) -> Option<Problem> {
     let mut entered = BTreeSet::new();
     visit(&mut |source, entry| {
         let users = if source == Source::Entered { &mut entered } else { &mut staying };

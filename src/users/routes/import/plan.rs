@@ -2,19 +2,25 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::mem;
+use std::sync::Arc;
 
 use lyncpin_admin::AccountBook;
 use lyncpin_node::memory_limit::{ListSize, MemoryLimit};
 use lyncpin_proto::config::Problem;
 use lyncpin_proto::machine::directory::user_hash;
+use lyncpin_proto::machine::person_id::Address;
 use lyncpin_proto::machine::tel::Tel;
 use lyncpin_proto::machine::user_list::{ListedUser, Source};
 
-use super::{people, phones};
+use super::identities::{Identities, Sides};
+use super::phones;
+use crate::entered::EmployeeIds;
 use crate::files::{Appearance, ImportRules, ImportedRow, Loss, USERS_LOST, import_rows, is_generated};
-use crate::identity::{AnswerError, Answers, Identities, PeopleRegister, Question};
+use crate::identity::{Answer, AnswerError, Answers, Question, Stake};
 use crate::machine::UserImport;
 use crate::view::{ImportChangeView, ImportColumnView, ImportView, RowProblemView};
+use crate::waiting::HeldRows;
+use crate::{UserList, UserRefused};
 
 /// Changes and problems in one answer.
 const REPORTED_MAX: usize = 200;
@@ -24,12 +30,20 @@ const LINES_COMPARED_MAX: usize = 64;
 /// Passes each entry of the list to a function, with the sources in the order in which they count.
 pub type Visit<'v> = dyn Fn(&mut dyn FnMut(Source, ListedUser)) + 'v;
 
+/// The facts about the listed people that their entries do not show.
+pub trait Stakeholders {
+    fn stake(&self, address: &Address) -> Stake;
+
+    /// Reads every entry.
+    fn employee_ids(&self) -> BTreeMap<Address, String>;
+}
+
 /// The user list before an import.
 pub struct PresentList<'l> {
     pub visit: &'l Visit<'l>,
     pub accounts: &'l AccountBook,
     /// `None`: no person has anything to lose.
-    pub register: Option<&'l dyn PeopleRegister>,
+    pub register: Option<&'l dyn Stakeholders>,
     /// Returns a warning if no link leads to a phone system.
     pub unlinked_system: &'l dyn Fn(&str) -> Option<Problem>,
 }
@@ -40,6 +54,13 @@ pub struct Plan {
     pub identities: Identities,
     /// Also those that the terms answer.
     pub questions: Vec<Question>,
+    pub answered: Vec<(Question, Answer)>,
+    /// Too many questions stay open, so no row and no answer applies.
+    pub is_held_back: bool,
+    /// All rows, if it is held back.
+    pub held_rows: Vec<ImportedRow>,
+    pub replaces: bool,
+    employee_ids: Arc<EmployeeIds>,
     /// The entries that its users have afterwards.
     pub users: Vec<ListedUser>,
     pub view: ImportView,
@@ -68,44 +89,107 @@ impl Plan {
         rules: &ImportRules<'_>,
         terms: Terms<'_>,
     ) -> Result<Self, AnswerError> {
-        let (mut rows, mut problems, columns) = import_rows(name, bytes, rules);
-        rows.retain(|row| !row.is_disabled);
-        let (identities, questions) = people::identify(list, &mut rows, terms)?;
+        let (mut rows, problems, columns) = import_rows(name, bytes, rules);
+        let mut sides = Sides::read(list, &mut rows, terms.replace);
+        let mut questions = Vec::from_iter(sides.compare(&rows, &[]).questions.into_values());
+        questions.sort_by_cached_key(|question| question.before.to_string());
+        let answered = terms.answers.assign(&questions)?;
+        let mut plan = Self::with_answers(list, sides, (rows, problems), &answered, terms);
+        plan.view.columns = columns.into_iter().map(ImportColumnView::from_column).collect();
+        Ok(Self { questions, answered, ..plan })
+    }
+
+    /// Repeats the import that is held back, with later answers.
+    pub fn of_held_rows(list: &PresentList<'_>, mut held: HeldRows, answered: &[(Question, Answer)]) -> Self {
+        let terms = Terms { replace: held.replaces, accept_loss: true, answers: &Answers::default(), voters: None };
+        let sides = Sides::read(list, &mut held.rows, held.replaces);
+        Self::with_answers(list, sides, (held.rows, Vec::new()), answered, terms)
+    }
+
+    /// Imports the rows that wait in these questions, with later answers.
+    pub fn of_waiting_rows(list: &PresentList<'_>, questions: &[Question], answered: &[(Question, Answer)]) -> Self {
+        let mut rows = Vec::new();
+        let mut first_question = BTreeMap::new();
+        for (at, question) in questions.iter().enumerate() {
+            for row in &question.rows.imported {
+                if *first_question.entry(key(&row.user)).or_insert(at) == at {
+                    rows.push(row.clone());
+                }
+            }
+        }
+        let terms = Terms { replace: false, accept_loss: true, answers: &Answers::default(), voters: None };
+        let mut sides = Sides::read(list, &mut rows, false);
+        sides.restrict_to(questions);
+        Self::with_answers(list, sides, (rows, Vec::new()), answered, terms)
+    }
+
+    /// Stores the users, and merges the list. The moves of [`Identities`] must be stored first.
+    pub async fn write(&mut self, list: &Arc<UserList>) -> Result<(), UserRefused> {
+        list.import_with_ids(mem::take(&mut self.users), self.employee_ids.clone(), self.replaces).await?;
+        list.rebuild().await;
+        Ok(())
+    }
+
+    fn with_answers(
+        list: &PresentList<'_>,
+        mut sides: Sides,
+        (mut rows, mut problems): (Vec<ImportedRow>, Vec<Problem>),
+        answered: &[(Question, Answer)],
+        terms: Terms<'_>,
+    ) -> Self {
+        let results = sides.compare(&rows, answered);
+        let is_held_back = results.is_held_back;
+        let held_rows = if is_held_back { rows.clone() } else { Vec::new() };
+        let valid = rows.iter().filter(|row| !row.is_disabled).count();
+        let identities = sides.apply(results, &mut rows);
+        drop(sides);
+        let mut employee_ids: EmployeeIds = identities.replaced.iter().map(|user| (*user, None)).collect();
+        for row in rows.iter_mut().filter(|row| row.employee_id.is_some()) {
+            employee_ids.insert(key(&row.user), row.employee_id.take());
+        }
+        let in_doubt: BTreeSet<u64> =
+            identities.waiting.iter().filter_map(|one| user_hash(one.address.as_str())).collect();
         let after_moves = |visit: &mut dyn FnMut(Source, ListedUser)| {
             (list.visit)(&mut |source, mut entry| {
                 match identities.move_of(source, &entry) {
                     Some(Some(sip)) => entry.appearance.sip.clone_from(sip),
                     Some(None) => return,
+                    None if in_doubt.contains(&key(&entry)) => return,
                     None => {}
                 }
                 visit(source, entry);
             });
         };
-        problems.extend(terms.replace.then(|| phones::ending_accounts(&after_moves, list.accounts, &rows)).flatten());
+        if terms.replace {
+            let moving = identities.moves.iter().filter(|(_, to)| to.is_some());
+            let staying = moving.filter_map(|(from, _)| user_hash(from.as_str())).chain(in_doubt.iter().copied());
+            let staying = staying.chain(rows.iter().map(|row| key(&row.user))).map(Some).collect();
+            problems.extend(phones::ending_accounts(list.visit, list.accounts, staying));
+        }
         problems.extend(phones::shared(&after_moves, &rows, terms.replace, REPORTED_MAX));
         let unlinked =
             |row: &ImportedRow| Some((list.unlinked_system)(row.user.appearance.system.as_ref()?)?.at(row.line));
         problems.extend(rows.iter().filter_map(unlinked).take(REPORTED_MAX));
-        let mut comparison = Comparison::new(rows, problems);
-        comparison.note_identities(list, &identities);
-        let mut plan = Self::compare(&after_moves, comparison, terms);
-        plan.view.columns = columns.into_iter().map(ImportColumnView::from_column).collect();
-        Ok(Self { identities, questions, ..plan })
+        let mut diff = Diff::new(rows, problems);
+        diff.note_identities(list, &identities, &in_doubt);
+        let mut plan = Self::compare(&after_moves, diff, terms);
+        plan.view.users = valid;
+        Self { identities, is_held_back, held_rows, replaces: terms.replace, employee_ids: employee_ids.into(), ..plan }
     }
 
-    fn compare(visit: &Visit<'_>, mut comparison: Comparison, terms: Terms<'_>) -> Self {
+    fn compare(visit: &Visit<'_>, mut diff: Diff, terms: Terms<'_>) -> Self {
         let mut users: BTreeMap<u64, User> = BTreeMap::new();
-        for (at, row) in comparison.rows.iter().enumerate() {
+        for (at, row) in diff.rows.iter().enumerate() {
             users.entry(key(&row.user)).or_default().rows.push(at);
         }
-        let mut before = 0;
+        let mut before = diff.removed.count + diff.retained.len();
         let mut others = ListSize::default();
         visit(&mut |source, entry| {
             before += usize::from(source == Source::Entered);
             match users.get_mut(&key(&entry)) {
-                Some(user) => comparison.notice(user, source, &entry),
+                Some(user) => diff.notice(user, source, &entry),
                 None if source != Source::Entered => {}
-                None if terms.replace => comparison.removed.add(|| change("removed", &entry, place(&entry))),
+                None if terms.replace => diff.removed.add(|| change("removed", &entry, place(&entry))),
                 None => others.add_user(&entry.appearance, &entry.person),
             }
         });
@@ -121,18 +205,18 @@ impl Plan {
                 let entries = waiting.entry(key).or_default();
                 entries.push(entry);
                 if entries.len() >= user.entered {
-                    comparison.compare(user, entries);
+                    diff.compare(user, entries);
                     users.remove(&key);
                     waiting.remove(&key);
                 }
             });
         }
-        for at in 0..comparison.rows.len() {
-            if let Some(user) = users.remove(&key(&comparison.rows[at].user)) {
-                comparison.compare(&user, &[]);
+        for at in 0..diff.rows.len() {
+            if let Some(user) = users.remove(&key(&diff.rows[at].user)) {
+                diff.compare(&user, &[]);
             }
         }
-        comparison.finish(before, others, terms)
+        diff.finish(before, others, terms)
     }
 }
 
@@ -175,25 +259,26 @@ impl Changes {
     }
 }
 
-struct Comparison {
+/// The changes of the entries, once it is known whose rows these are.
+struct Diff {
     rows: Vec<ImportedRow>,
     states: Vec<RowState>,
     problems: Vec<Problem>,
     has_faults: bool,
-    /// Lines that the file does not have, and that stay because a faulty row may be one of them.
+    /// Lines that the file does not have, and that stay because a faulty or waiting row may be one of them.
     retained: Vec<ListedUser>,
     /// Warnings that a row overrules another source.
     overruling: Vec<Problem>,
     /// The addresses that entries had before their person's move, by id.
     former_addresses: BTreeMap<String, String>,
     /// The users whose rows may be a successor's, and so inherit no name or mail address.
-    in_doubt: BTreeSet<u64>,
+    replaced: BTreeSet<u64>,
     new: Changes,
     changed: Changes,
     removed: Changes,
 }
 
-impl Comparison {
+impl Diff {
     fn new(rows: Vec<ImportedRow>, problems: Vec<Problem>) -> Self {
         Self {
             states: vec![RowState::Own; rows.len()],
@@ -203,21 +288,22 @@ impl Comparison {
             retained: Vec::new(),
             overruling: Vec::new(),
             former_addresses: BTreeMap::new(),
-            in_doubt: BTreeSet::new(),
+            replaced: BTreeSet::new(),
             new: Changes::default(),
             changed: Changes::default(),
             removed: Changes::default(),
         }
     }
 
-    fn note_identities(&mut self, list: &PresentList<'_>, identities: &Identities) {
-        self.in_doubt = identities.overwritten().filter_map(|address| user_hash(address.as_str())).collect();
-        if identities.moves.is_empty() {
+    fn note_identities(&mut self, list: &PresentList<'_>, identities: &Identities, in_doubt: &BTreeSet<u64>) {
+        self.replaced.clone_from(&identities.replaced);
+        if identities.moves.is_empty() && in_doubt.is_empty() {
             return;
         }
         (list.visit)(&mut |source, entry| match identities.move_of(source, &entry) {
             Some(Some(_)) => _ = self.former_addresses.insert(entry.id, entry.appearance.sip),
             Some(None) => self.removed.add(|| change("removed", &entry, place(&entry))),
+            None if source == Source::Entered && in_doubt.contains(&key(&entry)) => self.retained.push(entry),
             None => {}
         });
     }
@@ -253,7 +339,7 @@ impl Comparison {
             (mem::replace(appearance, Appearance::new("", "", "")), mem::take(person))
         };
         let mut inheritable = entered.to_vec();
-        for entry in inheritable.iter_mut().filter(|entry| self.in_doubt.contains(&key(entry))) {
+        for entry in inheritable.iter_mut().filter(|entry| self.replaced.contains(&key(entry))) {
             (entry.person.name, entry.person.mail) = Default::default();
         }
         let import = UserImport::compare(&inheritable, rows.iter().map(take).collect());

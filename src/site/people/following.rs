@@ -1,0 +1,190 @@
+//! Passes the register's people and the rows of all sources through [`compare`], and applies the results to the register.
+//!
+//! | result | the person |
+//! |---|---|
+//! | `Same` | gets the rows, and moves to their address |
+//! | `Doubtful` | keeps the address and the former rows, while the question masks the new ones |
+//! | `Replaced` | ends |
+//! | `Absent` | is missing, and ends after a week |
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use lyncpin_proto::machine::person_id::{Address, PersonId};
+use lyncpin_proto::machine::user_list::Source;
+use lyncpin_users::UserList;
+use lyncpin_users::identity::{
+    Answer, Description, Extent, MatchResult, Person, Question, Resemblances, Rows, WithoutRow, compare,
+};
+use lyncpin_users::waiting::Mask;
+
+use super::listing::Listing;
+use super::machine::{AWAY_MS_MAX, AddressRecord, State};
+use super::moves::{Decision, Draft};
+use super::older;
+use super::review::Context;
+
+/// Updates the draft, and returns the open questions and the rows that were read.
+pub(super) fn follow(
+    list: &UserList,
+    mask: &Mask,
+    context: &Context,
+    decisions: &BTreeMap<PersonId, Decision>,
+    draft: &mut Draft,
+) -> (Vec<Question>, Listing) {
+    let mut listing = Listing::read(list, mask, &draft.records);
+    let Changes { people, settled } = find_changes(&listing, context, decisions, draft);
+    if !people.is_empty() {
+        let similar = Resemblances::new(people.iter().map(|person| person.description.clone()).enumerate());
+        listing = listing.with_similar_rows(list, mask, &draft.records, &similar);
+    }
+    let addresses: BTreeSet<&Address> = people.iter().map(|person| &person.address).collect();
+    // After a start, any row may be new if the list has changed in the meantime.
+    let has_changed = people.iter().any(|person| person.without_row == WithoutRow::Leaves && !person.is_asked);
+    let mut rows = Vec::new();
+    for (address, listed) in listing.rows.iter().filter(|(address, _)| !settled.contains(*address)) {
+        rows.push(Rows {
+            address: address.clone(),
+            description: listed.description.clone(),
+            has_domain_account: listed.marks.domain.is_some(),
+            are_established: !addresses.contains(address) && !context.is_new(address).unwrap_or(has_changed),
+            ..Rows::default()
+        });
+    }
+    let listed_count = draft.records.values().filter(|record| record.holder.state == State::Listed).count();
+    let extent = Extent { people_count: listed_count.max(context.file.people_count), ..context.file };
+    let mut comparison = compare(&people, &rows, extent);
+
+    let mut moves = Vec::new();
+    for (at, (Person { address, .. }, result)) in people.iter().zip(&comparison.results).enumerate() {
+        let is_taken = listing.rows.contains_key(address);
+        if let Some(question) = comparison.questions.get_mut(&at) {
+            let_rows_wait(question, &listing, draft);
+            continue;
+        }
+        match result {
+            MatchResult::Same(own) if rows[own[0]].address == *address => {}
+            MatchResult::Same(own) => moves.push((draft.set_aside(address, is_taken), &rows[own[0]].address)),
+            MatchResult::Replaced(_) => draft.end(address),
+            // Its source may not be set up yet.
+            _ if draft.holder(address).state == State::Restored && !is_taken => {}
+            _ => _ = draft.set_aside(address, is_taken),
+        }
+    }
+    for (from, to) in moves {
+        draft.move_person(&from, to);
+    }
+    let questions = Vec::from_iter(comparison.questions.into_values());
+    let waiting: BTreeSet<&Address> =
+        questions.iter().flat_map(|one| &one.candidates).map(|(address, _)| address).collect();
+    for (address, listed) in &listing.rows {
+        if !waiting.contains(address) && draft.records.contains_key(address) {
+            draft.note_rows(address, listed);
+        }
+        // Entered rows are in use while they wait, so their calls need an id.
+        if waiting.contains(address) && !listed.marks.entries.is_empty() && draft.holder(address).state == State::Vacant
+        {
+            draft.holder(address).state = State::Unchecked;
+        }
+    }
+    older::drop_lapsed_candidates(&mut draft.records);
+    (questions, listing)
+}
+
+/// The register's side of the comparison.
+#[derive(Default)]
+struct Changes {
+    people: Vec<Person>,
+    /// The addresses of the people who need no comparison, because their rows or their ids are unchanged.
+    settled: BTreeSet<Address>,
+}
+
+/// Also ends the people who have certainly left.
+fn find_changes(
+    listing: &Listing,
+    context: &Context,
+    decisions: &BTreeMap<PersonId, Decision>,
+    draft: &mut Draft,
+) -> Changes {
+    let mut changes = Changes::default();
+    let (mut ended, mut confirmed) = (Vec::new(), Vec::new());
+    for record in draft.records.values().filter(|record| record.holder.state != State::Vacant) {
+        let AddressRecord { address, holder, .. } = record;
+        let here = listing.rows.get(address);
+        let is_asked = context.asked.contains_key(address);
+        let has_expired = holder.left_ms.is_some_and(|left_ms| draft.now_ms.saturating_sub(left_ms) > AWAY_MS_MAX);
+        if (has_expired && !is_asked && holder.candidates.is_empty()) || listing.shows_end_of(record) {
+            ended.push(address.clone());
+            continue;
+        }
+        let mut identified_at = listing.identify(record, &draft.records).cloned();
+        let mut answer = None;
+        match decisions.get(&holder.id) {
+            Some(Decision::IsAt(other)) => {
+                identified_at = Some(other.clone());
+                confirmed.push(address.clone());
+            }
+            Some(Decision::IsNoneOf(_)) => answer = Some(Answer::Colleague),
+            _ => {}
+        }
+        let stays = match (here, &identified_at, &holder.description) {
+            (None, ..) => false,
+            (Some(_), Some(other), _) => other == address,
+            (Some(here), None, Some(before)) => *before == here.description || holder.state == State::Unchecked,
+            (Some(here), None, None) => older::has_rows(holder, &here.marks),
+        };
+        if stays {
+            // A person from another address may turn out to have the rows of an unchecked holder.
+            if holder.state != State::Unchecked {
+                changes.settled.insert(address.clone());
+            }
+            continue;
+        }
+        let was_listed = holder.state != State::Away || is_asked;
+        changes.people.push(Person {
+            address: address.clone(),
+            description: older::describe(holder),
+            has_domain_account: holder.marks.domain.is_some(),
+            identified_at,
+            stake: context.stakes.get(record),
+            without_row: if was_listed { WithoutRow::Leaves } else { WithoutRow::RemainsMissing },
+            colleagues: draft.colleagues_of(holder),
+            answer,
+            is_asked,
+        });
+    }
+    for address in ended {
+        draft.end(&address);
+    }
+    for address in confirmed {
+        draft.holder(&address).is_contested = false;
+    }
+    changes
+}
+
+/// Masks the candidates' rows. The person stays in the list, unless no row is left, or another one has the address.
+fn let_rows_wait(question: &mut Question, listing: &Listing, draft: &mut Draft) {
+    let address = question.address.clone();
+    let holder = draft.holder(&address);
+    for (other, _) in &question.candidates {
+        let marks = &listing.rows[other].marks;
+        if marks.in_file.is_some() {
+            question.rows.hidden.push((Source::File, other.clone()));
+        }
+        if marks.domain.is_some() && marks.domain != holder.marks.domain {
+            question.rows.hidden.push((Source::ActiveDirectory, other.clone()));
+        }
+    }
+    let here = listing.rows.get(&address);
+    let is_displaced = here.is_some() && question.candidates.iter().all(|(other, _)| *other != address);
+    // An older version leaves these rows in place when it changes the holder.
+    let mut kept = holder.file_rows.clone();
+    kept.retain(|row| {
+        Address::of(&row.appearance.sip) == address && question.before.agrees_with(&Description::from(row))
+    });
+    let has_rows = !kept.is_empty() || here.is_some_and(|here| here.has_id_of(holder));
+    if holder.state != State::Away && has_rows && !is_displaced {
+        question.rows.kept = kept;
+    } else {
+        question.address = draft.set_aside(&address, here.is_some());
+    }
+}

@@ -1,0 +1,186 @@
+//! Carries out imports. A late answer imports the waiting rows, exactly as an answer in the preview does.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use futures_util::future::BoxFuture;
+use lyncpin_admin::{AccountStore, NotDone};
+use lyncpin_node::runtime::run_blocking;
+use lyncpin_proto::machine::person_id::Address;
+use lyncpin_users::identity::{Answer, PeopleRegister, Question, Stake};
+use lyncpin_users::routes::import::{Plan, PresentList, Stakeholders};
+use lyncpin_users::{UserList, not_done, source_rows, waiting};
+
+use super::People;
+use super::machine::State;
+use super::moves::Decision;
+use super::register::Register;
+use super::review::Stakes;
+
+impl PeopleRegister for People {
+    fn update(&self) -> BoxFuture<'_, Result<(), NotDone>> {
+        Box::pin(self.review())
+    }
+
+    fn import(&self, mut plan: Plan) -> BoxFuture<'_, Result<(), NotDone>> {
+        Box::pin(async move {
+            let _turn = self.answering.lock().await;
+            self.review().await?;
+            if plan.is_held_back {
+                return self.hold_back(plan).await;
+            }
+            let answered = std::mem::take(&mut plan.answered);
+            let asked = std::mem::take(&mut plan.questions);
+            self.around_answers(&asked, &answered, Box::pin(self.import_file(plan))).await
+        })
+    }
+}
+
+impl Stakeholders for People {
+    fn stake(&self, address: &Address) -> Stake {
+        self.stakes().get(&self.register.address_record(address))
+    }
+
+    fn employee_ids(&self) -> BTreeMap<Address, String> {
+        employee_ids(&self.list)
+    }
+}
+
+/// The same facts, for another thread.
+struct Detached<'d>(&'d UserList, Register, Stakes);
+
+impl Stakeholders for Detached<'_> {
+    fn stake(&self, address: &Address) -> Stake {
+        self.2.get(&self.1.address_record(address))
+    }
+
+    fn employee_ids(&self) -> BTreeMap<Address, String> {
+        employee_ids(self.0)
+    }
+}
+
+fn employee_ids(list: &UserList) -> BTreeMap<Address, String> {
+    source_rows::all(list).filter_map(|row| Some((row.address(), row.employee_id?))).collect()
+}
+
+impl People {
+    fn stakes(&self) -> Stakes {
+        self.last_review.lock().stakes.clone()
+    }
+
+    async fn import_questions(&self) -> Vec<Question> {
+        let records = self.register.0.clone();
+        run_blocking(move || waiting::questions(&records).into_iter().filter(Question::is_of_import).collect()).await
+    }
+
+    /// Stores the questions of an import, and removes the `outdated` ones.
+    async fn store_questions(&self, outdated: &[Question], mut questions: Vec<Question>) -> Result<(), NotDone> {
+        let stored: BTreeMap<Address, Question> =
+            self.import_questions().await.into_iter().map(|one| (one.address.clone(), one)).collect();
+        for question in &mut questions {
+            let former = stored.get(&question.address);
+            question.continue_from(former, self.clock.now().0);
+        }
+        waiting::add_questions(&self.list, outdated, &questions).await.map_err(not_done)?;
+        waiting::remove_questions(&self.list, outdated, &questions).await.map_err(not_done)?;
+        self.list.rebuild().await;
+        Ok(())
+    }
+
+    async fn hold_back(&self, plan: Plan) -> Result<(), NotDone> {
+        let mut outdated = self.import_questions().await;
+        outdated.retain(|question| question.is_held_back);
+        waiting::hold_import(&self.list, &plan.held_rows, plan.replaces).await.map_err(not_done)?;
+        self.store_questions(&outdated, plan.questions).await?;
+        self.review().await
+    }
+
+    /// Carries out the import of a whole file. It replaces a held one, and the earlier questions about its people.
+    async fn import_file(&self, plan: Plan) -> Result<(), NotDone> {
+        let mut outdated = self.import_questions().await;
+        if !outdated.is_empty() && !plan.replaces {
+            let people: BTreeSet<Address> = plan.users.iter().map(|user| Address::of(&user.appearance.sip)).collect();
+            let moves = &plan.identities.moves;
+            outdated
+                .retain(|one| one.is_held_back || people.contains(&one.address) || moves.contains_key(&one.address));
+        }
+        self.write_plan(plan, &outdated).await?;
+        waiting::hold_import(&self.list, &[], false).await.map_err(not_done)
+    }
+
+    /// Carries out late answers to the questions of imports. A held import applies as soon as few of them stay open.
+    pub(super) async fn answer_imports(&self, mut answered: Vec<(Question, Answer)>) -> Result<(), NotDone> {
+        let records = self.register.0.clone();
+        if answered.iter().any(|(question, _)| question.is_held_back)
+            && let Some(held) = run_blocking(move || waiting::held_import(&records)).await
+        {
+            let given = answered.clone();
+            let plan = self.plan(move |list| Plan::of_held_rows(list, held, &given)).await?;
+            if !plan.is_held_back {
+                answered.retain(|(question, _)| !plan.identities.decisions.contains_key(&question.address));
+                self.import_file(plan).await?;
+            }
+        }
+        if answered.is_empty() {
+            return Ok(());
+        }
+        let stored = self.import_questions().await;
+        let questions = stored.clone();
+        let mut plan = self.plan(move |list| Plan::of_waiting_rows(list, &questions, &answered)).await?;
+        let held: BTreeSet<Address> =
+            stored.iter().filter(|one| one.is_held_back).map(|one| one.address.clone()).collect();
+        for question in &mut plan.identities.waiting {
+            question.is_held_back = held.contains(&question.address);
+        }
+        self.write_plan(plan, &stored).await
+    }
+
+    async fn plan(&self, make: impl FnOnce(&PresentList<'_>) -> Plan + Send + 'static) -> Result<Plan, NotDone> {
+        let (list, register, stakes) = (self.list.clone(), self.register.clone(), self.stakes());
+        let book = self.accounts.load()?;
+        let planning = run_blocking(move || {
+            let people = Detached(&list, register, stakes);
+            let present = PresentList {
+                visit: &|visit| list.entries().for_each(|entry| visit(entry.source, entry.user)),
+                accounts: &book,
+                register: Some(&people),
+                unlinked_system: &|_| None,
+            };
+            make(&present)
+        });
+        Ok(planning.await)
+    }
+
+    /// Leavers lose their entries and their access before any row is written, so an interruption grants nothing.
+    async fn write_plan(&self, mut plan: Plan, outdated: &[Question]) -> Result<(), NotDone> {
+        let identities = std::mem::take(&mut plan.identities);
+        let (mut leavers, mut others) = (BTreeMap::new(), BTreeMap::new());
+        for (address, answer) in identities.decisions {
+            let holder = self.register.address_record(&address).holder;
+            match answer {
+                _ if holder.state == State::Vacant => None,
+                Answer::Successor => leavers.insert(holder.id, Decision::HasLeft),
+                Answer::Same(to) => others.insert(holder.id, Decision::IsAt(to)),
+                Answer::Colleague => others.insert(holder.id, Decision::IsNoneOf(Vec::new())),
+            };
+        }
+        let (mut removals, mut moves) = (Vec::new(), Vec::new());
+        let moving: BTreeSet<Address> = identities.moves.keys().cloned().collect();
+        for mut entry in self.entries_at(moving).await.into_values().flatten() {
+            if let Some(sip) = &identities.moves[&entry.address()] {
+                entry.user.appearance.sip.clone_from(sip);
+                moves.push((entry.user.id.clone(), Some(entry)));
+            } else {
+                removals.push((entry.user.id, None));
+            }
+        }
+        source_rows::revise(&self.list, removals).await.map_err(not_done)?;
+        self.carry_out(leavers).await?;
+        // A new entry may get the id of a removed one, and must not count as its edit.
+        self.review().await?;
+        source_rows::revise(&self.list, moves).await.map_err(not_done)?;
+        plan.write(&self.list).await.map_err(not_done)?;
+        self.store_questions(outdated, identities.waiting).await?;
+        self.carry_out(others).await?;
+        self.review().await
+    }
+}

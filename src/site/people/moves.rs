@@ -1,0 +1,201 @@
+//! Moves people between the addresses of the register, and ends them.
+
+use lyncpin_proto::machine::person_id::{Address, PersonId};
+use lyncpin_proto::machine::transaction::fingerprint;
+
+use super::listing::ListedRows;
+use super::machine::{AddressRecord, Holder, Marks, State, Stay};
+use super::older;
+use super::review::{AddressRecords, add_vacant};
+
+/// Former addresses, aliases or colleagues of one person. Of more, the oldest after the first are dropped.
+const REMEMBERED_MAX: usize = 16;
+
+/// A fact about a person that the list does not show. Carrying it out again changes nothing.
+#[derive(Clone, Debug)]
+pub(super) enum Decision {
+    /// The rows at this address are the person's.
+    IsAt(Address),
+    /// The rows at these addresses are other people's.
+    IsNoneOf(Vec<Address>),
+    HasLeft,
+    /// An administrator has removed an entry. The person ends if it was the last one.
+    HasLostEntry,
+    /// An answer is undone. This was the person's record before it.
+    Returns(Box<AddressRecord>),
+}
+
+/// A copy of the register that a review changes.
+pub(super) struct Draft {
+    pub records: AddressRecords,
+    /// The pairs of addresses whose changes must be stored together.
+    pub linked: Vec<(Address, Address)>,
+    pub now_ms: u64,
+}
+
+/// The present address of a person. `None`: the person was removed.
+pub(super) fn address_of(records: &AddressRecords, person: &PersonId) -> Option<Address> {
+    let moved = records.get(&person.first_address)?.moved.iter().map(|(_, to)| to);
+    let has_person = |address: &&Address| records.get(*address).is_some_and(|record| record.holder.has_id(person));
+    [&person.first_address].into_iter().chain(moved).find(has_person).cloned()
+}
+
+fn remember<T: PartialEq>(list: &mut Vec<T>, one: T) {
+    if !list.contains(&one) {
+        list.push(one);
+    }
+    if list.len() > REMEMBERED_MAX {
+        list.remove(1);
+    }
+}
+
+/// An address without a phone, for a missing person whose own address has gone to another one.
+fn parking_address(person: &PersonId) -> Address {
+    Address::of(&format!("waiting.{:016x}@lyncpin.invalid", fingerprint(person.to_string().as_bytes())))
+}
+
+impl Draft {
+    pub fn holder(&mut self, address: &Address) -> &mut Holder {
+        &mut add_vacant(&mut self.records, address).holder
+    }
+
+    /// The present addresses of the people who are known not to be this holder.
+    pub fn colleagues_of(&self, holder: &Holder) -> Vec<Address> {
+        holder.colleagues.iter().filter_map(|person| address_of(&self.records, person)).collect()
+    }
+
+    /// Carries out the part of a decision that needs no rows.
+    pub fn prepare(&mut self, person: &PersonId, decision: &Decision) {
+        match (address_of(&self.records, person), decision) {
+            (present, Decision::Returns(saved)) => self.bring_back(present, saved),
+            (None, _) => {}
+            (Some(address), Decision::IsAt(other)) => older::release_candidate(&mut self.records, &address, other),
+            (Some(address), Decision::HasLeft) => self.end(&address),
+            (Some(address), Decision::IsNoneOf(others)) => {
+                for other in others.iter().filter(|other| **other != address) {
+                    let colleague = self.holder(other).id.clone();
+                    remember(&mut self.holder(&address).colleagues, colleague);
+                }
+                let now_ms = self.now_ms;
+                let holder = self.holder(&address);
+                holder.candidates.clear();
+                // The week of a missing person begins again.
+                holder.left_ms = holder.left_ms.and(Some(now_ms));
+            }
+            (Some(address), Decision::HasLostEntry) => {
+                let Holder { state, marks, .. } = self.holder(&address);
+                if *state == State::Away && marks.domain.is_none() && marks.in_file.is_none() {
+                    self.end(&address);
+                }
+            }
+        }
+    }
+
+    /// Marks a holder as missing, and returns the holder's next address. `is_taken`: the present one has other rows.
+    pub fn set_aside(&mut self, address: &Address, is_taken: bool) -> Address {
+        let now_ms = self.now_ms;
+        let holder = self.holder(address);
+        if matches!(holder.state, State::Listed | State::Restored) {
+            holder.left_ms = Some(now_ms);
+        }
+        holder.state = State::Away;
+        if !is_taken {
+            return address.clone();
+        }
+        let parking = parking_address(&holder.id);
+        self.move_person(address, &parking);
+        parking
+    }
+
+    /// Moves a person to an address that no known person has.
+    pub fn move_person(&mut self, from: &Address, to: &Address) {
+        let now_ms = self.now_ms;
+        let mut holder = add_vacant(&mut self.records, from).vacate(now_ms);
+        if *from != parking_address(&holder.id) {
+            remember(&mut holder.former, Stay { address: from.clone(), from_ms: holder.since_ms, until_ms: now_ms });
+        }
+        holder.since_ms = now_ms;
+        // A call or a sign-in may have reached the new address before this review.
+        let present = self.holder(to);
+        if present.state == State::Unchecked {
+            holder.since_ms = present.since_ms;
+            remember(&mut holder.aliases, present.id.clone());
+        }
+        self.linked.push((from.clone(), to.clone()));
+        self.place(holder, to);
+    }
+
+    /// Stores a holder at an address, to which all the person's earlier addresses then point.
+    fn place(&mut self, holder: Holder, to: &Address) {
+        let first_addresses = holder.aliases.iter().chain([&holder.id]).map(|id| &id.first_address);
+        for address in holder.former.iter().map(|stay| &stay.address).chain(first_addresses) {
+            let moved = &mut add_vacant(&mut self.records, address).moved;
+            moved.retain(|(id, _)| !holder.has_id(id));
+            moved.push((holder.id.clone(), to.clone()));
+            self.linked.push((address.clone(), to.clone()));
+        }
+        *self.holder(to) = holder;
+    }
+
+    /// Removes a person, and bars the account of single sign-on from the person's addresses.
+    pub fn end(&mut self, last: &Address) {
+        let holder = add_vacant(&mut self.records, last).vacate(self.now_ms);
+        let (Some((subject, binding)), false) = (holder.bar(last), holder.is_contested) else { return };
+        for Stay { address, .. } in holder.stays(last) {
+            add_vacant(&mut self.records, &address).add_bar(&subject, Some(binding.clone()));
+            self.linked.push((address, last.clone()));
+        }
+    }
+
+    /// Gives a person the former address and rows again. `present`: the address, unless the person has ended.
+    fn bring_back(&mut self, present: Option<Address>, AddressRecord { address, holder: saved, .. }: &AddressRecord) {
+        if present.as_ref() != Some(address) && self.holder(address).state != State::Vacant {
+            self.set_aside(address, true);
+        }
+        match present {
+            Some(present) if present == *address => {}
+            Some(present) => self.move_person(&present, address),
+            None => {
+                if let Some(subject) = &saved.subject {
+                    for stay in saved.stays(address) {
+                        add_vacant(&mut self.records, &stay.address).forget(subject);
+                    }
+                }
+                self.place(saved.clone(), address);
+            }
+        }
+        let holder = self.holder(address);
+        let Holder { state, left_ms, marks, description, file_rows, colleagues, candidates, is_contested, .. } =
+            saved.clone();
+        *holder = Holder {
+            state,
+            left_ms,
+            marks,
+            description,
+            file_rows,
+            colleagues,
+            candidates,
+            is_contested,
+            ..holder.clone()
+        };
+    }
+
+    /// Stores rows with the holder of their address, who is proved or new.
+    pub fn note_rows(&mut self, address: &Address, rows: &ListedRows) {
+        let record = add_vacant(&mut self.records, address);
+        let holder = &mut record.holder;
+        // The session of a removed person may have had further calls.
+        if holder.state == State::Vacant && record.generation > 0 {
+            holder.since_ms = self.now_ms;
+        }
+        if holder.left_ms.take().is_some() {
+            holder.candidates.clear();
+        }
+        let domain = rows.marks.domain.clone().or(holder.marks.domain.take());
+        holder.marks = Marks { domain, ..rows.marks.clone() };
+        holder.description = Some(rows.description.clone());
+        holder.file_rows.clone_from(&rows.in_file);
+        holder.is_contested |= matches!(holder.state, State::Vacant | State::Unchecked) && rows.may_be_several_people();
+        holder.state = State::Listed;
+    }
+}

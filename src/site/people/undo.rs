@@ -1,0 +1,224 @@
+//! Keeps for a week all that an answer has changed or removed, so that a wrong one can be undone.
+//!
+//! The person then has the former entries, accounts and tokens again, and the question is open. A person who has begun
+//! with the waiting rows ends.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::convert::Infallible;
+use std::sync::Arc;
+
+use lyncpin_admin::backend::account_book::Account;
+use lyncpin_admin::{AccountStore, Done, NotDone, Role};
+use lyncpin_node::runtime::run_blocking;
+use lyncpin_node::store::RecordBody;
+use lyncpin_node::store::kinds::RecordType;
+use lyncpin_node::store::site::Edit;
+use lyncpin_proto::machine::person_id::{Address, PersonId};
+use lyncpin_proto::machine::personal_phone::PersonalPhone;
+use lyncpin_users::identity::{Answer, AnsweredView, Question, summary};
+use lyncpin_users::source_rows::{self, SourceRow};
+use lyncpin_users::{not_done, waiting};
+use serde::{Deserialize, Serialize};
+
+use super::People;
+use super::machine::{AWAY_MS_MAX, AddressRecord, State};
+use super::moves::Decision;
+
+/// It is followed by the time of the request in hexadecimal, which is its id, and the number of the answer.
+const PREFIX: &str = RecordType::Answered.prefix();
+/// Records in one commit.
+const BATCH: usize = 8;
+/// Requests whose answers are offered.
+const OFFERED_MAX: usize = 20;
+
+/// One person before an answer.
+#[derive(Clone, PartialEq, Serialize, Deserialize)]
+pub(super) struct Answered {
+    request: AnsweredView,
+    question: Question,
+    record: AddressRecord,
+    entries: Vec<SourceRow>,
+    /// `None`: the person has not ended.
+    ended: Option<(Vec<Account>, PersonalPhone)>,
+    /// The people who have begun with the waiting rows.
+    newcomers: Vec<PersonId>,
+}
+
+impl RecordBody for Answered {
+    const KIND: u8 = RecordType::Answered as u8;
+}
+
+#[derive(Debug, thiserror::Error)]
+enum UndoError {
+    #[error("no answer of the last seven days has the id {id:?}")]
+    Unknown { id: String },
+    #[error("the entry of {person} has been removed or given to another person since; correct the list by hand")]
+    Changed { person: String },
+}
+
+impl People {
+    /// Call it before the answers are carried out.
+    pub(super) async fn before_answers(&self, answered: &[(Question, Answer)]) -> Result<Vec<Answered>, NotDone> {
+        let mut at_ms = self.clock.now().0;
+        while self.register.0.store().read(&format!("{PREFIX}{at_ms:012x}/0")).is_some() {
+            at_ms += 1;
+        }
+        let request = AnsweredView { id: format!("{at_ms:012x}"), says: summary(answered), at_ms };
+        let addresses: BTreeSet<Address> = answered.iter().map(|(question, _)| question.address.clone()).collect();
+        let mut entries = self.entries_at(addresses).await;
+        let mut accounts: BTreeMap<Address, Vec<Account>> = BTreeMap::new();
+        for account in self.accounts.load()?.accounts() {
+            if let Some(user) = &account.user {
+                accounts.entry(Address::of(user)).or_default().push(account.clone());
+            }
+        }
+        let mut saved = Vec::new();
+        for (question, answer) in answered {
+            let address = &question.address;
+            let mut ended = None;
+            if *answer == Answer::Successor {
+                ended = Some((accounts.remove(address).unwrap_or_default(), self.record_at(address)?));
+            }
+            saved.push(Answered {
+                request: request.clone(),
+                question: question.clone(),
+                record: self.register.address_record(address),
+                entries: entries.remove(address).unwrap_or_default(),
+                ended,
+                newcomers: Vec::new(),
+            });
+        }
+        Ok(saved)
+    }
+
+    /// Stores what [`Self::before_answers`] has read. `asked`: all people who had a question then.
+    pub(super) async fn keep_answers(&self, saved: Vec<Answered>, asked: &BTreeSet<PersonId>) -> Result<(), NotDone> {
+        let mut records: BTreeMap<Arc<str>, Option<Answered>> = BTreeMap::new();
+        for (number, mut one) in saved.into_iter().enumerate() {
+            if one.question.is_of_import() || !one.question.rows.hidden.is_empty() {
+                let people = one.question.candidates.iter().map(|(address, _)| self.register.person_at(address));
+                one.newcomers = people.filter(|person| !asked.contains(person)).collect();
+            }
+            records.insert(format!("{PREFIX}{}/{number}", one.request.id).into(), Some(one));
+        }
+        self.write_answers(records).await
+    }
+
+    /// The requests that can be undone, the latest first.
+    pub(super) fn recent_answers(&self) -> Vec<AnsweredView> {
+        let records = &self.register.0;
+        let firsts = records.store().scan(PREFIX).into_iter().rev().filter(|record| record.key.ends_with("/0"));
+        let loaded = firsts.take(OFFERED_MAX).filter_map(|record| records.load::<Answered>(&record.key).ok()?);
+        loaded.map(|stored| stored.value.request).collect()
+    }
+
+    pub(super) async fn forget_old_answers(&self) -> Result<(), NotDone> {
+        let oldest = format!("{PREFIX}{:012x}", self.clock.now().0.saturating_sub(AWAY_MS_MAX));
+        let mut old = BTreeMap::new();
+        for record in self.register.0.store().scan(PREFIX) {
+            if *record.key < *oldest {
+                old.insert(record.key, None);
+            }
+        }
+        self.write_answers(old).await
+    }
+
+    async fn write_answers(&self, records: BTreeMap<Arc<str>, Option<Answered>>) -> Result<(), NotDone> {
+        let keys: Vec<Arc<str>> = records.keys().cloned().collect();
+        for some in keys.chunks(BATCH) {
+            let decide = |key: &str, _: Option<&Answered>| {
+                Ok::<_, Infallible>(records[key].clone().map_or(Edit::Remove, Edit::Put))
+            };
+            self.register.0.edit_all(some, decide).await.map_err(NotDone::failed)?;
+        }
+        Ok(())
+    }
+
+    /// Undoes the answers of one request. It may be repeated after an error.
+    pub(super) async fn undo(&self, id: &str) -> Result<Done, NotDone> {
+        let (records, prefix) = (self.register.0.clone(), format!("{PREFIX}{id}/"));
+        let loading = run_blocking(move || records.load_all::<Answered>(&prefix).flatten().collect::<Vec<_>>());
+        let (mut keys, mut saved) = (BTreeMap::new(), Vec::new());
+        for stored in loading.await {
+            keys.insert(stored.key, None);
+            saved.push(stored.value);
+        }
+        let Some(first) = saved.first() else { return Err(NotDone::refused(UndoError::Unknown { id: id.into() })) };
+        let mut decisions = BTreeMap::new();
+        let mut vacated = BTreeSet::new();
+        let mut questions = Vec::new();
+        for Answered { question, record, newcomers, request, .. } in &saved {
+            decisions.insert(record.holder.id.clone(), Decision::Returns(Box::new(record.clone())));
+            for person in newcomers {
+                decisions.insert(person.clone(), Decision::HasLeft);
+            }
+            if question.is_of_import() {
+                vacated.extend(
+                    newcomers.iter().chain([&record.holder.id]).filter_map(|one| self.register.address_of(one)),
+                );
+            }
+            if question.since_ms > 0 {
+                questions.push(question.clone());
+            } else if question.is_of_import() {
+                questions.push(Question { since_ms: request.at_ms, ..question.clone() });
+            }
+        }
+        self.check_undo(&saved, &decisions)?;
+        let mut revisions =
+            Vec::from_iter(self.entries_at(vacated).await.into_values().flatten().map(|one| (one.user.id, None)));
+        for entry in saved.iter().flat_map(|one| &one.entries) {
+            revisions.push((entry.user.id.clone(), Some(entry.clone())));
+        }
+        {
+            let _no_review = self.reviewed.lock().await;
+            source_rows::revise(&self.list, revisions).await.map_err(not_done)?;
+            waiting::add_questions(&self.list, &[], &questions).await.map_err(not_done)?;
+            self.decide(decisions).await?;
+        }
+        for one in &saved {
+            self.return_access(one).await?;
+        }
+        self.list.rebuild().await;
+        self.request_review();
+        self.review().await?;
+        self.write_answers(keys).await?;
+        Ok(Done::new(format!("undid {}", first.request.says)))
+    }
+
+    /// Refuses to undo a later removal, or to take an address from a person whom the answers did not concern.
+    fn check_undo(&self, saved: &[Answered], concerned: &BTreeMap<PersonId, Decision>) -> Result<(), NotDone> {
+        for Answered { question, record, ended, .. } in saved {
+            let present = self.register.address_record(&record.address).holder;
+            let has_entries = self.list.in_use().directory.appearances_of(record.address.as_str()).next().is_some();
+            let has_kept_rows = present.state == State::Listed && present.description == record.holder.description;
+            let is_taken = has_entries && !has_kept_rows && !concerned.contains_key(&present.id);
+            if is_taken || (ended.is_none() && self.register.address_of(&record.holder.id).is_none()) {
+                return Err(NotDone::refused(UndoError::Changed { person: question.before.to_string() }));
+            }
+        }
+        Ok(())
+    }
+
+    async fn return_access(&self, Answered { record, ended, .. }: &Answered) -> Result<(), NotDone> {
+        let Some(address) = self.register.address_of(&record.holder.id) else { return Ok(()) };
+        let at_phone = record.holder.newcomers();
+        if !at_phone.is_empty() {
+            self.unshare_phones(&address, &at_phone).await?;
+        }
+        let Some((mut accounts, phone)) = ended.clone() else { return Ok(()) };
+        for account in &mut accounts {
+            account.user = Some(address.sip());
+        }
+        self.change_accounts(accounts, |book, account| {
+            // Err: the name is another person's by now, or the book is full. An invitation then creates a new account.
+            let _ = match book.account(&account.name) {
+                Some(kept) if kept.user.is_none() && kept.password == account.password => {
+                    book.change_user(&account.name, account.user.clone())
+                }
+                _ => book.add(Account { role: Role::User, ..account.clone() }),
+            };
+        })
+        .await?;
+        self.change_records(&[address], |_, stored| stored.clone_from(&phone)).await
+    }
+}

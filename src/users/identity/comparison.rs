@@ -1,0 +1,329 @@
+//! Compares the present people with the new rows of a source. The first case that fits a person applies.
+//!
+//! | the new rows | result |
+//! |---|---|
+//! | have the person's domain account or edited entry, or the answer "same person" | `Same` |
+//! | have the person's employee id | `Same` |
+//! | have the person's phone, and only add or lack facts | `Same` |
+//! | have the person's name with the address or the mail address, and fit no namesake | `Same` |
+//! | mark the person as disabled | `Disabled` |
+//! | have another domain account, or another employee id and name | `Absent` |
+//! | resemble a person who has something to inherit | `Doubtful` |
+//! | have the address, or most facts, of a person who has nothing to inherit | `Replaced` |
+//! | anything else | `Absent` |
+//!
+//! Rows that fit two people equally well prove neither. If many people are doubtful, the change is held back.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+
+use lyncpin_proto::machine::person_id::Address;
+
+use super::{Answer, Description, Kind, Question, Resemblances};
+
+/// Rows that a question offers.
+const CANDIDATES_MAX: usize = 8;
+/// A change with this many questions is held back.
+const MASS_CHANGE_MIN: usize = 10;
+/// A change of most people is held back if they are at least this many.
+const COLUMN_CHANGE_MIN: usize = 3;
+
+/// The data that a successor would inherit from a person.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Stake {
+    #[default]
+    Nothing,
+    /// Recent calls, which the person would find after a first sign-in to the phone page.
+    Calls,
+    /// An account, a sign-in, a token or an invitation.
+    Access,
+}
+
+/// The effect on a person if none of the rows is theirs.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum WithoutRow {
+    #[default]
+    Leaves,
+    /// The rows are only a part of the list.
+    Stays,
+    /// The person has left the list earlier.
+    RemainsMissing,
+}
+
+/// A person before the change.
+#[derive(Clone, Debug, Default)]
+pub struct Person {
+    pub address: Address,
+    pub description: Description,
+    pub has_domain_account: bool,
+    /// The address that now has the person's domain account or edited entry.
+    pub identified_at: Option<Address>,
+    pub stake: Stake,
+    pub without_row: WithoutRow,
+    /// The addresses of people who are known to be others.
+    pub colleagues: Vec<Address>,
+    pub answer: Option<Answer>,
+    /// An earlier change has raised a question, which does not count towards this change.
+    pub is_asked: bool,
+}
+
+/// All new rows of one address.
+#[derive(Clone, Debug, Default)]
+pub struct Rows {
+    pub address: Address,
+    pub description: Description,
+    pub has_domain_account: bool,
+    /// The address is provisional, because the rows state none. A person may have several such groups of rows.
+    pub lack_address: bool,
+    /// The address was in use before the change, by none of the compared people.
+    pub are_established: bool,
+    pub are_disabled: bool,
+}
+
+/// The result for one person. The numbers are positions among the rows.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum MatchResult {
+    Same(Vec<usize>),
+    Disabled,
+    /// These candidates wait for an answer. The closest one is first.
+    Doubtful(Vec<usize>),
+    /// The rows take the place of the person's entries, and inherit no account or call.
+    Replaced(usize),
+    Absent,
+}
+
+/// The size of the whole list and of its change, including the people whom the caller has left out.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Extent {
+    pub people_count: usize,
+    /// 0: only the compared people have changed.
+    pub changed_count: usize,
+}
+
+/// The results of [`compare`].
+pub struct Comparison {
+    /// In the order of the people.
+    pub results: Vec<MatchResult>,
+    /// The question about each doubtful person, by the person's position.
+    pub questions: BTreeMap<usize, Question>,
+    pub is_held_back: bool,
+}
+
+/// Applies the table above. The caller may leave out people whose rows are unchanged, together with those rows.
+pub fn compare(people: &[Person], rows: &[Rows], extent: Extent) -> Comparison {
+    let mut matching = Matching::new(people, rows);
+    matching.prove(|person, rows| matches!(&person.answer, Some(Answer::Same(to)) if *to == rows.address));
+    matching.prove(|person, rows| person.identified_at.as_ref() == Some(&rows.address));
+    matching.prove(|person, rows| person.description.shares_employee_id(&rows.description));
+    matching.prove(|person, rows| person.description.is_repeated_by(&rows.description));
+    matching.prove(|person, rows| person.description.agrees_with(&rows.description));
+    matching.prove_unless_contested(
+        |person, rows| person.description.is_proved_by(&rows.description),
+        |person, rows| {
+            let Person { description, without_row, .. } = person;
+            *without_row != WithoutRow::RemainsMissing
+                && description.shares_name(&rows.description)
+                && description.likeness(&rows.description) > 1
+        },
+    );
+    matching.find_disabled();
+    let mut questions = matching.ask();
+    matching.replace();
+
+    let mut new = Vec::from_iter(questions.iter_mut().filter(|(at, _)| !people[**at].is_asked));
+    let changed = extent.changed_count.max(new.len() + matching.unasked_count);
+    let is_column_change = changed >= COLUMN_CHANGE_MIN && changed * 2 > extent.people_count;
+    let is_held_back = new.len() >= MASS_CHANGE_MIN || (is_column_change && !new.is_empty());
+    // The few successors within a large change are no part of it.
+    let are_successors_few = new.iter().filter(|(_, question)| suggests_successor(question)).count() * 2 < changed;
+    for (_, question) in &mut new {
+        question.is_held_back = is_held_back && !(suggests_successor(question) && are_successors_few);
+    }
+    Comparison { results: matching.results, questions, is_held_back }
+}
+
+fn suggests_successor(Question { before, candidates, kind, .. }: &Question) -> bool {
+    let is_stranger = |(_, now): &(Address, Description)| before.differs_in_name(now) && !before.has_similar_name(now);
+    *kind == Kind::Phone || candidates.iter().all(is_stranger)
+}
+
+type Test = fn(&Person, &Rows) -> bool;
+
+/// A comparison in progress.
+struct Matching<'m> {
+    people: &'m [Person],
+    rows: &'m [Rows],
+    /// For each person, the rows that may be theirs. The closest ones are first.
+    similar: Vec<Vec<usize>>,
+    results: Vec<MatchResult>,
+    is_taken: Vec<bool>,
+    /// The people who would have been asked about if they had something to inherit.
+    unasked_count: usize,
+}
+
+impl<'m> Matching<'m> {
+    fn new(people: &'m [Person], rows: &'m [Rows]) -> Self {
+        let resemblances = Resemblances::new(rows.iter().map(|rows| rows.description.clone()).enumerate());
+        let enabled = rows.iter().enumerate().filter(|(_, rows)| !rows.are_disabled);
+        let by_address: BTreeMap<&Address, usize> = enabled.map(|(at, rows)| (&rows.address, at)).collect();
+        let mut similar = Vec::new();
+        for person in people {
+            let mut found = resemblances.find(&person.description);
+            found.extend(by_address.get(&person.address));
+            found.retain(|at| !is_another_person(person, &rows[*at]));
+            if let Some(address) = &person.identified_at {
+                found.extend(by_address.get(address));
+            }
+            if let Some(Answer::Same(address)) = &person.answer {
+                found.extend(by_address.get(address));
+            }
+            let mut found = Vec::from_iter(found);
+            found.sort_by_cached_key(|at| {
+                let Rows { address, description, .. } = &rows[*at];
+                (Reverse(person.description.likeness(description)), *address != person.address, address)
+            });
+            similar.push(found);
+        }
+        let results = vec![MatchResult::Absent; people.len()];
+        Self { people, rows, similar, results, is_taken: vec![false; rows.len()], unasked_count: 0 }
+    }
+
+    fn unmatched_people(&self) -> Vec<usize> {
+        (0..self.people.len()).filter(|at| self.results[*at] == MatchResult::Absent).collect()
+    }
+
+    /// The enabled rows that have no person yet, and pass this test.
+    fn free_rows(&self, person: usize, test: Test) -> Vec<usize> {
+        let mut rows = self.similar[person].clone();
+        rows.retain(|at| !self.is_taken[*at] && !self.rows[*at].are_disabled);
+        rows.retain(|at| test(&self.people[person], &self.rows[*at]));
+        rows
+    }
+
+    fn prove(&mut self, is_proof: Test) {
+        self.prove_unless_contested(is_proof, |_, _| false);
+    }
+
+    /// Gives each person the rows that prove them, unless those prove another person too, or one `contests` them.
+    fn prove_unless_contested(&mut self, is_proof: Test, contests: Test) {
+        let mut claims = vec![0_usize; self.rows.len()];
+        let mut proved = Vec::new();
+        for person in self.unmatched_people() {
+            if matches!(self.people[person].answer, Some(Answer::Successor | Answer::Colleague)) {
+                continue;
+            }
+            let rows = self.free_rows(person, is_proof);
+            let contested = self.free_rows(person, contests);
+            for at in contested.iter().filter(|at| !rows.contains(at)).chain(&rows) {
+                claims[*at] += 1;
+            }
+            proved.push((person, rows));
+        }
+        for (person, mut rows) in proved {
+            rows.retain(|at| claims[*at] == 1);
+            let is_ambiguous = rows.len() > 1 && rows.iter().any(|at| !self.rows[*at].lack_address);
+            if is_ambiguous {
+                rows.retain(|at| self.rows[*at].address == self.people[person].address);
+            }
+            if rows.is_empty() {
+                continue;
+            }
+            for at in &rows {
+                self.is_taken[*at] = true;
+            }
+            self.results[person] = MatchResult::Same(rows);
+        }
+    }
+
+    fn find_disabled(&mut self) {
+        for at in self.unmatched_people() {
+            let before = &self.people[at].description;
+            let mut similar = self.similar[at].iter().map(|rows| &self.rows[*rows]);
+            if similar.any(|rows| rows.are_disabled && before.is_meant_by(&rows.description)) {
+                self.results[at] = MatchResult::Disabled;
+            }
+        }
+    }
+
+    fn ask(&mut self) -> BTreeMap<usize, Question> {
+        let mut questions = BTreeMap::new();
+        let mut waiting = Vec::new();
+        for at in self.unmatched_people() {
+            let person = &self.people[at];
+            let mut candidates = self.free_rows(at, is_candidate);
+            candidates.truncate(CANDIDATES_MAX);
+            let Some(closest) = candidates.first() else { continue };
+            let kind = Kind::of_change(&person.description, &self.rows[*closest].description);
+            let matters = person.stake == Stake::Access || (person.stake == Stake::Calls && kind != Kind::Phone);
+            self.unasked_count += usize::from(!matters && person.without_row != WithoutRow::RemainsMissing);
+            if !matters || matches!(person.answer, Some(Answer::Successor | Answer::Colleague)) {
+                continue;
+            }
+            let offered = candidates.iter().map(|at| &self.rows[*at]);
+            let offered = offered.map(|rows| (rows.address.clone(), rows.description.clone())).collect();
+            let mut question = Question::new(person.address.clone(), person.description.clone(), offered, kind);
+            question.is_listed = person.without_row == WithoutRow::Stays;
+            questions.insert(at, question);
+            waiting.extend_from_slice(&candidates);
+            self.results[at] = MatchResult::Doubtful(candidates);
+        }
+        for at in waiting {
+            self.is_taken[at] = true;
+        }
+        questions
+    }
+
+    /// Pairs the remaining people with rows, so that a corrected name does not list a person twice.
+    fn replace(&mut self) {
+        let tests: [Test; 2] = [|person, rows| person.address == rows.address, is_correction];
+        for test in tests {
+            for at in self.unmatched_people() {
+                let person = &self.people[at];
+                let [rows] = self.free_rows(at, test)[..] else { continue };
+                if person.answer == Some(Answer::Colleague) || person.without_row == WithoutRow::RemainsMissing {
+                    continue;
+                }
+                self.is_taken[rows] = true;
+                self.results[at] = match Kind::of_change(&person.description, &self.rows[rows].description) {
+                    Kind::MailDomain | Kind::NewPhone if person.answer.is_none() => MatchResult::Same(vec![rows]),
+                    _ => MatchResult::Replaced(rows),
+                };
+            }
+        }
+    }
+}
+
+fn is_another_person(person: &Person, rows: &Rows) -> bool {
+    let (before, now) = (&person.description, &rows.description);
+    // Mixed rows may include the person's own account.
+    (person.has_domain_account && rows.has_domain_account && !now.is_mixed())
+        || (before.differs_in_employee_id(now) && before.differs_in_name(now))
+        || (person.colleagues.contains(&rows.address) && !before.is_repeated_by(now))
+}
+
+/// Whether rows resemble a person enough for a question.
+fn is_candidate(person: &Person, rows: &Rows) -> bool {
+    let (before, now) = (&person.description, &rows.description);
+    if person.address == rows.address {
+        return true;
+    }
+    match person.without_row {
+        WithoutRow::RemainsMissing => {
+            let is_successor = Kind::of_change(before, now) == Kind::Phone && before.differs_in_name(now);
+            !rows.are_established && !is_successor
+        }
+        WithoutRow::Leaves => !rows.are_established || before.likeness(now) > 1,
+        WithoutRow::Stays if rows.are_established => !before.differs_in_address(now) && before.likeness(now) > 1,
+        // Colleagues with their own addresses may share a name, a mailbox or a phone.
+        WithoutRow::Stays if before.differs_in_address(now) => before.likeness(now) > 1,
+        WithoutRow::Stays => before.shares_name(now) || before.shares_phone(now),
+    }
+}
+
+/// Whether rows are likelier a corrected entry than a further person.
+fn is_correction(person: &Person, rows: &Rows) -> bool {
+    let (before, now) = (&person.description, &rows.description);
+    let has_name = before.shares_name(now) || before.has_similar_name(now);
+    let is_close = before.likeness(now) > 1 || (before.shares_phone(now) && !before.differs_in_mail(now));
+    person.answer.is_none() && !rows.are_established && !before.differs_in_address(now) && has_name && is_close
+}

@@ -1,0 +1,77 @@
+//! The kinds of changes by which questions are grouped.
+
+use serde::{Deserialize, Serialize};
+
+use super::Description;
+
+/// The difference between a person and the closest candidate. [`Kind::title`] describes each.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Kind {
+    Phone,
+    SharedPhone,
+    SimilarName,
+    Several,
+    MixedRows,
+    OtherPhone,
+    NewPhone,
+    Name,
+    EmployeeId,
+    Address,
+    Mail,
+    MailDomain,
+}
+
+impl Kind {
+    pub fn of_change(before: &Description, now: &Description) -> Self {
+        if now.is_mixed() {
+            return Self::MixedRows;
+        }
+        if before.shares_phone(now) && before.differs_only_in_domains(now) {
+            return Self::MailDomain;
+        }
+        if before.shares_phone(now) && before.likeness(now) == 1 {
+            return if before.has_similar_name(now) { Self::SimilarName } else { Self::Phone };
+        }
+        let differences = [
+            (before.differs_in_name(now), Self::Name),
+            (before.differs_in_address(now), Self::Address),
+            (before.differs_in_mail(now), Self::Mail),
+            (before.differs_in_employee_id(now), Self::EmployeeId),
+            (!before.shares_phone(now), Self::NewPhone),
+        ];
+        match Vec::from_iter(differences.into_iter().filter(|(differs, _)| *differs))[..] {
+            [(_, Self::Name)] if !before.has_similar_name(now) => Self::Several,
+            [(_, only)] => only,
+            _ => Self::Several,
+        }
+    }
+
+    /// The name for scripts, such as `mail_domain`.
+    pub fn word(self) -> String {
+        serde_json::json!(self).as_str().unwrap_or_default().to_owned()
+    }
+
+    pub(super) fn from_word(word: &str) -> Option<Self> {
+        serde_json::from_value(word.into()).ok()
+    }
+
+    /// `250 people have a new mail domain`
+    pub fn title(self, count: usize) -> String {
+        let change = match self {
+            Self::Phone => "only the phone in common with a new row",
+            Self::SharedPhone => "a further person at the phone",
+            Self::SimilarName => "only the phone and a part of the name in common with a new row",
+            Self::Several => "an entirely new name, or several changes",
+            Self::MixedRows => "rows that differ in name or mail address",
+            Self::OtherPhone => "another phone in the users file or Active Directory",
+            Self::NewPhone => "a new phone",
+            Self::Name => "a changed name",
+            Self::EmployeeId => "a new employee id",
+            Self::Address => "a new SIP address",
+            Self::Mail => "a new mail address",
+            Self::MailDomain => "a new mail domain",
+        };
+        if count == 1 { format!("1 person has {change}") } else { format!("{count} people have {change}") }
+    }
+}

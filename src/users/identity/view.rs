@@ -1,0 +1,160 @@
+//! Questions as the admin API shows them.
+
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use super::question::{clear_candidates, groups};
+use super::{Answer, Kind, Question};
+
+/// Questions of one group in one response.
+const QUESTIONS_SHOWN_MAX: usize = 200;
+/// People whom the history names for each answer of one request. The log names all.
+const NAMED_MAX: usize = 3;
+
+#[derive(Debug, Default, Serialize, Deserialize, ToSchema)]
+pub struct QuestionsView {
+    /// The first 200 of each group.
+    pub questions: Vec<QuestionView>,
+    pub questions_count: usize,
+    /// The questions that stay open after this request.
+    #[serde(default)]
+    #[schema(required)]
+    pub unanswered_count: usize,
+    #[serde(default)]
+    #[schema(required)]
+    pub groups: Vec<GroupView>,
+    /// Why a change of many people is held back.
+    #[serde(default)]
+    pub held_back: Option<String>,
+    /// The answers that can be undone, the latest first.
+    #[serde(default)]
+    #[schema(required)]
+    pub answered: Vec<AnsweredView>,
+}
+
+/// The questions about one kind of change.
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+#[schema(as = QuestionGroupView)]
+pub struct GroupView {
+    /// It changes with the group's questions.
+    pub id: String,
+    /// A constant word for scripts, such as `mail_domain`.
+    pub kind: String,
+    pub title: String,
+    pub count: usize,
+    /// The possible ones of `same`, `successor` and `colleague`.
+    pub answers: Vec<String>,
+}
+
+/// Is one of the candidates the same person, or is it a successor?
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct QuestionView {
+    pub id: String,
+    /// The person's name, addresses and phones so far.
+    pub before: String,
+    /// Empty: the rows of one address differ. The only answer is `same`, with the id of the question.
+    pub candidates: Vec<CandidateView>,
+    /// No candidate fits clearly best, so `same` for a group skips this question.
+    pub is_ambiguous: bool,
+    /// The id of its group.
+    #[serde(default)]
+    #[schema(required)]
+    pub group: String,
+    /// The phone page is closed to this person until the answer.
+    #[serde(default)]
+    #[schema(required)]
+    pub is_closed: bool,
+}
+
+#[derive(Debug, Serialize, Deserialize, ToSchema)]
+pub struct CandidateView {
+    pub id: String,
+    /// The name, addresses and phones in the new rows.
+    pub now: String,
+}
+
+/// The answers of one request.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
+pub struct AnsweredView {
+    pub id: String,
+    pub says: String,
+    pub at_ms: u64,
+}
+
+/// The sentence about the change that these questions hold back, if they do.
+pub fn held_back(questions: &[Question]) -> Option<String> {
+    let mut titles = Vec::new();
+    for group in groups(questions) {
+        let count = group.members.iter().filter(|at| questions[**at].is_held_back).count();
+        if count > 0 {
+            titles.push(group.kind.title(count));
+        }
+    }
+    let first = questions.iter().find(|question| question.is_held_back)?;
+    let change = if first.is_of_import() { "the import" } else { "a change of the user list" };
+    Some(format!("{change} is held back, because {}", titles.join(", and ")))
+}
+
+/// `successor: Zoe Winter; same person: Anna Berg, Bert Ulm, Carl Roth, 247 more`
+pub fn summary(answered: &[(Question, Answer)]) -> String {
+    let mut people = [("successor", Vec::new()), ("colleague", Vec::new()), ("same person", Vec::new())];
+    for (Question { address, before, .. }, answer) in answered {
+        let (_, names) = match answer {
+            Answer::Successor => &mut people[0],
+            Answer::Colleague => &mut people[1],
+            Answer::Same(_) => &mut people[2],
+        };
+        names.push(before.names.first().map_or(address.as_str(), String::as_str).to_owned());
+    }
+    let mut parts = Vec::new();
+    for (word, mut names) in people {
+        if names.len() > NAMED_MAX {
+            let more = names.split_off(NAMED_MAX).len();
+            names.push(format!("{more} more"));
+        }
+        if !names.is_empty() {
+            parts.push(format!("{word}: {}", names.join(", ")));
+        }
+    }
+    parts.join("; ")
+}
+
+impl QuestionsView {
+    /// `unanswered`: those of the questions that stay open.
+    pub fn new(questions: &[Question], unanswered: &[Question]) -> Self {
+        let mut view = Self {
+            questions_count: questions.len(),
+            unanswered_count: unanswered.len(),
+            held_back: held_back(unanswered),
+            ..Self::default()
+        };
+        let clear = clear_candidates(questions);
+        for group in groups(questions) {
+            for at in group.members.iter().take(QUESTIONS_SHOWN_MAX) {
+                let question = &questions[*at];
+                let candidates = question.candidate_ids().into_iter().zip(&question.candidates);
+                view.questions.push(QuestionView {
+                    id: question.id(),
+                    before: question.before.to_string(),
+                    candidates: candidates.map(|(id, (_, row))| CandidateView { id, now: row.to_string() }).collect(),
+                    is_ambiguous: clear[*at].is_none() && question.kind != Kind::SharedPhone,
+                    group: group.id.clone(),
+                    is_closed: question.closes(),
+                });
+            }
+            let answers: &[&str] = match group.kind {
+                Kind::SharedPhone => &["successor", "colleague"],
+                _ if group.members.iter().all(|at| questions[*at].candidates.is_empty()) => &["same"],
+                _ => &["same", "successor", "colleague"],
+            };
+            view.groups.push(GroupView {
+                id: group.id,
+                kind: group.kind.word(),
+                title: group.kind.title(group.members.len()),
+                count: group.members.len(),
+                answers: answers.iter().map(|word| (*word).to_owned()).collect(),
+            });
+        }
+        view
+    }
+}

@@ -1,0 +1,312 @@
+//! Passes the rows of an import through [`compare`], and turns its results into changes of the entered users.
+
+use std::cell::LazyCell;
+use std::collections::{BTreeMap, BTreeSet};
+
+use lyncpin_proto::machine::directory::user_hash;
+use lyncpin_proto::machine::person_id::Address;
+use lyncpin_proto::machine::user_list::{ListedUser, Source};
+
+use super::plan::{PresentList, key};
+use crate::files::{ImportedRow, is_generated, unused_address};
+use crate::identity::{
+    Answer, Comparison, Description, Extent, MatchResult, Person, Question, Resemblances, Rows, Stake, WithoutRow,
+    compare,
+};
+
+/// The changes of an import that concern who the entered people are. Each person has the address before the import.
+#[derive(Debug, Default)]
+pub struct Identities {
+    /// The new SIP addresses of entered people. `None`: the entries are removed.
+    pub moves: BTreeMap<Address, Option<String>>,
+    /// The results that the register cannot read from the list. `Same` has the person's address after the import.
+    pub decisions: BTreeMap<Address, Answer>,
+    /// The questions that stay open, with their rows.
+    pub waiting: Vec<Question>,
+    /// The hashes of the addresses whose rows may be a successor's, and so inherit no name, mail address or id.
+    pub(super) replaced: BTreeSet<u64>,
+}
+
+impl Identities {
+    pub(super) fn move_of(&self, source: Source, entry: &ListedUser) -> Option<&Option<String>> {
+        if source != Source::Entered || self.moves.is_empty() {
+            return None;
+        }
+        self.moves.get(&Address::of(&entry.appearance.sip))
+    }
+}
+
+/// A listed person who resembles a changed row.
+struct Listed {
+    person: Person,
+    sip: String,
+    /// False: the users file or Active Directory decides who this is.
+    is_only_entered: bool,
+}
+
+/// The two sides of the comparison, without the people whose rows are unchanged.
+#[derive(Default)]
+pub(super) struct Sides {
+    listed: Vec<Listed>,
+    groups: Vec<Rows>,
+    /// For each group, the positions of its rows in the file.
+    positions: Vec<Vec<usize>>,
+    entered_count: usize,
+}
+
+/// An export of the list has the generated addresses, and then they count like others.
+fn with_address(user: &ListedUser, employee_id: Option<String>) -> Description {
+    Description { address: Some(Address::of(&user.appearance.sip)), employee_id, ..user.into() }
+}
+
+fn describe(rows: &[ImportedRow], positions: &[usize]) -> Description {
+    let mut description = Description::default();
+    for row in positions.iter().map(|at| &rows[*at]) {
+        description.add(&with_address(&row.user, row.employee_id.clone()));
+        if row.absent.address {
+            description.address = None;
+        }
+    }
+    description
+}
+
+/// The positions of the rows of each address, except for rows that agree with the only entry there, and the hashes of
+/// those unchanged addresses.
+///
+/// A changed row gets another generated address if a listed person has its own.
+fn changed_groups(
+    list: &PresentList<'_>,
+    rows: &mut [ImportedRow],
+    describe_entry: &dyn Fn(ListedUser) -> Description,
+) -> (Vec<Vec<usize>>, BTreeSet<u64>) {
+    let mut groups: BTreeMap<(u64, bool), Vec<usize>> = BTreeMap::new();
+    for (at, row) in rows.iter().enumerate() {
+        groups.entry((key(&row.user), row.is_disabled)).or_default().push(at);
+    }
+    let (mut listed, mut unchanged) = (BTreeSet::new(), BTreeSet::new());
+    (list.visit)(&mut |_, entry| {
+        let user = key(&entry);
+        if !listed.insert(user) {
+            unchanged.remove(&user);
+        } else if let Some(group) = groups.get(&(user, false))
+            && describe_entry(entry).agrees_with(&describe(rows, group))
+        {
+            unchanged.insert(user);
+        }
+    });
+    groups.retain(|(user, is_disabled), _| *is_disabled || !unchanged.contains(user));
+    let mut taken = listed.clone();
+    taken.extend(groups.keys().map(|(user, _)| *user));
+    for ((user, _), group) in &groups {
+        let first = &rows[group[0]];
+        if first.absent.address && listed.contains(user) {
+            let sip = unused_address(&first.user.person.name, &first.user.appearance, &mut taken);
+            for at in group {
+                rows[*at].user.appearance.sip.clone_from(&sip);
+            }
+        }
+    }
+    (groups.into_values().collect(), unchanged)
+}
+
+impl Sides {
+    /// `replaces`: entered people without a row are removed.
+    pub fn read(list: &PresentList<'_>, rows: &mut [ImportedRow], replaces: bool) -> Self {
+        let ids = match list.register {
+            Some(register) if rows.iter().any(|row| row.employee_id.is_some()) => register.employee_ids(),
+            _ => BTreeMap::new(),
+        };
+        let lacks_partitions = rows.iter().all(|row| row.absent.partition);
+        let lacks_systems = rows.iter().all(|row| row.absent.system);
+        // A missing column does not change the phone.
+        let describe_entry = |mut entry: ListedUser| {
+            if lacks_partitions {
+                entry.appearance.partition = None;
+            }
+            if lacks_systems {
+                entry.appearance.system = None;
+            }
+            with_address(&entry, ids.get(&Address::of(&entry.appearance.sip)).cloned())
+        };
+        let (groups, unchanged) = changed_groups(list, rows, &describe_entry);
+        let mut sides = Self::default();
+        if groups.is_empty() {
+            return sides;
+        }
+        let rows = &*rows;
+        let index = LazyCell::new(|| Resemblances::new(groups.iter().map(|group| describe(rows, group)).enumerate()));
+        let (mut similar, mut concerned, mut entered) = (BTreeSet::new(), BTreeSet::new(), BTreeSet::new());
+        (list.visit)(&mut |source, entry| {
+            let user = key(&entry);
+            if source == Source::Entered {
+                entered.insert(user);
+            }
+            if !unchanged.contains(&user) {
+                for group in index.find(&describe_entry(entry)) {
+                    similar.insert(group);
+                    concerned.insert(user);
+                }
+            }
+        });
+        sides.entered_count = entered.len();
+        for (at, group) in groups.iter().enumerate() {
+            let first = &rows[group[0]];
+            if similar.contains(&at) {
+                sides.positions.push(group.clone());
+                sides.groups.push(Rows {
+                    address: Address::of(&first.user.appearance.sip),
+                    description: describe(rows, group),
+                    lack_address: first.absent.address,
+                    are_disabled: first.is_disabled,
+                    ..Rows::default()
+                });
+            }
+        }
+        if !concerned.is_empty() {
+            sides.listed = listed_people(list, &concerned, &describe_entry, replaces);
+        }
+        sides
+    }
+
+    /// The rows are those of these questions. The other people have had their own rows in the same file.
+    pub fn restrict_to(&mut self, questions: &[Question]) {
+        let asked: BTreeMap<&Address, bool> = questions.iter().map(|one| (&one.address, one.is_listed)).collect();
+        let addresses: BTreeSet<&Address> = self.groups.iter().map(|rows| &rows.address).collect();
+        self.listed.retain(|one| asked.contains_key(&one.person.address) || addresses.contains(&one.person.address));
+        for Listed { person, is_only_entered, .. } in &mut self.listed {
+            person.is_asked = true;
+            if *is_only_entered && let Some(is_listed) = asked.get(&person.address) {
+                person.stake = Stake::Access;
+                person.without_row = if *is_listed { WithoutRow::Stays } else { WithoutRow::Leaves };
+            }
+        }
+    }
+
+    /// Compares the sides, and gives each question its rows.
+    pub fn compare(&mut self, rows: &[ImportedRow], answered: &[(Question, Answer)]) -> Comparison {
+        let answers: BTreeMap<&Address, &Answer> =
+            answered.iter().map(|(one, answer)| (&one.address, answer)).collect();
+        let mut people = Vec::new();
+        for Listed { person, .. } in &mut self.listed {
+            person.answer = answers.get(&person.address).copied().cloned();
+            people.push(person.clone());
+        }
+        let mut comparison =
+            compare(&people, &self.groups, Extent { people_count: self.entered_count, changed_count: 0 });
+        for (at, question) in &mut comparison.questions {
+            if let MatchResult::Doubtful(groups) = &comparison.results[*at] {
+                question.rows.imported = self.rows_of(groups).map(|at| rows[at].clone()).collect();
+            }
+        }
+        comparison
+    }
+
+    fn rows_of(&self, groups: &[usize]) -> impl Iterator<Item = usize> {
+        groups.iter().flat_map(|group| &self.positions[*group]).copied()
+    }
+
+    /// Gives the rows the addresses of their people, and takes out those that wait or are disabled.
+    pub fn apply(&self, mut comparison: Comparison, rows: &mut Vec<ImportedRow>) -> Identities {
+        let mut is_left_out: Vec<bool> = rows.iter().map(|row| row.is_disabled).collect();
+        let stated: BTreeSet<&Address> =
+            self.groups.iter().filter(|rows| !rows.are_disabled).map(|rows| &rows.address).collect();
+        let given_away = self.settled_addresses(&mut comparison);
+        let mut identities = Identities::default();
+        for (Listed { person, sip, is_only_entered }, result) in self.listed.iter().zip(&comparison.results) {
+            let address = person.address.clone();
+            let groups = match result {
+                MatchResult::Same(groups) => groups.as_slice(),
+                MatchResult::Replaced(group) if *is_only_entered => std::slice::from_ref(group),
+                MatchResult::Replaced(_) => continue,
+                MatchResult::Doubtful(groups) => {
+                    for at in self.rows_of(groups) {
+                        is_left_out[at] = true;
+                    }
+                    continue;
+                }
+                MatchResult::Disabled | MatchResult::Absent => {
+                    let has_left = person.without_row == WithoutRow::Leaves || person.answer == Some(Answer::Successor);
+                    let is_disabled = *result == MatchResult::Disabled;
+                    if is_disabled || has_left || (*is_only_entered && given_away.contains(&address)) {
+                        identities.moves.insert(address.clone(), None);
+                    }
+                    if let Some(answer) = person.answer.clone().or(is_disabled.then_some(Answer::Colleague)) {
+                        identities.decisions.insert(address, answer);
+                    }
+                    continue;
+                }
+            };
+            let keeps_address = self.groups[groups[0]].lack_address && !stated.contains(&address);
+            let of_rows = &rows[self.positions[groups[0]][0]].user.appearance.sip;
+            let next = if keeps_address { sip.clone() } else { of_rows.clone() };
+            for at in self.rows_of(groups) {
+                if is_generated(&rows[at].user.appearance.sip) {
+                    rows[at].user.appearance.sip.clone_from(&next);
+                }
+            }
+            if !is_only_entered {
+                continue;
+            }
+            if let MatchResult::Replaced(_) = result {
+                identities.replaced.extend(user_hash(&next));
+                identities.decisions.insert(address.clone(), Answer::Successor);
+            } else if person.answer.is_some() {
+                identities.decisions.insert(address.clone(), Answer::Same(Address::of(&next)));
+            }
+            if Address::of(&next) != address {
+                identities.moves.insert(address, Some(next));
+            }
+        }
+        let mut is_left_out = is_left_out.into_iter();
+        rows.retain(|_| is_left_out.next() == Some(false));
+        Identities { waiting: comparison.questions.into_values().collect(), ..identities }
+    }
+
+    /// The addresses of the rows that apply. A doubtful person cannot keep such an address, and so leaves the list.
+    /// The register then asks about that person, as about any missing one.
+    fn settled_addresses(&self, comparison: &mut Comparison) -> BTreeSet<&Address> {
+        loop {
+            let enabled = self.groups.iter().filter(|rows| !rows.are_disabled);
+            let mut settled: BTreeSet<&Address> = enabled.map(|rows| &rows.address).collect();
+            for (address, _) in comparison.questions.values().flat_map(|question| &question.candidates) {
+                settled.remove(address);
+            }
+            let mut displaced = Vec::from_iter(comparison.questions.keys().copied());
+            displaced.retain(|at| settled.contains(&self.listed[*at].person.address));
+            if displaced.is_empty() {
+                return settled;
+            }
+            for at in displaced {
+                comparison.questions.remove(&at);
+                comparison.results[at] = MatchResult::Absent;
+            }
+        }
+    }
+}
+
+/// The people with these hashes of their addresses.
+fn listed_people(
+    list: &PresentList<'_>,
+    users: &BTreeSet<u64>,
+    describe_entry: &dyn Fn(ListedUser) -> Description,
+    replaces: bool,
+) -> Vec<Listed> {
+    let mut people: BTreeMap<Address, Listed> = BTreeMap::new();
+    (list.visit)(&mut |source, entry| {
+        if !users.contains(&key(&entry)) {
+            return;
+        }
+        let sip = entry.appearance.sip.clone();
+        let person = Person { address: Address::of(&sip), without_row: WithoutRow::Stays, ..Person::default() };
+        let listed = people.entry(Address::of(&sip)).or_insert(Listed { person, sip, is_only_entered: true });
+        listed.is_only_entered &= source == Source::Entered;
+        listed.person.description.add(&describe_entry(entry));
+    });
+    for Listed { person, .. } in people.values_mut().filter(|listed| listed.is_only_entered) {
+        person.stake = list.register.map_or(Stake::Nothing, |register| register.stake(&person.address));
+        if replaces {
+            person.without_row = WithoutRow::Leaves;
+        }
+    }
+    people.into_values().collect()
+}

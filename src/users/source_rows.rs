@@ -1,0 +1,92 @@
+//! The rows as their sources have them, including those that wait for an answer.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use lyncpin_node::store::site::Edit;
+use lyncpin_node::store::{Loaded, Unreadable};
+use lyncpin_proto::machine::person_id::Address;
+use lyncpin_proto::machine::user_list::{ListedUser, Source};
+use serde::{Deserialize, Serialize};
+
+use crate::builder::log_unreadable;
+use crate::entered::BATCH;
+use crate::file_source::source_users;
+use crate::identity::Description;
+use crate::records::{Bucket, ENTERED, EnteredUser, SourceUser, entered_key, prefix};
+use crate::{UserList, UserRefused};
+
+/// An entry, with the facts that only the comparison needs.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct SourceRow {
+    pub source: Source,
+    pub user: ListedUser,
+    pub revision: u64,
+    pub employee_id: Option<String>,
+    /// Whether an entered user is meant to override the other sources. `None`: an older version has entered it.
+    pub is_exception: Option<bool>,
+}
+
+impl SourceRow {
+    fn new(source: Source, SourceUser { user, employee_id, .. }: SourceUser) -> Self {
+        Self { source, user, revision: 0, employee_id, is_exception: None }
+    }
+
+    pub fn address(&self) -> Address {
+        Address::of(&self.user.appearance.sip)
+    }
+
+    pub fn description(&self) -> Description {
+        Description { employee_id: self.employee_id.clone(), ..Description::from(&self.user) }
+    }
+}
+
+/// Reads every record: call it on a thread that serves no session. The sources are in the order in which they count.
+pub fn all(list: &UserList) -> impl Iterator<Item = SourceRow> {
+    entered(list).chain(read_from(list, Source::File)).chain(read_from(list, Source::ActiveDirectory))
+}
+
+pub fn entered(list: &UserList) -> impl Iterator<Item = SourceRow> {
+    readable(list.records().load_all::<EnteredUser>(ENTERED)).map(|entry| {
+        let EnteredUser { user, revision, employee_id, is_exception, .. } = entry;
+        SourceRow { source: Source::Entered, user, revision, employee_id, is_exception }
+    })
+}
+
+/// The rows of the users file, or of Active Directory.
+pub fn read_from(list: &UserList, source: Source) -> impl Iterator<Item = SourceRow> {
+    let file = Some(list.local_file()).filter(|file| source == Source::File && list.counts(file));
+    let records = if file.is_some() { Vec::new() } else { list.records().store().scan(&prefix(source)) };
+    let buckets = records.into_iter().filter_map(move |record| list.records().load::<Bucket>(&record.key).transpose());
+    let in_file = file.into_iter().flat_map(|file| source_users(file.users));
+    readable(buckets).flat_map(|bucket| bucket.users).chain(in_file).map(move |user| SourceRow::new(source, user))
+}
+
+/// Writes the entered users with these ids, or removes them (`None`), and merges the list.
+pub async fn revise(list: &Arc<UserList>, changes: Vec<(String, Option<SourceRow>)>) -> Result<(), UserRefused> {
+    if changes.is_empty() {
+        return Ok(());
+    }
+    let changes: BTreeMap<Arc<str>, Option<SourceRow>> =
+        changes.into_iter().map(|(id, row)| (entered_key(&id).into(), row)).collect();
+    let mut replaced = Vec::new();
+    for (key, row) in &changes {
+        replaced.push((key, row.as_ref().map(|row| &row.user)));
+    }
+    list.note_replaced(replaced).await?;
+    let decide = |key: &str, stored: Option<&EnteredUser>| match changes[key].clone() {
+        Some(SourceRow { user, employee_id, is_exception, .. }) => {
+            Edit::Put(EnteredUser { employee_id, is_exception, ..list.entry(user, stored) })
+        }
+        None => Edit::Remove,
+    };
+    let keys: Vec<Arc<str>> = changes.keys().cloned().collect();
+    list.edit_many(&keys, BATCH, decide).await?;
+    list.rebuild().await;
+    Ok(())
+}
+
+/// An unreadable record costs its own users only.
+fn readable<T>(loaded: impl Iterator<Item = Result<Loaded<T>, Unreadable>>) -> impl Iterator<Item = T> {
+    loaded.filter_map(|loaded| loaded.inspect_err(log_unreadable).ok()).map(|loaded| loaded.value)
+}

@@ -1,0 +1,126 @@
+//! Keeps doubtful rows out of the list until their question is answered.
+//!
+//! The rows of an import exist only in their question. The users file and Active Directory are stored as they were read,
+//! so their question masks the new rows, and supplies the person's former ones. An older version ignores the questions,
+//! finds the sources complete, and asks by its own rule.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use lyncpin_node::store::kinds::RecordType;
+use lyncpin_node::store::site::Edit;
+use lyncpin_node::store::{RecordBody, Records};
+use lyncpin_proto::machine::person_id::Address;
+use lyncpin_proto::machine::transaction::fingerprint;
+use lyncpin_proto::machine::user_list::{ListedUser, Source};
+use serde::{Deserialize, Serialize};
+
+use crate::entered::BATCH;
+use crate::files::ImportedRow;
+use crate::identity::Question;
+use crate::{UserList, UserRefused};
+
+pub const QUESTIONS: &str = RecordType::Question.prefix();
+pub const HELD_ROWS: &str = RecordType::HeldRows.prefix();
+/// Questions in one commit. Each has the rows of several entries.
+const QUESTIONS_BATCH: usize = 16;
+
+impl RecordBody for Question {
+    const KIND: u8 = RecordType::Question as u8;
+}
+
+/// Some rows of an import that is held back as a whole, or all of them.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct HeldRows {
+    pub rows: Vec<ImportedRow>,
+    /// The number of all rows. An import that was stored only in part must not replace the list.
+    pub count: usize,
+    pub replaces: bool,
+}
+
+impl RecordBody for HeldRows {
+    const KIND: u8 = RecordType::HeldRows as u8;
+}
+
+/// The effect of the open questions on the users file and Active Directory.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Mask {
+    hidden: BTreeSet<(Source, Address)>,
+    /// Former rows of the users file.
+    pub(crate) kept: Vec<ListedUser>,
+}
+
+impl Mask {
+    pub fn new(questions: &[Question]) -> Self {
+        let mut mask = Self::default();
+        for question in questions {
+            mask.hidden.extend(question.rows.hidden.iter().cloned());
+            mask.kept.extend_from_slice(&question.rows.kept);
+        }
+        mask
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.hidden.is_empty() && self.kept.is_empty()
+    }
+
+    pub fn hides(&self, source: Source, sip: &str) -> bool {
+        !self.hidden.is_empty() && self.hidden.contains(&(source, Address::of(sip)))
+    }
+}
+
+fn key(question: &Question) -> Arc<str> {
+    let folder = if question.is_of_import() { "import" } else { "list" };
+    format!("{QUESTIONS}{folder}/{:016x}", fingerprint(question.address.as_str().as_bytes())).into()
+}
+
+/// Reads every stored question.
+pub fn questions(records: &Records) -> Vec<Question> {
+    records.load_all::<Question>(QUESTIONS).flatten().map(|stored| stored.value).collect()
+}
+
+/// Stores those of the `next` questions that are not among the `former` ones. Returns whether there are any.
+pub async fn add_questions(list: &UserList, former: &[Question], next: &[Question]) -> Result<bool, UserRefused> {
+    let (former, mut next) = (by_key(former), by_key(next));
+    next.retain(|key, question| former.get(key) != Some(&*question));
+    let keys: Vec<Arc<str>> = next.keys().cloned().collect();
+    list.edit_many(&keys, QUESTIONS_BATCH, |key, _: Option<&Question>| Edit::Put(next[key].clone())).await?;
+    Ok(!keys.is_empty())
+}
+
+/// Removes the `former` questions whose people have none among the `next` ones. Returns whether there are any.
+pub async fn remove_questions(list: &UserList, former: &[Question], next: &[Question]) -> Result<bool, UserRefused> {
+    let next = by_key(next);
+    let keys: Vec<Arc<str>> = former.iter().map(key).filter(|key| !next.contains_key(key)).collect();
+    list.edit_many(&keys, BATCH, |_, _: Option<&Question>| Edit::Remove).await?;
+    Ok(!keys.is_empty())
+}
+
+fn by_key(questions: &[Question]) -> BTreeMap<Arc<str>, &Question> {
+    questions.iter().map(|question| (key(question), question)).collect()
+}
+
+/// All rows of the import that is held back.
+pub fn held_import(records: &Records) -> Option<HeldRows> {
+    let mut parts = records.load_all::<HeldRows>(HELD_ROWS).flatten();
+    let mut all = parts.next()?.value;
+    for part in parts {
+        all.rows.extend(part.value.rows);
+    }
+    (all.rows.len() == all.count).then_some(all)
+}
+
+/// Replaces the import that is held back. Without rows, it only removes the former one.
+pub async fn hold_import(list: &UserList, rows: &[ImportedRow], replaces: bool) -> Result<(), UserRefused> {
+    let former: Vec<Arc<str>> = list.records().store().scan(HELD_ROWS).into_iter().map(|record| record.key).collect();
+    list.edit_many(&former, BATCH, |_, _: Option<&HeldRows>| Edit::Remove).await?;
+    let mut parts: BTreeMap<Arc<str>, &[ImportedRow]> = BTreeMap::new();
+    for (number, part) in rows.chunks(BATCH).enumerate() {
+        parts.insert(format!("{HELD_ROWS}{number:04}").into(), part);
+    }
+    let keys: Vec<Arc<str>> = parts.keys().cloned().collect();
+    let decide = |key: &str, _: Option<&HeldRows>| {
+        Edit::Put(HeldRows { rows: parts[key].to_vec(), count: rows.len(), replaces })
+    };
+    list.edit_many(&keys, 1, decide).await
+}
