@@ -6,6 +6,7 @@ use std::process::ExitCode;
 
 use clap::{Args, Parser, Subcommand};
 use lyncpin_users::entered_contacts::{ContactFields, ContactView, ContactsView};
+use lyncpin_users::identity::Answers;
 
 use super::ctl::{Call, Failed, Method, NodeOptions, escaped, exit_status, print_json, read, table};
 use super::users::import::Import;
@@ -136,7 +137,7 @@ impl Contacts {
             &What::Import { ref file, dry_run, replace, accept_loss, ref sheet, ref columns } => {
                 let (sheet, columns, json) = (sheet.as_deref(), columns.as_deref(), self.json);
                 let import = Import { noun: "contact", file, sheet, columns, dry_run, replace, accept_loss, json };
-                return import.run(&call, out);
+                return import.run(&call, &Answers::default(), out);
             }
         };
         match self.what {

@@ -36,7 +36,6 @@ use clap::error::{ContextKind, ContextValue};
 use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 
 use self::ctl::prepare_stop::PrepareStop;
-use self::users::questions::QuestionCommand;
 
 /// Control desk phones from Lync or a browser. Users stay signed in when a node fails.
 #[derive(Debug, Parser)]
@@ -126,7 +125,7 @@ pub enum Command {
 /// All commands of the program: those of [`Cli`], which is frozen, and the later ones.
 fn program() -> clap::Command {
     let extend = |command: clap::Command| match command.get_name() {
-        "users" => QuestionCommand::augment_subcommands(command),
+        "users" => users::questions::extend(command),
         "ctl" => command.subcommand(PrepareStop::command()),
         _ => command,
     };
@@ -156,7 +155,7 @@ pub fn run_program() -> std::io::Result<ExitCode> {
         let command = setup::CheckBackup::from_arg_matches(matches).unwrap_or_else(|error| error.exit());
         return command.run(&mut std::io::stdout(), &mut std::io::stderr());
     }
-    let later = matches.subcommand_matches("users").and_then(QuestionCommand::run);
+    let later = matches.subcommand_matches("users").and_then(users::questions::run);
     later.unwrap_or_else(|| run(Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit())))
 }
 

@@ -15,6 +15,8 @@ const USER_FIELDS = {
   system: "Phone system",
   partition: "Partition",
   licensed: "May sign in",
+  id: "Employee ID",
+  enabled: "Account is enabled",
 };
 
 const CONTACT_FIELDS = {

@@ -4,7 +4,7 @@ import { operator, send, set_operator } from "./api.js";
 import { by, el, fill, set_text, show_dialog } from "./dom.js";
 import * as columns from "./import_columns.js";
 import { address, count, error_text, is_generated, sentence } from "./labels.js";
-import { QuestionList } from "./questions.js";
+import { QuestionList } from "./question_list.js";
 
 /** Rows of the preview. The node counts the others. */
 const ROWS_MAX = 50;
@@ -104,6 +104,23 @@ function preview(view) {
   ];
 }
 
+/**
+ * Why this preview cannot be confirmed. Empty: it can.
+ * @param {Api.ImportResult} view
+ */
+function obstacle(view) {
+  const replaces = by("import-replace").checked;
+  if (replaces && view.faults > 0 && noun === "user")
+    return "Users of faulty rows would be removed. Correct the rows, or keep the other users.";
+  // A file may have only disabled people.
+  if (view.users === 0 && (replaces || view.removed === 0)) return `The file has no valid ${noun}.`;
+  if (view.held_back) return "Answer the questions above first.";
+  const has_effect = view.new + view.changed + view.removed > 0 || view.questions_count > 0;
+  // Employee ids are stored, but are not listed as changes.
+  if (has_effect || view.columns.some(({ fields }) => fields.includes("id"))) return "";
+  return `The ${noun} list already has these ${noun}s.`;
+}
+
 async function show_preview() {
   const request = ++requests;
   const file = chosen_file();
@@ -120,21 +137,12 @@ async function show_preview() {
     if (noun === "user") questions.show(view);
     fill(by("import-preview"), preview(view));
     const changes = view.new + view.changed + view.removed;
-    const is_risky = by("import-replace").checked && view.faults > 0 && noun === "user";
-    const is_held_back =
-      !is_risky && view.users > 0 && view.problems.some((problem) => problem.field === "accept_loss");
-    if (is_held_back) by("import-loss-part").hidden = false;
-    by("import-yes").disabled = !(changes || view.questions_count) || is_risky || is_held_back || view.users === 0;
+    const reason = obstacle(view);
+    const loses_most = !reason && view.problems.some((problem) => problem.field === "accept_loss");
+    if (loses_most) by("import-loss-part").hidden = false;
+    by("import-yes").disabled = reason !== "" || loses_most;
     set_text(by("import-yes"), changes ? `Make ${count(changes, "change")}` : "Import");
-    const none = view.users === 0 ? `The file has no valid ${noun}.` : `The ${noun} list already has these ${noun}s.`;
-    outcome(
-      "",
-      is_risky
-        ? "Users of faulty rows would be removed. Correct the rows, or keep the other users."
-        : changes
-          ? ""
-          : none,
-    );
+    outcome("", reason);
   } catch (error) {
     if (request === requests) outcome("bad", error_text(error, "The file cannot be used"));
   }
@@ -150,13 +158,14 @@ async function import_users() {
   outcome("busy", "Importing …");
   try {
     /** @type {Api.ImportResult} */
-    const { changes } = await send("POST", path(false), file);
+    const { changes, unanswered_count } = await send("POST", path(false), file);
     const needs_accounts = changes.some(({ change, user }) => change === "new" && is_generated(user));
     const next = needs_accounts ? " For the phone page, they need an invitation." : "";
+    const waiting = unanswered_count ? ` ${count(unanswered_count, "question stays", "questions stay")} open.` : "";
     by("import-invite").hidden = !needs_accounts;
     questions.show();
     fill(by("import-preview"), []);
-    outcome("ok", `The ${noun}s were imported.${next}`);
+    outcome("ok", `The ${noun}s were imported.${next}${waiting}`);
     set_text(by("import-no"), "Close");
     by("import-no").focus();
     changed();

@@ -8,14 +8,18 @@ use std::path::Path;
 use lyncpin_proto::config::NotText;
 use lyncpin_proto::text::plural::counted;
 use lyncpin_users::files::workbook;
-use lyncpin_users::identity::QuestionsView;
+use lyncpin_users::identity::{Answers, QuestionsView};
 use lyncpin_users::view::{ImportChangeView, ImportView};
 
+use super::questions::print_groups;
 use crate::cli::ctl::{Call, Failed, Method, escaped, print_json, read, table};
 
 /// The highest value of `[users] file_bytes_max`.
 const FILE_BYTES_MAX: u64 = 256 * 1024 * 1024;
+/// The questions of each group in a preview.
+const QUESTIONS_SHOWN_MAX: usize = 10;
 
+/// The options of an import.
 pub(in crate::cli) struct Import<'i> {
     /// `user` or `contact`.
     pub noun: &'static str,
@@ -37,50 +41,73 @@ struct Upload {
 }
 
 impl Import<'_> {
-    /// A refused import has printed its faulty rows.
-    pub fn run(&self, call: &Call, out: &mut impl Write) -> Result<(), Failed> {
+    /// Fails if a row is faulty or the import is held back, also in a dry run.
+    pub fn run(&self, call: &Call, answers: &Answers, out: &mut impl Write) -> Result<(), Failed> {
         let Upload { name, bytes, notes } = self.upload()?;
-        let noun = self.noun;
-        let send = |dry_run: bool| {
-            let how = format!("dry_run={dry_run}&replace={}&accept_loss={}", self.replace, self.accept_loss);
-            let columns = escaped(self.columns.unwrap_or_default());
-            call.send(
-                Method::Post,
-                &format!("/api/v1/{noun}s/import?name={}&columns={columns}&{how}", escaped(&name)),
-                &bytes,
-            )
-        };
+        let path = self.path(&name, answers);
+        let send = |dry_run: bool| call.send(Method::Post, &format!("{path}&dry_run={dry_run}"), &bytes);
         if !self.json && !notes.is_empty() {
             writeln!(out, "{}\n", notes.join("\n"))?;
         }
-        let mut answer = send(true)?;
+        let mut response = send(true)?;
         if !self.json {
-            preview(out, noun, &read(answer.clone())?)?;
-            // An older node asks nothing.
-            questions(out, &read(answer.clone()).unwrap_or_default())?;
+            preview(out, self.noun, &read(response.clone())?)?;
+            // Contacts raise no questions, and neither does an older node.
+            preview_questions(out, &read(response.clone()).unwrap_or_default())?;
         }
         if !self.dry_run {
-            answer = send(false)?;
+            response = send(false)?;
         }
-        let view: ImportView = read(answer.clone())?;
+        let view: ImportView = read(response.clone())?;
+        let questions: QuestionsView = read(response.clone()).unwrap_or_default();
         if !notes.is_empty() {
-            answer["workbook"] = notes.into();
+            response["workbook"] = notes.into();
         }
-        match (self.json, self.dry_run || view.new + view.changed + view.removed == 0) {
-            (true, _) => print_json(out, &answer)?,
-            (false, true) => writeln!(out, "\nNothing was changed.")?,
-            (false, false) => writeln!(out, "\nThe {noun}s were imported.")?,
+        if self.json {
+            print_json(out, &response)?;
+        } else {
+            writeln!(out, "\n{}", self.outcome(&view, &questions))?;
         }
-        match (view.faults, self.json) {
-            (0, _) => Ok(()),
-            (_, true) => Err(Failed::Reported),
+        match self.failure(&view, questions.held_back) {
+            None => Ok(()),
+            Some(_) if self.json => Err(Failed::Reported),
+            Some(failure) => Err(failure),
+        }
+    }
+
+    fn path(&self, name: &str, answers: &Answers) -> String {
+        let Self { noun, replace, accept_loss, .. } = self;
+        let [name, columns] = [name, self.columns.unwrap_or_default()].map(escaped);
+        let [same, successor, colleague] = [&*answers.same, &*answers.successor, &*answers.colleague].map(escaped);
+        format!(
+            "/api/v1/{noun}s/import?name={name}&columns={columns}&replace={replace}&accept_loss={accept_loss}\
+             &same={same}&successor={successor}&colleague={colleague}"
+        )
+    }
+
+    fn outcome(&self, view: &ImportView, questions: &QuestionsView) -> String {
+        if self.dry_run || view.new + view.changed + view.removed + questions.questions_count == 0 {
+            return "Nothing was changed.".to_owned();
+        }
+        let imported = format!("The {}s were imported.", self.noun);
+        match questions.unanswered_count {
+            0 => imported,
+            1 => format!("{imported} 1 question stays open; run: lyncpin users questions"),
+            count => format!("{imported} {count} questions stay open; run: lyncpin users questions"),
+        }
+    }
+
+    fn failure(&self, view: &ImportView, held_back: Option<String>) -> Option<Failed> {
+        if let Some(reason) = held_back {
+            return Some(Failed::Reason(format!("{reason}; answer with --same, --successor or --colleague")));
+        }
+        match view.faults {
+            0 => None,
             _ if view.users == 0 => {
-                Err(self.failed(&format!("it has no valid {noun}; correct it and import it again")))
+                Some(self.failed(&format!("it has no valid {}; correct it and import it again", self.noun)))
             }
-            (1, false) => Err(Failed::Reason("1 row is faulty; correct it and import the file again".to_owned())),
-            (faults, false) => {
-                Err(Failed::Reason(format!("{faults} rows are faulty; correct them and import the file again")))
-            }
+            1 => Some(Failed::Reason("1 row is faulty; correct it and import the file again".to_owned())),
+            faults => Some(Failed::Reason(format!("{faults} rows are faulty; correct them and import the file again"))),
         }
     }
 
@@ -144,18 +171,10 @@ fn preview(out: &mut impl Write, noun: &str, view: &ImportView) -> Result<(), Fa
     Ok(())
 }
 
-fn questions(out: &mut impl Write, view: &QuestionsView) -> Result<(), Failed> {
+fn preview_questions(out: &mut impl Write, view: &QuestionsView) -> Result<(), Failed> {
     if view.questions.is_empty() {
         return Ok(());
     }
-    writeln!(out, "\n{}: same person, or successor?\n", counted(view.questions_count, "question"))?;
-    let mut rows = Vec::new();
-    for question in &view.questions {
-        rows.extend(question.candidates.iter().map(|candidate| vec![question.before.clone(), candidate.now.clone()]));
-    }
-    table(out, &["BEFORE", "NOW"], &rows)?;
-    Ok(writeln!(
-        out,
-        "  -> their sign-ins are closed until you answer; after the import, run: lyncpin users questions"
-    )?)
+    writeln!(out, "\n{}: same person, or successor?", counted(view.questions_count, "question"))?;
+    Ok(print_groups(out, view, QUESTIONS_SHOWN_MAX)?)
 }

@@ -11,6 +11,7 @@ use clap::{Args, Subcommand};
 use lyncpin_admin::ListedUserView;
 use lyncpin_proto::machine::user_list::Source;
 use lyncpin_users::files::workbook;
+use lyncpin_users::identity::Answers;
 use lyncpin_users::view::{EnteredUser, users_csv};
 use serde::Deserialize;
 use serde_json::Value;
@@ -39,6 +40,7 @@ Examples:
   lyncpin users add alice@contoso.com 'tel:+14255550101;ext=5101' 5101 --name 'Alice Ager'
   lyncpin users remove alice@contoso.com
   lyncpin users questions                      same person, or successor?
+  lyncpin users import users.csv --same mail_domain
 
 Users from the users file and from Active Directory are changed there. A user added by hand overrides them.";
 
@@ -59,7 +61,7 @@ pub enum What {
     Add(Add),
     /// Remove a user that was added by hand.
     Remove {
-        /// The SIP address, or the id if the user has several entries.
+        /// The SIP address or mail address, or the id if the user has several entries.
         who: String,
     },
     /// Add the users of a spreadsheet (Excel, LibreOffice, CSV), an export of Get-CsUser, or a file with [[user]].
@@ -128,10 +130,11 @@ struct Found {
 impl Users {
     /// Returns exit status 1 if something was not done, and prints the reason.
     pub fn run(&self, out: &mut impl Write, err: &mut impl Write) -> io::Result<ExitCode> {
-        exit_status(self.execute(out), "users", self.json, out, err)
+        exit_status(self.execute(&Answers::default(), out), "users", self.json, out, err)
     }
 
-    fn execute(&self, out: &mut impl Write) -> Result<(), Failed> {
+    /// `answers`: for the questions of an import.
+    fn execute(&self, answers: &Answers, out: &mut impl Write) -> Result<(), Failed> {
         let call = || Call::of(&self.node);
         match &self.what {
             What::List { like, max, csv } => {
@@ -164,7 +167,7 @@ impl Users {
                 accept_loss,
                 json: self.json,
             }
-            .run(&call()?, out),
+            .run(&call()?, answers, out),
             What::AcceptLoss => self.done(&call()?.send(Method::Post, "/api/v1/reload?accept_loss=true", &[])?, out),
             What::ReadWorkbook { memory_mb, sheet } => Ok(workbook::process::print(sheet.as_deref(), *memory_mb, out)?),
         }
@@ -198,7 +201,7 @@ impl Add {
     }
 }
 
-/// The entered user with this address or id.
+/// The entered user with this SIP address, id or mail address.
 fn entered(call: &Call, who: &str) -> Result<ListedUserView, Failed> {
     let bare = |user: &str| user.trim_start_matches("sip:").to_lowercase();
     let path = format!("/api/v1/users?like={}&source=entered&max={USERS_MAX}", escaped(&bare(who)));
@@ -208,6 +211,10 @@ fn entered(call: &Call, who: &str) -> Result<ListedUserView, Failed> {
         && let Some(user) = call.get_if_any(&format!("/api/v1/users/{}", escaped(who)))?
     {
         found.push(read(user)?);
+    }
+    if found.is_empty() && who.contains('@') {
+        found = read::<Found>(call.get(&format!("/api/v1/users?source=entered&max={USERS_MAX}"))?)?.users;
+        found.retain(|user| user.mail.eq_ignore_ascii_case(who));
     }
     match found.len() {
         0 => Err(Failed::Reason(format!(

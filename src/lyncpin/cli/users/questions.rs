@@ -1,85 +1,164 @@
-//! `lyncpin users questions` and `lyncpin users answer`.
+//! `lyncpin users questions`, `answer` and `undo`, and the answers that `lyncpin users import` takes.
 
 use std::io::{self, Write};
 use std::process::ExitCode;
 
-use clap::{ArgMatches, FromArgMatches, Subcommand};
-use lyncpin_users::identity::{Answers, QuestionsView};
+use clap::{ArgGroup, ArgMatches, Args, Command, FromArgMatches, Subcommand};
+use lyncpin_users::identity::{Answers, QuestionView, QuestionsView};
 
-use crate::cli::ctl::{Call, Failed, Method, NodeOptions, exit_status, print_json, read, table};
+use super::Users;
+use crate::cli::ctl::{Call, Failed, Method, NodeOptions, exit_status, print_json, printable, read, table};
 
 const PATH: &str = "/api/v1/questions";
+/// Earlier answers that are listed as text.
+const ANSWERED_MAX: usize = 10;
 
+// Clap would show a doc comment here as the help of `lyncpin users`.
 #[derive(Debug, Subcommand)]
-pub(in crate::cli) enum QuestionCommand {
-    /// List the people who may be the same as before a change of the list, or may have a successor.
+enum QuestionCommand {
+    /// List the open questions about who a person is, grouped by what has changed, and the latest answers.
     Questions,
-    /// Answer such questions. Instead of ids, `all` means all questions without another answer.
-    #[group(required = true, multiple = true)]
-    Answer {
-        /// These rows are the same person, who keeps the account and calls. `all` skips ambiguous questions.
-        #[arg(long, value_name = "ID,...")]
-        same: Vec<String>,
-        /// These people have left. Their entries, accounts, tokens and recent calls end.
-        #[arg(long, value_name = "ID,...")]
-        successor: Vec<String>,
-        /// These people stay, and the new rows are other people.
-        #[arg(long, value_name = "ID,...")]
-        colleague: Vec<String>,
+    /// Answer such questions. Name a question or a group by its id, or a group by its kind. `all` means the rest.
+    #[command(group = ArgGroup::new("answers").args(["same", "successor", "colleague"]).required(true).multiple(true))]
+    Answer(AnswerOptions),
+    /// Undo answers of the last seven days. Their questions open again.
+    Undo {
+        /// As `lyncpin users questions` lists it.
+        id: String,
     },
 }
 
-impl QuestionCommand {
-    /// `users`: the arguments of `lyncpin users`. `None`: they name another command.
-    pub fn run(users: &ArgMatches) -> Option<io::Result<ExitCode>> {
-        let command = Self::from_arg_matches(users).ok()?;
-        let node = NodeOptions::from_arg_matches(users).ok()?;
-        let (as_json, mut out) = (users.get_flag("json"), io::stdout());
-        Some(exit_status(command.execute(&node, as_json, &mut out), "users", as_json, &mut out, &mut io::stderr()))
-    }
+/// The answers on a command line.
+#[derive(Debug, Args)]
+struct AnswerOptions {
+    /// These questions or groups, such as mail_domain, are the same people, who keep their accounts and calls. `all`
+    /// skips ambiguous questions, and rows that share only the phone.
+    #[arg(long, value_name = "ID,...")]
+    same: Vec<String>,
+    /// These people have left. Their entries, accounts, tokens and recent calls end.
+    #[arg(long, value_name = "ID,...")]
+    successor: Vec<String>,
+    /// These people stay, and the new rows are other people, who may share their phones.
+    #[arg(long, value_name = "ID,...")]
+    colleague: Vec<String>,
+}
 
-    fn execute(&self, node: &NodeOptions, as_json: bool, out: &mut impl Write) -> Result<(), Failed> {
-        let call = Call::of(node)?;
-        let response = match self {
-            Self::Questions => call.get(PATH)?,
-            Self::Answer { same, successor, colleague } => {
-                let [same, successor, colleague] = [same, successor, colleague].map(|ids| ids.join(","));
-                call.send(
-                    Method::Post,
-                    PATH,
-                    &serde_json::to_vec(&Answers { same, successor, colleague }).unwrap_or_default(),
-                )?
-            }
-        };
-        match self {
-            _ if as_json => print_json(out, &response),
-            Self::Questions => list(out, &read(response)?),
-            Self::Answer { .. } => Ok(writeln!(out, "{}", response["done"].as_str().unwrap_or_default())?),
-        }
+impl From<&AnswerOptions> for Answers {
+    fn from(AnswerOptions { same, successor, colleague }: &AnswerOptions) -> Self {
+        Self { same: same.join(","), successor: successor.join(","), colleague: colleague.join(","), ..Self::default() }
     }
 }
 
-fn list(out: &mut impl Write, QuestionsView { questions, questions_count }: &QuestionsView) -> Result<(), Failed> {
-    if questions.is_empty() {
-        return Ok(writeln!(out, "No question is open.")?);
+/// Adds these commands and flags to `lyncpin users`, whose types are frozen.
+pub(in crate::cli) fn extend(users: Command) -> Command {
+    QuestionCommand::augment_subcommands(users).mut_subcommands(|command| {
+        if command.get_name() != "import" {
+            return command;
+        }
+        let about = command.get_about().cloned().unwrap_or_default();
+        AnswerOptions::augment_args(command).about(about)
+    })
+}
+
+/// `users`: the arguments of `lyncpin users`. `None`: they name a command that [`extend`] has not touched.
+pub(in crate::cli) fn run(users: &ArgMatches) -> Option<io::Result<ExitCode>> {
+    let (as_json, mut out) = (users.get_flag("json"), io::stdout());
+    let outcome = if let Some(import) = users.subcommand_matches("import") {
+        let answers = Answers::from(&AnswerOptions::from_arg_matches(import).ok()?);
+        Users::from_arg_matches(users).ok()?.execute(&answers, &mut out)
+    } else {
+        let command = QuestionCommand::from_arg_matches(users).ok()?;
+        command.execute(&NodeOptions::from_arg_matches(users).ok()?, as_json, &mut out)
+    };
+    Some(exit_status(outcome, "users", as_json, &mut out, &mut io::stderr()))
+}
+
+impl QuestionCommand {
+    fn execute(&self, node: &NodeOptions, as_json: bool, out: &mut impl Write) -> Result<(), Failed> {
+        let call = Call::of(node)?;
+        let answers = match self {
+            Self::Questions if as_json => return print_json(out, &call.get(PATH)?),
+            Self::Questions => return Ok(list(out, &read(call.get(PATH)?)?)?),
+            Self::Answer(options) => Answers::from(options),
+            Self::Undo { id } => Answers { undo: id.clone(), ..Answers::default() },
+        };
+        let response = call.send(Method::Post, PATH, &serde_json::to_vec(&answers).unwrap_or_default())?;
+        if as_json {
+            return print_json(out, &response);
+        }
+        Ok(writeln!(out, "{}", printable(response["done"].as_str().unwrap_or_default()))?)
     }
+}
+
+fn list(out: &mut impl Write, view: &QuestionsView) -> io::Result<()> {
+    if view.questions.is_empty() {
+        writeln!(out, "No question is open.")?;
+    } else {
+        writeln!(out, "Same person, or successor?")?;
+        print_groups(out, view, usize::MAX)?;
+        if let Some(reason) = &view.held_back {
+            writeln!(out, "\nUntil you answer, {reason}.")?;
+        }
+        writeln!(out, "\nName people or groups: lyncpin users answer --same ID,... --successor ID,...")?;
+    }
+    if view.answered.is_empty() {
+        return Ok(());
+    }
+    writeln!(out, "\nTo undo one of the latest answers, run: lyncpin users undo ID\n")?;
+    let rows = view.answered.iter().take(ANSWERED_MAX).map(|one| vec![one.id.clone(), one.says.clone()]);
+    table(out, &["ID", "ANSWER"], &Vec::from_iter(rows))
+}
+
+/// Prints each group with its first `shown_max` questions.
+pub(super) fn print_groups(out: &mut impl Write, view: &QuestionsView, shown_max: usize) -> io::Result<()> {
+    // A node of 0.6.0 has no groups.
+    if view.groups.is_empty() {
+        return print_questions(out, view.questions.iter(), view.questions_count);
+    }
+    for group in &view.groups {
+        writeln!(out, "\n{} (kind {}, group {})", group.title, group.kind, group.id)?;
+        let members = view.questions.iter().filter(|question| question.group == group.id);
+        print_questions(out, members.take(shown_max), group.count)?;
+        let advice = match group.kind.as_str() {
+            "shared_phone" => "--colleague if they share the phone, --successor if the earlier person has left",
+            "other_phone" => "--same to use that phone, --colleague to keep the entry as an exception",
+            "phone" => "probably --successor; --same needs an id here",
+            _ => continue,
+        };
+        writeln!(out, "  -> {advice}")?;
+    }
+    Ok(())
+}
+
+/// `count` includes the questions that are not shown.
+fn print_questions<'q>(
+    out: &mut impl Write,
+    shown: impl Iterator<Item = &'q QuestionView>,
+    count: usize,
+) -> io::Result<()> {
     let mut rows = Vec::new();
-    for question in questions {
+    let mut add_row = |cells: [&str; 3]| rows.push(Vec::from(cells.map(str::to_owned)));
+    let mut more = count;
+    for question in shown {
+        more = more.saturating_sub(1);
         if question.candidates.is_empty() {
-            let advice = "These rows have one address. Answer --same, or give each person an address of their own.";
-            rows.push(vec![question.id.clone(), "now".to_owned(), question.before.clone()]);
-            rows.push(vec![String::new(), String::new(), advice.to_owned()]);
+            add_row([&question.id, "now", &question.before]);
+            add_row([
+                "",
+                "",
+                "These rows have one address. Answer --same, or give each person an address of their own.",
+            ]);
             continue;
         }
-        rows.push(vec![question.id.clone(), "before".to_owned(), question.before.clone()]);
+        add_row([&question.id, "before", &question.before]);
         for candidate in &question.candidates {
             let id = if candidate.id == question.id { "" } else { &candidate.id };
-            rows.push(vec![id.to_owned(), "now".to_owned(), candidate.now.clone()]);
+            add_row([id, "now", &candidate.now]);
         }
     }
     table(out, &["ID", "WHEN", "PERSON"], &rows)?;
-    if *questions_count > questions.len() {
-        writeln!(out, "  and {} more", questions_count - questions.len())?;
+    if more > 0 {
+        writeln!(out, "  and {more} more")?;
     }
-    Ok(writeln!(out, "\nSame person, or successor? Run: lyncpin users answer --same ID,... --successor ID,...")?)
+    Ok(())
 }
