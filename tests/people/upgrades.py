@@ -132,14 +132,22 @@ def rollback_with_waiting_rows(site: Site) -> None:
     is_settled(site, people)
 
 
+def restart_in_pair(site: Site, node: str, program: Path) -> None:
+    site.kill(node, signal.SIGTERM)
+    site.spawn(node, program, "serve", "--config", site.folder / node / "lyncpin.toml")
+    until("both nodes answer", lambda: all(accepted("GET", f"{admin}/api/v1/questions", None, site.token) for admin in (ADMIN, SECOND_ADMIN)))
+    until("the pair is whole", lambda: site.admin("GET", "cluster")["ready_for_upgrade"]["is_so"])
+
+
 def questions_in_a_mixed_pair(site: Site) -> None:
     """The first node has the newer version. Each node accepts some of the answers."""
-    people = enrol(site)
-    raise_questions(site)
     site.grow()
-    site.kill("node1", signal.SIGTERM)
-    site.spawn("node1", newer(), "serve", "--config", site.folder / "node1/lyncpin.toml")
-    until("the pair is whole", lambda: site.admin("GET", "cluster")["ready_for_upgrade"]["is_so"])
+    people = enrol(site)
+    with (site.folder / "node2/lyncpin.toml").open("a") as config:
+        config.write(f'[users]\nfile = "{site.folder}/file.csv"\n')
+    restart_in_pair(site, "node2", PROGRAM)
+    raise_questions(site)
+    restart_in_pair(site, "node1", newer())
     for admin in (ADMIN, SECOND_ADMIN):
         all_are_asked(site, admin)
     leavers_are_closed(people)

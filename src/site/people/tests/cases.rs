@@ -1,6 +1,7 @@
-//! Changes that the model does not make: partial imports, two sources at once, late answers, and time.
+//! Changes that the model does not make: edits, exceptions, mixed rows, people without an account, and time.
 
 use lyncpin_proto::machine::call_journal::PhoneCall;
+use lyncpin_users::source_rows;
 
 use super::super::machine::AWAY_MS_MAX;
 use super::*;
@@ -57,7 +58,7 @@ async fn only_the_same_person_inherits_a_mail_address_that_the_file_lacks() {
         let people = imported("sip,line,device,name,mail\na@x.test,tel:5101,5101,Anna,anna@x.test\n").await;
         people.import_table(&file("A. Berg"), false, &Answers::default()).await;
         let mails = || Vec::from_iter(people.list.entries().map(|entry| entry.user.person.mail));
-        assert_eq!(mails(), [""]);
+        assert_eq!(mails(), ["anna@x.test"], "the row waits");
         people.answer(&all(answer)).await.unwrap();
         assert_eq!(mails(), [mail]);
     }
@@ -322,4 +323,55 @@ async fn a_leaver_does_not_become_a_namesake_who_gets_the_address() {
             assert_eq!(people.phones_of("leaver"), NO_PHONE, "{source:?} {mail} {phone}");
         }
     }
+}
+
+/// A list of people whose mail addresses are in this domain.
+fn staff(count: usize, domain: &str) -> String {
+    let rows = (1..=count).map(|number| format!("Kim{number} Lee{number},{},m{number}@{domain}\n", 5100 + number));
+    format!("Name,Extension,E-Mail\n{}", String::from_iter(rows))
+}
+
+#[tokio::test]
+async fn people_with_nothing_to_inherit_raise_no_question() {
+    for replace in [false, true] {
+        let people = People::in_memory().await;
+        for domain in ["old.test", "new.test"] {
+            people.import_table(&staff(24, domain), replace, &Answers::default()).await;
+        }
+        let is_new = Vec::from_iter(people.list.entries().map(|entry| entry.user.person.mail.ends_with("new.test")));
+        assert_eq!((is_new, people.asked().await), (vec![true; 24], 0));
+    }
+}
+
+#[tokio::test]
+async fn a_whole_column_closes_no_page_although_only_one_person_has_an_account() {
+    let people = imported(&staff(24, "x.test")).await;
+    people.import_table(&staff(24, "x.test").replace(",m", ",kim.lee"), true, &Answers::default()).await;
+    assert_eq!(people.phones_of("anna"), ["5101"]);
+    assert!(people.alerts()[0].says.contains("held back"));
+    people.answer(&all("same")).await.unwrap();
+    assert!(people.list.entries().all(|entry| entry.user.person.mail.starts_with("kim.lee")));
+    assert_eq!((people.phones_of("anna").len(), people.list.entries().count(), people.alerts().len()), (1, 24, 0));
+}
+
+#[tokio::test]
+async fn an_unchanged_list_keeps_a_mail_address_from_the_card() {
+    let table = "Name,Extension\nAnna Berg,5101\n";
+    let people = imported(table).await;
+    let mut entry = source_rows::entered(&people.list).next().unwrap();
+    entry.user.person.mail = "anna@x.test".into();
+    let user = entry.user.clone();
+    source_rows::revise(&people.list, vec![(user.id.clone(), Some(entry))]).await.unwrap();
+    people.list.rebuild().await;
+    people.import_table(table, false, &Answers::default()).await;
+    assert_eq!(Vec::from_iter(people.list.entries().map(|entry| entry.user)), [user]);
+    assert_eq!((people.phones_of("anna").len(), people.asked().await), (1, 0));
+}
+
+#[tokio::test]
+async fn an_employee_id_proves_a_person_whose_other_facts_all_change() {
+    let table = |row: &str| format!("Employee ID,Name,Extension,E-Mail\n{row}\n");
+    let people = imported(&table("E17,Anna Berg,5101,anna@x.test")).await;
+    people.import_table(&table("E17,Nan Roth,5107,nan@y.test"), false, &Answers::default()).await;
+    assert_eq!((people.phones_of("anna").concat().as_str(), people.asked().await), ("5107", 0));
 }

@@ -42,7 +42,7 @@ impl People {
             register: Register(records),
             clock,
             serves_alone: false,
-            page_url: None,
+            page_url: Some("https://phone.x.test".into()),
             registration: None,
             notices: AtomicU64::default(),
             in_doubt: parking_lot::Mutex::default(),
@@ -72,16 +72,17 @@ impl People {
         plan
     }
 
-    async fn enter(&self, users: Vec<ListedUser>, replace: bool) -> Result<(), NotDone> {
-        self.around(async {
-            self.list.import(users, replace).await.unwrap();
+    async fn remove_entered_users(&self) {
+        let removal = async {
+            self.list.import(Vec::new(), true).await.unwrap();
             self.list.rebuild().await;
             Ok(())
-        })
-        .await
+        };
+        self.around(removal).await.unwrap();
     }
 
     async fn import_table(&self, table: &str, replace: bool, answers: &Answers) {
+        self.update().await.unwrap();
         self.import(self.preview(table, replace, answers)).await.unwrap();
     }
 
@@ -116,16 +117,29 @@ impl People {
         users.remove(0)
     }
 
-    /// `None`: no account opens this phone, so it is not watched.
-    async fn miss_call(&mut self, phone: &str) -> Option<PhoneCall> {
+    /// Stands in for the writer of calls, at a site that watches a phone only if it has a page or a closed person.
+    /// Each account counts as signed in. `None`: the phone is not watched.
+    fn miss_call(&mut self, phone: &str) -> Option<PhoneCall> {
         let started_ms = self.clock.now().0 + 1_000;
         self.clock = self.clock.ahead(2_000);
-        let book = self.accounts.load().unwrap();
-        let account = book.accounts().iter().find(|one| self.phones_of(&one.name).iter().any(|own| own == phone))?;
-        let address = self.address_of_account(&account.name)?;
-        let people = Vec::from_iter(self.register.address_record(&address).present_person());
-        let id = format!("{phone}-{started_ms}");
-        Some(PhoneCall { id, users: vec![address.sip()], people, started_ms, ..PhoneCall::default() })
+        let mut users = self.users_at(phone);
+        if !users.iter().any(|user| self.register.address_record(user).holder.awaits_answer()) {
+            let book = self.accounts.load().unwrap();
+            let signed_in =
+                Vec::from_iter(book.accounts().iter().filter_map(|one| one.user.as_deref().map(Address::of)));
+            users.retain(|user| signed_in.contains(user));
+        }
+        if users.is_empty() {
+            return None;
+        }
+        Some(PhoneCall {
+            id: format!("{phone}-{started_ms}"),
+            line: self.list.in_use().directory.iter().find(|entry| entry.device == phone)?.line.to_owned(),
+            users: users.iter().map(Address::sip).collect(),
+            people: users.iter().filter_map(|user| self.register.address_record(user).present_person()).collect(),
+            started_ms,
+            ..PhoneCall::default()
+        })
     }
 
     /// Returns whether the phone page of an account shows a call.

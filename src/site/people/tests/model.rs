@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use lyncpin_proto::machine::call_journal::PhoneCall;
-use lyncpin_users::identity::Question;
+use lyncpin_users::identity::{Kind, Question};
 
 use super::company::Company;
 use super::history::{self, Event, History};
@@ -38,6 +38,8 @@ fn require(is_true: bool, rule: Rule, details: impl FnOnce() -> String) -> Resul
 struct MissedCall {
     meant_for: usize,
     stored: PhoneCall,
+    /// The former list was still in use, so its person at this phone may see the call.
+    is_during_held_change: bool,
 }
 
 /// The product, and its administrator.
@@ -71,6 +73,7 @@ impl Site {
             self.remove_source(former).await;
         }
         self.publish(company).await;
+        self.note_open_questions().await;
         if event == Event::Column {
             self.check_pages_are_open()?;
         }
@@ -89,14 +92,14 @@ impl Site {
         self.ring(company).await?;
         self.check_settled(company)?;
         self.publish(company).await;
-        let asked = self.people.asked().await;
+        let asked = self.note_open_questions().await;
         require(asked == 0, Rule::TruthfulAnswersSettleAllQuestions, || "an unchanged list asks again".into())
     }
 
     async fn remove_source(&self, source: Option<Source>) {
         match source {
             None => {}
-            Some(Source::Entered) => self.people.enter(Vec::new(), true).await.unwrap(),
+            Some(Source::Entered) => self.people.remove_entered_users().await,
             Some(Source::File) => self.people.read_file("").await,
             Some(Source::ActiveDirectory) => self.people.read_domain("").await,
         }
@@ -112,6 +115,7 @@ impl Site {
                 if !self.answers_late {
                     let questions = self.people.preview(&table, replaces, &answers).questions;
                     answers = self.truthful_answers(company, &questions);
+                    self.note(&questions);
                 }
                 self.people.import_table(&table, replaces, &answers).await;
             }
@@ -123,13 +127,14 @@ impl Site {
         ids.find(|id| self.people.address_of_account(&id.to_string()).as_ref() == Some(address))
     }
 
-    fn truthful_answers(&mut self, company: &Company, questions: &[Question]) -> Answers {
+    fn truthful_answers(&self, company: &Company, questions: &[Question]) -> Answers {
         let mut answers = Answers::default();
         for question in questions {
-            self.transcript += &format!("  {question:?}\n");
             let Some(person) = self.account_at(&question.address) else { continue };
             let phones = company.phones(person);
             let (ids, id) = match question.candidates.iter().position(|(_, row)| row.phones == phones) {
+                // No two people share a phone here, so another answer must end this question.
+                _ if question.kind == Kind::SharedPhone && !company.staff[person].has_left => continue,
                 Some(own) => (&mut answers.same, question.candidate_ids().remove(own)),
                 None if company.staff[person].has_left => (&mut answers.successor, question.id()),
                 None => (&mut answers.colleague, question.id()),
@@ -141,10 +146,11 @@ impl Site {
 
     async fn answer(&mut self, answers: Answers) -> Result<(), Violation> {
         self.transcript += &format!("  {answers:?}\n");
-        match self.people.answer(&answers).await {
-            Ok(_) => Ok(()),
-            Err(error) => Err(Violation(Rule::TruthfulAnswersSettleAllQuestions, error.to_string())),
+        if let Err(error) = self.people.answer(&answers).await {
+            return Err(Violation(Rule::TruthfulAnswersSettleAllQuestions, error.to_string()));
         }
+        self.note_open_questions().await;
+        Ok(())
     }
 
     async fn answer_truthfully(&mut self, company: &Company) -> Result<(), Violation> {
@@ -174,18 +180,32 @@ impl Site {
 
     /// Each exported phone misses a call. Afterwards no account may show a call of another person.
     async fn ring(&mut self, company: &Company) -> Result<(), Violation> {
+        let mut held = self.people.open_questions().await.unwrap();
+        held.retain(|question| question.is_held_back);
         for id in company.present() {
             for phone in company.phones(id) {
-                let stored = self.people.miss_call(&phone).await;
-                let was_watched = self.settled_phones.get(&id).is_some_and(|phones| phones.contains(&phone));
-                let is_kept = stored.is_some() || !was_watched || self.people.users_at(&phone).len() > 1;
-                require(is_kept, Rule::NoMissedCallIsLost, || format!("the phone {phone} of {id} is not watched"))?;
-                self.calls.extend(stored.map(|stored| MissedCall { meant_for: id, stored }));
+                let had_phone = self.settled_phones.get(&id).is_some_and(|phones| phones.contains(&phone));
+                let is_during_held_change = !held.is_empty() && !had_phone;
+                let users = self.people.users_at(&phone);
+                // A held import does not apply its certain rows either, so their calls go to the former people.
+                if is_during_held_change && held.iter().all(|question| !users.contains(&question.address)) {
+                    continue;
+                }
+                let Some(stored) = self.people.miss_call(&phone) else {
+                    require(!had_phone, Rule::NoMissedCallIsLost, || {
+                        format!("the phone {phone} of {id} is not watched")
+                    })?;
+                    continue;
+                };
+                self.calls.push(MissedCall { meant_for: id, stored, is_during_held_change });
             }
         }
         for id in self.settled_phones.keys() {
             let shows = self.people.page_of(&id.to_string());
-            for MissedCall { meant_for, stored } in self.calls.iter().filter(|call| call.meant_for != *id) {
+            for MissedCall { meant_for, stored, is_during_held_change } in &self.calls {
+                if meant_for == id || *is_during_held_change {
+                    continue;
+                }
                 let details = || format!("{id} sees the call {} of {meant_for}", stored.id);
                 require(!shows(stored), Rule::NoPersonSeesAnothersCall, details)?;
             }
@@ -231,10 +251,29 @@ impl Site {
         state
     }
 
+    /// Adds the list and these questions to the transcript.
+    fn note(&mut self, questions: &[Question]) {
+        for entry in self.state() {
+            self.transcript += &format!("  listed: {entry}\n");
+        }
+        for question in questions {
+            let Question { before, candidates, kind, is_held_back, .. } = question;
+            let rows = Vec::from_iter(candidates.iter().map(|(_, rows)| rows.to_string()));
+            self.transcript +=
+                &format!("  asked: {} {kind:?}, held {is_held_back}: {before} {rows:?}\n", question.id());
+        }
+    }
+
+    /// Returns their number.
+    async fn note_open_questions(&mut self) -> usize {
+        let questions = self.people.open_questions().await.unwrap();
+        self.note(&questions);
+        questions.len()
+    }
+
     fn report(&self, event: Event, Violation(rule, details): Violation) -> String {
-        let state = Vec::from_iter(self.state()).join("\n");
         let timing = if self.answers_late { "late" } else { "early" };
-        format!("{}\n{state}\nbroken: {rule:?} after {event:?}, with {timing} answers: {details}", self.transcript)
+        format!("{}broken: {rule:?} after {event:?}, with {timing} answers: {details}", self.transcript)
     }
 }
 
@@ -257,7 +296,6 @@ pub(super) async fn find_violation(history: &History) -> Option<String> {
 }
 
 #[tokio::test]
-#[ignore = "finds known faults"]
 async fn random_histories_break_no_rule() {
     let only = std::env::var("SEED").ok().map(|text| text.parse::<u64>().unwrap());
     let count = if std::env::var_os("LYNCPIN_LONG").is_some() { 200 } else { 20 };
