@@ -16,7 +16,13 @@ impl ContactsView {
     /// A CSV file for programs. It begins with a byte order mark, by which Excel recognizes UTF-8.
     pub(super) fn csv(self, plan: &DialPlan) -> String {
         let mut table = format!("\u{feff}{}\r\n", HEADER.join(","));
-        for listed in self.contacts {
+        for mut listed in self.contacts {
+            let ContactFields { name, company, title, .. } = &mut listed.contact;
+            for text in [name, company, title] {
+                if needs_apostrophe(text) {
+                    text.insert(0, '\'');
+                }
+            }
             table += &row(listed.contact, plan).map(|cell| csv_cell(&cell)).join(",");
             table += "\r\n";
         }
@@ -28,6 +34,11 @@ impl ContactsView {
         let rows = self.contacts.into_iter().map(|listed| row(listed.contact, plan));
         xlsx(std::iter::once(HEADER.map(str::to_owned)).chain(rows))
     }
+}
+
+/// A spreadsheet makes a figure of `007`. It saves `#1 Pizza` without quotes, and an import skips that row as a remark.
+fn needs_apostrophe(text: &str) -> bool {
+    text.starts_with('#') || (text.starts_with(|c: char| c.is_ascii_digit()) && !text.contains(char::is_alphabetic))
 }
 
 fn row(ContactFields { name, company, title, mail, numbers }: ContactFields, plan: &DialPlan) -> [String; 7] {

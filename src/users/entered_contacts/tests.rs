@@ -132,3 +132,12 @@ fn an_export_has_no_number_that_a_spreadsheet_changes() {
         assert_eq!(site.import_with(&table, json!({"replace": true})).unchanged, 1, "{number}");
     }
 }
+
+#[test]
+fn names_survive_an_export_that_is_saved_without_quotes() {
+    let mut site = Site::in_frankfurt();
+    site.import("name,phone\n\"#1 Pizza\",069 5551\n007,069 5552\n\"Ute\nEins\",069 5553");
+    let table = ContactsView::find(site.stored.iter().cloned(), "", 3).csv(&site.plan).replace('"', "");
+    assert!(table.contains("'007,"), "{table}");
+    assert_eq!(site.import_with(&table, json!({"replace": true})).unchanged, 3);
+}

@@ -11,7 +11,9 @@ pub(super) fn plain_value(field: &str) -> String {
     if let Some(text) = value.strip_prefix("=\"").and_then(|value| value.strip_suffix('"')) {
         value = text.trim_matches(is_blank);
     }
-    if let Some(text) = value.strip_prefix('\'').filter(|text| text.starts_with(|c: char| c.is_ascii_digit())) {
+    if let Some(text) =
+        value.strip_prefix('\'').filter(|text| text.starts_with(|c: char| c.is_ascii_digit() || c == '#'))
+    {
         value = text;
     }
     if value.is_ascii() && !value.contains('\'') {

@@ -127,12 +127,15 @@ impl<'t> ContactTable<'t> {
     /// Leaves out the numbers that could reach another person.
     fn read_row(&mut self, record: &Record) -> Entry {
         let table = &self.table;
-        let person = with_company(person::read(record, table), table.value(record, COMPANY));
+        let mut person = with_company(person::read(record, table), table.value(record, COMPANY));
         let mut numbers = numbers(record, table, &self.phones);
         let written = numbers.len();
         let mut warnings = Vec::from_iter(swallowed_rows(record, table));
         if !warnings.is_empty() && person.texts().iter().any(|text| text.contains('\n')) {
             numbers.clear();
+        }
+        for text in [&mut person.name, &mut person.department, &mut person.title, &mut person.mail] {
+            *text = text.replace(char::is_control, " ");
         }
         if self.unread.has_prefix(record) {
             for part in numbers.extract_if(.., |number| !number.text.starts_with('+')) {
