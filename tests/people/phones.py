@@ -88,6 +88,37 @@ def calls_while_a_row_waits(site: Site) -> None:
     dora = with_account(site, "dora", "5101")
     until("her successor owes the call-back", lambda: call_backs(dora) == [SECOND])
     assert dora.callers() == [SECOND]
+    site.admin("POST", "questions", {"undo": site.admin("GET", "questions")["answered"][0]["id"]})
+    site.save_users_file(row.format("Anna Berg"))
+    until("the undo has returned the call-back", lambda: SECOND in call_backs(anna))
+
+
+def shared_phones_in_an_import(site: Site) -> None:
+    site.import_users(HEADER + ANNA + BERT + "Carl Roth,5103,carl@contoso.com\n")
+    anna = with_account(site, "anna", "5101")
+    result = site.import_users(HEADER + BERT.replace("5102", "5101"), "colleague=shared_phone")
+    assert (result["questions_count"], result["unanswered_count"]) == (1, 0), result
+    anna.is_at("5101")
+    table = HEADER + "Carl Roth,5101,carl@contoso.com\n"
+    preview = site.import_users(table, "dry_run=true&successor=all")
+    [question] = preview["questions"]
+    assert "Anna Berg" in question["before"] and preview["unanswered_count"] == 1, preview
+    site.import_users(table, f"successor={question['id']}")
+    assert site.admin("GET", "accounts") == [] and site.admin("GET", "questions")["questions"] == []
+
+
+def restore_with_open_questions(site: Site) -> None:
+    site.import_users(HEADER + ANNA + BERT + "Carl Roth,5103,carl@contoso.com\n")
+    with_account(site, "anna", "5101")
+    with_account(site, "carl", "5103")
+    site.import_users(HEADER + BERT.replace("5102", "5101") + "Dora Lenz,5103,dora@contoso.com\n")
+    asked = site.admin("GET", "questions")["questions"]
+    site.lose_machine()
+    site.restore()
+    assert len(asked) == 2 and site.admin("GET", "questions")["questions"] == asked
+    users(site, "answer", "--successor", "phone", "--colleague", "shared_phone")
+    site.restore()
+    assert site.entry("5103")["name"] == "Dora Lenz" and site.admin("GET", "questions")["questions"] == []
 
 
 def restore_after_a_wrong_answer(site: Site) -> None:
@@ -163,4 +194,5 @@ def api_with_mail_addresses(site: Site) -> None:
 
 
 CASES: list[Callable[[Site], None]] = [colleague_at_the_desk_of_a_leaver, card_with_a_phone_in_use, calls_while_a_row_waits]
+CASES += [shared_phones_in_an_import, restore_with_open_questions]
 CASES += [restore_after_a_wrong_answer, restore_of_a_leaver_at_a_phone_in_use, front_desk_by_mail_address, api_with_mail_addresses]

@@ -12,6 +12,7 @@ use lyncpin_node::store::{Record, removals};
 use lyncpin_proto::machine::alone::RecordKind;
 use lyncpin_proto::machine::restore::{Skip, Tally};
 use lyncpin_users::UserList;
+use lyncpin_users::waiting::{HELD_ROWS, QUESTIONS};
 
 use super::store_mark;
 use crate::accounts;
@@ -52,6 +53,8 @@ pub(super) enum ReadError {
 pub(super) struct Contents {
     pub accounts: Vec<Record>,
     pub people: Vec<Record>,
+    /// With the rows of an import that is held back.
+    pub questions: Vec<Record>,
     pub certificate: Option<Record>,
     pub tokens: Vec<Record>,
     pub users: Vec<Record>,
@@ -102,6 +105,7 @@ impl Contents {
             key if key.starts_with(accounts::records::KEY) => self.accounts.push(record),
             key if key.starts_with(register::PREFIX) => self.people.push(record),
             key if key.starts_with(ENTERED_CONTACTS) => self.contacts.push(record),
+            key if key.starts_with(QUESTIONS) || key.starts_with(HELD_ROWS) => self.questions.push(record),
             key if UserList::is_entered(key) => self.users.push(record),
             key if key.starts_with(personal_phone::PREFIX) => self.choices.push(record),
             key if key.starts_with(CALL_BACKS) => self.call_backs.push(record),

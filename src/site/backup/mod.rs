@@ -13,6 +13,7 @@
 //! | the site's settings | as a version; into the one in use, each section that was not changed here |
 //! | the certificate of the pages | if there is none, and the saved one has not expired |
 //! | the register of people | except where a person was removed or renamed here |
+//! | open questions of imports | together with their people |
 //! | sign-ins at the pages | never |
 //! | users and contacts of files and Active Directory, presence | never: their sources are read again |
 
@@ -22,6 +23,7 @@ mod choices;
 mod contents;
 pub(crate) mod nightly;
 mod people;
+mod questions;
 mod recovery_key;
 mod report;
 pub mod routes;
@@ -220,6 +222,7 @@ impl Backups {
 
         records.add_removals(&saved_removals).await.map_err(interrupted)?;
         people.restore().await.map_err(interrupted)?;
+        questions::restore(&self.users.list, &self.people.register, &contents.questions).await.map_err(interrupted)?;
         let accounts = accounts::restore(&self.accounts, &book, &people, &is_removed).await?;
         // Before the people's records, whose older missed calls would be converted a second time.
         let call_backs = call_backs::restore(&self.node, contents.call_backs, &people).await.map_err(interrupted)?;

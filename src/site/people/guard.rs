@@ -176,16 +176,17 @@ impl Changes {
                 continue;
             }
             let has_access = with_account.contains(&address)
+                || !holder.names_in_settings.is_empty()
                 || holder.subject.is_some()
                 || holder.invitation.is_some()
                 || register.0.store().read(&personal_phone::key(address.as_str())).is_some();
             let mut guard = holder.guard.clone();
             guard.passed.retain(|calls| !feed.has_expired(calls.stay.until_ms));
             guard.withheld.retain(|calls| !feed.has_expired(calls.until_ms));
-            if has_access {
+            // An undo or a restore brings an open question back before the account.
+            if has_access || !holder.newcomers().is_empty() {
                 guard.update(changes.neighbours(register, list, &address), now_ms);
             } else {
-                guard.update(Neighbours::new(), now_ms);
                 guard.phones.clear();
             }
             if guard != holder.guard {
@@ -289,7 +290,9 @@ impl People {
         for some in Vec::from_iter(accepted.keys().cloned()).chunks(BATCH) {
             self.register.edit(some, share).await.map_err(NotDone::failed)?;
         }
-        Ok(())
+        // The calls of the question's time are no longer kept for a successor.
+        self.request_review();
+        self.review().await
     }
 
     /// Undoes [`Self::share_phones`], so that the question about these people is open again.

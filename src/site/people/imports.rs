@@ -6,7 +6,7 @@ use futures_util::future::BoxFuture;
 use lyncpin_admin::{AccountStore, NotDone};
 use lyncpin_node::runtime::run_blocking;
 use lyncpin_proto::machine::person_id::Address;
-use lyncpin_users::identity::{Answer, PeopleRegister, Question, Stake};
+use lyncpin_users::identity::{Answer, Kind, PeopleRegister, Question, Stake};
 use lyncpin_users::routes::import::{Plan, PresentList, Stakeholders};
 use lyncpin_users::{UserList, not_done, source_rows, waiting};
 
@@ -28,9 +28,11 @@ impl PeopleRegister for People {
             if plan.is_held_back {
                 return self.hold_back(plan).await;
             }
-            let answered = std::mem::take(&mut plan.answered);
+            let (about_phones, answered): (Vec<_>, Vec<_>) =
+                std::mem::take(&mut plan.answered).into_iter().partition(|(one, _)| one.kind == Kind::SharedPhone);
             let asked = std::mem::take(&mut plan.questions);
-            self.around_answers(&asked, &answered, Box::pin(self.import_file(plan))).await
+            self.around_answers(&asked, &answered, Box::pin(self.import_file(plan))).await?;
+            self.answer_shared_phones(about_phones).await
         })
     }
 }
@@ -84,6 +86,22 @@ impl People {
         waiting::remove_questions(&self.list, outdated, &questions).await.map_err(not_done)?;
         self.list.rebuild().await;
         Ok(())
+    }
+
+    /// Applies the answers of a preview to the questions that the guard has asked after the import.
+    async fn answer_shared_phones(&self, given: Vec<(Question, Answer)>) -> Result<(), NotDone> {
+        if given.is_empty() {
+            return Ok(());
+        }
+        let mut given: BTreeMap<String, Answer> = given.into_iter().map(|(one, answer)| (one.id(), answer)).collect();
+        let questions = self.open_questions().await?;
+        let mut answered = Vec::new();
+        for question in &questions {
+            if let Some(answer) = given.remove(&question.id()) {
+                answered.push((question.clone(), answer));
+            }
+        }
+        self.around_answers(&questions, &answered, Box::pin(self.answer_sources(answered.clone()))).await
     }
 
     async fn hold_back(&self, plan: Plan) -> Result<(), NotDone> {

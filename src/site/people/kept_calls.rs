@@ -20,7 +20,7 @@ use lyncpin_proto::machine::call_back::{CallBack, Owner};
 use lyncpin_proto::machine::call_journal::WEEK_MS;
 use lyncpin_proto::machine::directory::{Appearance, Directory};
 use lyncpin_proto::machine::person_id::{Address, PersonId};
-use lyncpin_users::InUse;
+use lyncpin_users::{InUse, waiting};
 use serde::{Deserialize, Serialize};
 
 use super::People;
@@ -77,12 +77,13 @@ struct Situation {
 impl Situation {
     /// Reads every record.
     fn steps(&self) -> Vec<Step> {
-        let mut asked = BTreeSet::new();
+        let mut asked: BTreeSet<Address> =
+            waiting::questions(&self.register.0).into_iter().map(|question| question.address).collect();
         let mut steps = Vec::new();
         let mut all_kept = Vec::new();
         for record in self.register.all() {
             // The calls of contested rows may be either person's, so no person inherits them.
-            if record.holder.awaits_answer() && !record.holder.is_contested {
+            if (record.holder.awaits_answer() || asked.contains(&record.address)) && !record.holder.is_contested {
                 asked.insert(record.address.clone());
                 steps.extend(self.not_yet_kept(&record).into_iter().map(Step::Keep));
             }
@@ -122,7 +123,12 @@ impl Situation {
         let is_asked = address.as_ref().is_some_and(|address| asked.contains(address));
         let own_phones = address.map(|address| self.phones_at(&address)).unwrap_or_default();
         if own_phones.iter().any(|own| own.phone_hash() == kept.phone.phone_hash()) {
-            return if is_asked { None } else { Some(Step::Drop(kept)) };
+            if !is_asked {
+                return Some(Step::Drop(kept));
+            }
+            let has_returned = kept.stay.until_ms != u64::MAX;
+            kept.stay.until_ms = u64::MAX;
+            return has_returned.then_some(Step::Keep(kept));
         }
         let has_just_lost_it = kept.stay.until_ms == u64::MAX;
         kept.stay.until_ms = kept.stay.until_ms.min(self.now_ms);
@@ -174,7 +180,8 @@ impl People {
                     let open = self.calls.open_of(kept.stay.address.as_str());
                     let is_ringing = open.iter().any(|call| call.answered_ms.is_none() && kept.includes(call));
                     self.pass_recent_calls(&kept, &heirs).await?;
-                    self.pass_call_backs(&kept, &heirs).await?;
+                    let people = heirs.iter().map(|heir| self.register.person_at(heir)).collect();
+                    self.pass_call_backs(&kept, people).await?;
                     self.request_review();
                     changes.push((kept, is_ringing));
                 }
@@ -184,6 +191,18 @@ impl People {
             self.store_kept_calls(some).await?;
         }
         Ok(true)
+    }
+
+    /// Keeps the calls again that this record had before an answer. Call it before the undo removes the `successors`.
+    pub(super) async fn take_calls_back(&self, before: &AddressRecord, successors: &[PersonId]) -> Result<(), NotDone> {
+        for kept in before.kept_calls.iter().filter(|kept| kept.person == before.holder.id) {
+            self.store_kept_calls(&[(kept.clone(), true)]).await?;
+            for successor in successors {
+                let inherited = KeptCalls { person: successor.clone(), ..kept.clone() };
+                self.pass_call_backs(&inherited, vec![kept.person.clone()]).await?;
+            }
+        }
+        Ok(())
     }
 
     async fn store_kept_calls(&self, changes: &[(KeptCalls, bool)]) -> Result<(), NotDone> {
@@ -218,7 +237,7 @@ impl People {
         self.register.edit(&Vec::from_iter(addresses), note).await.map_err(NotDone::failed)
     }
 
-    async fn pass_call_backs(&self, kept: &KeptCalls, heirs: &BTreeSet<Address>) -> Result<(), NotDone> {
+    async fn pass_call_backs(&self, kept: &KeptCalls, heirs: Vec<PersonId>) -> Result<(), NotDone> {
         // The call-back of a whole call has no line, so only the journals show that it was for another phone.
         let mut at_other_phones = self.calls.recent(kept.stay.address.as_str());
         at_other_phones.retain(|call| kept.other_lines.contains(&call.line));
@@ -238,7 +257,7 @@ impl People {
             keys
         });
         let keys: Vec<Arc<str>> = finding.await;
-        let owners: Vec<Owner> = heirs.iter().map(|heir| Owner::Person(self.register.person_at(heir))).collect();
+        let owners: Vec<Owner> = heirs.into_iter().map(Owner::Person).collect();
         let pass = |_: &str, stored: Option<&CallBack>| -> Result<Edit<CallBack>, Infallible> {
             let Some(mut call_back) = stored.cloned() else { return Ok(Edit::Keep) };
             call_back.remove_people(|person| *person == kept.person);

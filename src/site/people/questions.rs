@@ -176,7 +176,7 @@ impl People {
     }
 
     /// Carries out the answers to all questions but those of imports.
-    async fn answer_sources(&self, answered: Vec<(Question, Answer)>) -> Result<(), NotDone> {
+    pub(super) async fn answer_sources(&self, answered: Vec<(Question, Answer)>) -> Result<(), NotDone> {
         let addresses: BTreeSet<Address> = answered.iter().map(|(question, _)| question.address.clone()).collect();
         let mut entries = self.entries_at(addresses).await;
         let (mut revisions, mut decisions) = (Vec::new(), BTreeMap::new());

@@ -173,6 +173,9 @@ impl People {
             let _no_review = self.reviewed.lock().await;
             source_rows::revise(&self.list, revisions).await.map_err(not_done)?;
             waiting::add_questions(&self.list, &[], &questions).await.map_err(not_done)?;
+            for one in &saved {
+                self.take_calls_back(&one.record, &one.newcomers).await?;
+            }
             self.decide(decisions).await?;
         }
         for one in &saved {

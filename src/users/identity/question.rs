@@ -91,6 +91,11 @@ impl Question {
 
     /// It changes with the facts, so an answer never applies to rows that the administrator has not seen.
     pub fn id(&self) -> String {
+        if self.kind == Kind::SharedPhone {
+            // An import's preview and the guard may describe the same people differently.
+            let newcomers = BTreeSet::from_iter(self.candidates.iter().map(|(address, _)| address.as_str()));
+            return short_hash(&format!("{} {}", self.address.as_str(), String::from_iter(newcomers)));
+        }
         let facts = self.candidates.iter().map(|(address, row)| format!("\n{} {row}", address.as_str()));
         let facts = format!("{} {}{}", self.address.as_str(), self.before, String::from_iter(facts));
         short_hash(&facts)
@@ -161,7 +166,8 @@ pub struct Answers {
     /// The candidates or groups that are the same people, with commas between them. A group skips ambiguous questions,
     /// and `all` also skips rows that share only the phone.
     pub same: String,
-    /// The questions or groups whose person has left, or `all`. The entry, account, tokens and recent calls end.
+    /// The questions or groups whose person has left, or `all`, which skips shared phones. The entry, account, tokens
+    /// and recent calls end.
     pub successor: String,
     /// The questions or groups whose person stays, and is none of the candidates, or `all`.
     pub colleague: String,
@@ -186,9 +192,20 @@ pub enum AnswerError {
     OneAddress { id: String },
 }
 
+/// Questions, each with its answer.
+type Answered = Vec<(Question, Answer)>;
+
 impl Answers {
     /// The questions that have an answer, each with it.
-    pub fn assign(&self, questions: &[Question]) -> Result<Vec<(Question, Answer)>, AnswerError> {
+    pub fn assign(&self, questions: &[Question]) -> Result<Answered, AnswerError> {
+        match self.assign_known(questions)? {
+            (answered, None) => Ok(answered),
+            (_, Some(id)) => Err(AnswerError::Unknown { id }),
+        }
+    }
+
+    /// The same if further questions may follow. It also returns an id that fits none of these.
+    pub(crate) fn assign_known(&self, questions: &[Question]) -> Result<(Answered, Option<String>), AnswerError> {
         let lists = [&self.same, &self.successor, &self.colleague]
             .map(|ids| ids.split(',').map(str::trim).filter(|id| !id.is_empty()).collect::<BTreeSet<&str>>());
         let mut unused = lists.clone();
@@ -212,7 +229,10 @@ impl Answers {
                     if same && may_be_same {
                         given.extend(clear[*at].cloned().map(Answer::Same));
                     }
-                    given.extend(successor.then_some(Answer::Successor));
+                    // A script that answers `all` must not remove each person who gets a colleague.
+                    if successor && (name != ALL || *kind != Kind::SharedPhone) {
+                        given.push(Answer::Successor);
+                    }
                     given.extend(colleague.then_some(Answer::Colleague));
                     given.retain(|answer| question.allows(answer));
                     break;
@@ -223,17 +243,16 @@ impl Answers {
                 answers[*at] = given.pop();
             }
         }
+        let mut unknown = None;
         for name in unused.into_iter().flatten() {
             if name != ALL && Kind::from_word(name).is_none() && groups.iter().all(|group| group.id != name) {
-                return Err(AnswerError::Unknown { id: name.to_owned() });
+                unknown = Some(name.to_owned());
             }
         }
         check_people_stay_apart(questions, &answers)?;
-        Ok(questions
-            .iter()
-            .zip(answers)
-            .filter_map(|(one, answer)| answer.map(|answer| (one.clone(), answer)))
-            .collect())
+        let answered =
+            questions.iter().zip(answers).filter_map(|(one, answer)| answer.map(|answer| (one.clone(), answer)));
+        Ok((answered.collect(), unknown))
     }
 }
 

@@ -3,6 +3,7 @@
 mod identities;
 mod phones;
 mod plan;
+mod shared_phones;
 pub(crate) mod upload;
 
 use std::sync::Arc;
@@ -163,7 +164,7 @@ async fn import(
         let reason = format!("{all} users would be entered, more than [users] users_max = {users_max}");
         return problem(StatusCode::CONFLICT, reason);
     }
-    let questions = QuestionsView::new(&plan.questions, &plan.identities.waiting);
+    let questions = QuestionsView::new(&plan.questions, &plan.unanswered());
     if dry_run {
         return Json(ImportResult { view: plan.view, questions }).into_response();
     }

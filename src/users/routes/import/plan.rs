@@ -13,10 +13,10 @@ use lyncpin_proto::machine::tel::Tel;
 use lyncpin_proto::machine::user_list::{ListedUser, Source};
 
 use super::identities::{Identities, Sides};
-use super::phones;
+use super::{phones, shared_phones};
 use crate::entered::EmployeeIds;
 use crate::files::{Appearance, ImportRules, ImportedRow, Loss, USERS_LOST, import_rows, is_generated};
-use crate::identity::{Answer, AnswerError, Answers, Question, Stake};
+use crate::identity::{Answer, AnswerError, Answers, Kind, Question, Stake};
 use crate::machine::UserImport;
 use crate::view::{ImportChangeView, ImportColumnView, ImportView, RowProblemView};
 use crate::waiting::HeldRows;
@@ -93,10 +93,30 @@ impl Plan {
         let mut sides = Sides::read(list, &mut rows, terms.replace);
         let mut questions = Vec::from_iter(sides.compare(&rows, &[]).questions.into_values());
         questions.sort_by_cached_key(|question| question.before.to_string());
-        let answered = terms.answers.assign(&questions)?;
+        let (answered, _) = terms.answers.assign_known(&questions)?;
         let mut plan = Self::with_answers(list, sides, (rows, problems), &answered, terms);
         plan.view.columns = columns.into_iter().map(ImportColumnView::from_column).collect();
-        Ok(Self { questions, answered, ..plan })
+        plan.questions = questions;
+        plan.answered = answered;
+        // These depend on the answers so far.
+        if !plan.is_held_back {
+            let about_phones = shared_phones::questions(list, &plan);
+            plan.questions.extend(about_phones);
+        }
+        let all = terms.answers.assign(&plan.questions)?;
+        plan.answered.extend(all.into_iter().filter(|(question, _)| question.kind == Kind::SharedPhone));
+        Ok(plan)
+    }
+
+    /// The questions that are open after the import.
+    pub(super) fn unanswered(&self) -> Vec<Question> {
+        let mut open = self.identities.waiting.clone();
+        for question in self.questions.iter().filter(|question| question.kind == Kind::SharedPhone) {
+            if self.answered.iter().all(|(answered, _)| answered != question) {
+                open.push(question.clone());
+            }
+        }
+        open
     }
 
     /// Repeats the import that is held back, with later answers.
