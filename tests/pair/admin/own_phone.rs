@@ -127,7 +127,7 @@ fn recent_calls_and_colleagues_reach_both_nodes_and_survive_a_kill() {
         recent(&["declined true true"]).await;
         page.until("calls", json!([])).await;
         ring().await;
-        site.ask_pbx(hang_up(ZOE)).await;
+        site.ask_pbx(hang_up(CALLER)).await;
         recent(&["missed true true", "declined true true"]).await;
         page.until_rows("missed", &["is_seen"], &["false"]).await;
         order(json!({ "do": "see_missed" })).await;
