@@ -83,7 +83,10 @@ pub(super) fn follow(
         // Entered rows are in use while they wait, so their calls need an id.
         if waiting.contains(address) && !listed.marks.entries.is_empty() && draft.holder(address).state == State::Vacant
         {
-            draft.holder(address).state = State::Unchecked;
+            let holder = draft.holder(address);
+            holder.state = State::Unchecked;
+            holder.description = Some(listed.description.clone());
+            holder.is_contested = listed.may_be_several_people();
         }
     }
     older::drop_lapsed_candidates(&mut draft.records);
@@ -176,13 +179,16 @@ fn let_rows_wait(question: &mut Question, listing: &Listing, draft: &mut Draft) 
     }
     let here = listing.rows.get(&address);
     let is_displaced = here.is_some() && question.candidates.iter().all(|(other, _)| *other != address);
+    // An entered row cannot be masked, and an account that is added for it must not become this person's.
+    let has_entered_stranger =
+        here.is_some_and(|here| here.marks.entries.iter().any(|id| !holder.marks.entries.contains(id)));
     // An older version leaves these rows in place when it changes the holder.
     let mut kept = holder.file_rows.clone();
     kept.retain(|row| {
         Address::of(&row.appearance.sip) == address && question.before.agrees_with(&Description::from(row))
     });
     let has_rows = !kept.is_empty() || here.is_some_and(|here| here.has_id_of(holder));
-    if holder.state != State::Away && has_rows && !is_displaced {
+    if holder.state != State::Away && has_rows && !is_displaced && !has_entered_stranger {
         question.rows.kept = kept;
     } else {
         question.address = draft.set_aside(&address, here.is_some());

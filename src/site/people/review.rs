@@ -150,8 +150,18 @@ fn next_step(
     of_imports.retain(|question| awaits_import(&draft, question));
     questions.extend(of_imports);
 
-    let closed: BTreeMap<&Address, u64> =
-        questions.iter().filter(|one| one.closes()).map(|one| (&one.address, one.since_ms)).collect();
+    let mut closed: BTreeMap<&Address, u64> = BTreeMap::new();
+    for question in &questions {
+        if question.closes() {
+            closed.insert(&question.address, question.since_ms);
+        }
+        // An entered candidate is in the list. Its phone is watched, but it collects no data that would need a merge.
+        for (address, _) in &question.candidates {
+            if draft.records.get(address).is_some_and(|record| record.holder.state == State::Unchecked) {
+                closed.insert(address, question.since_ms);
+            }
+        }
+    }
     let mut leavers = Vec::new();
     for AddressRecord { address, holder, .. } in draft.records.values_mut() {
         holder.closed_since_ms = closed.get(&*address).copied();

@@ -3,9 +3,9 @@
 //! | [`compare`] finds the person there | the entry |
 //! |---|---|
 //! | with the same phones | is removed, because it would outlive a change or a disabled account |
-//! | with the same phones, but without the name or mail address | stays, and supplies them |
 //! | with another phone | applies until the question is answered |
 //! | only perhaps | applies, and the other rows wait |
+//! | not at all, and rows that do not apply yet have the phone | applies, and the question is whether the person has left |
 
 use std::collections::BTreeMap;
 
@@ -101,6 +101,9 @@ fn yielding_person(
     if entries.iter().any(|entry| entry.is_exception == Some(true)) {
         return None;
     }
+    if draft.records.get(&address).is_some_and(|record| record.holder.is_contested) {
+        return None;
+    }
     // An upgrade changes nothing for people whom an older version has kept apart, or asks about.
     if holder.is_some_and(|holder| holder.description.is_none() || !holder.candidates.is_empty()) {
         return None;
@@ -177,17 +180,42 @@ impl Yielding {
             question.rows.hidden.dedup();
             yielding.questions.push(question);
         }
+        let absent = people.iter().zip(&comparison.results).filter(|(_, result)| **result == MatchResult::Absent);
+        yielding.ask_about_claimed_phones(absent.map(|(person, _)| person));
         yielding
+    }
+
+    /// The guard of phones reads only the rows in use, so it misses a phone that the rows of a question claim.
+    fn ask_about_claimed_phones<'p>(&mut self, people: impl Iterator<Item = &'p Person>) {
+        let mut claims = BTreeMap::new();
+        for question in self.questions.iter().filter(|question| !question.is_held_back) {
+            for (address, rows) in &question.candidates {
+                for phone in rows.phones.iter().filter(|phone| !question.before.phones.contains(phone)) {
+                    claims.insert(phone.clone(), (address.clone(), rows.clone()));
+                }
+            }
+        }
+        for Person { address, description, colleagues, .. } in people.filter(|person| person.stake == Stake::Access) {
+            let mut others = Vec::from_iter(description.phones.iter().filter_map(|phone| claims.get(phone)).cloned());
+            others.retain(|(other, _)| !colleagues.contains(other));
+            if !others.is_empty() {
+                let question = Question::new(address.clone(), description.clone(), others, Kind::SharedPhone);
+                self.questions.push(Question { is_listed: true, ..question });
+            }
+        }
     }
 
     /// Handles the entries of a person who has these rows in another source. Returns whether they change.
     fn give_way(&mut self, person: &Person, entries: &[SourceRow], own: &Rows, rows: &[SourceRow]) -> bool {
         let (before, now) = (&person.description, &own.description);
         let has_same_phones = entries.iter().all(|entry| has_phone_of(rows, entry));
-        let adds_facts = (now.names.is_empty() && !before.names.is_empty())
-            || (now.mails.is_empty() && !before.mails.is_empty())
-            || entries.iter().any(|entry| !entry.user.appearance.licensed);
-        if has_same_phones && !adds_facts {
+        let adds_facts = now.names.len() < before.names.len() || now.mails.len() < before.mails.len();
+        // An upgrade deletes no name, and a withdrawn licence is always an exception.
+        let must_stay = |entry: &SourceRow| {
+            !entry.user.appearance.licensed
+                || (adds_facts && entry.is_exception.is_none() && own.address == person.address)
+        };
+        if has_same_phones && !entries.iter().any(must_stay) {
             self.revisions.extend(entries.iter().map(|entry| (entry.user.id.clone(), None)));
             return true;
         }

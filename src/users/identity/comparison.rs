@@ -314,9 +314,11 @@ fn is_candidate(person: &Person, rows: &Rows) -> bool {
         }
         WithoutRow::Leaves => !rows.are_established || before.likeness(now) > 1,
         WithoutRow::Stays if rows.are_established => !before.differs_in_address(now) && before.likeness(now) > 1,
+        // Without names, nothing shows that the rows are a further person.
+        WithoutRow::Stays if !before.shares_name(now) && !before.differs_in_name(now) => true,
         // Colleagues with their own addresses may share a name, a mailbox or a phone.
         WithoutRow::Stays if before.differs_in_address(now) => before.likeness(now) > 1,
-        WithoutRow::Stays => before.shares_name(now) || before.shares_phone(now),
+        WithoutRow::Stays => before.has_similar_name(now) || before.shares_name(now) || before.shares_phone(now),
     }
 }
 

@@ -67,7 +67,12 @@ impl Question {
 
     /// Whether the phone page is closed to the person, because new calls may be meant for a successor.
     pub fn closes(&self) -> bool {
-        !self.is_held_back && self.kind != Kind::MailDomain
+        match self.kind {
+            Kind::MailDomain => false,
+            // A directory may have room for only one of the person's phones.
+            Kind::OtherPhone => !self.candidates.iter().any(|(_, rows)| self.before.shares_phone(rows)),
+            _ => !self.is_held_back,
+        }
     }
 
     /// Dates the question. If it replaces a `former` one about this person, the doubt has lasted since then.
