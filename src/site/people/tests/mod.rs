@@ -5,6 +5,7 @@ mod company;
 mod history;
 mod model;
 mod stories;
+mod waiting;
 
 use lyncpin_admin::Role;
 use lyncpin_admin::backend::account_book::Account;

@@ -51,7 +51,7 @@ pub(super) struct Sides {
     groups: Vec<Rows>,
     /// For each group, the positions of its rows in the file.
     positions: Vec<Vec<usize>>,
-    entered_count: usize,
+    extent: Extent,
 }
 
 /// An export of the list has the generated addresses, and then they count like others.
@@ -70,27 +70,47 @@ fn describe(rows: &[ImportedRow], positions: &[usize]) -> Description {
     description
 }
 
-/// The positions of the rows of each address, except for rows that agree with the only entry there, and the hashes of
-/// those unchanged addresses.
+/// The rows of a file, divided by whether they need the comparison.
+struct Groups {
+    /// The positions of the rows of each address that needs it.
+    changed: Vec<Vec<usize>>,
+    /// The hashes of the other addresses.
+    unchanged: BTreeSet<u64>,
+    /// The people without a name among those who only have a new phone.
+    renumbered_count: usize,
+}
+
+/// Sets aside the rows that agree with the only entry at their address, so that a large list takes little memory. The
+/// phone may differ if the person has nothing to inherit.
 ///
 /// A changed row gets another generated address if a listed person has its own.
 fn changed_groups(
     list: &PresentList<'_>,
     rows: &mut [ImportedRow],
     describe_entry: &dyn Fn(ListedUser) -> Description,
-) -> (Vec<Vec<usize>>, BTreeSet<u64>) {
+) -> Groups {
     let mut groups: BTreeMap<(u64, bool), Vec<usize>> = BTreeMap::new();
     for (at, row) in rows.iter().enumerate() {
         groups.entry((key(&row.user), row.is_disabled)).or_default().push(at);
     }
     let (mut listed, mut unchanged) = (BTreeSet::new(), BTreeSet::new());
+    let mut renumbered_count = 0;
     (list.visit)(&mut |_, entry| {
         let user = key(&entry);
         if !listed.insert(user) {
             unchanged.remove(&user);
-        } else if let Some(group) = groups.get(&(user, false))
-            && describe_entry(entry).agrees_with(&describe(rows, group))
+            return;
+        }
+        let Some(group) = groups.get(&(user, false)) else { return };
+        let (mut before, now) = (describe_entry(entry), describe(rows, group));
+        if let Some(address) = &now.address
+            && !before.shares_phone(&now)
+            && list.register.is_none_or(|register| register.stake(address) == Stake::Nothing)
         {
+            before.phones.clone_from(&now.phones);
+            renumbered_count += usize::from(now.names.is_empty());
+        }
+        if before.agrees_with(&now) {
             unchanged.insert(user);
         }
     });
@@ -106,7 +126,7 @@ fn changed_groups(
             }
         }
     }
-    (groups.into_values().collect(), unchanged)
+    Groups { changed: groups.into_values().collect(), unchanged, renumbered_count }
 }
 
 impl Sides {
@@ -128,7 +148,7 @@ impl Sides {
             }
             with_address(&entry, ids.get(&Address::of(&entry.appearance.sip)).cloned())
         };
-        let (groups, unchanged) = changed_groups(list, rows, &describe_entry);
+        let Groups { changed: groups, unchanged, renumbered_count } = changed_groups(list, rows, &describe_entry);
         let mut sides = Self::default();
         if groups.is_empty() {
             return sides;
@@ -148,7 +168,7 @@ impl Sides {
                 }
             }
         });
-        sides.entered_count = entered.len();
+        sides.extent = Extent { people_count: entered.len(), changed_count: renumbered_count };
         for (at, group) in groups.iter().enumerate() {
             let first = &rows[group[0]];
             if similar.contains(&at) {
@@ -191,8 +211,7 @@ impl Sides {
             person.answer = answers.get(&person.address).copied().cloned();
             people.push(person.clone());
         }
-        let mut comparison =
-            compare(&people, &self.groups, Extent { people_count: self.entered_count, changed_count: 0 });
+        let mut comparison = compare(&people, &self.groups, self.extent);
         for (at, question) in &mut comparison.questions {
             if let MatchResult::Doubtful(groups) = &comparison.results[*at] {
                 question.rows.imported = self.rows_of(groups).map(|at| rows[at].clone()).collect();

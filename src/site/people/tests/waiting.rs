@@ -1,0 +1,84 @@
+//! Waiting rows over time: a restart, an answer that is undone, and a change that is held back.
+
+use super::*;
+
+const HEADER: &str = "sip,line,device,name\n";
+
+async fn publish(people: &People, source: Source, rows: &str) {
+    let table = format!("{HEADER}{rows}");
+    if source == Source::File {
+        people.read_file(&table).await;
+    } else {
+        people.import_table(&table, true, &Answers::default()).await;
+    }
+}
+
+async fn answer(people: &People, word: &str, id: &str) -> String {
+    people.answer(&serde_json::from_value(serde_json::json!({ word: id })).unwrap()).await.unwrap().done
+}
+
+fn names(people: &People) -> Vec<String> {
+    people.list.entries().map(|entry| entry.user.person.name).collect()
+}
+
+#[tokio::test]
+async fn each_answer_can_be_undone_after_a_restart_and_then_be_given_differently() {
+    for source in [Source::File, Source::Entered] {
+        for address in ["anna", "roth"] {
+            for wrong in ["same", "successor", "colleague"] {
+                let case = format!("{source:?} {address} {wrong}");
+                let people = People::in_memory().await;
+                publish(&people, source, "anna@x.test,tel:5101,5101,Anna Berg\n").await;
+                people.add_account("anna", "5101").await;
+                let person = people.register.person_at(&people.user_at("5101"));
+                publish(&people, source, &format!("{address}@x.test,tel:5101,5101,Anna Roth\n")).await;
+                let id = people.open_questions().await.unwrap()[0].id();
+                assert!(answer(&people, wrong, &id).await.contains("Anna Berg"), "{case}");
+                assert_eq!((names(&people), people.asked().await), (vec!["Anna Roth".to_owned()], 0), "{case}");
+
+                *people.last_review.lock() = LastReview::default();
+                people.request_review();
+                answer(&people, "undo", &people.recent_answers()[0].id).await;
+                assert_eq!((names(&people), people.asked().await), (vec!["Anna Berg".to_owned()], 1), "{case}");
+                assert!(people.phones_of("anna").is_empty() && people.recent_answers().is_empty(), "{case}");
+
+                answer(&people, "same", &id).await;
+                assert_eq!(people.phones_of("anna"), ["5101"], "{case}");
+                assert_eq!(people.register.person_at(&people.user_at("5101")), person, "{case}");
+            }
+        }
+    }
+}
+
+#[tokio::test]
+async fn the_data_of_a_leaver_is_kept_for_a_week_only() {
+    let mut people = People::in_memory().await;
+    publish(&people, Source::File, "a@x.test,tel:5101,5101,Anna\n").await;
+    people.add_account("anna", "5101").await;
+    publish(&people, Source::File, "a@x.test,tel:5101,5101,Carl\n").await;
+    answer(&people, "successor", "all").await;
+    assert_eq!(people.recent_answers()[0].says, "successor: Anna");
+    people.clock = people.clock.ahead(2 * machine::AWAY_MS_MAX);
+    people.review().await.unwrap();
+    assert!(people.recent_answers().is_empty());
+}
+
+#[tokio::test]
+async fn a_new_column_is_held_back_although_only_one_person_has_an_account() {
+    let rows = |suffix: &str| {
+        String::from_iter((1..=6).map(|n| format!("u{n}@x.test,tel:510{n},510{n},Kim{n} Lee{suffix}\n")))
+    };
+    for source in [Source::File, Source::Entered] {
+        let people = People::in_memory().await;
+        publish(&people, source, &rows("")).await;
+        publish(&people, source, &rows(" (HQ)")).await;
+        assert!(people.questions_alert().is_none(), "no person has anything to inherit");
+        people.add_account("kim", "5101").await;
+        publish(&people, source, &rows(" (Sales)")).await;
+        assert_eq!(people.phones_of("kim"), ["5101"], "{source:?}");
+        assert!(people.questions_alert().unwrap().says.contains("held back"), "{source:?}");
+        answer(&people, "same", "name").await;
+        assert!(names(&people).iter().all(|name| name.ends_with("(Sales)")), "{source:?}");
+        assert!(people.questions_alert().is_none(), "{source:?}");
+    }
+}
