@@ -15,7 +15,7 @@ ACCOUNTS = {"anna": "5101", "bert": "5102", "dora": "5103", "emil": "5104", "mia
 # The earlier name in each question, and its true answer.
 ANSWERS = {"Ana Berg": "same", "Bert Ulm": "successor", "Dora Lang": "same", "Emil Roth": "successor", "Müller": "colleague", "Gus Holm": "same"}
 DURING_DOUBT = "+15035550100"
-SECOND_ADMIN = ADMIN.replace("127.0.0.1", "127.0.0.2")
+NODES = {"node1": ADMIN, "node2": ADMIN.replace("127.0.0.1", "127.0.0.2")}
 
 
 def newer() -> Path:
@@ -50,19 +50,24 @@ def raise_questions(site: Site) -> None:
     misses_call_unseen(site, "5103", DURING_DOUBT)
 
 
-def open_questions(site: Site, admin: str) -> dict[str, Any]:
+def request_questions(site: Site, node: str, method: str, body: object = None) -> Any:
+    token = (site.folder / node / "admin-token").read_text().strip()
+    return accepted(method, f"{NODES[node]}/api/v1/questions", body, token)
+
+
+def open_questions(site: Site, node: str) -> dict[str, Any]:
     """By the person's earlier name."""
-    questions = accepted("GET", f"{admin}/api/v1/questions", None, site.token)["questions"]
+    questions = request_questions(site, node, "GET")["questions"]
     by_name = {next((name for name in ANSWERS if name in one["before"]), one["before"]): one for one in questions}
     assert len(by_name) == len(questions), questions
     return by_name
 
 
-def all_are_asked(site: Site, admin: str = ADMIN) -> None:
+def all_are_asked(site: Site, node: str = "node1") -> None:
     def is_so() -> bool:
-        asked = open_questions(site, admin)
+        asked = open_questions(site, node)
         if set(asked) != set(ANSWERS):
-            raise NotYet(f"{admin} has {asked}")
+            raise NotYet(f"{node} has {asked}")
         return True
 
     until("all questions are open", is_so)
@@ -75,13 +80,13 @@ def leavers_are_closed(people: dict[str, Person]) -> None:
     people["emil"].has_no_access()
 
 
-def answer(site: Site, names: list[str], admin: str = ADMIN) -> None:
+def answer(site: Site, names: list[str], node: str = "node1") -> None:
     for name in names:
-        accepted("POST", f"{admin}/api/v1/questions", {ANSWERS[name]: open_questions(site, admin)[name]["id"]}, site.token)
+        request_questions(site, node, "POST", {ANSWERS[name]: open_questions(site, node)[name]["id"]})
 
 
 def is_settled(site: Site, people: dict[str, Person]) -> None:
-    until("no question is open", lambda: not open_questions(site, ADMIN))
+    until("no question is open", lambda: not open_questions(site, "node1"))
     listed = sorted((one["device"], one["name"]) for one in site.admin("GET", "users")["users"] if one["device"] < "5110")
     names = ["Anna Berg", "Carl Kern", "Dora Kurz", "Finn Wolf", "Müller", "Müller", "Gus Holm", "G. Holm", "Hans Neu"]
     assert listed == [(f"510{n}", name) for n, name in enumerate(names, 1)], listed
@@ -135,7 +140,7 @@ def rollback_with_waiting_rows(site: Site) -> None:
 def restart_in_pair(site: Site, node: str, program: Path) -> None:
     site.kill(node, signal.SIGTERM)
     site.spawn(node, program, "serve", "--config", site.folder / node / "lyncpin.toml")
-    until("both nodes answer", lambda: all(accepted("GET", f"{admin}/api/v1/questions", None, site.token) for admin in (ADMIN, SECOND_ADMIN)))
+    until("the node answers", lambda: request_questions(site, node, "GET"))
     until("the pair is whole", lambda: site.admin("GET", "cluster")["ready_for_upgrade"]["is_so"])
 
 
@@ -148,13 +153,13 @@ def questions_in_a_mixed_pair(site: Site) -> None:
     restart_in_pair(site, "node2", PROGRAM)
     raise_questions(site)
     restart_in_pair(site, "node1", newer())
-    for admin in (ADMIN, SECOND_ADMIN):
-        all_are_asked(site, admin)
+    for node in NODES:
+        all_are_asked(site, node)
     leavers_are_closed(people)
-    answer(site, ["Ana Berg", "Emil Roth"], SECOND_ADMIN)
+    answer(site, ["Ana Berg", "Emil Roth"], "node2")
     answer(site, ["Bert Ulm", "Dora Lang", "Müller", "Gus Holm"])
     is_settled(site, people)
-    assert not open_questions(site, SECOND_ADMIN)
+    assert not open_questions(site, "node2")
 
 
 CASES = [upgrade_with_open_questions, rollback_with_older_questions, rollback_with_waiting_rows, questions_in_a_mixed_pair]

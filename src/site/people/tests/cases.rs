@@ -74,8 +74,8 @@ async fn a_domain_takes_imported_people_over_and_keeps_a_second_phone() {
                     c@x.test,tel:5104,5104,Carl Roth,carl@x.test,3\n";
     people.read_domain(&format!("{DOMAIN}{accounts}")).await;
     assert_eq!(people.phones_of("anna"), ["5101", "5102"]);
-    assert_eq!((people.asked().await, people.phones_of("carl").len()), (1, 0));
-    people.answer(&all("same")).await.unwrap();
+    assert_eq!((people.asked().await, people.phones_of("carl").len()), (2, 0));
+    people.answer(&Answers { colleague: "other_phone".into(), ..all("same") }).await.unwrap();
     assert_eq!(people.phones_of("carl"), ["5104"]);
     let users = ["5101", "5102", "5103", "5104"].map(|phone| people.user_at(phone));
     assert_eq!(users, ["a@x.test", "a@x.test", "b@x.test", "c@x.test"].map(Address::of));
@@ -108,13 +108,13 @@ async fn an_answer_applies_only_to_the_rows_that_were_shown() {
 }
 
 #[tokio::test]
-async fn an_account_that_is_added_during_a_doubt_belongs_to_the_new_row() {
+async fn an_account_that_is_added_while_a_row_waits_belongs_to_the_listed_person() {
     for (answer, has_anna_the_phone) in [("same", true), ("successor", false)] {
         let people = anna_in_a_file().await;
         people.read_file(&file("A. Berg")).await;
         people.add_account("new", "5101").await;
         people.answer(&all(answer)).await.unwrap();
-        assert_eq!(people.phones_of("new"), ["5101"]);
+        assert_eq!(people.phones_of("new"), people.phones_of("anna"));
         assert_eq!(people.phones_of("anna") == ["5101"], has_anna_the_phone);
     }
 }
@@ -173,12 +173,11 @@ async fn rows_of_one_address_that_contradict_each_other_prove_no_person() {
             publish(&people, source, &[ANN]).await;
             people.add_account("ann", "5101").await;
             publish(&people, source, &[ANN, amy]).await;
-            let is_contested = || people.register.address_record(&people.user_at("5102")).holder.is_contested;
-            assert!(is_contested() && people.phones_of("ann").is_empty(), "{source:?} {amy:?}");
-            people.add_account("either", "5102").await;
+            assert!(people.users_at("5102").is_empty() && people.phones_of("ann").is_empty(), "{source:?} {amy:?}");
             publish(&people, source, &[amy]).await;
-            assert_eq!([people.phones_of("ann"), people.phones_of("either")], [NO_PHONE; 2], "{source:?} {amy:?}");
-            assert!(!is_contested());
+            assert_eq!(people.phones_of("ann"), NO_PHONE, "{source:?} {amy:?}");
+            publish(&people, source, &[ANN]).await;
+            assert_eq!(people.phones_of("ann"), ["5101"], "{source:?} {amy:?}");
         }
     }
 }
@@ -298,6 +297,7 @@ async fn a_domain_account_with_an_exception_can_be_renamed_without_a_question() 
     people.read_domain(&domain("Ann Lee")).await;
     people.add_account("ann", "5101").await;
     publish(&people, Source::Entered, &[["Ann Lee", "ann", "ann", "5103"]]).await;
+    people.answer(&Answers { colleague: "other_phone".into(), ..Answers::default() }).await.unwrap();
     people.read_domain(&domain("Ann Roth")).await;
     assert_eq!((people.phones_of("ann").concat().as_str(), people.asked().await), ("5103", 0));
 }

@@ -14,7 +14,8 @@ const ADDRESSES: [&str; 7] = ["a", "b", "c", "d", "e", "f", "g"];
 const DESKS: [usize; 9] = [1, 2, 3, 4, 5, 6, 7, 8, 9];
 /// A company of this size hires only successors.
 const SMALL_COMPANY: usize = 4;
-pub const LARGE_COMPANY: usize = 24;
+/// Enough people for a change to be held back because of their number alone.
+pub const LARGE_COMPANY: usize = 11;
 
 /// The difference between an export and the one before it.
 #[derive(Clone, Copy, Debug, PartialEq)]

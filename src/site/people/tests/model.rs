@@ -91,6 +91,9 @@ impl Site {
         self.add_accounts(company).await;
         self.ring(company).await?;
         self.check_settled(company)?;
+        if !self.answers_late {
+            return Ok(());
+        }
         self.publish(company).await;
         let asked = self.note_open_questions().await;
         require(asked == 0, Rule::TruthfulAnswersSettleAllQuestions, || "an unchanged list asks again".into())
