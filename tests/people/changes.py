@@ -63,7 +63,8 @@ class Company:
         self.removed.append(self.present.pop(self.random.randrange(len(self.present))))
         rows = [(one.address, one.phone, one.name) for one in self.present] + [(address, phone, name)]
         table = "sip,line,device,name\n" + "".join(f"sip:{user},tel:{device},{device},{shown}\n" for user, device, shown in rows)
-        self.site.import_users(table, "replace=true&accept_loss=true")
+        self.site.import_users(table, "replace=true&accept_loss=true&successor=all")
+        self.site.answer()
         [invitation] = self.site.admin("POST", "invitations", {})["invitations"]
         acceptance = {"token": invitation["link"].rpartition("=")[2], "password": PASSWORD}
         self.present.append(Colleague(name, address, phone, Person(accepted("POST", f"{PAGE}/api/v1/phone/invitation", acceptance)["name"])))
@@ -102,6 +103,7 @@ class CompanyWithFile(Company):
     def add(self) -> None:
         name, (address, phone) = f"p{self.count}", self.free()
         self.site.save_users_file(self.table([(address, phone, name)]))
+        self.site.answer()
         self.site.admin("POST", "accounts", {"name": name, "role": "user", "password": PASSWORD, "user": f"sip:{address}"})
         self.present.append(Colleague(name, address, phone, Person(name)))
         self.ring(self.present[-1])

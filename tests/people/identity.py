@@ -72,7 +72,7 @@ def corrected_import(site: Site) -> None:
         site.admin("POST", "accounts", {"name": device, "role": "user", "password": PASSWORD, "user": site.entry(device)["user"]})
     corrected = "Name,Extension\nAnna Berg,5102\nCarl Roth,5104\nEmil Kurz,5105\n"
     [dora] = [one["id"] for one in site.import_users(corrected, "replace=true&dry_run=true")["questions"] if "Dora" in one["before"]]
-    answered = f"replace=true&successor={dora}&same=all"
+    answered = f"replace=true&successor={dora}&same=similar_name,new_phone"
     preview = site.import_users(corrected, f"{answered}&dry_run=true")
     assert (preview["new"], preview["changed"], preview["removed"]) == (1, 2, 1), preview
     assert any("lose their person" in problem["says"] and problem["says"].endswith(": 5105") for problem in preview["problems"])

@@ -110,10 +110,14 @@ class Company(Lab):
         wanted = {(f"sip:{one.sip}", one.phone, one.mail) for one in self.present if one.is_enabled or one.source != "domain"}
 
         def is_in_use() -> bool:
+            self.answer()
             listed = {(one["user"], one["device"], one["mail"]) for one in self.site.admin("GET", "users")["users"] if one["device"] < "5110"}
             return listed == wanted and self.site.admin("GET", "node")["service"]["users"]["count"] == len(wanted) + 2
 
         until(f"the node has {wanted}", is_in_use)
+
+    def answer(self) -> None:
+        """Releases rows that wait. This company expects none."""
 
     def hire(self, *new: Colleague) -> None:
         self.present += new
@@ -195,7 +199,7 @@ def new_surname_in_the_file(site: Site) -> None:
     at_phone(provider, "anna", "5101")
     provider.set_account("anna", email="aberg@contoso.com")
     site.save_users_file(table.format("aberg", "Berg"))
-    until("the file is in use", lambda: site.entry("5101")["name"] == "Anna Berg")
+    until("the new row waits", lambda: site.admin("GET", "questions")["questions"])
     site.answer(same="Anna")
     at_phone(provider, "anna", "5101")
 
@@ -228,6 +232,7 @@ class RandomCompany(Company):
             self.draw_names(one)
             self.changed = (one.account, one.sip)
             self.hire(one)
+            self.answer()
             return
         one = self.random.choice(self.present)
         self.changed = (one.account, one.sip)
@@ -241,7 +246,10 @@ class RandomCompany(Company):
         else:
             one.is_enabled = not one.is_enabled or one.source == "file"
         self.publish(one)
-        self.site.answer(same=f"{one.account} ")
+        self.answer()
+
+    def answer(self) -> None:
+        self.site.answer(same=f"{self.changed[0]} ")
 
     def check(self) -> None:
         """Leavers try first, before the rightful person is bound."""

@@ -96,7 +96,7 @@ def is_settled(site: Site, people: dict[str, Person]) -> None:
     until("Gus has both phones", lambda: len(people["gus"].page("GET", "/appearances")) == 2)
     for name, later_calls in staying.items():
         people[name].dials_from(site, ACCOUNTS[name])
-        assert people[name].callers() == [*later_calls, f"+1503555{ACCOUNTS[name]}"], (name, people[name].callers())
+        assert people[name].callers() == [*later_calls, f"+1503555{ACCOUNTS[name]}"], people[name].page()["recent"]
 
 
 def upgrade_with_open_questions(site: Site) -> None:

@@ -76,13 +76,15 @@ pub(super) fn follow(
     let questions = Vec::from_iter(comparison.questions.into_values());
     let waiting: BTreeSet<&Address> =
         questions.iter().flat_map(|one| &one.candidates).map(|(address, _)| address).collect();
+    let masked: BTreeSet<&Address> =
+        questions.iter().flat_map(|one| &one.rows.hidden).map(|(_, address)| address).collect();
     for (address, listed) in &listing.rows {
         if !waiting.contains(address) && draft.records.contains_key(address) {
             draft.note_rows(address, listed);
         }
-        // Entered rows are in use while they wait, so their calls need an id.
-        if waiting.contains(address) && !listed.marks.entries.is_empty() && draft.holder(address).state == State::Vacant
-        {
+        // The calls of rows that are in use while they wait need an id.
+        let is_in_use = !listed.marks.entries.is_empty() || !masked.contains(address);
+        if waiting.contains(address) && is_in_use && draft.holder(address).state == State::Vacant {
             let holder = draft.holder(address);
             holder.state = State::Unchecked;
             holder.description = Some(listed.description.clone());
@@ -164,7 +166,7 @@ fn find_changes(
     changes
 }
 
-/// Masks the candidates' rows. The person stays in the list, unless no row is left, or another one has the address.
+/// Keeps the person in the list and masks the candidates' rows, unless no row is left, or another one has the address.
 fn let_rows_wait(question: &mut Question, listing: &Listing, draft: &mut Draft) {
     let address = question.address.clone();
     let holder = draft.holder(&address);
@@ -191,6 +193,8 @@ fn let_rows_wait(question: &mut Question, listing: &Listing, draft: &mut Draft) 
     if holder.state != State::Away && has_rows && !is_displaced && !has_entered_stranger {
         question.rows.kept = kept;
     } else {
+        // Without any row, the phone would not be watched, and its missed calls would be lost.
+        question.rows.hidden.clear();
         question.address = draft.set_aside(&address, here.is_some());
     }
 }

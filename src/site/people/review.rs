@@ -155,7 +155,7 @@ fn next_step(
         if question.closes() {
             closed.insert(&question.address, question.since_ms);
         }
-        // An entered candidate is in the list. Its phone is watched, but it collects no data that would need a merge.
+        // A candidate may be in the list. Its phone is watched, but it collects no data that would need a merge.
         for (address, _) in &question.candidates {
             if draft.records.get(address).is_some_and(|record| record.holder.state == State::Unchecked) {
                 closed.insert(address, question.since_ms);

@@ -180,7 +180,7 @@ impl Company {
         if self.layout.source == Source::ActiveDirectory {
             cells.push(("title", id.to_string()));
         } else if self.layout.has_id {
-            cells.push(("Employee ID", format!("E{id}")));
+            cells.push(("Employee ID", format!("E{}", id + 1)));
         }
         if self.layout.marks_leavers {
             cells.push(("accountEnabled", (!self.staff[id].has_left).to_string()));
