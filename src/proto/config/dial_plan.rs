@@ -24,7 +24,7 @@ settings! {
         short_local_calls: bool = false;
         /// Access code for an outside line, dialled before every outside number: "0", "9".
         outside_line: Option<String> = None;
-        /// Whether the phone system reports callers with the access code in front.
+        /// Whether the phone system reports callers with the access code in front. A stated caller_numbers replaces it.
         callers_have_outside_line: bool = false;
         /// Prefix for another area of the country, or "none". By default that of the country: 0, in North America 1.
         national_prefix: Option<String> = None;
@@ -45,8 +45,37 @@ settings! {
     /// Further keys of `[dial_plan]`.
     pub struct LaterDialPlan {
         /// How the phone system reports a number that was dialled at a phone. While that is unknown, digits with
-        /// two meanings are shown unchanged, and cannot be clicked. Asterisk needs no answer.
+        /// two meanings are shown unchanged, and a click offers both. Asterisk needs no answer.
         called_numbers: CalledNumbers = CalledNumbers::Unknown;
+        /// How the phone system reports a caller that has no plus. For +4930555012, national is 030555012,
+        /// with_outside_line 0030555012, without_plus 4930555012, and without_national_prefix 30555012. While that is
+        /// unknown, a caller with two valid readings is shown unchanged, and a click offers both.
+        caller_numbers: CallerNumbers = CallerNumbers::Unknown;
+        /// How a CRM or a script writes a number that has no plus: as it is dialled at a phone, or without the outside
+        /// line. While that is unknown, the number's length and blanks decide.
+        program_numbers: ProgramNumbers = ProgramNumbers::Unknown;
+        /// Whether phones reach national and international numbers also without the outside line.
+        outside_line_is_optional: bool = false;
+    }
+}
+
+choice! {
+    /// The form in which a phone system reports an outside caller.
+    pub enum CallerNumbers {
+        Unknown = "unknown",
+        National = "national",
+        WithOutsideLine = "with_outside_line",
+        WithoutPlus = "without_plus",
+        WithoutNationalPrefix = "without_national_prefix",
+    }
+}
+
+choice! {
+    /// The form in which programs write the numbers that they dial.
+    pub enum ProgramNumbers {
+        Unknown = "unknown",
+        AsDialled = "as_dialled",
+        WithoutOutsideLine = "without_outside_line",
     }
 }
 
@@ -84,9 +113,13 @@ settings! {
 impl Config {
     /// `None`: the link's driver follows whole calls, so it sees all digits as they are dialled.
     pub(crate) fn called_numbers(&self, link: &Cti) -> Option<CalledNumbers> {
+        let callers_have_outside_line = match self.later().dial_plan.caller_numbers {
+            CallerNumbers::Unknown => self.dial_plan.callers_have_outside_line,
+            stated => stated == CallerNumbers::WithOutsideLine,
+        };
         let form = match self.later().dial_plan.called_numbers {
             // Such a phone system reports numbers so that they can be dialled.
-            CalledNumbers::Unknown if self.dial_plan.callers_have_outside_line => CalledNumbers::AsDialled,
+            CalledNumbers::Unknown if callers_have_outside_line => CalledNumbers::AsDialled,
             stated => stated,
         };
         (!link.has_whole_calls()).then_some(form)
@@ -99,7 +132,9 @@ pub(super) fn check(config: &Config, found: &mut Vec<Problem>) {
     if config.dial_plan.outside_line.as_deref() == Some("0") && config.cti.iter().any(is_unknown) {
         found.push(
             Problem::warning("called_numbers", "dial_plan.called_numbers")
-                .allowed("it is unknown whether called numbers have the outside line, so some recent calls cannot be clicked")
+                .allowed(
+                    "it is unknown whether called numbers have the outside line, so some recent calls are uncertain",
+                )
                 .remedy("state how the phone system reports them: see docs/phone-systems/dial-plan.md#called-numbers"),
         );
     }

@@ -59,7 +59,7 @@ pub use backup::Backup;
 pub use calls::Calls;
 pub use cluster::{Cluster, ClusterTls, Pace, Voter, VoterRole, WithoutQuorum};
 pub use cti::{ApplicationSession, Cti, DialChannel, LINKS_MAX, SideEffect, TalkEvents};
-pub use dial_plan::{CalledNumbers, DIAL_RULES_MAX, DialPlan, DialRule, Direction};
+pub use dial_plan::{CalledNumbers, CallerNumbers, DIAL_RULES_MAX, DialPlan, DialRule, Direction, ProgramNumbers};
 pub use entra::EntraApplication;
 pub use history::{CallRecords, History};
 pub use http_url::HttpUrl;

@@ -1,10 +1,14 @@
 //! Number translation in both directions: the number to dial, and the number to show to a client.
 
 use super::device::plain;
-use super::dial_plan::{By, CALLED, CALLER, DialPlan, NATIONAL, Origin, SUBSCRIBER, UNCERTAIN};
+use super::dial_plan::{By, DialPlan, NATIONAL, Origin, SUBSCRIBER, Writer, region_of};
 use super::directory::Directory;
+use super::party::{Party, UNCERTAIN, uncertain};
 pub use super::tel::NumberError;
 use super::tel::Tel;
+
+/// The `phone-context` of digits that the phone system gets as they are.
+const VERBATIM: &str = "verbatim.invalid";
 
 /// Translates between the numbers of one phone system and those of its Lync users.
 #[derive(Clone, Copy, Debug)]
@@ -26,6 +30,44 @@ pub struct Target {
     pub digits: String,
     /// The URI of the party that these digits reach.
     pub shown: String,
+    /// The text for a command. It has only this reading, whatever its source.
+    pub number: String,
+    /// The main region (ISO 3166) of the party's country code. `None`: the party has no E.164 number.
+    pub region: Option<&'static str>,
+    /// The setting that has made the digits. `None`: they are a colleague's phone.
+    pub by: Option<By>,
+}
+
+/// Where a text to dial comes from.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Source {
+    /// It was typed, pasted or clicked on the phone page.
+    Person,
+    /// A `tel:` link, which has no outside line.
+    Link,
+    /// A CRM or a script. `program_numbers` states its form.
+    Program,
+}
+
+/// The calls that a text may mean.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Readings {
+    /// At least one. A program gets exactly one.
+    pub targets: Vec<Target>,
+    /// A person must choose, because there are several targets, or because the party is uncertain.
+    pub needs_choice: bool,
+}
+
+/// One reading of a text, and its digits as in [`Target`].
+struct Route {
+    tel: Tel,
+    digits: String,
+    by: Option<By>,
+}
+
+/// The text that dials exactly these digits, as a redial does. No rule applies to it.
+pub fn verbatim(digits: &str) -> String {
+    format!("tel:{digits};phone-context={VERBATIM}")
 }
 
 impl Numbers<'_> {
@@ -34,54 +76,95 @@ impl Numbers<'_> {
     /// `5102`, `*21#`). A user's SIP address stands for that user's only line. A colleague at another phone
     /// system is dialled by number.
     pub fn dialled(&self, text: &str) -> Result<String, NumberError> {
+        let route = self.routes(text, Writer::LYNC)?.pop().ok_or(NumberError::NotANumber)?;
+        Ok(route.digits)
+    }
+
+    /// All valid readings of a text, for a preview and for a command alike. `dial_plan/typed.rs` has the rules.
+    #[doc(hidden)]
+    pub fn readings(&self, text: &str, source: Source) -> Result<Readings, NumberError> {
+        let writer = match source {
+            Source::Person => Writer::Person,
+            Source::Link => Writer::Link,
+            Source::Program => Writer::Program(self.plan.program_numbers()),
+        };
+        let mut targets: Vec<Target> = Vec::new();
+        for route in self.routes(text, writer)? {
+            if targets.iter().all(|target| target.digits != route.digits) {
+                targets.push(self.target(text, route));
+            }
+        }
+        if targets.is_empty() {
+            return Err(NumberError::NotANumber);
+        }
+        let is_uncertain = Tel::parse(text).is_ok_and(|tel| tel.phone_context.as_deref() == Some(UNCERTAIN));
+        Ok(Readings { needs_choice: is_uncertain || targets.len() > 1, targets })
+    }
+
+    /// A program gets at most one route.
+    fn routes(&self, text: &str, mut writer: Writer) -> Result<Vec<Route>, NumberError> {
         let tel = match Tel::parse(text) {
-            Ok(tel) if tel.phone_context.as_deref() == Some(UNCERTAIN) => return Err(NumberError::NotANumber),
-            Ok(tel) => tel,
             Err(NumberError::NotANumber) => {
                 let appearance = self.directory.appearance(text, None).map_err(|_| NumberError::NotANumber)?;
-                let is_here = appearance.system.as_deref() == self.system;
-                if let Some(device) = dialable(&appearance.device).filter(|_| is_here) {
-                    return Ok(device);
+                if appearance.system.as_deref() == self.system
+                    && let Ok(tel) = Tel::parse(&appearance.device)
+                {
+                    return Ok(vec![Route { digits: tel.number.clone(), tel, by: None }]);
                 }
+                writer = Writer::LYNC;
                 Tel::parse(&appearance.line).map_err(|_| NumberError::NotANumber)?
             }
-            Err(error) => return Err(error),
+            parsed => parsed?,
         };
-        if let Some(device) = self.station(&tel) {
-            return Ok(device);
+        let readings = match tel.phone_context.as_deref() {
+            Some(VERBATIM) => return Ok(vec![Route { digits: tel.number.clone(), tel, by: Some(By::Unchanged) }]),
+            Some(UNCERTAIN) if matches!(writer, Writer::Program(_)) => Vec::new(),
+            Some(UNCERTAIN) => self.plan.uncertain_readings(&tel),
+            _ if self.station(&tel).is_some() => vec![tel],
+            _ => self.plan.typed_readings(&tel, text, writer, self.link),
+        };
+        readings.into_iter().map(|tel| self.route(tel)).collect()
+    }
+
+    fn route(&self, tel: Tel) -> Result<Route, NumberError> {
+        if let Some(digits) = self.station(&tel) {
+            return Ok(Route { tel, digits, by: None });
         }
-        let completed = self.plan.completed(&tel, text, self.link);
-        if let Some(device) = completed.as_ref().and_then(|completed| self.station(completed)) {
-            return Ok(device);
-        }
-        let tel = completed.unwrap_or(tel);
         let translated = self.plan.digits_for(&tel, self.link);
         // The plan avoids an extension that begins like an emergency number. A listed phone is known to exist.
-        let listed = self.plan.extension_of(&tel.number).filter(|extension| {
-            !matches!(translated.by, By::Rule(_)) && self.directory.line_of_device(extension, self.system).is_some()
-        });
-        Tel::parse(listed.unwrap_or(&translated.number)).map(|tel| tel.number)
+        if !matches!(translated.by, By::Rule(_))
+            && let Some(extension) = self.plan.extension_of(&tel.number)
+            && self.is_listed(extension)
+        {
+            return Ok(Route { digits: extension.to_owned(), tel, by: Some(By::CompanyNumber) });
+        }
+        Ok(Route { tel, digits: Tel::parse(&translated.number)?.number, by: Some(translated.by) })
     }
 
-    /// The URI that a page offers for a text with two readings: `030555012` is Berlin, or the outside line and a local
-    /// number. A command with the text itself dials it as it is, because a script sees no preview.
-    #[doc(hidden)]
-    pub fn suggested(&self, text: &str) -> Option<String> {
-        let tel = Tel::parse(text).ok().filter(|tel| self.station(tel).is_none())?;
-        Some(self.plan.suggested(&tel, text, self.link)?.shown())
-    }
-
-    /// [`Self::dialled`], and the party that a person should see before the call.
-    #[doc(hidden)]
-    pub fn target(&self, text: &str) -> Result<Target, NumberError> {
-        let digits = self.dialled(text)?;
-        let tel = Tel::parse(&digits)?;
-        let shown = if !self.is_inside(&digits) && self.plan.misses_shown_party(&tel, self.link) {
-            Tel { phone_context: Some(self.phone_context.to_owned()), ..tel }.shown()
+    fn target(&self, text: &str, Route { tel, digits, by }: Route) -> Target {
+        // The digits that a rule makes may have any form, so they are not read again.
+        let is_by_rule = tel.is_global() && matches!(by, Some(By::Rule(_))) && !self.is_listed(&digits);
+        let shown = if is_by_rule { tel.shown() } else { self.shown_from(&digits, Origin::Dialled) };
+        let number = if self.always_dials(text, &digits) {
+            text.to_owned()
+        } else if tel.is_global() {
+            tel.shown()
         } else {
-            self.shown_from(&digits, Origin::Dialled)
+            Tel { number: digits.clone(), phone_context: Some(VERBATIM.to_owned()), ..tel }.shown()
         };
-        Ok(Target { shown, digits })
+        let region = shown.strip_prefix("tel:").and_then(region_of);
+        Target { digits, shown, number, region, by }
+    }
+
+    /// Whether a text has only these digits, whoever has written it.
+    fn always_dials(&self, text: &str, digits: &str) -> bool {
+        [Writer::Person, Writer::Link, Writer::Program(self.plan.program_numbers()), Writer::LYNC]
+            .into_iter()
+            .all(|writer| matches!(self.routes(text, writer).as_deref(), Ok([route]) if route.digits == digits))
+    }
+
+    fn is_listed(&self, device: &str) -> bool {
+        self.directory.line_of_device(device, self.system).is_some()
     }
 
     /// The device of a colleague. A local number is also looked up as translated by Lync's address book.
@@ -93,38 +176,31 @@ impl Numbers<'_> {
     /// The URI to show to a client for a device or number, in any form that the phone system uses: the Line URI
     /// of a known device, `tel:+E164` for a number that is global or that the dial plan makes global, else
     /// `tel:3000;phone-context=<context>`. A text without a number (a trunk's name) is shown as it is. The digits
-    /// are read as those of a caller.
+    /// are read as [`DialPlan::shown`] reads them, so they are never uncertain.
     pub fn shown(&self, device: &str) -> String {
-        self.shown_by(device, |tel| self.translated(tel, Origin::Caller))
+        self.shown_by(device, |tel| {
+            let origin = self.plan.origin_for_routing(&tel);
+            self.translated(tel, origin)
+        })
     }
 
     /// [`Self::shown`] for digits of this origin, unless the link has marked another one. Digits that may mean two
     /// parties get the context [`UNCERTAIN`].
     #[doc(hidden)]
     pub fn shown_from(&self, device: &str, origin: Origin) -> String {
-        self.shown_by(device, |tel| {
-            let (tel, origin) = match tel.phone_context.as_deref() {
-                Some(CALLED) => (Tel { phone_context: None, ..tel }, Origin::Called),
-                Some(CALLER) => (Tel { phone_context: None, ..tel }, Origin::Caller),
-                _ => (tel, origin),
-            };
-            match self.plan.settled(&tel, origin, self.link) {
-                Some((tel, origin)) => self.translated(tel, origin),
-                None => Tel { phone_context: Some(UNCERTAIN.to_owned()), ..tel }.shown(),
-            }
+        let Party { device, origin } = Party::parse(device, origin);
+        self.shown_by(device, |tel| match self.plan.settled(&tel, origin, self.link) {
+            Some((tel, origin)) => self.translated(tel, origin),
+            None => uncertain(tel),
         })
     }
 
     /// Whether this device is one outside party if it was dialled, and another one as a caller.
     #[doc(hidden)]
     pub fn depends_on_origin(&self, device: &str) -> bool {
-        !self.has_one_reading(device)
+        device.len() > self.plan.settings().extension_digits
             && Tel::of_device(device).is_ok_and(|tel| self.plan.depends_on_origin(&tel, self.link))
-            && !self.is_inside(device)
-    }
-
-    fn has_one_reading(&self, device: &str) -> bool {
-        self.plan.outside_line().is_empty() || device.len() <= self.plan.settings().extension_digits
+            && !self.is_listed(device)
     }
 
     /// `translate` gets a number that is no known device.
@@ -147,27 +223,6 @@ impl Numbers<'_> {
             tel.phone_context = Some(outside.unwrap_or_else(|| self.phone_context.to_owned()));
         }
         tel.shown()
-    }
-
-    /// [`Self::shown_from`], unless the digits mean a known party of the call only with another origin. A phone system
-    /// may report one party first with the outside line, and later without it.
-    #[doc(hidden)]
-    pub fn shown_as_known(&self, device: &str, origin: Origin, is_known: impl Fn(&str) -> bool) -> String {
-        let expected = self.shown_from(device, origin);
-        if self.has_one_reading(device) || is_known(&expected) {
-            return expected;
-        }
-        let others = [Origin::Dialled, Origin::Caller, Origin::Called, Origin::Unknown]
-            .into_iter()
-            .filter(|other| *other != origin);
-        others.map(|other| self.shown_from(device, other)).find(|shown| is_known(shown)).unwrap_or(expected)
-    }
-
-    /// Whether this is a phone of the site, which dials with the outside line.
-    #[doc(hidden)]
-    pub fn is_inside(&self, device: &str) -> bool {
-        (device.bytes().all(|byte| byte.is_ascii_digit()) && self.plan.is_extension(device))
-            || self.directory.line_of_device(device, self.system).is_some()
     }
 }
 

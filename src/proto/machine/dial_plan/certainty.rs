@@ -1,99 +1,184 @@
-//! Decides whether the digits that a phone system reports mean only one party.
+//! Decides whether the digits that a PBX reports mean only one party. Otherwise they are uncertain: they are shown as
+//! they are, and only a person who chooses one of their readings can call them.
 //!
-//! In Munich, `030555012` is a local number if it was dialled, and Berlin otherwise. The digits cannot decide that. The
-//! site states in `called_numbers` whether its phone system removes the outside line, and the link marks the origin of a
-//! party that was handed on. Without that knowledge, the number is uncertain.
+//! | origin | uncertain if |
+//! |---|---|
+//! | dialled | never |
+//! | written | it has two readings, or its digits would reach another party |
+//! | caller | it has two readings, or does not fit the stated form, or its digits would reach another party |
+//! | called | it is valid with and without the outside line, and `called_numbers` does not decide |
+//! | unknown | it is one party if it was dialled, and another one as a caller |
 
-use super::reading::SHORT_DIGITS_MAX;
-use super::{By, DialPlan, Origin, Site};
-use crate::config::{CalledNumbers, Config};
+use super::network::{Reading, SHORT_DIGITS_MAX, Site, after};
+use super::reading::CALLER_FORMS;
+use super::{By, DialPlan, NATIONAL, Origin, SUBSCRIBER};
+use crate::config::{CalledNumbers, CallerNumbers, Direction};
 use crate::machine::tel::Tel;
 
-/// The `phone-context` of digits that may mean two parties. Such a number is shown, but never dialled.
-pub const UNCERTAIN: &str = "uncertain.invalid";
-/// The `phone-context` that a link gives a party which a phone has called.
-pub const CALLED: &str = "called.invalid";
-/// The `phone-context` that a link gives a party which has called a phone.
-pub const CALLER: &str = "caller.invalid";
-
-/// Whether a party, as clients get it, has the context [`UNCERTAIN`].
-pub fn is_uncertain(party: &str) -> bool {
-    party.ends_with(UNCERTAIN)
-}
-
 impl DialPlan {
-    /// Adds how each link reports called numbers.
-    #[doc(hidden)]
-    pub fn with_links(self, config: &Config) -> Self {
-        let of_links = config.cti.iter().filter_map(|link| Some((link.name.clone(), config.called_numbers(link)?)));
-        Self { called_numbers: of_links.collect(), ..self }
+    /// The digits and the origin with which a reported party is translated. `None`: it is uncertain.
+    pub(in crate::machine) fn settled(&self, tel: &Tel, origin: Origin, link: &str) -> Option<(Tel, Origin)> {
+        let Some(site) = self.site_that_reads(tel, link) else { return Some((tel.clone(), origin)) };
+        let form = self.called_numbers(link);
+        match origin {
+            Origin::Dialled => Some((tel.clone(), origin)),
+            Origin::Written if site.is_certain_as_written(tel) => Some((tel.clone(), origin)),
+            Origin::Written => None,
+            Origin::Called => Some((site.as_dialled(tel, form)?, Origin::Dialled)),
+            Origin::Unknown if self.depends_on_origin(tel, link) => None,
+            Origin::Unknown if site.caller_readings(&tel.number).is_empty() && site.as_called(tel, form).is_some() => {
+                self.settled(tel, Origin::Called, link)
+            }
+            Origin::Caller | Origin::Unknown if site.is_certain_caller(tel) => Some((tel.clone(), Origin::Caller)),
+            Origin::Caller | Origin::Unknown => None,
+        }
     }
 
     /// Whether the digits are one party if they were dialled, and another one as a caller.
     #[doc(hidden)]
     pub fn depends_on_origin(&self, tel: &Tel, link: &str) -> bool {
-        let shown = |origin| self.shown_from(tel, origin, link).number;
-        !self.outside_line().is_empty()
-            && !self.is_internal(&tel.number)
-            && self.called_numbers.get(link) != Some(&CalledNumbers::WithoutOutsideLine)
-            && self.site().is_some_and(|site| site.reaches_party(&tel.number))
-            && shown(Origin::Dialled) != shown(Origin::Caller)
+        let Some(site) = self.site_that_reads(tel, link) else { return false };
+        let Some(called) = site.as_called(tel, self.called_numbers(link)) else { return false };
+        site.caller_readings(&tel.number).iter().any(|caller| caller.global != called.global)
     }
 
-    /// The digits and the origin with which a reported party is translated. `None`: it is uncertain.
-    pub(in crate::machine) fn settled(&self, tel: &Tel, origin: Origin, link: &str) -> Option<(Tel, Origin)> {
-        let is_public = !tel.is_global() && tel.number.len() > self.settings.extension_digits;
-        let Some(site) = self.site().filter(|_| is_public && !self.outside_line().is_empty()) else {
-            return Some((tel.clone(), origin));
-        };
-        match origin {
-            Origin::Called => Some((self.as_dialled(site, tel, link)?, Origin::Dialled)),
-            Origin::Unknown if self.called_numbers.contains_key(link) && self.depends_on_origin(tel, link) => None,
-            Origin::Caller | Origin::Unknown => {
-                self.can_call_back(site, tel, link).then(|| (tel.clone(), Origin::Caller))
+    /// The numbers among which a person chooses for an uncertain party, each ready for [`Self::digits_for`].
+    pub(in crate::machine) fn uncertain_readings(&self, tel: &Tel) -> Vec<Tel> {
+        let Some(site) = self.site() else { return Vec::new() };
+        let digits = tel.number.as_str();
+        let mut readings = Vec::from_iter(CALLER_FORMS.into_iter().filter_map(|form| site.in_form(digits, form)));
+        readings.extend(site.at_phone(digits));
+        let mut numbers = Vec::new();
+        for reading in readings {
+            if site.is_valid(&reading) {
+                let number = reading.global.unwrap_or_else(|| digits.to_owned());
+                numbers.push(Tel { number, phone_context: None, ..tel.clone() });
             }
-            Origin::Dialled | Origin::Written => Some((tel.clone(), origin)),
+        }
+        numbers
+    }
+
+    /// Whether a rule of the site or of Lync's address book translates these reported digits.
+    pub(super) fn has_rule(&self, tel: &Tel, link: &str) -> bool {
+        self.by_rules(&self.rules, tel, Direction::Shown, link, By::Rule).is_some() || self.global(tel).is_some()
+    }
+
+    /// `None`: the number means the same in every form.
+    fn site_that_reads(&self, tel: &Tel, link: &str) -> Option<Site<'_>> {
+        let site = self.site()?;
+        let is_decided = tel.is_global()
+            || tel.number.len() <= self.settings.extension_digits
+            || site.is_service(&tel.number)
+            || site.by_type_of_number(tel).is_some()
+            || self.has_rule(tel, link);
+        if is_decided { None } else { Some(site) }
+    }
+
+    fn called_numbers(&self, link: &str) -> CalledNumbers {
+        match self.forms.called.get(link) {
+            Some(form) if !self.outside_line().is_empty() => *form,
+            _ => CalledNumbers::AsDialled,
         }
     }
+}
 
-    /// A called number with the outside line that the phone system may have removed.
-    fn as_dialled(&self, site: Site<'_>, called: &Tel, link: &str) -> Option<Tel> {
-        let form = self.called_numbers.get(link).copied().unwrap_or(CalledNumbers::AsDialled);
+impl Site<'_> {
+    /// The valid number that these digits are if a phone has called them.
+    fn as_called(self, tel: &Tel, form: CalledNumbers) -> Option<Reading> {
+        let reading = match form {
+            CalledNumbers::WithoutOutsideLine => self.public(&tel.number),
+            CalledNumbers::AsDialled | CalledNumbers::Unknown => self.read(tel, Origin::Dialled),
+        };
+        reading.filter(|reading| self.is_valid(reading))
+    }
+
+    /// A called number with the outside line that the PBX may have removed. `None`: it is uncertain.
+    fn as_dialled(self, called: &Tel, form: CalledNumbers) -> Option<Tel> {
         if form == CalledNumbers::AsDialled {
             return Some(called.clone());
         }
-        let as_reported = self.shown_from(called, Origin::Called, link);
-        if matches!(as_reported.by, By::Rule(_) | By::AddressBook(_)) {
-            return Some(called.clone());
-        }
-        let is_short = called.number.len() <= SHORT_DIGITS_MAX;
+        let digits = called.number.as_str();
+        let is_short = digits.len() <= SHORT_DIGITS_MAX;
         // A code hides where the outside line stood.
-        if !is_short && called.number.contains(['*', '#']) {
+        if !is_short && digits.contains(['*', '#']) {
             return None;
         }
-        if !site.may_lack_outside_line(called) {
+        let Some(stripped) = self.public(digits).filter(Reading::is_assigned) else { return Some(called.clone()) };
+        // Where lengths vary, the outside line 9 and a whole number also fit a local number of a rare length.
+        if stripped.is_local() && !stripped.is_usual() && self.at_phone(digits).is_some() {
             return Some(called.clone());
         }
-        let with_line = Tel { number: [self.outside_line(), &called.number].concat(), ..called.clone() };
         // A short number may also be one of another office.
-        let is_certain = (form == CalledNumbers::WithoutOutsideLine && !is_short)
-            || self.shown_from(&with_line, Origin::Dialled, link).number == as_reported.number;
-        is_certain.then_some(with_line)
+        let is_stated = form == CalledNumbers::WithoutOutsideLine && !is_short;
+        let reported = self.read(called, Origin::Called).and_then(|reading| reading.global);
+        if is_stated || (reported.is_some() && reported == stripped.global) {
+            return Some(Tel { number: [self.plan.outside_line(), digits].concat(), ..called.clone() });
+        }
+        None
     }
 
-    /// Long digits that fit no number would reach the extension or the emergency number with which they begin.
-    fn can_call_back(&self, site: Site<'_>, caller: &Tel, link: &str) -> bool {
-        let digits = caller.number.as_str();
-        if digits.len() <= SHORT_DIGITS_MAX
-            || self.is_internal(digits)
-            || site.is_service(digits)
-            || self.shown(caller, link).by != By::Unchanged
-        {
+    fn is_certain_as_written(self, tel: &Tel) -> bool {
+        match self.written_readings(&tel.number).len() {
+            0 => self.can_call_back_unread(tel, Origin::Written),
+            1 => true,
+            _ => false,
+        }
+    }
+
+    pub fn is_certain_caller(self, caller: &Tel) -> bool {
+        match self.caller_readings(&caller.number).len() {
+            0 => self.can_call_back_unread(caller, Origin::Caller),
+            1 => true,
+            _ => false,
+        }
+    }
+
+    /// Whether a caller without a reading can be called with its own digits, as a phone of another office can.
+    fn can_call_back_unread(self, caller: &Tel, origin: Origin) -> bool {
+        let (digits, outside_line) = (caller.number.as_str(), self.plan.outside_line());
+        if digits.len() <= SHORT_DIGITS_MAX || self.plan.is_internal(digits) || self.is_service(digits) {
             return true;
         }
-        if site.lacks_outside_line(caller, Origin::Caller) {
-            return !site.begins_with_emergency(&[self.outside_line(), digits].concat());
+        let form = if origin == Origin::Written { CallerNumbers::Unknown } else { self.plan.caller_numbers() };
+        if self.lacks_outside_line(caller, origin) {
+            let is_expected = form == CallerNumbers::Unknown || has_type_of_number(caller);
+            return is_expected && !self.begins_with_emergency(&[outside_line, digits].concat());
         }
-        self.settings.callers_have_outside_line && !site.begins_with_emergency(digits)
+        let is_reported_as_dialled = match form {
+            CallerNumbers::Unknown | CallerNumbers::National => outside_line.is_empty(),
+            CallerNumbers::WithOutsideLine => true,
+            CallerNumbers::WithoutPlus | CallerNumbers::WithoutNationalPrefix => false,
+        };
+        let fits_other_form = self.readings_in_any_form(digits).iter().any(|reading| !reading.is_local());
+        let reaches_stranger = self.at_phone(digits).is_some_and(|reading| reading.global.is_some());
+        is_reported_as_dialled && !fits_other_form && !reaches_stranger && !self.begins_with_emergency(digits)
     }
+
+    /// Whether a number without a reading is an outside one, so that a call to it needs the outside line.
+    pub fn lacks_outside_line(self, tel: &Tel, origin: Origin) -> bool {
+        let (digits, plan) = (tel.number.as_str(), self.plan);
+        let has_line = match origin {
+            Origin::Dialled | Origin::Called => true,
+            Origin::Caller | Origin::Unknown => plan.caller_numbers() == CallerNumbers::WithOutsideLine,
+            Origin::Written => false,
+        };
+        if has_line || plan.outside_line().is_empty() || self.is_service(digits) {
+            return false;
+        }
+        let prefixes = [plan.outside_line(), &plan.national_prefix, &plan.international_prefix];
+        has_type_of_number(tel) || (digits.len() > SHORT_DIGITS_MAX && after(digits, &prefixes).is_some())
+    }
+
+    /// The `phone-context` of a number that lacks the outside line: the country (RFC 3966 §5.1.5).
+    pub fn outside_mark(self) -> String {
+        format!("+{}", self.country.code)
+    }
+
+    pub fn is_marked_as_outside(self, tel: &Tel) -> bool {
+        tel.phone_context.as_ref().is_some_and(|context| *context == self.outside_mark())
+    }
+}
+
+fn has_type_of_number(tel: &Tel) -> bool {
+    matches!(tel.phone_context.as_deref(), Some(NATIONAL | SUBSCRIBER))
 }

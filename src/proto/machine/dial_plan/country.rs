@@ -22,6 +22,7 @@ struct Line {
 #[derive(Debug)]
 pub(super) struct Country {
     pub code: &'static str,
+    region: Option<&'static str>,
     pub international_prefix: &'static str,
     pub national_prefix: &'static str,
     /// The national number of a fixed line.
@@ -65,6 +66,11 @@ pub fn countries() -> impl Iterator<Item = (&'static str, Vec<&'static str>)> {
     TABLE.iter().filter(|line| !line.columns.starts_with('|')).map(move |line| (line.code, regions(line)))
 }
 
+/// The main region (ISO 3166) of an E.164 number's country code. A service such as +800 has none.
+pub fn region_of(number: &str) -> Option<&'static str> {
+    Country::split(number.strip_prefix('+')?)?.0.region
+}
+
 impl Country {
     pub fn with_code(code: &str) -> Option<&'static Self> {
         let line = &TABLE[TABLE.binary_search_by_key(&code, |line| line.code).ok()?];
@@ -80,12 +86,14 @@ impl Country {
     }
 
     fn read(code: &'static str, columns: &'static str) -> Self {
-        let mut columns = columns.split('|').skip(1);
+        let mut columns = columns.split('|');
         let mut next = || columns.next().expect("the table has all columns");
+        let region = next().split_whitespace().next();
         let (international_prefix, national_prefix, examples) = (next(), next(), next());
         let lengths = || examples.split(' ').map(str::len);
         Self {
             code,
+            region,
             international_prefix,
             national_prefix,
             example: examples.split(' ').next().unwrap_or_default(),

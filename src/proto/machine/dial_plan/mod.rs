@@ -5,23 +5,29 @@
 
 mod certainty;
 mod country;
+mod forms;
+mod network;
 mod reading;
 #[cfg(test)]
 pub(crate) mod tests;
 mod translation;
+mod typed;
 
-use std::collections::BTreeMap;
 use std::fmt;
 
 use fancy_regex::{Regex, RegexBuilder};
 
-pub use self::certainty::{CALLED, CALLER, UNCERTAIN, is_uncertain};
 pub use self::country::countries;
+pub(super) use self::country::region_of;
 use self::country::{Country, Fit};
-use self::reading::Site;
+pub use self::forms::CallerFit;
+use self::forms::Forms;
+use self::network::Site;
 use self::translation::Translation;
+pub(super) use self::typed::Writer;
+pub use super::party::is_uncertain;
 use super::tel::Tel;
-use crate::config::{self, CalledNumbers, Direction};
+use crate::config::{self, CallerNumbers, Direction};
 
 /// Steps a regular expression may take over one number; a rule that needs more does not match.
 const BACKTRACK_MAX: usize = 10_000;
@@ -41,7 +47,7 @@ pub enum Origin {
     Dialled,
     /// The phone system reports them for a call from one of its phones. It may have removed the outside line.
     Called,
-    /// The phone system has them from a provider. They have the outside line only with `callers_have_outside_line`.
+    /// The phone system has them from a provider. `caller_numbers` states their form.
     Caller,
     /// A person has written them down, as in a contact. They have no outside line.
     Written,
@@ -55,7 +61,7 @@ pub struct Example {
     pub global: String,
     /// The digits that the phone system gets for it.
     pub dialled: String,
-    /// Its national form, in which providers report callers.
+    /// As the phone system reports it for a caller.
     pub reported: String,
 }
 
@@ -69,8 +75,7 @@ pub struct DialPlan {
     national_prefix: String,
     rules: Vec<Rule>,
     address_book: Vec<Rule>,
-    /// For each link whose driver does not see the dialled digits itself.
-    called_numbers: BTreeMap<String, CalledNumbers>,
+    forms: Forms,
 }
 
 /// A regular expression for the whole number, and what the number becomes.
@@ -174,7 +179,7 @@ impl DialPlan {
             country,
             rules,
             address_book,
-            called_numbers: BTreeMap::new(),
+            forms: Forms::default(),
         }
     }
 
@@ -197,24 +202,7 @@ impl DialPlan {
     /// Translates a number that a person dials into the form that this phone system expects. A number in the national
     /// form gets the outside line. Other local numbers (`5102`, `*72`, `112`) change only by the configured rules.
     pub fn dialled(&self, tel: &Tel, link: &str) -> Translated {
-        self.digits_for(self.completed(tel, "", link).as_ref().unwrap_or(tel), link)
-    }
-
-    /// The global form of a typed number that lacks the outside line. `text`: as it was typed, with its groups.
-    #[doc(hidden)]
-    pub fn completed(&self, tel: &Tel, text: &str, link: &str) -> Option<Tel> {
-        let site = self.site().filter(|_| !self.is_internal(&tel.number))?;
-        let number = site.read_typed(tel, text)?;
-        let has_rule = self.by_rules(&self.rules, tel, Direction::Dialled, link, By::Rule).is_some();
-        (!has_rule).then(|| Tel { number, phone_context: None, ..tel.clone() })
-    }
-
-    /// The global number that a person probably means, if the unchanged digits would reach a local number or none.
-    pub(super) fn suggested(&self, tel: &Tel, text: &str, link: &str) -> Option<Tel> {
-        let site = self.site().filter(|_| !self.is_internal(&tel.number))?;
-        let as_written = || site.read_as_written(tel, text).filter(|_| site.read_typed(tel, text).is_none());
-        let number = site.read_as_national(tel, text).or_else(as_written)?;
-        (self.digits_for(tel, link).by == By::Unchanged).then(|| Tel { number, ..tel.clone() })
+        self.digits_for(self.typed_readings(tel, "", Writer::LYNC, link).first().unwrap_or(tel), link)
     }
 
     /// [`Self::dialled`] for a number that is complete.
@@ -276,9 +264,17 @@ impl DialPlan {
         is_safe.then_some((digits, By::NationalCall))
     }
 
-    /// Translates the number of a caller into its global form, with `;ext=` if a rule adds one.
+    /// Translates a number of the phone system into its global form, with `;ext=` if a rule adds one. It is read as a
+    /// caller if that is certain, and otherwise as a written number, because the trunk also routes calls by it.
     pub fn shown(&self, tel: &Tel, link: &str) -> Translated {
-        self.shown_from(tel, Origin::Caller, link)
+        self.shown_from(tel, self.origin_for_routing(tel), link)
+    }
+
+    pub(super) fn origin_for_routing(&self, tel: &Tel) -> Origin {
+        match self.site() {
+            Some(site) if !self.is_internal(&tel.number) && !site.is_certain_caller(tel) => Origin::Written,
+            _ => Origin::Caller,
+        }
     }
 
     /// Translates a number of this origin into its global form, if that is certain.
@@ -305,14 +301,6 @@ impl DialPlan {
         translated.unwrap_or_else(|| unchanged(tel))
     }
 
-    /// Whether these digits are shown as an outside party that they do not reach from a phone. A phone system may report
-    /// a call without its outside line, but it does not add one.
-    pub(super) fn misses_shown_party(&self, tel: &Tel, link: &str) -> bool {
-        let Translated { number, by } = self.shown_from(tel, Origin::Dialled, link);
-        let reached = || self.site()?.at_phone(&tel.number)?.global;
-        matches!(by, By::LocalCall | By::NationalCall | By::InternationalCall) && reached() != Some(number)
-    }
-
     /// With or without the outside line.
     pub(super) fn is_emergency(&self, digits: &str) -> bool {
         let is_listed = |digits: &str| {
@@ -333,7 +321,7 @@ impl DialPlan {
     /// The context of an unchanged number that must be dialled with the outside line: `+49`.
     pub(super) fn outside_context(&self, tel: &Tel, origin: Origin) -> Option<String> {
         let site = self.site().filter(|_| !self.is_internal(&tel.number))?;
-        site.lacks_outside_line(tel, origin).then(|| format!("+{}", site.country.code))
+        site.lacks_outside_line(tel, origin).then(|| site.outside_mark())
     }
 
     /// Whether version 0.5, which read all digits as a caller's, may have made this global number from digits that mean
@@ -366,7 +354,13 @@ impl DialPlan {
         let global = format!("+{}{}", country.code, country.example);
         let prefix = if country.may_lack_prefix(country.example) { "" } else { self.national_prefix.as_str() };
         let dialled = self.dialled(&Tel::parse(&global).ok()?, "").number;
-        Some(Example { global, dialled, reported: format!("{prefix}{}", country.example) })
+        let reported = match self.caller_numbers() {
+            CallerNumbers::Unknown | CallerNumbers::National => [prefix, country.example].concat(),
+            CallerNumbers::WithOutsideLine => [self.outside_line(), prefix, country.example].concat(),
+            CallerNumbers::WithoutPlus => [country.code, country.example].concat(),
+            CallerNumbers::WithoutNationalPrefix => country.example.to_owned(),
+        };
+        Some(Example { global, dialled, reported })
     }
 
     fn site(&self) -> Option<Site<'_>> {
@@ -387,7 +381,8 @@ impl DialPlan {
     }
 
     /// An extension hides a service number with the same digits, as it does at a phone, but no emergency number.
-    pub(super) fn is_extension(&self, digits: &str) -> bool {
+    #[doc(hidden)]
+    pub fn is_extension(&self, digits: &str) -> bool {
         let is_public =
             |site: Site<'_>| site.country.is_emergency(digits) || site.is_service_after_outside_line(digits);
         digits.len() == self.settings.extension_digits && !self.site().is_some_and(is_public)

@@ -1,341 +1,161 @@
-//! Finds the global number that some digits mean.
+//! Reads the digits that a PBX reports. Their origin and the site's settings choose the form, and no other is tried.
 //!
-//! Digits have up to two readings: with the outside line in front, and without it. The origin decides which one is
-//! expected. The other one counts only if the expected one does not fit the country's numbers.
+//! | origin | setting | Berlin and Zurich, at a site in Munich with the outside line 0 |
+//! |---|---|---|
+//! | any, with a type of number | | `30555012`, national |
+//! | dialled | | `0030555012`, `00041445550123` |
+//! | dialled | `outside_line_is_optional` | also without the outside line, unless the digits are valid with it |
+//! | caller | `caller_numbers = "national"` | `030555012`, `0041445550123` |
+//! | caller | `"with_outside_line"` | `0030555012`, `00041445550123` |
+//! | caller | `"without_plus"` | `4930555012`, `41445550123` |
+//! | caller | `"without_national_prefix"` | `30555012`, `0041445550123` |
+//! | caller | `"unknown"` | each of these four forms in which the digits are valid |
+//! | written | | the national form if the digits are valid in it, and otherwise as for `"unknown"` |
+//!
+//! A caller needs exactly one reading, or `certainty.rs` marks it as uncertain. Under `"unknown"`, these coincidences are
+//! no readings, because they would make everyday callers uncertain:
+//!
+//! | digits | are not |
+//! |---|---|
+//! | `030555012` in Munich | the outside line and a local number |
+//! | `6467891234` in New York, a national number of the usual length | New Zealand without a plus |
+//! | `4312345`, fewer than eight digits | Vienna without a plus, or Kiel without the national prefix |
+//! | `4921123456`, which is valid after the own country code | Emden without the national prefix |
+//! | `442079460123`, longer than most German numbers | a German number without the national prefix |
 
-use super::country::{Country, Fit};
-use super::{By, DialPlan, NATIONAL, Origin, SUBSCRIBER};
+use super::network::{Reading, SHORT_DIGITS_MAX, Site};
+use super::{By, NATIONAL, Origin, SUBSCRIBER};
+use crate::config::CallerNumbers;
 use crate::machine::tel::Tel;
 
-/// Without a prefix, a number of up to this many digits may be a service number or an internal one.
-pub(super) const SHORT_DIGITS_MAX: usize = 6;
-/// Assumed for a site that has not entered its area code.
-const AREA_DIGITS_MIN: usize = 2;
+/// Few numbers with a country code or an area code are shorter, but many local numbers are.
+const WHOLE_DIGITS_MIN: usize = 8;
 
-/// A dial plan with a known country.
-#[derive(Clone, Copy)]
-pub(super) struct Site<'p> {
-    pub plan: &'p DialPlan,
-    pub country: &'static Country,
-}
-
-pub(super) struct Reading {
-    /// `None`: it is too short to mean the same everywhere, and no area code completes it.
-    pub global: Option<String>,
-    pub by: By,
-    fit: Fit,
-    is_abroad: bool,
-}
-
-/// What the spelling of a typed number shows about the outside line.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Spelling<'t> {
-    /// `0 7654321`, or a dial string of Lync.
-    AsAtPhone,
-    /// `030 555012`, with its first group.
-    Grouped(&'t str),
-    Plain,
-}
-
-impl Reading {
-    fn new(country: &Country, national: &str, by: By) -> Option<Self> {
-        let fit = country.fit(national);
-        let global = || Some(["+", country.code, national].concat());
-        (fit > Fit::Impossible).then(|| Self { global: global(), by, fit, is_abroad: false })
-    }
-
-    fn is_assigned(&self) -> bool {
-        self.fit >= Fit::Assigned
-    }
-
-    fn is_local(&self) -> bool {
-        self.by == By::LocalCall
-    }
-}
+/// The forms that a site can state for its callers. The most common one is first.
+pub(super) const CALLER_FORMS: [CallerNumbers; 4] = [
+    CallerNumbers::National,
+    CallerNumbers::WithOutsideLine,
+    CallerNumbers::WithoutPlus,
+    CallerNumbers::WithoutNationalPrefix,
+];
 
 impl Site<'_> {
-    /// `None`: the digits are not certain, or they are a service number.
+    /// `None`: the digits have no reading, or more than one.
     pub fn read(self, tel: &Tel, origin: Origin) -> Option<Reading> {
-        let digits = tel.number.as_str();
         if let Some(reading) = self.by_type_of_number(tel) {
             return Some(reading);
         }
-        if !self.has_outside_line(origin) {
-            return self.without_outside_line(digits);
+        let digits = tel.number.as_str();
+        match origin {
+            Origin::Dialled => self.dialled(digits, self.plan.forms.outside_line_is_optional),
+            Origin::Called => self.dialled(digits, true),
+            Origin::Caller | Origin::Unknown => only(self.caller_readings(digits)),
+            Origin::Written => only(self.written_readings(digits)),
         }
-        if self.is_service(digits) {
+    }
+
+    /// Some PBXs leave the national prefix in a national number.
+    pub fn by_type_of_number(self, tel: &Tel) -> Option<Reading> {
+        let (digits, context) = (tel.number.as_str(), tel.phone_context.as_deref()?);
+        if !self.is_subscriber(digits) {
             return None;
         }
-        let Some(rest) = self.after_outside_line(digits) else {
-            return match origin {
-                // They may reach another office.
-                Origin::Dialled => None,
-                Origin::Called => self.in_full(digits),
-                _ => self.reported(digits).filter(|reading| !reading.is_local()),
-            };
-        };
-        let expected = if origin == Origin::Caller { self.reported(rest) } else { self.dialled(rest) };
-        let Some(expected) = expected else { return self.in_full(digits) };
-        if expected.fit == Fit::Usual {
-            return Some(expected);
-        }
-        match self.in_full(digits).filter(|other| other.fit > expected.fit) {
-            Some(other) if self.overrules(&other, &expected) => Some(other),
-            Some(other) if other.is_abroad || expected.is_local() => None,
-            _ => Some(expected),
-        }
-    }
-
-    /// The global form of a typed number that needs the outside line. `None`: its digits are dialled as they are.
-    pub fn read_typed(self, tel: &Tel, text: &str) -> Option<String> {
-        let digits = tel.number.as_str();
-        if self.plan.outside_line().is_empty() || digits.len() <= SHORT_DIGITS_MAX || self.is_service(digits) {
-            return None;
-        }
-        let written = self.in_full(digits).filter(Reading::is_assigned)?;
-        let rest = self.after_outside_line(digits).filter(|_| !self.is_marked_as_outside(tel));
-        let Some(at_phone) = rest.and_then(|rest| self.dialled(rest)) else { return written.global };
-        let is_better = written.fit > at_phone.fit;
-        let is_written = match self.spelling(tel, text) {
-            Spelling::AsAtPhone => !at_phone.is_assigned(),
-            Spelling::Grouped(group) if written.by == By::InternationalCall => {
-                self.is_country_code(group) || (is_better && self.overrules(&written, &at_phone))
-            }
-            Spelling::Grouped(_) => is_better || at_phone.is_local(),
-            Spelling::Plain => is_better && self.overrules(&written, &at_phone),
-        };
-        written.global.filter(|_| is_written)
-    }
-
-    /// The national reading of plain digits that are also the outside line and a local number. A person who dials
-    /// local numbers with their area code means this one.
-    pub fn read_as_national(self, tel: &Tel, text: &str) -> Option<String> {
-        let at_phone = self.dialled(self.after_outside_line(&tel.number)?).filter(Reading::is_local)?;
-        let is_open = self.spelling(tel, text) == Spelling::Plain
-            && (!self.plan.settings.short_local_calls || at_phone.fit < Fit::Usual);
-        self.national(&tel.number).filter(|national| is_open && national.fit == Fit::Usual)?.global
-    }
-
-    /// The reading of grouped digits without a prefix, such as `736-1234`, if at a phone they reach no party or another
-    /// local one.
-    pub fn read_as_written(self, tel: &Tel, text: &str) -> Option<String> {
-        let at_phone = self.at_phone(&tel.number);
-        let is_open = tel.number.len() > SHORT_DIGITS_MAX
-            && matches!(self.spelling(tel, text), Spelling::Grouped(_))
-            && at_phone.as_ref().is_none_or(Reading::is_local);
-        let written = self.reported(&tel.number).filter(|written| is_open && written.fit == Fit::Usual)?;
-        written.global.filter(|global| at_phone.and_then(|reading| reading.global).as_ref() != Some(global))
-    }
-
-    /// The outside party that these digits reach from a phone.
-    pub fn at_phone(self, digits: &str) -> Option<Reading> {
-        self.dialled(digits.strip_prefix(self.plan.outside_line())?)
-    }
-
-    /// Whether these digits reach an assigned outside number from a phone.
-    pub fn reaches_party(self, digits: &str) -> bool {
-        self.at_phone(digits).is_some_and(|reading| reading.is_assigned())
-    }
-
-    /// Whether a number without a reading is that of an outside caller, so that a call to it needs the outside line.
-    pub fn lacks_outside_line(self, tel: &Tel, origin: Origin) -> bool {
-        let digits = tel.number.as_str();
-        if self.plan.outside_line().is_empty() || self.has_outside_line(origin) || self.is_service(digits) {
-            return false;
-        }
-        let plan = self.plan;
-        let starts = [plan.outside_line(), plan.national_prefix.as_str(), plan.international_prefix.as_str()];
-        matches!(tel.phone_context.as_deref(), Some(NATIONAL | SUBSCRIBER))
-            || (digits.len() > SHORT_DIGITS_MAX && after(digits, &starts).is_some())
-    }
-
-    /// Whether a called number reaches a party if the outside line is put before it.
-    pub fn may_lack_outside_line(self, called: &Tel) -> bool {
-        let digits = called.number.as_str();
-        if self.by_type_of_number(called).is_some() || self.is_service(digits) {
-            return false;
-        }
-        // Where lengths vary, the outside line 9 and a whole number also fit a local number of a rare length.
-        let is_far_fetched =
-            |reading: &Reading| reading.is_local() && reading.fit < Fit::Usual && self.at_phone(digits).is_some();
-        self.dialled(digits).is_some_and(|reading| reading.is_assigned() && !is_far_fetched(&reading))
-    }
-
-    /// Whether a number has the context that [`Self::lacks_outside_line`] leads to: the country (RFC 3966 §5.1.5).
-    pub fn is_marked_as_outside(self, tel: &Tel) -> bool {
-        tel.phone_context.as_deref().and_then(|context| context.strip_prefix('+')) == Some(self.country.code)
-    }
-
-    /// With or without the outside line.
-    pub fn is_service(self, digits: &str) -> bool {
-        self.country.is_service(digits) || self.is_service_after_outside_line(digits)
-    }
-
-    /// With or without the outside line.
-    pub fn begins_with_emergency(self, digits: &str) -> bool {
-        self.country.begins_with_emergency(digits)
-            || self.after_outside_line(digits).is_some_and(|rest| self.country.begins_with_emergency(rest))
-    }
-
-    pub fn is_service_after_outside_line(self, digits: &str) -> bool {
-        self.after_outside_line(digits).is_some_and(|rest| self.country.is_service(rest))
-    }
-
-    fn has_outside_line(self, origin: Origin) -> bool {
-        let is_expected = match origin {
-            Origin::Dialled | Origin::Called => true,
-            Origin::Caller | Origin::Unknown => self.plan.settings.callers_have_outside_line,
-            Origin::Written => false,
-        };
-        is_expected && !self.plan.outside_line().is_empty()
-    }
-
-    fn after_outside_line(self, digits: &str) -> Option<&str> {
-        after(digits, &[self.plan.outside_line()])
-    }
-
-    /// Whether a reading without the outside line wins against one with it that fits less well. It does against a local
-    /// number, which is the only kind that many digits can be, and against an area code that begins like the country
-    /// code. It never turns an assigned number into one abroad.
-    fn overrules(self, better: &Reading, expected: &Reading) -> bool {
-        let is_weak = expected.is_local() && !self.plan.settings.short_local_calls;
-        !expected.is_assigned() || (!better.is_abroad && (is_weak || better.by == By::InternationalCall))
-    }
-
-    /// Digits that should have no outside line. A party that was passed on by a colleague may have it nevertheless.
-    fn without_outside_line(self, digits: &str) -> Option<Reading> {
-        let expected = self.reported(digits);
-        if expected.as_ref().is_some_and(Reading::is_assigned) {
-            return expected;
-        }
-        // The 9 of an Argentine mobile phone is no outside line: both are national numbers.
-        let is_open = |rest: &&str| self.country.fit(digits).min(self.country.fit(rest)) == Fit::Usual;
-        let rest = self.after_outside_line(digits).filter(|rest| !is_open(rest));
-        rest.and_then(|rest| self.in_full(rest)).filter(Reading::is_assigned).or(expected)
-    }
-
-    /// Some phone systems leave the national prefix in a national number.
-    fn by_type_of_number(self, tel: &Tel) -> Option<Reading> {
-        let digits = tel.number.as_str();
-        match tel.phone_context.as_deref().filter(|_| self.is_subscriber(digits))? {
+        match context {
             NATIONAL => Reading::new(self.country, digits, By::NationalCall).or_else(|| self.national(digits)),
             SUBSCRIBER => self.local(digits),
             _ => None,
         }
     }
 
-    /// Digits as the public network takes them from a phone.
-    fn dialled(self, digits: &str) -> Option<Reading> {
-        if self.plan.international_prefix.is_empty() {
-            return self.reported(digits);
-        }
-        self.in_full(digits).or_else(|| self.local(digits)).or_else(|| {
-            let is_local = (self.plan.settings.area_code.is_none() && self.may_be_local(digits))
-                || (self.plan.national_prefix.is_empty()
-                    && self.is_subscriber(digits)
-                    && self.country.fit(digits) == Fit::Assigned);
-            is_local.then_some(Reading { global: None, by: By::LocalCall, fit: Fit::Usual, is_abroad: false })
-        })
-    }
-
-    /// Digits as a provider writes them. Some write a global number without its plus.
-    fn reported(self, digits: &str) -> Option<Reading> {
-        if let Some(reading) = self.in_full(digits) {
-            return Some(reading);
-        }
-        let usual = &self.country.usual_lengths;
-        let local = self.local(digits);
-        let area = self.plan.settings.area_code.as_deref().unwrap_or_default();
-        if !self.is_subscriber(digits) || (local.is_some() && area.len() + digits.len() <= *usual.end()) {
-            return local;
-        }
-        if let Some(national) = digits.strip_prefix(self.country.code).filter(|rest| rest.len() >= *usual.start())
-            && let Some(reading) = Reading::new(self.country, national, By::NationalCall).filter(Reading::is_assigned)
-        {
-            return Some(reading);
-        }
-        // It may also be a national number without its prefix.
-        if self.country.fit(digits) == Fit::Usual {
+    /// Digits that were dialled at a phone.
+    fn dialled(self, digits: &str, may_lack_outside_line: bool) -> Option<Reading> {
+        if self.is_service(digits) {
             return None;
         }
-        let is_long = digits.len() + AREA_DIGITS_MIN > *usual.end();
-        self.global(digits).filter(|reading| is_long && reading.fit == Fit::Usual).or(local)
-    }
-
-    /// A number that means the same in the whole country.
-    fn in_full(self, digits: &str) -> Option<Reading> {
-        if !self.is_subscriber(digits) {
-            return None;
+        let at_phone = self.at_phone(digits);
+        if at_phone.as_ref().is_some_and(|reading| self.is_valid(reading)) {
+            return at_phone;
         }
-        let prefixes = [self.plan.international_prefix.as_str(), self.country.international_prefix];
-        let prefixed = after(digits, &prefixes).and_then(|rest| self.global(rest)).or_else(|| self.national(digits));
-        if prefixed.as_ref().is_some_and(Reading::is_assigned) {
-            return prefixed;
+        if may_lack_outside_line && let Some(whole) = self.whole(digits).filter(Reading::is_assigned) {
+            return Some(whole);
         }
-        let needs_none = self.plan.national_prefix.is_empty() || self.country.may_lack_prefix(digits);
-        let plain = needs_none.then(|| Reading::new(self.country, digits, By::NationalCall)).flatten();
-        let is_long = digits.len() > SHORT_DIGITS_MAX;
-        plain.filter(|plain| plain.fit == Fit::Usual || (plain.is_assigned() && is_long)).or(prefixed)
+        // The PBX may have a route for another form that the site has not stated. Such digits stay unchanged.
+        let fits_other_form = self.readings_in_any_form(digits).iter().any(Reading::is_assigned);
+        let may_have_line =
+            self.plan.outside_line().is_empty() && at_phone.as_ref().is_some_and(Reading::is_long_local);
+        if fits_other_form || may_have_line { None } else { at_phone }
     }
 
-    /// The digits after a plus.
-    fn global(self, digits: &str) -> Option<Reading> {
-        let (country, national) = Country::split(digits)?;
-        let reading = Reading::new(country, national, By::InternationalCall)?;
-        Some(Reading { is_abroad: country.code != self.country.code, ..reading })
+    /// The numbers that a caller may have at this site.
+    pub fn caller_readings(self, digits: &str) -> Vec<Reading> {
+        match self.plan.caller_numbers() {
+            CallerNumbers::Unknown => self.readings_in_any_form(digits),
+            stated => Vec::from_iter(self.in_form(digits, stated)),
+        }
     }
 
-    /// Digits with the national prefix.
-    fn national(self, digits: &str) -> Option<Reading> {
-        let national = after(digits, &[self.plan.national_prefix.as_str(), self.country.national_prefix])?;
-        let is_short = self.country.never_has_prefix(national) && national.len() <= SHORT_DIGITS_MAX;
-        Reading::new(self.country, national, By::NationalCall)
-            .filter(|reading| reading.fit == Fit::Usual || !(is_short || self.country.is_service(national)))
+    /// The numbers that a contact or a link may mean.
+    pub fn written_readings(self, digits: &str) -> Vec<Reading> {
+        match self.in_national_form(digits) {
+            Some(national) if national.is_assigned() => vec![national],
+            _ => self.readings_in_any_form(digits),
+        }
     }
 
-    fn local(self, digits: &str) -> Option<Reading> {
-        let area = self.plan.settings.area_code.as_deref().filter(|_| self.is_local_form(digits))?;
-        Reading::new(self.country, &[area, digits].concat(), By::LocalCall).filter(Reading::is_assigned)
+    /// Reads a caller in one form.
+    pub fn in_form(self, digits: &str, form: CallerNumbers) -> Option<Reading> {
+        match form {
+            CallerNumbers::Unknown => None,
+            CallerNumbers::National => self.in_national_form(digits),
+            CallerNumbers::WithOutsideLine => {
+                let reading = self.in_national_form(self.after_outside_line(digits)?)?;
+                // `030555012` may also be a caller from Berlin to which the PBX has not added the outside line.
+                let is_ambiguous = reading.is_local() && self.whole(digits).is_some_and(|whole| whole.is_usual());
+                if is_ambiguous || self.is_service(digits) { None } else { Some(reading) }
+            }
+            _ if digits.len() <= SHORT_DIGITS_MAX || !self.is_subscriber(digits) => None,
+            CallerNumbers::WithoutPlus => self.e164(digits),
+            CallerNumbers::WithoutNationalPrefix => {
+                self.international(digits).or_else(|| Reading::new(self.country, digits, By::NationalCall))
+            }
+        }
     }
 
-    fn may_be_local(self, digits: &str) -> bool {
-        self.is_local_form(digits) && digits.len() + AREA_DIGITS_MIN <= *self.country.usual_lengths.end()
+    fn in_national_form(self, digits: &str) -> Option<Reading> {
+        self.public(digits).filter(|reading| reading.global.is_some() && !reading.is_long_local())
     }
 
-    /// Whether the public network takes these digits for a number of the own area.
-    pub fn is_local_form(self, digits: &str) -> bool {
-        let plan = self.plan;
-        let has_areas = !plan.national_prefix.is_empty() || plan.settings.short_local_calls;
-        let has_prefix = after(digits, &["0", &plan.national_prefix, &plan.international_prefix]).is_some();
-        has_areas && !has_prefix && self.is_subscriber(digits) && !self.country.begins_with_emergency(digits)
+    /// Each number once, in the order of [`CALLER_FORMS`].
+    pub fn readings_in_any_form(self, digits: &str) -> Vec<Reading> {
+        let mut readings: Vec<Reading> = Vec::new();
+        for form in CALLER_FORMS {
+            let Some(reading) = self.in_form(digits, form) else { continue };
+            let is_new = readings.iter().all(|earlier| earlier.global != reading.global);
+            if is_new && reading.is_assigned() && !self.is_coincidence(digits, form, &reading) {
+                readings.push(reading);
+            }
+        }
+        if readings.is_empty() {
+            // The number's range may be newer than the table of countries.
+            readings.extend(self.in_national_form(digits));
+        }
+        readings
     }
 
-    /// Whether the digits are neither a code nor a service number.
-    fn is_subscriber(self, digits: &str) -> bool {
-        !digits.is_empty() && digits.bytes().all(|byte| byte.is_ascii_digit()) && !self.country.is_service(digits)
-    }
-
-    /// Whether a group of digits is the international prefix, alone or with a country code.
-    fn is_country_code(self, group: &str) -> bool {
-        let code = group.strip_prefix(self.plan.international_prefix.as_str());
-        code.is_some_and(|code| code.is_empty() || Country::with_code(code).is_some())
-    }
-
-    fn spelling<'t>(self, tel: &Tel, text: &'t str) -> Spelling<'t> {
-        let number = text.split([';', '@']).next().unwrap_or_default();
-        let mut groups = number.split(|c: char| !c.is_ascii_digit()).filter(|group| !group.is_empty());
-        let outside = self.plan.outside_line();
-        match (groups.next(), groups.count()) {
-            _ if tel.phone_context.is_some() => Spelling::AsAtPhone,
-            // `(0)30555012` and `0 30 55 50 12` are national forms.
-            (Some(first), 1) if first == outside && !number.contains('(') => Spelling::AsAtPhone,
-            (Some(first), 1..) if first.len() > outside.len() => Spelling::Grouped(first),
-            _ => Spelling::Plain,
+    /// The second table of this module.
+    fn is_coincidence(self, digits: &str, form: CallerNumbers, reading: &Reading) -> bool {
+        match form {
+            CallerNumbers::Unknown | CallerNumbers::National => false,
+            CallerNumbers::WithOutsideLine => reading.is_local(),
+            _ if digits.len() < WHOLE_DIGITS_MIN => true,
+            CallerNumbers::WithoutPlus => self.whole(digits).is_some_and(|whole| whole.is_usual()),
+            CallerNumbers::WithoutNationalPrefix => {
+                reading.is_long || self.e164(digits).is_some_and(|own| own.is_usual() && !own.is_abroad)
+            }
         }
     }
 }
 
-/// The digits after the first of these prefixes that they have. An empty prefix is none.
-fn after<'d>(digits: &'d str, prefixes: &[&str]) -> Option<&'d str> {
-    prefixes.iter().filter(|prefix| !prefix.is_empty()).find_map(|prefix| digits.strip_prefix(*prefix))
+fn only(mut readings: Vec<Reading>) -> Option<Reading> {
+    if readings.len() == 1 { readings.pop() } else { None }
 }

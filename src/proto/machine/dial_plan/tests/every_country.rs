@@ -4,7 +4,7 @@ use proptest::prelude::RngExt;
 use proptest::test_runner::{RngAlgorithm, TestRng};
 
 use super::super::country::{Country, Fit};
-use super::{CalledNumbers, Office, Origin, site};
+use super::{CalledNumbers, CallerNumbers, Office, Origin, site};
 
 const ORIGINS: [Origin; 3] = [Origin::Dialled, Origin::Caller, Origin::Written];
 
@@ -29,16 +29,16 @@ fn examples() -> Vec<Examples> {
     include_str!("../examples.txt").lines().filter_map(read).collect()
 }
 
-struct Draw(TestRng);
+pub(super) struct Draw(TestRng);
 
 impl Draw {
-    fn new() -> Self {
+    pub fn new() -> Self {
         let seed: u64 = std::env::var("SEED").map_or(1, |seed| seed.parse().expect("a number"));
         println!("SEED={seed}");
         Self(TestRng::from_seed(RngAlgorithm::ChaCha, &seed.to_le_bytes().repeat(4)))
     }
 
-    fn below(&mut self, end: usize) -> usize {
+    pub fn below(&mut self, end: usize) -> usize {
         self.0.random_range(0..end)
     }
 
@@ -73,6 +73,7 @@ fn at_each_site(mut check: impl FnMut(&Office, &Examples, &mut Vec<String>)) {
 fn calling_a_recent_call_again_reaches_the_same_number_and_finds_the_same_contact() {
     let (all, mut draw) = (examples(), Draw::new());
     at_each_site(|office, home, failures| {
+        let stated = office.with_callers(CallerNumbers::National);
         let outside = office.plan.outside_line();
         let [stripping, unknown] =
             [CalledNumbers::WithoutOutsideLine, CalledNumbers::Unknown].map(|form| office.reporting(form));
@@ -90,6 +91,8 @@ fn calling_a_recent_call_again_reaches_the_same_number_and_finds_the_same_contac
             }
         }
         for (global, public) in numbers {
+            // A caller without a reading fits no stated form.
+            let office = if global == WITHOUT_AREA { office } else { &stated };
             let at_phone = format!("{outside}{public}");
             let contact = office.shown(&public, Origin::Written);
             // A short number may be an extension or a service, so it may stay as it is.

@@ -1,8 +1,10 @@
 mod every_country;
+mod model;
 
 use super::*;
+use crate::config::{CalledNumbers, ProgramNumbers};
 use crate::machine::directory::{Appearance, Directory};
-use crate::machine::number::Numbers;
+use crate::machine::number::{Numbers, Source, verbatim};
 
 pub(crate) const MUNICH: &str =
     "country_code = \"49\"\narea_code = \"89\"\noutside_line = \"0\"\ncompany_number = \"+4989123\"";
@@ -15,7 +17,7 @@ pub(crate) fn plan(settings: &str) -> DialPlan {
     let config = config::examine(&format!("[dial_plan]\n{settings}")).config;
     let rules = config.dial_plan.rule.iter().zip(1..).map(|(rule, place)| Rule::new(place, rule).expect("a pattern"));
     let rules = rules.collect();
-    DialPlan::new(config.dial_plan, rules, Vec::new())
+    DialPlan::new(config.dial_plan.clone(), rules, Vec::new()).with_links(&config)
 }
 
 /// An empty text is a setting that is not made.
@@ -39,7 +41,22 @@ impl Office {
 
     /// The same site, whose phone system reports called numbers in this form.
     fn reporting(&self, form: CalledNumbers) -> Self {
-        Self::new(DialPlan { called_numbers: [(String::new(), form)].into(), ..self.plan.clone() })
+        let mut plan = self.plan.clone();
+        plan.forms.called.insert(String::new(), form);
+        Self::new(plan)
+    }
+
+    fn with_callers(&self, form: CallerNumbers) -> Self {
+        let mut plan = self.plan.clone();
+        plan.forms.callers = form;
+        Self::new(plan)
+    }
+
+    /// The digits of each reading, and a question mark if a person must choose. Empty: the text is refused.
+    fn offered(&self, text: &str, source: Source) -> String {
+        let Ok(readings) = self.numbers().readings(text, source) else { return String::new() };
+        let digits = Vec::from_iter(readings.targets.into_iter().map(|target| target.digits));
+        digits.join(" ") + if readings.needs_choice { "?" } else { "" }
     }
 
     fn numbers(&self) -> Numbers<'_> {
@@ -69,19 +86,21 @@ fn a_number_is_read_by_its_origin_and_a_click_reaches_the_same_party() {
         (munich, Dialled, "0015123456789", "+4915123456789", "0015123456789"),
         (munich, Dialled, "030555012", "+498930555012", "008930555012"),
         (munich, Dialled, "00012065550199", "+12065550199", "00012065550199"),
+        (munich, Dialled, "00442079460123", "+49442079460123", "00442079460123"),
         (munich, Caller, "030555012", "+4930555012", "0030555012"),
-        (munich, Caller, "0015123456789", "+15123456789", "00015123456789"),
+        (munich, Caller, "0012065550199", "+12065550199", "00012065550199"),
         (munich, Written, "7654321", "+49897654321", "00897654321"),
         (seattle, Dialled, "92065550123", "+12065550123", "912065550123"),
         (seattle, Dialled, "95550123", "+14255550123", "914255550123"),
         (("61", "2", "0"), Dialled, "00255501234", "+61255501234", "00255501234"),
         (("61", "2", "0"), Dialled, "01300123456", "+611300123456", "01300123456"),
         (("39", "02", "0"), Dialled, "03471234567", "+393471234567", "03471234567"),
-        (("39", "02", "0"), Caller, "03471234567", "+3903471234567", "003471234567"),
         (("81", "3", "0"), Dialled, "00612345678", "+81612345678", "00612345678"),
-        // The phone system has removed the outside line.
-        (munich, Dialled, "01715550123", "+491715550123", "001715550123"),
-        (seattle, Dialled, "9145550199", "+19145550199", "919145550199"),
+        // The site has not stated these routes.
+        (munich, Dialled, "01715550123", "01715550123", "01715550123"),
+        (seattle, Dialled, "9145550199", "9145550199", "919145550199"),
+        (("1", "425", ""), Dialled, "912065550123", "912065550123", "912065550123"),
+        (("49", "89", ""), Dialled, "4930555012", "4930555012", "4930555012"),
         // The provider writes no plus.
         (london, Caller, "441614960123", "+441614960123", "901614960123"),
         (london, Caller, "12065550199", "+12065550199", "90012065550199"),
@@ -95,13 +114,12 @@ fn a_number_is_read_by_its_origin_and_a_click_reaches_the_same_party() {
         // These are not certain.
         (("49", "89", "9"), Caller, "00999123456", "00999123456", "900999123456"),
         (munich, Dialled, "81123", "81123", "81123"),
-        (munich, Dialled, "00442079460123", "00442079460123", "00442079460123"),
         (("49", "", "0"), Dialled, "076543210", "076543210", "076543210"),
         // Without the outside line, these may be numbers of another office.
         (munich, Dialled, "815123", "815123", "815123"),
         (seattle, Dialled, "82125550123", "82125550123", "82125550123"),
         (seattle, Dialled, "8555123", "8555123", "8555123"),
-        (seattle, Dialled, "9206555012", "+19206555012", "919206555012"),
+        (seattle, Dialled, "9206555012", "9206555012", "919206555012"),
         (seattle, Dialled, "920655501234", "920655501234", "920655501234"),
         // Service numbers.
         (("49", "89", ""), Dialled, "116117", "116117", "116117"),
@@ -125,7 +143,7 @@ fn a_called_number_with_two_meanings_is_clicked_only_after_the_site_has_stated_i
         ("0033123456789", [None, Some("0033123456789"), Some("00033123456789")]),
         ("7654321", [None, Some("7654321"), Some("00897654321")]),
         ("0030555012", [Some("0030555012"); 3]),
-        ("01715550123", [Some("001715550123"); 3]),
+        ("01715550123", [Some("001715550123"), Some("01715550123"), Some("001715550123")]),
         ("30555012;phone-context=national", [Some("0030555012"); 3]),
         ("81234", [None, Some("81234"), None]),
         ("030555012#", [None, Some("030555012#"), None]),
@@ -185,7 +203,7 @@ fn a_site_with_the_outside_line_0_is_asked_for_its_called_numbers_unless_they_ar
 }
 
 #[test]
-fn a_typed_number_gets_the_outside_line_unless_it_has_one() {
+fn a_number_of_an_unknown_program_gets_the_outside_line_unless_it_has_one() {
     let munich = Office::new(plan(MUNICH));
     let short = Office::new(plan(&format!("{MUNICH}\nshort_local_calls = true")));
     let [seattle, milan] = [site("1", "425", "9"), site("39", "02", "0")].map(Office::new);
@@ -224,48 +242,118 @@ fn a_typed_number_gets_the_outside_line_unless_it_has_one() {
         (&munich, "tel:01715550123;phone-context=dialstring", "01715550123", "01715550123"),
         (&seattle, "736-1234", "7361234", "7361234"),
     ] {
-        let target = office.numbers().target(typed).expect("a number");
+        let target = office.numbers().readings(typed, Source::Program).expect("a number").targets.remove(0);
+        assert_eq!(office.dialled(typed), digits, "{typed}");
         assert_eq!((target.digits.as_str(), tel(&target.shown).number.as_str()), (digits, shown), "{typed}");
     }
 }
 
 #[test]
-fn a_page_offers_the_national_reading_of_digits_that_have_two() {
+fn a_person_chooses_between_two_valid_readings() {
     let munich = Office::new(plan(MUNICH));
     let short = Office::new(plan(&format!("{MUNICH}\nshort_local_calls = true")));
+    let [seattle, sao_paulo] = [site("1", "206", "9"), site("55", "11", "9")].map(Office::new);
     for (office, typed, offered) in [
-        (&munich, "030555012", Some("tel:+4930555012")),
-        (&munich, "(0 30) 55 50 12", Some("tel:+4930555012")),
-        (&short, "01715550123", Some("tel:+491715550123")),
-        (&short, "030555012", None),
-        (&munich, "0 30555012", None),
-        (&munich, "07654321", None),
-        (&munich, "0030555012", None),
-        (&munich, "tel:030555012;phone-context=dialstring", None),
+        (&munich, "030555012", "0030555012 030555012?"),
+        (&munich, "(0 30) 55 50 12", "0030555012 030555012?"),
+        (&munich, "0041445550123", "00041445550123 0041445550123?"),
+        (&munich, "0040 3344556-12", "00040334455612 0040334455612?"),
+        (&short, "01715550123", "001715550123 01715550123?"),
+        // Only one reading is valid.
+        (&munich, "01715550123", "001715550123"),
+        (&munich, "0030555012", "0030555012"),
+        (&munich, "0030 555012", "0030555012"),
+        (&seattle, "9736-1234", "97361234"),
+        // The blanks show the form.
+        (&munich, "030 555012", "0030555012"),
+        (&munich, "0 30555012", "030555012"),
+        (&munich, "0049 171 5550123", "001715550123"),
+        (&munich, "765 4321", "00897654321"),
+        (&munich, "49 30 555012", "0030555012"),
+        (&seattle, "736-1234", "912067361234"),
+        (&sao_paulo, "98765-4321", "9011987654321"),
+        (&sao_paulo, "9 3456-7890", "934567890"),
+        (&munich, "tel:030555012;phone-context=dialstring", "030555012"),
+        // These may be internal numbers.
+        (&munich, "7654321", "7654321"),
+        (&munich, "81 123", "81123"),
     ] {
-        assert_eq!(office.numbers().suggested(typed).as_deref(), offered, "{typed}");
+        assert_eq!(office.offered(typed, Source::Person), offered, "{typed}");
+    }
+    let readings = munich.numbers().readings("0041445550123", Source::Person).expect("a number");
+    assert_eq!(Vec::from_iter(readings.targets.iter().map(|target| target.region)), [Some("CH"), Some("DE")]);
+}
+
+#[test]
+fn a_program_is_read_in_its_stated_form_and_a_link_has_no_outside_line() {
+    let mut office = Office::new(plan(MUNICH));
+    for (text, as_dialled, without_line, in_link) in [
+        ("030555012", "030555012", "0030555012", "0030555012"),
+        ("030 555012", "030555012", "0030555012", "0030555012"),
+        ("0040 3344556-12", "0040334455612", "00040334455612", "00040334455612"),
+        ("tel:0041445550123", "0041445550123", "00041445550123", "00041445550123"),
+        ("7654321", "7654321", "00897654321", "00897654321"),
+        ("0030555012", "0030555012", "", "0030555012"),
+        ("81123", "81123", "81123", "81123"),
+        ("tel:030555012;phone-context=uncertain.invalid", "", "", "0030555012 008930555012?"),
+    ] {
+        for (form, digits) in
+            [(ProgramNumbers::AsDialled, as_dialled), (ProgramNumbers::WithoutOutsideLine, without_line)]
+        {
+            office.plan.forms.programs = form;
+            assert_eq!(office.offered(text, Source::Program), digits, "{form:?}: {text}");
+            assert_eq!(office.offered(text, Source::Link), in_link, "{text}");
+        }
     }
 }
 
 #[test]
-fn a_page_offers_the_whole_number_for_groups_without_a_prefix() {
-    let [munich, seattle, sao_paulo] =
-        [site("49", "89", "0"), site("1", "206", "9"), site("55", "11", "9")].map(Office::new);
-    for (office, typed, offered) in [
-        (&munich, "765 4321", Some(("tel:+49897654321", "00897654321"))),
-        (&munich, "49 30 555012", Some(("tel:+4930555012", "0030555012"))),
-        (&seattle, "736-1234", Some(("tel:+12067361234", "912067361234"))),
-        (&sao_paulo, "98765-4321", Some(("tel:+5511987654321", "9011987654321"))),
-        (&sao_paulo, "9 3456-7890", None),
-        (&seattle, "9736-1234", None),
-        (&munich, "0030 555012", None),
-        // These may be internal numbers.
-        (&munich, "7654321", None),
-        (&munich, "81 123", None),
+fn a_caller_is_read_only_in_the_stated_form() {
+    use CallerFit::{Fits, Misfits, NoEvidence};
+    use CallerNumbers::{National, Unknown, WithOutsideLine, WithoutNationalPrefix, WithoutPlus};
+    let [munich, direct, milan] = [site("49", "89", "0"), site("49", "89", ""), site("39", "02", "0")].map(Office::new);
+    let (with_zeros, bare) =
+        (vec![National, WithOutsideLine, WithoutNationalPrefix], vec![WithoutPlus, WithoutNationalPrefix]);
+    for (office, form, reported, offered, fit) in [
+        (&munich, Unknown, "001715550123", "001715550123", Fits),
+        (&munich, Unknown, "0015125550123", "00015125550123 0015125550123?", Misfits(with_zeros)),
+        (&munich, National, "0015125550123", "00015125550123", Fits),
+        (&munich, WithOutsideLine, "0015125550123", "0015125550123", Fits),
+        (&munich, National, "001715550123", "001715550123?", Misfits(vec![WithOutsideLine])),
+        (&munich, WithOutsideLine, "030555012", "0030555012 008930555012?", Misfits(vec![National])),
+        (&munich, WithOutsideLine, "8155123", "8155123", NoEvidence),
+        (&munich, WithoutPlus, "+4930555012", "0030555012", NoEvidence),
+        (&munich, WithoutPlus, "5102", "5102", NoEvidence),
+        (&direct, Unknown, "41445550123", "0041445550123 041445550123?", Misfits(bare)),
+        (&direct, WithoutPlus, "41445550123", "0041445550123", Fits),
+        (&direct, Unknown, "1123456789", "", Misfits(Vec::new())),
+        (&milan, National, "03471234567", "003471234567", Fits),
+        (&milan, Unknown, "03471234567", "003471234567 03471234567?", Misfits(vec![National, WithOutsideLine])),
     ] {
-        let target = office.numbers().suggested(typed).map(|uri| office.numbers().target(&uri).expect("a number"));
-        assert_eq!(target.as_ref().map(|target| (target.shown.as_str(), target.digits.as_str())), offered, "{typed}");
+        let office = office.with_callers(form);
+        let shown = office.uri(reported, Origin::Caller);
+        assert_eq!(office.offered(&shown, Source::Person), offered, "{form:?}: {reported}");
+        assert_eq!(office.plan.caller_fit(&tel(reported), ""), fit, "{form:?}: {reported}");
     }
+}
+
+#[test]
+fn the_forms_come_from_the_configuration() {
+    let released = format!("{MUNICH}\ncallers_have_outside_line = true");
+    assert_eq!(plan(&released).caller_numbers(), CallerNumbers::WithOutsideLine);
+    let keys = "caller_numbers = 'without_plus'\nprogram_numbers = 'as_dialled'\noutside_line_is_optional = true";
+    let office = Office::new(plan(&format!("{released}\n{keys}")));
+    assert_eq!(office.shown("41445550123", Origin::Caller), "+41445550123");
+    assert_eq!(office.offered("030 555012", Source::Program), "030555012");
+    assert_eq!(office.shown("01715550123", Origin::Dialled), "+491715550123");
+    assert_eq!(office.numbers().shown("030555012"), "tel:+4930555012", "the trunk still routes this number");
+}
+
+#[test]
+fn no_rule_applies_to_a_redial() {
+    let office = Office::new(plan("[[dial_plan.rule]]\npattern = '\\d+'\ntranslation = '9$&'"));
+    assert_eq!(office.dialled("92065550123"), "992065550123");
+    assert_eq!(office.dialled(&verbatim("92065550123")), "92065550123");
 }
 
 #[test]
@@ -290,6 +378,7 @@ fn an_emergency_number_is_no_extension_and_no_local_number() {
     assert_eq!(office.dialled("+49891123456"), "00891123456");
     assert_eq!(office.dialled("+4989116117"), "0089116117");
     assert_eq!(Office::new(site("1", "", "9")).dialled("+11234"), "+11234", "not 911234");
+    assert_eq!(Office::new(site("91", "11", "0")).offered("01123456789", Source::Link), "001123456789", "not 112…");
     let sydney = Office::new(site("61", "2", "0"));
     assert_eq!(sydney.dialled("+610255501234"), "00255501234", "not 000…");
     assert_eq!(sydney.dialled("+4930555012"), "000114930555012", "as at the desk phone: the provider gets 0011…");
@@ -377,9 +466,7 @@ fn a_german_site_dials_with_zero_for_an_outside_line() {
 #[test]
 fn a_dialled_number_is_shown_without_its_access_code() {
     let plan = plan("country_code = \"1\"\noutside_line = \"9\"");
-    for (reported, shown) in
-        [("914255550199", "+14255550199"), ("9011498912345", "+498912345"), ("9145550199", "+19145550199")]
-    {
+    for (reported, shown) in [("914255550199", "+14255550199"), ("9011498912345", "+498912345")] {
         assert_eq!(plan.shown_from(&tel(reported), Origin::Dialled, "cm1").number, shown);
     }
 }

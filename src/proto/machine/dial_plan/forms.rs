@@ -1,0 +1,130 @@
+//! The forms of numbers that a site has stated, and whether real callers fit them.
+
+use std::collections::BTreeMap;
+
+use super::network::{Reading, SHORT_DIGITS_MAX};
+use super::reading::CALLER_FORMS;
+use super::{DialPlan, NATIONAL, Origin, SUBSCRIBER};
+use crate::config::{CalledNumbers, CallerNumbers, Config, ProgramNumbers};
+use crate::machine::tel::Tel;
+
+/// The keys of `[dial_plan]` that state a form. By default, none is stated.
+#[derive(Clone, Debug)]
+pub(super) struct Forms {
+    pub callers: CallerNumbers,
+    pub programs: ProgramNumbers,
+    pub outside_line_is_optional: bool,
+    /// For each link whose driver does not see the dialled digits itself.
+    pub called: BTreeMap<String, CalledNumbers>,
+}
+
+impl Default for Forms {
+    fn default() -> Self {
+        Self {
+            callers: CallerNumbers::Unknown,
+            programs: ProgramNumbers::Unknown,
+            outside_line_is_optional: false,
+            called: BTreeMap::new(),
+        }
+    }
+}
+
+/// What one caller shows about `caller_numbers`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum CallerFit {
+    /// The setting does not apply: the number is short, has a plus or a type of number, or matches a rule.
+    NoEvidence,
+    Fits,
+    /// The caller is uncertain. It is a valid number in these forms, of which there may be none.
+    Misfits(Vec<CallerNumbers>),
+}
+
+impl DialPlan {
+    /// Adds the stated forms, some of which depend on the link.
+    #[doc(hidden)]
+    pub fn with_links(self, config: &Config) -> Self {
+        let stated = &config.later().dial_plan;
+        let called = config.cti.iter().filter_map(|link| Some((link.name.clone(), config.called_numbers(link)?)));
+        let forms = Forms {
+            callers: stated.caller_numbers,
+            programs: stated.program_numbers,
+            outside_line_is_optional: stated.outside_line_is_optional,
+            called: called.collect(),
+        };
+        Self { forms, ..self }
+    }
+
+    /// The form in which callers are read.
+    #[doc(hidden)]
+    pub fn caller_numbers(&self) -> CallerNumbers {
+        let has_line = !self.outside_line().is_empty();
+        match self.forms.callers {
+            CallerNumbers::Unknown if has_line && self.settings.callers_have_outside_line => {
+                CallerNumbers::WithOutsideLine
+            }
+            CallerNumbers::WithOutsideLine if !has_line => CallerNumbers::National,
+            stated => stated,
+        }
+    }
+
+    pub(in crate::machine) fn program_numbers(&self) -> ProgramNumbers {
+        self.forms.programs
+    }
+
+    /// The forms in which a reported caller is `true_number`, which is in E.164 or in the national form. If there are
+    /// several, this call cannot distinguish them.
+    #[doc(hidden)]
+    pub fn forms_of_caller(&self, reported: &Tel, true_number: &Tel) -> Vec<CallerNumbers> {
+        let Some(site) = self.site() else { return Vec::new() };
+        let expected = if true_number.is_global() {
+            Some(true_number.number.clone())
+        } else {
+            site.read(true_number, Origin::Written).and_then(|reading| reading.global)
+        };
+        let in_every_form = if reported.is_global() {
+            Some(reported.number.clone())
+        } else {
+            site.by_type_of_number(reported).and_then(|reading| reading.global)
+        };
+        let mut forms = Vec::new();
+        for form in self.distinct_forms() {
+            let found = in_every_form.clone().or_else(|| site.in_form(&reported.number, form)?.global);
+            if found.is_some() && found == expected {
+                forms.push(form);
+            }
+        }
+        forms
+    }
+
+    /// Judges a caller whose true number is not known.
+    #[doc(hidden)]
+    pub fn caller_fit(&self, reported: &Tel, link: &str) -> CallerFit {
+        let Some(site) = self.site() else { return CallerFit::NoEvidence };
+        let digits = reported.number.as_str();
+        let has_type = matches!(reported.phone_context.as_deref(), Some(NATIONAL | SUBSCRIBER));
+        if has_type || digits.len() <= SHORT_DIGITS_MAX || self.is_internal(digits) || self.has_rule(reported, link) {
+            return CallerFit::NoEvidence;
+        }
+        if site.caller_readings(digits).len() == 1 {
+            return CallerFit::Fits;
+        }
+        if site.is_certain_caller(reported) {
+            return CallerFit::NoEvidence;
+        }
+        let mut forms = self.distinct_forms();
+        forms.retain(|form| site.in_form(digits, *form).as_ref().is_some_and(Reading::is_assigned));
+        CallerFit::Misfits(forms)
+    }
+
+    /// The forms of callers, without those that are the national form at this site.
+    fn distinct_forms(&self) -> Vec<CallerNumbers> {
+        let is_prefix_optional = self.country.is_some_and(|country| country.may_lack_prefix(country.example));
+        let mut forms = CALLER_FORMS.to_vec();
+        forms.retain(|form| match form {
+            CallerNumbers::WithOutsideLine => !self.outside_line().is_empty(),
+            CallerNumbers::WithoutNationalPrefix => !self.national_prefix.is_empty() && !is_prefix_optional,
+            _ => true,
+        });
+        forms
+    }
+}

@@ -1,0 +1,199 @@
+//! Reads a number that a person or a program wants to call.
+//!
+//! Digits have up to two readings: as at a phone, with the outside line, and as written on a letterhead, without it. In
+//! Munich, with the outside line 0:
+//!
+//! | text | person | link, or `"without_outside_line"` | `"as_dialled"` | `"unknown"`, and Lync |
+//! |---|---|---|---|---|
+//! | `030555012` | chooses | Berlin | Munich | Munich |
+//! | `030 555012` | Berlin | Berlin | Munich | Berlin |
+//! | `0 30555012` | Munich | Berlin | Munich | Munich |
+//! | `0041445550123` | chooses | Zurich | +49 4144… | +49 4144… |
+//! | `0041 44 5550123` | chooses | Zurich | +49 4144… | Zurich |
+//! | `765 4321` | Munich | Munich | unchanged | unchanged |
+//!
+//! The quoted words are those of `program_numbers`. An E.164 number, an extension, a code, a service number, and digits
+//! that match a rule of the site have one reading for all.
+
+use super::country::Country;
+use super::network::{Reading, SHORT_DIGITS_MAX, Site};
+use super::{By, DialPlan};
+use crate::config::{Direction, ProgramNumbers};
+use crate::machine::tel::Tel;
+
+/// Who has written a text: the columns of the table above.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(in crate::machine) enum Writer {
+    Person,
+    Link,
+    Program(ProgramNumbers),
+}
+
+impl Writer {
+    /// A client of a session, or a peer of the trunk.
+    pub const LYNC: Self = Self::Program(ProgramNumbers::Unknown);
+}
+
+/// What the blanks of a text show about the outside line.
+#[derive(Clone, Copy)]
+enum Spelling<'t> {
+    /// `0 7654321`, or a dial string of Lync.
+    AsAtPhone,
+    /// `030 555012`, with its first group.
+    Grouped(&'t str),
+    Plain,
+}
+
+/// Digits that may be an outside number.
+struct Typed<'t> {
+    site: Site<'t>,
+    tel: &'t Tel,
+    spelling: Spelling<'t>,
+}
+
+impl DialPlan {
+    /// The numbers that a text may mean, each ready for [`Self::digits_for`]. `tel` is the parsed `text`. The list is
+    /// empty only if a program contradicts its stated form.
+    pub(in crate::machine) fn typed_readings(&self, tel: &Tel, text: &str, writer: Writer, link: &str) -> Vec<Tel> {
+        let Some(site) = self.site() else { return vec![tel.clone()] };
+        if self.is_internal(&tel.number)
+            || site.is_service(&tel.number)
+            || self.by_rules(&self.rules, tel, Direction::Dialled, link, By::Rule).is_some()
+        {
+            return vec![tel.clone()];
+        }
+        let typed = Typed { site, tel, spelling: Spelling::new(tel, text, self.outside_line()) };
+        // A number with a context comes from Lync or from Lyncpin itself, whoever passes it on.
+        let writer = if tel.phone_context.is_some() { Writer::LYNC } else { writer };
+        match writer {
+            Writer::Person => typed.by_person(),
+            Writer::Link => typed.in_link(),
+            Writer::Program(ProgramNumbers::AsDialled) => typed.unchanged(),
+            Writer::Program(ProgramNumbers::WithoutOutsideLine) => typed.by_program_without_line(),
+            Writer::Program(ProgramNumbers::Unknown) => typed.by_unknown_program(),
+        }
+    }
+}
+
+impl Typed<'_> {
+    fn by_person(&self) -> Vec<Tel> {
+        if self.is_short() {
+            return self.unchanged();
+        }
+        let digits = self.tel.number.as_str();
+        let mut written = Vec::from_iter(self.site.whole(digits).filter(Reading::is_assigned));
+        // Without a prefix and without blanks, the digits may be a number of another office.
+        if written.is_empty() && matches!(self.spelling, Spelling::Grouped(_)) {
+            written = self.site.written_readings(digits);
+            written.retain(Reading::is_usual);
+        }
+        let Some(first) = written.first() else { return self.unchanged() };
+        let mut numbers = self.numbers(&written);
+        let Some(at_phone) = self.site.at_phone(digits).filter(Reading::is_assigned) else { return numbers };
+        let is_only_written = match self.spelling {
+            Spelling::AsAtPhone => return self.unchanged(),
+            Spelling::Grouped(_) if first.is_abroad => false,
+            Spelling::Grouped(group) => first.is_usual() && (at_phone.is_local() || self.is_country_code(group)),
+            Spelling::Plain => false,
+        };
+        let is_another = written.iter().all(|reading| reading.global != at_phone.global);
+        if !is_only_written && is_another && self.site.is_valid(&at_phone) {
+            numbers.push(self.tel.clone());
+        }
+        numbers
+    }
+
+    fn in_link(&self) -> Vec<Tel> {
+        let mut written = self.site.written_readings(&self.tel.number);
+        written.retain(|reading| !self.may_be_internal(reading));
+        if written.is_empty() { self.unchanged() } else { self.numbers(&written) }
+    }
+
+    fn by_program_without_line(&self) -> Vec<Tel> {
+        match self.site.public(&self.tel.number) {
+            Some(reading) if self.may_be_internal(&reading) => self.unchanged(),
+            Some(reading) => self.numbers(&[reading]),
+            // The PBX would take the first digit for the outside line.
+            None if self.site.after_outside_line(&self.tel.number).is_some() => Vec::new(),
+            None => self.unchanged(),
+        }
+    }
+
+    /// Such a program cannot be asked, and relies on the choice that version 0.6 made. So this must not change.
+    fn by_unknown_program(&self) -> Vec<Tel> {
+        let (site, digits) = (self.site, self.tel.number.as_str());
+        if self.is_short() || site.plan.outside_line().is_empty() {
+            return self.unchanged();
+        }
+        let Some(written) = site.whole(digits).filter(Reading::is_assigned) else { return self.unchanged() };
+        let is_written = match site.at_phone(digits) {
+            Some(at_phone) if at_phone.is_assigned() && !site.is_marked_as_outside(self.tel) => {
+                let fits_better = written.fit > at_phone.fit;
+                let is_international = written.by == By::InternationalCall;
+                match self.spelling {
+                    Spelling::AsAtPhone => false,
+                    Spelling::Grouped(group) if is_international && self.is_country_code(group) => true,
+                    _ if is_international => fits_better && !written.is_abroad,
+                    Spelling::Grouped(_) => fits_better || at_phone.is_local(),
+                    Spelling::Plain => fits_better && at_phone.is_local() && !site.plan.settings.short_local_calls,
+                }
+            }
+            _ => true,
+        };
+        if is_written { vec![self.number(&written)] } else { self.unchanged() }
+    }
+
+    fn unchanged(&self) -> Vec<Tel> {
+        vec![self.tel.clone()]
+    }
+
+    /// A reading that the digits reach as they are keeps these digits, unless they begin like an emergency number, as
+    /// `0 11 2345 6789` in Delhi does.
+    fn numbers(&self, readings: &[Reading]) -> Vec<Tel> {
+        let reached = self.site.at_phone(&self.tel.number).and_then(|at_phone| at_phone.global);
+        let is_safe = !self.site.begins_with_emergency(&self.tel.number);
+        let mut numbers = Vec::new();
+        for reading in readings {
+            let is_reached = reached.is_some() && reading.global == reached;
+            numbers.push(if is_reached && is_safe { self.tel.clone() } else { self.number(reading) });
+        }
+        numbers
+    }
+
+    fn number(&self, reading: &Reading) -> Tel {
+        match &reading.global {
+            Some(global) => Tel { number: global.clone(), phone_context: None, ..self.tel.clone() },
+            None => Tel { phone_context: Some(self.site.outside_mark()), ..self.tel.clone() },
+        }
+    }
+
+    fn is_short(&self) -> bool {
+        self.tel.number.len() <= SHORT_DIGITS_MAX
+    }
+
+    fn may_be_internal(&self, reading: &Reading) -> bool {
+        self.is_short() && (reading.is_local() || !reading.is_assigned())
+    }
+
+    /// Whether a group of digits is the international prefix, alone or with a country code.
+    fn is_country_code(&self, group: &str) -> bool {
+        let code = group.strip_prefix(self.site.plan.international_prefix.as_str());
+        code.is_some_and(|code| code.is_empty() || Country::with_code(code).is_some())
+    }
+}
+
+impl<'t> Spelling<'t> {
+    fn new(tel: &Tel, text: &'t str, outside_line: &str) -> Self {
+        if tel.phone_context.is_some() {
+            return Self::AsAtPhone;
+        }
+        let number = text.split([';', '@']).next().unwrap_or_default();
+        let mut groups = number.split(|c: char| !c.is_ascii_digit()).filter(|group| !group.is_empty());
+        match (groups.next(), groups.count()) {
+            // `(0)30555012` and `0 30 55 50 12` are national forms.
+            (Some(first), 1) if first == outside_line && !number.contains('(') => Self::AsAtPhone,
+            (Some(first), 1..) if first.len() > outside_line.len() => Self::Grouped(first),
+            _ => Self::Plain,
+        }
+    }
+}
