@@ -124,10 +124,10 @@ pub trait Driver: Send {
         Vec::new()
     }
 
-    /// Whether a running call has an outside party that was dialled with these digits. `None`: the driver cannot know.
+    /// Asks the driver to mark each party with its origin from now on. False: its phone system does not report origins.
     #[doc(hidden)]
-    fn has_dialled(&self, _digits: &str) -> Option<bool> {
-        None
+    fn mark_parties(&mut self) -> bool {
+        false
     }
 
     /// When to call `tick` next; `None`: this driver has no timers of its own.

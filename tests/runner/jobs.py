@@ -129,4 +129,5 @@ def table() -> list[Job]:
         *trunk(),
         *(suite("systems", system) for system in SYSTEMS),
         suite("systems", "countries", "countries.py"),
+        suite("systems", "origins", "origins.py"),
     ]

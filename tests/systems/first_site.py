@@ -11,8 +11,8 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
-from cases import answers, first_call, hangs_up, has_problem, is_refused
-from office import Office, shows
+from cases import answers, first_call, hangs_up, has_party_after_sign_in, has_problem, is_refused, page_has
+from office import DIAL_PLAN, Office, shows
 from phone_systems import (
     ADD,
     PHONES,
@@ -310,6 +310,28 @@ def pickup_and_hunt_at_cisco(office: Office) -> None:
     office.crm.gets("ended", C, number=caller, result="answered_elsewhere")
     hangs_up(office.lync[B])
     system.ask("hunt-group", "2000", "together")
+
+
+def unparked_at_cisco(office: Office) -> None:
+    """The caller's digits would be a number in Munich if a phone had dialled them."""
+    system, page = office.system, office.page
+    assert isinstance(system, Cisco)
+    office.save({"dial_plan": {**DIAL_PLAN, "outside_line": "0", "called_numbers": "as_dialled"}})
+    office.gather()
+    for swaps_ends, digits in [("true", "30555012"), ("false", "30555013")]:
+        office.until_idle()
+        system.ask("swaps-ends", swaps_ends)
+        call = system.ask("call-from-outside", f"0{digits}", "", B, "")
+        answers(office.lync[B])
+        system.ask("park", call, f"{B};")
+        shows(office.lync[B])
+        page.do("call", number="7000")
+        page_has(office, number=f"tel:+49{digits}")
+        has_party_after_sign_in(office, f"+49{digits}")
+        hangs_up(page)
+        office.crm.gets("ended", A, number=f"+49{digits}")
+        assert f"+4989{digits}" not in f"{office.crm.by_id} {page.ask()}"
+    office.save({"dial_plan": {**DIAL_PLAN, **system.dial_plan}})
 
 
 def parked_at_cisco(office: Office) -> None:

@@ -42,6 +42,7 @@ CASES: dict[str, Callable[[Office], None]] = {
     "refused_events": first_site.refused_events,
     "pickup_and_hunt_at_cisco": first_site.pickup_and_hunt_at_cisco,
     "parked_at_cisco": first_site.parked_at_cisco,
+    "unparked_at_cisco": first_site.unparked_at_cisco,
     "lost_end": first_site.lost_end,
 }
 BASIC = ["link_tests", "exceptions", "from_lync", "parties", "acceptance", "recording", "unreadable_event", "kill"]
@@ -59,7 +60,7 @@ OWN = {
         "system_statuses",
     ],
     "avaya": ["uncertain_result", "one_monitor", "held_call_at_avaya", "refused_events", "system_statuses"],
-    "cisco": ["uncertain_result", "pickup_and_hunt_at_cisco", "parked_at_cisco", "tests_need_no_login_at_cisco"],
+    "cisco": ["uncertain_result", "pickup_and_hunt_at_cisco", "parked_at_cisco", "unparked_at_cisco", "tests_need_no_login_at_cisco"],
     "genesys": ["uncertain_result"],
 }
 OWN_LONG = {"asterisk": ["lost_end"], "csta": ["lost_end", "acceptance_outlasts_its_node"]}

@@ -73,6 +73,8 @@ public final class Cucm {
     /** How long the list of all phones takes, in seconds that nobody waits for. */
     private int listingS;
     private boolean redirectsHeld = true;
+    /** A phone that takes a parked or ringing call becomes its calling end. Cisco does not document the order. */
+    private boolean swapsEnds;
     private final Map<String, HuntGroup> huntGroups = new HashMap<>();
     /** Null: every draw takes its first choice. */
     private Random random;
@@ -197,6 +199,9 @@ public final class Cucm {
             case "park":
                 leave(number(a[0]), a[1], 0, 10);
                 connection("ConnQueued", number(a[0]), PARK, 0, 10);
+                return "";
+            case "swaps-ends":
+                swapsEnds = a[0].equals("true");
                 return "";
             case "redirects-held":
                 redirectsHeld = a[0].equals("true");
@@ -502,6 +507,11 @@ public final class Cucm {
         for (var other : calls.entrySet()) {
             String replaced = inState(other.getValue(), state);
             if (replaced != null) {
+                if (swapsEnds) {
+                    Call taken = other.getValue();
+                    taken.nowCalled = taken.nowCalling;
+                    taken.nowCalling = calls.get(id).calling;
+                }
                 take(id, other.getKey(), replaced, reason);
                 return;
             }

@@ -6,12 +6,15 @@ use std::sync::Arc;
 use lyncpin_proto::id::Moment;
 
 use super::block::Block;
-use super::number::number;
+use super::number::{is_respelling, number};
 use super::originated::{Purpose, original};
-use super::route::Route;
+use super::route::{Destination, Route};
 
 /// `Uniqueid` of a channel.
 pub type ChannelId = Arc<str>;
+
+/// The most spellings of one caller ID that are kept.
+const SPELLINGS_MAX: usize = 8;
 
 /// Kinds of channels that belong to Asterisk itself.
 const INNER: [&str; 7] = ["Message", "Surrogate", "CBAnn", "CBRec", "Recorder", "Announcer", "Multicast"];
@@ -108,7 +111,7 @@ pub struct Dial {
     /// The number that was passed to an outside line; `None` for a phone.
     pub line_number: Option<Arc<str>>,
     /// The number that the person dialled. It is known from the answer on.
-    pub dialled_as: Option<Arc<str>>,
+    pub dialled_as: Option<Destination>,
     /// The presentation of the caller's number, as the called phone gets it.
     pub presentation: Presentation,
     /// Another channel has taken the first caller's place.
@@ -138,6 +141,8 @@ pub struct Channel {
     pub was_bridged: bool,
     /// `CallerIDNum`. On an outside line this is the number of the remote party.
     pub number: Arc<str>,
+    /// The caller ID as it has arrived, and then each new spelling that the dial plan has given it.
+    pub spellings: Vec<Arc<str>>,
     /// `CallerIDName`.
     pub caller_name: Arc<str>,
     /// `CallerIDName` before the dial plan has changed it.
@@ -197,6 +202,7 @@ impl Channel {
             bridge: None,
             was_bridged: false,
             number: given(block.get("CallerIDNum")).into(),
+            spellings: vec![given(block.get("CallerIDNum")).into()],
             first_name: caller_name.clone(),
             caller_name,
             is_renamed: false,
@@ -243,6 +249,16 @@ impl Channel {
     /// Whether Asterisk has called an outside number on it.
     pub fn is_called_line(&self) -> bool {
         self.dial.as_ref().is_some_and(|dial| dial.line_number.is_some())
+    }
+
+    /// An outbound route may set the company's number, or restore an earlier spelling. Neither is a new spelling.
+    pub fn set_number(&mut self, number: &str) {
+        self.number = number.into();
+        self.alias = None;
+        let is_same_party = self.spellings.last().is_some_and(|last| is_respelling(last, number));
+        if is_same_party && !self.spellings.contains(&self.number) && self.spellings.len() < SPELLINGS_MAX {
+            self.spellings.push(self.number.clone());
+        }
     }
 
     /// From now on it is shown with its own number, and no longer as it was dialled.

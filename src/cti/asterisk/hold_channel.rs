@@ -8,6 +8,7 @@
 //! call on hold, and transfers and conferences need no special case. A new call to the phone replaces the hold channel again.
 
 use lyncpin_proto::csta::DeviceRef;
+use lyncpin_proto::machine::party::unmarked;
 
 use super::block::Action;
 use super::channel::{Channel, Stage};
@@ -78,7 +79,7 @@ pub fn recall(hold_channel: &Channel, channels: &Channels) -> Vec<Action> {
     if let Some(DeviceRef::Device(number)) =
         channels.reach(hold_channel).parties().next().map(|party| name_of(hold_channel, party))
     {
-        originate = originate.with("Variable", &format!("CONNECTEDLINE(num,i)={number}"));
+        originate = originate.with("Variable", &format!("CONNECTEDLINE(num,i)={}", unmarked(&number)));
     }
     let (mut actions, originate) = taking_from(hold_channel, channels, originate);
     actions.push(originate);

@@ -8,11 +8,13 @@ use lyncpin_proto::machine::link::Unreadable;
 use super::actions::{NORMAL_CLEARING, read_on};
 use super::block::Block;
 use super::channel::ChannelId;
+use super::channels::Channels;
 use super::watch::ask;
 use super::{AsteriskDriver, Output};
 
-/// Prefix of an ActionID. The id of the channel follows.
-pub const EXISTS: &str = "exists";
+/// Prefixes of ActionIDs. The id of the channel follows.
+pub const NAME_EXISTS: &str = "name-exists";
+pub const ID_EXISTS: &str = "exists";
 /// Shortest time between two regular rounds of questions.
 const ROUND_MS: u64 = 45_000;
 /// An answer can overtake the channel's last events, so they get this time to arrive.
@@ -34,10 +36,16 @@ impl MissingChannels {
         self.ends_at.values().min().copied()
     }
 
-    fn ask_next(&mut self) -> Option<Output> {
-        let next = self.unasked.pop();
-        self.is_asking = next.is_some();
-        next.map(|id| ask(read_on(&id, "UNIQUEID"), EXISTS, &id))
+    /// Asks by name, because Asterisk finds an id only by locking each channel in turn.
+    fn ask_next(&mut self, channels: &Channels) -> Option<Output> {
+        while let Some(id) = self.unasked.pop() {
+            if let Some(channel) = channels.get(&id) {
+                self.is_asking = true;
+                return Some(ask(read_on(&channel.name, "UNIQUEID"), NAME_EXISTS, &id));
+            }
+        }
+        self.is_asking = false;
+        None
     }
 }
 
@@ -71,7 +79,7 @@ impl AsteriskDriver {
         missing.next_round = Some(now.after_ms(ROUND_MS));
         missing.unasked = self.channels.all().map(|channel| channel.id.clone()).collect();
         missing.unasked.sort();
-        missing.ask_next()
+        missing.ask_next(&self.channels)
     }
 
     /// A `Hangup` without an id begins a round at once.
@@ -80,11 +88,15 @@ impl AsteriskDriver {
         if id.is_empty() { self.ask_for_channels(now) } else { None }
     }
 
-    pub(super) fn existence_answered(&mut self, id: &str, block: &Block, now: Moment) -> Option<Output> {
+    pub(super) fn existence_answered(&mut self, kind: &str, id: &str, block: &Block, now: Moment) -> Option<Output> {
+        // The channel may have been renamed, or another one may have its name.
+        if kind == NAME_EXISTS && block.get("Value") != id {
+            return Some(ask(read_on(id, "UNIQUEID"), ID_EXISTS, id));
+        }
         if block.get("Message") == "No such channel" && self.channels.get(id).is_some() {
             self.missing_channels.ends_at.entry(id.into()).or_insert(now.after_ms(HANGUP_WITHIN_MS));
         }
-        self.missing_channels.ask_next()
+        self.missing_channels.ask_next(&self.channels)
     }
 
     pub(super) fn end_missing_channels(&mut self, now: Moment, outputs: &mut Vec<Output>) {

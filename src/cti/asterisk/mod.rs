@@ -114,6 +114,8 @@ pub struct AsteriskDriver {
     queue_list: Option<QueueList>,
     /// `None`: only monitored phones are followed.
     whole_calls: Option<WholeCalls>,
+    /// See [`Driver::mark_parties`].
+    marks_parties: bool,
 }
 
 impl AsteriskDriver {
@@ -136,6 +138,7 @@ impl AsteriskDriver {
             examination: None,
             queue_list: None,
             whole_calls: None,
+            marks_parties: false,
         }
     }
 
@@ -172,7 +175,17 @@ impl AsteriskDriver {
             }
             self.interpret(&block, now, &mut outputs);
         }
-        Ok(outputs)
+        Ok(self.finish(outputs))
+    }
+
+    /// Removes the parties' marks, unless the driver's user has asked for them.
+    fn finish(&self, mut outputs: Vec<Output>) -> Vec<Output> {
+        if !self.marks_parties {
+            for output in &mut outputs {
+                party::remove_marks(output);
+            }
+        }
+        outputs
     }
 
     fn interpret(&mut self, block: &Block, now: Moment, outputs: &mut Vec<Output>) {
@@ -369,7 +382,9 @@ impl AsteriskDriver {
             (Some((monitors::USER, device)), Ok(user)) => {
                 self.monitors.logged_in(device, user, &self.channels, now, outputs);
             }
-            (Some((lost_events::EXISTS, channel)), _) => outputs.extend(self.existence_answered(channel, block, now)),
+            (Some((kind @ (lost_events::NAME_EXISTS | lost_events::ID_EXISTS), channel)), _) => {
+                outputs.extend(self.existence_answered(kind, channel, block, now));
+            }
             // The lamp reports the end of a forwarding.
             (Some((monitors::TARGET, _)), Ok("") | Err(_)) => {}
             (Some((monitors::FORWARDING | monitors::TARGET, device)), Ok(to)) => {
@@ -451,9 +466,9 @@ impl Driver for AsteriskDriver {
         self.monitors.set_standby(xref, is_standby);
     }
 
-    fn has_dialled(&self, digits: &str) -> Option<bool> {
-        let mut dials = self.channels.all().filter_map(|channel| channel.dial.as_ref());
-        Some(dials.any(|dial| dial.line_number.is_some() && dial.dialled_as.as_deref() == Some(digits)))
+    fn mark_parties(&mut self) -> bool {
+        self.marks_parties = true;
+        true
     }
 
     fn take_call_news(&mut self) -> Vec<CallNews> {
@@ -467,7 +482,7 @@ impl Driver for AsteriskDriver {
         }
         outputs.extend(self.survey.begin_if_due(now));
         outputs.extend(self.ask_for_channels_if_due(now));
-        Ok(outputs)
+        Ok(self.finish(outputs))
     }
 
     fn send_own(&mut self, request: LinkRequest, now: Moment) -> Result<Vec<Output>, EncodeError> {
@@ -476,8 +491,8 @@ impl Driver for AsteriskDriver {
     }
 
     fn send(&mut self, ticket: Ticket, service: &Service, now: Moment) -> Result<Vec<Output>, EncodeError> {
-        let answer = |outcome: Outcome| Ok(vec![Output::Received(Received::Answer { ticket, outcome })]);
-        match service {
+        let answer = |outcome: Outcome| vec![Output::Received(Received::Answer { ticket, outcome })];
+        let outputs = match service {
             Service::RequestSystemStatus { .. } => {
                 answer(Outcome::RequestSystemStatus { system_status: "normal".to_owned() })
             }
@@ -493,9 +508,10 @@ impl Driver for AsteriskDriver {
             service => {
                 let mut outputs = Vec::new();
                 self.begin(ticket, Job::new(service.clone()), now, &mut outputs);
-                Ok(outputs)
+                outputs
             }
-        }
+        };
+        Ok(self.finish(outputs))
     }
 
     fn abandon(&mut self, ticket: Ticket, now: Moment) {
@@ -532,6 +548,6 @@ impl Driver for AsteriskDriver {
         if let Some(examination) = &mut self.examination {
             examination.tick(now);
         }
-        Ok(outputs)
+        Ok(self.finish(outputs))
     }
 }

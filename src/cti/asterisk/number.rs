@@ -4,6 +4,8 @@
 const EXTENSION_DIGITS_MAX: usize = 8;
 /// No country has a longer emergency number.
 const EMERGENCY_DIGITS_MAX: usize = 5;
+/// A prefix never changes this many digits at the end of an outside number.
+const SUBSCRIBER_DIGITS_MIN: usize = 6;
 
 /// The text, if a person could dial it. Asterisk also reports `s`, `anonymous` and `<unknown>` as numbers.
 pub fn number(text: &str) -> Option<&str> {
@@ -33,6 +35,12 @@ pub fn passed_to_line(dial_string: &str) -> Option<&str> {
     }
     let user = target.trim_start_matches("sips:").trim_start_matches("sip:").split(['@', ';', '/']).next()?;
     number(user).filter(|user| *user != endpoint)
+}
+
+/// Whether both are one outside number with different prefixes.
+pub fn is_respelling(one: &str, other: &str) -> bool {
+    let shared = one.bytes().rev().zip(other.bytes().rev()).take_while(|(one, other)| one == other);
+    shared.count() >= SUBSCRIBER_DIGITS_MIN
 }
 
 pub fn is_feature_code(number: &str) -> bool {

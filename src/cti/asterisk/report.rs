@@ -10,11 +10,13 @@ use std::sync::Arc;
 use lyncpin_proto::csta::{ConnectionId, ConnectionListItem, DeviceRef, EventBody, LocalState, RedirectionRef};
 use lyncpin_proto::id::Moment;
 use lyncpin_proto::machine::call::Calls;
+use lyncpin_proto::machine::dial_plan::Origin;
 use lyncpin_proto::machine::reconcile::reconcile;
 
 use super::channel::Channel;
 use super::channels::{Channels, End};
 use super::number::number;
+use super::party::marked;
 use super::route::{ANSWERED_ELSEWHERE, CALL_REJECTED, USER_BUSY, is_refusal};
 use super::view::{ANONYMOUS, Leg, Legs};
 
@@ -170,7 +172,7 @@ impl Report<'_> {
                 .and_then(|next| number(&next.number))
                 .map(Arc::from)
         };
-        let sent_to = ending.sent_to.clone().or_else(rings_elsewhere);
+        let sent_to = ending.sent_to.clone().or_else(rings_elsewhere).map(|to| marked(&to, Origin::Called));
         if let (Some(to), true) = (&sent_to, is_answered) {
             return self.report(EventBody::Transferred {
                 primary: connection,

@@ -6,6 +6,7 @@
 use std::sync::Arc;
 
 use lyncpin_proto::id::Moment;
+use lyncpin_proto::machine::dial_plan::Origin;
 
 /// An application that may run before or after the answer counts as an answer after this time.
 const UNCLEAR_MS: u64 = 4_000;
@@ -41,10 +42,19 @@ pub enum Progress {
     Failed,
 }
 
+/// The number for which a channel is in the dial plan.
+#[derive(Clone, Debug)]
+pub struct Destination {
+    pub digits: Arc<str>,
+    pub origin: Origin,
+}
+
+/// A channel's way to one destination.
 #[derive(Clone, Debug)]
 pub struct Route {
     /// Empty while it is unknown.
     pub number: Arc<str>,
+    pub origin: Origin,
     pub progress: Progress,
     /// Why the last called party refused (Q.850). The dial plan may still try another one.
     pub refusal: Option<u16>,
@@ -62,6 +72,7 @@ impl Route {
     pub fn to(number: &str) -> Self {
         Self {
             number: number.into(),
+            origin: Origin::Called,
             progress: Progress::Dialling,
             refusal: None,
             is_transfer: false,

@@ -6,6 +6,8 @@ use std::collections::BTreeMap;
 use lyncpin_proto::csta::{DeviceRef, LocalState};
 use lyncpin_proto::id::Moment;
 use lyncpin_proto::machine::call::{CALLS_MAX, Call, PARTIES_MAX};
+use lyncpin_proto::machine::dial_plan::Origin;
+use lyncpin_proto::machine::party::unmarked;
 
 use super::channel::{Channel, ChannelId, DialState, Presentation, Stage};
 use super::channels::{Channels, End};
@@ -138,7 +140,8 @@ impl<'a> Viewer<'a> {
         leg.has_renamed_party = leg.remote.iter().any(|id| self.channels.get(id).is_some_and(|party| party.is_renamed));
         let device = DeviceRef::device(self.device);
         (leg.call.calling, leg.call.called) = match (&channel.dialled, &parties[..]) {
-            (Some(dialled), _) => (device, named(dialled)),
+            (Some(dialled), _) if **dialled == *self.device => (device.clone(), device),
+            (Some(dialled), _) => (device, named(dialled, Origin::Called)),
             (None, [(caller, _)]) => (caller.clone(), device),
             (None, _) => (DeviceRef::NotKnown, device),
         };
@@ -188,7 +191,7 @@ impl<'a> Viewer<'a> {
             }
         }
         for (name, _) in &mut parties {
-            if name.as_device() == Some(self.device) {
+            if name.as_device().map(unmarked) == Some(self.device) {
                 *name = DeviceRef::NotKnown;
             }
         }
@@ -213,6 +216,7 @@ impl<'a> Viewer<'a> {
             Some(Progress::Answered) => LocalState::Connected,
             Some(Progress::Failed) => LocalState::Fail,
         };
-        Some((named(&self.channels.number_dialled(channel).unwrap_or_default()), state))
+        let Some(dialled) = self.channels.destination(channel) else { return Some((DeviceRef::NotKnown, state)) };
+        Some((named(&dialled.digits, dialled.origin), state))
     }
 }

@@ -8,7 +8,7 @@ use lyncpin_cti::csta::{frame, lab_front_desk};
 use lyncpin_node::clock::now_ms;
 use lyncpin_proto::csta::LocalState;
 use lyncpin_proto::id::Moment;
-use lyncpin_proto::machine::whole_call::{FrontDesk, Party, Queue, QueueMember, WaitingCaller};
+use lyncpin_proto::machine::whole_call::{FrontDesk, NamedParty, Queue, QueueMember, WaitingCaller};
 
 use super::model::{At, Emitted, Model};
 use super::switch::{Switch, Task};
@@ -99,7 +99,7 @@ impl Model {
                 let taken = || before.values().chain(desk.waiting.values()).filter_map(|one| one.space.as_ref());
                 let mut spaces = (FIRST_SPACE..u32::MAX).map(|space| space.to_string());
                 let number = self.call(at.call).calling.as_device().unwrap_or_default().to_owned();
-                let party = Party { number, ..Party::default() };
+                let party = NamedParty { number, ..NamedParty::default() };
                 Waiting {
                     caller: WaitingCaller { party, since: Moment(now_ms()), known_to: Vec::new() },
                     space: if is_parked { spaces.find(|space| taken().all(|other| other != space)) } else { None },

@@ -29,6 +29,7 @@ impl Privacy {
             call.name.clear();
             call.label.clear();
             call.called.clear();
+            call.dialled.clear();
             call.answered_by.clear();
             call.number = if is_masked(&call.number) { strictly_masked(&call.number) } else { anonymous(&call.number) };
         }
@@ -71,9 +72,10 @@ mod tests {
             ("xavier", ""),
         ] {
             let mut call = PhoneCall { number: party.to_owned(), name: "Bob".to_owned(), ..PhoneCall::default() };
+            call.dialled = "914255550102".to_owned();
             for _ in 0..2 {
                 assert!(privacy.keep(&mut call, Moment(DAY_MS - 1)));
-                assert_eq!([&call.number, &call.name], [stored, ""], "{party}");
+                assert_eq!([&call.number, &call.name, &call.dialled], [stored, "", ""], "{party}");
             }
         }
     }

@@ -31,6 +31,7 @@ pub mod out_of_dialog;
 pub mod outage;
 pub mod outbox;
 pub mod pair_time;
+pub mod party;
 pub mod person_id;
 pub mod personal_phone;
 pub mod phone_book;

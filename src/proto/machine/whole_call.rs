@@ -8,6 +8,11 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 
 use super::call_journal::result::{CallFailure, CallResult};
+use super::dial_plan::Origin;
+use super::number::Numbers;
+use super::party::uncertain;
+use super::tel::Tel;
+use crate::config::CallerNumbers;
 use crate::id::Moment;
 
 #[derive(Clone, Debug, PartialEq)]
@@ -31,14 +36,53 @@ pub struct CallChange {
     pub is_decided: bool,
 }
 
-/// All are empty if they are withheld or not known.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Party {
+/// A party with its name. All texts are empty if they are withheld or not known.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct NamedParty {
     pub number: String,
+    #[serde(skip)]
+    pub origin: Origin,
+    /// The caller ID is still as it has arrived, and no phone has shown it.
+    #[serde(skip)]
+    pub is_as_arrived: bool,
     pub name: String,
     /// The text that the dial plan has put before the name, such as `Sales`.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub label: String,
+}
+
+impl Default for NamedParty {
+    fn default() -> Self {
+        Self {
+            number: String::new(),
+            origin: Origin::Caller,
+            is_as_arrived: false,
+            name: String::new(),
+            label: String::new(),
+        }
+    }
+}
+
+impl NamedParty {
+    /// The URI for clients.
+    ///
+    /// A site may add the outside line to its callers before they arrive, or only just before a phone rings. So a
+    /// caller ID that is still as it has arrived may lack it.
+    pub fn shown(&self, numbers: Numbers<'_>) -> String {
+        let stated = numbers.shown_from(&self.number, self.origin);
+        if !self.is_as_arrived || numbers.plan.caller_numbers() != CallerNumbers::WithOutsideLine {
+            return stated;
+        }
+        let without_line = numbers.shown_from(&self.number, Origin::Written);
+        if without_line == stated || !without_line.starts_with("tel:+") {
+            return stated;
+        }
+        if !stated.starts_with("tel:+") {
+            return without_line;
+        }
+        Tel::parse(&self.number).map_or(stated, uncertain)
+    }
 }
 
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -50,7 +94,9 @@ pub struct WholeCall {
     pub started_at: Moment,
     /// The phone or outside line that has begun it.
     pub origin: String,
-    pub caller: Party,
+    /// The caller ID of `origin`, if it is short enough for an extension. A user's second endpoint has that user's.
+    pub origin_extension: String,
+    pub caller: NamedParty,
     /// How often `caller` was corrected.
     pub changes: u32,
     pub called: String,
@@ -70,7 +116,7 @@ pub struct WholeCall {
     /// It has ended, and these devices were called since the last answer. A busy one may have had no part.
     pub unanswered_at: BTreeSet<String>,
     /// It has not ended, and these devices ring or have rung since the last answer, each for this caller.
-    pub ringing: Vec<(String, Party)>,
+    pub ringing: Vec<(String, NamedParty)>,
 }
 
 #[derive(Clone, Debug, PartialEq)]
@@ -96,9 +142,7 @@ pub struct Part {
     pub leg: String,
     pub device: String,
     pub is_outgoing: bool,
-    pub other: Party,
-    /// Its phone has dialled that party's number. After a transfer or a pickup, an outgoing part can have a caller.
-    pub has_dialled_other: bool,
+    pub other: NamedParty,
     /// How often `other`, the direction or the whole call has changed.
     pub changes: u32,
     pub started_at: Moment,
@@ -118,7 +162,7 @@ pub struct FrontDesk {
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct WaitingCaller {
-    pub party: Party,
+    pub party: NamedParty,
     pub since: Moment,
     /// The devices that have had this parked caller as their party.
     #[serde(default)]

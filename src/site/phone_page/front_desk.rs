@@ -145,7 +145,7 @@ impl PhonePage {
             if !(sees_callers || is_known(waiting)) || party.number.is_empty() {
                 return WaitingCallerView { number: String::new(), name: String::new(), since_ms: since.0 };
             }
-            let number = numbers.shown(&party.number);
+            let number = party.shown(numbers);
             let name =
                 Some(self.name_of(&number)).filter(|name| !name.is_empty()).unwrap_or_else(|| party.name.clone());
             WaitingCallerView { number, name, since_ms: since.0 }

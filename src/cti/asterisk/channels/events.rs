@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use lyncpin_proto::id::Moment;
+use lyncpin_proto::machine::dial_plan::Origin;
 
 use super::{BridgeKind, Channels};
 use crate::asterisk::block::Block;
@@ -112,7 +113,7 @@ impl Channels {
         let Some(channel) = self.all.get_mut(id) else { return };
         let number = given(block.get("CallerIDNum"));
         if *channel.number != *number {
-            (channel.number, channel.alias) = (number.into(), None);
+            channel.set_number(number);
             if channel.bridge.is_some() && channel.is_party() && block.get("Event") == "NewCallerid" {
                 channel.rename();
             }
@@ -182,7 +183,12 @@ impl Channels {
             Some(route) if !route.is_over => route.dials(),
             route => {
                 let numbers = [number(block.get("Exten")), line_number, number(block.get("DestCallerIDNum"))];
-                *route = Some(Route::transferred_to(numbers.into_iter().flatten().next().unwrap_or_default()));
+                let digits = numbers.into_iter().flatten().next();
+                let route = route.insert(Route::transferred_to(digits.unwrap_or_default()));
+                // No event has shown what was dialled before the outbound route.
+                if digits.is_some() && digits == line_number {
+                    route.origin = Origin::Written;
+                }
             }
         }
         self.set_caller(called_id, Some(id.into()));
@@ -243,7 +249,7 @@ impl Channels {
     /// Keeps the numbers that both phones show at the answer. `presented`: the one at the caller's phone.
     fn answered(&mut self, caller_id: &str, called_id: &str, presented: &str) {
         let (Some(caller), Some(called)) = (self.get(caller_id), self.get(called_id)) else { return };
-        let dialled_as = self.number_dialled(caller);
+        let dialled_as = self.destination(caller);
         let is_phone = called.is_party() && !called.is_called_line() && called.dialled.is_none();
         let alias = number(presented).filter(|presented| is_phone && **presented != *caller.number).map(Arc::from);
         let is_withheld = called.dial.as_ref().is_some_and(|dial| dial.presentation == Presentation::Withheld);

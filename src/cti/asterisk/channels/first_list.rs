@@ -77,7 +77,7 @@ impl Channels {
             self.set_caller(id, Some(caller.clone()));
         }
         for (id, caller) in callers {
-            let dialled_as = self.get(&caller).and_then(|caller| self.number_dialled(caller));
+            let dialled_as = self.get(&caller).and_then(|caller| self.destination(caller));
             let is_bridged = self.get(&caller).is_some_and(|caller| caller.bridge.is_some());
             let Some(Channel { dial: Some(dial), bridge, .. }) = self.all.get_mut(id) else { continue };
             if dial.state == DialState::Pending {

@@ -13,6 +13,7 @@ use std::sync::Arc;
 use super::{BridgeKind, Channels};
 use crate::asterisk::channel::{Channel, ChannelId, DialState};
 use crate::asterisk::originated::Purpose;
+use crate::asterisk::route::Destination;
 use crate::asterisk::stand_in::is_first_half;
 
 /// Most Local pairs between a caller and a called channel. Asterisk stops after 20 forwards.
@@ -142,7 +143,7 @@ impl Channels {
 
     /// The number for which this channel is in the dial plan. Behind a Local pair, that is the number which the
     /// person has dialled, and not the one to which the dial plan has passed the call.
-    pub fn number_dialled(&self, channel: &Channel) -> Option<Arc<str>> {
+    pub fn destination(&self, channel: &Channel) -> Option<Destination> {
         let mut channel = self.get(&channel.id)?;
         for _ in 0..HOPS_MAX {
             let is_transfer = channel.route.as_ref().is_some_and(|route| route.is_transfer);
@@ -153,7 +154,13 @@ impl Channels {
             let Some(caller) = self.caller_of(half) else { break };
             channel = caller;
         }
-        Some(channel.route.as_ref()?.number.clone()).filter(|number| !number.is_empty())
+        let route = channel.route.as_ref().filter(|route| !route.number.is_empty())?;
+        Some(Destination { digits: route.number.clone(), origin: route.origin })
+    }
+
+    /// The digits of [`Self::destination`].
+    pub fn number_dialled(&self, channel: &Channel) -> Option<Arc<str>> {
+        Some(self.destination(channel)?.digits)
     }
 
     /// Whether both are in one call, which may still ring at one of them.

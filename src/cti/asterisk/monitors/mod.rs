@@ -8,10 +8,13 @@ use std::sync::Arc;
 use lyncpin_proto::csta::{DeviceRef, Event, EventBody, LocalState};
 use lyncpin_proto::id::Moment;
 use lyncpin_proto::machine::call::{CALLS_MAX, Call};
+use lyncpin_proto::machine::dial_plan::Origin;
+use lyncpin_proto::machine::party::Party;
 
 pub use self::device_state::{Endpoint, FORWARDING, TARGET, USER};
 use super::channel::Channel;
 use super::channels::{Change, Channels};
+use super::party::is_clarified;
 use super::report::{Ending, Endings, events, initiated, only_party};
 use super::view::{ANONYMOUS, Leg, Legs, View, view};
 use super::{Output, Received};
@@ -205,7 +208,29 @@ fn keep_names(reported: &Legs, legs: &mut Legs) {
     }
 }
 
+/// A party keeps its origin if its channel is replaced. Another mark would look like a transfer.
+fn keep_origins(before: &Leg, leg: &mut Leg) {
+    for former in before.call.parties.keys() {
+        if leg.call.parties.contains_key(former) {
+            continue;
+        }
+        let was = Party::parse(former, Origin::Caller);
+        let successor = leg.call.parties.keys().find(|name| {
+            let now = Party::parse(name, Origin::Caller);
+            now.device == was.device
+                && !is_clarified(was.origin, now.origin)
+                && !before.call.parties.contains_key(*name)
+        });
+        if let Some(name) = successor.cloned()
+            && let Some(state) = leg.call.parties.remove(&name)
+        {
+            leg.call.parties.insert(former.clone(), state);
+        }
+    }
+}
+
 fn keep_names_of(before: &Leg, leg: &mut Leg) {
+    keep_origins(before, leg);
     let keep = |before: &DeviceRef, now: &mut DeviceRef| {
         if *before != DeviceRef::NotKnown {
             now.clone_from(before);

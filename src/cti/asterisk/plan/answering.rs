@@ -3,6 +3,7 @@
 
 use lyncpin_proto::config::SideEffect;
 use lyncpin_proto::csta::{ConnectionId, DeviceRef, Failure, LocalState};
+use lyncpin_proto::machine::party::unmarked;
 
 use super::{Goal, Planner, Step, Steps, fallback};
 use crate::asterisk::actions::{NORMAL_CLEARING, hang_up};
@@ -10,6 +11,7 @@ use crate::asterisk::block::Action;
 use crate::asterisk::channel::{Channel, ChannelId, DialState, Presentation, Stage};
 use crate::asterisk::job::STEP_TIMEOUT_MS;
 use crate::asterisk::modules::Module;
+use crate::asterisk::number::number;
 use crate::asterisk::originated::replacement_id;
 use crate::asterisk::view::{Leg, view};
 
@@ -63,7 +65,7 @@ impl Planner<'_> {
 pub(super) fn second_call(originate: Action, channel: &Channel, presented: &DeviceRef) -> Vec<Step> {
     let id: ChannelId = replacement_id(&channel.id).into();
     let mut originate = originate.with("Timeout", &STEP_TIMEOUT_MS.to_string()).with("ChannelId", &id);
-    if let Some(number) = presented.as_device() {
+    if let Some(number) = presented.as_device().map(unmarked).and_then(number) {
         originate = originate.with("Variable", &format!("CONNECTEDLINE(num,i)={number}"));
     }
     if channel.presentation == Presentation::Withheld {

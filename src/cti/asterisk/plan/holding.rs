@@ -18,7 +18,6 @@ use crate::asterisk::dial_plan::{entering, local_pair, taking};
 use crate::asterisk::hold_channel;
 use crate::asterisk::modules::Module;
 use crate::asterisk::originated::{hold_id, second_half};
-use crate::asterisk::party::named;
 use crate::asterisk::view::Leg;
 
 const WAIT: (&str, &str) = ("Wait", "86400");
@@ -134,7 +133,7 @@ impl Planner<'_> {
         if self.channels.bridge_kind(channel) != Some(BridgeKind::Call) {
             return Err(Failure::request_incompatible_with_connection().into());
         }
-        let presented = leg.call.parties.keys().next().map_or(DeviceRef::NotKnown, |party| named(party));
+        let presented = leg.call.parties.keys().next().cloned().map_or(DeviceRef::NotKnown, DeviceRef::Device);
         let originate = self.with_codecs_of(channel, originate)?;
         let (writes, originate) = match self.channels.bridged_with(channel).next() {
             _ if channel.is_hold_channel() => hold_channel::taking_from(channel, self.channels, originate),

@@ -5,6 +5,7 @@
 
 use lyncpin_proto::config::SideEffect;
 use lyncpin_proto::csta::{ConnectionId, Failure, LocalState, Outcome};
+use lyncpin_proto::machine::dial_plan::Origin;
 
 use super::calls::end;
 use super::codecs::no_translator;
@@ -17,6 +18,7 @@ use crate::asterisk::dial_plan::joining_pair;
 use crate::asterisk::job::FREE_AFTER_MS;
 use crate::asterisk::modules::Module;
 use crate::asterisk::originated::{hold_id, join_id, second_half};
+use crate::asterisk::party::marked;
 use crate::asterisk::report::rows;
 use crate::asterisk::route::ANSWERED_ELSEWHERE;
 use crate::asterisk::view::Leg;
@@ -147,8 +149,9 @@ impl<'a> Planner<'a> {
         let side = self.side(active, Failure::invalid_active_connection_state)?;
         self.may_transfer(&active.device)?;
         let steps = self.send_to(&side, self.context_of_call(side.local, "TRANSFER_CONTEXT")?, to)?;
-        let transferred = ConnectionId::new(active.call.as_str(), to);
-        let connections = rows(&active.call, side.leg.call.parties.keys().map(String::as_str).chain([to]));
+        let target = marked(to, Origin::Called);
+        let transferred = ConnectionId::new(active.call.as_str(), target.as_str());
+        let connections = rows(&active.call, side.leg.call.parties.keys().map(String::as_str).chain([target.as_str()]));
         Ok((steps, Finish::Is(Outcome::SingleStepTransferCall { transferred, connections })))
     }
 

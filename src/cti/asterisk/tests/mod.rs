@@ -384,6 +384,8 @@ fn a_channel_whose_hangup_is_lost_ends_also_without_a_monitor() {
         driver.received(BANNER.as_bytes(), NOW).unwrap();
         receive(&mut driver, "Event: Newchannel\nChannel: PJSIP/5101-1\nChannelState: 4\nExten: 5102\nUniqueid: 7\n\n");
         let outputs = driver.received(b"Event: Other\r\n\r\n", NOW.after_ms(45_000)).unwrap();
+        assert!(written(&outputs).contains("Channel: PJSIP/5101-1\r\n"), "{outputs:?}");
+        let outputs = receive(&mut driver, "Response: Error\nMessage: No such channel\nActionID: name-exists/7\n\n");
         assert!(written(&outputs).ends_with("ActionID: exists/7\r\n\r\n"), "{outputs:?}");
         receive(&mut driver, &format!("Response: {answer}\nActionID: exists/7\n\n"));
         assert!(driver.channels.get("7").is_some(), "its Hangup may still arrive");

@@ -14,13 +14,15 @@ use std::sync::Arc;
 use lyncpin_proto::csta::LocalState;
 use lyncpin_proto::id::Moment;
 use lyncpin_proto::machine::call_journal::result::{CallFailure, CallResult};
-use lyncpin_proto::machine::whole_call::{Answer, CallChange, CallNews, End, Part, Party, WholeCall};
+use lyncpin_proto::machine::party::unmarked;
+use lyncpin_proto::machine::whole_call::{Answer, CallChange, CallNews, End, NamedParty, Part, WholeCall};
 
 use super::questions::Lending;
 use super::{Member, party, party_at};
 use crate::asterisk::channel::{Channel, ChannelId, Presentation, Stage};
 use crate::asterisk::channels::Channels;
-use crate::asterisk::number::is_extension;
+use crate::asterisk::number::{is_extension, is_respelling};
+use crate::asterisk::party::is_clarified;
 use crate::asterisk::report::{cause, only_party, refusal_for};
 use crate::asterisk::route::{ANSWERED_ELSEWHERE, CALL_REJECTED, USER_BUSY, is_refusal};
 use crate::asterisk::view::{Leg, device_of, precedence, view_of};
@@ -58,8 +60,8 @@ pub(super) struct CallTracker {
     connected: BTreeSet<ChannelId>,
     /// Each leg with the devices that have had it as their party.
     met: BTreeSet<(ChannelId, String)>,
-    /// The channel that has begun it, with its caller ID before the dial plan changed that.
-    origin: Option<(ChannelId, Party)>,
+    /// The channel that has begun it, with its first name and the last of its [`Channel::spellings`].
+    origin: Option<(ChannelId, NamedParty)>,
     origin_cause: u16,
     /// The call does not end before this time, unless [`Self::show_caller`] is called.
     awaits_caller_until: Option<Moment>,
@@ -392,7 +394,12 @@ impl CallTracker {
             }
             if is_outgoing && self.call.origin.is_empty() {
                 self.call.origin = device_of(channel).to_owned();
-                self.call.called = leg.call.called.as_device().unwrap_or_default().to_owned();
+                self.call.called = unmarked(leg.call.called.as_device().unwrap_or_default()).to_owned();
+                if let Some(caller_id) = channel.spellings.first()
+                    && is_extension(caller_id)
+                {
+                    self.call.origin_extension = caller_id.to_string();
+                }
             }
             if leg.was_answered {
                 self.answer(at, now);
@@ -467,8 +474,28 @@ impl CallTracker {
         }
     }
 
-    /// The caller is as the first called phone shows it. Until one rings, it is as it has arrived.
+    /// The dial plan may add the outside line to the caller ID, or remove the country code.
+    fn follow_caller_id(&mut self, channels: &Channels) {
+        let Some((id, caller)) = &mut self.origin else { return };
+        let Some(channel) = channels.get(id) else { return };
+        caller.is_as_arrived = channel.spellings.len() == 1;
+        if let [_, .., last] = &channel.spellings[..]
+            && !caller.number.is_empty()
+        {
+            caller.number = last.to_string();
+        }
+    }
+
+    /// The caller is as the first called phone shows it. Until one rings, it is as the dial plan has spelled it.
     fn name_caller(&mut self, channels: &Channels, members: &HashMap<ChannelId, Member>) {
+        self.follow_caller_id(channels);
+        for open in &self.parts {
+            let (caller, other) = (&self.call.caller, &open.part.other);
+            if is_clarified(caller.origin, other.origin) && is_respelling(&caller.number, &other.number) {
+                self.call.caller = other.clone();
+                self.call.changes += 1;
+            }
+        }
         // A slow or new link may have missed what the first phone has shown. Then a later phone counts.
         let has_missed_caller = self.call.caller.number.is_empty() && (self.call.changes > 0 || self.call.is_partial);
         if has_missed_caller && let Some(caller) = self.shown_caller() {
@@ -490,7 +517,7 @@ impl CallTracker {
             && let Some(channel) = channels.get(id)
         {
             let is_shown = !party_at(channel, members.get(id)).number.is_empty();
-            self.call.caller = if is_shown { caller.clone() } else { Party::default() };
+            self.call.caller = if is_shown { caller.clone() } else { NamedParty::default() };
         }
     }
 
@@ -508,7 +535,7 @@ impl CallTracker {
     }
 
     /// The party of the call's first channel, if a called phone shows its number.
-    fn shown_caller(&self) -> Option<Party> {
+    fn shown_caller(&self) -> Option<NamedParty> {
         for open in &self.parts {
             let is_at_phone = !open.part.is_outgoing && open.address == open.part.device;
             let has_caller = open.remote.as_deref() == Some(self.call.id.as_str());
@@ -548,7 +575,7 @@ impl CallTracker {
     }
 
     /// See [`WholeCall::ringing`].
-    fn ringing(&self) -> Vec<(String, Party)> {
+    fn ringing(&self) -> Vec<(String, NamedParty)> {
         let mut ringing = Vec::new();
         for OpenPart { part, is_hidden, .. } in &self.parts {
             let is_answered = part.answered_at.is_some() || self.answer_after(&part.leg, part.started_at).is_some();
@@ -614,18 +641,21 @@ fn follow_party(open: &mut OpenPart, channel: &Channel, leg: &Leg, channels: &Ch
         (Some((number, LocalState::Connected | LocalState::Hold)), Some(remote)) => {
             open.remote = Some(remote.call.clone());
             // After a transfer, a phone that still rings shows the former caller.
-            let is_shown =
-                channel.stage < Stage::Up && !channel.connected_name.is_empty() && *channel.connected == *number;
+            let is_shown = channel.stage < Stage::Up
+                && !channel.connected_name.is_empty()
+                && *channel.connected == *unmarked(number);
             let name = if is_shown { &channel.connected_name } else { &remote.caller_name };
             party(number, if remote.is_called_line() { "" } else { name }, &remote.first_name)
+        }
+        (Some((number, _)), _) if is_clarified(open.part.other.origin, party(number, "", "").origin) => {
+            party(number, "", "")
         }
         _ if !open.part.other.number.is_empty() => return,
         _ if open.part.is_outgoing => party(leg.call.called.as_device().unwrap_or_default(), "", ""),
         _ => party(leg.call.calling.as_device().unwrap_or_default(), &channel.connected_name, ""),
     };
-    if other.number != open.part.other.number {
+    if other.number != open.part.other.number || is_clarified(open.part.other.origin, other.origin) {
         open.part.changes += u32::from(open.reported.is_some());
     }
-    open.part.has_dialled_other = channel.dialled.as_deref() == Some(&other.number);
     open.part.other = other;
 }

@@ -1,18 +1,21 @@
 //! Separates a caller's name from the label that the dial plan has put before it, as in `Sales:Hafen GmbH`.
 
 use lyncpin_proto::machine::device::{NAME_CHARS_MAX, is_name};
-use lyncpin_proto::machine::whole_call::Party;
+use lyncpin_proto::machine::dial_plan::Origin;
+use lyncpin_proto::machine::party::Party;
+use lyncpin_proto::machine::whole_call::NamedParty;
 
 use crate::asterisk::number::{is_extension, number};
 
-/// `name`: as a phone shows it. `first_name`: as it has arrived, or empty.
-pub(super) fn party(text: &str, name: &str, first_name: &str) -> Party {
-    let Some(number) = number(text) else { return Party::default() };
+/// `text`: a caller ID, or a marked party. `name`: as a phone shows it. `first_name`: as it has arrived, or empty.
+pub(super) fn party(text: &str, name: &str, first_name: &str) -> NamedParty {
+    let Party { device, origin } = Party::parse(text, Origin::Caller);
+    let Some(number) = number(device) else { return NamedParty::default() };
     let (label, name) = split(number, name.trim(), first_name.trim());
     let label = label.trim_end_matches([':', '-', '|', '+', ' ']);
     let if_name =
         |text: &str| if is_name(text) { text.trim().chars().take(NAME_CHARS_MAX).collect() } else { String::new() };
-    Party { number: number.to_owned(), name: if_name(name), label: if_name(label) }
+    NamedParty { number: number.to_owned(), origin, is_as_arrived: false, name: if_name(name), label: if_name(label) }
 }
 
 /// Returns the label and the name. FreePBX names a caller without a name by the number, and then adds the label.
@@ -53,16 +56,17 @@ mod tests {
             ("5101", "Room 5101", "5101", "", "Room 5101"),
             ("5101", "Sales:Ann", "device", "Sales", "Ann"),
         ] {
-            let expected = Party { number: number.into(), name: name.into(), label: label.into() };
+            let expected =
+                NamedParty { number: number.into(), name: name.into(), label: label.into(), ..NamedParty::default() };
             assert_eq!(party(number, shown, first), expected, "{shown}");
         }
-        assert_eq!(party("anonymous", "Sales:Ann", "Ann"), Party::default());
+        assert_eq!(party("anonymous", "Sales:Ann", "Ann"), NamedParty::default());
     }
 
     proptest! {
         #[test]
         fn label_and_name_are_parts_of_the_shown_text(shown in "[a-cé0-4: +-]{0,12}", first in "[a-cé0-4: ]{0,3}") {
-            let Party { name, label, .. } = party("01", &shown, &first);
+            let NamedParty { name, label, .. } = party("01", &shown, &first);
             prop_assert!(shown.contains(&name) && shown.contains(&label) && name.len() + label.len() <= shown.len());
         }
     }

@@ -18,7 +18,7 @@ use std::sync::Arc;
 
 use lyncpin_proto::config::Cti;
 use lyncpin_proto::id::Moment;
-use lyncpin_proto::machine::whole_call::{CallNews, Party};
+use lyncpin_proto::machine::whole_call::{CallNews, NamedParty};
 
 use self::call_tracker::CallTracker;
 use self::caller_name::party;
@@ -31,6 +31,7 @@ use super::channel::{Channel, ChannelId, Presentation};
 use super::channels::{Change, Channels};
 use super::number::{is_extension, is_feature_code};
 use super::originated::Purpose;
+use super::party::called_on_trunk;
 
 /// The events of one step arrive within this time, and give one report.
 const COLLECT_MS: u64 = 30;
@@ -251,18 +252,22 @@ impl WholeCalls {
     }
 
     /// The person at a channel, as other phones may show it.
-    fn party_at(&self, channel: &Channel) -> Party {
+    fn party_at(&self, channel: &Channel) -> NamedParty {
         party_at(channel, self.members.get(&channel.id))
     }
 }
 
-fn party_at(channel: &Channel, member: Option<&Member>) -> Party {
-    if let Some(line_number) = channel.dial.as_ref().and_then(|dial| dial.line_number.as_deref()) {
-        return Party { number: line_number.to_owned(), ..Party::default() };
+fn party_at(channel: &Channel, member: Option<&Member>) -> NamedParty {
+    if let Some(called) = called_on_trunk(channel) {
+        return party(called.as_device().unwrap_or_default(), "", "");
     }
     let known = [channel.presentation, member.map_or(Presentation::Unknown, |member| member.presentation)];
     if known.contains(&Presentation::Withheld) || !known.contains(&Presentation::Allowed) {
-        return Party::default();
+        return NamedParty::default();
     }
-    party(channel.alias.as_deref().unwrap_or(&channel.number), &channel.caller_name, &channel.first_name)
+    let caller = party(channel.alias.as_deref().unwrap_or(&channel.number), &channel.caller_name, &channel.first_name);
+    NamedParty {
+        is_as_arrived: channel.alias.is_none() && channel.spellings.first() == Some(&channel.number),
+        ..caller
+    }
 }

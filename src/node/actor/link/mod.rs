@@ -112,7 +112,8 @@ pub struct LinkActor {
     on_calls: Box<dyn Fn(CallNews) + Send>,
     /// `None`: the site records no calls, or the driver reports whole ones.
     legs: Option<Legs>,
-    party_origins: PartyOrigins,
+    /// `None`: the driver marks the parties itself.
+    party_origins: Option<PartyOrigins>,
     on_sent: OnSent,
     on_status_ids: Box<dyn Fn(Vec<String>) + Send>,
     /// Called if the calls of a session that does not run here have changed.
@@ -162,7 +163,7 @@ impl LinkActor {
             on_faults: Box::new(drop),
             on_calls: Box::new(drop),
             legs: None,
-            party_origins: PartyOrigins::new(|_| false),
+            party_origins: None,
             on_phones: Arc::new(|_, _| {}),
             on_sent: Box::new(|_, _| {}),
             on_status_ids: Box::new(drop),
@@ -278,8 +279,10 @@ impl LinkActor {
     }
 
     fn report(&mut self, mut event: Event, now: Moment) {
-        self.party_origins.note_event(&mut event);
-        self.party_origins.mark_event(&mut event.body, &*self.driver);
+        if let Some(origins) = &mut self.party_origins {
+            origins.note_event(&mut event);
+            origins.mark_event(&mut event.body);
+        }
         let is_stray = !self.phones.report(&event, now);
         self.stray_events += u64::from(is_stray);
         self.execute_notices();

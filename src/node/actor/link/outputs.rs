@@ -40,8 +40,7 @@ impl LinkActor {
         if let Some(ids) = self.driver.take_status_ids() {
             (self.on_status_ids)(ids);
         }
-        for mut news in self.driver.take_call_news() {
-            self.party_origins.mark_news(&mut news, &*self.driver);
+        for news in self.driver.take_call_news() {
             (self.on_calls)(news);
         }
         match outputs {

@@ -1,29 +1,29 @@
-//! Marks whether an outside party was called or has called, if the meaning of its digits depends on that.
+//! Marks the parties of a phone system whose driver cannot, if the meaning of their digits depends on their origin.
 //!
-//! After a transfer, the events of the new phone do not show it, and a snapshot never does. But the link has seen the call
-//! begin at the first phone, or its driver knows.
+//! In CSTA, only the event that begins a call shows whether a party was called or has called. The link keeps that origin
+//! for the phones to which the call is handed on, and for snapshots.
 
 use std::collections::VecDeque;
 
-use lyncpin_cti::Driver;
 use lyncpin_proto::csta::{DeviceRef, Event, EventBody, LocalState, Outcome};
-use lyncpin_proto::machine::dial_plan::{CALLED, CALLER};
-use lyncpin_proto::machine::whole_call::CallNews;
+use lyncpin_proto::machine::dial_plan::Origin;
+use lyncpin_proto::machine::party::Party;
 
 /// An older party is forgotten, and is uncertain if it is then handed on.
 const PARTIES_MAX: usize = 1_024;
 
+/// The origins of the outside parties in the running calls of one link.
 pub(super) struct PartyOrigins {
     depends_on_origin: Box<dyn Fn(&str) -> bool + Send>,
     /// The newest first.
-    seen: VecDeque<Party>,
+    seen: VecDeque<SeenParty>,
 }
 
 /// An outside party of a running call. Its digits alone may be another number in another call.
-struct Party {
+struct SeenParty {
     call: String,
     digits: String,
-    context: &'static str,
+    origin: Origin,
     /// The party is forgotten when the call ends at this monitor. `None`: at any one, because it was handed on.
     monitor: Option<String>,
 }
@@ -43,73 +43,46 @@ impl PartyOrigins {
             self.hand_on(&mut event.body);
         }
         match &event.body {
-            EventBody::Originated { called, .. } => self.note(event, called, CALLED),
+            EventBody::Originated { called, .. } => self.note(event, called, Origin::Called),
             body if body.is_handed_on() => {}
             EventBody::Delivered { calling, local: Some(LocalState::Alerting), .. }
             | EventBody::Offered { calling, local: Some(LocalState::Alerting), .. } => {
-                self.note(event, calling, CALLER)
+                self.note(event, calling, Origin::Caller)
             }
             EventBody::CallCleared { call: connection, .. }
             | EventBody::ConnectionCleared { connection, local: Some(LocalState::Null) | None, .. } => {
-                let is_elsewhere = |party: &Party| party.monitor.as_ref().is_some_and(|xref| *xref != event.xref);
+                let is_elsewhere = |party: &SeenParty| party.monitor.as_ref().is_some_and(|xref| *xref != event.xref);
                 self.seen.retain(|party| party.call != connection.call || is_elsewhere(party));
             }
             _ => {}
         }
     }
 
-    pub fn mark_event(&self, event: &mut EventBody, driver: &dyn Driver) {
-        let is_handed_on = event.is_handed_on();
-        let calls = if is_handed_on { calls_of(event) } else { Vec::new() };
-        // An outside caller's digits lead to a line too, if the phone also rings a mobile.
-        let called = match event {
-            EventBody::Delivered { called, .. } | EventBody::Established { called, .. } if !is_handed_on => {
-                Some(called.clone())
-            }
-            _ => None,
-        };
-        event.for_each_device_mut(|device| {
-            if called.as_ref() != Some(device)
-                && let DeviceRef::Device(device) = device
-            {
-                self.mark(device, &calls, driver);
-            }
-        });
-        event.for_each_connection_mut(|connection| self.mark(&mut connection.device, &calls, driver));
+    pub fn mark_event(&self, event: &mut EventBody) {
+        // After a pickup or an unpark, the party may first appear with the answer.
+        let may_be_new = event.is_handed_on() || matches!(event, EventBody::Established { .. });
+        if self.seen.is_empty() || !may_be_new {
+            return;
+        }
+        let calls = calls_of(event);
+        event.for_each_device_mut(|device| self.mark_device(device, &calls));
+        event.for_each_connection_mut(|connection| self.mark(&mut connection.device, &calls));
     }
 
-    pub fn mark_snapshot(&self, outcome: &mut Outcome, driver: &dyn Driver) {
-        let Outcome::SnapshotCall { parties, calling, called, .. } = outcome else { return };
-        let called = called.as_ref().and_then(DeviceRef::as_device);
-        let mark = |device: &mut String, calls: &[String]| {
-            if Some(device.as_str()) != called {
-                self.mark(device, calls, driver);
-            }
-        };
-        if let Some(DeviceRef::Device(calling)) = calling {
-            mark(calling, &Vec::from_iter(parties.iter().map(|party| party.connection.call.clone())));
-        }
-        for party in parties {
-            mark(&mut party.connection.device, &[]);
-            if let DeviceRef::Device(device) = &mut party.device {
-                mark(device, &[]);
-            }
-        }
+    pub fn mark_snapshot(&self, outcome: &mut Outcome) {
+        let Outcome::SnapshotCall { parties, .. } = outcome else { return };
+        let calls = Vec::from_iter(parties.iter().map(|party| party.connection.call.clone()));
+        outcome.for_each_device_mut(|device| self.mark_device(device, &calls));
+        outcome.for_each_connection_mut(|connection| self.mark(&mut connection.device, &calls));
     }
 
-    pub fn mark_news(&self, news: &mut CallNews, driver: &dyn Driver) {
-        if let CallNews::Changed(change) = news {
-            change.parts.iter_mut().for_each(|part| self.mark(&mut part.other.number, &[], driver));
-        }
-    }
-
-    fn note(&mut self, event: &Event, device: &DeviceRef, context: &'static str) {
+    fn note(&mut self, event: &Event, device: &DeviceRef, origin: Origin) {
         if let (Some(call), Some(digits)) = (event.body.call(), device.as_device())
             && (self.depends_on_origin)(digits)
         {
             let monitor = Some(event.xref.clone());
             self.seen.truncate(PARTIES_MAX - 1);
-            self.seen.push_front(Party { call: call.to_owned(), digits: digits.to_owned(), context, monitor });
+            self.seen.push_front(SeenParty { call: call.to_owned(), digits: digits.to_owned(), origin, monitor });
         }
     }
 
@@ -130,23 +103,22 @@ impl PartyOrigins {
     }
 
     /// `None`: no such party was seen, or one of each origin.
-    fn origin(&self, digits: &str, calls: &[String]) -> Option<&'static str> {
+    fn origin(&self, digits: &str, calls: &[String]) -> Option<Origin> {
         let mut parties = self.seen.iter().filter(|party| calls.contains(&party.call) && party.digits == digits);
-        let context = parties.next()?.context;
-        parties.all(|party| party.context == context).then_some(context)
+        let origin = parties.next()?.origin;
+        parties.all(|party| party.origin == origin).then_some(origin)
     }
 
-    /// `calls`: the ids of the party's call. Empty: the message itself shows the origin.
-    fn mark(&self, device: &mut String, calls: &[String], driver: &dyn Driver) {
-        if !(self.depends_on_origin)(device) {
-            return;
+    fn mark_device(&self, device: &mut DeviceRef, calls: &[String]) {
+        if let DeviceRef::Device(device) = device {
+            self.mark(device, calls);
         }
-        let context = match driver.has_dialled(device) {
-            Some(has_dialled) => has_dialled.then_some(CALLED),
-            None => self.origin(device, calls),
-        };
-        if let Some(context) = context {
-            *device = format!("{device};phone-context={context}");
+    }
+
+    /// `calls`: the ids of the party's call.
+    fn mark(&self, device: &mut String, calls: &[String]) {
+        if let Some(origin) = self.origin(device, calls) {
+            *device = Party { device: device.as_str(), origin }.to_string();
         }
     }
 }
@@ -200,11 +172,11 @@ mod tests {
     fn an_origin_belongs_to_one_call_follows_its_transfer_and_ends_with_it() {
         for (events, of_call_2) in [
             (vec![("a", dialled("1"))], None),
-            (vec![("a", dialled("2")), ("b", ringing("3"))], Some(CALLED)),
-            (vec![("a", ringing("1")), ("a", transferred("1", "2"))], Some(CALLER)),
+            (vec![("a", dialled("2")), ("b", ringing("3"))], Some(Origin::Called)),
+            (vec![("a", ringing("1")), ("a", transferred("1", "2"))], Some(Origin::Caller)),
             (vec![("a", ringing("1")), ("a", transferred("1", "2")), ("b", cleared("2"))], None),
             (vec![("a", ringing("1")), ("a", dialled("2")), ("a", transferred("1", "2"))], None),
-            (vec![("a", ringing("2")), ("b", ringing("2")), ("b", cleared("2"))], Some(CALLER)),
+            (vec![("a", ringing("2")), ("b", ringing("2")), ("b", cleared("2"))], Some(Origin::Caller)),
             (vec![("a", dialled("2")), ("a", cleared("2"))], None),
         ] {
             let mut origins = PartyOrigins::new(|digits| digits == DIGITS);

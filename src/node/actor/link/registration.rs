@@ -52,10 +52,12 @@ impl LinkActor {
             let entry = entry.clone();
             move |news| super::whole_calls::deliver(&node, &entry, news)
         });
-        self.party_origins = super::PartyOrigins::new({
+        if !self.driver.mark_parties() {
             let (node, entry) = (node.clone(), entry.clone());
-            move |device| node.rules.load().numbers(&entry.name).depends_on_origin(device)
-        });
+            let depends_on_origin =
+                move |device: &str| node.rules.load().numbers(&entry.name).depends_on_origin(device);
+            self.party_origins = Some(super::PartyOrigins::new(depends_on_origin));
+        }
         self.wake_session = Box::new({
             let node = node.clone();
             move |session| node.takeovers.wake(session)

@@ -157,8 +157,8 @@ impl LinkActor {
             self.judge(session, pending.subject, &result, now);
         }
         self.execute_notices();
-        if let Ok(outcome) = &mut result {
-            self.party_origins.mark_snapshot(outcome, &*self.driver);
+        if let (Ok(outcome), Some(origins)) = (&mut result, &self.party_origins) {
+            origins.mark_snapshot(outcome);
         }
         if let Some(legs) = &mut self.legs {
             legs.answered(ticket, result.as_ref().ok(), &self.phones, now);

@@ -12,7 +12,7 @@ use lyncpin_proto::machine::directory::Appearance;
 use lyncpin_proto::machine::number::Numbers;
 use lyncpin_proto::machine::personal_phone::own_phones;
 use lyncpin_proto::machine::transaction::fingerprint;
-use lyncpin_proto::machine::whole_call::{CallChange, CallNews, End, Part, Party, WholeCall};
+use lyncpin_proto::machine::whole_call::{CallChange, CallNews, End, NamedParty, Part, WholeCall};
 use tracing::warn;
 
 use crate::actor::node::Node;
@@ -28,15 +28,45 @@ pub(super) fn deliver(node: &Node, link: &LinkEntry, news: CallNews) {
         CallNews::Changed(change) => {
             let rules = node.rules.load();
             let (numbers, call) = (rules.numbers(&link.name), &change.call);
-            let called = if numbers.is_inside(&call.origin) {
-                numbers.shown_from(&call.called, Origin::Dialled)
-            } else {
-                numbers.shown(&call.called)
+            let calling_phone = calling_phone(call, numbers);
+            let origin = match calling_phone {
+                Some(_) => Origin::Dialled,
+                // The site's form for callers does not apply to the number that they have called.
+                None => Origin::Written,
             };
-            Entries { node, numbers, link, call, called }.enter(&change);
+            let called = numbers.shown_from(&call.called, origin);
+            Entries { node, numbers, link, call, calling_phone, called }.enter(&change);
             feed.link_has_call(&link.name, &change.call.id, change.call.end.is_none().then_some(change.legs));
         }
     }
+}
+
+/// The device or extension that has begun a call. `None`: it has come from a trunk.
+///
+/// Asterisk does not distinguish phones from trunks. An endpoint is a phone if its name or its caller ID is a listed
+/// one, or if it is named after an extension.
+fn calling_phone<'c>(call: &'c WholeCall, numbers: Numbers<'_>) -> Option<&'c str> {
+    let (endpoint, extension) = (call.origin.as_str(), call.origin_extension.as_str());
+    if endpoint.is_empty() {
+        return None;
+    }
+    if is_colleague(endpoint, numbers) {
+        return Some(endpoint);
+    }
+    if extension.is_empty() {
+        return None;
+    }
+    let is_listed = numbers.directory.device_of_number(&numbers.shown(extension), numbers.system).is_some();
+    if is_colleague(extension, numbers) && (is_listed || endpoint.ends_with(extension)) {
+        return Some(extension);
+    }
+    None
+}
+
+/// Whether this is a listed device, or has the length of the site's extensions.
+fn is_colleague(device: &str, numbers: Numbers<'_>) -> bool {
+    let is_extension = device.bytes().all(|byte| byte.is_ascii_digit()) && numbers.plan.is_extension(device);
+    is_extension || numbers.directory.line_of_device(device, numbers.system).is_some()
 }
 
 /// A phone and the users who get its calls. `None`: it is an outside line, or its calls are not recorded.
@@ -63,6 +93,8 @@ struct Entries<'a> {
     link: &'a LinkEntry,
     numbers: Numbers<'a>,
     call: &'a WholeCall,
+    /// See [`calling_phone`].
+    calling_phone: Option<&'a str>,
     /// The called number, translated.
     called: String,
 }
@@ -112,7 +144,7 @@ impl Entries<'_> {
         let tried = call.unanswered_at.iter().filter(|device| is_customer_lost && self.is_phone(device));
         let phones: BTreeSet<&String> = rung.chain(tried).collect();
         let end = End { at: end.at, result: CallResult::Missed, failure: None };
-        self.propose(self.entry(caller, Origin::Caller, 0, Some(&end)), caller, &phones, call.is_abandoned)
+        self.propose(self.entry(caller, 0, Some(&end)), caller, &phones, call.is_abandoned)
     }
 
     /// The call-back that is due if this open call ends while no node has a link. `None`: no caller waits.
@@ -130,21 +162,21 @@ impl Entries<'_> {
                 phones.insert(device);
             }
         }
-        let mut entry = self.entry(caller, Origin::Caller, 0, None);
+        let mut entry = self.entry(caller, 0, None);
         entry.result = Some(CallResult::Unknown);
         entry.is_estimated = true;
         self.propose(entry, caller, &phones, is_customer_waiting)
     }
 
     fn is_from_customer(&self) -> bool {
-        !self.is_phone(&self.call.origin) && !self.numbers.is_inside(&self.call.origin)
+        self.calling_phone.is_none()
     }
 
     /// `is_waiting`: no person has answered since the caller entered the call's group.
     fn propose(
         &self,
         entry: PhoneCall,
-        caller: &Party,
+        caller: &NamedParty,
         phones: &BTreeSet<&String>,
         is_waiting: bool,
     ) -> Option<CallBack> {
@@ -155,7 +187,7 @@ impl Entries<'_> {
             users: phones.iter().filter_map(|device| self.owners(device)).flat_map(|(_, users)| users).collect(),
             system: self.link.system.clone(),
             is_in_queue: is_waiting && has_queue,
-            is_external: !self.numbers.is_inside(&caller.number),
+            is_external: !is_colleague(&caller.number, self.numbers),
         })
     }
 
@@ -182,9 +214,15 @@ impl Entries<'_> {
         let desk = self.link.front_desk.load();
         let queues = desk.queues.iter().filter(|queue| call.is_abandoned && queue.name == call.group);
         let members = queues.flat_map(|queue| &queue.members).map(|member| &member.phone);
-        let numbers = members.chain(change.is_decided.then_some(&call.called)).chain(transferred_to);
-        let devices = numbers
-            .filter_map(|number| self.numbers.directory.device_of_number(&self.shown(number), self.numbers.system));
+        let mut lines = Vec::new();
+        for number in members.chain(transferred_to) {
+            lines.push(self.numbers.shown_from(number, Origin::Dialled));
+        }
+        if change.is_decided {
+            lines.push(self.called.clone());
+        }
+        let devices =
+            lines.iter().filter_map(|line| self.numbers.directory.device_of_number(line, self.numbers.system));
         let part = |device: &str| {
             let id = format!("{} for {device}", call.id);
             Part {
@@ -207,25 +245,29 @@ impl Entries<'_> {
 
     fn of_part(&self, part: &Part) -> PhoneCall {
         // Colleagues need not know the mobile number to which a call was forwarded.
-        let answered_by = if self.is_phone(&part.answered_by) { self.shown(&part.answered_by) } else { String::new() };
-        let origin = if part.has_dialled_other { Origin::Dialled } else { Origin::Caller };
+        let answered_by =
+            if self.is_phone(&part.answered_by) { self.numbers.shown(&part.answered_by) } else { String::new() };
+        let is_dialled = part.is_outgoing && part.other.origin == Origin::Called;
         PhoneCall {
+            dialled: if is_dialled { part.other.number.clone() } else { String::new() },
             id: self.hash("part", &part.id),
             leg: part.leg.clone(),
             is_outgoing: part.is_outgoing,
             started_ms: part.started_at.0,
             answered_ms: part.answered_at.map(|at| at.0),
             answered_by,
-            ..self.entry(&part.other, origin, part.changes, part.end.as_ref())
+            ..self.entry(&part.other, part.changes, part.end.as_ref())
         }
     }
 
     fn of_whole(&self) -> PhoneCall {
         let call = self.call;
-        let is_outgoing = self.is_phone(&call.origin);
-        let caller =
-            if is_outgoing { &Party { number: call.origin.clone(), ..call.caller.clone() } } else { &call.caller };
-        let entry = self.entry(caller, Origin::Caller, call.changes, call.end.as_ref());
+        let is_outgoing = self.calling_phone.is_some();
+        let caller = match self.calling_phone {
+            Some(phone) => &NamedParty { number: phone.to_owned(), ..call.caller.clone() },
+            None => &call.caller,
+        };
+        let entry = self.entry(caller, call.changes, call.end.as_ref());
         let result = match entry.result {
             Some(CallResult::Missed) if is_outgoing => Some(CallResult::NoAnswer),
             // The caller has heard a busy tone, but the company has missed the call.
@@ -238,15 +280,15 @@ impl Entries<'_> {
             is_outgoing,
             started_ms: call.started_at.0,
             answered_ms: call.answer.as_ref().map(|answer| answer.at.0),
-            answered_by: call.answer.as_ref().map(|answer| self.shown(&answer.by)).unwrap_or_default(),
+            answered_by: call.answer.as_ref().map(|answer| self.shown_answerer(&answer.by)).unwrap_or_default(),
             result,
             ..entry
         }
     }
 
     /// The members that a part and a whole call have in common.
-    fn entry(&self, party: &Party, origin: Origin, changes: u32, end: Option<&End>) -> PhoneCall {
-        let number = self.shown_from(&party.number, origin);
+    fn entry(&self, party: &NamedParty, changes: u32, end: Option<&End>) -> PhoneCall {
+        let number = party.shown(self.numbers);
         let in_phone_book = (self.node.name_of)(&number);
         PhoneCall {
             key: self.hash("key", &self.call.id),
@@ -271,16 +313,12 @@ impl Entries<'_> {
         self.numbers.directory.line_of_device(device, self.numbers.system).is_some()
     }
 
-    fn shown(&self, number: &str) -> String {
-        self.shown_from(number, Origin::Caller)
-    }
-
-    /// The called party has one name, whether Asterisk reports its number as dialled or as passed to the provider.
-    fn shown_from(&self, number: &str, origin: Origin) -> String {
-        if number == self.call.called {
+    /// `by`: a device, or the digits that a trunk has got. Those have no outside line, unless the route has kept it.
+    fn shown_answerer(&self, by: &str) -> String {
+        if by == self.call.called {
             return self.called.clone();
         }
-        self.numbers.shown_as_known(number, origin, |shown| shown == self.called)
+        self.numbers.shown_from(by, Origin::Written)
     }
 
     /// Two phone systems may have the same id, and a call has the id of its first part.

@@ -47,6 +47,9 @@ impl PhoneCall {
             if is_other || reported.whole.is_some() {
                 self.change = reported.change;
             }
+            if self.number != reported.number || !reported.is_outgoing {
+                self.dialled.clear();
+            }
             self.is_outgoing = reported.is_outgoing;
             self.number.clone_from(&reported.number);
             self.name.clone_from(&reported.name);
@@ -54,11 +57,20 @@ impl PhoneCall {
                 own.clone_from(theirs);
             }
         }
+        // Until a phone has shown the caller, the dial plan may still change the number's spelling.
+        let is_last_report = reported.whole.is_some() && reported.ended_ms.is_some() && !reported.is_estimated;
+        if is_last_report && self.changes() == 0 && !reported.number.is_empty() && self.number != reported.number {
+            self.number.clone_from(&reported.number);
+            self.name.clone_from(&reported.name);
+        }
         if self.number.is_empty() && self.changes() == reported.changes() {
             self.number.clone_from(&reported.number);
         }
         if self.name.is_empty() && self.number == reported.number {
             self.name.clone_from(&reported.name);
+        }
+        if self.dialled.is_empty() && self.is_outgoing && self.number == reported.number {
+            self.dialled.clone_from(&reported.dialled);
         }
         if self.label.is_empty() {
             self.label.clone_from(&reported.label);

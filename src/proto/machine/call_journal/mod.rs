@@ -52,6 +52,9 @@ pub struct PhoneCall {
     pub is_outgoing: bool,
     /// The other party: a `tel:` URI or a SIP address. Empty: not known.
     pub number: String,
+    /// The digits with which this outgoing call has reached `number`, with their outside line. Empty: not known.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub dialled: String,
     /// `number` was translated by its origin. False: version 0.5 or an older one has written the journal, and may have
     /// invented the number.
     #[serde(skip_serializing_if = "std::ops::Not::not")]

@@ -47,6 +47,8 @@ pub struct OtherParty {
     /// Empty: it is withheld or not known.
     pub number: String,
     pub name: String,
+    /// The digits that this phone has dialled for it. Empty: not known.
+    pub(super) dialled: String,
     /// It is a phone of the user list.
     pub(super) is_colleague: bool,
     /// It is a phone of the site, listed or not.
@@ -103,8 +105,13 @@ impl Context<'_> {
         is_address(party) && self.numbers.directory.device_of_number(party, self.numbers.system).is_some()
     }
 
-    fn is_inside(&self, party: &str) -> bool {
-        self.numbers.dialled(party).is_ok_and(|digits| self.numbers.is_inside(&digits))
+    /// Whether a translated party is neither a listed phone nor another extension.
+    fn is_customer(&self, party: &str) -> bool {
+        if self.is_colleague(party) {
+            return false;
+        }
+        let Ok(digits) = self.numbers.dialled(party) else { return true };
+        digits.contains(['+', '*', '#']) || !self.numbers.plan.is_extension(&digits)
     }
 
     fn other<'d>(&self, device: &'d DeviceRef) -> Option<&'d str> {
@@ -195,7 +202,7 @@ impl Leg {
             }
             EventBody::Established { cause, .. } => self.follow_answer(device, cause, call, cx),
             EventBody::ConnectionCleared { .. } if self.is_conference && self.is_ringing() && self.party.is_inside => {
-                let customer = call.parties.keys().find(|party| is_address(party) && !cx.is_inside(party));
+                let customer = call.parties.keys().find(|party| is_address(party) && cx.is_customer(party));
                 if let Some(customer) = customer
                     && device == self.party.number
                 {
@@ -290,7 +297,7 @@ impl Leg {
             return is_same_number(device, &self.party.number);
         }
         // The number is withheld, or a transfer has not named the customer.
-        !is_address(device) || (self.is_handed_on && !cx.is_colleague(device) && !cx.is_inside(device))
+        !is_address(device) || (self.is_handed_on && cx.is_customer(device))
     }
 
     /// After a transfer, some phone systems still name the first caller.
@@ -326,8 +333,8 @@ impl Leg {
         }
         self.is_abandoned = false;
         let is_colleague = cx.is_colleague(number);
-        let is_inside = is_colleague || cx.is_inside(number);
-        let party = OtherParty { number: number.to_owned(), name: String::new(), is_colleague, is_inside };
+        let is_inside = !cx.is_customer(number);
+        let party = OtherParty { number: number.to_owned(), is_colleague, is_inside, ..OtherParty::default() };
         let former = std::mem::replace(&mut self.party, party).number;
         self.add_former_party(former);
     }

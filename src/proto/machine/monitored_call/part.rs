@@ -227,6 +227,9 @@ impl Part {
         if self.sessions.is_empty() {
             self.sessions.clone_from(&report.sessions);
         }
+        if entry.dialled.is_empty() && entry.number == leg.party.number {
+            entry.dialled.clone_from(&leg.party.dialled);
+        }
         entry.leg = replaced_id(&self.pbx_id).unwrap_or_else(|| self.pbx_id.clone());
         self.is_handed_on |= leg.is_handed_on;
         self.is_conference |= leg.is_conference;
@@ -248,6 +251,7 @@ impl Part {
         OtherParty {
             number: self.entry.number.clone(),
             name: self.entry.name.clone(),
+            dialled: String::new(),
             is_colleague: self.is_party_colleague,
             is_inside: self.is_party_inside,
         }
@@ -257,6 +261,9 @@ impl Part {
         let is_dialling = self.entry.is_outgoing && self.entry.answered_ms.is_none();
         if !self.witnesses.is_empty() && !is_dialling && !is_same_number(&self.entry.number, &party.number) {
             self.count_change(now);
+        }
+        if self.entry.number != party.number {
+            self.entry.dialled.clear();
         }
         self.entry.number.clone_from(&party.number);
         self.entry.name.clone_from(&party.name);

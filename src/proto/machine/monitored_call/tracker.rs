@@ -9,11 +9,12 @@ use super::leg::{Context, Departure, Leg};
 use crate::csta::{CallInSnapshot, DeviceRef, EventBody, LocalState, Outcome, Service};
 use crate::id::Moment;
 use crate::machine::call::{CALLS_MAX, Call, Calls, PARTIES_MAX};
-use crate::machine::device::name_in;
+use crate::machine::device::{name_in, plain};
 use crate::machine::dial_plan::Origin;
 use crate::machine::link::Ticket;
 use crate::machine::number::Numbers;
-use crate::machine::session::{Names, Parties, keep_names, names_in};
+use crate::machine::party::unmarked;
+use crate::machine::session::{Names, Parties, keep_names};
 
 /// A request whose answer the tracker reads.
 #[derive(Debug)]
@@ -113,15 +114,35 @@ impl PhoneTracker {
         for request in &mut self.requests {
             request.overtaken.extend(ids.iter().cloned());
         }
-        let names = names_in(&mut event);
-        self.names(&ids, cx).event(&mut event);
+        let originated = match &event {
+            EventBody::Originated { called: DeviceRef::Device(called), .. } => Some(plain(unmarked(called)).to_owned()),
+            _ => None,
+        };
+        let names = self.names(&ids, cx).event(&mut event);
         event.name_connection_after_its_device();
-        self.parties.note_names(&line, &mut event, names);
+        self.parties.note_names(names);
         self.parties.name_connections(&line, &self.calls, &mut event);
         if matches!(event, EventBody::Transferred { .. } | EventBody::Conferenced { .. }) {
             self.join(event, &ids, cx);
         } else {
             self.follow(&id, &event, cx);
+        }
+        if let Some(digits) = originated {
+            self.note_dialled(&id, &digits, cx);
+        }
+    }
+
+    /// Keeps these digits for a redial, if they reach the call's party. They do not if the PBX has removed the outside
+    /// line from its report.
+    fn note_dialled(&mut self, id: &str, digits: &str, cx: Context<'_>) {
+        if !digits.chars().all(|key| key.is_ascii_digit() || matches!(key, '*' | '#')) {
+            return;
+        }
+        let reached = cx.numbers.shown_from(digits, Origin::Dialled);
+        for leg in self.legs_of(id) {
+            if leg.is_outgoing && leg.party.dialled.is_empty() && leg.party.number == reached {
+                digits.clone_into(&mut leg.party.dialled);
+            }
         }
     }
 
@@ -150,8 +171,8 @@ impl PhoneTracker {
         if has_ends && (is_own || is_beginning || call.calling.as_device() == Some(cx.line)) {
             self.begin(id, cx.now);
         }
-        let placed = self.placed_digits(&[id.to_owned()]);
-        let placed = Vec::from_iter(placed.iter().map(|digits| cx.numbers.shown_from(digits, Origin::Dialled)));
+        let dialled = Vec::from_iter(self.placed_digits(&[id.to_owned()]).into_iter().map(str::to_owned));
+        let placed = Vec::from_iter(dialled.iter().map(|digits| cx.numbers.shown_from(digits, Origin::Dialled)));
         for leg in self.legs_of(id) {
             if has_ends && (leg.is_bare || leg.is_only_off_hook()) {
                 leg.is_partial &= !is_beginning;
@@ -159,6 +180,9 @@ impl PhoneTracker {
             }
             leg.follow(event, &call, cx);
             leg.is_placed |= leg.is_outgoing && placed.contains(&leg.party.number);
+        }
+        for digits in &dialled {
+            self.note_dialled(id, digits, cx);
         }
         if has_ends && call.called.as_device().is_some() {
             self.placed.take_if(|(placed, _)| placed.as_str() == id);

@@ -37,7 +37,7 @@ use serde::{Deserialize, Serialize};
 #[doc(hidden)]
 pub use self::batch::Batch;
 pub use self::keepalive::UNRECORDED_MAX;
-pub(crate) use self::pbx::{Names, Parties, keep_names, names_in};
+pub(crate) use self::pbx::{Names, Parties, keep_names};
 pub use self::pbx::{Pbx, SILENCE_RETRY_MS, SNAPSHOT_RETRY_MS};
 pub use self::question::OpenQuestions;
 use self::question::Questions;

@@ -320,6 +320,8 @@ fn the_link_that_has_dialled_decides_how_the_digits_are_read() {
             site.event(node, "5101", dials("1", "5101", "030555012"));
         }
         hang_up(&mut site, 1);
+        site.wait(6_000);
+        assert_eq!(site.calls_at(Stage::Ended)[0].dialled, "0030555012");
         assert_result(site, "NoAnswer", 0);
     }
 }

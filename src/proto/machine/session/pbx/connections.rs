@@ -4,6 +4,14 @@
 //! `T7#2`, and the number is elsewhere in the event. Clients get the number in its place. That loses nothing, because a
 //! client's commands only name its own connection.
 //!
+//! | event | the party at its connection |
+//! |---|---|
+//! | a call leaves on a trunk | the dialled number |
+//! | a party rings, answers or fails | the number in the event. Another spelling of the dialled one changes nothing |
+//! | any other event in a call of two | the only other party |
+//! | a row of a transfer or conference | its party before, or else the row's endpoint |
+//! | a party leaves | none afterwards |
+//!
 //! All texts here are translated for the client already.
 
 use std::collections::BTreeMap;
@@ -12,7 +20,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::csta::{ConnectionId, ConnectionListItem, DeviceRef, EventBody, LocalState};
 use crate::machine::call::{CALLS_MAX, Call, Calls, PARTIES_MAX};
-use crate::machine::device::{is_address, is_same_number, name_in};
+use crate::machine::device::{is_address, is_same_number};
 
 /// Limit of the names of all parties of a session.
 const NAMES_MAX: usize = 4 * PARTIES_MAX;
@@ -26,6 +34,7 @@ pub struct Parties {
     names: BTreeMap<String, String>,
 }
 
+/// The connections of one call.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 struct Connections {
@@ -52,14 +61,11 @@ impl Parties {
         }
     }
 
-    /// `names`: the result of [`names_in`] before the event was translated.
-    pub fn note_names(&mut self, line: &str, event: &mut EventBody, names: Vec<Option<String>>) {
-        let mut names = names.into_iter();
-        event.for_each_device_mut(|device| {
-            if let (Some(name), Some(number)) = (names.next().flatten(), number_in(line, device)) {
-                self.note_name(number, name);
-            }
-        });
+    /// `names`: each party with its display name.
+    pub fn note_names(&mut self, names: Vec<(String, String)>) {
+        for (party, name) in names {
+            self.note_name(&party, name);
+        }
     }
 
     pub fn party_at(&self, call: &str, connection: &str) -> Option<&str> {
@@ -69,7 +75,10 @@ impl Parties {
     /// `listed`: each connection of the snapshot, with its party.
     pub fn note_snapshot(&mut self, id: &str, call: &Call, listed: &[(String, String)]) {
         let mut known = self.by_call.remove(id).unwrap_or_default();
-        for (connection, party) in listed.iter().filter(|(connection, _)| !call.parties.contains_key(connection)) {
+        for (connection, party) in listed {
+            if call.parties.contains_key(connection) {
+                continue;
+            }
             if let Some(party) = call.parties.keys().find(|number| is_same_number(number, party)) {
                 known.bind(connection, party);
             }
@@ -111,7 +120,7 @@ impl Parties {
         match &*event {
             EventBody::NetworkReached { interface, calling, called, .. } => {
                 if let Some(dialled) = first_called(line, call, calling, called) {
-                    known.leaves(&connection, interface, dialled);
+                    known.leave_on_trunk(&connection, interface, dialled);
                 }
             }
             EventBody::Delivered { alerting: subject, calling, called, .. }
@@ -120,10 +129,11 @@ impl Parties {
             | EventBody::Failed { failing: subject, calling, called, .. } => {
                 // Some systems write the caller's trunk where the connection of the ringing phone belongs.
                 is_own = subject.as_device() == Some(line) && !is_address(&connection);
-                let unnamed_party = || first_called(line, call, calling, called).filter(|_| !is_address(&connection));
                 if !is_own {
-                    known.reaches(&connection, number_in(line, subject), call);
-                    known.bind_if_unnamed(&connection, unnamed_party());
+                    known.reach_party(&connection, number_in(line, subject), call);
+                    if !is_address(&connection) {
+                        known.bind_if_unnamed(&connection, first_called(line, call, calling, called));
+                    }
                 }
             }
             _ => known.bind_if_unnamed(&connection, call.and_then(|call| only_party(line, call, &connection))),
@@ -133,9 +143,7 @@ impl Parties {
             rename_subject(event, &connection, &party);
         }
         if matches!(event, EventBody::ConnectionCleared { .. } | EventBody::Diverted { .. }) {
-            let party = known.parties.remove(&connection);
-            known.parties.retain(|_, other| Some(&*other) != party.as_ref());
-            known.dialled.take_if(|dialled| Some(&*dialled) == party.as_ref());
+            known.unbind(&connection);
         }
         self.keep(id.clone(), known);
         Some(id)
@@ -152,16 +160,24 @@ impl Parties {
     ) -> String {
         let new_id = items.iter().find_map(|item| Some(item.new.as_ref()?.call.as_str()));
         let new_id = new_id.or(old.last().copied()).unwrap_or_default().to_owned();
-        let former = old.iter().filter_map(|id| calls.0.get(*id)).flat_map(|call| call.parties.keys());
-        let former: Vec<&str> = former.map(String::as_str).filter(|party| is_address(party)).collect();
+        let mut former: Vec<&str> = Vec::new();
+        for id in old {
+            if let Some(call) = calls.0.get(*id) {
+                former.extend(call.parties.keys().map(String::as_str));
+            }
+        }
+        former.retain(|party| is_address(party));
         let mut parties: Vec<Option<String>> =
             items.iter().map(|item| self.listed_party(line, old, &former, item)).collect();
         if is_conference {
             name_last_party(&former, &mut parties);
         }
         let mut joined = Connections::default();
-        for before in old.iter().filter_map(|id| self.by_call.remove(*id)) {
-            if items.is_empty() {
+        for id in old {
+            // Without a list, the connections keep their parties.
+            if let Some(before) = self.by_call.remove(*id)
+                && items.is_empty()
+            {
                 joined.parties.extend(before.parties);
             }
         }
@@ -169,7 +185,10 @@ impl Parties {
             let (Some(new), Some(party)) = (&mut item.new, party) else { continue };
             if new.device != party || item.endpoint == Some(DeviceRef::Restricted) {
                 joined.bind(&new.device, &party);
-                item.old.iter_mut().chain([new]).for_each(|connection| connection.device.clone_from(&party));
+                new.device.clone_from(&party);
+                if let Some(old) = &mut item.old {
+                    old.device.clone_from(&party);
+                }
             }
             if is_address(&party) && item.endpoint == Some(DeviceRef::NotKnown) {
                 item.endpoint = Some(DeviceRef::Device(party));
@@ -185,13 +204,19 @@ impl Parties {
         if connection == line || former.contains(&connection) {
             return Some(connection.to_owned());
         }
-        let before = item.old.as_ref().filter(|old| !old.device.is_empty());
         let endpoint = item.endpoint.as_ref().and_then(|endpoint| number_in(line, endpoint));
-        let in_old_calls = || old.iter().find_map(|id| self.party_at(id, connection)).filter(|_| before.is_none());
-        let is_named = is_address(connection) || item.endpoint == Some(DeviceRef::Restricted);
-        let party = before.and_then(|old| self.party_at(&old.call, &old.device));
-        let party = party.or(endpoint).or_else(in_old_calls).or(is_named.then_some(connection))?;
-        Some(former.iter().copied().find(|number| is_same_number(number, party)).unwrap_or(party).to_owned())
+        let found = match &item.old {
+            Some(before) if !before.device.is_empty() => self.party_at(&before.call, &before.device).or(endpoint),
+            _ if endpoint.is_some() => endpoint,
+            _ => old.iter().find_map(|id| self.party_at(id, connection)),
+        };
+        let party = match found {
+            Some(party) => party,
+            None if is_address(connection) || item.endpoint == Some(DeviceRef::Restricted) => connection,
+            None => return None,
+        };
+        let former_name = former.iter().copied().find(|number| is_same_number(number, party));
+        Some(former_name.unwrap_or(party).to_owned())
     }
 
     fn keep(&mut self, id: String, known: Connections) {
@@ -217,12 +242,7 @@ impl Parties {
 
     pub fn forget_ended(&mut self, calls: &Calls) {
         self.by_call.retain(|id, _| calls.contains(id));
-        self.names.retain(|number, _| {
-            calls.0.values().any(|call| {
-                let ends = [&call.calling, &call.called].into_iter().filter_map(DeviceRef::as_device);
-                call.parties.keys().map(String::as_str).chain(ends).any(|party| is_same_number(party, number))
-            })
-        });
+        self.names.retain(|number, _| calls.0.values().any(|call| has_party(call, number)));
     }
 }
 
@@ -233,10 +253,21 @@ impl Connections {
         }
     }
 
+    /// Binds a party without a connection to a connection without a party.
     fn bind_if_unnamed(&mut self, connection: &str, party: Option<&str>) {
-        let is_free = |party: &&str| !self.parties.values().any(|other| other == party);
-        if let Some(party) = party.filter(|party| is_free(party) && !self.parties.contains_key(connection)) {
+        let Some(party) = party else { return };
+        let has_connection = self.parties.values().any(|other| other == party);
+        if !has_connection && !self.parties.contains_key(connection) {
             self.bind(connection, party);
+        }
+    }
+
+    /// Forgets the party at this connection, and all its other connections.
+    fn unbind(&mut self, connection: &str) {
+        let Some(party) = self.parties.remove(connection) else { return };
+        self.parties.retain(|_, other| *other != party);
+        if self.dialled == Some(party) {
+            self.dialled = None;
         }
     }
 
@@ -247,7 +278,7 @@ impl Connections {
     }
 
     /// The call to the number `dialled` leaves the phone system on this connection.
-    fn leaves(&mut self, connection: &str, interface: &DeviceRef, dialled: &str) {
+    fn leave_on_trunk(&mut self, connection: &str, interface: &DeviceRef, dialled: &str) {
         let is_trunk = !is_address(connection) || interface.as_device() == Some(connection);
         let is_for_dialled = is_trunk || is_preferred_spelling(dialled, connection);
         if is_for_dialled && connection != dialled && !self.parties.contains_key(connection) {
@@ -257,44 +288,45 @@ impl Connections {
     }
 
     /// The party at this connection rings, has answered or has failed. `number`: its number in that event.
-    fn reaches(&mut self, connection: &str, number: Option<&str>, call: Option<&Call>) {
+    fn reach_party(&mut self, connection: &str, number: Option<&str>, call: Option<&Call>) {
         let is_named = self.parties.contains_key(connection);
-        let as_number = Some(connection).filter(|_| !is_named && is_address(connection));
-        let number = number.filter(|number| *number != connection).or(as_number);
-        match (self.dialled.take(), number) {
-            (Some(dialled), Some(number)) if dialled != number && !is_preferred_spelling(&dialled, number) => {
-                self.parties.retain(|_, party| *party != dialled);
-                self.rename(&dialled, number);
+        let number = match number {
+            Some(number) if number != connection => Some(number),
+            _ if !is_named && is_address(connection) => Some(connection),
+            _ => None,
+        };
+        if let Some(dialled) = self.dialled.take() {
+            match number {
+                // The network has reached another party than the dialled one.
+                Some(number) if !is_preferred_spelling(&dialled, number) => {
+                    self.parties.retain(|_, party| *party != dialled);
+                    self.rename(&dialled, number);
+                    self.bind(connection, number);
+                }
+                _ => self.bind(connection, &dialled),
+            }
+            return;
+        }
+        let Some(number) = number else { return };
+        if is_named || number == connection {
+            return;
+        }
+        match call.and_then(|call| call.parties.get(connection)) {
+            None | Some(LocalState::Alerting) if !is_address(connection) => {
+                self.rename(connection, number);
                 self.bind(connection, number);
             }
-            (Some(dialled), _) => self.bind(connection, &dialled),
-            (None, Some(number)) if !is_named && number != connection => {
-                match call.and_then(|call| call.parties.get(connection)) {
-                    None | Some(LocalState::Alerting) if !is_address(connection) => {
-                        self.rename(connection, number);
-                        self.bind(connection, number);
-                    }
-                    None => self.bind(connection, number),
-                    // The client has the party under this name, and would take another one for a further party.
-                    Some(_) => {}
-                }
-            }
-            (None, _) => {}
+            None => self.bind(connection, number),
+            // The client has the party under this name, and would take another one for a further party.
+            Some(_) => {}
         }
     }
 }
 
-/// The name of each device of an event, in the order of [`EventBody::for_each_device_mut`]. Empty: none has one.
-pub fn names_in(event: &mut EventBody) -> Vec<Option<String>> {
-    let (mut names, mut place) = (Vec::new(), 0);
-    event.for_each_device_mut(|device| {
-        if let Some(name) = device.as_device().and_then(name_in) {
-            names.resize(place, None);
-            names.push(Some(name));
-        }
-        place += 1;
-    });
-    names
+/// Whether this number is a party or an end of the call.
+fn has_party(call: &Call, number: &str) -> bool {
+    let ends = [&call.calling, &call.called].into_iter().filter_map(DeviceRef::as_device);
+    call.parties.keys().map(String::as_str).chain(ends).any(|party| is_same_number(party, number))
 }
 
 /// A device that cannot be called is not known to clients.
@@ -317,16 +349,24 @@ fn is_preferred_spelling(number: &str, other: &str) -> bool {
 /// The called number of an outgoing call that has no party yet. `calling` and `called` are from an event.
 fn first_called<'a>(line: &str, call: Option<&'a Call>, calling: &DeviceRef, called: &'a DeviceRef) -> Option<&'a str> {
     let caller = calling.as_device().or_else(|| call?.calling.as_device());
-    let is_first = caller == Some(line) && call.is_none_or(|call| call.parties.is_empty());
-    number_in(line, called).or_else(|| number_in(line, &call?.called)).filter(|_| is_first)
+    if caller != Some(line) || call.is_some_and(|call| !call.parties.is_empty()) {
+        return None;
+    }
+    number_in(line, called).or_else(|| number_in(line, &call?.called))
 }
 
 /// The caller or the called party of a call of two, if this connection can be that party's. The events of an incoming
 /// call name the caller's connection only when the caller holds or hangs up.
 fn only_party<'a>(line: &str, call: &'a Call, connection: &str) -> Option<&'a str> {
     let remote = if call.calling.as_device() == Some(line) { &call.called } else { &call.calling };
-    let party = number_in(line, remote).filter(|party| call.parties.len() == 1 && call.parties.contains_key(*party))?;
-    (party != connection && (!is_address(connection) || is_same_number(party, connection))).then_some(party)
+    let party = number_in(line, remote)?;
+    if call.parties.len() != 1 || !call.parties.contains_key(party) || party == connection {
+        return None;
+    }
+    if is_address(connection) && !is_same_number(party, connection) {
+        return None;
+    }
+    Some(party)
 }
 
 /// A conference loses no party. So if only one row has no party and only one former party has no row, they belong together.

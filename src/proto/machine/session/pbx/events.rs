@@ -2,7 +2,6 @@
 //! their call.
 
 use super::super::{Asked, Context, LINK_LAG_MS, Session};
-use super::connections::names_in;
 use super::{EARLY_MAX, Pbx, Sync, View};
 use crate::csta::{ConnectionId, Event, EventBody, LocalState, Service};
 use crate::machine::call::CALLS_MAX;
@@ -65,7 +64,7 @@ impl Session {
     pub(in crate::machine::session) fn on_pbx_event(
         &mut self,
         cx: Context<'_>,
-        mut event: Event,
+        event: Event,
         effects: &mut Vec<Effect>,
     ) {
         if self.pbx.xref.as_deref() != Some(event.xref.as_str()) {
@@ -77,9 +76,7 @@ impl Session {
             self.start_sync(cx, effects);
             return;
         }
-        let names = names_in(&mut event.body);
         let mut body = self.translate(cx, event.body);
-        self.parties.note_names(&self.line, &mut body, names);
         self.parties.name_connections(&self.line, &self.calls, &mut body);
         let Some(body) = self.pbx.answered_elsewhere.filter(&self.line, &self.calls, body) else { return };
         if self.is_early(&body) {
@@ -240,7 +237,8 @@ impl Session {
             connection.call = self.client_call(&connection.call);
             calls.push(connection.call.clone());
         });
-        self.names(cx, &calls).event(&mut event);
+        let names = self.names(cx, &calls).event(&mut event);
+        self.parties.note_names(names);
         event.name_connection_after_its_device();
         event
     }

@@ -28,8 +28,8 @@ use lyncpin_cluster::backoff::Backoff;
 use lyncpin_cluster::mutant::{Mutant, mutant};
 
 use self::answered_elsewhere::AnsweredElsewhere;
+pub(crate) use self::connections::Parties;
 pub(super) use self::connections::hide_trunk;
-pub(crate) use self::connections::{Parties, names_in};
 pub(super) use self::coverage::Coverage;
 use self::events::{Early, Since};
 pub(crate) use self::origins::Names;

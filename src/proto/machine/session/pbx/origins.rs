@@ -1,16 +1,29 @@
 //! Translates the parties of one message of the PBX, each by its origin.
 //!
-//! Only the event that introduces a party shows its origin: Held does not show whether the party was dialled. So a party
-//! that the call has already keeps its name. The record has the calls, so this also holds after a takeover.
+//! A [`Party`] that its link has marked has that origin. For any other one, its place in the message decides:
+//!
+//! | place | origin |
+//! |---|---|
+//! | anywhere in a transfer, a conference, a pickup or an unpark | unknown |
+//! | the destination of Originated or Diverted | called |
+//! | the calling end | caller |
+//! | the called end, while this phone's own call is set up | called |
+//! | the called end of a call to this phone | written, because a provider has reported it |
+//! | any other called end | unknown if it has two readings, because the PBX may have swapped the ends |
+//!
+//! A party that the call has already keeps its name, because Held shows no origin, and a PBX may drop the outside line
+//! in later events. The record has the calls, so this also holds after a takeover.
 
 use std::borrow::Cow;
 
 use super::super::{Context, Session};
 use crate::csta::{DeviceRef, EventBody};
 use crate::machine::call::Call;
-use crate::machine::device::is_same_device;
+use crate::machine::device::{is_same_device, name_in};
 use crate::machine::dial_plan::Origin;
-use crate::machine::number::Numbers;
+use crate::machine::number::{Numbers, Source};
+use crate::machine::party::{Party, is_uncertain, uncertain, unmarked};
+use crate::machine::tel::Tel;
 
 /// The names that a client gets for the devices of one message.
 pub(crate) struct Names<'s> {
@@ -52,34 +65,52 @@ impl<'s> Names<'s> {
         Self { numbers, line, own_device: device.into(), calls, placed, given: Vec::new() }
     }
 
-    /// Translates all devices of an event, also those of its connections.
-    pub fn event(&mut self, event: &mut EventBody) {
+    /// Translates all devices of an event, also those of its connections. Returns each other party for which the PBX has
+    /// sent a display name, with that name.
+    pub fn event(&mut self, event: &mut EventBody) -> Vec<(String, String)> {
         use EventBody as B;
         let mut of_texts = Origin::Dialled;
         match &*event {
             B::Originated { called: dialled, .. } | B::Diverted { new_destination: dialled, .. } => {
                 self.introduce(dialled, Origin::Called);
             }
-            _ if event.is_handed_on() => {}
-            B::NetworkReached { calling, called, .. }
-            | B::Delivered { calling, called, .. }
-            | B::Offered { calling, called, .. }
-            | B::Established { calling, called, .. }
-            | B::Failed { calling, called, .. }
-            | B::Queued { calling, called, .. } => {
-                of_texts = self.origin_of_called(calling);
+            _ if event.is_handed_on() || event.cause() == Some("callPickup") => {}
+            B::NetworkReached { interface: subject, calling, called, .. }
+            | B::Delivered { alerting: subject, calling, called, .. }
+            | B::Offered { offered: subject, calling, called, .. }
+            | B::Established { answering: subject, calling, called, .. }
+            | B::Failed { failing: subject, calling, called, .. }
+            | B::Queued { queue: subject, calling, called, .. } => {
+                let has_destination = self.calls.iter().any(|call| call.called.as_device().is_some());
+                let is_later_answer = has_destination && matches!(*event, B::Established { .. });
+                of_texts = if self.is_own(calling) { Origin::Called } else { Origin::Written };
+                let is_seen = if self.is_own(calling) { !is_later_answer } else { self.is_own(subject) };
                 self.introduce(calling, Origin::Caller);
-                self.introduce(called, of_texts);
+                if is_seen {
+                    self.introduce(called, of_texts);
+                } else {
+                    self.introduce_unseen(called, of_texts);
+                }
             }
             _ => {}
         }
-        event.for_each_device_mut(|device| *device = self.device(std::mem::take(device), Origin::Unknown));
+        let mut display_names = Vec::new();
+        event.for_each_device_mut(|device| {
+            let display_name = device.as_device().and_then(name_in);
+            *device = self.device(std::mem::take(device), Origin::Unknown);
+            if let (Some(party), Some(display_name)) = (device.as_device(), display_name)
+                && party != self.line
+            {
+                display_names.push((party.to_owned(), display_name));
+            }
+        });
         event.for_each_device_text_mut(|text| *text = self.text(text, of_texts));
         event.for_each_connection_mut(|connection| {
             if !connection.device.is_empty() {
                 connection.device = self.text(&connection.device, Origin::Unknown);
             }
         });
+        display_names
     }
 
     /// Names both ends of a call in a snapshot. After a transfer, `calling` can be a party that a colleague has dialled.
@@ -87,14 +118,25 @@ impl<'s> Names<'s> {
         let Some(calling) = calling.filter(|calling| **calling != DeviceRef::NotKnown) else { return };
         self.introduce(calling, Origin::Unknown);
         if let Some(called) = called {
-            self.introduce(called, self.origin_of_called(calling));
+            let usual = if self.is_own(calling) { Origin::Called } else { Origin::Written };
+            self.introduce_unseen(called, usual);
         }
     }
 
-    /// An outside caller's provider has reported the called number.
-    fn origin_of_called(&self, calling: &DeviceRef) -> Origin {
-        let is_inside = |device: &str| is_same_device(device, &self.own_device) || self.numbers.is_inside(device);
-        if calling.as_device().is_some_and(is_inside) { Origin::Called } else { Origin::Caller }
+    fn is_own(&self, device: &DeviceRef) -> bool {
+        device.as_device().is_some_and(|device| is_same_device(device, &self.own_device))
+    }
+
+    /// Names a called end whose dialling this message does not show. `usual` applies if the origin makes no difference.
+    fn introduce_unseen(&mut self, called: &DeviceRef, usual: Origin) {
+        let Some(text) = called.as_device() else { return };
+        let numbers = self.numbers;
+        if !numbers.depends_on_origin(unmarked(text)) {
+            self.text(text, usual);
+            return;
+        }
+        let is_listed = numbers.directory.device_of_number(&numbers.shown_from(text, usual), numbers.system).is_some();
+        self.text(text, if is_listed { usual } else { Origin::Unknown });
     }
 
     fn introduce(&mut self, device: &DeviceRef, origin: Origin) {
@@ -122,19 +164,60 @@ impl<'s> Names<'s> {
         if is_same_device(device, &self.own_device) {
             return self.line.to_owned();
         }
-        let name = self.numbers.shown_as_known(device, origin, |name| self.is_known(name));
+        let name = self.name(device, origin);
         self.given.push((device.to_owned(), name.clone()));
         name
     }
 
-    fn is_known(&self, name: &str) -> bool {
-        let is_in = |call: &&Call| {
-            call.parties.contains_key(name)
-                || [&call.calling, &call.called].map(DeviceRef::as_device).contains(&Some(name))
-        };
-        self.calls.iter().any(is_in)
-            || self.given.iter().any(|(_, given)| given == name)
-            || self.placed.iter().any(|digits| self.numbers.shown_from(digits, Origin::Dialled) == name)
+    fn name(&self, text: &str, origin: Origin) -> String {
+        let party = Party::parse(text, origin);
+        let name = self.numbers.shown_from(party.device, party.origin);
+        let Ok(tel) = Tel::of_device(party.device) else { return name };
+        if tel.is_global() || tel.number.len() <= self.numbers.plan.settings().extension_digits {
+            return name;
+        }
+        let present = self.present_parties();
+        if present.is_empty() || present.contains(&name) {
+            return name;
+        }
+        let is_marked = party.device != text;
+        let readings = self.readings(party.device);
+        for other in present {
+            // A mark ends the uncertainty.
+            if is_marked && is_uncertain(&other) {
+                continue;
+            }
+            let has_same_digits =
+                Tel::parse(&other).is_ok_and(|other| other.number == tel.number && other.ext == tel.ext);
+            if has_same_digits || readings.contains(&other) {
+                return other;
+            }
+        }
+        name
+    }
+
+    /// All parties that these digits may mean.
+    fn readings(&self, device: &str) -> Vec<String> {
+        let found = Tel::of_device(device).and_then(|tel| self.numbers.readings(&uncertain(tel), Source::Person));
+        let Ok(found) = found else { return Vec::new() };
+        found.targets.into_iter().map(|target| target.shown).collect()
+    }
+
+    /// The names that the calls and this message have already, and those that the session has dialled.
+    fn present_parties(&self) -> Vec<String> {
+        let mut present = Vec::new();
+        for call in &self.calls {
+            present.extend(call.parties.keys().cloned());
+            present.extend(call.calling.as_device().map(str::to_owned));
+            present.extend(call.called.as_device().map(str::to_owned));
+        }
+        for (_, name) in &self.given {
+            present.push(name.clone());
+        }
+        for digits in &self.placed {
+            present.push(self.numbers.shown_from(digits, Origin::Dialled));
+        }
+        present
     }
 }
 
@@ -191,6 +274,26 @@ mod tests {
         for later in ["0030555012", "030555012", "+4930555012", "30555012;phone-context=national"] {
             let events = [established(later, "5101", "0030555012"), established(later, "5101", later), held(later)];
             assert_eq!(parties(&[], events), ["tel:+4930555012"], "{later}");
+        }
+    }
+
+    #[test]
+    fn an_unparked_caller_is_never_read_as_dialled() {
+        let marked = Party { device: "030555012", origin: Origin::Caller }.to_string();
+        for (party, expected) in
+            [("030555012", "tel:030555012;phone-context=uncertain.invalid"), (marked.as_str(), "tel:+4930555012")]
+        {
+            for (calling, called, reason) in
+                [("5101", party, "callPickup"), (party, "5101", "callPickup"), ("5101", party, "normal")]
+            {
+                let mut unparked = established(party, calling, called);
+                if let EventBody::Established { cause, .. } = &mut unparked {
+                    reason.clone_into(cause);
+                }
+                let mut found = parties(&[], [established("7000", "5101", "7000"), unparked, held("030555012")]);
+                found.retain(|party| !party.contains("7000"));
+                assert_eq!(found, [expected], "{calling} to {called}, {reason}");
+            }
         }
     }
 
