@@ -120,8 +120,7 @@ CASES = {case.__name__: case for case in [blind_transfer, operator_panel, second
 
 def main() -> None:
     names = chosen(list(CASES), CASES)
-    office = Office(Path(tempfile.gettempdir()), RealAsterisk, is_pair=False)
-    office.change_link({"park_number": "700", "queues": ["600"]})
+    office = Office(Path(tempfile.gettempdir()), RealAsterisk, is_pair=False, link={"park_number": "700", "queues": ["600"]})
     desk = Desk(office)
     desk.usual_routes = desk.usual_routes.replace("[from-trunk]\n", INBOUND)
     desk.move_to(COUNTRIES["germany"])

@@ -183,8 +183,8 @@ impl<'s> Names<'s> {
         let is_marked = party.device != text;
         let readings = self.readings(party.device);
         for other in present {
-            // A mark ends the uncertainty.
-            if is_marked && is_uncertain(&other) {
+            // The own outside number is another party than this phone, and a mark ends an uncertainty.
+            if other == self.line || (is_marked && is_uncertain(&other)) {
                 continue;
             }
             let has_same_digits =
