@@ -125,6 +125,8 @@ def main() -> None:
     desk.usual_routes = desk.usual_routes.replace("[from-trunk]\n", INBOUND)
     desk.move_to(COUNTRIES["germany"])
     office.save({"dial_plan": MUNICH})
+    for party in (MOBILE, BERLIN):
+        desk.lab.ask(f"outside:{party.digits} mode")
 
     def run(name: str) -> None:
         office.until_idle()
