@@ -65,6 +65,7 @@ alert_names! {
         FileWithoutCopy = "file_without_copy",
         StoreMissing = "store_missing",
         CallListsShortened = "call_lists_shortened",
+        CallerNumbers = "caller_numbers",
         StatusStale = "status_stale",
         ServesAlone = "serves_alone",
         CertificateExpires = "certificate_expires",

@@ -6,6 +6,7 @@ import re
 import shutil
 import subprocess
 from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from functools import partial
 from pathlib import Path
@@ -67,6 +68,7 @@ def acceptance(office: Office) -> None:
 def acceptance_passes(office: Office) -> None:
     view = accepts(office)
     assert view["has_passed"] and not named(view, "fails", "not_tried"), view
+    assert "do not disturb" in named(view, "accepted"), view
 
 
 def acceptance_finds_empty_snapshots(office: Office) -> None:
@@ -342,3 +344,17 @@ def parked_at_cisco(office: Office) -> None:
     system.ask("park", system.ask("calls").partition("[")[0], f"{B};")
     until("the page shows the park number", lambda: "7000" in str([call["number"] for call in page.ask()["calls"]]))
     hangs_up(page, "talking")
+
+
+def caller_test(office: Office) -> None:
+    """The guide's incoming test call. It is repeated, because the first one may come before the test's monitor."""
+    caller = next(office.callers)
+    with ThreadPoolExecutor() as pool:
+        test = pool.submit(office.admin, "POST", "links/pbx/caller-test", {"phone": A, "number": caller})
+        while not test.done():
+            hang_up = office.system.ring(A, caller)
+            until("it rings", lambda: office.page.ask()["calls"])
+            hang_up()
+            office.until_idle()
+    view = test.result()
+    assert view["is_right"] and view["shown"] == f"tel:{caller}" and view["fitting"], view

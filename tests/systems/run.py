@@ -26,6 +26,7 @@ CASES: dict[str, Callable[[Office], None]] = {
     "link_loss": cases.link_loss,
     "link_change": cases.link_change,
     "limits": cases.limits,
+    "caller_test": first_site.caller_test,
     "acceptance": first_site.acceptance,
     "acceptance_passes": first_site.acceptance_passes,
     "acceptance_spares_other_calls": first_site.acceptance_spares_other_calls,
@@ -45,7 +46,7 @@ CASES: dict[str, Callable[[Office], None]] = {
     "unparked_at_cisco": first_site.unparked_at_cisco,
     "lost_end": first_site.lost_end,
 }
-BASIC = ["link_tests", "exceptions", "from_lync", "parties", "acceptance", "recording", "unreadable_event", "kill"]
+BASIC = ["link_tests", "exceptions", "from_lync", "parties", "caller_test", "acceptance", "recording", "unreadable_event", "kill"]
 # After the change of the link, the nodes have standby monitors.
 LONG = [*BASIC, "from_the_page", "freeze", "stop", "link_loss", "link_change", "kill", "freeze", "stop", "limits"]
 # These come first, and only at one system.

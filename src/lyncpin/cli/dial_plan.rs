@@ -6,18 +6,20 @@ use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
 use lyncpin_proto::config::Config;
-use lyncpin_proto::machine::dial_plan::{By, DialPlan, Origin};
-use lyncpin_proto::machine::directory::Directory;
-use lyncpin_proto::machine::number::Numbers;
+use lyncpin_proto::machine::dial_plan::Origin;
+use lyncpin_proto::machine::number::{Numbers, Source, Target};
+use lyncpin_proto::machine::party::is_uncertain;
 use lyncpin_proto::machine::tel::Tel;
 use lyncpin_users::files::dial_plan;
 
 use super::check_config::Report;
 use super::installed::usual_config;
 
+const COLLEAGUE: &str = "users: a colleague's phone";
+
 #[derive(Debug, Subcommand)]
 pub enum DialPlanCommand {
-    /// Print what a number becomes in both directions, and which setting decides.
+    /// Print all readings of a number in both directions, and which setting decides.
     Test(Test),
 }
 
@@ -62,10 +64,18 @@ impl Test {
             writeln!(err, "{warning}\n")?;
         }
         let user_list = user_list.current();
+        let system = config.system_of_link(&link);
+        let numbers = Numbers {
+            directory: &user_list,
+            plan: &plan,
+            phone_context: &config.sip.phone_context,
+            link: &link,
+            system: system.as_deref(),
+        };
         let mut status = ExitCode::SUCCESS;
         for number in &self.numbers {
             match Tel::parse(number) {
-                Ok(tel) => out.write_all(explain(number, &tel, &user_list, &plan, &config, &link).as_bytes())?,
+                Ok(tel) => explain(out, numbers, number, &tel)?,
                 Err(error) => {
                     writeln!(err, "{number:?} {error}")?;
                     status = ExitCode::FAILURE;
@@ -85,31 +95,79 @@ impl Test {
 }
 
 /// `typed`: the text of `tel`, whose groups may decide how it is dialled.
-fn explain(typed: &str, tel: &Tel, user_list: &Directory, plan: &DialPlan, config: &Config, link: &str) -> String {
-    let system = config.system_of_link(link);
-    let system = system.as_deref();
-    let numbers = Numbers { directory: user_list, plan, phone_context: &config.sip.phone_context, link, system };
-    let source_of =
-        |is_known: bool, by: By| if is_known { "users: a colleague's phone".to_owned() } else { by.to_string() };
-    let dialled = numbers.dialled(typed).unwrap_or_else(|error| format!("refused: it {error}"));
-    let completed = plan.completed(tel, typed, link);
-    let is_station = [Some(tel), completed.as_ref()].into_iter().flatten().any(|tel| numbers.station(tel).is_some());
-    let dialled_by = source_of(is_station, plan.digits_for(completed.as_ref().unwrap_or(tel), link).by);
-    let is_colleague = !tel.is_global() && user_list.line_of_device(&tel.number, system).is_some();
-    let shown = |origin| {
-        let by = source_of(is_colleague, plan.shown_from(tel, origin, link).by);
-        format!("{:<24}  {by}", numbers.shown_from(&tel.number, origin))
+fn explain(out: &mut impl Write, numbers: Numbers<'_>, typed: &str, tel: &Tel) -> io::Result<()> {
+    writeln!(out, "{}", tel.shown().trim_start_matches("tel:"))?;
+    let from_lync = match numbers.target_for_lync(typed) {
+        Ok(target) => {
+            write_row(out, "dialled from Lync, the phone system gets", &target.digits, &deciding_setting(&target))?;
+            target.digits
+        }
+        Err(error) => {
+            write_row(out, "dialled from Lync, the phone system gets", "refused", &format!("it {error}"))?;
+            String::new()
+        }
     };
-    let mut lines = format!(
-        "{}\n  dialled from Lync, the phone system gets  {dialled:<24}  {dialled_by}\n  \
-         reported by the phone system, Lync shows  {}\n",
-        tel.shown().trim_start_matches("tel:"),
-        shown(Origin::Caller)
-    );
-    if !tel.is_global() && !plan.outside_line().is_empty() && tel.number.starts_with(plan.outside_line()) {
-        lines.push_str(&format!("  dialled at a desk phone, Lync shows       {}\n", shown(Origin::Dialled)));
+    for (place, source) in [
+        ("typed on the page", Source::Person),
+        ("in a tel: link", Source::Link),
+        ("sent by a program", Source::Program),
+    ] {
+        write_readings(out, numbers, place, typed, source, &from_lync)?;
     }
-    lines
+    write_shown(out, numbers, "reported by the phone system, Lync shows", tel, Origin::Caller)?;
+    let outside_line = numbers.plan.outside_line();
+    let has_outside_line = !outside_line.is_empty() && tel.number.starts_with(outside_line);
+    let as_caller = numbers.shown_from(&tel.number, Origin::Caller);
+    if has_outside_line || numbers.shown_from(&tel.number, Origin::Dialled) != as_caller {
+        write_shown(out, numbers, "dialled at a desk phone, Lync shows", tel, Origin::Dialled)?;
+    }
+    Ok(())
+}
+
+/// Writes nothing if the only reading has the digits `known`, which an earlier row shows.
+fn write_readings(
+    out: &mut impl Write,
+    numbers: Numbers<'_>,
+    place: &str,
+    text: &str,
+    source: Source,
+    known: &str,
+) -> io::Result<()> {
+    let readings = match numbers.readings(text, source) {
+        Ok(readings) => readings,
+        Err(error) => return write_row(out, place, "refused", &format!("it {error}")),
+    };
+    for target in &readings.targets {
+        if readings.needs_choice {
+            write_row(out, &format!("{place}, a person may choose"), &target.digits, &target.shown)?;
+        } else if target.digits != known {
+            write_row(out, &format!("{place}, the phone system gets"), &target.digits, &deciding_setting(target))?;
+        }
+    }
+    Ok(())
+}
+
+fn write_shown(out: &mut impl Write, numbers: Numbers<'_>, label: &str, tel: &Tel, origin: Origin) -> io::Result<()> {
+    let shown = numbers.shown_from(&tel.number, origin);
+    if is_uncertain(&shown) {
+        write_row(out, label, &shown, "the number is uncertain")?;
+        return write_readings(out, numbers, "after a click", &shown, Source::Person, "");
+    }
+    if !tel.is_global() && numbers.directory.line_of_device(&tel.number, numbers.system).is_some() {
+        return write_row(out, label, &shown, COLLEAGUE);
+    }
+    write_row(out, label, &shown, &numbers.plan.shown_from(tel, origin, numbers.link).by.to_string())
+}
+
+fn deciding_setting(target: &Target) -> String {
+    match &target.by {
+        Some(setting) => setting.to_string(),
+        None => COLLEAGUE.to_owned(),
+    }
+}
+
+fn write_row(out: &mut impl Write, label: &str, result: &str, reason: &str) -> io::Result<()> {
+    writeln!(out, "  {label:<40}  {result:<24}  {reason}")
 }
 
 #[cfg(test)]
@@ -121,6 +179,7 @@ mod tests {
         let folder = tempfile::tempdir().expect("folder");
         let file = folder.path().join("lyncpin.toml");
         let text = "[lab]\nembedded_pbx = true\n[dial_plan]\ncountry_code = \"49\"\noutside_line = \"0\"\n\
+                    caller_numbers = \"national\"\n\
                     [[user]]\nsip = \"sip:bob@contoso.com\"\nline = \"tel:+498970005102\"\ndevice = \"5102\"\n";
         std::fs::write(&file, text).expect("written");
         let test = |numbers: &[&str]| {
@@ -158,5 +217,15 @@ mod tests {
         );
         assert_eq!(err, "");
         assert!(test(&["+49ABC"]).1.contains("holds the letter `A`"));
+
+        let (out, _) = test(&["0041445550123"]);
+        let out = Vec::from_iter(out.split_whitespace()).join(" ");
+        for row in [
+            "typed on the page, a person may choose 0041445550123 tel:+4941445550123",
+            "typed on the page, a person may choose 00041445550123 tel:+41445550123",
+            "in a tel: link, the phone system gets 00041445550123",
+        ] {
+            assert!(out.contains(row), "{out}");
+        }
     }
 }

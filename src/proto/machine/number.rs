@@ -80,6 +80,13 @@ impl Numbers<'_> {
         Ok(route.digits)
     }
 
+    /// [`Self::dialled`], with the party and the deciding setting.
+    #[doc(hidden)]
+    pub fn target_for_lync(&self, text: &str) -> Result<Target, NumberError> {
+        let route = self.routes(text, Writer::LYNC)?.pop().ok_or(NumberError::NotANumber)?;
+        Ok(self.target(text, route))
+    }
+
     /// All valid readings of a text, for a preview and for a command alike. `dial_plan/typed.rs` has the rules.
     #[doc(hidden)]
     pub fn readings(&self, text: &str, source: Source) -> Result<Readings, NumberError> {

@@ -3,6 +3,7 @@
 
 pub mod acceptance;
 mod asterisk;
+mod caller_form;
 pub mod conversation;
 mod function;
 mod phone_systems;
@@ -18,7 +19,7 @@ use std::time::Instant;
 use lyncpin_admin::Refusal;
 use lyncpin_admin::backend::released::{PhoneSystemsMethod, Returns};
 use lyncpin_admin::feature::{Context, Feature};
-use lyncpin_admin::{self as admin, LinkTestView, PhoneTestView};
+use lyncpin_admin::{self as admin, LinkTestView, PhoneTestView, TroubleView};
 use lyncpin_cti::dmcc;
 use lyncpin_node::actor::node::Node;
 use lyncpin_node::actor::node::links::{LinkEntry, LinkMail};
@@ -43,7 +44,11 @@ pub struct PhoneCheck {
     pair: Option<ClusterNode>,
 }
 
-impl Feature for PhoneCheck {}
+impl Feature for PhoneCheck {
+    fn alerts(&self) -> Vec<TroubleView> {
+        self.node.links.iter().filter_map(|link| self.caller_form_alert(link)).collect()
+    }
+}
 
 impl Returns<PhoneCheck> for PhoneSystemsMethod {}
 
@@ -191,6 +196,12 @@ enum TestRefusal {
     Recording,
     #[error("the number {0}")]
     BadNumber(NumberError),
+    #[error("the number has several readings; write it with + and its country code")]
+    Ambiguous,
+    #[error("the dial plan has no country; choose it first")]
+    NoCountry,
+    #[error("expected the whole number of the calling phone, such as +49 171 5550123")]
+    NotE164,
     #[error("{}; {}", .0.cause, .0.remedy)]
     AtPhoneSystem(admin::Trouble),
     #[error("the test cannot be started: {0}")]

@@ -11,6 +11,7 @@ use lyncpin_node::actor::node::links::LinkMail;
 use lyncpin_node::runtime::spawn_blocking;
 use lyncpin_proto::config::Cti;
 use lyncpin_proto::csta::{Failure, Service};
+use lyncpin_proto::machine::number::{Numbers, Source};
 use lyncpin_proto::machine::phone_book::NamedPhone;
 use tokio::sync::mpsc;
 use tokio::time::timeout;
@@ -57,13 +58,7 @@ impl PhoneCheck {
     pub async fn call(&self, link: String, phone: String, number: String) -> Result<Done, NotDone> {
         let (link, _) = self.link_tests.link(&link)?;
         let rules = self.node.rules.load_full();
-        let numbers = rules.numbers(&link.name);
-        // This call cannot send a PIN. The dial plan refuses such a text, and names the fault of any other.
-        let number = match target::read(Some(numbers), &number) {
-            Ok((text, None)) => numbers.dialled(&text),
-            _ => numbers.dialled(&number),
-        };
-        let number = number.map_err(|error| NotDone::refused(TestRefusal::BadNumber(error)))?;
+        let number = digits_to_dial(rules.numbers(&link.name), &number).map_err(NotDone::refused)?;
         let running = self.link_tests.running(&link.name);
         self.link_tests.exclusively(move || place_call(link, running, phone, number)).await?.map_err(refused)?;
         Ok(Done::new("the call was placed. If the calling phone rings first, pick it up"))
@@ -81,7 +76,21 @@ impl LinkTests {
     }
 }
 
-fn refused(trouble: Trouble) -> NotDone {
+/// A text with several readings is refused, because a guess could call a stranger.
+fn digits_to_dial(numbers: Numbers<'_>, typed: &str) -> Result<String, TestRefusal> {
+    // This call cannot send a PIN. The dial plan refuses such a text, and names the fault of any other.
+    let text = match target::read(Some(numbers), typed) {
+        Ok((text, None)) => text,
+        _ => typed.to_owned(),
+    };
+    let mut readings = numbers.readings(&text, Source::Person).map_err(TestRefusal::BadNumber)?;
+    match readings.targets.pop() {
+        Some(target) if !readings.needs_choice => Ok(target.digits),
+        _ => Err(TestRefusal::Ambiguous),
+    }
+}
+
+pub(super) fn refused(trouble: Trouble) -> NotDone {
     NotDone::refused(TestRefusal::AtPhoneSystem(trouble))
 }
 

@@ -2,7 +2,7 @@
 
 use lyncpin_proto::config::Config;
 use lyncpin_proto::machine::dial_plan::{self, Example, Origin};
-use lyncpin_proto::machine::number::Numbers;
+use lyncpin_proto::machine::number::{Numbers, Source};
 use lyncpin_proto::machine::rules::Rules;
 use lyncpin_proto::machine::tel::Tel;
 use serde::Serialize;
@@ -27,6 +27,9 @@ pub(super) struct NumberTrialView {
     /// A person calls it from the page. `None`: there is no example, because the dial plan has no known country.
     #[schema(required)]
     called: Option<CalledNumberView>,
+    /// A script or a CRM calls it.
+    #[schema(required)]
+    by_program: Option<CalledNumberView>,
     /// The phone system reports it as a caller.
     #[schema(required)]
     caller: Option<ReportedNumberView>,
@@ -35,22 +38,37 @@ pub(super) struct NumberTrialView {
     at_phone: Option<ReportedNumberView>,
 }
 
+/// A number that Lyncpin is asked to dial.
 #[derive(Debug, Serialize, ToSchema)]
 struct CalledNumberView {
     number: String,
-    /// What the phone system gets. `None`: it cannot be called.
+    /// What the phone system gets. `None`: it cannot be called, or the person must choose a reading.
     #[schema(required)]
     digits: Option<String>,
+    /// All valid readings.
+    readings: Vec<NumberReadingView>,
 }
 
+/// A number that the phone system reports.
 #[derive(Debug, Serialize, ToSchema)]
 struct ReportedNumberView {
     number: String,
     /// A `tel:` URI.
     shown: String,
-    /// What the phone system gets after a click on that. `None`: it cannot be called.
+    /// What the phone system gets after a click on that. `None`: it cannot be called, or the person must choose.
     #[schema(required)]
     called_back: Option<String>,
+    /// All valid readings of that click.
+    readings: Vec<NumberReadingView>,
+}
+
+/// One party that a number can mean.
+#[derive(Debug, Serialize, ToSchema)]
+struct NumberReadingView {
+    /// A `tel:` URI.
+    shown: String,
+    /// What the phone system gets.
+    digits: String,
 }
 
 pub(super) fn countries() -> Vec<CountryView> {
@@ -68,27 +86,48 @@ pub(super) fn run(config: &Config, in_use: &Rules, number: &str) -> Result<Numbe
     let plan = lyncpin_users::files::dial_plan(config).map_err(SettingsError::Invalid)?;
     let link = config.cti.first().map_or("", |link| link.name.as_str());
     let numbers = Numbers { plan: &plan, ..in_use.numbers(link) };
-    let read = |text: &str| Some(target::read(Some(numbers), text).ok()?.0);
-    let dialled = |text: &str| numbers.dialled(&read(text)?).ok();
-    let called = |number: String| CalledNumberView { digits: dialled(&number), number };
-    let reported = |number: String, origin: Origin| {
-        let shown = numbers.shown_from(&number, origin);
-        ReportedNumberView { number, called_back: dialled(&shown), shown }
-    };
     if number.is_empty() {
         let Some(Example { global, dialled, reported: caller }) = plan.example() else {
             return Ok(NumberTrialView::default());
         };
         return Ok(NumberTrialView {
-            called: Some(called(global)),
-            caller: Some(reported(caller, Origin::Caller)),
-            at_phone: Some(reported(dialled, Origin::Dialled)),
+            called: Some(called(numbers, &global, Source::Person)),
+            by_program: None,
+            caller: Some(reported(numbers, &caller, Origin::Caller)),
+            at_phone: Some(reported(numbers, &dialled, Origin::Dialled)),
         });
     }
-    let tel = read(number).and_then(|text| Tel::parse(&text).ok());
-    Ok(NumberTrialView {
-        called: Some(called(number.to_owned())),
-        caller: tel.clone().map(|tel| reported(tel.number, Origin::Caller)),
-        at_phone: tel.filter(|tel| !tel.is_global()).map(|tel| reported(tel.number, Origin::Dialled)),
-    })
+    let mut trial = NumberTrialView {
+        called: Some(called(numbers, number, Source::Person)),
+        by_program: Some(called(numbers, number, Source::Program)),
+        ..NumberTrialView::default()
+    };
+    if let Ok((text, _)) = target::read(Some(numbers), number)
+        && let Ok(tel) = Tel::parse(&text)
+    {
+        trial.caller = Some(reported(numbers, &tel.number, Origin::Caller));
+        if !tel.is_global() {
+            trial.at_phone = Some(reported(numbers, &tel.number, Origin::Dialled));
+        }
+    }
+    Ok(trial)
+}
+
+fn called(numbers: Numbers<'_>, number: &str, source: Source) -> CalledNumberView {
+    let mut view = CalledNumberView { number: number.to_owned(), digits: None, readings: Vec::new() };
+    let Ok((text, _)) = target::read(Some(numbers), number) else { return view };
+    let Ok(readings) = numbers.readings(&text, source) else { return view };
+    if !readings.needs_choice {
+        view.digits = readings.targets.first().map(|target| target.digits.clone());
+    }
+    for target in readings.targets {
+        view.readings.push(NumberReadingView { shown: target.shown, digits: target.digits });
+    }
+    view
+}
+
+fn reported(numbers: Numbers<'_>, number: &str, origin: Origin) -> ReportedNumberView {
+    let shown = numbers.shown_from(number, origin);
+    let click = called(numbers, &shown, Source::Person);
+    ReportedNumberView { number: number.to_owned(), shown, called_back: click.digits, readings: click.readings }
 }

@@ -59,24 +59,41 @@ export function country_fields(setting) {
   return [labelled({ id, label: "Country", hint: "Where the phone system's lines are." }, list), code_field];
 }
 
+/** @param {string} uri */
+export const plain_number = (uri) => uri.replace(/^tel:|;phone-context=.*/g, "");
+
+/** @param {string} uri */
+export const is_uncertain = (uri) => uri.includes(";phone-context=uncertain.invalid");
+
+/** @param {Api.NumberReadingView[]} readings */
+const choices_text = (readings) =>
+  readings.map(({ shown, digits }) => `${plain_number(shown)} (dials ${digits})`).join(" or ");
+
 /** @param {Api.CalledNumberView} called */
-const called_text = ({ digits }) => (digits === null ? "It cannot be called." : `The phone system gets ${digits}.`);
+function called_text({ digits, readings }) {
+  if (digits !== null) return `The phone system gets ${digits}.`;
+  return readings.length ? `The page offers ${choices_text(readings)}.` : "It cannot be called.";
+}
 
 /** @param {Api.ReportedNumberView} reported */
-function reported_text({ shown, called_back }) {
-  const number = shown.replace(/^tel:|;phone-context=.*/g, "");
-  return `It is shown as ${number}. A click on it dials ${called_back ?? "nothing"}.`;
+function reported_text({ shown, called_back, readings }) {
+  if (called_back === null && readings.length) return `It is uncertain. A click offers ${choices_text(readings)}.`;
+  return `It is shown as ${plain_number(shown)}. A click on it dials ${called_back ?? "nothing"}.`;
 }
+
+/** @param {Api.ReportedNumberView} dialled */
+const dialled_text = ({ shown }) => `It is shown as ${plain_number(shown)}.`;
 
 /** @type {(form: TestedForm, number: string) => Promise<HTMLElement>} */
 async function try_number(form, number) {
   try {
     /** @type {Api.NumberTrialView} */
-    const { called, caller, at_phone } = await post("/try-number", { change: form.change(), number });
+    const { called, by_program, caller, at_phone } = await post("/try-number", { change: form.change(), number });
     if (!called) return note("info", "Choose the country. Without it, numbers reach the phone system unchanged.");
     const rows = [[`A person calls ${called.number} on the page`, called_text(called)]];
+    if (by_program) rows.push([`A program calls ${by_program.number}`, called_text(by_program)]);
     if (caller) rows.push([`A call comes from ${caller.number}`, reported_text(caller)]);
-    if (at_phone) rows.push([`A person dials ${at_phone.number} at the phone`, reported_text(at_phone)]);
+    if (at_phone) rows.push([`A person dials ${at_phone.number} at the phone`, dialled_text(at_phone)]);
     return comparison(["Example", "Result"], rows);
   } catch (error) {
     // The fields are not marked, because that would move the focus while the administrator types.

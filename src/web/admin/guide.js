@@ -1,6 +1,7 @@
 // The set-up guide: from a new node to an office that can call back, and then to a pair. `#setup/people` names a step.
 
 import { fetch_json, send } from "./api.js";
+import { test_caller } from "./caller_test.js";
 import { note } from "./controls.js";
 import { by, el, fill, set_text } from "./dom.js";
 import { takeExtensions } from "./extensions.js";
@@ -39,7 +40,7 @@ const system = new SectionForm("cti", { prefix: "guide", preset: [new_link([])],
 const directory = new SectionForm("active_directory", { prefix: "guide", next: () => leave("people") });
 const numbers = new SectionForm("dial_plan", {
   prefix: "guide",
-  only: ["country_code", "outside_line", "called_numbers", "area_code", "extension_digits"],
+  only: ["country_code", "outside_line", "outside_line_is_optional", "called_numbers", "area_code", "extension_digits"],
   next: () => leave("numbers"),
 });
 const weekly = new SectionForm("pair_address", { prefix: "guide", only: ["rehearsal_day", "rehearsal_hour_utc"] });
@@ -74,6 +75,7 @@ async function read_dial_plan() {
   const is_set = Boolean(country_code || rule?.length);
   mark("numbers", is_set);
   by("guide-no-country").hidden = is_set;
+  by("guide-caller").hidden = !country_code;
 }
 
 async function find_phone_page() {
@@ -151,6 +153,7 @@ export function show({ service }, cluster, links) {
     .closest("label")
     ?.toggleAttribute("hidden", links.length < 2);
   by("guide-call-form").hidden = links.length === 0;
+  by("guide-caller-form").hidden = links.length === 0;
   by("guide-no-link").hidden = links.length > 0;
   if (views.current() === "setup") read_people();
 }
@@ -171,6 +174,10 @@ export function begin() {
   by("guide-call-form").addEventListener("submit", (event) => {
     event.preventDefault();
     call();
+  });
+  by("guide-caller-form").addEventListener("submit", (event) => {
+    event.preventDefault();
+    test_caller();
   });
   views.on_open("setup", open);
 }

@@ -42,7 +42,9 @@ use lyncpin_cti::{Connector, Driver, LinkFailed};
 use lyncpin_proto::config::{Cti, Secret};
 use lyncpin_proto::csta::Event;
 use lyncpin_proto::id::{Moment, SessionId};
+use lyncpin_proto::machine::dial_plan::Origin;
 use lyncpin_proto::machine::link::{Effect, Input, Link, LinkRequest, LinkState, LinkTiming, Ticket, Trouble};
+use lyncpin_proto::machine::party::Party;
 use lyncpin_proto::machine::whole_call::CallNews;
 use tokio::sync::watch;
 
@@ -59,6 +61,7 @@ use self::sessions::Sessions;
 use crate::actor::messages::FromLink;
 use crate::actor::node::gates::QueuedCommands;
 use crate::actor::node::links::LinkEntry;
+use crate::actor::node::recent_callers::ringing_caller;
 use crate::clock::Clock;
 use crate::trace::Tap;
 
@@ -109,6 +112,8 @@ pub struct LinkActor {
     faults: Faults,
     on_faults: Box<dyn Fn(Vec<CentreFault>) + Send>,
     on_phones: OnPhones,
+    /// Called if a monitored phone begins to ring for this caller.
+    on_caller: Box<dyn Fn(Party<'_>) + Send>,
     on_calls: Box<dyn Fn(CallNews) + Send>,
     /// `None`: the site records no calls, or the driver reports whole ones.
     legs: Option<Legs>,
@@ -160,6 +165,7 @@ impl LinkActor {
             on_unreadable: Arc::new(|| {}),
             on_centre: Arc::new(|_| {}),
             faults: Faults::default(),
+            on_caller: Box::new(|_| {}),
             on_faults: Box::new(drop),
             on_calls: Box::new(drop),
             legs: None,
@@ -285,6 +291,9 @@ impl LinkActor {
         }
         let is_stray = !self.phones.report(&event, now);
         self.stray_events += u64::from(is_stray);
+        if let Some(caller) = ringing_caller(&event.body) {
+            (self.on_caller)(Party::parse(caller, Origin::Caller));
+        }
         self.execute_notices();
         if let Some(legs) = &mut self.legs {
             legs.event(event, &self.phones, now);

@@ -6,6 +6,7 @@ use std::time::Duration;
 use actix::{Actor, Addr};
 use lyncpin_cti::centre::CentreAsk;
 use lyncpin_proto::machine::link::LinkState;
+use lyncpin_proto::machine::party::Party;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep_until, timeout};
 
@@ -47,6 +48,11 @@ impl LinkActor {
                 self.legs = Some(super::Legs::new(node.clone(), entry.clone(), &self.config));
             }
         }
+        self.on_caller = Box::new({
+            let node = node.clone();
+            let entry = entry.clone();
+            move |caller: Party<'_>| entry.recent_callers.note(node.rules.load().numbers(&entry.name), caller)
+        });
         self.on_calls = Box::new({
             let node = node.clone();
             let entry = entry.clone();

@@ -16,6 +16,7 @@ use lyncpin_proto::machine::whole_call::FrontDesk;
 use parking_lot::Mutex;
 
 use super::link_status::{AskStatus, LinkCheck};
+use super::recent_callers::RecentCallers;
 use super::service_results::ServiceResults;
 use crate::actor::messages::{
     AskCentre, Bind, Follow, HasCalls, Hurry, Invoke, IsFollowed, Lease, Prepare, Recovered, Release, Synchronise,
@@ -65,6 +66,8 @@ pub struct LinkEntry {
     pub front_desk: ArcSwap<FrontDesk>,
     #[doc(hidden)]
     pub services: ServiceResults,
+    #[doc(hidden)]
+    pub recent_callers: RecentCallers,
     /// Phones of this node's sessions whose calls the link does not follow now. Refused ones have a list of their own.
     #[doc(hidden)]
     pub unmonitored_phones: Arc<AtomicUsize>,
@@ -202,6 +205,7 @@ impl Links {
                 times_up: Arc::default(),
                 front_desk: ArcSwap::default(),
                 services: ServiceResults::default(),
+                recent_callers: RecentCallers::default(),
                 unmonitored_phones: Arc::default(),
             });
             entries.push(entry.clone());

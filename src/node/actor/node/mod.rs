@@ -12,6 +12,7 @@ pub mod link_status;
 pub mod links;
 pub mod live_calls;
 pub mod recent_attempts;
+pub mod recent_callers;
 pub mod refusals;
 pub mod refused_phones;
 pub mod routes;

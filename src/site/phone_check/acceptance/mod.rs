@@ -79,7 +79,8 @@ impl Acceptance {
         let [first, second, third] = entries.each_ref().map(|entry| format!("{} ({})", entry.device, entry.sip));
         let says = format!(
             "the phones {first}, {second} and {third} will ring and answer for some minutes. For a moment, the first one \
-             forwards its calls to the second, and is not to be disturbed. Recent calls and a CRM get the test's calls"
+             forwards its calls to the second, and is not to be disturbed. Recent calls and a CRM get the test's calls. \
+             If one of these phones has Follow Me or a twinned mobile, that rings too"
         );
         let plan = AcceptanceView { is_running: !request.dry_run, says, ..AcceptanceView::default() };
         let mut view = self.view.lock();

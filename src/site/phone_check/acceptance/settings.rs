@@ -121,6 +121,10 @@ impl Trial<'_> {
             let cause = format!("\"{name}\" may still be on at {}", first.name());
             return Err(Break::Test(Trouble::new(cause, "switch it off at that phone")));
         }
+        if tried.is_ok() {
+            // The setting was only read back. A dial plan may ignore it.
+            self.note(name, super::StepResult::Accepted, None);
+        }
         self.test.forget(&tested).await;
         tried
     }

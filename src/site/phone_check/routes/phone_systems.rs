@@ -1,4 +1,4 @@
-//! The phone systems, their extensions, and a first call.
+//! The phone systems, their extensions, and the test calls.
 
 use axum::extract::{Path, State};
 use axum::http::StatusCode;
@@ -16,8 +16,9 @@ use serde::Deserialize;
 use utoipa::ToSchema;
 use utoipa_axum::routes;
 
-use super::link_test::may_name_phone;
+use super::link_test::{NO_PHONE, may_name_phone};
 use crate::phone_check::PhoneCheck;
+use crate::phone_check::caller_form::CallerTestView;
 use crate::phone_check::view::{ExtensionView, PhoneSystemView, ServiceResultsView};
 
 pub(super) fn declare(table: &mut RouteTable<AdminState>) {
@@ -25,6 +26,7 @@ pub(super) fn declare(table: &mut RouteTable<AdminState>) {
     table.add(routes!(services), Role::Viewer, Audit::None);
     table.add(routes!(extensions), Role::Operator, Audit::None);
     table.add(routes!(call), Role::Operator, Audit::DetailedChange("placed a test call over"));
+    table.add(routes!(test_caller), Role::Administrator, Audit::DetailedChange("waited for a test call over"));
 }
 
 /// The phone systems that a user's entry can name.
@@ -90,9 +92,45 @@ impl RequestBody for TestCall {
 async fn call(State(state): Shared, Path(link): Path<String>, JsonBody(call): JsonBody<TestCall>) -> Response {
     let phone = call.phone.trim().to_owned();
     if phone.is_empty() || !may_name_phone(&phone) {
-        return problem(StatusCode::BAD_REQUEST, "expected the name of a phone, as the phone system writes it");
+        return problem(StatusCode::BAD_REQUEST, NO_PHONE);
     }
     let detail = AuditDetail(format!("from {} to {}", masked(&phone), masked(&call.number)));
     let calling = async { PhoneCheck::running(&*state.backend())?.call(link, phone, call.number).await };
     (Extension(detail), answer(calling.await)).into_response()
+}
+
+/// An incoming call that the administrator is about to make.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct CallerTest {
+    /// The phone that will ring, as the phone system names it.
+    #[schema(example = "5101")]
+    phone: String,
+    /// The outside number that will call, in E.164 or national format.
+    #[schema(example = "+491715550123")]
+    number: String,
+}
+
+impl RequestBody for CallerTest {
+    const EXAMPLE: &str = r#"{"phone": "5101", "number": "+491715550123"}"#;
+}
+
+/// Wait up to 50 s for a call from a known number, and find the form in which callers are reported.
+#[utoipa::path(
+    post, path = "/api/v1/links/{link}/caller-test", operation_id = "testCaller", tag = "Look",
+    params(("link" = String, Path)),
+    request_body(content = CallerTest),
+    responses((status = 200, body = CallerTestView, description = "The phone has rung."), Refused, Failed),
+)]
+async fn test_caller(State(state): Shared, Path(link): Path<String>, JsonBody(test): JsonBody<CallerTest>) -> Response {
+    let phone = test.phone.trim().to_owned();
+    if phone.is_empty() || !may_name_phone(&phone) {
+        return problem(StatusCode::BAD_REQUEST, NO_PHONE);
+    }
+    let detail = Extension(AuditDetail(format!("at {}", masked(&phone))));
+    let testing = async { PhoneCheck::running(&*state.backend())?.test_caller(&link, phone, &test.number).await };
+    match testing.await {
+        Ok(view) => (detail, Json(view)).into_response(),
+        Err(error) => (detail, answer(Err(error))).into_response(),
+    }
 }
