@@ -54,6 +54,7 @@ use lyncpin_proto::machine::restore::Skip;
 use lyncpin_proto::machine::restore::Tally;
 use lyncpin_users::UserList;
 use lyncpin_users::feature::Users;
+use lyncpin_users::identity::PeopleRegister;
 
 use self::contents::Contents;
 use self::nightly::NightlyBackups;
@@ -173,6 +174,8 @@ impl Backups {
     pub async fn backup_file(&self) -> Result<Vec<u8>, NotDone> {
         let records = &self.node.records;
         records.store().catch_up().await.map_err(NotDone::failed)?;
+        // Err: the register may lack a person who has just got an account, which is no reason to have no backup.
+        let _ = self.people.update().await;
         let (snapshot, _) = snapshot(&self.node).await;
         spawn_blocking(|| backup::write(snapshot)).await.map_err(NotDone::failed)
     }

@@ -134,6 +134,7 @@ fn rebound(present: &AddressRecord, saved: &AddressRecord) -> Edit<AddressRecord
     let mut address_record = present.clone();
     if !present.holder.is_guarded() {
         address_record.holder.guard.clone_from(&saved.holder.guard);
+        address_record.holder.guard.has_returned = true;
     }
     if let Some(subject) = &saved.holder.subject
         && present.bars(subject)

@@ -13,7 +13,7 @@ use lyncpin_proto::machine::person_id::{Address, PersonId};
 use lyncpin_proto::machine::user_list::Source;
 use lyncpin_users::UserList;
 use lyncpin_users::identity::{
-    Answer, Description, Extent, MatchResult, Person, Question, Resemblances, Rows, WithoutRow, compare,
+    Answer, Description, Extent, MatchResult, Person, Question, Resemblances, Rows, Stake, WithoutRow, compare,
 };
 use lyncpin_users::waiting::Mask;
 
@@ -150,7 +150,8 @@ fn find_changes(
             description: older::describe(holder),
             has_domain_account: holder.marks.domain.is_some(),
             identified_at,
-            stake: context.stakes.get(record),
+            // An undo or a restore brings a person back before the account.
+            stake: if is_asked || holder.is_guarded() { Stake::Access } else { context.stakes.get(record) },
             without_row: if was_listed { WithoutRow::Leaves } else { WithoutRow::RemainsMissing },
             colleagues: draft.colleagues_of(holder),
             answer,

@@ -48,6 +48,9 @@ pub struct PhoneGuard {
     /// The calls that this person has inherited with a phone, or has lost with one.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(super) passed: Vec<KeptCalls>,
+    /// A restore has brought the person back. An older backup does not show who shared a phone, so all are newcomers.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub has_returned: bool,
 }
 
 /// One of a person's phones, and the other people whom the list has there.
@@ -128,9 +131,16 @@ impl PhoneGuard {
                 self.phones.push(phone);
             }
         }
-        for (hash, sharers) in listed {
-            self.phones.push(GuardedPhone { hash, sharers, ..GuardedPhone::default() });
+        for (hash, others) in listed {
+            let mut phone = GuardedPhone { hash, ..GuardedPhone::default() };
+            if self.has_returned {
+                phone.update(others, now_ms);
+            } else {
+                phone.sharers = others;
+            }
+            self.phones.push(phone);
         }
+        self.has_returned &= is_missing;
         self.withheld.drain(..self.withheld.len().saturating_sub(WITHHELD_MAX));
     }
 
@@ -344,6 +354,14 @@ mod tests {
         ] {
             assert_eq!(anna_after(&lists).newcomers(), Vec::from_iter(newcomer.map(id)), "{case}");
         }
+    }
+
+    #[test]
+    fn a_leaver_from_an_older_backup_does_not_join_her_successor() {
+        let mut anna = anna_after(&[]);
+        anna.guard.has_returned = true;
+        anna.guard.update(at(1, &["bert"]), 0);
+        assert_eq!(anna.newcomers(), [id("bert")]);
     }
 
     #[test]
