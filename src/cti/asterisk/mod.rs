@@ -175,11 +175,11 @@ impl AsteriskDriver {
             }
             self.interpret(&block, now, &mut outputs);
         }
-        Ok(self.finish(outputs))
+        Ok(self.finish_outputs(outputs))
     }
 
     /// Removes the parties' marks, unless the driver's user has asked for them.
-    fn finish(&self, mut outputs: Vec<Output>) -> Vec<Output> {
+    fn finish_outputs(&self, mut outputs: Vec<Output>) -> Vec<Output> {
         if !self.marks_parties {
             for output in &mut outputs {
                 party::remove_marks(output);
@@ -482,7 +482,7 @@ impl Driver for AsteriskDriver {
         }
         outputs.extend(self.survey.begin_if_due(now));
         outputs.extend(self.ask_for_channels_if_due(now));
-        Ok(self.finish(outputs))
+        Ok(self.finish_outputs(outputs))
     }
 
     fn send_own(&mut self, request: LinkRequest, now: Moment) -> Result<Vec<Output>, EncodeError> {
@@ -511,7 +511,7 @@ impl Driver for AsteriskDriver {
                 outputs
             }
         };
-        Ok(self.finish(outputs))
+        Ok(self.finish_outputs(outputs))
     }
 
     fn abandon(&mut self, ticket: Ticket, now: Moment) {
@@ -548,6 +548,6 @@ impl Driver for AsteriskDriver {
         if let Some(examination) = &mut self.examination {
             examination.tick(now);
         }
-        Ok(self.finish(outputs))
+        Ok(self.finish_outputs(outputs))
     }
 }
