@@ -6,6 +6,7 @@ import subprocess
 from collections.abc import Callable
 from contextlib import closing
 from pathlib import Path
+from typing import Any
 
 from browser import Browser
 from domain import PASSWORD as DOMAIN_PASSWORD
@@ -13,7 +14,7 @@ from domain import favourites
 from installation import ADMIN, PAGE, Person, Site, new_browser
 from names import Colleague, Company
 from providers import OidcProvider
-from rig import PASSWORD, PROGRAM, exchange, until
+from rig import PASSWORD, PROGRAM, accepted, exchange, until
 from single_sign_on import PAGES, at_phone, is_refused, settings, sign_on
 
 CALLER = "+15035550101"
@@ -54,6 +55,34 @@ def successor_by_script(site: Site) -> None:
     carl = with_account(site, "carl", "5101")
     carl.is_at("5101")
     assert carl.callers() == [] and [one["name"] for one in site.admin("GET", "accounts")] == ["carl"]
+
+
+def waiting_rows_after_a_failover(site: Site) -> None:
+    """The node that has read the file and the import is lost before the answer."""
+    row = "sip,line,device,name\n{}@contoso.com,tel:5101,5101,Anna {}\n"
+    site.import_users("Name,Extension\nBert Ulm,5102\n")
+    site.grow()
+    site.use_table("file", row.format("berg", "Berg"))
+    until("the file is in use", lambda: len(site.admin("GET", "users")["users"]) == 2)
+    with_account(site, "anna", "5101")
+    with_account(site, "bert", "5102")
+    site.save_users_file(row.format("roth", "Roth"))
+    site.import_users("Name,Extension\nBert Alm,5102\n")
+    until("both are asked about", lambda: site.admin("GET", "questions")["questions_count"] == 2)
+    site.kill("node1")
+
+    def at_node2(method: str, path: str, body: object = None) -> Any:
+        return accepted(method, f"http://127.0.0.2:8481/api/v1/{path}", body, (site.folder / "node2/admin-token").read_text().strip())
+
+    def names() -> list[str]:
+        return sorted(user["name"] for user in at_node2("GET", "users")["users"])
+
+    until("the other node asks", lambda: at_node2("GET", "questions")["questions_count"] == 2)
+    assert names() == ["Anna Berg", "Bert Ulm"]
+    until("it accepts the answer", lambda: at_node2("POST", "questions", {"same": "similar_name"}))
+    assert names() == ["Anna Roth", "Bert Alm"]
+    accounts = at_node2("GET", "accounts")
+    assert [one["name"] for one in accounts] == ["anna", "bert"] and accounts[0]["user"] == "sip:roth@contoso.com", accounts
 
 
 def account_just_before_a_new_file(site: Site) -> None:
@@ -211,6 +240,7 @@ def upgrade_without_a_question(site: Site) -> None:
 
 CASES: list[Callable[[Site], None]] = [
     successor_by_script,
+    waiting_rows_after_a_failover,
     account_just_before_a_new_file,
     two_people_with_one_surname,
     successor_with_a_similar_name,
