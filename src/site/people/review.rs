@@ -68,6 +68,8 @@ pub(super) struct LastReview {
     pub held_back: Option<String>,
     /// `None`: there was no review since the start.
     list: Option<Arc<Directory>>,
+    /// The addresses to which entries have yielded since.
+    claimed: BTreeSet<Address>,
     columns: Arc<Columns>,
 }
 
@@ -78,6 +80,8 @@ pub(super) struct Context {
     pub asked: BTreeMap<Address, Question>,
     /// The change of the users file since the last review.
     pub file: Extent,
+    /// The addresses whose person is found, but not yet noted in the register.
+    pub claimed: BTreeSet<Address>,
     candidates: BTreeSet<Address>,
     last_list: Option<Arc<Directory>>,
 }
@@ -122,7 +126,8 @@ fn next_step(
     let (mut of_imports, asked): (Vec<Question>, Vec<Question>) =
         stored_questions.iter().cloned().partition(Question::is_of_import);
     let columns = if survey.stakes.0.is_empty() { Columns::default() } else { Columns::read(list) };
-    let context = Context {
+    let mut context = Context {
+        claimed: last.claimed,
         stakes: survey.stakes.clone(),
         candidates: asked.iter().flat_map(|one| &one.candidates).map(|(address, _)| address.clone()).collect(),
         asked: asked.into_iter().map(|question| (question.address.clone(), question)).collect(),
@@ -132,6 +137,9 @@ fn next_step(
     let mut draft = Draft { records: survey.address_records.clone(), linked: Vec::new(), now_ms };
     for (person, decision) in decisions {
         draft.prepare(person, decision);
+        if let Decision::IsAt(address) = decision {
+            context.claimed.insert(address.clone());
+        }
     }
     let yielding = Yielding::find(list, &context, &draft);
     if !yielding.revisions.is_empty() {
@@ -139,7 +147,8 @@ fn next_step(
     }
     let (mut questions, listing) = follow(list, &Mask::new(&yielding.questions), &context, decisions, &mut draft);
     // A person has one question at a time.
-    questions.extend(yielding.questions);
+    let is_contested = |address: &Address| draft.records.get(address).is_some_and(|record| record.holder.is_contested);
+    questions.extend(yielding.questions.into_iter().filter(|question| !is_contested(&question.address)));
     questions.sort_by(|one, other| one.address.cmp(&other.address));
     questions.dedup_by(|one, other| one.address == other.address);
     for question in &mut questions {
@@ -285,6 +294,7 @@ impl People {
             Some((survey, Step::Store(outcome))) => (survey, outcome),
             Some((_, Step::Revise(yielding))) => {
                 source_rows::revise(&self.list, yielding.revisions).await.map_err(not_done)?;
+                self.last_review.lock().claimed.extend(yielding.claimed);
                 decisions.extend(yielding.decisions);
                 return Ok(false);
             }
@@ -306,6 +316,7 @@ impl People {
             waiting_count: questions.len(),
             held_back: held_back(&questions),
             list: Some(directory),
+            claimed: BTreeSet::new(),
             columns,
         };
         self.forget_old_answers().await?;

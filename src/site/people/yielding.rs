@@ -32,6 +32,8 @@ pub(super) struct Yielding {
     pub revisions: Vec<(String, Option<SourceRow>)>,
     /// For the people of those entries.
     pub decisions: BTreeMap<PersonId, Decision>,
+    /// The addresses of the rows to which those entries have yielded.
+    pub claimed: Vec<Address>,
     pub questions: Vec<Question>,
 }
 
@@ -148,7 +150,8 @@ impl Yielding {
         for (address, of_address) in &others {
             let is_compared = people.binary_search_by(|person| person.address.cmp(address)).is_ok();
             // The rows of a known person neither wait nor take in another person.
-            if is_compared || (listed_holder(draft, address).is_none() && !entered.contains_key(address)) {
+            let is_known = listed_holder(draft, address).is_some() || context.claimed.contains(address);
+            if is_compared || (!is_known && !entered.contains_key(address)) {
                 let are_established = context.is_new(address) != Some(true);
                 rows.push(Rows {
                     address: address.clone(),
@@ -167,6 +170,7 @@ impl Yielding {
                 MatchResult::Replaced(own) => (&rows[*own], Decision::HasLeft),
                 _ => continue,
             };
+            yielding.claimed.push(own.address.clone());
             if yielding.give_way(person, &entered[&person.address], own, &others[&own.address])
                 && let Some(record) = draft.records.get(&person.address)
             {
