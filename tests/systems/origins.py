@@ -15,7 +15,8 @@ from phone_systems import A, B, RealAsterisk
 from rig import until
 from suite import chosen, run_cases
 
-MOBILE = Party("+4915125550123", "015125550123")
+# The provider lets a number ring if it ends in 2.
+MOBILE = Party("+4915125550122", "015125550122")
 ZURICH = Party("+41445550123", "0041445550123")
 MUNICH = {**DIAL_PLAN, "outside_line": "0"}
 # The number 601 adds the outside line to its callers after a greeting, and 600 does not.
