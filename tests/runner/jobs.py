@@ -130,4 +130,5 @@ def table() -> list[Job]:
         *(suite("systems", system) for system in SYSTEMS),
         suite("systems", "countries", "countries.py"),
         suite("systems", "origins", "origins.py"),
+        suite("systems", "dialling", "dialling.py"),
     ]

@@ -106,12 +106,13 @@ class Desk:
         self.routes = self.lab.folder / "etc/extensions.conf"
         self.usual_routes = self.routes.read_text()
 
-    def move_to(self, country: Country) -> None:
+    def move_to(self, country: Country, **settings: str) -> None:
+        """`settings` change the dial plan of Lyncpin, but not the route of Asterisk."""
         route = ROUTE.format(outside_line=country.outside_line, length=len(country.outside_line), emergency=country.emergency)
         self.routes.write_text(self.usual_routes.replace("[outside]\n", route))
         self.lab.ask("cli dialplan reload")
         (self.office.services.folder / "contacts.csv").write_text(f"name,phone\n{CUSTOMER},{country.written}\n")
-        keys = {"country_code": country.country_code, "area_code": country.area_code, "outside_line": country.outside_line}
+        keys = {"country_code": country.country_code, "area_code": country.area_code, "outside_line": country.outside_line} | settings
         self.office.save({"dial_plan": {key: value for key, value in keys.items() if value}})
         self.office.until_idle()
         becomes("the contact", self.numbers_of_customer, [[f"tel:{country.customer.number}"]])
@@ -170,8 +171,11 @@ class Desk:
         return self.follows(party, begin, A)
 
     def calls(self, party: Party, text: str) -> dict[str, Any]:
-        """From the page, where a click on a recent call sends its number."""
-        return self.reaches(party, party.digits, partial(self.page.do, "call", number=text))
+        """From the page, where a click on a missed call sends its number."""
+        return self.reaches(party, party.digits, partial(self.clicks, text))
+
+    def clicks(self, text: str) -> None:
+        self.page.ask("/command?source=person", {"do": "call", "number": text})
 
     def calls_back(self, party: Party, reported: str) -> dict[str, Any]:
         missed = self.misses(party, reported)
@@ -182,7 +186,7 @@ class Desk:
     def dials_and_repeats(self, party: Party, outside_line: str, digits: str) -> None:
         """First at the phone itself, then with a click on that call."""
         dialled = self.reaches(party, digits, partial(self.lab.ask, f"{A} dial {outside_line}{digits}"))
-        self.calls(party, dialled["number"])
+        self.reaches(party, digits, partial(self.clicks, dialled["redial_number"]))
 
     def gets_from_colleague(self, party: Party, outside_line: str, digits: str, is_consulted: bool) -> None:
         """A colleague dials the party, and transfers it to this phone."""

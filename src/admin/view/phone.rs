@@ -143,8 +143,13 @@ pub struct RecentCallView {
     pub is_for_front_desk: bool,
     /// It is pending or was missed without a number, and has not been looked at.
     pub is_new: bool,
-    /// False: the number is masked or not known.
+    /// False: the number is masked, uncertain or not known.
     pub can_redial: bool,
+    /// The text that a click sends instead of `number`: the digits that were dialled, or an uncertain party among whose
+    /// readings a person can choose.
+    #[serde(default)]
+    #[schema(required)]
+    pub redial_number: Option<String>,
     #[serde(default)]
     #[schema(required)]
     pub route: Option<CallRouteView>,

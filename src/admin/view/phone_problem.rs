@@ -39,6 +39,7 @@ problems! {
     TooManyPhones = "too many phones are in use; try again later",
     NumberMissing = "enter a number or a name",
     NumberTooLong = "this is too long for a number",
+    AmbiguousNumber = "this number is ambiguous; write it with a plus and its country code",
     InvalidNumber = "this number cannot be dialled",
     PhoneNotConnected = "the phone is not connected",
     CallEnded = "this call has ended",

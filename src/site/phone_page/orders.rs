@@ -7,6 +7,7 @@ use lyncpin_node::client::{Phase, RccUser, Reply, Unanswered};
 use lyncpin_node::clock::now_ms;
 use lyncpin_node::runtime::spawn_task;
 use lyncpin_proto::id::Moment;
+use lyncpin_proto::machine::number::Source;
 use lyncpin_proto::machine::personal_phone::{Consultation, PersonalPhone};
 use lyncpin_proto::machine::written_number::Pin;
 use tokio::time::{sleep, timeout};
@@ -131,7 +132,7 @@ impl PhonePage {
                 Ok(())
             }
             _ => {
-                let (command, pin) = self.read_command(user, command).await?;
+                let (command, pin) = self.read_command(user, command, Source::Program).await?;
                 return self.execute_at_phone(client, &self.as_dialled(user, &command)?, pin, id, deadline).await;
             }
         }?;

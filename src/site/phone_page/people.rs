@@ -12,6 +12,7 @@ use lyncpin_admin::{
 use lyncpin_node::actor::personal_phone::key;
 use lyncpin_node::runtime::{polls, spawn_blocking};
 use lyncpin_proto::machine::directory::user_hash;
+use lyncpin_proto::machine::number::Source;
 use lyncpin_proto::machine::personal_phone::{Choice, PersonalPhone};
 use lyncpin_proto::machine::phone_book::{Contact, PhoneBook};
 use lyncpin_proto::machine::tel::Tel;
@@ -81,7 +82,8 @@ impl Lists {
         let record = phones.record(user);
         self.chosen = record.chosen;
         for id in record.favourites {
-            let contact = book.contact_of(&id).or_else(|| book.contact_of(&phones.shown_number(user, &id)?));
+            let contact =
+                book.contact_of(&id).or_else(|| book.contact_of(&phones.shown_number(user, &id, Source::Person)?));
             let mut row = self.row(phones, user, Some(id), contact.unwrap_or_default());
             row.name = record.contacts.get(&row.id).cloned().unwrap_or(row.name);
             self.view.favourites.push(row);

@@ -10,6 +10,7 @@ use lyncpin_proto::machine::call_journal::result::CallResult;
 use lyncpin_proto::machine::device::is_same_number;
 use lyncpin_proto::machine::dial_plan::{DialPlan, Origin, is_uncertain};
 use lyncpin_proto::machine::directory::Appearance;
+use lyncpin_proto::machine::number::{Source, verbatim};
 use lyncpin_proto::machine::person_id::Address;
 use lyncpin_proto::machine::personal_phone::{MISSED_MAX, PersonalPhone, older_calls};
 use lyncpin_proto::machine::tel::Tel;
@@ -58,7 +59,7 @@ fn may_be_missed(call: &PhoneCall) -> bool {
     !call.is_outgoing && matches!(call.result(), CallResult::Missed | CallResult::Unknown)
 }
 
-/// A number that is uncertain, or that an older version may have invented, stays in the list, but a click does not dial it.
+/// A number that is uncertain, or that an older version may have invented, stays in the list, but is not dialled.
 fn can_redial(call: &PhoneCall, plan: &DialPlan, is_colleague: impl Fn(&Tel) -> bool) -> bool {
     let origin = if call.is_outgoing { Origin::Called } else { Origin::Caller };
     !is_uncertain(&call.number)
@@ -180,6 +181,7 @@ impl PhonePage {
             is_for_front_desk,
             is_new: (is_pending || is_missed_without_number) && call.last_ms() > record.marks.seen_ms,
             can_redial,
+            redial_number: self.redial_number(user, record, &call),
             route: self.route_of(&call),
             answered_by: Some(self.name_of(&colleague)).filter(|name| !name.is_empty()).unwrap_or(colleague),
             failure: call.failure,
@@ -189,6 +191,23 @@ impl PhonePage {
             number: call.number,
             name,
         }
+    }
+
+    /// The text that a click on this call sends. `None`: its number, if that can be dialled.
+    fn redial_number(&self, user: &str, record: &PersonalPhone, call: &PhoneCall) -> Option<String> {
+        let rules = self.node.rules.load();
+        if call.is_outgoing && !call.dialled.is_empty() {
+            // At another phone system, the same digits may reach another party.
+            let phone = rules.directory.chosen_appearance(user, None, record.chosen.as_ref());
+            if self.systems.len() == 1 || phone.is_ok_and(|phone| is_same_number(&phone.line, &call.line)) {
+                return Some(verbatim(&call.dialled));
+            }
+        }
+        if !is_uncertain(&call.number) {
+            return None;
+        }
+        let has_readings = rules.numbers(self.link_name(user)?).readings(&call.number, Source::Person).is_ok();
+        has_readings.then(|| call.number.clone())
     }
 
     /// `None`: the caller has dialled this line.

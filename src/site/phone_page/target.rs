@@ -1,8 +1,12 @@
-//! What a text would call. Commands read their numbers here, and so does the page before a click.
+//! Finds the party that a text calls. The preview and every command get it from [`Numbers::readings`].
+//!
+//! A command with an ambiguous number is refused, and the page then offers the readings. So the page sends a number
+//! without waiting for its preview, and the called party does not depend on the speed of typing.
 
 use lyncpin_admin::{PhoneCommand, PhoneError, PhoneProblem};
+use lyncpin_proto::machine::dial_plan::is_uncertain;
 use lyncpin_proto::machine::directory::user_hash;
-use lyncpin_proto::machine::number::Numbers;
+use lyncpin_proto::machine::number::{Numbers, Source, Target};
 use lyncpin_proto::machine::tel::Tel;
 use lyncpin_proto::machine::written_number::{Pin, ReadError, WrittenNumber};
 use serde::Serialize;
@@ -14,9 +18,11 @@ use super::orders::checked;
 /// What a text is.
 #[derive(Serialize, ToSchema)]
 pub(super) struct ReadingView {
-    /// Null: the text cannot be called.
+    /// The first reading. Null: the text cannot be called, or it is an uncertain party.
     #[schema(required)]
     target: Option<TargetView>,
+    /// The readings among which the person must choose. Empty: the text is not ambiguous.
+    choices: Vec<TargetView>,
     /// It cannot be called because it has more than one number.
     has_several: bool,
     /// The text as keys of a keypad, with a comma for each pause. Null: it has none.
@@ -25,12 +31,15 @@ pub(super) struct ReadingView {
 }
 
 /// What a call to a text does.
-#[derive(Serialize, ToSchema)]
+#[derive(Clone, Serialize, ToSchema)]
 pub(super) struct TargetView {
-    /// For a command, without the PIN.
+    /// For a command, without the PIN. It has only this reading.
     number: String,
     /// The party that it reaches, as a `tel:` URI.
     shown: String,
+    /// The main country of its country code, as in `DE`. Null: it is no E.164 number.
+    #[schema(required)]
+    region: Option<String>,
     /// The digits that the phone system gets.
     dialled: String,
     /// From the phone book. Empty: not known.
@@ -47,16 +56,18 @@ pub(super) struct TargetView {
 
 /// The number or the colleague's address for a session, and the keys that follow it.
 pub(crate) fn read(numbers: Option<Numbers<'_>>, text: &str) -> Result<(String, Option<Pin>), ReadError> {
-    let written = match WrittenNumber::read(text) {
+    let mut written = match WrittenNumber::read(text) {
         Err(ReadError::NoNumber) if user_hash(text).is_some() => return Ok((text.to_owned(), None)),
         written => written?,
     };
-    let joined = numbers.and_then(|numbers| {
-        let context = written.tel.phone_context.as_deref()?;
-        let is_of_site = context.eq_ignore_ascii_case(numbers.phone_context) || numbers.station(&written.tel).is_some();
-        written.joined_to_context(numbers.plan.settings().country_code.as_deref()).filter(|_| !is_of_site)
-    });
-    let written = joined.unwrap_or(written);
+    if let Some(numbers) = numbers
+        && let Some(context) = &written.tel.phone_context
+        && !context.eq_ignore_ascii_case(numbers.phone_context)
+        && numbers.station(&written.tel).is_none()
+        && let Some(joined) = written.joined_to_context(numbers.plan.settings().country_code.as_deref())
+    {
+        written = joined;
+    }
     if numbers.is_some_and(|numbers| written.is_doubtful_emergency(numbers.plan, numbers.phone_context)) {
         return Err(ReadError::NoNumber);
     }
@@ -65,18 +76,69 @@ pub(crate) fn read(numbers: Option<Numbers<'_>>, text: &str) -> Result<(String, 
     Ok((if is_only_number { text.to_owned() } else { written.text }, written.pin))
 }
 
+/// The only reading of a text. `None`: it is invalid or ambiguous.
+fn only_target(numbers: Numbers<'_>, text: &str, source: Source) -> Option<Target> {
+    let mut readings = numbers.readings(text, source).ok()?;
+    if readings.needs_choice {
+        return None;
+    }
+    readings.targets.pop()
+}
+
+/// A text with which the home node and the session reach the party that `source` means.
+fn unambiguous(numbers: Numbers<'_>, text: String, source: Source) -> Result<String, PhoneError> {
+    let mut readings = numbers.readings(&text, source).map_err(|_| PhoneProblem::InvalidNumber.refused())?;
+    if readings.needs_choice {
+        return Err(PhoneProblem::AmbiguousNumber.refused());
+    }
+    let target = readings.targets.pop().ok_or_else(|| PhoneProblem::InvalidNumber.refused())?;
+    // The text is kept if possible, because a failed call shows it.
+    let is_read_alike = numbers.dialled(&text).is_ok_and(|digits| digits == target.digits)
+        && only_target(numbers, &text, Source::Program).is_some_and(|other| other.digits == target.digits);
+    Ok(if is_read_alike { text } else { target.number })
+}
+
+/// The number that a command dials.
+fn number_in(command: &mut PhoneCommand) -> Option<&mut String> {
+    match command {
+        PhoneCommand::Call { number }
+        | PhoneCommand::Consult { number, .. }
+        | PhoneCommand::Transfer { number, .. }
+        | PhoneCommand::Forward { number: Some(number) }
+        | PhoneCommand::PickUp { number }
+        | PhoneCommand::ToMailbox { number, .. } => Some(number),
+        _ => None,
+    }
+}
+
 impl PhonePage {
     /// The link whose dial plan applies to this person's calls.
-    fn link_name(&self, user: &str) -> Option<&str> {
+    pub(super) fn link_name(&self, user: &str) -> Option<&str> {
         let of_first_phone =
             || Some(self.node.rules.load().directory.appearances_of(user).next()?.system.map(str::to_owned));
         let system = self.own_phone(user).ok().map(|phone| phone.system).or_else(of_first_phone)?;
         Some(&self.systems.get(&system)?.name)
     }
 
-    /// A number that this person has typed, as the phone system would report it.
-    pub(super) fn shown_number(&self, user: &str, typed: &str) -> Option<String> {
-        Some(self.node.rules.load().numbers(self.link_name(user)?).target(typed).ok()?.shown)
+    /// The party that a text calls from this person's phone, as a URI. `None`: the text is invalid or ambiguous.
+    pub(super) fn shown_number(&self, user: &str, text: &str, source: Source) -> Option<String> {
+        let rules = self.node.rules.load();
+        let target = only_target(rules.numbers(self.link_name(user)?), text, source)?;
+        Some(target.shown)
+    }
+
+    /// The command for the home node, which reads each number as that of a program.
+    pub(super) async fn command_for_home(
+        &self,
+        user: &str,
+        command: &PhoneCommand,
+        source: Source,
+    ) -> Result<PhoneCommand, PhoneError> {
+        let (mut command, pin) = self.read_command(user, command, source).await?;
+        if let (Some(number), Some(pin)) = (number_in(&mut command), pin) {
+            number.push_str(pin.as_str());
+        }
+        Ok(command)
     }
 
     /// The command with its number as a session reads it, and the keys to send after the answer. Only the person's own
@@ -85,16 +147,11 @@ impl PhonePage {
         &self,
         user: &str,
         command: &PhoneCommand,
+        source: Source,
     ) -> Result<(PhoneCommand, Option<Pin>), PhoneError> {
         let mut command = command.clone();
-        let (number, may_have_pin) = match &mut command {
-            PhoneCommand::Call { number } | PhoneCommand::Consult { number, .. } => (number, true),
-            PhoneCommand::Transfer { number, .. }
-            | PhoneCommand::Forward { number: Some(number) }
-            | PhoneCommand::PickUp { number }
-            | PhoneCommand::ToMailbox { number, .. } => (number, false),
-            _ => return Ok((command, None)),
-        };
+        let may_have_pin = matches!(command, PhoneCommand::Call { .. } | PhoneCommand::Consult { .. });
+        let Some(number) = number_in(&mut command) else { return Ok((command, None)) };
         *number = self.names.to_sip(number).await;
         let rules = self.node.rules.load();
         let numbers = self.link_name(user).map(|link| rules.numbers(link));
@@ -102,31 +159,45 @@ impl PhonePage {
         if pin.is_some() && !may_have_pin {
             return Err(PhoneProblem::InvalidNumber.refused());
         }
-        *number = text;
+        *number = match numbers {
+            Some(numbers) => unambiguous(numbers, text, source)?,
+            None => text,
+        };
         Ok((command, pin))
     }
 
-    pub(super) fn reading_view(&self, user: &str, text: &str) -> ReadingView {
+    pub(super) fn reading_view(&self, user: &str, text: &str, source: Source) -> ReadingView {
         let rules = self.node.rules.load();
         let numbers = self.link_name(user).map(|link| rules.numbers(link));
-        let reading = checked(text).map_err(|_| ReadError::NoNumber).and_then(|text| read(numbers, text));
-        ReadingView {
-            has_several: reading == Err(ReadError::SeveralNumbers),
-            target: reading.ok().and_then(|(number, pin)| self.target_view(numbers?, number, pin)),
+        let written = checked(text).map_err(|_| ReadError::NoNumber).and_then(|text| read(numbers, text));
+        let mut view = ReadingView {
+            target: None,
+            choices: Vec::new(),
+            has_several: written == Err(ReadError::SeveralNumbers),
             keys: Pin::read(text).map(|keys| keys.as_str().to_owned()),
+        };
+        let (Some(numbers), Ok((number, pin))) = (numbers, written) else { return view };
+        let Ok(readings) = numbers.readings(&number, source) else { return view };
+        let targets: Vec<TargetView> =
+            readings.targets.into_iter().map(|target| self.target_view(numbers, target, pin.as_ref())).collect();
+        if !is_uncertain(&number) {
+            view.target = targets.first().cloned();
         }
+        if readings.needs_choice {
+            view.choices = targets;
+        }
+        view
     }
 
-    fn target_view(&self, numbers: Numbers<'_>, number: String, pin: Option<Pin>) -> Option<TargetView> {
-        let number = numbers.suggested(&number).unwrap_or(number);
-        let target = numbers.target(&number).ok()?;
+    fn target_view(&self, numbers: Numbers<'_>, target: Target, pin: Option<&Pin>) -> TargetView {
+        let number = target.number;
         let book = self.users.phone_book_at_hand();
         // A colleague's line may have an extension, and so may a rule of the dial plan.
-        let without_extension = number.split(";ext=").next().unwrap_or_default();
         let is_reached = |tel: &Tel| {
+            let without_extension = number.replace(&format!(";ext={}", tel.ext.as_deref().unwrap_or_default()), "");
             numbers.station(tel).is_some()
                 || book.contact_of(&tel.shown()).is_some_and(|contact| !contact.sip.is_empty())
-                || numbers.dialled(without_extension).is_ok_and(|digits| digits != target.digits)
+                || numbers.dialled(&without_extension).is_ok_and(|digits| digits != target.digits)
         };
         let extension =
             Tel::parse(&number).ok().filter(|tel| tel.ext.is_some() && !is_reached(tel)).and_then(|tel| tel.ext);
@@ -135,14 +206,15 @@ impl PhonePage {
             _ => target.shown,
         };
         let outside = book.contact_of(&shown).filter(|contact| contact.sip.is_empty());
-        Some(TargetView {
+        TargetView {
             number,
+            region: target.region.map(str::to_owned),
             dialled: target.digits,
             name: book.name_of(&shown).unwrap_or_default().to_owned(),
             company: outside.map(|contact| contact.person.department).unwrap_or_default(),
             shown,
             extension,
             pin: pin.map(|pin| pin.as_str().to_owned()),
-        })
+        }
     }
 }

@@ -4,6 +4,7 @@ use lyncpin_admin::{CallFailure, FailedCallView, PhoneCallState, PhoneCallView, 
 use lyncpin_node::client::{Call, Phase};
 use lyncpin_proto::machine::call_journal::PhoneCall;
 use lyncpin_proto::machine::device::is_address;
+use lyncpin_proto::machine::number::Source;
 use lyncpin_proto::machine::personal_phone::PersonalPhone;
 use lyncpin_proto::machine::tel::Tel;
 
@@ -60,7 +61,9 @@ impl PhonePage {
     /// `typed`: the number, if the call was placed here.
     pub(super) fn call_view(&self, user: &str, call: &Call, typed: Option<String>, since_ms: u64) -> PhoneCallView {
         let (number, name) = match (other_party(call), typed) {
-            ("", Some(typed)) => (typed.clone(), self.name_of(&self.shown_number(user, &typed).unwrap_or(typed))),
+            ("", Some(typed)) => {
+                (typed.clone(), self.name_of(&self.shown_number(user, &typed, Source::Program).unwrap_or(typed)))
+            }
             (number, _) => (number.to_owned(), self.name_of(number)),
         };
         PhoneCallView {

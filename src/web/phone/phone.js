@@ -19,6 +19,7 @@ import * as notifications from "./phone_notifications.js";
 import { offer_password } from "./phone_password.js";
 import * as people from "./phone_people.js";
 import * as prompt from "./phone_prompt.js";
+import "./phone_readings.js";
 import * as recent from "./phone_recent.js";
 import { renew_if_due } from "./phone_renewal.js";
 import { Search } from "./phone_search.js";

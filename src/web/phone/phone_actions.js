@@ -1,6 +1,7 @@
 // Carries out what a person asks of the phone, and shows that it is under way or has failed.
 
 import { by, el, set_text } from "./dom.js";
+import { Refused } from "./http.js";
 import { command } from "./phone_commands.js";
 import { explain } from "./phone_language.js";
 import { redraw, reveal } from "./phone_layout.js";
@@ -19,6 +20,14 @@ const listeners = [];
 
 /** @param {(what: Api.PhoneCommand) => void} listener gets each command before it is sent */
 export const on_command = (listener) => void listeners.push(listener);
+
+/** @typedef {Extract<Api.PhoneCommand, { number?: string | null }>} CommandWithNumber */
+
+/** Offers the readings of a command's number. False: it could not. @type {(what: CommandWithNumber) => Promise<boolean>} */
+let offer_readings;
+
+/** @param {typeof offer_readings} handler gets each command that is refused because its number is ambiguous */
+export const on_ambiguous_number = (handler) => void (offer_readings = handler);
 
 /** @param {string} name of a command */
 export const can = (name) => shown.phone?.status === "ready" && shown.phone.can.includes(name);
@@ -80,6 +89,8 @@ export async function execute(what, ringing_call) {
     if (what.do === "do_not_disturb" && shown.phone) shown.phone.is_do_not_disturb = what.is_on;
     return null;
   } catch (error) {
+    const is_ambiguous = error instanceof Refused && "code" in error.body && error.body.code === "ambiguous_number";
+    if (is_ambiguous && "number" in what && (await offer_readings(what))) return null;
     const failure = explain(error, shown.phone?.device);
     if (!is_silent) report(failure);
     return failure;

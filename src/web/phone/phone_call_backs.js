@@ -15,6 +15,7 @@ import {
   crm_link,
   dotted,
   name_or_number,
+  number_to_redial,
   route_text,
   star_of,
   who,
@@ -74,7 +75,7 @@ function row(call) {
   return el(
     "li",
     { "data-key": id, "data-result": call.result, "data-pending": is_pending },
-    callable(can_redial ? number : "", [
+    callable(number_to_redial(call), [
       el("span.face", {}, icon("missed")),
       el("span.lines", {}, caller_line(call), el("span.quiet", { title: about(call) }, about(call))),
     ]),

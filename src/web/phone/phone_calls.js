@@ -200,10 +200,14 @@ function card(call) {
 }
 
 /** @param {Api.FailedCallView} call */
-const failure_note = (call) => [
-  el("span.lines", {}, el("b", {}, t(`failure_${call.reason}`)), who(call)),
-  el("button.soft-button", { type: "button", "data-number": call.number, hidden: !call.number }, t("call_again")),
-];
+function failure_note(call) {
+  const listed = shown.phone?.recent.find(({ number, result }) => number === call.number && result === "failed");
+  const number = listed?.redial_number ?? call.number;
+  return [
+    el("span.lines", {}, el("b", {}, t(`failure_${call.reason}`)), who(call)),
+    el("button.soft-button", { type: "button", "data-number": number, hidden: !number }, t("call_again")),
+  ];
+}
 
 /** @param {Api.PhoneCallView[]} calls */
 function note_answers(calls) {

@@ -82,10 +82,11 @@ function is_fulfilled(what, phone) {
  * @param {string} [ringing_call] the only call that a pickup may get
  */
 export async function command(what, phone, ringing_call) {
-  const query = ringing_call ? `?${new URLSearchParams({ ringing_call })}` : "";
+  const query = new URLSearchParams({ source: "person" });
+  if (ringing_call) query.set("ringing_call", ringing_call);
   try {
     // The next node cannot know whether digits were sent.
-    await send_with_retries("POST", `/api/v1/phone/command${query}`, what, t(`do_${what.do}`), what.do !== "digits");
+    await send_with_retries("POST", `/api/v1/phone/command?${query}`, what, t(`do_${what.do}`), what.do !== "digits");
   } catch (error) {
     // A copy is refused if a lost node has carried out the first one.
     if (error instanceof SignedOut || !is_fulfilled(what, phone())) throw error;

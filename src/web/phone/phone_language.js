@@ -18,6 +18,7 @@ const [language] = locale.split("-");
 const TIME = new Intl.DateTimeFormat(locale, { timeStyle: "short" });
 const DATE = new Intl.DateTimeFormat(locale, { dateStyle: "medium" });
 const [SECONDS, MINUTES] = ["second", "minute"].map((unit) => new Intl.NumberFormat(locale, { style: "unit", unit }));
+const REGIONS = new Intl.DisplayNames(locale, { type: "region" });
 const DAYS = new Intl.RelativeTimeFormat(locale, { numeric: "auto" });
 
 /**
@@ -45,6 +46,9 @@ export function explain(error, device = "") {
   const known = "code" in error.body && problem_text(error.body.code, device);
   return known || t(error.status === 429 ? "error_too_many" : "error_other", { detail: error_text(error) });
 }
+
+/** @param {string} region the main one of a country code, such as `DE`. Many countries share that of `US`. */
+export const country_text = (region) => (region === "US" ? t("country_code_1") : REGIONS.of(region));
 
 /** @param {number} at_ms */
 export const time_text = (at_ms) => TIME.format(at_ms);

@@ -7,13 +7,18 @@ import { by, set_text } from "./dom.js";
 import { can, execute, report } from "./phone_actions.js";
 import { t } from "./phone_language.js";
 import { describe, read } from "./phone_number.js";
+import { choose_reading } from "./phone_readings.js";
 
 const PREFIX = "#dial=";
 const QUIET_MS = 600;
+/** A URI has no outside line. A bare number may have one, because it comes from a page that was made for this site. */
+const URI = /^\s*[a-z]+:/i;
+/** Only the node can read a long number without a plus. */
+const NEEDS_DIAL_PLAN = /^[^+*#]{7}/;
 
 /** A link that waits for the sign-in or the phone. @type {string | null} */
 let waiting = null;
-let offered = "";
+let offered = { number: "", choices: /** @type {Api.TargetView[]} */ ([]) };
 let arming = 0;
 /** Counts the links, because an answer may overtake that for an earlier one. */
 let links = 0;
@@ -46,13 +51,14 @@ export async function offer() {
   waiting = null;
   history.replaceState(null, "", location.pathname);
   by("link-dialog").close();
-  const { target, has_several } = await read(text);
+  const { target, choices, has_several } = await read(text, URI.test(text) ? "link" : "person");
   if (link !== links) return;
   if (!target) return report(t(has_several ? "several_numbers" : "link_invalid"));
+  if (!target.dialled && NEEDS_DIAL_PLAN.test(target.shown)) return report(t("error_connection"));
   const { number, title, about } = describe(target);
-  offered = number;
-  set_text(by("link-number"), title);
-  set_text(by("link-about"), about);
+  offered = { number, choices };
+  set_text(by("link-number"), choices.length ? choices.map((choice) => describe(choice).title).join("\n") : title);
+  set_text(by("link-about"), choices.length ? t("link_ambiguous") : about);
   by("link-dialog").showModal();
   by("link-call").focus();
   wait_for_quiet();
@@ -73,7 +79,9 @@ by("link-dialog").addEventListener("keydown", (event) => (event.repeat || !is_ar
 by("link-call").addEventListener("click", () => {
   if (!is_armed()) return wait_for_quiet();
   by("link-dialog").close();
-  void execute({ do: "call", number: offered });
+  const { number, choices } = offered;
+  if (choices.length) choose_reading({ do: "call", number }, choices);
+  else void execute({ do: "call", number });
 });
 
 addEventListener("hashchange", ({ newURL }) => receive(newURL));

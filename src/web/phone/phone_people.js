@@ -96,6 +96,9 @@ export function callable(number, content) {
   return el("button.person", attributes, ...content, icon("handset"));
 }
 
+/** The text that a click on a past call sends. Empty: none. @param {Api.RecentCallView} call */
+export const number_to_redial = (call) => call.redial_number ?? (call.can_redial ? call.number : "");
+
 /**
  * The command of a party's star.
  * @param {Party & { id?: string }} party

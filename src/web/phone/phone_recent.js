@@ -16,6 +16,7 @@ import {
   crm_link,
   dotted,
   name_or_number,
+  number_to_redial,
   route_text,
   star,
   star_of,
@@ -82,7 +83,7 @@ function row(call) {
   return el(
     "li",
     { "data-key": call.id, "data-result": result, "data-pending": is_pending },
-    callable(can_redial ? number : "", [
+    callable(number_to_redial(call), [
       el("span.face", { role: "img", "aria-label": t(direction) }, icon(result === "missed" ? result : direction)),
       el("span.lines", {}, caller_line(call), el("span.quiet", {}, about)),
     ]),

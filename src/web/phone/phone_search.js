@@ -6,7 +6,7 @@ import { fetch_json } from "./phone_api.js";
 import { explain, t } from "./phone_language.js";
 import { redraw } from "./phone_layout.js";
 import { update } from "./phone_lists.js";
-import { describe, is_plain, read } from "./phone_number.js";
+import { is_plain, read, typed_person } from "./phone_number.js";
 
 /** @import { Person } from "./phone_people.js" */
 
@@ -15,7 +15,7 @@ const PROPOSALS_MAX = 40;
 /** The states of the people who were found are read this often. */
 const REFRESH_MS = 2000;
 
-/** @typedef {{ text: string, people: Person[], note: string, is_number: boolean, search?: string, more?: number, has_failed?: boolean }} Found */
+/** @typedef {{ text: string, people: Person[], note: string, is_number: boolean, is_ambiguous?: boolean, search?: string, more?: number, has_failed?: boolean }} Found */
 
 /**
  * One row for each number. Only the first is the desk phone, so the others show no state.
@@ -40,25 +40,24 @@ function rows_of(entry) {
 /**
  * The row of a typed number. An extension gets a second one, because only the person knows whether a menu answers.
  * @param {Api.TargetView} target
- * @returns {Person[]}
+ * @param {boolean} is_choice
  */
-function typed_rows(target) {
-  const has_choice = target.extension && !target.pin && can("digits");
-  return (has_choice ? [target, { ...target, pin: `,,${target.extension}` }] : [target]).map((one, at) => {
-    const { number, ...typed } = describe(one);
-    return { id: `typed-${at}`, name: one.name, number, state: "unknown", caller: null, is_further: at > 0, typed };
-  });
+function typed_rows(target, is_choice) {
+  const rows = [typed_person(target, is_choice)];
+  if (target.extension && !target.pin && can("digits"))
+    rows.push({ ...typed_person({ ...target, pin: `,,${target.extension}` }, is_choice), is_further: true });
+  return rows;
 }
 
 /** @param {string} search */
 const find = (search) => fetch_json("/api/v1/phone/directory", `?search=${encodeURIComponent(search)}`);
 
 /**
- * The rows for a text: first the number that it is, then the people who match it.
+ * The rows for a text: first its readings as a number, then the people who match it.
  * @param {string} text
  */
 async function look_up(text) {
-  const { target, has_several } = await read(text);
+  const { target, choices, has_several } = await read(text);
   if (has_several) return { people: [], note: t("several_numbers"), is_number: false };
   // An address of a request may be logged, so it gets no PIN.
   const search = target && (target.pin || !is_plain(text)) ? target.shown.replace(/^tel:|;.*/g, "") : text;
@@ -66,10 +65,15 @@ async function look_up(text) {
   const answer = await (target ? asking.catch(() => null) : asking);
   const found = answer?.entries.flatMap(rows_of).filter(({ number }) => number) ?? [];
   const more = answer ? answer.total - answer.entries.length : 0;
+  if (choices.length) {
+    const readings = choices.flatMap((choice) => typed_rows(choice, true));
+    const others = found.filter(({ number }) => !choices.some(({ shown }) => shown === number));
+    return { search, people: [...readings, ...others], note: "", is_number: true, is_ambiguous: true };
+  }
   if (!target) return { search, more, people: found, note: found.length ? "" : t("no_match"), is_number: false };
   // A colleague's own row also has the state of the phone.
   const colleague = found.find(({ id, number }) => id.includes("@") && number === target.shown && !target.pin);
-  const first = colleague ? [colleague] : typed_rows(target);
+  const first = colleague ? [colleague] : typed_rows(target, false);
   return {
     search,
     people: [...first, ...found.filter(({ number }) => number !== target.shown)],
@@ -152,15 +156,22 @@ export class Search {
     void this.#search();
   }
 
-  /** The typed number, or that of the first colleague found. Of several that the person has not seen yet, none is meant. */
+  /**
+   * The typed number, or that of the first colleague found. Of several that the person has not seen yet, none is meant.
+   * Digits need no preview, because the node reads a command in the same way.
+   */
   async number() {
     const text = this.#text;
     const is_answered = this.#found.text === text;
-    const was_seen = is_answered && !this.#found.note;
     if (!is_answered && is_plain(text)) return text;
+    const was_seen = is_answered && !this.#found.note;
     if (!was_seen) await this.#search();
-    const { people, is_number } = this.#found;
+    if (text !== this.#text) return undefined;
+    const { people, is_number, is_ambiguous } = this.#found;
+    if (is_ambiguous) return text;
+    // Without a preview, these digits would be refused. So they call no contact either.
+    if (!is_number && is_plain(text)) return undefined;
     const is_one_person = people.filter(({ is_further }) => !is_further).length === 1;
-    return text === this.#text && (was_seen || is_number || is_one_person) ? people.at(0)?.number : undefined;
+    return was_seen || is_number || is_one_person ? people.at(0)?.number : undefined;
   }
 }

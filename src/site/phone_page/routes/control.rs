@@ -25,6 +25,7 @@ use utoipa_axum::routes;
 
 use super::command::{OrderErrors, OrderHeaders, error_response, read_order};
 use super::identity::Owner;
+use super::number::NumberSource;
 use super::state::{PhoneState, Shared};
 
 /// People in one answer of the phone book.
@@ -84,15 +85,19 @@ async fn choose(
 
 #[derive(Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
-struct Condition {
+struct CommandParameters {
     /// With `pick_up`: the colleague's `ringing_call`. The command is refused unless that call still rings there.
     ringing_call: Option<String>,
+    /// Who has written the number. Default: `program`. If the person must choose among its readings, the command is
+    /// refused with the code `ambiguous_number`.
+    #[param(inline)]
+    source: Option<NumberSource>,
 }
 
 /// Send a command to the person's own phone.
 #[utoipa::path(
     post, path = "/api/v1/phone/command", operation_id = "phoneCommand", tag = "Phone",
-    params(OrderHeaders, Condition),
+    params(OrderHeaders, CommandParameters),
     request_body(content = PhoneCommand, example = json!({"do": "call", "number": "5102"})),
     responses(Executed, OrderErrors),
 )]
@@ -100,13 +105,19 @@ async fn command(
     State(state): Shared,
     Extension(owner): Extension<Arc<Owner>>,
     headers: HeaderMap,
-    Query(condition): Query<Condition>,
-    JsonBody(command): JsonBody<PhoneCommand>,
+    Query(CommandParameters { ringing_call, source }): Query<CommandParameters>,
+    JsonBody(mut command): JsonBody<PhoneCommand>,
 ) -> Response {
-    if let (PhoneCommand::PickUp { number }, Some(call), Ok(page)) = (&command, condition.ringing_call, state.page())
+    if let (PhoneCommand::PickUp { number }, Some(call), Ok(page)) = (&command, ringing_call, state.page())
         && !page.is_ringing_at(&owner.user, number, &call)
     {
         return answer(Err(PhoneProblem::CallEnded.refused()));
+    }
+    if let (Some(source), Ok(page)) = (source, state.page()) {
+        command = match page.command_for_home(&owner.user, &command, source.into()).await {
+            Ok(command) => command,
+            Err(error) => return answer(Err(error)),
+        };
     }
     order(state, owner.user.clone(), &headers, PhoneAction::Command(command)).await
 }

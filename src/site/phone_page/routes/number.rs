@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use axum::extract::State;
+use axum::extract::{Query, State};
 use axum::response::{IntoResponse, Response};
 use axum::{Extension, Json};
 use lyncpin_admin::http::json_body::{JsonBody, RequestBody};
@@ -10,8 +10,9 @@ use lyncpin_admin::http::response::answer;
 use lyncpin_admin::routes::audit::Audit;
 use lyncpin_admin::routes::table::RouteTable;
 use lyncpin_admin::view::role::Role;
+use lyncpin_proto::machine::number::Source;
 use serde::Deserialize;
-use utoipa::ToSchema;
+use utoipa::{IntoParams, ToSchema};
 use utoipa_axum::routes;
 
 use super::identity::Owner;
@@ -20,6 +21,35 @@ use crate::phone_page::target::ReadingView;
 
 pub(super) fn declare(table: &mut RouteTable<PhoneState>) {
     table.add(routes!(read_number), Role::User, Audit::None);
+}
+
+/// Who has written a number. A person chooses among its readings, a `tel:` link has no outside line, and a program
+/// writes numbers as `dial_plan.program_numbers` states.
+#[derive(Clone, Copy, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub(super) enum NumberSource {
+    Person,
+    Link,
+    Program,
+}
+
+impl From<NumberSource> for Source {
+    fn from(source: NumberSource) -> Self {
+        match source {
+            NumberSource::Person => Self::Person,
+            NumberSource::Link => Self::Link,
+            NumberSource::Program => Self::Program,
+        }
+    }
+}
+
+/// These are not in the body, because a node of 0.6.0 refuses unknown members there.
+#[derive(Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+struct Parameters {
+    /// Who has written the text. Default: `person`.
+    #[param(inline)]
+    source: Option<NumberSource>,
 }
 
 #[derive(Deserialize, ToSchema)]
@@ -33,21 +63,24 @@ impl RequestBody for NumberRequest {
     const EXAMPLE: &str = r#"{"text": "Tel.: +49 69 5550 x12"}"#;
 }
 
-/// Show what a command with this text would call. It dials nothing.
+/// Show what a command with this text and this source would call. It dials nothing.
 ///
 /// The text is in the body because it may have a PIN, and proxies log addresses.
 #[utoipa::path(
     post, path = "/api/v1/phone/number", operation_id = "readNumber", tag = "Phone",
+    params(Parameters),
     request_body(content = NumberRequest, example = json!({"text": "Tel.: +49 69 5550 x12"})),
     responses((status = 200, body = ReadingView, description = "Also if the text is no number.")),
 )]
 async fn read_number(
     State(state): Shared,
     Extension(owner): Extension<Arc<Owner>>,
+    Query(Parameters { source }): Query<Parameters>,
     JsonBody(NumberRequest { text }): JsonBody<NumberRequest>,
 ) -> Response {
+    let source = source.map_or(Source::Person, Source::from);
     match state.page() {
-        Ok(phones) => Json(phones.reading_view(&owner.user, &phones.names.to_sip(&text).await)).into_response(),
+        Ok(phones) => Json(phones.reading_view(&owner.user, &phones.names.to_sip(&text).await, source)).into_response(),
         Err(error) => answer(Err(error)),
     }
 }
