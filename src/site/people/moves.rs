@@ -120,6 +120,7 @@ impl Draft {
         if present.state == State::Unchecked {
             holder.since_ms = present.since_ms;
             remember(&mut holder.aliases, present.id.clone());
+            holder.guard.passed.append(&mut present.guard.passed);
         }
         self.linked.push((from.clone(), to.clone()));
         self.place(holder, to);
