@@ -116,7 +116,7 @@ def answers_on_the_admin_page(site: Site) -> None:
     assert site.entry("5105")["name"] == "<b>Yusuf</b> Demir"
     zoe.has_no_access()
 
-    site.change("5102", device="5101")
+    site.add("Emil Voss", "5101", password="")
     anna.loses_access()
     choose(browser, "questions", "shared_phone", "They share the phone")
     confirm(browser, "#questions-save", "Anna Berg")

@@ -137,7 +137,7 @@ pub(super) fn read_rows(
     if left_out > 0 && !matches!(phones, PhoneColumn::Device) {
         problems.push(in_file(without_phone(left_out).at(first_left_out)));
     } else if rows.is_empty() && rows_max > 0 && problems.iter().all(|problem| !problem.is_fault()) {
-        problems.push(in_file(no_user(left_out + disabled.len()).at(Some(table.line))));
+        problems.push(in_file(no_user(left_out, disabled.len()).at(Some(table.line))));
     }
     rows.append(&mut disabled);
     employee_id::remove_shared(&mut rows);
@@ -195,12 +195,13 @@ fn without_phone(rows: usize) -> Problem {
 }
 
 /// `left_out`: rows of an export whose users do not control a phone.
-fn no_user(left_out: usize) -> Problem {
+fn no_user(left_out: usize, disabled: usize) -> Problem {
     let problem = Problem::warning("no_user", "entry");
     match left_out {
+        0 if disabled > 0 => problem.allowed("every row marks its person as disabled").remedy("check the export"),
         0 => problem.allowed("there is no row below the header").remedy("if an export has failed, repeat it"),
         _ => problem
-            .value(format!("{left_out} rows"))
+            .value(format!("{} rows", left_out + disabled))
             .allowed("none has a Line URI and is enabled for remote call control")
             .remedy("enable the users in Lync (docs/features/lync.md#4-the-users), then export them again"),
     }

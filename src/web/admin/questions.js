@@ -4,7 +4,7 @@ import * as actions from "./actions.js";
 import { fetch_json } from "./api.js";
 import { button } from "./controls.js";
 import { by, el, fill } from "./dom.js";
-import { minute, sentence } from "./labels.js";
+import { minute } from "./labels.js";
 import { QuestionList } from "./question_list.js";
 
 const PATH = "/api/v1/questions";
@@ -25,8 +25,10 @@ function save() {
 
 /** @param {Api.AnsweredView} answered */
 function answered_row(answered) {
-  const [id, text] = [`undo-${answered.id}`, sentence(answered.says)];
-  const says = [{ text }, { text: "These people get their former entries back, and the questions open again." }];
+  const id = `undo-${answered.id}`;
+  const text = answered.says.charAt(0).toUpperCase() + answered.says.slice(1);
+  const effect = "The former entries return, and the questions open again. People whom the answers added are removed.";
+  const says = [{ text }, { text: effect }];
   const request = { method: "POST", path: PATH, body: JSON.stringify({ undo: answered.id }) };
   const undo = () => actions.open({ id, button: "Undo", title: "Undo these answers?", says, ...request }, changed);
   return el("li", {}, el("span.quiet", {}, minute(answered.at_ms)), el("span", {}, text), button(id, undo, "Undo …"));
