@@ -83,7 +83,7 @@ def callers_with_the_outside_line(office: Office) -> None:
     assert "has failed" in verdict and "people see +15125550123" in verdict, verdict
     office.save_form("with_outside_line")
     assert "has passed" in office.test_call("01512 5550123", "0015125550123")
-    office.calls_back("0015125550124", "+4915125550124", "0015125550124")
+    office.calls_back("0015125550122", "+4915125550122", "0015125550122")
 
 
 def callers_without_a_plus(office: Office) -> None:
@@ -95,7 +95,7 @@ def callers_without_a_plus(office: Office) -> None:
     assert "has failed" in office.test_call("0171 5550123", "491715550123")
     office.save_form("without_plus")
     until("the warning has ended", lambda: "callers at pbx" not in office.status())
-    office.calls_back("41445550123", "+41445550123", "0041445550123")
+    office.calls_back("41445550122", "+41445550122", "0041445550122")
 
 
 def optional_outside_line(office: Office) -> None:
@@ -104,13 +104,13 @@ def optional_outside_line(office: Office) -> None:
     office.browser.click("#guide-dial_plan-outside_line_is_optional")
     office.browser.click("#guide-dial_plan-save")
     office.browser.sees("#guide-caller", "Call in from your mobile")
-    office.misses_call("2065550123")
-    until("the call-back is open", lambda: any(row["is_pending"] for row in office.recent("+12065550123")))
-    office.lab.ask(f"{PHONE} dial 2065550123")
-    office.lab.picks_up("outside:2065550123")
+    office.misses_call("2065550122")
+    until("the call-back is open", lambda: any(row["is_pending"] for row in office.recent("+12065550122")))
+    office.lab.ask(f"{PHONE} dial 2065550122")
+    office.lab.picks_up("outside:2065550122")
     office.lab.phone_is(PHONE, "up")
     office.hang_up(PHONE)
-    until("the call-back is done", lambda: [row["is_pending"] for row in office.recent("+12065550123")] == [False, False])
+    until("the call-back is done", lambda: [row["is_pending"] for row in office.recent("+12065550122")] == [False, False])
 
 
 def all_readings_in_the_form(office: Office) -> None:

@@ -195,6 +195,8 @@ mod tests {
             .map(|line| line.trim().split("  ").map(str::trim).filter(|part| !part.is_empty()).collect())
             .collect();
         let dialled = "dialled from Lync, the phone system gets";
+        let choice = "typed on the page, a person may choose";
+        let linked = "in a tel: link, the phone system gets";
         let displayed = "reported by the phone system, Lync shows";
         assert_eq!(
             lines,
@@ -207,6 +209,9 @@ mod tests {
                 vec![displayed, "tel:+498970005102", "users: a colleague's phone"],
                 vec!["0015123456789"],
                 vec![dialled, "0015123456789", "no setting applies"],
+                vec![choice, "00015123456789", "tel:+15123456789"],
+                vec![choice, "0015123456789", "tel:+4915123456789"],
+                vec![linked, "00015123456789", "international_prefix: a call to another country"],
                 vec![displayed, "tel:+15123456789", "international_prefix: a call to another country"],
                 vec![
                     "dialled at a desk phone, Lync shows",
@@ -217,15 +222,5 @@ mod tests {
         );
         assert_eq!(err, "");
         assert!(test(&["+49ABC"]).1.contains("holds the letter `A`"));
-
-        let (out, _) = test(&["0041445550123"]);
-        let out = Vec::from_iter(out.split_whitespace()).join(" ");
-        for row in [
-            "typed on the page, a person may choose 0041445550123 tel:+4941445550123",
-            "typed on the page, a person may choose 00041445550123 tel:+41445550123",
-            "in a tel: link, the phone system gets 00041445550123",
-        ] {
-            assert!(out.contains(row), "{out}");
-        }
     }
 }

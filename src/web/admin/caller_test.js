@@ -23,9 +23,9 @@ async function store(form) {
       const key = `\`caller_numbers = "${form}"\``;
       return report(note("warn", `Not saved: the dial plan is in \`lyncpin.toml\`. Set ${key} there, on both nodes.`));
     }
-    // After a rollback, version 0.6.0 reads only this flag.
-    const callers_have_outside_line = form === "with_outside_line" ? true : undefined;
-    const dial_plan = { ...sections.dial_plan, caller_numbers: form, callers_have_outside_line };
+    const dial_plan = { ...sections.dial_plan, caller_numbers: form };
+    // The older key would apply again if the form were removed, as before a rollback.
+    if (form !== "with_outside_line") delete dial_plan.callers_have_outside_line;
     const saved = await post("", { base: version, sections: { dial_plan }, comment: "Found by a test call" });
     const { level, text } = await rollout(saved.version, (progress) => report(note("busy", progress)));
     report(note(level, text));
