@@ -186,7 +186,7 @@ class Desk:
     def dials_and_repeats(self, party: Party, outside_line: str, digits: str) -> None:
         """First at the phone itself, then with a click on that call."""
         dialled = self.reaches(party, digits, partial(self.lab.ask, f"{A} dial {outside_line}{digits}"))
-        self.reaches(party, digits, partial(self.clicks, dialled["redial_number"]))
+        self.reaches(party, digits, partial(self.clicks, dialled["redial_number"] or dialled["number"]))
 
     def gets_from_colleague(self, party: Party, outside_line: str, digits: str, is_consulted: bool) -> None:
         """A colleague dials the party, and transfers it to this phone."""
@@ -253,7 +253,8 @@ def main() -> None:
     desk = Desk(Office(Path(tempfile.gettempdir()), RealAsterisk, is_pair=False))
 
     def run(name: str) -> None:
-        desk.move_to(COUNTRIES[name])
+        # In these countries, the caller from Zurich may also be a national one after the outside line 0.
+        desk.move_to(COUNTRIES[name], caller_numbers="national" if name in ("germany", "italy") else "")
         for step in steps(desk, COUNTRIES[name]):
             step()
         if name == "germany":
