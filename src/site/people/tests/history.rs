@@ -63,7 +63,7 @@ pub fn draw(seed: u64) -> History {
     }
     let mut history = vec![(Event::People, first)];
     for _ in 0..ATTEMPTS_MAX {
-        let (event, next) = draw_step(dice, &history[history.len() - 1].1);
+        let (event, next) = draw_step(dice, &history);
         if is_decidable(&history, &next) {
             history.push((event, next));
         }
@@ -92,7 +92,8 @@ fn draw_layout(dice: &mut Dice, source: Source) -> Layout {
     }
 }
 
-fn draw_step(dice: &mut Dice, before: &Company) -> (Event, Company) {
+fn draw_step(dice: &mut Dice, history: &History) -> (Event, Company) {
+    let before = &history[history.len() - 1].1;
     let mut next = before.clone();
     let event = match dice.below(10) {
         0 => {
@@ -101,7 +102,8 @@ fn draw_step(dice: &mut Dice, before: &Company) -> (Event, Company) {
         }
         1 | 2 => {
             change_column(dice, &mut next);
-            Event::Column
+            // Such a column also shows who was renamed in the meantime.
+            if has_returning_column(history, before.layout, next.layout) { Event::People } else { Event::Column }
         }
         3 => {
             next.changed_columns.push(dice.pick(&[Column::MailDomain, Column::MiddleInitial]));
@@ -133,6 +135,14 @@ fn change_column(dice: &mut Dice, company: &mut Company) {
         let columns = [Column::MailDomain, Column::SipDomain, Column::MiddleInitial, Column::Extension];
         company.changed_columns.push(dice.pick(&columns));
     }
+}
+
+/// Whether `next` adds a column that an earlier export had.
+fn has_returning_column(history: &History, before: Layout, next: Layout) -> bool {
+    let adds_names = before.names.is_empty() && !next.names.is_empty();
+    let adds_mail = !before.has_mail && next.has_mail;
+    let mut layouts = history.iter().map(|(_, company)| company.layout);
+    layouts.any(|earlier| (adds_names && !earlier.names.is_empty()) || (adds_mail && earlier.has_mail))
 }
 
 fn change_people(dice: &mut Dice, before: &Company, next: &mut Company) {
