@@ -55,7 +55,7 @@ def blind_transfer(desk: Desk) -> None:
 
 
 def operator_panel(desk: Desk) -> None:
-    for party, caller_id in [(MOBILE, f"0{MOBILE.digits}"), (BERLIN, BERLIN.digits)]:
+    for party, caller_id in [(MOBILE, f"0{MOBILE.digits}"), (BERLIN, BERLIN.digits), (BERLIN, f"0{BERLIN.digits}")]:
         actions = (
             "Action: Login\nUsername: lyncpin\nSecret: lab\nEvents: off\n\n"
             f"Action: Originate\nChannel: PJSIP/{A}\nCallerID: {caller_id}\nAsync: true\n"
