@@ -190,6 +190,7 @@ def take(person: Person, **body: object) -> str:
 def next_shift(site: Site) -> None:
     for name, device in [("Anna", "5101"), ("Bert", "5101"), ("Carl", "5103")]:
         add(site, name, device, account=name)
+    site.admin("POST", "questions", {"colleague": "shared_phone"})
     anna = Person("anna")
     anna.is_at("5101")
     browser = open_page("bert")
@@ -221,6 +222,7 @@ def next_shift_from_another_desk(site: Site) -> None:
     add(site, "Anna", "5101")
     add(site, "Bert", "5102", user="bert@contoso.com")
     add(site, "Bert", "5101", user="bert@contoso.com", password="")
+    site.admin("POST", "questions", {"colleague": "shared_phone"})
     anna = Person("5101")
     anna.page("POST", "/tokens", {"name": "CRM", "scope": "events"})
     anna.is_at("5101")
