@@ -221,6 +221,15 @@ by("forward").addEventListener("click", () => {
 for (const button of document.querySelectorAll("[data-closes]"))
   button.addEventListener("click", () => button.closest("dialog")?.close());
 
+// After a click in a dialog, Chromium returns the focus to the field without its caret. Typed keys would then be lost.
+for (const dialog of document.querySelectorAll("dialog"))
+  dialog.addEventListener("close", () => {
+    const field = document.activeElement;
+    if (!(field instanceof HTMLInputElement)) return;
+    field.blur();
+    field.focus({ preventScroll: true });
+  });
+
 // Some phone systems do not report what is set at the phone. And "today" may have become "yesterday".
 addEventListener("focus", () => {
   if (is_current) void execute({ do: "refresh" });
