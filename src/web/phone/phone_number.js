@@ -45,7 +45,8 @@ export function describe({ number, shown, region, name, company, dialled, extens
     is_choice && region && country_text(region),
     name,
     company !== name && company,
-    dialled && !is_as_shown && t("number_dialled", { dialled }),
+    // Among choices, the digits would make the reading that repeats the typed ones look like the right one.
+    !is_choice && dialled && !is_as_shown && t("number_dialled", { dialled }),
     keys && t(is_sent ? "number_keys" : "number_keys_not_sent", { keys }),
     !keys && extension && t("number_extension_not_sent"),
   );
