@@ -85,7 +85,7 @@ def answer(site: Site, names: list[str], node: str = "node1") -> None:
         request_questions(site, node, "POST", {ANSWERS[name]: open_questions(site, node)[name]["id"]})
 
 
-def is_settled(site: Site, people: dict[str, Person]) -> None:
+def is_settled(site: Site, people: dict[str, Person], has_older_node: bool = False) -> None:
     until("no question is open", lambda: not open_questions(site, "node1"))
     listed = sorted((one["device"], one["name"]) for one in site.admin("GET", "users")["users"] if one["device"] < "5110")
     names = ["Anna Berg", "Carl Kern", "Dora Kurz", "Finn Wolf", "Müller", "Müller", "Gus Holm", "G. Holm", "Hans Neu"]
@@ -96,7 +96,11 @@ def is_settled(site: Site, people: dict[str, Person]) -> None:
     until("Gus has both phones", lambda: len(people["gus"].page("GET", "/appearances")) == 2)
     for name, later_calls in staying.items():
         people[name].dials_from(site, ACCOUNTS[name])
-        assert people[name].callers() == [*later_calls, f"+1503555{ACCOUNTS[name]}"], people[name].page()["recent"]
+        callers = people[name].callers()
+        # If a call was missed without a page, release 0.6.0 lists its converted call-back beside it.
+        if has_older_node:
+            callers = list(dict.fromkeys(callers))
+        assert callers == [*later_calls, f"+1503555{ACCOUNTS[name]}"], people[name].page()["recent"]
 
 
 def upgrade_with_open_questions(site: Site) -> None:
@@ -108,7 +112,7 @@ def upgrade_with_open_questions(site: Site) -> None:
     answer(site, list(ANSWERS))
     is_settled(site, people)
     site.restart_with("", PROGRAM)
-    is_settled(site, people)
+    is_settled(site, people, has_older_node=True)
 
 
 def rollback_with_older_questions(site: Site) -> None:
@@ -158,7 +162,7 @@ def questions_in_a_mixed_pair(site: Site) -> None:
     leavers_are_closed(people)
     answer(site, ["Ana Berg", "Emil Roth"], "node2")
     answer(site, ["Bert Ulm", "Dora Lang", "Müller", "Gus Holm"])
-    is_settled(site, people)
+    is_settled(site, people, has_older_node=True)
     assert not open_questions(site, "node2")
 
 
