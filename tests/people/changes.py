@@ -39,6 +39,7 @@ class Company:
     def add(self) -> None:
         name, (address, phone) = f"Person {self.count}", self.free()
         self.site.admin("POST", "people", {"name": name, "device": phone, "user": address, "password": PASSWORD, "account": f"p{self.count}"})
+        self.site.answer()
         self.present.append(Colleague(name, address, phone, Person(f"p{self.count}")))
         self.ring(self.present[-1])
 
