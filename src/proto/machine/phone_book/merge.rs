@@ -84,9 +84,9 @@ impl Merging {
     /// The only person with one of these keys who may be the same colleague as this entry.
     fn colleague(&self, entry: &Contact, keys: &[String]) -> Option<usize> {
         for key in keys {
-            let Some(sharers) = self.sharers.get(&hash_of(key)) else { continue };
-            let fitting = Vec::from_iter(sharers.iter().filter(|at| self.may_be_colleague(**at, entry)));
-            if fitting.len() == 1 && sharers.len() <= SHARERS_MAX {
+            let Some(people) = self.sharers.get(&hash_of(key)) else { continue };
+            let fitting = Vec::from_iter(people.iter().filter(|at| self.may_be_colleague(**at, entry)));
+            if fitting.len() == 1 && people.len() <= SHARERS_MAX {
                 return Some(*fitting[0]);
             }
         }
