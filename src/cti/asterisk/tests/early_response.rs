@@ -27,7 +27,11 @@ fn a_call_from_the_client_has_its_number_wherever_the_response_arrives() {
             }
             let snapshot = site.driver.snapshot_call(&ConnectionId::new(ID, "5101"), NOW);
             let Outcome::SnapshotCall { called, .. } = snapshot else { panic!("{snapshot:?}") };
-            assert_eq!(called, Some(DeviceRef::device(NUMBER)), "{context}, at {position}");
+            assert_eq!(
+                called,
+                Some(DeviceRef::device(format!("{NUMBER};phone-context=called.invalid"))),
+                "{context}, at {position}"
+            );
         }
     }
 }
