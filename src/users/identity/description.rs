@@ -244,8 +244,20 @@ fn overlap(one: &[String], other: &[String]) -> bool {
 /// Reduces `BERG,  Anna` and `Anna Berg` to the same text. Every letter and accent counts.
 fn comparable(name: &str) -> String {
     let name = ComposingNormalizerBorrowed::new_nfc().normalize(name).to_lowercase();
+    let name: String = name.chars().filter_map(without_typography).collect();
     let (surname, rest) = name.split_once(',').unwrap_or(("", &name));
     Vec::from_iter(rest.split_whitespace().chain(surname.split_whitespace())).join(" ")
+}
+
+/// Returns the ASCII form of an apostrophe, a quotation mark or a dash, and `None` for an invisible formatting mark.
+fn without_typography(character: char) -> Option<char> {
+    match character {
+        '\u{2018}' | '\u{2019}' | '\u{2bc}' | '\u{b4}' | '`' => Some('\''),
+        '\u{201c}'..='\u{201e}' => Some('"'),
+        '\u{2010}'..='\u{2015}' => Some('-'),
+        '\u{ad}' | '\u{200b}' | '\u{200e}' | '\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{feff}' => None,
+        _ => Some(character),
+    }
 }
 
 /// Whether two names are equal, or one only adds middle initials: `Anna Berg` and `Berg, Anna M.`
@@ -314,6 +326,7 @@ mod tests {
             ("Anna Berg|||1", "Anna Berg|||1"),
             ("|a@x||1", "|a@x||1"),
             ("|||1", "|||1"),
+            ("Sean O'Neil-Berg|||1", "\u{200e}Sean O\u{2019}Neil\u{2011}Berg|||1"),
             ("Müller||petra@x|1", "Müller|||1"),
             ("Anna Miller|a@x||1", "|a@x||1"),
             ("|a@x||1", "|||1"),
