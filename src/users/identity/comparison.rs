@@ -3,7 +3,7 @@
 //! | the new rows | result |
 //! |---|---|
 //! | have the person's domain account or edited entry, or the answer "same person" | `Same` |
-//! | have the person's employee id | `Same` |
+//! | have the person's employee id, unless it has slipped into another person's row | `Same` |
 //! | have the person's phone, and only add or lack facts | `Same` |
 //! | have the person's name with the address or the mail address, and fit no namesake | `Same` |
 //! | mark the person as disabled | `Disabled` |
@@ -15,7 +15,7 @@
 //! Rows that fit two people equally well prove neither. If many people are doubtful, the change is held back.
 
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use lyncpin_proto::machine::person_id::Address;
 
@@ -166,9 +166,10 @@ impl<'m> Matching<'m> {
         let resemblances = Resemblances::new(rows.iter().map(|rows| rows.description.clone()).enumerate());
         let enabled = rows.iter().enumerate().filter(|(_, rows)| !rows.are_disabled);
         let by_address: BTreeMap<&Address, usize> = enabled.map(|(at, rows)| (&rows.address, at)).collect();
+        let mut resembling = Vec::from_iter(people.iter().map(|person| resemblances.find(&person.description)));
+        remove_misplaced_ids(people, rows, &mut resembling);
         let mut similar = Vec::new();
-        for person in people {
-            let mut found = resemblances.find(&person.description);
+        for (person, mut found) in people.iter().zip(resembling) {
             found.extend(by_address.get(&person.address));
             found.retain(|at| !is_another_person(person, &rows[*at]));
             if let Some(address) = &person.identified_at {
@@ -291,6 +292,40 @@ impl<'m> Matching<'m> {
             }
         }
     }
+}
+
+/// Removes from each person's `resembling` rows those that have the person's employee id by mistake.
+///
+/// If ids are row numbers, or their column is sorted alone, they would give each account a colleague's phone. The sign
+/// of this is that the person, or the row, has a closer match with another id, or that the row is a colleague's.
+fn remove_misplaced_ids(people: &[Person], rows: &[Rows], resembling: &mut [BTreeSet<usize>]) {
+    let mut closest_to_person = vec![0; people.len()];
+    let mut closest_to_rows = vec![0; rows.len()];
+    for (position, person) in people.iter().enumerate() {
+        for at in resembling[position].iter().filter(|at| has_new_id(person, &rows[**at])) {
+            let likeness = person.description.likeness(&rows[*at].description);
+            closest_to_person[position] = likeness.max(closest_to_person[position]);
+            closest_to_rows[*at] = likeness.max(closest_to_rows[*at]);
+        }
+    }
+    for (position, person) in people.iter().enumerate() {
+        resembling[position].retain(|at| {
+            let (before, now) = (&person.description, &rows[*at].description);
+            if !before.shares_employee_id(now) || before.shares_name(now) {
+                return true;
+            }
+            let likeness = before.likeness(now);
+            let is_colleague = rows[*at].are_established && likeness == 0;
+            !is_colleague && likeness >= closest_to_person[position].max(closest_to_rows[*at])
+        });
+    }
+}
+
+/// Whether rows look like those of a listed person, but have another employee id.
+fn has_new_id(person: &Person, rows: &Rows) -> bool {
+    let (before, now) = (&person.description, &rows.description);
+    let are_present = person.without_row != WithoutRow::RemainsMissing && !rows.are_disabled;
+    are_present && before.differs_in_employee_id(now) && !before.differs_in_name(now) && before.likeness(now) > 1
 }
 
 fn is_another_person(person: &Person, rows: &Rows) -> bool {

@@ -82,3 +82,49 @@ async fn a_new_column_is_held_back_although_only_one_person_has_an_account() {
         assert!(people.questions_alert().is_none(), "{source:?}");
     }
 }
+
+#[tokio::test]
+async fn ids_that_slip_into_other_rows_give_no_account_another_phone() {
+    const NAMES: [&str; 3] = ["anna", "bert", "carl"];
+    /// The id 0 stands for no row.
+    async fn publish_ids(people: &People, source: Source, ids: [usize; 3]) {
+        let mut lines = vec!["sip,line,device,name,employee_id\n".to_owned()];
+        for (n, name) in NAMES.iter().enumerate().filter(|(n, _)| ids[*n] != 0) {
+            lines.push(format!("{name}@x.test,tel:510{n},510{n},{name},{}\n", ids[n]));
+        }
+        if source == Source::File {
+            people.read_file(&lines.concat()).await;
+        } else {
+            people.import_table(&lines.concat(), true, &Answers::default()).await;
+        }
+    }
+
+    for source in [Source::File, Source::Entered] {
+        for (ids, while_asked, answered) in [
+            ([2, 1, 3], ["", "", "5102"], ["5100", "5101", "5102"]),
+            ([2, 3, 1], ["5100", "5101", "5102"], ["5100", "5101", "5102"]),
+            ([1, 0, 2], ["5100", "", ""], ["5100", "", "5102"]),
+        ] {
+            let people = People::in_memory().await;
+            let phones = || NAMES.map(|name| people.phones_of(name).concat());
+            publish_ids(&people, source, [1, 2, 3]).await;
+            for (n, name) in NAMES.iter().enumerate() {
+                people.add_account(name, &format!("510{n}")).await;
+            }
+            publish_ids(&people, source, ids).await;
+            assert_eq!(phones(), while_asked, "{source:?} {ids:?}");
+            answer(&people, "same", "employee_id").await;
+            publish_ids(&people, source, ids).await;
+            assert_eq!(phones(), answered, "{source:?} {ids:?}");
+            assert_eq!(people.asked().await, 0, "{source:?} {ids:?}");
+        }
+
+        let people = People::in_memory().await;
+        publish_ids(&people, source, [1, 2, 3]).await;
+        people.add_account("bert", "5101").await;
+        for _ in 0..2 {
+            publish_ids(&people, source, [1, 0, 2]).await;
+            assert!(people.phones_of("bert").is_empty(), "{source:?}: a colleague without an account has his id");
+        }
+    }
+}
