@@ -274,7 +274,11 @@ async fn a_stranger_at_the_address_of_another_source_never_opens_that_person() {
                 people.add_account("ann", "5101").await;
             }
             publish(&people, other, &[["Carl Roth", "ann", "carl", "5103"]]).await;
-            people.add_account("carl", "5103").await;
+            let row_waits = other == File && has_account;
+            assert_eq!(people.users_at("5103").is_empty(), row_waits, "{case}");
+            if !row_waits {
+                people.add_account("carl", "5103").await;
+            }
             let phones = || ["ann", "carl"].map(|name| people.phones_of(name).concat());
             assert_eq!((phones().concat().as_str(), people.asked().await), ("", 1), "{case}");
             match (remedy, other) {
@@ -284,6 +288,7 @@ async fn a_stranger_at_the_address_of_another_source_never_opens_that_person() {
                 _ => publish(&people, other, &[["Dora Ulm", "dora", "dora", "5104"]]).await,
             }
             let [of_ann, of_carl] = if remedy == "same" { ["5103", "5103"] } else { ["5101", ""] };
+            let of_carl = if row_waits { "" } else { of_carl };
             assert_eq!(phones(), [if has_account { of_ann } else { "" }, of_carl], "{case}");
             assert_eq!(people.asked().await, 0, "{case}");
         }
