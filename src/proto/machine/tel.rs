@@ -2,6 +2,8 @@
 
 use std::borrow::Cow;
 
+use super::dial_plan::needs_leading_zero;
+
 /// Digits a number may hold. E.164 stops at 15; dial strings with service codes and account numbers are longer.
 pub const DIGITS_MAX: usize = 64;
 /// Longest text accepted; a longer one is rejected unread.
@@ -189,6 +191,7 @@ pub(super) fn trunk_zero(text: &str) -> Option<usize> {
             && !country.starts_with('0')
             && country.bytes().all(|b| b.is_ascii_digit())
             && !ZERO_IS_DIALLED.contains(&country)
+            && !needs_leading_zero(country, after)
     };
     let has_country = |start: &str| ABROAD.iter().any(|prefix| start.strip_prefix(prefix).is_some_and(is_country));
     // An outside line may stand before the prefix.

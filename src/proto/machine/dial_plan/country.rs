@@ -71,6 +71,27 @@ pub fn region_of(number: &str) -> Option<&'static str> {
     Country::split(number.strip_prefix('+')?)?.0.region
 }
 
+/// The E.164 form of a global number with a prefix that does not belong in it: `+41 044…`, `+0041 44…`, `+52 1 55…`.
+/// `None`: the number is assigned as it is, or is not assigned without the prefix either.
+pub(super) fn without_stray_prefix(number: &str) -> Option<String> {
+    let digits = number.strip_prefix('+')?;
+    let (country, mut national) = Country::split(digits.strip_prefix("00").unwrap_or(digits))?;
+    if country.fit(national) < Fit::Assigned {
+        // Mexico's mobile numbers had a 1 until 2019, and many address books still have it.
+        let prefix = if country.code == "52" { "1" } else { country.national_prefix };
+        national = national.strip_prefix(prefix)?;
+    }
+    let global = ["+", country.code, national].concat();
+    (global != number && country.fit(national) >= Fit::Assigned).then_some(global)
+}
+
+/// Whether the digits of `rest` are a national number only with a zero before them, as mobiles in Côte d'Ivoire are.
+pub fn needs_leading_zero(country_code: &str, rest: &str) -> bool {
+    let Some(country) = Country::with_code(country_code) else { return false };
+    let digits: String = rest.chars().filter(char::is_ascii_digit).collect();
+    country.fit(&digits) < Fit::Assigned && country.fit(&format!("0{digits}")) == Fit::Usual
+}
+
 impl Country {
     pub fn with_code(code: &str) -> Option<&'static Self> {
         let line = &TABLE[TABLE.binary_search_by_key(&code, |line| line.code).ok()?];

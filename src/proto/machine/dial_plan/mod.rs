@@ -18,8 +18,8 @@ use std::fmt;
 use fancy_regex::{Regex, RegexBuilder};
 
 pub use self::country::countries;
-pub(super) use self::country::region_of;
-use self::country::{Country, Fit};
+use self::country::{Country, Fit, without_stray_prefix};
+pub(super) use self::country::{needs_leading_zero, region_of};
 pub use self::forms::CallerFit;
 use self::forms::Forms;
 use self::network::Site;
@@ -211,6 +211,11 @@ impl DialPlan {
         if let Some(translated) = self.by_rules(&self.rules, tel, Direction::Dialled, link, By::Rule) {
             return translated;
         }
+        if self.country.is_some()
+            && let Some(number) = without_stray_prefix(&tel.number)
+        {
+            return self.digits_for(&Tel { number, ..tel.clone() }, link);
+        }
         // The phone system may lack this extension, and take 9110 for 911.
         let is_safe = |extension: &&str| !self.site().is_some_and(|site| site.begins_with_emergency(extension));
         if let Some(extension) = self.extension_of(&tel.number).filter(is_safe) {
@@ -229,20 +234,13 @@ impl DialPlan {
             return (self.site().is_some_and(is_outside) && !self.is_internal(&tel.number))
                 .then(|| (tel.number.clone(), By::NationalCall));
         };
-        let Some(mut national) = digits.strip_prefix(self.settings.country_code.as_deref()?) else {
+        let Some(national) = digits.strip_prefix(self.settings.country_code.as_deref()?) else {
             return Some((format!("{}{digits}", self.international_prefix), By::InternationalCall));
         };
         let Some(site @ Site { country, .. }) = self.site() else {
             return Some((format!("{}{national}", self.national_prefix), By::NationalCall));
         };
         let is_assigned = |national: &str| country.fit(national) >= Fit::Assigned;
-        // +49 030 555012: with a second prefix, it would be a call abroad.
-        if let Some(rest) = national.strip_prefix(country.national_prefix)
-            && !is_assigned(national)
-            && is_assigned(rest)
-        {
-            national = rest;
-        }
         let at_phone = |digits: &str| format!("{}{digits}", self.outside_line());
         let is_special =
             |digits: &str| site.is_service(&at_phone(digits)) || site.begins_with_emergency(&at_phone(digits));

@@ -1,5 +1,7 @@
 //! The characters in which keyboards, word processors and web sites write a number.
 
+use super::WHOLE_DIGITS_MIN;
+
 /// The zeros of the Arabic, Persian, Devanagari, Bengali and Thai digits.
 const ZEROS: [u32; 5] = [0x660, 0x6f0, 0x966, 0x9e6, 0xe50];
 /// The distance between a full-width character and its ASCII form.
@@ -11,7 +13,7 @@ const FULL_WIDTH: u32 = 0xfee0;
 /// This is not Unicode's NFKC, which turns the footnote of `5550¹` into a digit.
 pub(super) fn normalised(text: &str) -> Option<String> {
     let mut plain = String::with_capacity(text.len());
-    for c in text.chars() {
+    for (at, c) in text.char_indices() {
         match c {
             '\u{202e}' => return None,
             '\u{ad}' | '\u{61c}' | '\u{200b}'..='\u{200f}' | '\u{202a}'..='\u{202d}' => {}
@@ -26,11 +28,20 @@ pub(super) fn normalised(text: &str) -> Option<String> {
             '℡' => plain.push_str("tel"),
             '\u{ff01}'..='\u{ff5e}' => plain.extend(char::from_u32(u32::from(c) - FULL_WIDTH)),
             '\n' | '\r' => plain.push(c),
+            // Digits in a table's next cell do not continue a whole number, just as those on the next line do not.
+            '\t' if separates_numbers(&plain, &text[at..]) => plain.push('\n'),
             c if c.is_whitespace() => plain.push(' '),
             c => plain.push(ascii_digit(c).unwrap_or(c)),
         }
     }
     Some(plain)
+}
+
+/// Whether a whole number ends here, and further digits follow.
+fn separates_numbers(before: &str, after: &str) -> bool {
+    digit_count(before) >= WHOLE_DIGITS_MIN
+        && before.trim_end().ends_with(char::is_numeric)
+        && after.trim_start().starts_with(char::is_numeric)
 }
 
 fn ascii_digit(c: char) -> Option<char> {

@@ -67,6 +67,9 @@ impl WrittenNumber {
         if are_several(number) {
             return Err(ReadError::SeveralNumbers);
         }
+        if has_doubtful_zero(number) {
+            return Err(ReadError::NoNumber);
+        }
         let is_plain = tel.ext.is_none() && emergency::is_plain(label, number, rest);
         if let Some((extension, after)) = split_extension(rest, &tel) {
             parameters.extend([";ext=", &extension]);
@@ -185,6 +188,19 @@ fn is_label(label: &str, tel: &Tel) -> bool {
     }
     let digits = digit_count(&tel.number);
     has_colon || digits >= WHOLE_DIGITS_MIN || (digits > 1 && words::has_telephone(label))
+}
+
+/// Whether a zero may not belong to the number. `49 (0)30 555012` may have lost its plus, and `4930555012.0` may be a
+/// spreadsheet's decimal number. With that zero, both are valid numbers of other people.
+fn has_doubtful_zero(number: &str) -> bool {
+    let number = number.trim();
+    let with_plus = format!("+{number}");
+    // A single digit is an outside line.
+    if trunk_zero(&with_plus).is_some_and(|zero| digit_count(&with_plus[..zero]) > 1) {
+        return true;
+    }
+    let Some((integer, "0" | "00")) = number.split_once('.') else { return false };
+    integer.len() >= WHOLE_DIGITS_MIN && digit_count(integer) == integer.len() && !integer.starts_with('0')
 }
 
 /// Whether digits and separators are a list, such as `069 5550 / 069 5551` or `069 5550 / 51`.

@@ -568,3 +568,24 @@ fn a_rule_that_takes_too_long_does_not_match() {
     let rule = Rule::of(1, r"(?:(\d+)\1?)+x", "1").expect("a pattern");
     assert_eq!(rule.translate(&"1".repeat(64)), None);
 }
+
+#[test]
+fn a_prefix_in_a_global_number_is_dialled_only_if_it_belongs_there() {
+    let munich = Office::new(plan(MUNICH));
+    for (text, digits) in [
+        ("+41 (044) 364 35 33", "00041443643533"),
+        ("+7 (8) 495 1234567", "00074951234567"),
+        ("+36 (06) 1 234 5678", "0003612345678"),
+        ("+52 1 55 1234 5678", "000525512345678"),
+        ("+0049 30 555012", "0030555012"),
+        ("+49 089 123 5102", "5102"),
+        ("+225 (0)27 11 12 13 14", "0002252711121314"),
+        ("+225 (0)7 11 12 13 14", "0002250711121314"),
+        ("+7 812 1234567", "00078121234567"),
+        ("+39 041 5550123", "000390415550123"),
+        ("+41 044 364", "00041044364"),
+    ] {
+        assert_eq!(munich.dialled(text), digits, "{text}");
+        assert_eq!(munich.offered(text, Source::Person), digits, "{text}");
+    }
+}
