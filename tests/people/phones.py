@@ -1,5 +1,6 @@
 """A phone gains a person, and the settings and the API name people by their mail addresses."""
 
+import time
 from collections.abc import Callable
 from urllib.request import Request, urlopen
 
@@ -20,7 +21,7 @@ def monitoring_clients(site: Site, device: str) -> list[str]:
     return [one["client"] for one in site.admin("GET", "sessions")["sessions"] if one["device"] == device and one["monitors"]]
 
 
-def misses_call_unseen(site: Site, device: str, caller: str) -> None:
+def misses_call_unseen(site: Site, device: str, caller: str, while_ringing: Callable[[], None] | None = None) -> None:
     """The phone has no page, so only the site's stream of events shows that its call is recorded."""
     token = site.admin("POST", "tokens", {"name": caller[1:], "scope": "events"})["token"]
     request = Request(f"{PAGE}/api/v1/phone/call-events", headers={"Authorization": f"Bearer {token}"})
@@ -28,6 +29,8 @@ def misses_call_unseen(site: Site, device: str, caller: str) -> None:
         until("only a watch has the phone", lambda: monitoring_clients(site, device) == ["watch"])
         site.phone_system(op="ring", device=device, **{"from": caller})
         until("it rings", lambda: b"call.ringing" in events.readline())
+        if while_ringing:
+            while_ringing()
         site.phone_system(op="hangup", device=caller)
         until("it has ended", lambda: b"call.ended" in events.readline())
 
@@ -91,6 +94,42 @@ def calls_while_a_row_waits(site: Site) -> None:
     site.admin("POST", "questions", {"undo": site.admin("GET", "questions")["answered"][0]["id"]})
     site.save_users_file(row.format("Anna Berg"))
     until("the undo has returned the call-back", lambda: SECOND in call_backs(anna))
+
+
+def calls_at_a_new_phone_and_during_the_answer(site: Site) -> None:
+    def answer_slowly() -> None:
+        site.answer()
+        time.sleep(1)  # A watch that ends with its question would be gone by then.
+
+    site.configure({"calls": {"watch": False, "list": "full"}})
+    site.import_users(HEADER + ANNA)
+    with_account(site, "anna", "5101")
+    site.import_users(HEADER + "Anna Kurz,5103,anna@contoso.com\n")
+    misses_call_unseen(site, "5103", FIRST)
+    site.answer()
+    kurz = with_account(site, "kurz", "5103")
+    until("she owes the call-back", lambda: call_backs(kurz) == [FIRST])
+    site.import_users(HEADER + "Dora Lenz,5103,dora@contoso.com\n")
+    kurz.loses_access()
+    misses_call_unseen(site, "5103", SECOND, answer_slowly)
+    dora = with_account(site, "dora", "5103")
+    until("her successor owes the call-back", lambda: call_backs(dora) == [SECOND])
+    assert [call["result"] for call in dora.page()["recent"]] == ["missed"]
+
+
+def many_newcomers_and_a_leaver_whose_row_stays(site: Site) -> None:
+    def table(*names: str) -> str:
+        rows = [f"{name}{n}@contoso.com,tel:510{n},510{n},{name}{n}\n" for name in names for n in (1, 2, 3)]
+        return "sip,line,device,name\n" + "".join(rows)
+
+    site.use_table("file", table("kim"))
+    people = [with_account(site, f"kim{n}", f"510{n}") for n in (1, 2, 3)]
+    site.save_users_file(table("kim", "lee"))
+    until("the status reports it", lambda: "held back" in str(site.admin("GET", "health")["problems"]))
+    people[0].is_at("5101")
+    users(site, "answer", "--successor", "shared_phone")
+    site.admin("POST", "accounts", {"name": "again", "role": "user", "password": PASSWORD, "user": "sip:kim1@contoso.com"})
+    assert "in_doubt" in str(exchange("POST", f"{PAGE}/api/v1/phone/sign-in", {"name": "again", "password": PASSWORD}))
 
 
 def shared_phones_in_an_import(site: Site) -> None:
@@ -194,5 +233,6 @@ def api_with_mail_addresses(site: Site) -> None:
 
 
 CASES: list[Callable[[Site], None]] = [colleague_at_the_desk_of_a_leaver, card_with_a_phone_in_use, calls_while_a_row_waits]
+CASES += [calls_at_a_new_phone_and_during_the_answer, many_newcomers_and_a_leaver_whose_row_stays]
 CASES += [shared_phones_in_an_import, restore_with_open_questions]
 CASES += [restore_after_a_wrong_answer, restore_of_a_leaver_at_a_phone_in_use, front_desk_by_mail_address, api_with_mail_addresses]

@@ -79,6 +79,8 @@ pub(super) struct WatchScheduler {
     scope: WatchScope,
     /// The people in doubt, as they were last read.
     in_doubt: Arc<BTreeSet<Address>>,
+    /// The phones with kept calls, as they were last read.
+    kept: Arc<Vec<Appearance>>,
     watches: Watches,
     /// The sessions that were read, and whether each is one of the phone page. Only those are read again.
     is_page: HashMap<SessionId, bool>,
@@ -94,9 +96,19 @@ impl WatchScheduler {
     pub async fn run(node: Arc<Node>, alerts: Arc<Alerts>, scope: WatchScope) {
         // Both sessions and the phones that people choose.
         let mut changes = node.records.follow("");
-        let (in_doubt, watches, is_page, choices) = Default::default();
-        let scheduler =
-            Self { node, alerts, scope, in_doubt, watches, is_page, users: None, users_read_at: Moment(0), choices };
+        let (in_doubt, kept, watches, is_page, choices) = Default::default();
+        let scheduler = Self {
+            node,
+            alerts,
+            scope,
+            in_doubt,
+            kept,
+            watches,
+            is_page,
+            users: None,
+            users_read_at: Moment(0),
+            choices,
+        };
         let mut scheduler = scheduler.run_blocking(Self::read_sessions).await;
         let mut rounds = interval(ROUND);
         rounds.set_missed_tick_behavior(MissedTickBehavior::Delay);
@@ -132,15 +144,18 @@ impl WatchScheduler {
 
     /// Whether no phone needs a watch. Then the sessions of clients are not read.
     fn is_idle(&self) -> bool {
-        self.scope.systems.is_empty() || (!self.scope.has_all_users && self.in_doubt.is_empty())
+        self.scope.systems.is_empty() || (!self.scope.has_all_users && self.in_doubt.is_empty() && self.kept.is_empty())
     }
 
     fn are_doubts_outdated(&self) -> bool {
-        !self.scope.has_all_users && self.in_doubt != self.node.call_feed.users_in_doubt.load_full()
+        let feed = &self.node.call_feed;
+        self.kept != feed.kept_phones.load_full()
+            || (!self.scope.has_all_users && self.in_doubt != feed.users_in_doubt.load_full())
     }
 
     fn read_doubts(&mut self) {
         self.in_doubt = self.node.call_feed.users_in_doubt.load_full();
+        self.kept = self.node.call_feed.kept_phones.load_full();
         self.read_sessions();
         self.read_users();
     }
@@ -194,6 +209,8 @@ impl WatchScheduler {
         };
         let phones =
             names.iter().flat_map(|user| own_phones(&users, user, self.choices.get(&personal_phone::key(user))));
+        // Those with kept calls come first, so that a new user does not restart a watch during a call.
+        let phones = self.kept.iter().cloned().chain(phones);
         // The other half is left for clients.
         let mut wanted = Phones::new();
         let max = self.node.sessions_max / 2;

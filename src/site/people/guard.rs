@@ -8,6 +8,9 @@
 //! |---|---|
 //! | they share the phone, or the newcomer leaves it | has access again, and gets the calls of that time |
 //! | the earlier person loses the phone | never sees those calls |
+//! | the earlier person has left, but a source still has the row | ends, and that row opens no page |
+//!
+//! If many phones gain a person at once, the change is held back: the questions are asked, but close no page.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::convert::Infallible;
@@ -21,6 +24,7 @@ use lyncpin_node::store::site::EditError;
 use lyncpin_proto::machine::directory::{Appearance, Directory};
 use lyncpin_proto::machine::person_id::{Address, PersonId};
 use lyncpin_users::InUse;
+use lyncpin_users::identity::Extent;
 use serde::{Deserialize, Serialize};
 
 use super::People;
@@ -51,6 +55,12 @@ pub struct PhoneGuard {
     /// A restore has brought the person back. An older backup does not show who shared a phone, so all are newcomers.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub has_returned: bool,
+    /// The phones that this person has left, according to an answer, although a source still lists the person there.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub(super) left_phones: BTreeSet<u64>,
+    /// The last question is part of a change of many people.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(super) is_held_back: bool,
 }
 
 /// One of a person's phones, and the other people whom the list has there.
@@ -144,6 +154,30 @@ impl PhoneGuard {
         self.withheld.drain(..self.withheld.len().saturating_sub(WITHHELD_MAX));
     }
 
+    /// The same for a leaver. If the row moves or returns, all people at its phone are newcomers.
+    fn update_leaver(&mut self, leaver: &PersonId, listed: Neighbours, now_ms: u64) {
+        if !self.has_returned && listed.keys().any(|hash| self.left_phones.contains(hash)) {
+            return;
+        }
+        self.has_returned = true;
+        if listed.is_empty() {
+            return;
+        }
+        self.left_phones.clear();
+        // All calls that were credited to the row so far were the successor's.
+        self.withheld.push(WithheldCalls { from_ms: 0, until_ms: now_ms, newcomers: BTreeSet::from([leaver.clone()]) });
+        self.update(listed, now_ms);
+    }
+
+    /// The hashes of the phones that have newcomers.
+    pub(super) fn phones_in_question(&self) -> BTreeSet<u64> {
+        self.phones.iter().filter(|phone| !phone.newcomers.is_empty()).map(|phone| phone.hash).collect()
+    }
+
+    fn newcomers(&self) -> BTreeSet<&PersonId> {
+        self.phones.iter().flat_map(|phone| &phone.newcomers).collect()
+    }
+
     /// Accepts these newcomers as people who share the phone.
     fn share_with(&mut self, people: &[PersonId]) {
         for phone in &mut self.phones {
@@ -162,8 +196,12 @@ impl Holder {
 
     /// The people who have come to this person's phones, and about whom an administrator must decide.
     pub fn newcomers(&self) -> Vec<PersonId> {
-        let all: BTreeSet<&PersonId> = self.guard.phones.iter().flat_map(|phone| &phone.newcomers).collect();
-        all.into_iter().cloned().collect()
+        self.guard.newcomers().into_iter().cloned().collect()
+    }
+
+    /// Whether this holder is only the remaining row of a person who has left.
+    pub(super) fn has_left(&self) -> bool {
+        !self.guard.left_phones.is_empty()
     }
 }
 
@@ -193,8 +231,10 @@ impl Changes {
             let mut guard = holder.guard.clone();
             guard.passed.retain(|calls| !feed.has_expired(calls.stay.until_ms));
             guard.withheld.retain(|calls| !feed.has_expired(calls.until_ms));
-            // An undo or a restore brings an open question back before the account.
-            if has_access || !holder.newcomers().is_empty() {
+            if holder.has_left() {
+                guard.update_leaver(&holder.id, changes.neighbours(register, list, &address), now_ms);
+            } else if has_access || !holder.newcomers().is_empty() {
+                // An undo or a restore brings an open question back before the account.
                 guard.update(changes.neighbours(register, list, &address), now_ms);
             } else {
                 guard.phones.clear();
@@ -203,7 +243,32 @@ impl Changes {
                 changes.guards.insert(address, (holder, guard));
             }
         }
+        changes.hold_back_many(list);
         changes
+    }
+
+    /// Decides whether the new questions close pages.
+    fn hold_back_many(&mut self, list: &Directory) {
+        let mut asked = Vec::new();
+        for (before, guard) in self.guards.values_mut() {
+            if guard.newcomers().is_subset(&before.guard.newcomers()) {
+                continue;
+            }
+            guard.is_held_back = false;
+            // A change of many people must not open the page of a leaver.
+            if !before.is_closed() && !before.guard.has_returned {
+                asked.push(guard);
+            }
+        }
+        if asked.is_empty() {
+            return;
+        }
+        // The phones stand for the earlier people, because the list has the newcomers too.
+        let phones: BTreeSet<u64> = list.iter().map(|entry| Appearance::from(entry).phone_hash()).collect();
+        let is_held_back = Extent { people_count: phones.len(), changed_count: asked.len() }.holds_back(asked.len());
+        for guard in asked {
+            guard.is_held_back = is_held_back;
+        }
     }
 
     fn neighbours(&mut self, register: &Register, list: &Directory, own: &Address) -> Neighbours {
@@ -219,7 +284,9 @@ impl Changes {
                 if holder.state == State::Vacant {
                     self.unregistered.insert(address);
                 }
-                others.insert(holder.id);
+                if !holder.has_left() {
+                    others.insert(holder.id);
+                }
             }
         }
         neighbours

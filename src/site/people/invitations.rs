@@ -114,7 +114,7 @@ impl People {
         let found = user_of_token(TOKEN_PREFIX, token)
             .and_then(|user| self.register.places(&Address::of(&user)).find(is_invited));
         let address = found.ok_or_else(|| PhoneProblem::InvitationInvalid.refused())?;
-        if self.register.address_record(&address).holder.awaits_answer() {
+        if self.register.address_record(&address).holder.is_closed() {
             return Err(PhoneProblem::InDoubt.refused());
         }
         Ok(address)

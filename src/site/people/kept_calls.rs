@@ -2,6 +2,7 @@
 //!
 //! A waiting row has no person yet, so its phone's calls are credited to the person whom the question is about. If that
 //! person loses the phone, by an answer or by any other change, the phone's next people inherit the calls of that time.
+//! A phone that only a waiting row has gets a placeholder instead, which loses it when the row no longer waits.
 //!
 //! ```text
 //!  a question begins ──▶ kept ──┬── it ends, and no other person has replaced this one ──▶ the calls stay
@@ -13,23 +14,30 @@ use std::convert::Infallible;
 use std::sync::Arc;
 
 use lyncpin_admin::NotDone;
-use lyncpin_node::calls::{CALL_BACKS, PhoneCall};
+use lyncpin_node::actor::personal_phone::choice;
+use lyncpin_node::calls::{CALL_BACKS, CallFeed, PhoneCall};
 use lyncpin_node::runtime::run_blocking;
 use lyncpin_node::store::site::Edit;
 use lyncpin_proto::machine::call_back::{CallBack, Owner};
 use lyncpin_proto::machine::call_journal::WEEK_MS;
 use lyncpin_proto::machine::directory::{Appearance, Directory};
 use lyncpin_proto::machine::person_id::{Address, PersonId};
-use lyncpin_users::{InUse, waiting};
+use lyncpin_proto::machine::personal_phone::own_phones;
+use lyncpin_users::{InUse, UserList, waiting};
 use serde::{Deserialize, Serialize};
 
 use super::People;
 use super::guard::people_at;
-use super::machine::{AddressRecord, Stay};
+use super::machine::{AddressRecord, State, Stay};
 use super::register::Register;
+use super::waiting_phones::{WaitingPhones, placeholder, waiting_phones};
 
 /// The most periods that are kept for one person. The oldest one is dropped first.
 const PASSED_MAX: usize = 16;
+/// The most phones with a placeholder. Each costs a monitor at the PBX, and a wrong column may name thousands.
+const PLACEHOLDERS_MAX: usize = 256;
+/// The call-back of a missed call is stored within this time after its end.
+const CALL_BACK_DELAY_MS: u64 = 10_000;
 /// Records in one commit.
 const BATCH: usize = 64;
 
@@ -42,6 +50,19 @@ pub struct KeptCalls {
     phone: Appearance,
     /// The lines of the person's other phones.
     other_lines: Vec<String>,
+    /// No page may record the phone's calls. Its watch outlasts the question while one of them rings.
+    #[serde(default)]
+    is_watched: bool,
+    /// The people who have inherited the calls. A late call-back is theirs, even if the phone has passed on again.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    heirs: Vec<PersonId>,
+}
+
+impl AddressRecord {
+    /// The phones that are watched for the kept calls.
+    pub(super) fn watched_phones(&self) -> Vec<Appearance> {
+        self.kept_calls.iter().filter(|kept| kept.is_watched).map(|kept| kept.phone.clone()).collect()
+    }
 }
 
 impl KeptCalls {
@@ -52,6 +73,18 @@ impl KeptCalls {
 
     fn has_time_and_line_of(&self, call: &PhoneCall) -> bool {
         (self.stay.from_ms..=self.stay.until_ms).contains(&call.started_ms) && !self.other_lines.contains(&call.line)
+    }
+
+    fn is_of_placeholder(&self) -> bool {
+        self.stay.address == placeholder(&self.phone)
+    }
+
+    /// Whether one of these calls still rings, or has only just been missed.
+    fn awaits_call_back(&self, feed: &CallFeed, now_ms: u64) -> bool {
+        let user = self.stay.address.as_str();
+        let mut calls = feed.open_of(user);
+        calls.extend(feed.recent(user).into_iter().filter(|call| call.last_ms() + CALL_BACK_DELAY_MS > now_ms));
+        calls.iter().any(|call| call.answered_ms.is_none() && self.includes(call))
     }
 
     fn is_about_same_phone(&self, other: &Self) -> bool {
@@ -76,9 +109,10 @@ struct Situation {
 
 impl Situation {
     /// Reads every record.
-    fn steps(&self) -> Vec<Step> {
-        let mut asked: BTreeSet<Address> =
-            waiting::questions(&self.register.0).into_iter().map(|question| question.address).collect();
+    fn steps(&self, sources: &UserList) -> Vec<Step> {
+        let questions = waiting::questions(&self.register.0);
+        let waiting = waiting_phones(sources, &self.register.0, &questions);
+        let mut asked: BTreeSet<Address> = questions.into_iter().map(|question| question.address).collect();
         let mut steps = Vec::new();
         let mut all_kept = Vec::new();
         for record in self.register.all() {
@@ -89,10 +123,35 @@ impl Situation {
             }
             all_kept.extend(record.kept_calls);
         }
+        let room = PLACEHOLDERS_MAX
+            .saturating_sub(all_kept.iter().filter(|kept| kept.is_of_placeholder() && kept.is_watched).count());
+        let new = waiting.values().filter_map(|(phone, since_ms)| self.new_placeholder(phone, *since_ms));
+        steps.extend(new.take(room).map(Step::Keep));
         for kept in all_kept {
-            steps.extend(self.next_step(kept, &asked));
+            steps.extend(self.next_step(kept, &asked, &waiting));
         }
         steps
+    }
+
+    /// `None`: the phone has a person or a placeholder. After an undo, `from_ms` includes the calls before the answer.
+    fn new_placeholder(&self, phone: &Appearance, from_ms: u64) -> Option<KeptCalls> {
+        if !people_at(&self.list, phone).is_empty() {
+            return None;
+        }
+        let AddressRecord { address, holder, kept_calls, .. } = self.register.address_record(&placeholder(phone));
+        if kept_calls.iter().any(|kept| kept.stay.until_ms == u64::MAX) {
+            return None;
+        }
+        let from_ms =
+            kept_calls.iter().find(|kept| kept.heirs.is_empty()).map_or(from_ms, |earlier| earlier.stay.from_ms);
+        Some(KeptCalls {
+            person: holder.id,
+            phone: Appearance { sip: address.sip(), ..phone.clone() },
+            stay: Stay { address, from_ms, until_ms: u64::MAX },
+            other_lines: Vec::new(),
+            is_watched: true,
+            heirs: Vec::new(),
+        })
     }
 
     fn phones_at(&self, address: &Address) -> Vec<Appearance> {
@@ -101,6 +160,8 @@ impl Situation {
 
     fn not_yet_kept(&self, record: &AddressRecord) -> Vec<KeptCalls> {
         let phones = self.phones_at(&record.address);
+        let user = record.address.as_str();
+        let in_use = own_phones(&self.list, user, choice(&self.register.0, user).as_ref());
         let mut missing = Vec::new();
         for phone in &phones {
             let is_other = |other: &&Appearance| other.phone_hash() != phone.phone_hash() && other.line != phone.line;
@@ -109,6 +170,8 @@ impl Situation {
                 stay: Stay { address: record.address.clone(), from_ms: self.now_ms, until_ms: u64::MAX },
                 phone: phone.clone(),
                 other_lines: phones.iter().filter(is_other).map(|other| other.line.clone()).collect(),
+                is_watched: record.holder.is_closed() && in_use.contains(phone),
+                heirs: Vec::new(),
             };
             if !record.kept_calls.iter().any(|known| known.is_about_same_phone(&kept)) {
                 missing.push(kept);
@@ -118,7 +181,11 @@ impl Situation {
     }
 
     /// `asked`: the addresses of the people with an open question.
-    fn next_step(&self, mut kept: KeptCalls, asked: &BTreeSet<Address>) -> Option<Step> {
+    fn next_step(&self, mut kept: KeptCalls, asked: &BTreeSet<Address>, waiting: &WaitingPhones) -> Option<Step> {
+        let has_waiting_row = waiting.contains_key(&kept.phone.phone_hash());
+        if kept.is_of_placeholder() && has_waiting_row {
+            return None;
+        }
         let address = self.register.address_of(&kept.person);
         let is_asked = address.as_ref().is_some_and(|address| asked.contains(address));
         let own_phones = address.map(|address| self.phones_at(&address)).unwrap_or_default();
@@ -128,19 +195,21 @@ impl Situation {
             }
             let has_returned = kept.stay.until_ms != u64::MAX;
             kept.stay.until_ms = u64::MAX;
+            kept.heirs.clear();
             return has_returned.then_some(Step::Keep(kept));
         }
         let has_just_lost_it = kept.stay.until_ms == u64::MAX;
         kept.stay.until_ms = kept.stay.until_ms.min(self.now_ms);
-        let heirs = people_at(&self.list, &kept.phone);
+        let mut heirs = people_at(&self.list, &kept.phone);
+        heirs.retain(|heir| !self.register.address_record(heir).holder.has_left());
         if !heirs.is_empty() {
             return Some(Step::Pass(kept, heirs));
         }
-        if !own_phones.is_empty() || self.now_ms - kept.stay.until_ms > WEEK_MS {
+        if (!own_phones.is_empty() && !has_waiting_row) || self.now_ms - kept.stay.until_ms > WEEK_MS {
             return Some(Step::Drop(kept));
         }
         // A leaver is removed before the successor is added.
-        has_just_lost_it.then_some(Step::Keep(kept))
+        (has_just_lost_it || kept.is_watched).then_some(Step::Keep(kept))
     }
 }
 
@@ -162,7 +231,8 @@ impl People {
     pub(super) async fn review_kept_calls(&self, list: &Arc<InUse>) -> Result<bool, NotDone> {
         let now_ms = self.clock.now().0;
         let situation = Situation { register: self.register.clone(), list: list.directory.clone(), now_ms };
-        let steps = run_blocking(move || situation.steps()).await;
+        let sources = self.list.clone();
+        let steps = run_blocking(move || situation.steps(&sources)).await;
         if steps.is_empty() {
             return Ok(true);
         }
@@ -173,17 +243,24 @@ impl People {
         let mut changes = Vec::new();
         for step in steps {
             match step {
-                Step::Keep(kept) => changes.push((kept, true)),
+                Step::Keep(mut kept) => {
+                    if kept.is_watched && kept.stay.until_ms != u64::MAX {
+                        kept.is_watched = kept.awaits_call_back(&self.calls, now_ms);
+                        self.request_review();
+                    }
+                    changes.push((kept, true));
+                }
                 Step::Drop(kept) => changes.push((kept, false)),
-                Step::Pass(kept, heirs) => {
+                Step::Pass(mut kept, heirs) => {
                     // A call that still rings gets its call-back later, so the next review passes the calls again.
-                    let open = self.calls.open_of(kept.stay.address.as_str());
-                    let is_ringing = open.iter().any(|call| call.answered_ms.is_none() && kept.includes(call));
-                    self.pass_recent_calls(&kept, &heirs).await?;
-                    let people = heirs.iter().map(|heir| self.register.person_at(heir)).collect();
-                    self.pass_call_backs(&kept, people).await?;
+                    let stays_kept = kept.awaits_call_back(&self.calls, now_ms);
+                    if kept.heirs.is_empty() {
+                        self.pass_recent_calls(&kept, &heirs).await?;
+                        kept.heirs = heirs.iter().map(|heir| self.register.person_at(heir)).collect();
+                    }
+                    self.pass_call_backs(&kept, kept.heirs.clone()).await?;
                     self.request_review();
-                    changes.push((kept, is_ringing));
+                    changes.push((kept, stays_kept));
                 }
             }
         }
@@ -210,6 +287,9 @@ impl People {
             for (kept, is_kept) in changes {
                 if kept.stay.address != record.address {
                     continue;
+                }
+                if kept.is_of_placeholder() {
+                    record.holder.state = State::Vacant;
                 }
                 record.kept_calls.retain(|known| !known.is_about_same_phone(kept));
                 if *is_kept {
@@ -260,7 +340,10 @@ impl People {
         let owners: Vec<Owner> = heirs.into_iter().map(Owner::Person).collect();
         let pass = |_: &str, stored: Option<&CallBack>| -> Result<Edit<CallBack>, Infallible> {
             let Some(mut call_back) = stored.cloned() else { return Ok(Edit::Keep) };
-            call_back.remove_people(|person| *person == kept.person);
+            // A placeholder stays, so that it can pass the call-back on again after an undo.
+            if !kept.is_of_placeholder() {
+                call_back.remove_people(|person| *person == kept.person);
+            }
             call_back.owed_by.retain(|owner| !owners.contains(owner));
             call_back.owed_by.extend_from_slice(&owners);
             Ok(Edit::Put(call_back))

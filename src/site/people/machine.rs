@@ -167,9 +167,18 @@ impl Holder {
         }
     }
 
-    /// Whether an administrator must answer a question before a sign-in or token works.
+    /// Whether an administrator must answer whose this person's phones are. They are watched meanwhile.
     pub fn awaits_answer(&self) -> bool {
-        self.is_in_doubt() || (self.is_contested && self.state == State::Listed) || !self.newcomers().is_empty()
+        self.has_doubtful_rows() || !self.newcomers().is_empty()
+    }
+
+    /// Whether sign-ins and tokens are refused.
+    pub fn is_closed(&self) -> bool {
+        self.has_doubtful_rows() || self.has_left() || (!self.guard.is_held_back && !self.newcomers().is_empty())
+    }
+
+    fn has_doubtful_rows(&self) -> bool {
+        self.is_in_doubt() || (self.is_contested && self.state == State::Listed)
     }
 
     /// Whether a successor may have this person's phone.
@@ -226,9 +235,13 @@ impl AddressRecord {
         self.generation == 0 && self.holder.id.first_address == self.address
     }
 
-    /// `None`: the last person has left, and the id is that of the next one.
+    /// The person who is credited with a call. `None`: the last person has left, and the id is that of the next one.
     pub fn present_person(self) -> Option<PersonId> {
-        (self.holder.state != State::Vacant || self.generation == 0).then_some(self.holder.id)
+        if self.holder.state != State::Vacant || self.generation == 0 {
+            return Some(self.holder.id);
+        }
+        // A call may have rung when its person ended. The successor inherits its call-back.
+        self.kept_calls.last().map(|kept| kept.person.clone())
     }
 
     /// Returns the holder who leaves.

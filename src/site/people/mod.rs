@@ -29,6 +29,7 @@ pub mod routes;
 #[cfg(test)]
 mod tests;
 mod undo;
+mod waiting_phones;
 mod yielding;
 
 use std::collections::BTreeMap;

@@ -19,6 +19,8 @@ pub(super) enum Decision {
     /// The rows at these addresses are other people's.
     IsNoneOf(Vec<Address>),
     HasLeft,
+    /// The person has left a phone to its newcomers. The users file or Active Directory may still have the row.
+    HasLeftPhone,
     /// An administrator has removed an entry. The person ends if it was the last one.
     HasLostEntry,
     /// An answer is undone. This was the person's record before it.
@@ -71,6 +73,11 @@ impl Draft {
             (None, _) => {}
             (Some(address), Decision::IsAt(other)) => older::release_candidate(&mut self.records, &address, other),
             (Some(address), Decision::HasLeft) => self.end(&address),
+            (Some(address), Decision::HasLeftPhone) => {
+                let phones = self.holder(&address).guard.phones_in_question();
+                self.end(&address);
+                self.holder(&address).guard.left_phones = phones;
+            }
             (Some(address), Decision::IsNoneOf(others)) => {
                 for other in others.iter().filter(|other| **other != address) {
                     let colleague = self.holder(other).id.clone();
@@ -150,6 +157,9 @@ impl Draft {
 
     /// Gives a person the former address and rows again. `present`: the address, unless the person has ended.
     fn bring_back(&mut self, present: Option<Address>, AddressRecord { address, holder: saved, .. }: &AddressRecord) {
+        if present.is_none() && self.holder(address).has_left() {
+            self.end(address);
+        }
         if present.as_ref() != Some(address) && self.holder(address).state != State::Vacant {
             self.set_aside(address, true);
         }

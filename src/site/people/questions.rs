@@ -44,7 +44,7 @@ fn all_questions(register: &Register) -> Vec<Question> {
         }
         if !newcomers.is_empty() {
             let question = Question::new(address.clone(), older::describe(holder), newcomers, Kind::SharedPhone);
-            questions.push(Question { is_listed: true, ..question });
+            questions.push(Question { is_listed: true, is_held_back: !holder.is_closed(), ..question });
         }
     }
     let mut asked = BTreeSet::new();
@@ -53,11 +53,28 @@ fn all_questions(register: &Register) -> Vec<Question> {
     questions
 }
 
+type RecordsByKey = BTreeMap<Arc<str>, AddressRecord>;
+
+/// Adds a record to those of the people in doubt, and to those with watched phones, if it is one of them.
+fn index_record(record: AddressRecord, in_doubt: &mut RecordsByKey, watched: &mut RecordsByKey) {
+    if !record.watched_phones().is_empty() {
+        watched.insert(key(&record.address), record.clone());
+    }
+    if record.holder.awaits_answer() {
+        in_doubt.insert(key(&record.address), record);
+    }
+}
+
 impl People {
     pub(super) fn questions_alert(&self) -> Option<TroubleView> {
-        let closed = self.in_doubt.lock().len();
+        let closed = self.in_doubt.lock().values().filter(|record| record.holder.is_closed()).count();
+        let held = self.in_doubt.lock().values().filter(|record| !record.holder.is_closed()).count();
         let last = self.last_review.lock();
         let mut parts = Vec::from_iter(last.held_back.clone());
+        if held > 0 {
+            let title = Kind::SharedPhone.title(held);
+            parts.push(format!("{title}; the change is held back, so their phone pages stay open"));
+        }
         if closed > 0 {
             parts.push(format!(
                 "the phone page is closed to {} after a change of the user list",
@@ -78,27 +95,34 @@ impl People {
     pub(super) async fn count_questions(self: Arc<Self>) {
         let mut changes = self.register.0.follow(PREFIX);
         let mut next = Some(Changed::All);
+        let mut watched = RecordsByKey::new();
         while let Some(changed) = next {
             match changed {
-                Changed::Put(key) | Changed::Deleted(key) => match self.register.0.load::<AddressRecord>(&key) {
-                    Ok(Some(stored)) if stored.value.holder.awaits_answer() => {
-                        _ = self.in_doubt.lock().insert(key, stored.value)
+                Changed::Put(key) | Changed::Deleted(key) => {
+                    let stored = self.register.0.load::<AddressRecord>(&key).ok().flatten();
+                    let mut in_doubt = self.in_doubt.lock();
+                    in_doubt.remove(&key);
+                    watched.remove(&key);
+                    if let Some(stored) = stored {
+                        index_record(stored.value, &mut in_doubt, &mut watched);
                     }
-                    _ => _ = self.in_doubt.lock().remove(&key),
-                },
+                }
                 Changed::All => {
                     let register = self.register.clone();
-                    let read = move || {
-                        register
-                            .all()
-                            .filter(|one| one.holder.awaits_answer())
-                            .map(|one| (key(&one.address), one))
-                            .collect()
-                    };
-                    let in_doubt = run_blocking(read).await;
+                    let reading = run_blocking(move || {
+                        let (mut in_doubt, mut watched) = (BTreeMap::new(), BTreeMap::new());
+                        for record in register.all() {
+                            index_record(record, &mut in_doubt, &mut watched);
+                        }
+                        (in_doubt, watched)
+                    });
+                    let (in_doubt, all_watched) = reading.await;
                     *self.in_doubt.lock() = in_doubt;
+                    watched = all_watched;
                 }
             }
+            let phones = watched.values().flat_map(AddressRecord::watched_phones).collect();
+            self.calls.kept_phones.store(Arc::new(phones));
             let in_doubt = self.in_doubt.lock().values().map(|record| record.address.clone()).collect();
             self.calls.users_in_doubt.store(Arc::new(in_doubt));
             next = changes.next().await;
@@ -195,6 +219,7 @@ impl People {
             }
             let decision = match answer {
                 Answer::Same(other) => Decision::IsAt(other),
+                Answer::Successor if kind == Kind::SharedPhone => Decision::HasLeftPhone,
                 Answer::Successor => Decision::HasLeft,
                 Answer::Colleague => Decision::IsNoneOf(candidates.into_iter().map(|(other, _)| other).collect()),
             };

@@ -174,6 +174,10 @@ fn next_step(
     let mut leavers = Vec::new();
     for AddressRecord { address, holder, .. } in draft.records.values_mut() {
         holder.closed_since_ms = closed.get(&*address).copied();
+        // No row of the leaver has stayed, so the next person at this address is another one.
+        if holder.state == State::Vacant {
+            holder.guard.left_phones.clear();
+        }
         // A domain account is disabled on purpose, whereas a file may lack a row by mistake.
         let was_listed = survey.address_records.get(&*address).is_none_or(|before| before.holder.left_ms.is_none());
         if was_listed && holder.left_ms.is_some() && listing.lacks_account_of(holder) {

@@ -190,6 +190,7 @@ impl Yielding {
     }
 
     /// The guard of phones reads only the rows in use, so it misses a phone that the rows of a question claim.
+    /// It cannot ask instead, because it notes newcomers by their ids, and a waiting row has no person yet.
     fn ask_about_claimed_phones<'p>(&mut self, people: impl Iterator<Item = &'p Person>) {
         let mut claims = BTreeMap::new();
         for question in self.questions.iter().filter(|question| !question.is_held_back) {

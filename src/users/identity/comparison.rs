@@ -100,6 +100,14 @@ pub struct Extent {
     pub changed_count: usize,
 }
 
+impl Extent {
+    /// Whether this change is held back if it raises this many new questions.
+    pub fn holds_back(self, questions_count: usize) -> bool {
+        let is_column_change = self.changed_count >= COLUMN_CHANGE_MIN && self.changed_count * 2 > self.people_count;
+        questions_count >= MASS_CHANGE_MIN || (is_column_change && questions_count > 0)
+    }
+}
+
 /// The results of [`compare`].
 pub struct Comparison {
     /// In the order of the people.
@@ -132,8 +140,7 @@ pub fn compare(people: &[Person], rows: &[Rows], extent: Extent) -> Comparison {
 
     let mut new = Vec::from_iter(questions.iter_mut().filter(|(at, _)| !people[**at].is_asked));
     let changed = extent.changed_count.max(new.len() + matching.unasked_count);
-    let is_column_change = changed >= COLUMN_CHANGE_MIN && changed * 2 > extent.people_count;
-    let is_held_back = new.len() >= MASS_CHANGE_MIN || (is_column_change && !new.is_empty());
+    let is_held_back = Extent { changed_count: changed, ..extent }.holds_back(new.len());
     // The few successors within a large change are no part of it.
     let are_successors_few = new.iter().filter(|(_, question)| suggests_successor(question)).count() * 2 < changed;
     for (_, question) in &mut new {

@@ -77,15 +77,22 @@ pub(super) fn owners(
     device: &str,
     is_watched: bool,
 ) -> Option<(Appearance, Vec<String>)> {
+    let is_meant = |phone: &Appearance| {
+        phone.system.as_deref() == numbers.system && is_same_device(&phone.device_in_partition(), device)
+    };
+    let kept_phones = node.call_feed.kept_phones.load();
+    let kept = kept_phones.iter().find(|phone| is_meant(phone));
     for entry in numbers.directory.entries_of_device(device, numbers.system) {
         for phone in own_phones(numbers.directory, entry.sip, choice(&node.records, entry.sip).as_ref()) {
-            if phone.system.as_deref() == numbers.system && is_same_device(&phone.device_in_partition(), device) {
-                let users = credited_users(node, &phone, is_watched);
+            if is_meant(&phone) {
+                let users = credited_users(node, &phone, is_watched || kept.is_some());
                 return (!users.is_empty()).then_some((phone, users));
             }
         }
     }
-    None
+    // A leaver and a placeholder may both keep the calls of a phone that the list lacks.
+    let users = kept_phones.iter().filter(|phone| is_meant(phone)).map(|phone| phone.sip.clone()).collect();
+    Some((kept?.clone(), users))
 }
 
 /// Makes the entries of one whole call.

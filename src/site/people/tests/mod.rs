@@ -2,6 +2,7 @@
 
 mod cases;
 mod company;
+mod guarded;
 mod history;
 mod model;
 mod stories;
@@ -118,7 +119,7 @@ impl People {
         users.remove(0)
     }
 
-    /// Stands in for the writer of calls, at a site that watches a phone only if it has a page or a closed person.
+    /// Stands in for the writer of calls, at a site that watches a phone only if it has a page or a question.
     /// Each account counts as signed in. `None`: the phone is not watched.
     fn miss_call(&mut self, phone: &str) -> Option<PhoneCall> {
         let started_ms = self.clock.now().0 + 1_000;
@@ -130,12 +131,20 @@ impl People {
                 Vec::from_iter(book.accounts().iter().filter_map(|one| one.user.as_deref().map(Address::of)));
             users.retain(|user| signed_in.contains(user));
         }
+        let mut line =
+            self.list.in_use().directory.iter().find(|one| one.device == phone).map(|one| one.line.to_owned());
+        if line.is_none() {
+            let kept =
+                self.register.all().flat_map(|record| record.watched_phones()).find(|one| one.device == phone)?;
+            users.push(Address::of(&kept.sip));
+            line = Some(kept.line);
+        }
         if users.is_empty() {
             return None;
         }
         Some(PhoneCall {
             id: format!("{phone}-{started_ms}"),
-            line: self.list.in_use().directory.iter().find(|entry| entry.device == phone)?.line.to_owned(),
+            line: line?,
             users: users.iter().map(Address::sip).collect(),
             people: users.iter().filter_map(|user| self.register.address_record(user).present_person()).collect(),
             started_ms,
@@ -171,8 +180,7 @@ impl People {
 
     /// The phones that an account opens, sorted.
     fn phones_of(&self, name: &str) -> Vec<String> {
-        let address =
-            self.address_of_account(name).filter(|one| !self.register.address_record(one).holder.awaits_answer());
+        let address = self.address_of_account(name).filter(|one| !self.register.address_record(one).holder.is_closed());
         let in_use = self.list.in_use();
         let entries = address.iter().flat_map(|address| in_use.directory.appearances_of(address.as_str()));
         let mut phones: Vec<String> = entries.map(|entry| entry.device.to_owned()).collect();

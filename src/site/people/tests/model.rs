@@ -195,11 +195,15 @@ impl Site {
                 let is_during_held_change = !held.is_empty() && !had_phone;
                 let users = self.people.users_at(&phone);
                 // A held import does not apply its certain rows either, so their calls go to the former people.
-                if is_during_held_change && held.iter().all(|question| !users.contains(&question.address)) {
+                if is_during_held_change
+                    && !users.is_empty()
+                    && held.iter().all(|question| !users.contains(&question.address))
+                {
                     continue;
                 }
                 let Some(stored) = self.people.miss_call(&phone) else {
-                    require(!had_phone, Rule::NoMissedCallIsLost, || {
+                    // If the list lacks an exported phone, its row waits.
+                    require(!had_phone && !users.is_empty(), Rule::NoMissedCallIsLost, || {
                         format!("the phone {phone} of {id} is not watched")
                     })?;
                     continue;

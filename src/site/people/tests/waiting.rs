@@ -4,7 +4,7 @@ use super::*;
 
 const HEADER: &str = "sip,line,device,name\n";
 
-async fn publish(people: &People, source: Source, rows: &str) {
+pub(super) async fn publish(people: &People, source: Source, rows: &str) {
     let table = format!("{HEADER}{rows}");
     if source == Source::File {
         people.read_file(&table).await;
@@ -13,7 +13,7 @@ async fn publish(people: &People, source: Source, rows: &str) {
     }
 }
 
-async fn answer(people: &People, word: &str, id: &str) -> String {
+pub(super) async fn answer(people: &People, word: &str, id: &str) -> String {
     people.answer(&serde_json::from_value(serde_json::json!({ word: id })).unwrap()).await.unwrap().done
 }
 

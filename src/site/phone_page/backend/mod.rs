@@ -116,7 +116,7 @@ impl PhoneBackend for PhonePage {
     fn is_in_doubt(&self, user: &str) -> bool {
         let holder = self.people.register.address_record(&Address::of(user)).holder;
         // A row has returned, and no review has decided yet whose it is.
-        holder.awaits_answer() || (holder.left_ms.is_some() && self.has_phone(user))
+        holder.is_closed() || (holder.left_ms.is_some() && self.has_phone(user))
     }
 
     fn listed_account(&self, user: String) -> BoxFuture<'_, Option<String>> {

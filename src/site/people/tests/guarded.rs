@@ -1,0 +1,92 @@
+//! Phones in question: a leaver whose row stays, the new phone of a waiting row, and many newcomers at once.
+
+use super::waiting::{answer, publish};
+use super::*;
+
+/// Anna and Bert have these phones. `None`: the source lacks her.
+async fn seat(people: &People, source: Source, anna: Option<u32>, bert: u32) {
+    let mut table = format!("sip,line,device,name,title\nbert@x.test,tel:{bert},{bert},Bert Ulm,2\n");
+    table.extend(anna.map(|phone| format!("anna@x.test,tel:{phone},{phone},Anna Berg,1\n")));
+    if source == Source::File { people.read_file(&table).await } else { people.read_domain(&table).await }
+}
+
+/// Bert has moved to Anna's phone, and the answer is that she has left.
+async fn after_anna_has_left(source: Source) -> People {
+    let people = People::in_memory().await;
+    seat(&people, source, Some(5101), 5102).await;
+    people.add_account("anna", "5101").await;
+    people.add_account("bert", "5102").await;
+    seat(&people, source, Some(5101), 5101).await;
+    answer(&people, "successor", "shared_phone").await;
+    people
+}
+
+fn anna(people: &People) -> machine::Holder {
+    people.register.address_record(&Address::of("anna@x.test")).holder
+}
+
+#[tokio::test]
+async fn a_leaver_stays_closed_while_a_source_lists_her_at_the_phone() {
+    for source in [Source::File, Source::ActiveDirectory] {
+        let people = after_anna_has_left(source).await;
+        assert!(anna(&people).is_closed(), "{source:?}");
+        assert_eq!((people.phones_of("bert"), people.asked().await), (vec!["5101".to_owned()], 0), "{source:?}");
+        let called_ms = people.clock.now().0;
+        seat(&people, source, None, 5101).await;
+        seat(&people, source, Some(5101), 5101).await;
+        assert!(anna(&people).is_closed() && anna(&people).awaits_answer(), "{source:?}");
+        seat(&people, source, Some(5103), 5101).await;
+        let moved = anna(&people);
+        assert!(!moved.is_closed() && moved.guard.withholds(called_ms, &[&moved.id]), "{source:?}");
+    }
+}
+
+#[tokio::test]
+async fn the_answer_that_she_has_left_can_be_undone() {
+    for source in [Source::File, Source::ActiveDirectory] {
+        let people = after_anna_has_left(source).await;
+        answer(&people, "undo", &people.recent_answers()[0].id).await;
+        assert!(people.phones_of("anna").is_empty(), "{source:?}");
+        answer(&people, "colleague", "shared_phone").await;
+        assert_eq!([people.phones_of("anna"), people.phones_of("bert")], [["5101"], ["5101"]], "{source:?}");
+    }
+}
+
+#[tokio::test]
+async fn a_call_at_the_new_phone_of_a_waiting_row_follows_the_answer_also_after_an_undo() {
+    for source in [Source::File, Source::Entered] {
+        let mut people = People::in_memory().await;
+        publish(&people, source, "anna@x.test,tel:5101,5101,Anna Berg\n").await;
+        people.add_account("berg", "5101").await;
+        publish(&people, source, "anna@x.test,tel:5107,5107,Anna Kurz\n").await;
+        let call = people.miss_call("5107").unwrap();
+        answer(&people, "same", "all").await;
+        assert!(people.page_of("berg")(&call), "{source:?}");
+        answer(&people, "undo", &people.recent_answers()[0].id).await;
+        answer(&people, "successor", "all").await;
+        people.add_account("kurz", "5107").await;
+        assert!(people.page_of("kurz")(&call) && !people.page_of("berg")(&call), "{source:?}");
+        assert!(people.register.all().all(|record| record.watched_phones().is_empty()), "{source:?}");
+    }
+}
+
+#[tokio::test]
+async fn many_newcomers_at_once_close_no_page_and_open_none() {
+    let rows = |name: &str, count: u32| {
+        String::from_iter((1..=count).map(|n| format!("{name}{n}@x.test,tel:510{n},510{n},{name}{n}\n")))
+    };
+    let people = People::in_memory().await;
+    let open_pages = || ["5101", "5102", "5103", "5104"].map(|name| !people.phones_of(name).is_empty());
+    publish(&people, Source::File, &rows("kim", 4)).await;
+    for phone in ["5101", "5102", "5103", "5104"] {
+        people.add_account(phone, phone).await;
+    }
+    for count in [1, 4] {
+        publish(&people, Source::File, &(rows("kim", 4) + &rows("lee", count))).await;
+        assert_eq!(open_pages(), [false, true, true, true]);
+    }
+    let questions = people.open_questions().await.unwrap();
+    assert_eq!(Vec::from_iter(questions.iter().map(|question| question.is_held_back)), [false, true, true, true]);
+    publish(&people, Source::File, &(rows("kim", 4) + &rows("lee", 4) + &rows("max", 2))).await;
+    assert_eq!(open_pages(), [false, false, true, true], "a later successor is no part of that change");
+}
