@@ -214,6 +214,9 @@ def programs(person: Person) -> None:
         for number, digits in calls.items():
             served("POST", f"{PAGE}/api/v1/phone/dial", {"number": number, "user": f"sip:{A}@contoso.com"}, token)
             person.has_called(digits)
+    # A script may also use the route of the guide's first call.
+    person.desk.office.admin("POST", "links/pbx/call", {"phone": A, "number": AMBIGUOUS})
+    person.has_called("030555012")
     # The setting does not apply to a person.
     person.speaks("en")
     person.enters("0 30555012")

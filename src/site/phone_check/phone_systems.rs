@@ -55,10 +55,10 @@ impl PhoneCheck {
     }
 
     /// Lets a phone call a number, which is translated as a user's is.
-    pub async fn call(&self, link: String, phone: String, number: String) -> Result<Done, NotDone> {
+    pub async fn call(&self, link: String, phone: String, number: String, source: Source) -> Result<Done, NotDone> {
         let (link, _) = self.link_tests.link(&link)?;
         let rules = self.node.rules.load_full();
-        let number = digits_to_dial(rules.numbers(&link.name), &number).map_err(NotDone::refused)?;
+        let number = digits_to_dial(rules.numbers(&link.name), &number, source).map_err(NotDone::refused)?;
         let running = self.link_tests.running(&link.name);
         self.link_tests.exclusively(move || place_call(link, running, phone, number)).await?.map_err(refused)?;
         Ok(Done::new("the call was placed. If the calling phone rings first, pick it up"))
@@ -77,13 +77,13 @@ impl LinkTests {
 }
 
 /// A text with several readings is refused, because a guess could call a stranger.
-fn digits_to_dial(numbers: Numbers<'_>, typed: &str) -> Result<String, TestRefusal> {
+fn digits_to_dial(numbers: Numbers<'_>, typed: &str, source: Source) -> Result<String, TestRefusal> {
     // This call cannot send a PIN. The dial plan refuses such a text, and names the fault of any other.
     let text = match target::read(Some(numbers), typed) {
         Ok((text, None)) => text,
         _ => typed.to_owned(),
     };
-    let mut readings = numbers.readings(&text, Source::Person).map_err(TestRefusal::BadNumber)?;
+    let mut readings = numbers.readings(&text, source).map_err(TestRefusal::BadNumber)?;
     match readings.targets.pop() {
         Some(target) if !readings.needs_choice => Ok(target.digits),
         _ => Err(TestRefusal::Ambiguous),

@@ -90,7 +90,7 @@ async function call() {
   const [phone, number] = [by("guide-call-phone").value.trim(), by("guide-call-number").value.trim()];
   fill(outcome, [note("busy", `Calling. If phone ${phone} rings, lift its handset …`)]);
   try {
-    const path = `/api/v1/links/${encodeURIComponent(by("guide-call-link").value)}/call`;
+    const path = `/api/v1/links/${encodeURIComponent(by("guide-call-link").value)}/call?source=person`;
     const { done } = await send("POST", path, JSON.stringify({ phone, number }));
     fill(outcome, [note("ok", sentence(done))]);
     mark("call", true);

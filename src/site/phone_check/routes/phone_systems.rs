@@ -1,6 +1,6 @@
 //! The phone systems, their extensions, and the test calls.
 
-use axum::extract::{Path, State};
+use axum::extract::{Path, Query, State};
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use axum::{Extension, Json};
@@ -12,14 +12,16 @@ use lyncpin_admin::routes::state::{AdminState, Shared};
 use lyncpin_admin::routes::table::RouteTable;
 use lyncpin_admin::view::role::Role;
 use lyncpin_node::trace::masked;
+use lyncpin_proto::machine::number::Source;
 use serde::Deserialize;
-use utoipa::ToSchema;
+use utoipa::{IntoParams, ToSchema};
 use utoipa_axum::routes;
 
 use super::link_test::{NO_PHONE, may_name_phone};
 use crate::phone_check::PhoneCheck;
 use crate::phone_check::caller_form::CallerTestView;
 use crate::phone_check::view::{ExtensionView, PhoneSystemView, ServiceResultsView};
+use crate::phone_page::routes::number::NumberSource;
 
 pub(super) fn declare(table: &mut RouteTable<AdminState>) {
     table.add(routes!(list), Role::Operator, Audit::None);
@@ -82,20 +84,35 @@ impl RequestBody for TestCall {
     const EXAMPLE: &str = r#"{"phone": "5101", "number": "5102"}"#;
 }
 
+/// The query of a test call.
+#[derive(Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+struct CallParameters {
+    /// Who has written the number. Default: `program`.
+    #[param(inline)]
+    source: Option<NumberSource>,
+}
+
 /// Let a phone call a number. The call lasts until a person hangs up.
 #[utoipa::path(
     post, path = "/api/v1/links/{link}/call", operation_id = "placeTestCall", tag = "Act",
-    params(("link" = String, Path)),
+    params(("link" = String, Path), CallParameters),
     request_body(content = TestCall),
     responses(Executed, Refused, Failed),
 )]
-async fn call(State(state): Shared, Path(link): Path<String>, JsonBody(call): JsonBody<TestCall>) -> Response {
+async fn call(
+    State(state): Shared,
+    Path(link): Path<String>,
+    Query(CallParameters { source }): Query<CallParameters>,
+    JsonBody(call): JsonBody<TestCall>,
+) -> Response {
+    let source = source.map_or(Source::Program, Source::from);
     let phone = call.phone.trim().to_owned();
     if phone.is_empty() || !may_name_phone(&phone) {
         return problem(StatusCode::BAD_REQUEST, NO_PHONE);
     }
     let detail = AuditDetail(format!("from {} to {}", masked(&phone), masked(&call.number)));
-    let calling = async { PhoneCheck::running(&*state.backend())?.call(link, phone, call.number).await };
+    let calling = async { PhoneCheck::running(&*state.backend())?.call(link, phone, call.number, source).await };
     (Extension(detail), answer(calling.await)).into_response()
 }
 

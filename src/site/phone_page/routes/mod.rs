@@ -14,7 +14,7 @@ mod guard;
 mod holder;
 mod identity;
 mod invitation;
-mod number;
+pub(crate) mod number;
 mod own_password;
 mod recent;
 mod renewal;

@@ -27,7 +27,7 @@ pub(super) fn declare(table: &mut RouteTable<PhoneState>) {
 /// writes numbers as `dial_plan.program_numbers` states.
 #[derive(Clone, Copy, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
-pub(super) enum NumberSource {
+pub(crate) enum NumberSource {
     Person,
     Link,
     Program,
