@@ -358,6 +358,8 @@ fn is_candidate(person: &Person, rows: &Rows) -> bool {
         WithoutRow::Stays if rows.are_established => !before.differs_in_address(now) && before.likeness(now) > 1,
         // Without names, nothing shows that the rows are a further person.
         WithoutRow::Stays if !before.shares_name(now) && !before.differs_in_name(now) => true,
+        // A new surname often comes with new addresses, and the guard's question has no answer "same person".
+        WithoutRow::Stays if before.shares_phone(now) && before.has_similar_name(now) => true,
         // Colleagues with their own addresses may share a name, a mailbox or a phone.
         WithoutRow::Stays if before.differs_in_address(now) => before.likeness(now) > 1,
         WithoutRow::Stays => before.has_similar_name(now) || before.shares_name(now) || before.shares_phone(now),

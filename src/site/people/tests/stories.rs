@@ -120,3 +120,12 @@ async fn the_answer_for_all_skips_a_successor_who_shares_only_the_phone() {
         story.then(Event::ColumnAndSuccessor, change).check().await;
     }
 }
+
+#[tokio::test]
+async fn a_person_with_a_new_surname_and_new_addresses_keeps_her_account() {
+    let change = |company: &mut Company| {
+        let one = &mut company.staff[0];
+        (one.surname, one.address, one.mail) = ("Roth".into(), "roth".into(), "roth".into());
+    };
+    Story::new(LYNC_EXPORT, 3).then(Event::People, change).check().await;
+}
