@@ -12,7 +12,15 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
-from cases import answers, first_call, hangs_up, has_party_after_sign_in, has_problem, is_refused, page_has
+from cases import (
+    answers,
+    first_call,
+    hangs_up,
+    has_party_after_sign_in,
+    has_problem,
+    is_refused,
+    page_has,
+)
 from office import DIAL_PLAN, Office, shows
 from phone_systems import (
     ADD,

@@ -100,6 +100,7 @@ pub(super) fn read(text: Text, columns: &ContactColumns, plan: &DialPlan, purpos
 }
 
 impl Reader<'_> {
+    #[allow(clippy::result_large_err, reason = "an entry is as large as a fault")]
     fn read_cards(&mut self, text: &Text) {
         self.add_all(Cards::new(text).map(|card| {
             let card = card?;
