@@ -3,6 +3,7 @@
 //! The configured rules apply first, then the Lync pool's address-book rules, then country, area and access code.
 //! A number that is not certain stays unchanged.
 
+mod argentina;
 mod certainty;
 mod country;
 mod forms;
@@ -248,15 +249,18 @@ impl DialPlan {
         if country.is_service(national) && !is_assigned(national) && !site.begins_with_emergency(&at_phone(national)) {
             return Some((national.to_owned(), By::NationalCall));
         }
-        let area = self.settings.area_code.as_deref().filter(|_| self.settings.short_local_calls);
-        if let Some(local) = area.and_then(|area| national.strip_prefix(area))
+        let mobile = argentina::mobile_as_dialled(country, national);
+        let dialled = mobile.as_deref().unwrap_or(national);
+        if self.settings.short_local_calls
+            && let Some(area) = self.settings.area_code.as_deref()
+            && let Some(local) = dialled.strip_prefix(area)
             && site.is_local_form(local)
             && !is_special(local)
         {
             return Some((local.to_owned(), By::LocalCall));
         }
         let has_prefix = self.settings.national_prefix.is_some() || !country.never_has_prefix(national);
-        let digits = format!("{}{national}", if has_prefix { self.national_prefix.as_str() } else { "" });
+        let digits = format!("{}{dialled}", if has_prefix { self.national_prefix.as_str() } else { "" });
         // +39 112 is an emergency number already: Lync's dial plans write it so.
         let is_safe = is_assigned(national) || country.is_emergency(national) || !is_special(&digits);
         is_safe.then_some((digits, By::NationalCall))

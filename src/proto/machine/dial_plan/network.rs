@@ -10,7 +10,7 @@
 //! Each function reads one form. `reading.rs` and `typed.rs` decide which forms apply.
 
 use super::country::{Country, Fit};
-use super::{By, DialPlan};
+use super::{By, DialPlan, argentina};
 
 /// Without a prefix, a number of up to this many digits may be a service number or an internal one.
 pub(super) const SHORT_DIGITS_MAX: usize = 6;
@@ -38,6 +38,8 @@ pub(super) struct Reading {
 impl Reading {
     /// `None`: no number of the country has this length.
     pub fn new(country: &Country, national: &str, by: By) -> Option<Self> {
+        let mobile = if by == By::InternationalCall { None } else { argentina::mobile_from_dialled(country, national) };
+        let national = mobile.as_deref().unwrap_or(national);
         let fit = country.fit(national);
         if fit == Fit::Impossible {
             return None;

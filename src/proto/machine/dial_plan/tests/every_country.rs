@@ -81,7 +81,12 @@ fn calling_a_recent_call_again_reaches_the_same_number_and_finds_the_same_contac
         let mut numbers = Vec::new();
         for national in &home.national {
             let prefix = if home.country.never_has_prefix(national) { "" } else { home.country.national_prefix };
-            numbers.push((format!("+{}{national}", home.country.code), format!("{prefix}{national}")));
+            let global = format!("+{}{national}", home.country.code);
+            let public = match global.strip_prefix("+54911") {
+                Some(mobile_in_buenos_aires) => format!("01115{mobile_in_buenos_aires}"),
+                None => format!("{prefix}{national}"),
+            };
+            numbers.push((global, public));
         }
         for _ in 0..4 {
             let abroad = &all[draw.below(all.len())];

@@ -589,3 +589,21 @@ fn a_prefix_in_a_global_number_is_dialled_only_if_it_belongs_there() {
         assert_eq!(munich.offered(text, Source::Person), digits, "{text}");
     }
 }
+
+/// The digits are libphonenumber's national formats.
+#[test]
+fn an_argentine_mobile_is_dialled_with_15_after_its_area_code() {
+    let office = Office::new(site("54", "11", "9"));
+    for (global, digits) in [
+        ("+5491166773399", "90111566773399"),
+        ("+5493514567890", "90351154567890"),
+        ("+5492202451234", "90220215451234"),
+        ("+5492966421234", "90296615421234"),
+        ("+5493434621234", "90343154621234"),
+        ("+541143211234", "901143211234"),
+    ] {
+        assert_eq!(office.dialled(global), digits);
+        assert_eq!(office.shown(digits, Origin::Dialled), global);
+    }
+    assert_eq!(office.shown("91566773399", Origin::Dialled), "+5491166773399");
+}
