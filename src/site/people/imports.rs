@@ -109,6 +109,8 @@ impl People {
         outdated.retain(|question| question.is_held_back);
         waiting::hold_import(&self.list, &plan.held_rows, plan.replaces).await.map_err(not_done)?;
         self.store_questions(&outdated, plan.questions).await?;
+        // The held rows may have further phones to watch, although the list and the questions are unchanged.
+        self.request_review();
         self.review().await
     }
 
