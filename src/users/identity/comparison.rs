@@ -162,6 +162,8 @@ struct Matching<'m> {
     rows: &'m [Rows],
     /// For each person, the rows that may be theirs. The closest ones are first.
     similar: Vec<Vec<usize>>,
+    /// For some people, the rows that their id cannot prove, but that a question must offer.
+    disputed: BTreeMap<usize, usize>,
     results: Vec<MatchResult>,
     is_taken: Vec<bool>,
     /// The people who would have been asked about if they had something to inherit.
@@ -174,7 +176,7 @@ impl<'m> Matching<'m> {
         let enabled = rows.iter().enumerate().filter(|(_, rows)| !rows.are_disabled);
         let by_address: BTreeMap<&Address, usize> = enabled.map(|(at, rows)| (&rows.address, at)).collect();
         let mut resembling = Vec::from_iter(people.iter().map(|person| resemblances.find(&person.description)));
-        remove_misplaced_ids(people, rows, &mut resembling);
+        let disputed = remove_misplaced_ids(people, rows, &mut resembling);
         let mut similar = Vec::new();
         for (person, mut found) in people.iter().zip(resembling) {
             found.extend(by_address.get(&person.address));
@@ -193,7 +195,7 @@ impl<'m> Matching<'m> {
             similar.push(found);
         }
         let results = vec![MatchResult::Absent; people.len()];
-        Self { people, rows, similar, results, is_taken: vec![false; rows.len()], unasked_count: 0 }
+        Self { people, rows, similar, disputed, results, is_taken: vec![false; rows.len()], unasked_count: 0 }
     }
 
     fn unmatched_people(&self) -> Vec<usize> {
@@ -259,6 +261,12 @@ impl<'m> Matching<'m> {
         for at in self.unmatched_people() {
             let person = &self.people[at];
             let mut candidates = self.free_rows(at, is_candidate);
+            if let Some(disputed) = self.disputed.get(&at)
+                && !self.is_taken[*disputed]
+                && !candidates.contains(disputed)
+            {
+                candidates.push(*disputed);
+            }
             candidates.truncate(CANDIDATES_MAX);
             let Some(closest) = candidates.first() else { continue };
             let kind = Kind::of_change(&person.description, &self.rows[*closest].description);
@@ -305,7 +313,12 @@ impl<'m> Matching<'m> {
 ///
 /// If ids are row numbers, or their column is sorted alone, they would give each account a colleague's phone. The sign
 /// of this is that the person, or the row, has a closer match with another id, or that the row is a colleague's.
-fn remove_misplaced_ids(people: &[Person], rows: &[Rows], resembling: &mut [BTreeSet<usize>]) {
+/// Returns the removed rows that may still be the person's, because nothing shows whose else they are.
+fn remove_misplaced_ids(
+    people: &[Person],
+    rows: &[Rows],
+    resembling: &mut [BTreeSet<usize>],
+) -> BTreeMap<usize, usize> {
     let mut closest_to_person = vec![0; people.len()];
     let mut closest_to_rows = vec![0; rows.len()];
     for (position, person) in people.iter().enumerate() {
@@ -315,17 +328,25 @@ fn remove_misplaced_ids(people: &[Person], rows: &[Rows], resembling: &mut [BTre
             closest_to_rows[*at] = likeness.max(closest_to_rows[*at]);
         }
     }
+    let mut disputed = BTreeMap::new();
     for (position, person) in people.iter().enumerate() {
-        resembling[position].retain(|at| {
-            let (before, now) = (&person.description, &rows[*at].description);
+        for at in resembling[position].clone() {
+            let (before, now) = (&person.description, &rows[at].description);
             if !before.shares_employee_id(now) || before.shares_name(now) {
-                return true;
+                continue;
             }
             let likeness = before.likeness(now);
-            let is_colleague = rows[*at].are_established && likeness == 0;
-            !is_colleague && likeness >= closest_to_person[position].max(closest_to_rows[*at])
-        });
+            let fits_another = (rows[at].are_established && likeness == 0) || likeness < closest_to_rows[at];
+            if !fits_another && likeness >= closest_to_person[position] {
+                continue;
+            }
+            resembling[position].remove(&at);
+            if !fits_another && !before.differs_in_name(now) && !rows[at].are_disabled {
+                disputed.insert(position, at);
+            }
+        }
     }
+    disputed
 }
 
 /// Whether rows look like those of a listed person, but have another employee id.
