@@ -1,5 +1,6 @@
 """A phone gains a person, and the settings and the API name people by their mail addresses."""
 
+import subprocess
 import time
 from collections.abc import Callable
 from urllib.request import Request, urlopen
@@ -132,6 +133,25 @@ def many_newcomers_and_a_leaver_whose_row_stays(site: Site) -> None:
     assert "in_doubt" in str(exchange("POST", f"{PAGE}/api/v1/phone/sign-in", {"name": "again", "password": PASSWORD}))
 
 
+def many_shared_phones_hold_an_import_back(site: Site) -> None:
+    def table(name: str) -> str:
+        return "sip,line,device,name\n" + "".join(f"{name}{n}@contoso.com,tel:510{n},510{n},{name}{n}\n" for n in (1, 2, 3))
+
+    site.import_users(table("kim"))
+    people = [with_account(site, f"kim{n}", f"510{n}") for n in (1, 2, 3)]
+    successors = site.folder / "next.csv"
+    successors.write_text(table("lee"))
+    try:
+        raise AssertionError(users(site, "import", str(successors)))
+    except subprocess.CalledProcessError as refusal:
+        assert refusal.returncode == 1 and "held back" in refusal.stderr, refusal.stderr
+    assert "lee1" not in users(site, "list")
+    people[0].is_at("5101")
+    users(site, "import", "--successor", "shared_phone", str(successors))
+    assert site.entry("5101")["name"] == "lee1"
+    people[0].has_no_access()
+
+
 def shared_phones_in_an_import(site: Site) -> None:
     site.import_users(HEADER + ANNA + BERT + "Carl Roth,5103,carl@contoso.com\n")
     anna = with_account(site, "anna", "5101")
@@ -234,5 +254,5 @@ def api_with_mail_addresses(site: Site) -> None:
 
 CASES: list[Callable[[Site], None]] = [colleague_at_the_desk_of_a_leaver, card_with_a_phone_in_use, calls_while_a_row_waits]
 CASES += [calls_at_a_new_phone_and_during_the_answer, many_newcomers_and_a_leaver_whose_row_stays]
-CASES += [shared_phones_in_an_import, restore_with_open_questions]
+CASES += [many_shared_phones_hold_an_import_back, shared_phones_in_an_import, restore_with_open_questions]
 CASES += [restore_after_a_wrong_answer, restore_of_a_leaver_at_a_phone_in_use, front_desk_by_mail_address, api_with_mail_addresses]

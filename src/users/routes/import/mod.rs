@@ -172,6 +172,11 @@ async fn import(
         return problem(StatusCode::CONFLICT, reason);
     }
     let is_held_back = plan.is_held_back;
+    // Questions about shared phones exist only once the rows apply, so they cannot wait for a later answer.
+    if !is_held_back && let Some(reason) = &questions.held_back {
+        let remedy = "answer in the preview, or import with `--successor shared_phone` or `--colleague shared_phone`";
+        return problem(StatusCode::CONFLICT, format!("{reason}; {remedy}"));
+    }
     let detail = (!plan.answered.is_empty()).then(|| Extension(AuditDetail(summary(&plan.answered))));
     match enter(&*state.backend(), plan).await {
         Ok(_) if is_held_back => {

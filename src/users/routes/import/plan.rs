@@ -105,6 +105,7 @@ impl Plan {
         }
         let all = terms.answers.assign(&plan.questions)?;
         plan.answered.extend(all.into_iter().filter(|(question, _)| question.kind == Kind::SharedPhone));
+        shared_phones::mark_if_many(list, &mut plan);
         Ok(plan)
     }
 

@@ -1,6 +1,7 @@
 //! Predicts the questions that the guard of the phones asks after an import, so that a preview or a script can answer.
 //!
-//! It decides nothing: an answer applies only if the guard then asks about that person.
+//! An answer applies only if the guard then asks about that person. An import that would leave many of these questions
+//! open is refused.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,7 +9,7 @@ use lyncpin_proto::machine::person_id::Address;
 use lyncpin_proto::machine::user_list::{ListedUser, Source};
 
 use super::plan::{Plan, PresentList, key};
-use crate::identity::{Description, Kind, Question, Stake};
+use crate::identity::{Description, Extent, Kind, Question, Stake};
 
 /// The most newcomers that one question shows.
 const NEWCOMERS_MAX: usize = 16;
@@ -78,4 +79,26 @@ pub(super) fn questions(list: &PresentList<'_>, plan: &Plan) -> Vec<Question> {
         questions.push(Question { is_listed: true, ..Question::new(address, before, candidates, Kind::SharedPhone) });
     }
     questions
+}
+
+/// Marks the plan's unanswered questions about shared phones as held back, if they are many.
+pub(super) fn mark_if_many(list: &PresentList<'_>, plan: &mut Plan) {
+    let answered: BTreeSet<String> = plan.answered.iter().map(|(question, _)| question.id()).collect();
+    let mut open = Vec::new();
+    for question in &mut plan.questions {
+        if question.kind == Kind::SharedPhone && !answered.contains(&question.id()) {
+            open.push(question);
+        }
+    }
+    if open.is_empty() {
+        return;
+    }
+    let mut phones = BTreeSet::new();
+    (list.visit)(&mut |_, entry| {
+        phones.insert(entry.appearance.phone_hash());
+    });
+    let is_held_back = Extent { people_count: phones.len(), changed_count: open.len() }.holds_back(open.len());
+    for question in open {
+        question.is_held_back = is_held_back;
+    }
 }
