@@ -1,7 +1,7 @@
 //! Guards each phone against a leaver whose entry has stayed in the list.
 //!
 //! If a phone gains a person while another one with access to the phone page keeps it, the earlier person's access is
-//! closed. The guard reads only the merged list, so it does not matter which source, edit or restore has changed it.
+//! closed. The guard reads the merged list and the waiting rows, so it does not matter which source has changed them.
 //! Meanwhile the phone is watched, and its calls are credited to both people.
 //!
 //! | the question ends because | the earlier person |
@@ -31,6 +31,7 @@ use super::People;
 use super::kept_calls::KeptCalls;
 use super::machine::{AddressRecord, Holder, State};
 use super::register::Register;
+use super::waiting_phones::Claims;
 
 /// The most other people who are noted for one phone. A phone that so many share is a team's, and raises no question.
 const SHARERS_MAX: usize = 16;
@@ -212,13 +213,14 @@ struct Changes {
     guards: BTreeMap<Address, (Holder, PhoneGuard)>,
     /// People at guarded phones who need a record, so that they keep their ids at a new address.
     unregistered: BTreeSet<Address>,
+    claims: Claims,
 }
 
 impl Changes {
     fn find(register: &Register, list: &Directory, book: &AccountBook, feed: &CallFeed, now_ms: u64) -> Self {
         let users = book.accounts().iter().flat_map(|account| &account.user);
         let with_account: BTreeSet<Address> = users.map(|user| Address::of(user)).collect();
-        let mut changes = Self::default();
+        let mut changes = Self { claims: Claims::read(register), ..Self::default() };
         for AddressRecord { address, holder, .. } in register.all() {
             if !matches!(holder.state, State::Listed | State::Away) {
                 continue;
@@ -276,6 +278,7 @@ impl Changes {
         for entry in list.appearances_of(own.as_str()).filter(|entry| entry.licensed) {
             let phone = Appearance::from(entry);
             let others = neighbours.entry(phone.phone_hash()).or_default();
+            others.extend(self.claims.against(own, &phone));
             for address in people_at(list, &phone) {
                 if address == *own {
                     continue;
@@ -314,7 +317,7 @@ impl People {
         let book = self.accounts.load()?;
         let feed = self.calls.clone();
         let now_ms = self.clock.now().0;
-        let Changes { guards, unregistered } =
+        let Changes { guards, unregistered, .. } =
             run_blocking(move || Changes::find(&register, &directory, &book, &feed, now_ms)).await;
         if guards.is_empty() {
             return Ok(true);

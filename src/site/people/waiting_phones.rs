@@ -2,14 +2,16 @@
 //!
 //! A placeholder is an address without a row or a person, so no page shows its calls. `kept_calls` passes them on.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use lyncpin_node::store::Records;
 use lyncpin_proto::machine::directory::Appearance;
-use lyncpin_proto::machine::person_id::Address;
+use lyncpin_proto::machine::person_id::{Address, PersonId};
 use lyncpin_users::files::ImportedRow;
-use lyncpin_users::identity::Question;
+use lyncpin_users::identity::{Description, Question};
 use lyncpin_users::{UserList, source_rows, waiting};
+
+use super::register::Register;
 
 /// By [`Appearance::phone_hash`], each with the time at which its question began.
 pub(super) type WaitingPhones = BTreeMap<u64, (Appearance, u64)>;
@@ -47,4 +49,43 @@ pub(super) fn waiting_phones(list: &UserList, records: &Records, questions: &[Qu
     }
     phones.retain(|(phone, _)| phone.licensed);
     phones.into_iter().map(|(phone, since_ms)| (phone.phone_hash(), (phone, since_ms))).collect()
+}
+
+/// The people who may have moved to another phone, according to their waiting rows.
+#[derive(Default)]
+pub(super) struct Claims {
+    /// By the phone, as a [`Description`] names it.
+    people: BTreeMap<String, BTreeSet<PersonId>>,
+    /// The addresses that a question already covers.
+    asked: BTreeSet<Address>,
+}
+
+impl Claims {
+    pub fn read(register: &Register) -> Self {
+        let mut claims = Self::default();
+        for question in waiting::questions(&register.0) {
+            claims.asked.insert(question.address.clone());
+            let has_waiting_rows = question.is_of_import() || !question.rows.hidden.is_empty();
+            if question.is_held_back || !has_waiting_rows {
+                continue;
+            }
+            let person = register.person_at(&question.address);
+            for (address, rows) in question.candidates {
+                claims.asked.insert(address);
+                for phone in rows.phones {
+                    claims.people.entry(phone).or_default().insert(person.clone());
+                }
+            }
+        }
+        claims
+    }
+
+    /// The people who may have moved to this phone of the person at `address`.
+    pub fn against(&self, address: &Address, phone: &Appearance) -> BTreeSet<PersonId> {
+        if self.people.is_empty() || self.asked.contains(address) {
+            return BTreeSet::new();
+        }
+        let phones = Description::new(phone, &Default::default()).phones;
+        phones.first().and_then(|name| self.people.get(name)).cloned().unwrap_or_default()
+    }
 }

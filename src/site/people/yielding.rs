@@ -189,8 +189,7 @@ impl Yielding {
         yielding
     }
 
-    /// The guard of phones reads only the rows in use, so it misses a phone that the rows of a question claim.
-    /// It cannot ask instead, because it notes newcomers by their ids, and a waiting row has no person yet.
+    /// An entry hides the other source's rows without making them wait, so the guard misses a phone that they claim.
     fn ask_about_claimed_phones<'p>(&mut self, people: impl Iterator<Item = &'p Person>) {
         let mut claims = BTreeMap::new();
         for question in self.questions.iter().filter(|question| !question.is_held_back) {

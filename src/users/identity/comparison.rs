@@ -139,7 +139,8 @@ pub fn compare(people: &[Person], rows: &[Rows], extent: Extent) -> Comparison {
     matching.replace();
 
     let mut new = Vec::from_iter(questions.iter_mut().filter(|(at, _)| !people[**at].is_asked));
-    let changed = extent.changed_count.max(new.len() + matching.unasked_count);
+    let kinds: BTreeSet<Kind> = new.iter().map(|(_, question)| question.kind).collect();
+    let changed = extent.changed_count.max(new.len() + matching.unasked_count + matching.count_proved_with(&kinds));
     let is_held_back = Extent { changed_count: changed, ..extent }.holds_back(new.len());
     // The few successors within a large change are no part of it.
     let are_successors_few = new.iter().filter(|(_, question)| suggests_successor(question)).count() * 2 < changed;
@@ -243,6 +244,18 @@ impl<'m> Matching<'m> {
             }
             self.results[person] = MatchResult::Same(rows);
         }
+    }
+
+    /// The proved people in whose rows one column has changed, as it has for a question of one of these kinds.
+    fn count_proved_with(&self, kinds: &BTreeSet<Kind>) -> usize {
+        let mut count = 0;
+        for (person, result) in self.people.iter().zip(&self.results) {
+            let MatchResult::Same(rows) = result else { continue };
+            let kind = Kind::of_change(&person.description, &self.rows[rows[0]].description);
+            let is_one_column = matches!(kind, Kind::NewPhone | Kind::Name | Kind::Address | Kind::Mail);
+            count += usize::from(person.answer.is_none() && is_one_column && kinds.contains(&kind));
+        }
+        count
     }
 
     fn find_disabled(&mut self) {

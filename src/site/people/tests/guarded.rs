@@ -90,3 +90,24 @@ async fn many_newcomers_at_once_close_no_page_and_open_none() {
     publish(&people, Source::File, &(rows("kim", 4) + &rows("lee", 4) + &rows("max", 2))).await;
     assert_eq!(open_pages(), [false, false, true, true], "a later successor is no part of that change");
 }
+
+#[tokio::test]
+async fn a_waiting_row_at_the_phone_of_a_leaver_closes_her_page_and_keeps_its_calls() {
+    let zoe = "zoe@x.test,tel:5102,5102,Zoe Winter\n";
+    let [moved, has_left] = [("same", "several"), ("successor", "shared_phone")];
+    for source in [Source::File, Source::Entered] {
+        for answers in [[moved, has_left], [has_left, moved]] {
+            let mut people = People::in_memory().await;
+            publish(&people, source, &format!("{zoe}anna@x.test,tel:5101,5101,Anna Berg\n")).await;
+            people.add_account("anna", "5101").await;
+            people.add_account("zoe", "5102").await;
+            publish(&people, source, &format!("{zoe}anna@x.test,tel:5102,5102,Anna Lenz\n")).await;
+            assert!(people.phones_of("zoe").is_empty(), "{source:?}");
+            let call = people.miss_call("5102").unwrap();
+            for (word, group) in answers {
+                answer(&people, word, group).await;
+            }
+            assert!(people.page_of("anna")(&call) && !people.page_of("zoe")(&call), "{source:?}, {answers:?}");
+        }
+    }
+}

@@ -128,3 +128,15 @@ async fn ids_that_slip_into_other_rows_give_no_account_another_phone() {
         }
     }
 }
+
+#[tokio::test]
+async fn new_extensions_close_no_page_although_all_other_people_are_proved() {
+    let table = "Name,Extension,E-Mail\nAnna Berg,5101,a@x.test\nBert Ulm,5102,b@x.test\nDora Lenz,5103,\n";
+    let people = People::in_memory().await;
+    people.import_table(table, true, &Answers::default()).await;
+    people.add_account("dora", "5103").await;
+    people.import_table(&table.replace(",510", ",511"), true, &Answers::default()).await;
+    assert_eq!(people.phones_of("dora"), ["5103"]);
+    answer(&people, "same", "all").await;
+    assert_eq!(people.phones_of("dora"), ["5113"]);
+}
