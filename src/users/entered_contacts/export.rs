@@ -50,7 +50,8 @@ fn row(ContactFields { name, company, title, mail, numbers }: ContactFields, pla
 /// A form that no spreadsheet reads as another figure or a date: E.164 if the number is whole, otherwise a `tel:` URI.
 fn exported_number(number: String, plan: &DialPlan) -> String {
     let is_figure = !number.starts_with('0') && number.bytes().all(|byte| byte.is_ascii_digit());
-    if is_figure && number.len() < NATIONAL_DIGITS_MIN {
+    // A cell with a plus is marked as text, so the number can keep its blanks.
+    if number.starts_with('+') || (is_figure && number.len() < NATIONAL_DIGITS_MIN) {
         return number;
     }
     let Some(uri) = uri_of_number(plan, &number) else { return number };

@@ -121,6 +121,7 @@ fn an_export_has_no_number_that_a_spreadsheet_changes() {
     for (country, number, exported) in [
         (Some("49"), "069.5550120", "'+49695550120"),
         (Some("49"), "040 55501 x12", "'+494055501 x12"),
+        (Some("49"), "+49 40 555012", "'+49 40 555012"),
         (Some("49"), "600", "600"),
         (None, "069.5550120", "tel:069.5550120"),
         (None, "10-12", "tel:10-12"),
