@@ -13,8 +13,12 @@ if [ ! -x "$tools/bin/openapi-python-client" ]; then
 fi
 "${LYNCPIN:-target/${LYNCPIN_PROFILE:-release}/lyncpin}" openapi >"$document"
 "$tools/bin/openapi-spec-validator" "$document"
-# Lines of JSON are text to this generator.
-echo 'content_type_overrides: {application/x-ndjson: text/plain}' > "$work/config.yml"
+# To this generator, lines of JSON are text, and a workbook is a binary file.
+cat >"$work/config.yml" <<'END'
+content_type_overrides:
+  application/x-ndjson: text/plain
+  application/vnd.openxmlformats-officedocument.spreadsheetml.sheet: application/octet-stream
+END
 PATH="$tools/bin:$PATH" openapi-python-client generate --config "$work/config.yml" --path "$document" --output-path "$work/client" --overwrite --fail-on-warning
 "$tools/bin/python" -m compileall -q "$work/client"
 operations=$("$tools/bin/python" -c "import json,sys; print(sum(len(how) for how in json.load(open(sys.argv[1]))['paths'].values()))" "$document")
