@@ -1,7 +1,9 @@
 //! The written numbers of contacts. A spreadsheet reads some of them as figures, and drops their zeros.
 
+use lyncpin_proto::config::CallerNumbers;
 use lyncpin_proto::machine::dial_plan::DialPlan;
 use lyncpin_proto::machine::phone_book::uri_of_number;
+use lyncpin_proto::machine::tel::Tel;
 use lyncpin_proto::machine::written_number::WrittenNumber;
 
 /// Shorter numbers are extensions, queues or local ones.
@@ -32,7 +34,15 @@ pub(super) fn may_lack_zero(cell: &str, uri: &str, plan: &DialPlan) -> bool {
     if groups.len() > 1 && !has_thousands {
         return false;
     }
-    uri_of_number(plan, &format!("0{digits}")).is_some_and(|other| other.starts_with("tel:+") && other != uri)
+    let Some(with_zero) = uri_of_number(plan, &format!("0{digits}")) else { return false };
+    with_zero.starts_with("tel:+") && (with_zero != uri || needs_prefix(&digits, uri, plan))
+}
+
+/// Whether the dial plan has found `uri` only by assuming a missing prefix. The digits may also be a number abroad.
+fn needs_prefix(digits: &str, uri: &str, plan: &DialPlan) -> bool {
+    let (Ok(written), Ok(found)) = (Tel::parse(digits), Tel::parse(uri)) else { return false };
+    let forms = plan.forms_of_caller(&written, &found);
+    !forms.is_empty() && !forms.contains(&CallerNumbers::National)
 }
 
 /// Italy's mobile numbers have no zero, although a few area codes begin with a zero and the same digits.
