@@ -163,7 +163,7 @@ impl Numbers<'_> {
         Target { digits, shown, number, region, by }
     }
 
-    /// Whether a text has only these digits, whoever has written it.
+    /// Whether every source of this text dials these digits, and no others.
     fn always_dials(&self, text: &str, digits: &str) -> bool {
         [Writer::Person, Writer::Link, Writer::Program(self.plan.program_numbers()), Writer::LYNC]
             .into_iter()

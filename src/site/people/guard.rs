@@ -33,7 +33,7 @@ use super::machine::{AddressRecord, Holder, State};
 use super::register::Register;
 use super::waiting_phones::Claims;
 
-/// The most other people who are noted for one phone. A phone that so many share is a team's, and raises no question.
+/// The limit of sharers that are stored for one phone. At this limit it is a team's phone, and raises no question.
 const SHARERS_MAX: usize = 16;
 /// The most periods that are kept for one person. The oldest one is dropped first.
 const WITHHELD_MAX: usize = 16;

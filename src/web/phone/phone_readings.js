@@ -1,6 +1,6 @@
 // The dialog in which the person chooses among the readings of an ambiguous number.
 //
-// No reading has the focus when it opens, so that a second press of Enter calls nobody.
+// No reading has the focus when it opens, so that a second press of Enter does not dial.
 
 import { by, el, fill } from "./dom.js";
 import { execute, on_ambiguous_number, on_command } from "./phone_actions.js";

@@ -63,7 +63,7 @@ impl DialPlan {
             return vec![tel.clone()];
         }
         let typed = Typed { site, tel, spelling: Spelling::new(tel, text, self.outside_line()) };
-        // A number with a context comes from Lync or from Lyncpin itself, whoever passes it on.
+        // A number with a context was written by Lync or by Lyncpin, even if a person or a script sends it.
         let writer = if tel.phone_context.is_some() { Writer::LYNC } else { writer };
         match writer {
             Writer::Person => typed.by_person(),
