@@ -8,6 +8,7 @@ use lyncpin::lab::ports::free_address;
 use lyncpin::lab::trunk::{Answering, Phase, Sides};
 use serde_json::{Value, json};
 
+use crate::admin::own_phone::Stream;
 use crate::dashboard::fake_node::PASSWORD;
 use crate::support::http::ask;
 use crate::support::pair::{Beside, Pair, device, run, until};
@@ -123,9 +124,18 @@ fn an_answer_in_lync_counts_only_for_the_one_call_that_has_rung_with_it() {
         until_sessions(&pair, 1, &[("phone_page", 0)]).await;
         until_monitors(&pair, 1).await;
         let mut wanted = Vec::new();
+        let scope = json!({ "name": "events", "scope": "events" });
+        let created = ask(pages[0], &token, "POST", "/api/v1/phone/tokens", scope).await.1;
+        let mut streams = Vec::new();
+        for page in pages {
+            streams.push(Stream::open(page, created["token"].as_str().unwrap(), "call-events?events=ringing").await);
+        }
+        // The trunk reads its node's copy of the journal, which may get a call later than the session does.
         let ring = async |caller: &str| {
+            let count = streams[0].events().len() + 1;
             assert!(pair.ask_pbx(Request::Ring { device: device(0), from: Some(caller.to_owned()) }).await.is_ok());
             until_sessions(&pair, 1, &[("phone_page", 1)]).await;
+            until("both journals have the call", || streams.iter().all(|stream| stream.events().len() == count)).await;
         };
         let stop_ringing = async || {
             pair.ask_pbx(Request::Hangup { device: device(0), call: None }).await;
@@ -148,6 +158,9 @@ fn an_answer_in_lync_counts_only_for_the_one_call_that_has_rung_with_it() {
             }
             sides.lync.answer(sides.lync.calls()[known].id, 200);
             until("they talk", || sides.phones.seen(ours).unwrap().phase == Phase::Talking).await;
+            // An ended entry is final. The commits for the ACK and the BYE give a slow store the time to write the answer.
+            sides.phones.hang_up(ours).await;
+            until("the call has ended in Lync", || sides.lync.calls()[known].phase == Phase::Ended(200)).await;
             stop_ringing().await;
             wanted.insert(0, result);
             let results = async || {
@@ -155,7 +168,6 @@ fn an_answer_in_lync_counts_only_for_the_one_call_that_has_rung_with_it() {
                 Value::from_iter(phone["recent"].as_array().into_iter().flatten().map(|call| call["result"].clone()))
             };
             WAIT.until_async("the results", async || accept_if(results().await, |found| *found == json!(wanted))).await;
-            sides.phones.hang_up(ours).await;
         }
     });
 }

@@ -6,7 +6,7 @@ mod connections;
 mod crm;
 mod events;
 mod openapi;
-mod own_phone;
+pub mod own_phone;
 mod people;
 mod promises;
 mod read_tokens;

@@ -14,6 +14,7 @@ use super::part::Part;
 use super::{Check, LegReport, MonitoredCall, Verdict};
 use crate::id::Moment;
 use crate::machine::call_journal::{CallEvent, Journal, OpenCall, PhoneCall};
+use crate::machine::device::is_same_number;
 use crate::machine::transaction::fingerprint;
 
 /// The most calls that are found by one id.
@@ -86,12 +87,32 @@ impl<'a> Ledger<'a> {
     }
 
     /// The call with this key was answered in Lync instead of at the phone of this entry.
+    ///
+    /// The trunk has chosen the entry from a copy of the journals that lacks the queued reports. If those show a second
+    /// call that matches, the answer counts for neither.
     pub fn answer_in_lync(&mut self, key: &str, entry_id: &str, now: Moment) {
         let Some(mut call) = self.call(key) else { return };
         let written = entries(&call);
         let Some(part) = call.parts.iter_mut().rfind(|part| part.entry.id == entry_id) else { return };
+        if self.has_second_call(part) {
+            return;
+        }
         part.answer_in_lync();
         self.store(call, &written, now);
+    }
+
+    /// Whether another call from the same number rings at the phone of this part.
+    fn has_second_call(&mut self, part: &Part) -> bool {
+        let open = self.draft(part.phone).journal.open.clone();
+        for OpenCall { call: other, .. } in open {
+            if other.id != part.entry.id
+                && is_same_number(&other.number, &part.entry.number)
+                && self.call(&other.key).is_some_and(|call| call.is_ringing(&other.id))
+            {
+                return true;
+            }
+        }
+        false
     }
 
     /// Returns the leg's call, with the report applied. `calls`: those with one of its ids, oldest first.

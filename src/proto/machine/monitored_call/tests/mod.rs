@@ -134,6 +134,27 @@ fn an_answer_in_lync_applies_to_its_key_in_either_order_and_after_any_time() {
 }
 
 #[test]
+fn an_answer_in_lync_is_ignored_if_a_second_call_from_that_number_was_written_first() {
+    for has_first_stopped in [false, true] {
+        for (caller, result, call_backs) in [(CUSTOMER, "Unknown", 2), ("+4930555099", "AnsweredElsewhere", 1)] {
+            let mut site = Site::new();
+            ring(&mut site, 0);
+            if has_first_stopped {
+                site.event(0, "5101", leaves("1", "5101", ""));
+            }
+            site.event(0, "5101", rings("2", "5101", caller, "5101"));
+            site.answer_in_lync();
+            for id in ["1", "2"] {
+                site.event(0, "5101", leaves(id, "5101", ""));
+            }
+            site.wait(20_000);
+            let records = vec![format!("5101 tel:{CUSTOMER} {result}"), format!("5101 tel:{caller} Unknown")];
+            assert_eq!((site.records(), site.call_backs.len()), (records, call_backs));
+        }
+    }
+}
+
+#[test]
 fn a_call_is_missed_only_if_the_caller_is_seen_to_give_up() {
     const MOBILE: &str = "+491725550100";
     let mut released = leaves("1", "5101", "");
