@@ -1,6 +1,7 @@
 //! Uses the released Rust interface as strictly as a program could. Nothing here runs: it only has to compile.
 //!
-//! If `interface.rs` does not compile, your change breaks programs that use the last release. Do not edit that file.
+//! If `interface.rs` does not compile, your change breaks programs that use the library. Do not edit that file.
+//! It was generated once, and its generator is only in the history of the repository.
 //! "Grow beside the released types" in `CONTRIBUTING.md` shows how to add something without a break.
 
 #![allow(warnings, clippy::all)]

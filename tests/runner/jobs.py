@@ -19,7 +19,7 @@ SUITE_PATH = {"PYTHONPATH": "tests/support:tests/asterisk"}
 # One profile and one set of features serve all jobs, because each other choice would compile the large crates again.
 CARGO_OPTIONS = ["--all-features", "--profile", "ci", "--locked"]
 # `--all-targets` would leave out the slow test programs, which have `test = false`.
-BUILD_ALL = ["cargo", "test", "--no-run", "--workspace", "--lib", "--bins", "--test=*", "--bench=*", "--examples"]
+BUILD_ALL = ["cargo", "test", "--no-run", "--workspace", "--lib", "--bins", "--test=*", "--bench=*"]
 CARGO_ENVIRONMENT = {"RUSTC_WORKSPACE_WRAPPER": str(Path(".ci/rustc").resolve()), "CARGO_TERM_COLOR": "never"}
 # The ignored tests are those that need the installed programs. Only the test programs may use unstable options.
 TEST_OPTIONS = ["--config", "target.'cfg(all())'.runner = ['env', 'RUSTC_BOOTSTRAP=1']", "--no-fail-fast"]
@@ -61,7 +61,7 @@ def small_test_programs() -> Iterator[Job]:
     workspace = json.loads(subprocess.check_output(["cargo", "metadata", "--no-deps", "--format-version", "1"]))
     for package in workspace["packages"]:
         for target in package["targets"]:
-            if target["kind"] == ["test"] and target["name"] not in MODULES:
+            if target["kind"] == ["test"] and target["name"] not in [*MODULES, "released"]:
                 job = rust_tests(target["name"], ["--test", target["name"]])
                 if job.subject == "protocol":
                     # The README's command tries only a sample of the inputs.
@@ -102,7 +102,7 @@ def table() -> list[Job]:
         Job("tidy", ["cargo", "test", "--package", "lyncpin-tidy", "--locked", "--target-dir", "target/tidy"]),
         Job("format", ["cargo", "fmt", "--all", "--check"]),
         Job("lint", [".ci/lint.sh"]),
-        # The benches are compiled to be linted, and the example to guard the released interface.
+        # The benches are compiled to be linted, and `released` to guard the interface of the library.
         Job("build", [".ci/build", *BUILD_ALL, *CARGO_OPTIONS], environment=CARGO_ENVIRONMENT),
         Job("dependencies", [".ci/deny.sh"]),
         Job("runner", [sys.executable, "-B", "tests/runner/test_runner.py"], after=["install"]),
