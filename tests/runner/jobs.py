@@ -21,6 +21,8 @@ CARGO_OPTIONS = ["--all-features", "--profile", "ci", "--locked"]
 # `--all-targets` would leave out the slow test programs, which have `test = false`.
 BUILD_ALL = ["cargo", "test", "--no-run", "--workspace", "--lib", "--bins", "--test=*", "--bench=*"]
 CARGO_ENVIRONMENT = {"RUSTC_WORKSPACE_WRAPPER": str(Path(".ci/rustc").resolve()), "CARGO_TERM_COLOR": "never"}
+# Without this variable, the slowest unit tests try only a sample of their inputs.
+TEST_ENVIRONMENT = CARGO_ENVIRONMENT | {"LYNCPIN_FULL": "1"}
 # The ignored tests are those that need the installed programs. Only the test programs may use unstable options.
 TEST_OPTIONS = ["--config", "target.'cfg(all())'.runner = ['env', 'RUSTC_BOOTSTRAP=1']", "--no-fail-fast"]
 HARNESS_OPTIONS = ["--include-ignored", "-Zunstable-options", "--report-time", "--test-threads", "2"]
@@ -42,7 +44,7 @@ def readme_test_command() -> list[str]:
 
 def rust_tests(subject: str, targets: Sequence[str], filters: Sequence[str] = (), part: str = "", load: float = 1) -> Job:
     command = [*readme_test_command(), *CARGO_OPTIONS, *TEST_OPTIONS, *targets, "--", *HARNESS_OPTIONS, *filters]
-    return Job(subject, command, part, after=READY, needs="rust", load=load, is_isolated=True, environment=CARGO_ENVIRONMENT)
+    return Job(subject, command, part, after=READY, needs="rust", load=load, is_isolated=True, environment=TEST_ENVIRONMENT)
 
 
 def module_tests(program: str) -> Iterator[Job]:
@@ -65,7 +67,7 @@ def small_test_programs() -> Iterator[Job]:
                 job = rust_tests(target["name"], ["--test", target["name"]])
                 if job.subject == "protocol":
                     # The README's command tries only a sample of the inputs.
-                    job = replace(job, environment=CARGO_ENVIRONMENT | {"LYNCPIN_LONG": "1"})
+                    job = replace(job, environment=TEST_ENVIRONMENT | {"LYNCPIN_LONG": "1"})
                 yield job
     if any(target["doctest"] for package in workspace["packages"] for target in package["targets"]):
         yield rust_tests("examples", ["--doc"])

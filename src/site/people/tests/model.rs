@@ -313,7 +313,8 @@ pub(super) async fn find_violation(history: &History) -> Option<String> {
 #[tokio::test]
 async fn random_histories_break_no_rule() {
     let only = std::env::var("SEED").ok().map(|text| text.parse::<u64>().unwrap());
-    let count = if std::env::var_os("LYNCPIN_LONG").is_some() { 200 } else { 16 };
+    let usual = if std::env::var_os("LYNCPIN_FULL").is_some() { 16 } else { 4 };
+    let count = if std::env::var_os("LYNCPIN_LONG").is_some() { 200 } else { usual };
     let mut failed = Vec::new();
     for seed in only.map_or(0..count, |seed| seed..seed + 1) {
         if let Some(report) = find_violation(&history::draw(seed)).await {

@@ -1,4 +1,5 @@
 //! Properties that hold in every country, with the outside line 0, 9 and none. `SEED=7` draws other numbers.
+//! Without `LYNCPIN_FULL`, which `.ci/run` and `.ci/check` set, only the first 30 countries are checked.
 
 use proptest::prelude::RngExt;
 use proptest::test_runner::{RngAlgorithm, TestRng};
@@ -55,7 +56,8 @@ fn at_each_site(mut check: impl FnMut(&Office, &Examples, &mut Vec<String>)) {
     let homes: Vec<_> =
         all.iter().filter(|home| super::countries().any(|(code, _)| code == home.country.code)).collect();
     assert!(homes.len() > 200);
-    for home in homes {
+    let count = if std::env::var_os("LYNCPIN_FULL").is_some() { homes.len() } else { 30 };
+    for home in homes.into_iter().take(count) {
         for (area, outside) in
             ["", &home.country.example[..2]].into_iter().flat_map(|area| ["0", "9", ""].map(|outside| (area, outside)))
         {
