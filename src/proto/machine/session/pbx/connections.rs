@@ -92,14 +92,21 @@ impl Parties {
         let id = match event {
             EventBody::Transferred { primary, secondary, connections, .. }
             | EventBody::Conferenced { primary, secondary, connections, .. } => {
-                let old: Vec<&str> = std::iter::once(&*primary).chain(&*secondary).map(|old| &*old.call).collect();
+                let mut old = vec![primary.call.as_str()];
+                if let Some(secondary) = secondary {
+                    old.push(&secondary.call);
+                }
                 Some(self.join(line, calls, &old, connections, is_conference))
             }
             _ => self.follow(line, calls, event),
         };
-        if let Some(known) = id.and_then(|id| self.by_call.get(&id)) {
+        if let Some(id) = id
+            && let Some(known) = self.by_call.get(&id)
+        {
             event.for_each_device_mut(|device| {
-                if let Some(party) = device.as_device().and_then(|connection| known.parties.get(connection)) {
+                if let Some(connection) = device.as_device()
+                    && let Some(party) = known.parties.get(connection)
+                {
                     *device = DeviceRef::device(party.as_str());
                 }
             });
@@ -111,7 +118,10 @@ impl Parties {
     fn follow(&mut self, line: &str, calls: &Calls, event: &mut EventBody) -> Option<String> {
         let at = event.connection()?;
         if at.device == line || at.device.is_empty() {
-            return self.by_call.contains_key(&at.call).then(|| at.call.clone());
+            if !self.by_call.contains_key(&at.call) {
+                return None;
+            }
+            return Some(at.call.clone());
         }
         let ConnectionId { call: id, device: connection } = at.clone();
         let call = calls.0.get(&id);
@@ -136,7 +146,11 @@ impl Parties {
                     }
                 }
             }
-            _ => known.bind_if_unnamed(&connection, call.and_then(|call| only_party(line, call, &connection))),
+            _ => {
+                if let Some(call) = call {
+                    known.bind_if_unnamed(&connection, only_party(line, call, &connection));
+                }
+            }
         }
         let party = if is_own { Some(line.to_owned()) } else { known.parties.get(&connection).cloned() };
         if let Some(party) = party {
@@ -158,15 +172,8 @@ impl Parties {
         items: &mut [ConnectionListItem],
         is_conference: bool,
     ) -> String {
-        let new_id = items.iter().find_map(|item| Some(item.new.as_ref()?.call.as_str()));
-        let new_id = new_id.or(old.last().copied()).unwrap_or_default().to_owned();
-        let mut former: Vec<&str> = Vec::new();
-        for id in old {
-            if let Some(call) = calls.0.get(*id) {
-                former.extend(call.parties.keys().map(String::as_str));
-            }
-        }
-        former.retain(|party| is_address(party));
+        let new_id = resulting_call(old, items).to_owned();
+        let former = numbered_parties(calls, old);
         let mut parties: Vec<Option<String>> =
             items.iter().map(|item| self.listed_party(line, old, &former, item)).collect();
         if is_conference {
@@ -204,19 +211,32 @@ impl Parties {
         if connection == line || former.contains(&connection) {
             return Some(connection.to_owned());
         }
-        let endpoint = item.endpoint.as_ref().and_then(|endpoint| number_in(line, endpoint));
-        let found = match &item.old {
-            Some(before) if !before.device.is_empty() => self.party_at(&before.call, &before.device).or(endpoint),
-            _ if endpoint.is_some() => endpoint,
-            _ => old.iter().find_map(|id| self.party_at(id, connection)),
-        };
-        let party = match found {
+        let party = match self.party_before(line, old, item) {
             Some(party) => party,
             None if is_address(connection) || item.endpoint == Some(DeviceRef::Restricted) => connection,
             None => return None,
         };
-        let former_name = former.iter().copied().find(|number| is_same_number(number, party));
-        Some(former_name.unwrap_or(party).to_owned())
+        for name in former {
+            if is_same_number(name, party) {
+                return Some((*name).to_owned());
+            }
+        }
+        Some(party.to_owned())
+    }
+
+    /// The party at a row's old connection, or else its endpoint. A row with neither has kept its connection's device id.
+    fn party_before<'a>(&'a self, line: &str, old: &[&str], item: &'a ConnectionListItem) -> Option<&'a str> {
+        let endpoint = item.endpoint.as_ref().and_then(|endpoint| number_in(line, endpoint));
+        if let Some(before) = &item.old
+            && !before.device.is_empty()
+        {
+            return self.party_at(&before.call, &before.device).or(endpoint);
+        }
+        if endpoint.is_some() {
+            return endpoint;
+        }
+        let connection = &item.new.as_ref()?.device;
+        old.iter().find_map(|id| self.party_at(id, connection))
     }
 
     fn keep(&mut self, id: String, known: Connections) {
@@ -229,14 +249,18 @@ impl Parties {
     pub fn drop_former_names(&mut self, calls: &mut Calls) {
         for (id, known) in &mut self.by_call {
             let Some(call) = calls.0.get_mut(id) else { continue };
-            known.renamed.retain(|former, party| {
-                let has_present_name = call.parties.contains_key(party);
-                if has_present_name {
-                    call.parties.remove(former);
+            for (former, party) in std::mem::take(&mut known.renamed) {
+                if call.parties.contains_key(&party) {
+                    call.parties.remove(&former);
+                } else {
+                    known.renamed.insert(former, party);
                 }
-                !has_present_name
-            });
-            known.dialled.take_if(|dialled| call.parties.get(dialled) == Some(&LocalState::Connected));
+            }
+            if let Some(dialled) = &known.dialled
+                && call.parties.get(dialled) == Some(&LocalState::Connected)
+            {
+                known.dialled = None;
+            }
         }
     }
 
@@ -323,6 +347,30 @@ impl Connections {
     }
 }
 
+/// The call that continues after the calls `old` are joined. If no row names it, it is the last of them.
+fn resulting_call<'a>(old: &[&'a str], items: &'a [ConnectionListItem]) -> &'a str {
+    for item in items {
+        if let Some(new) = &item.new {
+            return &new.call;
+        }
+    }
+    old.last().copied().unwrap_or_default()
+}
+
+/// The parties of the calls `ids`, without those that are only known by their trunk.
+fn numbered_parties<'a>(calls: &'a Calls, ids: &[&str]) -> Vec<&'a str> {
+    let mut parties = Vec::new();
+    for id in ids {
+        let Some(call) = calls.0.get(*id) else { continue };
+        for party in call.parties.keys() {
+            if is_address(party) {
+                parties.push(party.as_str());
+            }
+        }
+    }
+    parties
+}
+
 /// Whether this number is a party or an end of the call.
 fn has_party(call: &Call, number: &str) -> bool {
     let ends = [&call.calling, &call.called].into_iter().filter_map(DeviceRef::as_device);
@@ -338,7 +386,11 @@ pub fn hide_trunk(line: &str, device: &mut DeviceRef) {
 
 /// The number of another party.
 fn number_in<'a>(line: &str, device: &'a DeviceRef) -> Option<&'a str> {
-    device.as_device().filter(|device| *device != line && is_address(device))
+    let device = device.as_device()?;
+    if device == line || !is_address(device) {
+        return None;
+    }
+    Some(device)
 }
 
 /// Whether both are one number, and `number` is at least as complete as `other`.
@@ -348,11 +400,19 @@ fn is_preferred_spelling(number: &str, other: &str) -> bool {
 
 /// The called number of an outgoing call that has no party yet. `calling` and `called` are from an event.
 fn first_called<'a>(line: &str, call: Option<&'a Call>, calling: &DeviceRef, called: &'a DeviceRef) -> Option<&'a str> {
-    let caller = calling.as_device().or_else(|| call?.calling.as_device());
-    if caller != Some(line) || call.is_some_and(|call| !call.parties.is_empty()) {
+    let mut caller = calling.as_device();
+    let mut number = number_in(line, called);
+    if let Some(call) = call {
+        if !call.parties.is_empty() {
+            return None;
+        }
+        caller = caller.or(call.calling.as_device());
+        number = number.or(number_in(line, &call.called));
+    }
+    if caller != Some(line) {
         return None;
     }
-    number_in(line, called).or_else(|| number_in(line, &call?.called))
+    number
 }
 
 /// The caller or the called party of a call of two, if this connection can be that party's. The events of an incoming
@@ -371,11 +431,16 @@ fn only_party<'a>(line: &str, call: &'a Call, connection: &str) -> Option<&'a st
 
 /// A conference loses no party. So if only one row has no party and only one former party has no row, they belong together.
 fn name_last_party(former: &[&str], parties: &mut [Option<String>]) {
-    let missing: Vec<&str> =
-        former.iter().copied().filter(|number| !parties.iter().flatten().any(|party| party == number)).collect();
-    let mut unnamed = parties.iter_mut().filter(|party| party.is_none());
-    if let ([number], Some(party), None) = (&missing[..], unnamed.next(), unnamed.next()) {
-        *party = Some((*number).to_owned());
+    let mut without_row = former.to_vec();
+    let mut unnamed_rows = Vec::new();
+    for (row, party) in parties.iter().enumerate() {
+        match party {
+            Some(party) => without_row.retain(|number| *number != party.as_str()),
+            None => unnamed_rows.push(row),
+        }
+    }
+    if without_row.len() == 1 && unnamed_rows.len() == 1 {
+        parties[unnamed_rows[0]] = Some(without_row[0].to_owned());
     }
 }
 
@@ -384,7 +449,8 @@ fn rename_subject(event: &mut EventBody, connection: &str, party: &str) {
     event.for_each_connection_mut(|connection| party.clone_into(&mut connection.device));
     let mut is_subject = true;
     event.for_each_device_mut(|device| {
-        let is_unknown = std::mem::take(&mut is_subject) && *device == DeviceRef::NotKnown;
+        let is_unknown = is_subject && *device == DeviceRef::NotKnown;
+        is_subject = false;
         if is_unknown || device.as_device() == Some(connection) {
             *device = DeviceRef::device(party);
         }
