@@ -11,6 +11,7 @@ use super::centre::{CentreAsk, CentreFault, CentreReport};
 use super::csta::frame::{FrameError, TooLong};
 use super::csta::invoke::NoInvokeId;
 use super::icws::wire::LineError;
+use super::party_origins::IsAmbiguous;
 
 /// Limit of unreadable documents in a row. After that, the peer is probably not the configured PBX.
 pub const UNREADABLE_IN_A_ROW_MAX: u32 = 16;
@@ -124,9 +125,9 @@ pub trait Driver: Send {
         Vec::new()
     }
 
-    /// Asks the driver to mark each party with its origin from now on. False: its phone system does not report origins.
+    /// Asks the driver to mark parties with their origin from now on, at least the ambiguous ones. False: it cannot.
     #[doc(hidden)]
-    fn mark_parties(&mut self) -> bool {
+    fn mark_parties(&mut self, _is_ambiguous: IsAmbiguous) -> bool {
         false
     }
 

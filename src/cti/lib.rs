@@ -20,6 +20,9 @@ pub mod centre;
 pub mod connector;
 #[doc(hidden)]
 pub mod driver;
+#[doc(hidden)]
+pub mod external_driver;
+mod party_origins;
 #[macro_use]
 mod registry;
 pub mod recording;

@@ -82,6 +82,7 @@ pub use self::system::SYSTEM;
 use self::watch::{Checks, UNANSWERED, ask};
 use self::whole_calls::{FRONT_DESK, WholeCalls};
 use super::centre::CentreFault;
+use super::party_origins::IsAmbiguous;
 use super::{Driver, EncodeError, LinkBroken, Output};
 
 /// Prefixes of the ActionIDs of the three questions about a phone in a call: its address, its events and its user agent.
@@ -466,7 +467,7 @@ impl Driver for AsteriskDriver {
         self.monitors.set_standby(xref, is_standby);
     }
 
-    fn mark_parties(&mut self) -> bool {
+    fn mark_parties(&mut self, _: IsAmbiguous) -> bool {
         self.marks_parties = true;
         true
     }

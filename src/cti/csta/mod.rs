@@ -20,6 +20,7 @@ use self::connection::{Connection, Content, Decoded, RequestKind};
 use self::parameters::Parameters;
 use self::status::StatusReader;
 pub use self::system::SYSTEM;
+use super::party_origins::{IsAmbiguous, PartyOrigins};
 use super::{Driver, EncodeError, LinkBroken, Output};
 
 const APPLICATION_ID: &str = "lyncpin";
@@ -33,6 +34,7 @@ pub struct CstaDriver {
     session: ApplicationSession,
     login: Option<LoginInfo>,
     news: Vec<CallNews>,
+    origins: PartyOrigins,
 }
 
 impl CstaDriver {
@@ -45,6 +47,7 @@ impl CstaDriver {
             session: link.application_session,
             login: None,
             news: Vec::new(),
+            origins: PartyOrigins::default(),
         }
     }
 
@@ -115,6 +118,7 @@ impl Driver for CstaDriver {
         for decoded in self.connection.read(bytes)? {
             outputs.extend(self.interpret(decoded, now)?);
         }
+        self.origins.mark(&mut outputs);
         Ok(outputs)
     }
 
@@ -145,6 +149,11 @@ impl Driver for CstaDriver {
         let service = self.parameters.first(ticket, for_the_switch(service));
         let bytes = self.connection.ask(RequestKind::Service(ticket), service, now)?;
         Ok(vec![Output::WriteFor { ticket, bytes }])
+    }
+
+    fn mark_parties(&mut self, is_ambiguous: IsAmbiguous) -> bool {
+        self.origins = PartyOrigins::new(is_ambiguous);
+        true
     }
 
     fn take_call_news(&mut self) -> Vec<CallNews> {

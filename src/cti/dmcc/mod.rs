@@ -27,6 +27,7 @@ use super::csta::connection::{Connection, Content, Decoded, RequestKind};
 use super::csta::frame::Frame;
 use super::csta::parameters::Parameters;
 use super::csta::{encode_own, for_the_switch, interpret};
+use super::party_origins::{IsAmbiguous, PartyOrigins};
 use super::{Driver, EncodeError, LinkBroken, Output};
 
 /// The remedy for a refusal whose cause the Communication Manager does not name.
@@ -60,6 +61,7 @@ pub struct DmccDriver {
     parameters: Parameters,
     endings: Endings,
     register: Register,
+    origins: PartyOrigins,
     /// Until the link takes them, after each call of the driver.
     warnings: Vec<String>,
 }
@@ -94,6 +96,7 @@ impl DmccDriver {
             parameters: Parameters::default(),
             endings: Endings::default(),
             register: Register::default(),
+            origins: PartyOrigins::default(),
             warnings: Vec::new(),
         }
     }
@@ -322,6 +325,7 @@ impl Driver for DmccDriver {
                 _ => {}
             }
         }
+        self.origins.mark(&mut outputs);
         Ok(outputs)
     }
 
@@ -376,6 +380,11 @@ impl Driver for DmccDriver {
             let unnamed = self.devices.unnamed(&waiting.service);
             self.forget_idle_questions(&unnamed, now);
         }
+    }
+
+    fn mark_parties(&mut self, is_ambiguous: IsAmbiguous) -> bool {
+        self.origins = PartyOrigins::new(is_ambiguous);
+        true
     }
 
     fn take_warnings(&mut self) -> Vec<String> {

@@ -63,6 +63,7 @@ use self::unreadable::Renewal;
 use self::user_watch::UserWatch;
 use self::wire::{ACCOUNTS_FILE, Arrival, LineReader, Method, Reply, Request, What};
 use super::centre::{CentreAsk, CentreFault};
+use super::party_origins::{IsAmbiguous, PartyOrigins};
 use super::{Driver, EncodeError, LinkBroken, Output};
 
 #[derive(Debug)]
@@ -85,6 +86,7 @@ pub struct IcwsDriver {
     jobs: BTreeMap<Ticket, Job>,
     people: People,
     names: Names,
+    origins: PartyOrigins,
     request_timeout_ms: u64,
     /// Until the link takes them, after each call of the driver.
     warnings: Vec<String>,
@@ -139,6 +141,7 @@ impl IcwsDriver {
             jobs: BTreeMap::new(),
             people: People::default(),
             names: Names::default(),
+            origins: PartyOrigins::default(),
             request_timeout_ms: link.request_timeout_ms,
             warnings: Vec::new(),
             faults: BTreeMap::new(),
@@ -222,7 +225,10 @@ impl IcwsDriver {
     /// Handles a message of the gateway's own session, or a list of them.
     fn message(&mut self, message: &Value, now: Moment, outputs: &mut Vec<Output>) {
         if let Some(all) = message.as_array() {
-            return all.iter().for_each(|one| self.message(one, now, outputs));
+            for one in all {
+                self.message(one, now, outputs);
+            }
+            return;
         }
         // Its readable parts still apply.
         self.report_if_unreadable(message, now, outputs);
@@ -342,6 +348,7 @@ impl Driver for IcwsDriver {
         for reply in self.lines.received(bytes)? {
             self.on_reply(reply, now, &mut outputs);
         }
+        self.origins.mark(&mut outputs);
         Ok(outputs)
     }
 
@@ -394,6 +401,7 @@ impl Driver for IcwsDriver {
             }
         };
         outputs.push(Output::Received(Received::Answer { ticket, outcome }));
+        self.origins.mark(&mut outputs);
         Ok(outputs)
     }
 
@@ -412,6 +420,11 @@ impl Driver for IcwsDriver {
 
     fn ask_centre(&mut self, ask: CentreAsk, now: Moment) -> Vec<Output> {
         self.on_centre_request(ask, now)
+    }
+
+    fn mark_parties(&mut self, is_ambiguous: IsAmbiguous) -> bool {
+        self.origins = PartyOrigins::new(is_ambiguous);
+        true
     }
 
     fn take_warnings(&mut self) -> Vec<String> {

@@ -292,6 +292,22 @@ fn a_call_that_exists_already_is_not_dialled_again() {
     assert_eq!(correlator.as_deref(), Some("3336"));
 }
 
+#[test]
+fn a_party_has_its_origin_in_its_first_event_and_in_a_snapshot() {
+    for (state, direction, origin) in [("A", "I", "caller"), ("R", "O", "called")] {
+        let (mut talk, stream) = Talk::monitored(json!([]));
+        assert!(talk.driver.mark_parties(Arc::new(|digits: &str| digits == "030555012")));
+        let attributes = json!({"Eic_State": state, "Eic_CallDirection": direction, "Eic_RemoteTn": "030555012"});
+        let events = talk.queue(stream, true, json!([{"interactionId": "1001", "attributes": attributes}]));
+        let snapshot = talk.send(2, &Service::SnapshotCall { call: at("1001") });
+        for outputs in [events, snapshot] {
+            let text = format!("{outputs:?}");
+            let (_, after_digits) = text.split_once("030555012").unwrap();
+            assert!(after_digits.starts_with(&format!(";phone-context={origin}.invalid")), "{text}");
+        }
+    }
+}
+
 /// The connection broke after the request: the calls themselves show whether it took effect.
 #[test]
 fn a_service_whose_answer_is_lost_has_no_outcome() {

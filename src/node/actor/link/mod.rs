@@ -17,7 +17,6 @@ mod legs;
 mod long_calls;
 mod outputs;
 mod pace;
-mod party_origins;
 mod password;
 pub mod phone_probe;
 mod phones;
@@ -54,7 +53,6 @@ use self::legs::Legs;
 use self::long_calls::LongCalls;
 use self::outputs::OnPhones;
 use self::pace::Pace;
-use self::party_origins::PartyOrigins;
 use self::phones::Phones;
 use self::services::{OnSent, Pending};
 use self::sessions::Sessions;
@@ -117,8 +115,6 @@ pub struct LinkActor {
     on_calls: Box<dyn Fn(CallNews) + Send>,
     /// `None`: the site records no calls, or the driver reports whole ones.
     legs: Option<Legs>,
-    /// `None`: the driver marks the parties itself.
-    party_origins: Option<PartyOrigins>,
     on_sent: OnSent,
     on_status_ids: Box<dyn Fn(Vec<String>) + Send>,
     /// Called if the calls of a session that does not run here have changed.
@@ -169,7 +165,6 @@ impl LinkActor {
             on_faults: Box::new(drop),
             on_calls: Box::new(drop),
             legs: None,
-            party_origins: None,
             on_phones: Arc::new(|_, _| {}),
             on_sent: Box::new(|_, _| {}),
             on_status_ids: Box::new(drop),
@@ -284,11 +279,7 @@ impl LinkActor {
         }
     }
 
-    fn report(&mut self, mut event: Event, now: Moment) {
-        if let Some(origins) = &mut self.party_origins {
-            origins.note_event(&mut event);
-            origins.mark_event(&mut event.body);
-        }
+    fn report(&mut self, event: Event, now: Moment) {
         let is_stray = !self.phones.report(&event, now);
         self.stray_events += u64::from(is_stray);
         if let Some(caller) = ringing_caller(&event.body) {

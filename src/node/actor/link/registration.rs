@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use actix::{Actor, Addr};
 use lyncpin_cti::centre::CentreAsk;
+use lyncpin_cti::external_driver::with_origins;
 use lyncpin_proto::machine::link::LinkState;
 use lyncpin_proto::machine::party::Party;
 use tokio::sync::watch;
@@ -58,12 +59,11 @@ impl LinkActor {
             let entry = entry.clone();
             move |news| super::whole_calls::deliver(&node, &entry, news)
         });
-        if !self.driver.mark_parties() {
+        let is_ambiguous = {
             let (node, entry) = (node.clone(), entry.clone());
-            let depends_on_origin =
-                move |device: &str| node.rules.load().numbers(&entry.name).depends_on_origin(device);
-            self.party_origins = Some(super::PartyOrigins::new(depends_on_origin));
-        }
+            Arc::new(move |device: &str| node.rules.load().numbers(&entry.name).depends_on_origin(device))
+        };
+        self.driver = with_origins(self.driver, is_ambiguous);
         self.wake_session = Box::new({
             let node = node.clone();
             move |session| node.takeovers.wake(session)

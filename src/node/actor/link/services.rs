@@ -141,7 +141,7 @@ impl LinkActor {
         }
     }
 
-    pub(super) fn settle(&mut self, ticket: Ticket, mut result: Result<Outcome, LinkFailed>, now: Moment) {
+    pub(super) fn settle(&mut self, ticket: Ticket, result: Result<Outcome, LinkFailed>, now: Moment) {
         let Some(pending) = self.asks.remove(&ticket) else { return };
         if result == Err(LinkFailed::TimedOut) {
             self.give_up(ticket, pending.subject, now);
@@ -157,9 +157,6 @@ impl LinkActor {
             self.judge(session, pending.subject, &result, now);
         }
         self.execute_notices();
-        if let (Ok(outcome), Some(origins)) = (&mut result, &self.party_origins) {
-            origins.mark_snapshot(outcome);
-        }
         if let Some(legs) = &mut self.legs {
             legs.answered(ticket, result.as_ref().ok(), &self.phones, now);
         }

@@ -44,8 +44,8 @@ pub(super) fn deliver(node: &Node, link: &LinkEntry, news: CallNews) {
 
 /// The device or extension that has begun a call. `None`: it has come from a trunk.
 ///
-/// Asterisk does not distinguish phones from trunks. An endpoint is a phone if its name or its caller ID is a listed
-/// one, or if it is named after an extension.
+/// The driver cannot decide this, because phones and trunks are the same kind of endpoint at Asterisk. An endpoint is a
+/// phone if its name or its caller ID is in the user list, or if it is named after an extension.
 fn calling_phone<'c>(call: &'c WholeCall, numbers: Numbers<'_>) -> Option<&'c str> {
     let (endpoint, extension) = (call.origin.as_str(), call.origin_extension.as_str());
     if endpoint.is_empty() {

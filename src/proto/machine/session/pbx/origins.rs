@@ -1,6 +1,6 @@
 //! Translates the parties of one message of the PBX, each by its origin.
 //!
-//! A [`Party`] that its link has marked has that origin. For any other one, its place in the message decides:
+//! A [`Party`] that its driver has marked has that origin. For any other one, its place in the message decides:
 //!
 //! | place | origin |
 //! |---|---|

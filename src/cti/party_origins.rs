@@ -1,0 +1,297 @@
+//! How a driver states a party's origin, if its PBX shows that only when the call begins.
+//!
+//! | message | its outside party |
+//! |---|---|
+//! | Originated | is marked as called |
+//! | Delivered or Offered at the ringing phone | is marked as a caller |
+//! | an answer, a transfer, a conference, an unpark or a snapshot, at any phone | gets the same mark again |
+//! | any other | has no mark, because the session has named it already |
+//!
+//! The ends of a call in a later message prove nothing: after a transfer, a dialled party can be the calling end. So a
+//! party has no mark if the driver has missed the beginning of its call.
+
+use std::collections::VecDeque;
+use std::fmt;
+use std::panic::AssertUnwindSafe;
+use std::sync::Arc;
+
+use lyncpin_proto::csta::{DeviceRef, Event, EventBody, LocalState, Outcome};
+use lyncpin_proto::machine::dial_plan::Origin;
+use lyncpin_proto::machine::link::Received;
+use lyncpin_proto::machine::party::Party;
+
+use crate::Output;
+
+/// An older party is forgotten, and is uncertain if it is then transferred.
+const PARTIES_MAX: usize = 1_024;
+
+/// Whether a device id is one outside party if it was dialled, and another one as a caller. Only these need a mark.
+pub type IsAmbiguous = Arc<dyn Fn(&str) -> bool + Send + Sync>;
+
+/// The origins of the outside parties in the running calls of one driver. They are kept across connections, as calls are.
+#[derive(Default)]
+pub(crate) struct PartyOrigins {
+    /// `None`: the driver's user has not asked for marks. The function only reads, so drivers stay unwind-safe.
+    is_ambiguous: Option<AssertUnwindSafe<IsAmbiguous>>,
+    /// The newest first.
+    seen: VecDeque<SeenParty>,
+}
+
+/// An outside party of a running call. Its digits alone may be another number in another call.
+struct SeenParty {
+    call: String,
+    digits: String,
+    origin: Origin,
+    /// The party is forgotten when the call ends at this monitor. `None`: at any one, because it was transferred.
+    monitor: Option<String>,
+}
+
+impl PartyOrigins {
+    pub fn new(is_ambiguous: IsAmbiguous) -> Self {
+        Self { is_ambiguous: Some(AssertUnwindSafe(is_ambiguous)), seen: VecDeque::new() }
+    }
+
+    /// Marks the parties in a driver's outputs. Each output must pass once, and in order.
+    pub fn mark(&mut self, outputs: &mut [Output]) {
+        for output in outputs {
+            match output {
+                Output::Received(Received::Event(event)) => {
+                    self.note_event(event);
+                    self.mark_event(&mut event.body);
+                }
+                Output::Received(Received::Answer { outcome, .. }) => self.mark_snapshot(outcome),
+                _ => {}
+            }
+        }
+    }
+
+    fn note_event(&mut self, event: &mut Event) {
+        if event.body.is_handed_on() {
+            self.follow_transfer(&mut event.body);
+        } else if let Some(call) = ended_call(&event.body) {
+            self.seen.retain(|party| !party.ends_with(call, &event.xref));
+        }
+        let Some(Party { device, origin }) = first_party(&event.body) else { return };
+        let Some(call) = event.body.call() else { return };
+        let Some(AssertUnwindSafe(is_ambiguous)) = &self.is_ambiguous else { return };
+        if is_ambiguous(device) {
+            let monitor = Some(event.xref.clone());
+            self.seen.truncate(PARTIES_MAX - 1);
+            self.seen.push_front(SeenParty { call: call.to_owned(), digits: device.to_owned(), origin, monitor });
+        }
+    }
+
+    fn follow_transfer(&mut self, event: &mut EventBody) {
+        let calls = call_ids(event);
+        for party in &mut self.seen {
+            if !calls.contains(&party.call) {
+                continue;
+            }
+            party.monitor = None;
+            if let Some(call) = resulting_call(event) {
+                call.clone_into(&mut party.call);
+            }
+        }
+    }
+
+    fn mark_event(&self, event: &mut EventBody) {
+        if self.seen.is_empty() || !may_introduce_party(event) {
+            return;
+        }
+        let calls = call_ids(event);
+        event.for_each_device_mut(|device| self.mark_device(device, &calls));
+        event.for_each_connection_mut(|connection| self.mark_text(&mut connection.device, &calls));
+    }
+
+    fn mark_snapshot(&self, outcome: &mut Outcome) {
+        let Outcome::SnapshotCall { parties, .. } = outcome else { return };
+        let calls = Vec::from_iter(parties.iter().map(|party| party.connection.call.clone()));
+        outcome.for_each_device_mut(|device| self.mark_device(device, &calls));
+        outcome.for_each_connection_mut(|connection| self.mark_text(&mut connection.device, &calls));
+    }
+
+    fn mark_device(&self, device: &mut DeviceRef, calls: &[String]) {
+        if let DeviceRef::Device(device) = device {
+            self.mark_text(device, calls);
+        }
+    }
+
+    /// `calls`: the ids of the party's call.
+    fn mark_text(&self, device: &mut String, calls: &[String]) {
+        if let Some(origin) = self.origin(device, calls) {
+            *device = Party { device: device.as_str(), origin }.to_string();
+        }
+    }
+
+    /// `None`: no such party was seen, or one of each origin.
+    fn origin(&self, digits: &str, calls: &[String]) -> Option<Origin> {
+        let mut found = None;
+        for party in &self.seen {
+            if party.digits != digits || !calls.contains(&party.call) {
+                continue;
+            }
+            if found.is_some() && found != Some(party.origin) {
+                return None;
+            }
+            found = Some(party.origin);
+        }
+        found
+    }
+}
+
+impl fmt::Debug for PartyOrigins {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.debug_struct("PartyOrigins").field("seen", &self.seen.len()).finish_non_exhaustive()
+    }
+}
+
+impl SeenParty {
+    fn ends_with(&self, call: &str, xref: &str) -> bool {
+        self.call == call && self.monitor.as_deref().is_none_or(|monitor| monitor == xref)
+    }
+}
+
+/// The other party of the call that this event begins.
+fn first_party(event: &EventBody) -> Option<Party<'_>> {
+    let (device, origin) = match event {
+        EventBody::Originated { called, .. } => (called, Origin::Called),
+        _ if event.is_handed_on() => return None,
+        EventBody::Delivered { calling, local: Some(LocalState::Alerting), .. }
+        | EventBody::Offered { calling, local: Some(LocalState::Alerting), .. } => (calling, Origin::Caller),
+        _ => return None,
+    };
+    Some(Party { device: device.as_device()?, origin })
+}
+
+/// Whether a phone may get a new party with this event. After a pickup or an unpark, it gets that with the answer.
+fn may_introduce_party(event: &EventBody) -> bool {
+    if event.is_handed_on() || matches!(event, EventBody::Established { .. }) {
+        return true;
+    }
+    first_party(event).is_some() && event.cause() != Some("callPickup")
+}
+
+/// The call that has ended at the event's monitor.
+fn ended_call(event: &EventBody) -> Option<&str> {
+    match event {
+        EventBody::CallCleared { .. } | EventBody::ConnectionCleared { local: Some(LocalState::Null) | None, .. } => {
+            event.call()
+        }
+        _ => None,
+    }
+}
+
+/// The call that continues after a transfer or conference, if the event names it.
+fn resulting_call(event: &EventBody) -> Option<&str> {
+    let (EventBody::Transferred { connections, .. } | EventBody::Conferenced { connections, .. }) = event else {
+        return None;
+    };
+    for row in connections {
+        if let Some(new) = &row.new
+            && !new.call.is_empty()
+        {
+            return Some(&new.call);
+        }
+    }
+    None
+}
+
+/// All ids that an event gives its call, before and after a transfer or conference.
+fn call_ids(event: &mut EventBody) -> Vec<String> {
+    event.connections_mut().into_iter().map(|connection| connection.call.clone()).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use lyncpin_proto::config::{Cti, Secret};
+    use lyncpin_proto::csta::{self, ConnectionId, ConnectionListItem, ED3, Payload, RedirectionRef};
+    use lyncpin_proto::id::Moment;
+
+    use super::*;
+    use crate::Driver;
+    use crate::csta::{CstaDriver, frame};
+    use crate::dmcc::DmccDriver;
+    use crate::external_driver::ExternalDriver;
+
+    const DIGITS: &str = "030555012";
+
+    fn at(call: &str) -> ConnectionId {
+        ConnectionId::new(call, "5101")
+    }
+
+    fn dialled(call: &str) -> EventBody {
+        let [calling, called] = ["5101", DIGITS].map(DeviceRef::device);
+        EventBody::Originated { connection: at(call), calling, called, local: None, cause: String::new() }
+    }
+
+    fn ringing(call: &str) -> EventBody {
+        EventBody::Delivered {
+            connection: at(call),
+            alerting: DeviceRef::default(),
+            calling: DeviceRef::device(DIGITS),
+            called: DeviceRef::default(),
+            last_redirection: RedirectionRef::default(),
+            local: Some(LocalState::Alerting),
+            cause: String::new(),
+        }
+    }
+
+    fn transferred(call: &str, next: &str) -> EventBody {
+        EventBody::Transferred {
+            primary: at(call),
+            secondary: None,
+            transferring: DeviceRef::default(),
+            transferred_to: DeviceRef::default(),
+            connections: vec![ConnectionListItem { new: Some(at(next)), ..ConnectionListItem::default() }],
+            local: None,
+            cause: String::new(),
+        }
+    }
+
+    fn cleared(call: &str) -> EventBody {
+        EventBody::CallCleared { call: at(call), cause: String::new() }
+    }
+
+    /// The other party in the event that the driver makes of this one.
+    fn reported_party(driver: &mut dyn Driver, body: EventBody) -> String {
+        let document = csta::encode(&Payload::Event(Event { xref: "a".to_owned(), body }), ED3);
+        let outputs = driver.received(&frame::encode(9999, &document).unwrap(), Moment(0)).unwrap();
+        let [Output::Received(Received::Event(event))] = &outputs[..] else { panic!("{outputs:?}") };
+        first_party(&event.body).unwrap().device.to_owned()
+    }
+
+    #[test]
+    fn a_driver_marks_a_party_in_its_first_event_but_only_on_request() {
+        let link = Cti::default();
+        let drivers: [Box<dyn Driver>; 3] = [
+            Box::new(CstaDriver::new(&link)),
+            Box::new(DmccDriver::new(&link, &Secret::new("secret"))),
+            Box::new(ExternalDriver::new(Box::new(CstaDriver::new(&link)))),
+        ];
+        for mut driver in drivers {
+            assert_eq!(reported_party(&mut *driver, dialled("1")), DIGITS);
+            assert!(driver.mark_parties(Arc::new(|digits: &str| digits == DIGITS)));
+            assert_eq!(reported_party(&mut *driver, dialled("2")), "030555012;phone-context=called.invalid");
+            assert_eq!(reported_party(&mut *driver, ringing("3")), "030555012;phone-context=caller.invalid");
+        }
+    }
+
+    #[test]
+    fn an_origin_belongs_to_one_call_follows_its_transfer_and_ends_with_it() {
+        for (events, of_call_2) in [
+            (vec![("a", dialled("1"))], None),
+            (vec![("a", dialled("2")), ("b", ringing("3"))], Some(Origin::Called)),
+            (vec![("a", ringing("1")), ("a", transferred("1", "2"))], Some(Origin::Caller)),
+            (vec![("a", ringing("1")), ("a", transferred("1", "2")), ("b", cleared("2"))], None),
+            (vec![("a", ringing("1")), ("a", dialled("2")), ("a", transferred("1", "2"))], None),
+            (vec![("a", ringing("2")), ("b", ringing("2")), ("b", cleared("2"))], Some(Origin::Caller)),
+            (vec![("a", dialled("2")), ("a", cleared("2"))], None),
+        ] {
+            let mut origins = PartyOrigins::new(Arc::new(|digits: &str| digits == DIGITS));
+            for (xref, body) in events.clone() {
+                origins.note_event(&mut Event { xref: xref.to_owned(), body });
+            }
+            assert_eq!(origins.origin(DIGITS, &["2".to_owned()]), of_call_2, "{events:?}");
+        }
+    }
+}
