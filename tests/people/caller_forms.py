@@ -113,6 +113,21 @@ def optional_outside_line(office: Office) -> None:
     until("the call-back is done", lambda: [row["is_pending"] for row in office.recent("+12065550122")] == [False, False])
 
 
+def caller_with_a_rival_reading(office: Office) -> None:
+    """These digits are New York, and also New Zealand without a plus."""
+    uncertain = "6467891234;phone-context=uncertain.invalid"
+    office.begin_with({"country_code": "1"})
+    office.misses_call("6467891234")
+    until("the call-back is open", lambda: [row["is_pending"] for row in office.recent(uncertain)] == [True])
+    office.lab.ask("outside:0116467891234 mode auto")
+    office.anna.page("POST", "/command", {"do": "call", "number": "+6467891234"})
+    until("the call-back is done", lambda: [row["is_pending"] for row in office.recent(uncertain)] == [False])
+    office.hang_up(PHONE)
+    office.misses_call("2065550124")
+    office.misses_call("6467891235")
+    until("a national caller has made the next one certain", lambda: office.recent("+16467891235"))
+
+
 def all_readings_in_the_form(office: Office) -> None:
     office.begin_with(MUNICH | {"outside_line": "0", "program_numbers": "without_outside_line"}, "numbers")
     office.browser.sees("#guide-dial_plan-test-result", "+49")
@@ -131,6 +146,7 @@ def forms_of_callers(site: Site) -> None:
             assert status == 409 and "whole number" in str(body), (number, body)
         callers_without_a_plus(office)
         optional_outside_line(office)
+        caller_with_a_rival_reading(office)
         all_readings_in_the_form(office)
 
 

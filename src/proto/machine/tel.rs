@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 
-use super::dial_plan::needs_leading_zero;
+use super::dial_plan::{is_only_italian_mobile, needs_leading_zero};
 
 /// Digits a number may hold. E.164 stops at 15; dial strings with service codes and account numbers are longer.
 pub const DIGITS_MAX: usize = 64;
@@ -190,7 +190,7 @@ pub(super) fn trunk_zero(text: &str) -> Option<usize> {
         (1..=3).contains(&country.len())
             && !country.starts_with('0')
             && country.bytes().all(|b| b.is_ascii_digit())
-            && !ZERO_IS_DIALLED.contains(&country)
+            && (!ZERO_IS_DIALLED.contains(&country) || is_only_italian_mobile(country, after))
             && !needs_leading_zero(country, after)
     };
     let has_country = |start: &str| ABROAD.iter().any(|prefix| start.strip_prefix(prefix).is_some_and(is_country));
@@ -303,6 +303,8 @@ mod tests {
         assert_eq!(number("011 555-(0)"), "0115550", "a switchboard in Turin");
         assert_eq!(number("(+49) (0)89 123"), "+4989123");
         assert_eq!(number("+39 (0)6 1234"), "+39061234", "Italian numbers keep their zero");
+        assert_eq!(number("+39 (0)346 123456"), "+390346123456");
+        assert_eq!(number("+39 (0)347 1234567"), "+393471234567", "but mobiles have none");
         assert_eq!(number("(0)89 123"), "089123", "dialled inside the country");
         assert_eq!(number("0 (0)89 123"), "0089123", "behind the digit for an outside line");
         assert_eq!(number("+49 89 123-(0)"), "+49891230", "the switchboard");

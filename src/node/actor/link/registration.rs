@@ -49,10 +49,11 @@ impl LinkActor {
                 self.legs = Some(super::Legs::new(node.clone(), entry.clone(), &self.config));
             }
         }
+        entry.recent_callers.publish(node, &entry.name);
         self.on_caller = Box::new({
             let node = node.clone();
             let entry = entry.clone();
-            move |caller: Party<'_>| entry.recent_callers.note(node.rules.load().numbers(&entry.name), caller)
+            move |caller: Party<'_>| entry.recent_callers.note(&node, &entry.name, caller)
         });
         self.on_calls = Box::new({
             let node = node.clone();

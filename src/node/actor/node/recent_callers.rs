@@ -2,18 +2,23 @@
 //!
 //! One misfit proves nothing, because a caller ID can be cut off or forged. So each number counts once, and only several
 //! misfits are reported. No number is kept, so the privacy settings of the call lists need not apply.
+//!
+//! If the site states no form, the same callers decide between the two readings of a later one: see `dial_plan/rivals.rs`.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::hash::{BuildHasher, RandomState};
+use std::sync::Arc;
 
 use lyncpin_proto::config::CallerNumbers;
 use lyncpin_proto::csta::{EventBody, LocalState};
-use lyncpin_proto::machine::dial_plan::{CallerFit, Origin};
-use lyncpin_proto::machine::number::Numbers;
+use lyncpin_proto::machine::dial_plan::{CallerEvidence, CallerFit, Origin};
 use lyncpin_proto::machine::party::Party;
+use lyncpin_proto::machine::rules::Rules;
 use lyncpin_proto::machine::tel::Tel;
 use lyncpin_proto::machine::whole_call::Part;
 use parking_lot::Mutex;
+
+use super::Node;
 
 const CALLERS_MAX: usize = 20;
 /// A form is suggested if it fits this many misfits. In a wrong form, about half of the callers can be valid by chance.
@@ -34,6 +39,7 @@ struct Caller {
     /// Recognises a repeated caller, and is too short to identify a number.
     hash: u16,
     fit: CallerFit,
+    valid_forms: Vec<CallerNumbers>,
 }
 
 /// Callers keep failing to fit the dial plan.
@@ -61,24 +67,40 @@ pub fn ringing_caller(event: &EventBody) -> Option<&str> {
 
 impl RecentCallers {
     /// Notes the callers of a whole call, whose phones may have no monitor.
-    pub(crate) fn note_parts(&self, numbers: Numbers<'_>, parts: &[Part]) {
+    pub(crate) fn note_parts(&self, node: &Node, link: &str, parts: &[Part]) {
         for Part { other, is_outgoing, .. } in parts {
             // The dial plan of the PBX may still change a caller ID that no phone has shown.
             if !is_outgoing && !other.is_as_arrived {
-                self.note(numbers, Party { device: &other.number, origin: other.origin });
+                self.note(node, link, Party { device: &other.number, origin: other.origin });
             }
         }
     }
 
-    pub(crate) fn note(&self, numbers: Numbers<'_>, Party { device, origin }: Party<'_>) {
+    pub(crate) fn note(&self, node: &Node, link: &str, Party { device, origin }: Party<'_>) {
+        let rules = node.rules.load();
+        let numbers = rules.numbers(link);
         if origin != Origin::Caller || numbers.directory.line_of_device(device, numbers.system).is_some() {
             return;
         }
         if let Ok(tel) = Tel::of_device(device) {
             // An E.164 number fits every form. It counts, so that the report ends if the provider changes to E.164.
             let fit = if tel.is_global() { CallerFit::Fits } else { numbers.plan.caller_fit(&tel, numbers.link) };
-            self.add(Caller { hash: self.hasher.hash_one(&tel.number) as u16, fit });
+            self.add(Caller {
+                hash: self.hasher.hash_one(&tel.number) as u16,
+                fit,
+                valid_forms: numbers.plan.valid_forms(&tel),
+            });
+            self.publish(node, link);
         }
+    }
+
+    /// Gives the node's dial plan the forms of these callers. A link also calls it before its first caller.
+    pub(crate) fn publish(&self, node: &Node, link: &str) {
+        let evidence: CallerEvidence = self.callers.lock().iter().map(|caller| caller.valid_forms.clone()).collect();
+        node.rules.rcu(|rules| match rules.dial_plan.with_evidence(link, &evidence) {
+            Some(plan) => Arc::new(Rules { dial_plan: Arc::new(plan), ..(**rules).clone() }),
+            None => rules.clone(),
+        });
     }
 
     fn add(&self, caller: Caller) {
@@ -117,7 +139,7 @@ mod tests {
     use super::*;
 
     fn misfit(hash: u16, forms: &[CallerNumbers]) -> Caller {
-        Caller { hash, fit: CallerFit::Misfits(forms.to_vec()) }
+        Caller { hash, fit: CallerFit::Misfits(forms.to_vec()), valid_forms: forms.to_vec() }
     }
 
     #[test]
@@ -129,12 +151,12 @@ mod tests {
         assert_eq!(callers.misfits(), None);
         callers.add(misfit(5, &[CallerNumbers::WithoutPlus]));
         for hash in 6..=20 {
-            callers.add(Caller { hash, fit: CallerFit::Fits });
+            callers.add(Caller { hash, fit: CallerFit::Fits, valid_forms: Vec::new() });
         }
-        callers.add(Caller { hash: 21, fit: CallerFit::NoEvidence });
+        callers.add(Caller { hash: 21, fit: CallerFit::NoEvidence, valid_forms: Vec::new() });
         let suggested = vec![CallerNumbers::WithoutPlus];
         assert_eq!(callers.misfits(), Some(Misfits { count: 5, total: 20, suggested }));
-        callers.add(Caller { hash: 22, fit: CallerFit::Fits });
+        callers.add(Caller { hash: 22, fit: CallerFit::Fits, valid_forms: Vec::new() });
         assert_eq!(callers.misfits(), None);
     }
 

@@ -5,14 +5,17 @@
 //! |---|---|
 //! | dialled | never |
 //! | written | it has two readings, or its digits would reach another party |
-//! | caller | it has two readings, or does not fit the stated form, or its digits would reach another party |
+//! | caller | it has two readings or a rival one, or does not fit the stated form, or its digits would reach another party |
 //! | called | it is valid with and without the outside line, and `called_numbers` does not decide |
 //! | unknown | it is one party if it was dialled, and another one as a caller |
+
+use std::collections::BTreeSet;
 
 use super::network::{Reading, SHORT_DIGITS_MAX, Site, after};
 use super::reading::CALLER_FORMS;
 use super::{By, DialPlan, NATIONAL, Origin, SUBSCRIBER};
 use crate::config::{CalledNumbers, CallerNumbers, Direction};
+use crate::machine::party::uncertain;
 use crate::machine::tel::Tel;
 
 impl DialPlan {
@@ -29,6 +32,7 @@ impl DialPlan {
             Origin::Unknown if site.caller_readings(&tel.number).is_empty() && site.as_called(tel, form).is_some() => {
                 self.settled(tel, Origin::Called, link)
             }
+            Origin::Caller | Origin::Unknown if site.is_contested(&tel.number, link) => None,
             Origin::Caller | Origin::Unknown if site.is_certain_caller(tel) => Some((tel.clone(), Origin::Caller)),
             Origin::Caller | Origin::Unknown => None,
         }
@@ -56,6 +60,29 @@ impl DialPlan {
             }
         }
         numbers
+    }
+
+    /// The uncertain parties that have this party among their readings. All are URIs, as clients get them.
+    #[doc(hidden)]
+    pub fn uncertain_spellings(&self, party: &str) -> BTreeSet<String> {
+        let mut spellings = BTreeSet::new();
+        let Ok(party) = Tel::parse(party) else { return spellings };
+        let (Some(country), Some(digits)) = (self.country, party.number.strip_prefix('+')) else { return spellings };
+        let mut public_forms = vec![digits.to_owned(), format!("{}{digits}", self.international_prefix)];
+        if let Some(national) = digits.strip_prefix(country.code) {
+            let area = self.settings.area_code.as_deref().unwrap_or_default();
+            public_forms.extend([national.to_owned(), format!("{}{national}", self.national_prefix)]);
+            public_forms.extend(after(national, &[area]).map(str::to_owned));
+        }
+        for public in public_forms {
+            for number in [format!("{}{public}", self.outside_line()), public] {
+                let reported = Tel { number, ..party.clone() };
+                if self.uncertain_readings(&reported).iter().any(|reading| reading.number == party.number) {
+                    spellings.insert(uncertain(reported));
+                }
+            }
+        }
+        spellings
     }
 
     /// Whether a rule of the site or of Lync's address book translates these reported digits.

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::network::{Reading, SHORT_DIGITS_MAX};
+use super::network::SHORT_DIGITS_MAX;
 use super::reading::CALLER_FORMS;
 use super::{DialPlan, NATIONAL, Origin, SUBSCRIBER};
 use crate::config::{CalledNumbers, CallerNumbers, Config, ProgramNumbers};
@@ -105,14 +105,12 @@ impl DialPlan {
         if has_type || digits.len() <= SHORT_DIGITS_MAX || self.is_internal(digits) || self.has_rule(reported, link) {
             return CallerFit::NoEvidence;
         }
-        if site.caller_readings(digits).len() == 1 {
-            return CallerFit::Fits;
+        if site.is_certain_caller(reported) && !site.is_contested(digits, link) {
+            return if site.caller_readings(digits).is_empty() { CallerFit::NoEvidence } else { CallerFit::Fits };
         }
-        if site.is_certain_caller(reported) {
-            return CallerFit::NoEvidence;
-        }
+        let valid = self.valid_forms(reported);
         let mut forms = self.distinct_forms();
-        forms.retain(|form| site.in_form(digits, *form).as_ref().is_some_and(Reading::is_assigned));
+        forms.retain(|form| valid.contains(form));
         CallerFit::Misfits(forms)
     }
 

@@ -7,13 +7,16 @@ mod argentina;
 mod certainty;
 mod country;
 mod forms;
+mod italy;
 mod network;
 mod reading;
+mod rivals;
 #[cfg(test)]
 pub(crate) mod tests;
 mod translation;
 mod typed;
 
+use std::collections::BTreeMap;
 use std::fmt;
 
 use fancy_regex::{Regex, RegexBuilder};
@@ -23,7 +26,9 @@ use self::country::{Country, Fit, without_stray_prefix};
 pub(super) use self::country::{needs_leading_zero, region_of};
 pub use self::forms::CallerFit;
 use self::forms::Forms;
+pub(super) use self::italy::is_only_italian_mobile;
 use self::network::Site;
+pub use self::rivals::CallerEvidence;
 use self::translation::Translation;
 pub(super) use self::typed::Writer;
 pub use super::party::is_uncertain;
@@ -77,6 +82,8 @@ pub struct DialPlan {
     rules: Vec<Rule>,
     address_book: Vec<Rule>,
     forms: Forms,
+    /// For each running link.
+    evidence: BTreeMap<String, CallerEvidence>,
 }
 
 /// A regular expression for the whole number, and what the number becomes.
@@ -181,6 +188,7 @@ impl DialPlan {
             rules,
             address_book,
             forms: Forms::default(),
+            evidence: BTreeMap::new(),
         }
     }
 

@@ -13,7 +13,7 @@
 //! | written | | the national form if the digits are valid in it, and otherwise as for `"unknown"` |
 //!
 //! A caller needs exactly one reading, or `certainty.rs` marks it as uncertain. Under `"unknown"`, these coincidences are
-//! no readings, because they would make everyday callers uncertain:
+//! no usual readings. For a live caller, all but the first remain rivals until `rivals.rs` rules them out:
 //!
 //! | digits | are not |
 //! |---|---|

@@ -53,7 +53,7 @@ struct Typed<'t> {
 
 impl DialPlan {
     /// The numbers that a text may mean, each ready for [`Self::digits_for`]. `tel` is the parsed `text`. The list is
-    /// empty only if a program contradicts its stated form.
+    /// empty only if a program contradicts its stated form, or if a person would call the emergency service by mistake.
     pub(in crate::machine) fn typed_readings(&self, tel: &Tel, text: &str, writer: Writer, link: &str) -> Vec<Tel> {
         let Some(site) = self.site() else { return vec![tel.clone()] };
         if self.is_internal(&tel.number)
@@ -66,8 +66,8 @@ impl DialPlan {
         // A number with a context was written by Lync or by Lyncpin, even if a person or a script sends it.
         let writer = if tel.phone_context.is_some() { Writer::LYNC } else { writer };
         match writer {
-            Writer::Person => typed.by_person(),
-            Writer::Link => typed.in_link(),
+            Writer::Person => typed.without_false_emergency(typed.by_person()),
+            Writer::Link => typed.without_false_emergency(typed.in_link()),
             Writer::Program(ProgramNumbers::AsDialled) => typed.unchanged(),
             Writer::Program(ProgramNumbers::WithoutOutsideLine) => typed.by_program_without_line(),
             Writer::Program(ProgramNumbers::Unknown) => typed.by_unknown_program(),
@@ -107,6 +107,17 @@ impl Typed<'_> {
         let mut written = self.site.written_readings(&self.tel.number);
         written.retain(|reading| !self.may_be_internal(reading));
         if written.is_empty() { self.unchanged() } else { self.numbers(&written) }
+    }
+
+    /// An exchange connects `112 345678` to the emergency service, so such digits are dialled only if they are a number.
+    /// Short ones, such as `9111` or `112112`, may be typed in an emergency, and always pass.
+    fn without_false_emergency(&self, mut numbers: Vec<Tel>) -> Vec<Tel> {
+        let (site, digits) = (self.site, self.tel.number.as_str());
+        let is_long = site.after_outside_line(digits).unwrap_or(digits).len() > SHORT_DIGITS_MAX;
+        if is_long && site.begins_with_emergency(digits) && site.at_phone(digits).is_none() {
+            numbers.retain(|number| number != self.tel);
+        }
+        numbers
     }
 
     fn by_program_without_line(&self) -> Vec<Tel> {

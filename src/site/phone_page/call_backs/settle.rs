@@ -15,6 +15,7 @@ use lyncpin_node::runtime::spawn_task;
 use lyncpin_node::store::site::Edit;
 use lyncpin_proto::machine::call_back::{CallBack, Owner, Settlement};
 use lyncpin_proto::machine::call_journal::result::CallResult;
+use lyncpin_proto::machine::party::is_uncertain;
 use lyncpin_proto::machine::person_id::Address;
 use tokio::time::sleep;
 use tracing::warn;
@@ -45,10 +46,10 @@ impl Conversations {
         self.0.push_back(call.clone());
     }
 
-    /// Those with the caller of this call that began after its end.
+    /// Those that may be with the caller of this call, and that began after its end.
     fn after(&self, lost: &PhoneCall) -> Vec<PhoneCall> {
-        let later =
-            self.0.iter().filter(|call| call.number == lost.number && conversation_ms(call) > Some(lost.last_ms()));
+        let may_be_caller = |call: &PhoneCall| call.number == lost.number || is_uncertain(&lost.number);
+        let later = self.0.iter().filter(|call| may_be_caller(call) && conversation_ms(call) > Some(lost.last_ms()));
         later.cloned().collect()
     }
 }
@@ -125,12 +126,17 @@ impl PhonePage {
             || call.users.iter().any(|user| self.teams_of(user).owe(call_back))
     }
 
-    /// Those of this number, and of the numbers that only its contact has. A switchboard may have been another caller.
+    /// Those of this number, of uncertain callers with this reading, and of the numbers that only its contact has. A
+    /// switchboard may have been another caller.
     fn call_backs_of_contact(&self, number: &str) -> Vec<Arc<CallBack>> {
         let book = self.users.phone_book_at_hand();
         let contact = book.contact_of(number);
+        let spellings = self.node.rules.load().dial_plan.uncertain_spellings(number);
         let index = self.call_backs.lock();
         let mut found = index.of_caller(number);
+        for spelling in &spellings {
+            found.extend(index.of_caller(spelling));
+        }
         for other in contact.iter().flat_map(|contact| &contact.numbers) {
             if other != number && book.contact_of(other) == contact {
                 found.extend(index.of_caller(other));

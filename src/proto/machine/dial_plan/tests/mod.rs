@@ -52,6 +52,13 @@ impl Office {
         Self::new(plan)
     }
 
+    /// The same site, whose running link has reported these callers.
+    fn after_callers(&self, callers: &[impl AsRef<str>]) -> Self {
+        let evidence: CallerEvidence =
+            callers.iter().map(|caller| self.plan.valid_forms(&tel(caller.as_ref()))).collect();
+        Self::new(self.plan.with_evidence("", &evidence).expect("no form is stated"))
+    }
+
     /// The digits of each reading, and a question mark if a person must choose. Empty: the text is refused.
     fn offered(&self, text: &str, source: Source) -> String {
         let Ok(readings) = self.numbers().readings(text, source) else { return String::new() };
@@ -367,6 +374,48 @@ fn an_extension_that_begins_like_an_emergency_number_is_dialled_only_if_it_is_li
     let listed = Appearance::new("sip:eva@contoso.com", "tel:+49891230;ext=1120", "1120");
     munich.directory = Directory::new([listed]).expect("a good entry");
     assert_eq!(munich.dialled("+49 89 123 1120"), "1120");
+}
+
+#[test]
+fn a_caller_with_a_rival_reading_is_certain_only_after_other_callers_have_ruled_it_out() {
+    let (new_york, munich) = (Office::new(site("1", "212", "9")), Office::new(plan(MUNICH)));
+    for (office, caller, usual, rival, in_usual_form, in_rival_form) in [
+        (&new_york, "6467891234", "+16467891234", "+6467891234", "2065550123", "442079460123"),
+        (&munich, "4921123456", "+4921123456", "+494921123456", "4930555012", "30555012"),
+        (&munich, "442079460123", "+442079460123", "+49442079460123", "4930555012", "30555012"),
+        (&munich, "4312345", "+49894312345", "+494312345", "030555012", "1715550123"),
+    ] {
+        assert_eq!(office.shown(caller, Origin::Caller), usual, "without a running link");
+        assert_eq!(office.after_callers(&[in_usual_form]).shown(caller, Origin::Caller), usual);
+        for earlier in [vec![], vec![caller, "+4930555012"], vec![in_rival_form], vec![in_usual_form, in_rival_form]] {
+            let office = office.after_callers(&earlier);
+            let shown = office.uri(caller, Origin::Caller);
+            for party in [usual, rival] {
+                assert!(office.plan.uncertain_spellings(party).contains(&shown), "{shown} after {earlier:?}");
+            }
+            assert!(matches!(office.plan.caller_fit(&tel(caller), ""), CallerFit::Misfits(_)));
+            assert_eq!(office.shown(caller, Origin::Written), usual, "a contact");
+            assert_eq!(office.plan.shown(&tel(caller), "").number, usual, "the trunk");
+        }
+    }
+    assert!(is_uncertain(&new_york.after_callers(&["12065550123"]).uri("6467891234", Origin::Caller)));
+}
+
+#[test]
+fn long_digits_that_only_begin_like_an_emergency_number_are_refused() {
+    let (seattle, munich) = (Office::new(site("1", "425", "9")), Office::new(plan(MUNICH)));
+    for (office, refused, dialled) in [
+        (&munich, ["112345678", "0110 345678"], ["112", "0112", "1122", "112112"]),
+        (&seattle, ["911234567", "9 911 5550"], ["911", "9911", "9111", "9911911"]),
+    ] {
+        for text in refused {
+            assert_eq!(office.offered(text, Source::Person), "", "{text}");
+        }
+        assert_eq!(office.offered(refused[0], Source::Link), "");
+        for digits in dialled {
+            assert_eq!(office.offered(digits, Source::Person), digits);
+        }
+    }
 }
 
 #[test]

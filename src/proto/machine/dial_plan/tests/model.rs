@@ -164,22 +164,44 @@ fn with_the_right_setting_each_caller_is_certain_and_is_called_back() {
     });
 }
 
+/// Checks a caller in each form, at a fresh site and after other callers in that form.
+fn assert_click_reaches_caller_or_asks(pbx: &Pbx, caller: &str, draw: &mut Draw) {
+    let home = pbx.network;
+    let others = [home.number(home.mobiles, draw), home.number(home.fixed_lines, draw), caller.to_owned()];
+    for form in FORMS {
+        let reported = pbx.report(caller, form);
+        let earlier = Vec::from_iter(others.iter().map(|other| pbx.report(other, form)));
+        for earlier in [&earlier[..0], &earlier[..]] {
+            let office = pbx.office(Unknown).after_callers(earlier);
+            let shown = office.uri(&reported, Origin::Caller);
+            let (parties, asks) = pbx.click(&office, &shown, Source::Person);
+            let is_right = parties.iter().any(|party| party == caller) && (asks || parties.len() == 1);
+            assert!(is_right, "{pbx:?}: {caller} as {reported} calls {parties:?} after {earlier:?}");
+            assert_eq!(office.plan.uncertain_spellings(caller).contains(&shown), asks, "{pbx:?}: {shown}");
+        }
+    }
+}
+
 #[test]
 fn without_a_setting_a_click_reaches_the_caller_or_asks() {
-    with_random_numbers(|pbx, caller| {
-        let office = pbx.office(Unknown);
-        for form in FORMS {
-            let reported = pbx.report(caller, form);
-            // The known limit: a number abroad without its plus looks exactly like an everyday national caller.
-            let needs_no_prefix = pbx.network.is_prefix_optional() || pbx.network.code == "39";
-            if form == WithoutPlus && needs_no_prefix && reported.len() == 10 {
-                continue;
-            }
-            let (parties, asks) = pbx.click(&office, &office.uri(&reported, Origin::Caller), Source::Person);
-            let is_right = parties.iter().any(|party| party == caller) && (asks || parties.len() == 1);
-            assert!(is_right, "{pbx:?}: {caller} as {reported} calls {parties:?}");
+    let mut draw = Draw::new();
+    with_random_numbers(|pbx, caller| assert_click_reaches_caller_or_asks(pbx, caller, &mut draw));
+}
+
+#[test]
+fn without_a_setting_a_caller_of_any_length_is_reached_or_a_click_asks() {
+    let mut draw = Draw::new();
+    // New Zealand, Singapore, Belgium and Andorra are as long as national numbers elsewhere.
+    let mut callers = ["+6467891234", "+6562345678", "+3225551234", "+376712345"].map(str::to_owned).to_vec();
+    for longest in ["+49442079460123", "+49492112345678", "+49431234567890"] {
+        callers.extend((10..=longest.len()).map(|length| longest[..length].to_owned()));
+    }
+    for network in Network::all() {
+        for caller in &callers {
+            let outside_line = ["", "0", "9"][draw.below(3)];
+            assert_click_reaches_caller_or_asks(&Pbx { network, outside_line }, caller, &mut draw);
         }
-    });
+    }
 }
 
 #[test]

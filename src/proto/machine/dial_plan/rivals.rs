@@ -1,0 +1,101 @@
+//! A live caller whose usual reading has a rival is certain only if the link's recent callers decide between the two.
+//!
+//! In New York, `6467891234` is a national number, and also New Zealand without a plus. If the site states no form:
+//!
+//! | recent callers | are valid | `6467891234` is |
+//! |---|---|---|
+//! | none, or `12065550123` | in both forms | uncertain |
+//! | `2065550123` | only in the usual form | New York |
+//! | `442079460123`, also among others | only in the rival form | uncertain |
+//!
+//! A plan that serves no running link, as in `lyncpin dial-plan test`, gives the usual reading.
+
+use std::collections::BTreeSet;
+
+use super::DialPlan;
+use super::network::{Reading, Site};
+use super::reading::CALLER_FORMS;
+use crate::config::CallerNumbers;
+use crate::machine::tel::Tel;
+
+/// For each recent caller of a link, the forms in which it is a valid number.
+pub type CallerEvidence = BTreeSet<Vec<CallerNumbers>>;
+
+/// The forms in which a caller with one usual reading is valid.
+#[derive(Default)]
+struct Contest {
+    usual: Vec<CallerNumbers>,
+    /// In these, it is another party.
+    rivals: Vec<CallerNumbers>,
+}
+
+impl DialPlan {
+    /// The plan for a running link with these recent callers. `None`: this plan needs no change.
+    #[doc(hidden)]
+    pub fn with_evidence(&self, link: &str, evidence: &CallerEvidence) -> Option<Self> {
+        let is_needed = self.country.is_some() && self.caller_numbers() == CallerNumbers::Unknown;
+        if !is_needed || self.evidence.get(link) == Some(evidence) {
+            return None;
+        }
+        let mut plan = self.clone();
+        plan.evidence.insert(link.to_owned(), evidence.clone());
+        Some(plan)
+    }
+
+    /// One entry of [`CallerEvidence`].
+    #[doc(hidden)]
+    pub fn valid_forms(&self, caller: &Tel) -> Vec<CallerNumbers> {
+        let Some(site) = self.site() else { return Vec::new() };
+        let mut forms = CALLER_FORMS.to_vec();
+        forms.retain(|form| site.in_form(&caller.number, *form).as_ref().is_some_and(Reading::is_assigned));
+        forms
+    }
+
+    /// Whether other callers can make this one certain or uncertain.
+    pub(in crate::machine) fn has_rival(&self, caller: &Tel) -> bool {
+        self.site().is_some_and(|site| !site.contest(&caller.number).rivals.is_empty())
+    }
+}
+
+impl Site<'_> {
+    /// Whether a caller has a rival reading that the link's recent callers have not ruled out.
+    pub fn is_contested(self, digits: &str, link: &str) -> bool {
+        let Some(evidence) = self.plan.evidence.get(link) else { return false };
+        let contest = self.contest(digits);
+        contest.rivals.iter().any(|rival| !contest.rules_out(*rival, evidence))
+    }
+
+    fn contest(self, digits: &str) -> Contest {
+        let mut contest = Contest::default();
+        if self.plan.caller_numbers() != CallerNumbers::Unknown {
+            return contest;
+        }
+        let readings = self.readings_in_any_form(digits);
+        let [usual] = readings.as_slice() else { return contest };
+        for form in CALLER_FORMS {
+            let Some(reading) = self.in_form(digits, form) else { continue };
+            // A local number is no rival: almost all digits are one, so no caller could rule it out.
+            if reading.global == usual.global {
+                contest.usual.push(form);
+            } else if reading.is_assigned() && !reading.is_local() {
+                contest.rivals.push(form);
+            }
+        }
+        contest
+    }
+}
+
+impl Contest {
+    fn rules_out(&self, rival: CallerNumbers, evidence: &CallerEvidence) -> bool {
+        let mut is_usual_shown = false;
+        for forms in evidence {
+            let fits_usual = self.usual.iter().any(|usual| forms.contains(usual));
+            match (fits_usual, forms.contains(&rival)) {
+                (true, false) => is_usual_shown = true,
+                (false, true) => return false,
+                _ => {}
+            }
+        }
+        is_usual_shown
+    }
+}
