@@ -18,6 +18,7 @@ use lyncpin_site::page_certificate::PageCertificate;
 use lyncpin_site::pair_address::PairAddress;
 use lyncpin_site::pair_address::rehearsal::Rehearsal;
 use lyncpin_site::people::People;
+use lyncpin_site::people::lync_access::LyncAccess;
 use lyncpin_site::phone_check::PhoneCheck;
 use lyncpin_site::phone_check::acceptance::Acceptance;
 use lyncpin_site::phone_page::tokens::SiteTokens;
@@ -77,6 +78,7 @@ impl Features {
         let accounts = all.add(Accounts::new(context, &users.list));
         let people = all.add(People::new(context, &users.list, &accounts));
         users.register.get_or_init(|| people.clone());
+        all.add(LyncAccess::new(context, &people));
         let phone_check = all.add(PhoneCheck::new(context, &users.list));
         all.add(Acceptance::new(context, inner_front_end.clone()));
         let setup = all.add(Setup::new(context));

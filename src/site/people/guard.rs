@@ -200,6 +200,15 @@ impl Holder {
         self.guard.newcomers().into_iter().cloned().collect()
     }
 
+    /// The hashes of the phones because of which the guard closes this person's access.
+    pub(super) fn barred_phones(&self) -> BTreeSet<u64> {
+        let mut phones = self.guard.left_phones.clone();
+        if !self.guard.is_held_back {
+            phones.extend(self.guard.phones_in_question());
+        }
+        phones
+    }
+
     /// Whether this holder is only the remaining row of a person who has left.
     pub(super) fn has_left(&self) -> bool {
         !self.guard.left_phones.is_empty()

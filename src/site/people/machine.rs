@@ -174,7 +174,7 @@ impl Holder {
 
     /// Whether sign-ins and tokens are refused.
     pub fn is_closed(&self) -> bool {
-        self.has_doubtful_rows() || self.has_left() || (!self.guard.is_held_back && !self.newcomers().is_empty())
+        self.has_doubtful_rows() || !self.barred_phones().is_empty()
     }
 
     fn has_doubtful_rows(&self) -> bool {

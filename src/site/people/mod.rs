@@ -8,6 +8,7 @@
 //! [`lyncpin_users::identity`], and `moves` changes the records. `imports`, `questions` and `undo` carry out an
 //! administrator's requests. `binding` ties accounts of single sign-on to people. `access` shows and ends sign-ins
 //! and tokens. `guard` asks if a phone gains a person, and `rights` finds the people whom the settings name.
+//! `lync_access` applies the guard and the list to Lync.
 
 pub(crate) mod access;
 pub(crate) mod binding;
@@ -18,6 +19,7 @@ mod imports;
 pub(crate) mod invitations;
 mod kept_calls;
 mod listing;
+pub mod lync_access;
 pub(crate) mod machine;
 mod moves;
 mod older;

@@ -17,6 +17,7 @@ const CALLS = {
 const REASONS = {
   no_client_license: "This user may not sign in.",
   station_in_use_by_another_user: "Another user is signed in at this phone.",
+  phone_has_new_person: "This phone has a new person, so this user may have left.",
   line_unknown: "No user has this line.",
   line_not_allowed: "This line is not one of the user's.",
   user_unknown: "This user is not in the user list.",

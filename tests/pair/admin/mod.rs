@@ -11,7 +11,7 @@ mod people;
 mod promises;
 mod read_tokens;
 mod real;
-mod restore;
+pub mod restore;
 mod settings;
 pub mod single_node;
 mod users;

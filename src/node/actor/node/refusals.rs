@@ -1,12 +1,14 @@
 //! The latest refused sign-ins. They show an administrator why a user cannot sign in.
 
 use std::collections::VecDeque;
+use std::sync::Arc;
 
 use lyncpin_proto::csta::{Payload, Service, decode};
 use lyncpin_proto::id::Moment;
 use lyncpin_proto::sip::Message;
 use parking_lot::Mutex;
 
+use super::barred_phones::BarredPhones;
 use super::recent_attempts::RecentAttempts;
 
 const RETAINED_MAX: usize = 256;
@@ -30,6 +32,7 @@ pub struct Refusals {
     retained: Mutex<VecDeque<RefusedSignIn>>,
     #[doc(hidden)]
     pub attempts: RecentAttempts,
+    pub(super) barred: Mutex<Arc<BarredPhones>>,
 }
 
 impl Refusals {

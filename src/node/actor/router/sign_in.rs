@@ -18,10 +18,11 @@ use lyncpin_proto::sip::{Message, reason_of};
 use tracing::{info, warn};
 
 use crate::actor::node::Node;
+use crate::actor::node::barred_phones::{self, BarredPhones};
 use crate::actor::node::flows::FlowHandle;
 use crate::actor::node::recent_attempts::{Attempt, is_own_client};
 use crate::actor::node::refusals::{cut, line_of};
-use crate::actor::personal_phone::choice;
+use crate::actor::personal_phone::allowed_choice;
 use crate::actor::record;
 use crate::actor::record::resolve::{self, Expected};
 use crate::actor::router;
@@ -52,11 +53,14 @@ fn sign_in(node: &Arc<Node>, flow: &FlowHandle, invite: Box<Message>, open: Open
         return;
     };
     let link_of = |system: Option<&str>| node.links.pick(system).map(|entry| entry.name.clone());
-    let choice_of = |user: &str| choice(&node.records, user);
+    let choice_of = |user: &str| allowed_choice(node, user);
     match sign_in_as_chosen(cx, id.clone(), flow.id, &invite, &open, choice_of, link_of) {
         SignIn::Refused { response, refusal, user } => {
             refused(node, refusal, &user, &invite);
             flow.outgoing.push(response.to_bytes());
+        }
+        SignIn::Welcome { session, .. } if BarredPhones::load(node).bars(&session) => {
+            refuse_phone(node, flow, &session, (&open, &invite), Refusal::LineNotAllowed, barred_phones::REASON);
         }
         SignIn::Welcome { mut session, effects } => {
             if let Some(link) = node.links.of_phone(&session.appearance) {
@@ -205,7 +209,6 @@ fn arrived(
     done: Result<u64, CommitRefused>,
 ) {
     let rules = node.rules.load();
-    let cx = Context { rules: &rules, now: node.clock.now() };
     if done.is_err() {
         node.routes.sign_ins(|sign_ins| sign_ins.remove(&session.id));
     }
@@ -218,7 +221,7 @@ fn arrived(
                 warn!(user = %session.appearance.sip, reason = %problem, "sign-in not started");
                 node.routes.sign_ins(|sign_ins| sign_ins.remove(&session.id));
                 record::forget(node, session, version);
-                flow.outgoing.push(TryLater::NoMoreUsers.response(cx.rules, open).to_bytes());
+                flow.outgoing.push(TryLater::NoMoreUsers.response(&rules, open).to_bytes());
                 return;
             }
             info!(
@@ -232,16 +235,8 @@ fn arrived(
             }
         }
         Err(CommitRefused::Refused(StoreRefusal::Claimed { claim, .. })) if claim.starts_with("station/") => {
-            let user = session.appearance.sip.clone();
             let refusal = Refusal::StationInUseByAnotherUser;
-            node.counters.count("sign_in_refused", refusal.name());
-            node.refusals.add(node.clock.now(), &user, refusal.name(), &invite);
-            node.record_refusal(&user, refusal.name(), &invite);
-            let device = masked(&session.appearance.device);
-            warn!(user = %user, device, reason = refusal.name(), "sign-in refused");
-            if let SignIn::Refused { response, .. } = refuse(cx, open, refusal, user) {
-                flow.outgoing.push(response.to_bytes());
-            }
+            refuse_phone(node, flow, session, (open, &invite), refusal, refusal.name());
         }
         // A copy of this INVITE was committed first, on another flow or at another node. This copy gets the
         // recorded answer.
@@ -252,8 +247,30 @@ fn arrived(
         }
         Err(other) => {
             warn!(user = %session.appearance.sip, reason = %other, "sign-in not committed");
-            flow.outgoing.push(TryLater::NotCommitted.response(cx.rules, open).to_bytes());
+            flow.outgoing.push(TryLater::NotCommitted.response(&rules, open).to_bytes());
         }
+    }
+}
+
+/// Refuses a sign-in that the user list allows. The client and the metrics get `refusal`, and administrators `reason`.
+fn refuse_phone(
+    node: &Node,
+    flow: &FlowHandle,
+    session: &Session,
+    (open, invite): (&OpenRequest, &Message),
+    refusal: Refusal,
+    reason: &'static str,
+) {
+    let rules = node.rules.load();
+    let cx = Context { rules: &rules, now: node.clock.now() };
+    let user = session.appearance.sip.clone();
+    node.counters.count("sign_in_refused", refusal.name());
+    node.refusals.add(cx.now, &user, reason, invite);
+    node.record_refusal(&user, reason, invite);
+    let device = masked(&session.appearance.device);
+    warn!(user = %user, device, reason, "sign-in refused");
+    if let SignIn::Refused { response, .. } = refuse(cx, open, refusal, user) {
+        flow.outgoing.push(response.to_bytes());
     }
 }
 

@@ -22,7 +22,7 @@ use lyncpin_proto::csta::Service;
 use lyncpin_proto::id::Moment;
 use lyncpin_proto::machine::directory::Appearance;
 use lyncpin_proto::machine::effect::{Effect, EndReason};
-use lyncpin_proto::machine::input::{FlowId, Input};
+use lyncpin_proto::machine::input::{FlowId, Input, Retire};
 use lyncpin_proto::machine::profile::is_phone_page;
 use lyncpin_proto::machine::session::{Batch, OpenQuestions, Session};
 use lyncpin_proto::sip;
@@ -33,6 +33,7 @@ use self::call_log::CallLog;
 use self::mail::Mail;
 use crate::actor::messages::{Bind, HasCalls, Invoke, Recovered, Synchronise, Unbind};
 use crate::actor::node::Node;
+use crate::actor::node::barred_phones::BarredPhones;
 use crate::actor::node::links::{LinkMail, TableMail};
 use crate::actor::node::live_calls::CallsOfOne;
 use crate::actor::node::refused_phones::RefusedPhone;
@@ -415,6 +416,10 @@ impl Actor for SessionActor {
         self.bind(ctx);
         for effect in std::mem::take(&mut self.first) {
             self.execute(effect, ctx);
+        }
+        // The phone may have been barred during the sign-in's commit, or during a failover.
+        if BarredPhones::load(&self.node).bars(&self.session) {
+            self.inputs.push_back(Input::Retire { why: Retire::Closed });
         }
         self.work(ctx);
         router::moved(&self.node, &self.session.id);

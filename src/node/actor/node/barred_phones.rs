@@ -1,0 +1,52 @@
+//! The phones that a user may not control in Lync, although the user list has the entry.
+//!
+//! The register of people decides, and stores the result here. Sign-ins and starting sessions only look it up.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use lyncpin_proto::machine::directory::Appearance;
+use lyncpin_proto::machine::person_id::Address;
+use lyncpin_proto::machine::session::Session;
+
+use super::Node;
+use super::recent_attempts::is_own_client;
+
+/// The reason in the list of refused sign-ins.
+pub const REASON: &str = "phone_has_new_person";
+/// Advice for the administrator.
+pub const REMEDY: &str = "answer under Users whether they share the phone, or run `lyncpin users questions`. If you \
+    have answered that this user has left, remove the user's row at its source, or undo the answer";
+
+/// The barred phones of each user, by [`Appearance::phone_hash`].
+#[derive(Debug, Default, PartialEq, Eq)]
+pub struct BarredPhones(pub BTreeMap<Address, BTreeSet<u64>>);
+
+impl BarredPhones {
+    /// The phones that are barred at this node now.
+    pub fn load(node: &Node) -> Arc<Self> {
+        node.refusals.barred.lock().clone()
+    }
+
+    pub fn store(self, node: &Node) {
+        *node.refusals.barred.lock() = Arc::new(self);
+    }
+
+    pub fn contains(&self, phone: &Appearance) -> bool {
+        if self.0.is_empty() {
+            return false;
+        }
+        let Some(hashes) = self.0.get(&Address::of(&phone.sip)) else { return false };
+        hashes.contains(&phone.phone_hash()) || hashes.contains(&phone.without_phone().phone_hash())
+    }
+
+    /// Whether this session may not run.
+    pub fn bars(&self, session: &Session) -> bool {
+        is_lync_session(session) && self.contains(&session.appearance)
+    }
+}
+
+/// False for a watch, which keeps the phone's calls, and for the node's own clients, whose features check the access.
+pub fn is_lync_session(session: &Session) -> bool {
+    !session.is_watch() && !is_own_client(&session.dialog.user_agent)
+}

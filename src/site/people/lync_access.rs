@@ -1,0 +1,231 @@
+//! Ends a person's control of a phone in Lync if the phone is, or may be, another person's.
+//!
+//! | the session's phone | the session |
+//! |---|---|
+//! | is barred by the [guard](super::guard) | ends, and sign-ins are refused |
+//! | is now listed only for other people, or the session's line has another phone | ends |
+//! | is only missing from the list, or disabled | continues until its next refresh, because a list may be incomplete |
+//!
+//! If a list takes the phones of most sessions, it is probably faulty, so it ends none. A session ends with a BYE to its
+//! client, which does not affect a call at the PBX.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::convert::Infallible;
+use std::sync::{Arc, Weak};
+use std::time::Instant;
+
+use lyncpin_admin::feature::{Context, Feature};
+use lyncpin_node::actor::messages::SessionNotice;
+use lyncpin_node::actor::node::Node;
+use lyncpin_node::actor::node::barred_phones::{BarredPhones, is_lync_session};
+use lyncpin_node::actor::record;
+use lyncpin_node::runtime::{polls, run_blocking};
+use lyncpin_node::store::changes::Changed;
+use lyncpin_node::store::{Records, part_of};
+use lyncpin_node::supervision::spec::ChildSpec;
+use lyncpin_proto::id::SessionId;
+use lyncpin_proto::machine::directory::{Appearance, Directory};
+use lyncpin_proto::machine::input::Retire;
+use lyncpin_proto::machine::person_id::Address;
+use lyncpin_proto::machine::session::Session;
+use tracing::{info, warn};
+
+use super::guard::people_at;
+use super::machine::AddressRecord;
+use super::register::{PREFIX, Register, key};
+use super::{CHECK_INTERVAL, PAUSE_FACTOR, PAUSE_MAX, People};
+
+/// Fewer sessions than this end even if they are most of the site's.
+const HELD_BACK_MIN: usize = 3;
+
+/// The people with barred phones, by the keys of their records.
+type BarredByKey = BTreeMap<Arc<str>, (Address, BTreeSet<u64>)>;
+
+/// Applies the register and the user list to the Lync sessions of this node.
+pub struct LyncAccess {
+    node: Arc<Node>,
+    people: Arc<People>,
+}
+
+impl Feature for LyncAccess {
+    fn children(self: Arc<Self>) -> Vec<ChildSpec> {
+        vec![
+            ChildSpec::task("barred_phones", self.clone(), Self::follow_register),
+            ChildSpec::task("lync_access", self, Self::end_sessions),
+        ]
+    }
+}
+
+impl LyncAccess {
+    pub fn new(context: &Context<'_>, people: &Arc<People>) -> Self {
+        Self { node: context.node.clone(), people: people.clone() }
+    }
+
+    /// Keeps the node's barred phones current. Returns when the store is closed.
+    async fn follow_register(self: Arc<Self>) {
+        let records = &self.node.records;
+        let mut changes = records.follow(PREFIX);
+        let mut barred = BarredByKey::new();
+        let mut next = Some(Changed::All);
+        while let Some(changed) = next {
+            let has_changed = match changed {
+                Changed::Put(key) | Changed::Deleted(key) => {
+                    let before = barred.remove(&key);
+                    if let Ok(Some(stored)) = records.load::<AddressRecord>(&key) {
+                        add_barred(&mut barred, stored.value);
+                    }
+                    barred.get(&key) != before.as_ref()
+                }
+                Changed::All => {
+                    let register = self.people.register.clone();
+                    barred = run_blocking(move || all_barred(&register)).await;
+                    !barred.is_empty() || !BarredPhones::load(&self.node).0.is_empty()
+                }
+            };
+            if has_changed {
+                BarredPhones(barred.values().cloned().collect()).store(&self.node);
+            }
+            next = changes.next().await;
+        }
+    }
+
+    /// Searches the sessions only after the barred phones or the list have changed.
+    async fn end_sessions(self: Arc<Self>) -> Infallible {
+        let mut searched_barred: Weak<BarredPhones> = Weak::new();
+        let mut searched_list: Weak<Directory> = Weak::new();
+        let mut ending: Vec<SessionId> = Vec::new();
+        let mut pause = CHECK_INTERVAL;
+        loop {
+            polls::pause(pause).await;
+            pause = CHECK_INTERVAL;
+            let list = self.reviewed_list().await;
+            let barred = BarredPhones::load(&self.node);
+            let present_list = list.as_ref().map(Arc::downgrade).unwrap_or_default();
+            if !searched_list.ptr_eq(&present_list) || !searched_barred.ptr_eq(&Arc::downgrade(&barred)) {
+                searched_list = present_list;
+                searched_barred = Arc::downgrade(&barred);
+                let records = self.node.records.clone();
+                let started_at = Instant::now();
+                ending = run_blocking(move || sessions_to_end(&records, &barred, list.as_deref())).await;
+                pause = (started_at.elapsed() * PAUSE_FACTOR).clamp(CHECK_INTERVAL, PAUSE_MAX);
+                // A session may have begun with a newer list, so the result counts only if nothing has changed since.
+                continue;
+            }
+            // A session of the other node stays noted, because a failover may bring it here.
+            ending.retain(|id| self.node.records.owner_of(&record::key(id)).is_some());
+            for id in &ending {
+                if let Some(session) = self.node.routes.session(id) {
+                    info!(session = %id, "ending the session, because its user no longer has access to the phone");
+                    session.notify(SessionNotice::End(Retire::Closed));
+                }
+            }
+        }
+    }
+
+    /// The list with which users sign in. `None`: a source is being written, or doubtful rows may not be masked yet.
+    async fn reviewed_list(&self) -> Option<Arc<Directory>> {
+        let reviewed = self.people.reviewed.lock().await.list.upgrade()?;
+        let is_in_use = Arc::ptr_eq(&reviewed.directory, &self.node.rules.load().directory);
+        (is_in_use && self.people.list.is_whole()).then(|| reviewed.directory.clone())
+    }
+}
+
+fn add_barred(barred: &mut BarredByKey, record: AddressRecord) {
+    let phones = record.holder.barred_phones();
+    if !phones.is_empty() {
+        barred.insert(key(&record.address), (record.address, phones));
+    }
+}
+
+fn all_barred(register: &Register) -> BarredByKey {
+    let mut barred = BarredByKey::new();
+    for record in register.all() {
+        add_barred(&mut barred, record);
+    }
+    barred
+}
+
+/// Searches the sessions of both nodes. It decodes a record only if its claim on the phone is in doubt.
+fn sessions_to_end(records: &Records, barred: &BarredPhones, list: Option<&Directory>) -> Vec<SessionId> {
+    let mut ending = Vec::new();
+    if list.is_none() && barred.0.is_empty() {
+        return ending;
+    }
+    let mut losing = Vec::new();
+    let mut sessions_count = 0;
+    let mut lost_count = 0;
+    for stored in records.store().scan(record::PREFIX) {
+        let Some(claim) = stored.claims.iter().find(|claim| claim.name.starts_with("station/")) else { continue };
+        sessions_count += 1;
+        let is_listed = list.is_none_or(|list| lists_station(list, &claim.holder, &claim.name));
+        if is_listed && !barred.0.contains_key(&Address::of(&claim.holder)) {
+            continue;
+        }
+        // Err: its owner logs the reason.
+        let Ok(session) = part_of::<Session, Session>(&stored) else { continue };
+        if barred.bars(&session) {
+            ending.push(session.id);
+        } else if list.is_some_and(|list| has_lost(list, &session.appearance)) {
+            lost_count += 1;
+            if is_lync_session(&session) {
+                losing.push(session.id);
+            }
+        }
+    }
+    if lost_count < HELD_BACK_MIN || lost_count * 2 <= sessions_count {
+        ending.append(&mut losing);
+    } else if !losing.is_empty() {
+        warn!(sessions = losing.len(), "the user list changes the phones of most sessions, so they stay signed in");
+    }
+    ending
+}
+
+/// Whether the user has a licensed entry for a station, which is named as in [`Session::claims`].
+fn lists_station(list: &Directory, user: &str, station: &str) -> bool {
+    let mut parts = station.split('/').skip(1);
+    let device = parts.next().unwrap_or_default();
+    let partition = parts.next().filter(|name| !name.is_empty());
+    let system = parts.next();
+    list.appearances_of(user)
+        .any(|entry| entry.licensed && (entry.device, entry.partition, entry.system) == (device, partition, system))
+}
+
+/// Whether a row proves that this phone is no longer its user's. A missing row alone proves nothing.
+fn has_lost(list: &Directory, phone: &Appearance) -> bool {
+    let phone = phone.without_phone();
+    for entry in list.appearances_of(&phone.sip) {
+        if entry.licensed && Appearance::from(entry).without_phone().phone_hash() == phone.phone_hash() {
+            return false;
+        }
+    }
+    !people_at(list, &phone).is_empty() || list.appearance(&phone.sip, Some(&phone.line)).is_ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn entry(name: &str, line: &str, device: &str) -> Appearance {
+        Appearance::new(format!("sip:{name}@contoso.com"), format!("tel:+1425555{line}"), device)
+    }
+
+    #[test]
+    fn only_another_row_proves_the_loss_of_a_phone() {
+        let anna = entry("anna", "0101", "5101");
+        let bert = entry("bert", "0102", "5101");
+        let disabled = Appearance { licensed: false, ..anna.clone() };
+        for (case, rows, is_lost) in [
+            ("an empty list", vec![], false),
+            ("a truncated list", vec![entry("anna", "0103", "5103")], false),
+            ("a shared phone", vec![anna.clone(), bert.clone()], false),
+            ("a new line at her phone", vec![entry("anna", "0109", "5101")], false),
+            ("a successor", vec![bert.clone()], true),
+            ("a successor beside her disabled row", vec![disabled, bert], true),
+            ("her line has another phone", vec![entry("anna", "0101", "5109")], true),
+        ] {
+            let list = Directory::new(rows).unwrap();
+            assert_eq!(has_lost(&list, &anna), is_lost, "{case}");
+            assert_eq!(has_lost(&list, &anna.at_phone("CSFANNA")), is_lost, "{case}, at a chosen phone");
+        }
+    }
+}

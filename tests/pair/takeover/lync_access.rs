@@ -1,0 +1,70 @@
+//! A phone passes to another person while the earlier one is signed in to Lync.
+
+use lyncpin::client::{RccUser, SignInError, Unanswered};
+
+use crate::admin::restore::ctl;
+use crate::support::pair::{PATIENCE, Pair, run, until};
+use crate::support::retry::{insist, sign_in};
+use crate::support::wait::WAIT;
+
+/// Gives each user, in order, the phone with this number. The lines stay the same.
+async fn assign_phones(pair: &Pair, phones: [usize; 3]) {
+    let mut table = "sip,line,device\n".to_owned();
+    for (user, phone) in (10_001..).zip(phones) {
+        table += &format!("sip:user{user}@contoso.com,tel:+1425555{user};ext={user},{phone}\n");
+    }
+    std::fs::write(pair.folder().join("users.new"), table).unwrap();
+    std::fs::rename(pair.folder().join("users.new"), pair.folder().join("users.csv")).unwrap();
+    pair.until_ctl(2, &["reload"], |output| output["done"].is_string()).await;
+}
+
+async fn answer(pair: &Pair, flag: &str) {
+    let is_accepted = || pair.command(2, &["users", "--config"], &["answer", flag, "shared_phone"]).0;
+    WAIT.every_ms(100).until("the answer is accepted", is_accepted).await;
+}
+
+/// A node applies a change shortly after it is stored, so the first attempts may be refused.
+async fn until_admitted(user: &RccUser) {
+    WAIT.every_ms(100).until_async(format!("{} signs in", user.name()), async || user.sign_in().await).await;
+}
+
+async fn assert_barred(pair: &Pair, user: &RccUser) {
+    let attempt = async || match user.sign_in().await {
+        Err(SignInError::Invite(Unanswered::Sip { status: 403, .. })) => Ok(()),
+        other => Err(format!("{other:?}")),
+    };
+    WAIT.every_ms(100).until_async("the sign-in is refused", attempt).await;
+    pair.until_ctl(2, &["refusals"], |refusals| refusals[0]["reason"] == "phone_has_new_person").await;
+}
+
+#[test]
+fn lync_follows_the_question_about_a_shared_phone() {
+    run(async {
+        let mut pair = Pair::start(3).await;
+        let users = pair.users(3, 1).await;
+        let (anna, bert, carl) = (&users[0], &users[1], &users[2]);
+        ctl(&pair, &["account", "add", "anna", "--role", "user", "--user", "user10001@contoso.com"]).await;
+        sign_in(anna).await;
+        sign_in(bert).await;
+        assert!(insist(anna, async || anna.make_call("tel:+12065550100").await).await.is_done());
+
+        assign_phones(&pair, [10_001, 10_001, 10_003]).await;
+        until("the question ends Anna's session", || !anna.is_signed_in()).await;
+        until("Bert's session at his former phone ends", || !bert.is_signed_in()).await;
+        pair.kill(1);
+        assert_barred(&pair, anna).await;
+
+        answer(&pair, "--colleague").await;
+        until_admitted(anna).await;
+        anna.until(PATIENCE, |view| view.calls().first().map(|call| call.id.clone()))
+            .await
+            .expect("her call continues");
+
+        assign_phones(&pair, [10_001, 10_002, 10_001]).await;
+        until("the next question ends Anna's session", || !anna.is_signed_in()).await;
+        answer(&pair, "--successor").await;
+        until_admitted(carl).await;
+        assert_barred(&pair, anna).await;
+        pair.stop();
+    });
+}
