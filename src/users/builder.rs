@@ -110,7 +110,7 @@ impl UserList {
         let mut entries = Vec::new();
         for record in records {
             let mut some = self.entries_in(record);
-            some.retain(|entry| !mask.hides(entry.source, &entry.appearance.sip));
+            some.retain_mut(|entry| mask.apply(entry.source, &entry.id, &mut entry.appearance));
             index.put(record, &some);
             entries.extend(some);
         }
@@ -234,13 +234,8 @@ impl UserList {
     /// Every entry of every source, also those that are overridden, but none that waits for an answer. Reads every
     /// record: call it on a thread that serves no session.
     pub fn entries(&self) -> impl Iterator<Item = ListedEntry> {
-        let mask = self.in_use().basis.mask.clone();
-        let listed = |SourceRow { source, user, revision, .. }| ListedEntry { source, user, revision };
-        let kept = mask.kept.clone().into_iter().map(|user| ListedEntry { source: Source::File, user, revision: 0 });
-        let read =
-            source_rows::read_from(self, Source::File).chain(source_rows::read_from(self, Source::ActiveDirectory));
-        let read = read.filter(move |row| !mask.hides(row.source, &row.user.appearance.sip));
-        source_rows::entered(self).map(listed).chain(kept).chain(read.map(listed))
+        let rows = source_rows::masked(self, self.in_use().basis.mask.clone());
+        rows.map(|SourceRow { source, user, revision, .. }| ListedEntry { source, user, revision })
     }
 }
 

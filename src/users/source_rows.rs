@@ -14,6 +14,7 @@ use crate::entered::BATCH;
 use crate::file_source::source_users;
 use crate::identity::Description;
 use crate::records::{Bucket, ENTERED, EnteredUser, SourceUser, entered_key, prefix};
+use crate::waiting::Mask;
 use crate::{UserList, UserRefused};
 
 /// An entry, with the facts that only the comparison needs.
@@ -32,6 +33,11 @@ impl SourceRow {
         Self { source, user, revision: 0, employee_id, is_exception: None }
     }
 
+    /// Names the phone system as the merged list does.
+    pub fn resolve_system(&mut self, list: &UserList) {
+        self.user.appearance.system = list.config.system_named(self.user.appearance.system.as_deref());
+    }
+
     pub fn address(&self) -> Address {
         Address::of(&self.user.appearance.sip)
     }
@@ -44,6 +50,16 @@ impl SourceRow {
 /// Reads every record: call it on a thread that serves no session. The sources are in the order in which they count.
 pub fn all(list: &UserList) -> impl Iterator<Item = SourceRow> {
     entered(list).chain(read_from(list, Source::File)).chain(read_from(list, Source::ActiveDirectory))
+}
+
+/// The same without the rows that wait, and with the former ones that apply instead.
+pub fn masked(list: &UserList, mask: Arc<Mask>) -> impl Iterator<Item = SourceRow> {
+    let in_file = |user| SourceRow { source: Source::File, user, revision: 0, employee_id: None, is_exception: None };
+    let kept = mask.kept.clone().into_iter().map(in_file);
+    let read = read_from(list, Source::File).chain(read_from(list, Source::ActiveDirectory));
+    let read =
+        read.filter_map(move |mut row| mask.apply(row.source, &row.user.id, &mut row.user.appearance).then_some(row));
+    entered(list).chain(kept).chain(read)
 }
 
 pub fn entered(list: &UserList) -> impl Iterator<Item = SourceRow> {

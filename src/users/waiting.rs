@@ -10,6 +10,7 @@ use std::sync::Arc;
 use lyncpin_node::store::kinds::RecordType;
 use lyncpin_node::store::site::Edit;
 use lyncpin_node::store::{RecordBody, Records};
+use lyncpin_proto::machine::directory::Appearance;
 use lyncpin_proto::machine::person_id::Address;
 use lyncpin_proto::machine::transaction::fingerprint;
 use lyncpin_proto::machine::user_list::{ListedUser, Source};
@@ -48,16 +49,34 @@ pub struct Mask {
     hidden: BTreeSet<(Source, Address)>,
     /// Former rows of the users file.
     pub(crate) kept: Vec<ListedUser>,
+    /// Former entries of domain accounts, by objectGUID.
+    accounts: BTreeMap<String, Appearance>,
 }
 
 impl Mask {
     pub fn new(questions: &[Question]) -> Self {
         let mut mask = Self::default();
         for question in questions {
-            mask.hidden.extend(question.rows.hidden.iter().cloned());
-            mask.kept.extend_from_slice(&question.rows.kept);
+            let rows = &question.rows;
+            mask.hidden.extend(rows.hidden.iter().cloned());
+            mask.kept.extend_from_slice(&rows.kept);
+            mask.accounts.extend(rows.kept_accounts.iter().map(|row| (row.id.clone(), row.appearance.clone())));
         }
+        // A person who is new at two phones is in two questions.
+        let mut seen = BTreeSet::new();
+        mask.kept.retain(|row| seen.insert((row.id.clone(), row.appearance.sip.clone())));
         mask
+    }
+
+    /// Returns whether a row is in the list. A domain account whose new entry waits gets its former one.
+    pub(crate) fn apply(&self, source: Source, id: &str, entry: &mut Appearance) -> bool {
+        if source == Source::ActiveDirectory
+            && let Some(former) = self.accounts.get(id)
+        {
+            entry.clone_from(former);
+            return true;
+        }
+        !self.hides(source, &entry.sip)
     }
 
     pub(crate) fn is_empty(&self) -> bool {

@@ -128,6 +128,7 @@ def many_newcomers_and_a_leaver_whose_row_stays(site: Site) -> None:
     site.save_users_file(table("kim", "lee"))
     until("the status reports it", lambda: "held back" in str(site.admin("GET", "health")["problems"]))
     people[0].is_at("5101")
+    assert "lee1" not in users(site, "list")
     users(site, "answer", "--successor", "shared_phone")
     site.admin("POST", "accounts", {"name": "again", "role": "user", "password": PASSWORD, "user": "sip:kim1@contoso.com"})
     assert "in_doubt" in str(exchange("POST", f"{PAGE}/api/v1/phone/sign-in", {"name": "again", "password": PASSWORD}))
@@ -147,6 +148,7 @@ def many_shared_phones_hold_an_import_back(site: Site) -> None:
         assert refusal.returncode == 1 and "held back" in refusal.stderr, refusal.stderr
     assert "lee1" not in users(site, "list")
     people[0].is_at("5101")
+    until("the status reports it", lambda: "held back" in site.ctl("status").stdout)
     users(site, "import", "--successor", "shared_phone", str(successors))
     assert site.entry("5101")["name"] == "lee1"
     people[0].has_no_access()

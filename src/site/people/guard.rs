@@ -10,7 +10,7 @@
 //! | the earlier person loses the phone | never sees those calls |
 //! | the earlier person has left, but a source still has the row | ends, and that row opens no page |
 //!
-//! If many phones gain a person at once, the change is held back: the questions are asked, but close no page.
+//! If many phones gain a person at once, their rows wait outside the list, so the guard closes no page.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::convert::Infallible;
@@ -24,7 +24,7 @@ use lyncpin_node::store::site::EditError;
 use lyncpin_proto::machine::directory::{Appearance, Directory};
 use lyncpin_proto::machine::person_id::{Address, PersonId};
 use lyncpin_users::InUse;
-use lyncpin_users::identity::Extent;
+use lyncpin_users::identity::{Answer, Kind, Question, SHARERS_MAX};
 use serde::{Deserialize, Serialize};
 
 use super::People;
@@ -33,8 +33,6 @@ use super::machine::{AddressRecord, Holder, State};
 use super::register::Register;
 use super::waiting_phones::Claims;
 
-/// The limit of sharers that are stored for one phone. At this limit it is a team's phone, and raises no question.
-const SHARERS_MAX: usize = 16;
 /// The most periods that are kept for one person. The oldest one is dropped first.
 const WITHHELD_MAX: usize = 16;
 /// Records in one commit.
@@ -59,9 +57,9 @@ pub struct PhoneGuard {
     /// The phones that this person has left, according to an answer, although a source still lists the person there.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub(super) left_phones: BTreeSet<u64>,
-    /// The last question is part of a change of many people.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    pub(super) is_held_back: bool,
+    /// The people who share a phone according to an answer that is being carried out.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    admitted: Vec<Address>,
 }
 
 /// One of a person's phones, and the other people whom the list has there.
@@ -76,6 +74,9 @@ struct GuardedPhone {
     newcomers: BTreeSet<PersonId>,
     /// When the last question about this phone began.
     asked_ms: u64,
+    /// The list lacks the person.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    is_missing: bool,
 }
 
 /// The calls during a question that has ended with the loss of the phone. They belong to its newcomers.
@@ -121,6 +122,7 @@ impl PhoneGuard {
     fn update(&mut self, mut listed: Neighbours, now_ms: u64) {
         let is_missing = listed.is_empty();
         for mut phone in std::mem::take(&mut self.phones) {
+            phone.is_missing = is_missing;
             if let Some(others) = listed.remove(&phone.hash) {
                 phone.update(others, now_ms);
                 self.phones.push(phone);
@@ -175,6 +177,17 @@ impl PhoneGuard {
         self.phones.iter().filter(|phone| !phone.newcomers.is_empty()).map(|phone| phone.hash).collect()
     }
 
+    /// The hashes of the person's phones. A person who has only just returned has none.
+    pub(super) fn kept_phones(&self) -> impl Iterator<Item = u64> {
+        self.phones.iter().filter(|phone| !phone.is_missing && !self.has_returned).map(|phone| phone.hash)
+    }
+
+    pub(super) fn shares(&self, hash: u64, person: &PersonId) -> bool {
+        self.phones
+            .iter()
+            .any(|phone| phone.hash == hash && (phone.sharers.len() >= SHARERS_MAX || phone.sharers.contains(person)))
+    }
+
     fn newcomers(&self) -> BTreeSet<&PersonId> {
         self.phones.iter().flat_map(|phone| &phone.newcomers).collect()
     }
@@ -202,11 +215,7 @@ impl Holder {
 
     /// The hashes of the phones because of which the guard closes this person's access.
     pub(super) fn barred_phones(&self) -> BTreeSet<u64> {
-        let mut phones = self.guard.left_phones.clone();
-        if !self.guard.is_held_back {
-            phones.extend(self.guard.phones_in_question());
-        }
-        phones
+        &self.guard.left_phones | &self.guard.phones_in_question()
     }
 
     /// Whether this holder is only the remaining row of a person who has left.
@@ -247,6 +256,7 @@ impl Changes {
             } else if has_access || !holder.newcomers().is_empty() {
                 // An undo or a restore brings an open question back before the account.
                 guard.update(changes.neighbours(register, list, &address), now_ms);
+                guard.share_with(&Vec::from_iter(holder.guard.admitted.iter().map(|other| register.person_at(other))));
             } else {
                 guard.phones.clear();
             }
@@ -254,32 +264,7 @@ impl Changes {
                 changes.guards.insert(address, (holder, guard));
             }
         }
-        changes.hold_back_many(list);
         changes
-    }
-
-    /// Decides whether the new questions close pages.
-    fn hold_back_many(&mut self, list: &Directory) {
-        let mut asked = Vec::new();
-        for (before, guard) in self.guards.values_mut() {
-            if guard.newcomers().is_subset(&before.guard.newcomers()) {
-                continue;
-            }
-            guard.is_held_back = false;
-            // A change of many people must not open the page of a leaver.
-            if !before.is_closed() && !before.guard.has_returned {
-                asked.push(guard);
-            }
-        }
-        if asked.is_empty() {
-            return;
-        }
-        // The phones stand for the earlier people, because the list has the newcomers too.
-        let phones: BTreeSet<u64> = list.iter().map(|entry| Appearance::from(entry).phone_hash()).collect();
-        let is_held_back = Extent { people_count: phones.len(), changed_count: asked.len() }.holds_back(asked.len());
-        for guard in asked {
-            guard.is_held_back = is_held_back;
-        }
     }
 
     fn neighbours(&mut self, register: &Register, list: &Directory, own: &Address) -> Neighbours {
@@ -287,8 +272,7 @@ impl Changes {
         for entry in list.appearances_of(own.as_str()).filter(|entry| entry.licensed) {
             let phone = Appearance::from(entry);
             let others = neighbours.entry(phone.phone_hash()).or_default();
-            others.extend(self.claims.against(own, &phone));
-            for address in people_at(list, &phone) {
+            for address in people_at(list, &phone).into_iter().chain(self.claims.against(own, &phone)) {
                 if address == *own {
                     continue;
                 }
@@ -359,11 +343,40 @@ impl People {
         Arc::ptr_eq(list, &self.list.in_use())
     }
 
+    /// Notes the sharers among these answers before their rows apply, so that no page closes and no Lync session ends.
+    pub(super) async fn admit_sharers(&self, answered: &[(Question, Answer)]) -> Result<(), NotDone> {
+        let mut admitted: BTreeMap<Address, Vec<Address>> = BTreeMap::new();
+        for (Question { address, candidates, kind, rows, .. }, answer) in answered {
+            let has_waiting_rows = !rows.imported.is_empty() || !rows.hidden.is_empty();
+            if *kind == Kind::SharedPhone
+                && *answer == Answer::Colleague
+                && has_waiting_rows
+                && self.register.address_record(address).holder.is_guarded()
+            {
+                admitted.insert(address.clone(), candidates.iter().map(|(other, _)| other.clone()).collect());
+            }
+        }
+        let admit = |record: &mut AddressRecord| {
+            record.holder.guard.admitted.clone_from(&admitted[&record.address]);
+            Ok::<_, Infallible>(())
+        };
+        for some in Vec::from_iter(admitted.keys().cloned()).chunks(BATCH) {
+            self.register.edit(some, admit).await.map_err(NotDone::failed)?;
+        }
+        Ok(())
+    }
+
     /// Carries out the answer that the people at these addresses share their phones with their newcomers.
     pub async fn share_phones(&self, addresses: &[Address]) -> Result<(), NotDone> {
         let mut accepted: BTreeMap<Address, Vec<PersonId>> = BTreeMap::new();
         for address in addresses {
             let holder = self.register.address_record(address).holder;
+            if !holder.guard.admitted.is_empty() {
+                // Only the admitted people were asked about.
+                let people = holder.guard.admitted.iter().map(|other| self.register.person_at(other));
+                accepted.entry(address.clone()).or_default().extend(people);
+                continue;
+            }
             for newcomer in holder.newcomers() {
                 // If a person has returned to a phone, each of the two is the other one's newcomer.
                 if let Some(other) = self.register.address_of(&newcomer) {
@@ -374,6 +387,7 @@ impl People {
         }
         let share = |record: &mut AddressRecord| {
             record.holder.guard.share_with(&accepted[&record.address]);
+            record.holder.guard.admitted.clear();
             Ok::<_, Infallible>(())
         };
         for some in Vec::from_iter(accepted.keys().cloned()).chunks(BATCH) {

@@ -1,12 +1,13 @@
 //! Carries out imports. A late answer imports the waiting rows, exactly as an answer in the preview does.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use futures_util::future::BoxFuture;
 use lyncpin_admin::{AccountStore, NotDone};
 use lyncpin_node::runtime::run_blocking;
 use lyncpin_proto::machine::person_id::Address;
-use lyncpin_users::identity::{Answer, Kind, PeopleRegister, Question, Stake};
+use lyncpin_users::identity::{Answer, Kind, PeopleRegister, Question, Stake, WaitingRows};
 use lyncpin_users::routes::import::{Plan, PresentList, Stakeholders};
 use lyncpin_users::{UserList, not_done, source_rows, waiting};
 
@@ -29,7 +30,7 @@ impl PeopleRegister for People {
                 return self.hold_back(plan).await;
             }
             let (about_phones, answered): (Vec<_>, Vec<_>) =
-                std::mem::take(&mut plan.answered).into_iter().partition(|(one, _)| one.kind == Kind::SharedPhone);
+                plan.answered.clone().into_iter().partition(|(one, _)| one.kind == Kind::SharedPhone);
             let asked = std::mem::take(&mut plan.questions);
             self.around_answers(&asked, &answered, Box::pin(self.import_file(plan))).await?;
             self.answer_shared_phones(about_phones).await
@@ -40,6 +41,10 @@ impl PeopleRegister for People {
 impl Stakeholders for People {
     fn stake(&self, address: &Address) -> Stake {
         self.stakes().get(&self.register.address_record(address))
+    }
+
+    fn with_access(&self) -> Arc<BTreeSet<Address>> {
+        self.stakes().0
     }
 
     fn employee_ids(&self) -> BTreeMap<Address, String> {
@@ -53,6 +58,10 @@ struct Detached<'d>(&'d UserList, Register, Stakes);
 impl Stakeholders for Detached<'_> {
     fn stake(&self, address: &Address) -> Stake {
         self.2.get(&self.1.address_record(address))
+    }
+
+    fn with_access(&self) -> Arc<BTreeSet<Address>> {
+        self.2.0.clone()
     }
 
     fn employee_ids(&self) -> BTreeMap<Address, String> {
@@ -78,6 +87,10 @@ impl People {
     async fn store_questions(&self, outdated: &[Question], mut questions: Vec<Question>) -> Result<(), NotDone> {
         let stored: BTreeMap<Address, Question> =
             self.import_questions().await.into_iter().map(|one| (one.address.clone(), one)).collect();
+        // The waiting rows of an earlier import must not be overwritten.
+        questions.retain(|one| {
+            one.kind != Kind::SharedPhone || stored.get(&one.address).is_none_or(|former| former.is_held_back)
+        });
         for question in &mut questions {
             let former = stored.get(&question.address);
             question.continue_from(former, self.clock.now().0);
@@ -88,17 +101,20 @@ impl People {
         Ok(())
     }
 
-    /// Applies the answers of a preview to the questions that the guard has asked after the import.
-    async fn answer_shared_phones(&self, given: Vec<(Question, Answer)>) -> Result<(), NotDone> {
+    /// Applies the answers about an import's shared phones to the questions that the guard has asked after it.
+    pub(super) async fn answer_shared_phones(&self, given: Vec<(Question, Answer)>) -> Result<(), NotDone> {
         if given.is_empty() {
             return Ok(());
         }
-        let mut given: BTreeMap<String, Answer> = given.into_iter().map(|(one, answer)| (one.id(), answer)).collect();
         let questions = self.open_questions().await?;
+        let by_id: BTreeMap<String, &Question> = questions.iter().map(|one| (one.id(), one)).collect();
         let mut answered = Vec::new();
-        for question in &questions {
-            if let Some(answer) = given.remove(&question.id()) {
-                answered.push((question.clone(), answer));
+        for (question, answer) in given {
+            if let Some(&asked) = by_id.get(&question.id()) {
+                answered.push((asked.clone(), answer));
+            } else if answer == Answer::Colleague {
+                // The guard has not asked about admitted sharers, but an undo needs the answer.
+                answered.push((Question { since_ms: 0, rows: WaitingRows::default(), ..question }, answer));
             }
         }
         self.around_answers(&questions, &answered, Box::pin(self.answer_sources(answered.clone()))).await
@@ -109,6 +125,9 @@ impl People {
         outdated.retain(|question| question.is_held_back);
         waiting::hold_import(&self.list, &plan.held_rows, plan.replaces).await.map_err(not_done)?;
         self.store_questions(&outdated, plan.questions).await?;
+        let disabled = self.entries_at(plan.identities.disabled).await.into_values().flatten();
+        let removals = Vec::from_iter(disabled.map(|entry| (entry.user.id, None)));
+        source_rows::revise(&self.list, removals).await.map_err(not_done)?;
         // The held rows may have further phones to watch, although the list and the questions are unchanged.
         self.request_review();
         self.review().await
@@ -123,27 +142,53 @@ impl People {
             outdated
                 .retain(|one| one.is_held_back || people.contains(&one.address) || moves.contains_key(&one.address));
         }
+        self.admit_sharers(&plan.answered).await?;
         self.write_plan(plan, &outdated).await?;
         waiting::hold_import(&self.list, &[], false).await.map_err(not_done)
     }
 
-    /// Carries out late answers to the questions of imports. A held import applies as soon as few of them stay open.
-    pub(super) async fn answer_imports(&self, mut answered: Vec<(Question, Answer)>) -> Result<(), NotDone> {
+    /// Compares the held import, if there is one, with the present list.
+    pub(super) async fn plan_held_import(&self, answered: Vec<(Question, Answer)>) -> Result<Option<Plan>, NotDone> {
         let records = self.register.0.clone();
+        let Some(held) = run_blocking(move || waiting::held_import(&records)).await else { return Ok(None) };
+        self.plan(move |list| Plan::of_held_rows(list, held, &answered)).await.map(Some)
+    }
+
+    /// Carries out late answers to the questions of imports. A held import applies as soon as few of them stay open,
+    /// and then a sentence about it is returned.
+    pub(super) async fn answer_imports(
+        &self,
+        mut answered: Vec<(Question, Answer)>,
+    ) -> Result<Option<String>, NotDone> {
+        let (mut applied, mut about_phones) = (None, Vec::new());
         if answered.iter().any(|(question, _)| question.is_held_back)
-            && let Some(held) = run_blocking(move || waiting::held_import(&records)).await
+            && let Some(plan) = self.plan_held_import(answered.clone()).await?
         {
-            let given = answered.clone();
-            let plan = self.plan(move |list| Plan::of_held_rows(list, held, &given)).await?;
-            if !plan.is_held_back {
+            if plan.is_held_back {
+                about_phones = plan.questions;
+                about_phones.retain(|question| question.kind == Kind::SharedPhone);
+            } else {
                 answered.retain(|(question, _)| !plan.identities.decisions.contains_key(&question.address));
+                applied = Some(match plan.removals() {
+                    Some(names) => format!("the import was applied, and has removed entries of {names}"),
+                    None => "the import was applied".to_owned(),
+                });
                 self.import_file(plan).await?;
             }
         }
-        if answered.is_empty() {
-            return Ok(());
+        answered.retain(|(question, _)| question.kind != Kind::SharedPhone);
+        if !answered.is_empty() {
+            self.import_waiting_rows(answered).await?;
         }
-        let stored = self.import_questions().await;
+        if !about_phones.is_empty() {
+            self.store_questions(&[], about_phones).await?;
+        }
+        Ok(applied)
+    }
+
+    async fn import_waiting_rows(&self, answered: Vec<(Question, Answer)>) -> Result<(), NotDone> {
+        let mut stored = self.import_questions().await;
+        stored.retain(|question| question.kind != Kind::SharedPhone);
         let questions = stored.clone();
         let mut plan = self.plan(move |list| Plan::of_waiting_rows(list, &questions, &answered)).await?;
         let held: BTreeSet<Address> =

@@ -34,8 +34,9 @@ use super::waiting_phones::{WaitingPhones, placeholder, waiting_phones};
 
 /// The most periods that are kept for one person. The oldest one is dropped first.
 const PASSED_MAX: usize = 16;
-/// The most phones with a placeholder. Each costs a monitor at the PBX, and a wrong column may name thousands.
-const PLACEHOLDERS_MAX: usize = 256;
+/// Placeholders may outnumber the list's entries by this many. So all people can get new extensions at once, but a
+/// wrong file cannot flood the PBX with monitors.
+const EXTRA_PLACEHOLDERS_MAX: usize = 256;
 /// The call-back of a missed call is stored within this time after its end.
 const CALL_BACK_DELAY_MS: u64 = 10_000;
 /// Records in one commit.
@@ -123,7 +124,7 @@ impl Situation {
             }
             all_kept.extend(record.kept_calls);
         }
-        let room = PLACEHOLDERS_MAX
+        let room = (self.list.len() + EXTRA_PLACEHOLDERS_MAX)
             .saturating_sub(all_kept.iter().filter(|kept| kept.is_of_placeholder() && kept.is_watched).count());
         let new = waiting.values().filter_map(|(phone, since_ms)| self.new_placeholder(phone, *since_ms));
         steps.extend(new.take(room).map(Step::Keep));

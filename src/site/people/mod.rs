@@ -7,8 +7,8 @@
 //! `review` compares the register with the sources: `listing` reads them, `yielding` and `following` call the one rule in
 //! [`lyncpin_users::identity`], and `moves` changes the records. `imports`, `questions` and `undo` carry out an
 //! administrator's requests. `binding` ties accounts of single sign-on to people. `access` shows and ends sign-ins
-//! and tokens. `guard` asks if a phone gains a person, and `rights` finds the people whom the settings name.
-//! `lync_access` applies the guard and the list to Lync.
+//! and tokens. `guard` asks if a phone gains a person, and `newcomers` holds the rows back if many do.
+//! `lync_access` applies the guard and the list to Lync, and `rights` finds the people whom the settings name.
 
 pub(crate) mod access;
 pub(crate) mod binding;
@@ -22,6 +22,7 @@ mod listing;
 pub mod lync_access;
 pub(crate) mod machine;
 mod moves;
+mod newcomers;
 mod older;
 mod questions;
 pub(crate) mod register;

@@ -74,7 +74,12 @@ impl Draft {
             (Some(address), Decision::IsAt(other)) => older::release_candidate(&mut self.records, &address, other),
             (Some(address), Decision::HasLeft) => self.end(&address),
             (Some(address), Decision::HasLeftPhone) => {
-                let phones = self.holder(&address).guard.phones_in_question();
+                let guard = &self.holder(&address).guard;
+                let mut phones = guard.phones_in_question();
+                // The guard has no newcomers while their rows wait.
+                if phones.is_empty() {
+                    phones.extend(guard.kept_phones());
+                }
                 self.end(&address);
                 self.holder(&address).guard.left_phones = phones;
             }

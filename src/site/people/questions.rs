@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use futures_util::FutureExt;
 use futures_util::future::BoxFuture;
 use lyncpin_admin::{Done, NotDone, Refusal, TroubleView};
 use lyncpin_node::runtime::run_blocking;
@@ -10,7 +11,7 @@ use lyncpin_node::store::changes::Changed;
 use lyncpin_proto::alert_name::AlertName;
 use lyncpin_proto::machine::person_id::{Address, PersonId};
 use lyncpin_proto::text::plural::counted;
-use lyncpin_users::identity::{Answer, Answers, Kind, Question, summary};
+use lyncpin_users::identity::{Answer, Answers, Kind, Question, QuestionsView, summary};
 use lyncpin_users::source_rows::{self, SourceRow};
 use lyncpin_users::{not_done, waiting};
 use tokio::time::sleep;
@@ -25,6 +26,13 @@ use super::{ATTEMPTS_MAX, CHECK_INTERVAL, People, older};
 #[derive(Debug, thiserror::Error)]
 #[error("the user list is being changed; try again")]
 struct ListChanges;
+
+#[derive(Debug, thiserror::Error)]
+#[error(
+    "the import stays held back, so no answer about its shared phones applies; answer for their whole group, \
+     and name the exceptions in the same request"
+)]
+struct StillHeldBack;
 
 /// The questions about waiting rows, and those that the register itself has. A person has one at a time.
 fn all_questions(register: &Register) -> Vec<Question> {
@@ -44,9 +52,11 @@ fn all_questions(register: &Register) -> Vec<Question> {
         }
         if !newcomers.is_empty() {
             let question = Question::new(address.clone(), older::describe(holder), newcomers, Kind::SharedPhone);
-            questions.push(Question { is_listed: true, is_held_back: !holder.is_closed(), ..question });
+            questions.push(Question { is_listed: true, ..question });
         }
     }
+    // A question that closes a page must not hide behind one about a change that is held back.
+    questions.sort_by_key(|question| question.kind == Kind::SharedPhone && question.is_held_back);
     let mut asked = BTreeSet::new();
     questions.retain(|question| asked.insert(question.address.clone()));
     questions.sort_by_cached_key(|question| question.before.to_string());
@@ -67,14 +77,9 @@ fn index_record(record: AddressRecord, in_doubt: &mut RecordsByKey, watched: &mu
 
 impl People {
     pub(super) fn questions_alert(&self) -> Option<TroubleView> {
-        let closed = self.in_doubt.lock().values().filter(|record| record.holder.is_closed()).count();
-        let held = self.in_doubt.lock().values().filter(|record| !record.holder.is_closed()).count();
+        let closed = self.in_doubt.lock().len();
         let last = self.last_review.lock();
         let mut parts = Vec::from_iter(last.held_back.clone());
-        if held > 0 {
-            let title = Kind::SharedPhone.title(held);
-            parts.push(format!("{title}; the change is held back, so their phone pages stay open"));
-        }
         if closed > 0 {
             parts.push(format!(
                 "the phone page is closed to {} after a change of the user list",
@@ -121,6 +126,11 @@ impl People {
                     watched = all_watched;
                 }
             }
+            // Thousands of records may change at once, so the lists are copied only after the last one.
+            if let Some(queued) = changes.next().now_or_never() {
+                next = queued;
+                continue;
+            }
             let phones = watched.values().flat_map(AddressRecord::watched_phones).collect();
             self.calls.kept_phones.store(Arc::new(phones));
             let in_doubt = self.in_doubt.lock().values().map(|record| record.address.clone()).collect();
@@ -144,6 +154,21 @@ impl People {
         Ok(run_blocking(move || all_questions(&register)).await)
     }
 
+    /// The open questions, with the removals that their answers would cause by applying a held import.
+    pub(super) async fn questions_view(&self) -> Result<QuestionsView, NotDone> {
+        let open = self.open_questions().await?;
+        let mut view = run_blocking(move || QuestionsView::new(&open, &open)).await;
+        // A plan takes as much memory as its import, so only one exists at a time.
+        let _turn = self.answering.lock().await;
+        if let Some(reason) = &mut view.held_back
+            && let Some(plan) = self.plan_held_import(Vec::new()).await?
+            && let Some(names) = plan.removals()
+        {
+            *reason = format!("{reason}; the import will remove entries of {names}");
+        }
+        Ok(QuestionsView { answered: self.recent_answers(), ..view })
+    }
+
     pub(super) async fn answer(&self, answers: &Answers) -> Result<Done, NotDone> {
         if self.serves_alone {
             return Err(Refusal::ServesAlone.into());
@@ -163,13 +188,23 @@ impl People {
         .await;
         let answered = answered.map_err(NotDone::refused)?;
         let (of_imports, others): (Vec<_>, Vec<_>) = answered.iter().cloned().partition(|(one, _)| one.is_of_import());
+        let (about_phones, about_people): (Vec<_>, Vec<_>) =
+            answered.iter().cloned().partition(|(one, _)| one.is_of_import() && one.kind == Kind::SharedPhone);
+        let mut applied = None;
         let applying = Box::pin(async {
             self.answer_sources(others).await?;
-            self.answer_imports(of_imports).await
+            applied = self.answer_imports(of_imports).await?;
+            Ok::<_, NotDone>(())
         });
-        self.around_answers(&questions, &answered, applying).await?;
+        self.around_answers(&questions, &about_people, applying).await?;
+        if applied.is_none() && !about_phones.is_empty() {
+            return Err(NotDone::refused(StillHeldBack));
+        }
+        self.answer_shared_phones(about_phones).await?;
         let count = format!("answered {} of {}", answered.len(), counted(questions.len(), "question"));
-        Ok(Done::new(if answered.is_empty() { count } else { format!("{count} ({})", summary(&answered)) }))
+        let mut parts = vec![if answered.is_empty() { count } else { format!("{count} ({})", summary(&answered)) }];
+        parts.extend(applied);
+        Ok(Done::new(parts.join("; ")))
     }
 
     /// Runs `apply`, which changes the list for these answers, with the steps that all answers share.
@@ -188,7 +223,10 @@ impl People {
         for (question, answer) in answered {
             let person = self.register.person_at(&question.address);
             info!(%person, ?answer, "an administrator has answered who a person is");
-            if *answer == Answer::Colleague && question.is_listed && question.kind != Kind::OtherPhone {
+            if *answer == Answer::Colleague
+                && question.is_listed
+                && !matches!(question.kind, Kind::OtherPhone | Kind::Disabled)
+            {
                 sharing.push(question.address.clone());
             }
         }
@@ -201,6 +239,7 @@ impl People {
 
     /// Carries out the answers to all questions but those of imports.
     pub(super) async fn answer_sources(&self, answered: Vec<(Question, Answer)>) -> Result<(), NotDone> {
+        self.admit_sharers(&answered).await?;
         let addresses: BTreeSet<Address> = answered.iter().map(|(question, _)| question.address.clone()).collect();
         let mut entries = self.entries_at(addresses).await;
         let (mut revisions, mut decisions) = (Vec::new(), BTreeMap::new());

@@ -14,7 +14,7 @@ use lyncpin_node::store::site::{Edit, EditError};
 use lyncpin_proto::machine::directory::Directory;
 use lyncpin_proto::machine::person_id::{Address, PersonId};
 use lyncpin_proto::machine::personal_phone::PersonalPhone;
-use lyncpin_users::identity::{Extent, Question, Stake, held_back};
+use lyncpin_users::identity::{Extent, Kind, Question, Stake, held_back};
 use lyncpin_users::waiting::{self, Mask};
 use lyncpin_users::{UserList, not_done, source_rows};
 use tracing::info;
@@ -25,6 +25,7 @@ use super::columns::Columns;
 use super::following::follow;
 use super::machine::{AddressRecord, State};
 use super::moves::{Decision, Draft};
+use super::newcomers;
 use super::register::{Register, key};
 use super::yielding::Yielding;
 
@@ -47,7 +48,7 @@ struct Survey {
 
 /// The addresses of the people who have access to the phone page.
 #[derive(Clone, Default)]
-pub(super) struct Stakes(Arc<BTreeSet<Address>>);
+pub(super) struct Stakes(pub Arc<BTreeSet<Address>>);
 
 impl Stakes {
     pub fn get(&self, record: &AddressRecord) -> Stake {
@@ -83,7 +84,7 @@ pub(super) struct Context {
     /// The addresses whose person is found, but not yet noted in the register.
     pub claimed: BTreeSet<Address>,
     candidates: BTreeSet<Address>,
-    last_list: Option<Arc<Directory>>,
+    pub last_list: Option<Arc<Directory>>,
 }
 
 impl Context {
@@ -156,13 +157,20 @@ fn next_step(
         question.is_held_back |= former.is_some_and(|former| former.is_held_back && former.kind == question.kind);
         question.continue_from(former, now_ms);
     }
-    of_imports.retain(|question| awaits_import(&draft, question));
+    newcomers::hold_back(list, &context, &survey.address_records, &draft, &mut questions);
+    for question in questions.iter_mut().filter(|question| question.kind == Kind::SharedPhone) {
+        question.continue_from(context.asked.get(&question.address), now_ms);
+    }
+    of_imports.retain(|question| question.kind == Kind::SharedPhone || awaits_import(&draft, question));
     questions.extend(of_imports);
 
     let mut closed: BTreeMap<&Address, u64> = BTreeMap::new();
     for question in &questions {
         if question.closes() {
             closed.insert(&question.address, question.since_ms);
+        }
+        if matches!(question.kind, Kind::SharedPhone | Kind::Disabled) {
+            continue;
         }
         // A candidate may be in the list. Its phone is watched, but it collects no data that would need a merge.
         for (address, _) in &question.candidates {

@@ -11,7 +11,6 @@ use lyncpin_admin::routes::responses::{Executed, Failed, Refused};
 use lyncpin_admin::routes::state::{AdminState, Shared};
 use lyncpin_admin::routes::table::RouteTable;
 use lyncpin_admin::{Done, NotDone, Role};
-use lyncpin_node::runtime::run_blocking;
 use lyncpin_proto::machine::person_id::Address;
 use lyncpin_proto::text::csv_cell::csv_cell;
 use lyncpin_proto::text::plural::counted;
@@ -44,12 +43,7 @@ pub fn declare(table: &mut RouteTable<AdminState>) {
 )]
 async fn questions(State(state): Shared) -> Response {
     let node = state.backend();
-    let reading = async {
-        let people = node.feature::<People>()?;
-        let open = people.open_questions().await?;
-        let view = run_blocking(move || QuestionsView::new(&open, &open)).await;
-        Ok::<_, NotDone>(QuestionsView { answered: people.recent_answers(), ..view })
-    };
+    let reading = async { node.feature::<People>()?.questions_view().await };
     match reading.await {
         Ok(view) => Json(view).into_response(),
         Err(error) => answer(Err(error)),

@@ -15,7 +15,7 @@ use lyncpin_node::store::kinds::RecordType;
 use lyncpin_node::store::site::Edit;
 use lyncpin_proto::machine::person_id::{Address, PersonId};
 use lyncpin_proto::machine::personal_phone::PersonalPhone;
-use lyncpin_users::identity::{Answer, AnsweredView, Question, summary};
+use lyncpin_users::identity::{Answer, AnsweredView, Kind, Question, summary};
 use lyncpin_users::source_rows::{self, SourceRow};
 use lyncpin_users::{not_done, waiting};
 use serde::{Deserialize, Serialize};
@@ -95,7 +95,8 @@ impl People {
     pub(super) async fn keep_answers(&self, saved: Vec<Answered>, asked: &BTreeSet<PersonId>) -> Result<(), NotDone> {
         let mut records: BTreeMap<Arc<str>, Option<Answered>> = BTreeMap::new();
         for (number, mut one) in saved.into_iter().enumerate() {
-            if one.question.is_of_import() || !one.question.rows.hidden.is_empty() {
+            let may_be_colleagues = matches!(one.question.kind, Kind::SharedPhone | Kind::Disabled);
+            if !may_be_colleagues && (one.question.is_of_import() || !one.question.rows.hidden.is_empty()) {
                 let people = one.question.candidates.iter().map(|(address, _)| self.register.person_at(address));
                 one.newcomers = people.filter(|person| !asked.contains(person)).collect();
             }
@@ -202,9 +203,12 @@ impl People {
         Ok(())
     }
 
-    async fn return_access(&self, Answered { record, ended, .. }: &Answered) -> Result<(), NotDone> {
+    async fn return_access(&self, Answered { question, record, ended, .. }: &Answered) -> Result<(), NotDone> {
         let Some(address) = self.register.address_of(&record.holder.id) else { return Ok(()) };
-        let at_phone = record.holder.newcomers();
+        let mut at_phone = record.holder.newcomers();
+        if question.kind == Kind::SharedPhone && question.rows.hidden.is_empty() {
+            at_phone.extend(question.candidates.iter().map(|(other, _)| self.register.person_at(other)));
+        }
         if !at_phone.is_empty() {
             self.unshare_phones(&address, &at_phone).await?;
         }

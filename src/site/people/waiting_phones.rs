@@ -6,9 +6,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use lyncpin_node::store::Records;
 use lyncpin_proto::machine::directory::Appearance;
-use lyncpin_proto::machine::person_id::{Address, PersonId};
+use lyncpin_proto::machine::person_id::Address;
 use lyncpin_users::files::ImportedRow;
-use lyncpin_users::identity::{Description, Question};
+use lyncpin_users::identity::{Description, Kind, Question};
 use lyncpin_users::{UserList, source_rows, waiting};
 
 use super::register::Register;
@@ -55,7 +55,7 @@ pub(super) fn waiting_phones(list: &UserList, records: &Records, questions: &[Qu
 #[derive(Default)]
 pub(super) struct Claims {
     /// By the phone, as a [`Description`] names it.
-    people: BTreeMap<String, BTreeSet<PersonId>>,
+    people: BTreeMap<String, BTreeSet<Address>>,
     /// The addresses that a question already covers.
     asked: BTreeSet<Address>,
 }
@@ -64,16 +64,20 @@ impl Claims {
     pub fn read(register: &Register) -> Self {
         let mut claims = Self::default();
         for question in waiting::questions(&register.0) {
+            if matches!(question.kind, Kind::SharedPhone | Kind::Disabled) {
+                continue;
+            }
             claims.asked.insert(question.address.clone());
-            let has_waiting_rows = question.is_of_import() || !question.rows.hidden.is_empty();
+            // An entry with another phone overrides the rows of the other source.
+            let has_waiting_rows =
+                question.is_of_import() || question.kind == Kind::OtherPhone || !question.rows.hidden.is_empty();
             if question.is_held_back || !has_waiting_rows {
                 continue;
             }
-            let person = register.person_at(&question.address);
             for (address, rows) in question.candidates {
                 claims.asked.insert(address);
                 for phone in rows.phones {
-                    claims.people.entry(phone).or_default().insert(person.clone());
+                    claims.people.entry(phone).or_default().insert(question.address.clone());
                 }
             }
         }
@@ -81,7 +85,7 @@ impl Claims {
     }
 
     /// The people who may have moved to this phone of the person at `address`.
-    pub fn against(&self, address: &Address, phone: &Appearance) -> BTreeSet<PersonId> {
+    pub fn against(&self, address: &Address, phone: &Appearance) -> BTreeSet<Address> {
         if self.people.is_empty() || self.asked.contains(address) {
             return BTreeSet::new();
         }

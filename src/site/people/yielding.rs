@@ -5,7 +5,6 @@
 //! | with the same phones | is removed, because it would outlive a change or a disabled account |
 //! | with another phone | applies until the question is answered |
 //! | only perhaps | applies, and the other rows wait |
-//! | not at all, and rows that do not apply yet have the phone | applies, and the question is whether the person has left |
 
 use std::collections::BTreeMap;
 
@@ -184,29 +183,7 @@ impl Yielding {
             question.rows.hidden.dedup();
             yielding.questions.push(question);
         }
-        let absent = people.iter().zip(&comparison.results).filter(|(_, result)| **result == MatchResult::Absent);
-        yielding.ask_about_claimed_phones(absent.map(|(person, _)| person));
         yielding
-    }
-
-    /// An entry hides the other source's rows without making them wait, so the guard misses a phone that they claim.
-    fn ask_about_claimed_phones<'p>(&mut self, people: impl Iterator<Item = &'p Person>) {
-        let mut claims = BTreeMap::new();
-        for question in self.questions.iter().filter(|question| !question.is_held_back) {
-            for (address, rows) in &question.candidates {
-                for phone in rows.phones.iter().filter(|phone| !question.before.phones.contains(phone)) {
-                    claims.insert(phone.clone(), (address.clone(), rows.clone()));
-                }
-            }
-        }
-        for Person { address, description, colleagues, .. } in people.filter(|person| person.stake == Stake::Access) {
-            let mut others = Vec::from_iter(description.phones.iter().filter_map(|phone| claims.get(phone)).cloned());
-            others.retain(|(other, _)| !colleagues.contains(other));
-            if !others.is_empty() {
-                let question = Question::new(address.clone(), description.clone(), others, Kind::SharedPhone);
-                self.questions.push(Question { is_listed: true, ..question });
-            }
-        }
     }
 
     /// Handles the entries of a person who has these rows in another source. Returns whether they change.

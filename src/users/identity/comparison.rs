@@ -7,6 +7,7 @@
 //! | have the person's phone, and only add or lack facts | `Same` |
 //! | have the person's name with the address or the mail address, and fit no namesake | `Same` |
 //! | mark the person as disabled | `Disabled` |
+//! | are disabled, and have the person's address with another name | `Doubtful` |
 //! | have another domain account, or another employee id and name | `Absent` |
 //! | resemble a person who has something to inherit | `Doubtful` |
 //! | have the address, or most facts, of a person who has nothing to inherit | `Replaced` |
@@ -137,6 +138,7 @@ pub fn compare(people: &[Person], rows: &[Rows], extent: Extent) -> Comparison {
     matching.find_disabled();
     let mut questions = matching.ask();
     matching.replace();
+    matching.ask_about_disabled(&mut questions);
 
     let mut new = Vec::from_iter(questions.iter_mut().filter(|(at, _)| !people[**at].is_asked));
     let kinds: BTreeSet<Kind> = new.iter().map(|(_, question)| question.kind).collect();
@@ -260,10 +262,28 @@ impl<'m> Matching<'m> {
 
     fn find_disabled(&mut self) {
         for at in self.unmatched_people() {
-            let before = &self.people[at].description;
-            let mut similar = self.similar[at].iter().map(|rows| &self.rows[*rows]);
-            if similar.any(|rows| rows.are_disabled && before.is_meant_by(&rows.description)) {
+            if self.similar[at].iter().any(|rows| is_disabled_by(&self.people[at], &self.rows[*rows])) {
                 self.results[at] = MatchResult::Disabled;
+            }
+        }
+    }
+
+    /// A disabled row with another name may be a renamed leaver's, or that of the person's predecessor.
+    fn ask_about_disabled(&mut self, questions: &mut BTreeMap<usize, Question>) {
+        for at in self.unmatched_people() {
+            let Person { address, description, without_row: WithoutRow::Stays, answer: None, .. } = &self.people[at]
+            else {
+                continue;
+            };
+            for &candidate in &self.similar[at] {
+                let rows = &self.rows[candidate];
+                if rows.are_disabled && description.may_be_meant_by(&rows.description) {
+                    let offered = vec![(rows.address.clone(), rows.description.clone())];
+                    let question = Question::new(address.clone(), description.clone(), offered, Kind::Disabled);
+                    questions.insert(at, Question { is_listed: true, ..question });
+                    self.results[at] = MatchResult::Doubtful(vec![candidate]);
+                    break;
+                }
             }
         }
     }
@@ -367,6 +387,14 @@ fn has_new_id(person: &Person, rows: &Rows) -> bool {
     let (before, now) = (&person.description, &rows.description);
     let are_present = person.without_row != WithoutRow::RemainsMissing && !rows.are_disabled;
     are_present && before.differs_in_employee_id(now) && !before.differs_in_name(now) && before.likeness(now) > 1
+}
+
+fn is_disabled_by(person: &Person, rows: &Rows) -> bool {
+    let (before, now) = (&person.description, &rows.description);
+    let is_confirmed = matches!(&person.answer, Some(Answer::Same(to)) if *to == rows.address);
+    let needs_no_name =
+        before.shares_employee_id(now) || (person.stake == Stake::Nothing && person.address == rows.address);
+    rows.are_disabled && (is_confirmed || before.is_meant_by(now) || (needs_no_name && before.may_be_meant_by(now)))
 }
 
 fn is_another_person(person: &Person, rows: &Rows) -> bool {

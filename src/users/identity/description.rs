@@ -102,8 +102,13 @@ impl Description {
         self.shares_phone(row) && is_linked && !has_stranger && !self.is_contradicted_by(row)
     }
 
-    /// Whether a disabled row is about this person. It may have lost its phone.
-    pub(super) fn is_meant_by(&self, row: &Self) -> bool {
+    /// Whether a disabled row is about this person, rather than about a predecessor with the same address.
+    pub(crate) fn is_meant_by(&self, row: &Self) -> bool {
+        self.may_be_meant_by(row) && !self.differs_in_name(row)
+    }
+
+    /// Whether a disabled row has this person's id or address. It may have lost its phone.
+    pub(super) fn may_be_meant_by(&self, row: &Self) -> bool {
         let has_address = row.address.is_some() && row.address == self.address;
         if self.shares_employee_id(row) || self.is_proved_by(row) {
             return true;
@@ -241,12 +246,19 @@ fn overlap(one: &[String], other: &[String]) -> bool {
     one.iter().any(|fact| other.contains(fact))
 }
 
-/// Reduces `BERG,  Anna` and `Anna Berg` to the same text. Every letter and accent counts.
+/// Reduces `BERG,  Anna` and `Anna Berg` to the same text, and likewise `Müller` and `Mueller`. Other accents count.
 fn comparable(name: &str) -> String {
     let name = ComposingNormalizerBorrowed::new_nfc().normalize(name).to_lowercase();
     let name: String = name.chars().filter_map(without_typography).collect();
     let (surname, rest) = name.split_once(',').unwrap_or(("", &name));
-    Vec::from_iter(rest.split_whitespace().chain(surname.split_whitespace())).join(" ")
+    Vec::from_iter(rest.split_whitespace().chain(surname.split_whitespace()).map(without_umlauts)).join(" ")
+}
+
+fn without_umlauts(word: &str) -> String {
+    if word.is_ascii() || is_initial(word) {
+        return word.to_owned();
+    }
+    word.replace('ä', "ae").replace('ö', "oe").replace('ü', "ue").replace('ß', "ss")
 }
 
 /// Returns the ASCII form of an apostrophe, a quotation mark or a dash, and `None` for an invisible formatting mark.
@@ -326,6 +338,7 @@ mod tests {
             ("Anna Berg|||1", "Anna Berg|||1"),
             ("|a@x||1", "|a@x||1"),
             ("|||1", "|||1"),
+            ("Jörg Müller-Weiß|||1", "MUELLER-WEISS, Joerg Ö.|||1"),
             ("Sean O'Neil-Berg|||1", "\u{200e}Sean O\u{2019}Neil\u{2011}Berg|||1"),
             ("Müller||petra@x|1", "Müller|||1"),
             ("Anna Miller|a@x||1", "|a@x||1"),
@@ -342,6 +355,7 @@ mod tests {
         for (before, after) in [
             ("Dr. Anna Miller|a@x|m@x|1", "Dr. Adam Miller|a@x|m@x|1"),
             ("Anna K. Berg|a@x||1", "Anna M. Berg|a@x||1"),
+            ("Müller|||1", "Muller|||1"),
             ("Room A|||1", "Room|||1"),
             ("Jan Roth|a@x||1", "Jana Roth|a@x||1"),
             ("Müller|||1", "Müller|||2"),

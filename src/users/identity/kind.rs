@@ -10,6 +10,7 @@ use super::Description;
 pub enum Kind {
     Phone,
     SharedPhone,
+    Disabled,
     SimilarName,
     Several,
     MixedRows,
@@ -61,6 +62,7 @@ impl Kind {
         let change = match self {
             Self::Phone => "only the phone in common with a new row",
             Self::SharedPhone => "a further person at the phone",
+            Self::Disabled => "an address in common with a disabled row of another name",
             Self::SimilarName => "only the phone and a part of the name in common with a new row",
             Self::Several => "an entirely new name, or several changes",
             Self::MixedRows => "rows that differ in name or mail address",

@@ -6,6 +6,7 @@
 mod comparison;
 mod description;
 mod kind;
+mod newcomers;
 mod question;
 mod view;
 
@@ -15,6 +16,7 @@ use lyncpin_admin::NotDone;
 pub use self::comparison::{Comparison, Extent, MatchResult, Person, Rows, Stake, WithoutRow, compare};
 pub use self::description::{Description, Resemblances};
 pub use self::kind::Kind;
+pub use self::newcomers::{Newcomers, SHARERS_MAX};
 pub use self::question::{Answer, AnswerError, Answers, Question, WaitingRows};
 pub use self::view::{AnsweredView, CandidateView, GroupView, QuestionView, QuestionsView, held_back, summary};
 use crate::routes::import::{Plan, Stakeholders};

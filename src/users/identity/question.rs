@@ -39,8 +39,10 @@ pub struct WaitingRows {
     pub imported: Vec<ImportedRow>,
     /// The addresses whose rows in the users file or Active Directory do not apply.
     pub hidden: Vec<(Source, Address)>,
-    /// The person's former rows in the users file, which apply instead.
+    /// The former rows in the users file, which apply instead.
     pub kept: Vec<ListedUser>,
+    /// The same for domain accounts.
+    pub kept_accounts: Vec<ListedUser>,
 }
 
 /// An administrator's decision about one person.
@@ -169,7 +171,7 @@ pub(super) fn clear_candidates(questions: &[Question]) -> Vec<Option<&Address>> 
 #[schema(as = QuestionAnswers)]
 pub struct Answers {
     /// The candidates or groups that are the same people, with commas between them. A group skips ambiguous questions,
-    /// and `all` also skips rows that share only the phone.
+    /// and `all` also skips disabled rows and those that share only the phone.
     pub same: String,
     /// The questions or groups whose person has left, or `all`, which skips shared phones. The entry, account, tokens
     /// and recent calls end.
@@ -222,8 +224,9 @@ impl Answers {
             for at in members {
                 let question = &questions[*at];
                 let mut given = take_own_answers(question, &mut unused)?;
-                // A successor looks the same as these kinds do, so "same person" must name them.
-                let is_risky = *kind == Kind::Phone || (*kind == Kind::SimilarName && groups.len() > 1);
+                // A successor looks the same as these kinds do, and a disabled row removes its person.
+                let is_risky =
+                    matches!(kind, Kind::Phone | Kind::Disabled) || (*kind == Kind::SimilarName && groups.len() > 1);
                 for (name, may_be_same) in
                     [(id.as_str(), true), (word.as_str(), *kind != Kind::Phone), (ALL, !is_risky)]
                 {

@@ -24,6 +24,11 @@ const WORDING_BY_KIND = {
     colleague: { label: "They share the phone", effect: "Both people can use the phone, and see its calls." },
     successor: { label: "The former has left", effect: REMOVAL },
   },
+  disabled: {
+    same: { label: "Same person: end the access", effect: "The entry is removed, because the row is disabled." },
+    colleague: { label: "Another person: keep the entry", effect: "The disabled row changes nothing." },
+    successor: USUAL_WORDING.successor,
+  },
   other_phone: {
     same: { label: "Same person: use the new phone", effect: "The other source replaces the imported entry." },
     colleague: { label: "Keep the entry as an exception", effect: "The imported entry and its phone stay in use." },

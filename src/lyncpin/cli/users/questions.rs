@@ -121,6 +121,7 @@ pub(super) fn print_groups(out: &mut impl Write, view: &QuestionsView, shown_max
         print_questions(out, members.take(shown_max), group.count)?;
         let advice = match group.kind.as_str() {
             "shared_phone" => "--colleague if they share the phone, --successor if the earlier person has left",
+            "disabled" => "--same ends the access, --colleague keeps the person",
             "other_phone" => "--same to use that phone, --colleague to keep the entry as an exception",
             "phone" => "probably --successor; --same needs an id here",
             _ => continue,

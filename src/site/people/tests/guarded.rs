@@ -1,4 +1,4 @@
-//! Phones in question: a leaver whose row stays, the new phone of a waiting row, and many newcomers at once.
+//! Phones in question: a leaver whose row stays, and the new phone of a waiting row.
 
 use super::waiting::{answer, publish};
 use super::*;
@@ -68,27 +68,6 @@ async fn a_call_at_the_new_phone_of_a_waiting_row_follows_the_answer_also_after_
         assert!(people.page_of("kurz")(&call) && !people.page_of("berg")(&call), "{source:?}");
         assert!(people.register.all().all(|record| record.watched_phones().is_empty()), "{source:?}");
     }
-}
-
-#[tokio::test]
-async fn many_newcomers_at_once_close_no_page_and_open_none() {
-    let rows = |name: &str, count: u32| {
-        String::from_iter((1..=count).map(|n| format!("{name}{n}@x.test,tel:510{n},510{n},{name}{n}\n")))
-    };
-    let people = People::in_memory().await;
-    let open_pages = || ["5101", "5102", "5103", "5104"].map(|name| !people.phones_of(name).is_empty());
-    publish(&people, Source::File, &rows("kim", 4)).await;
-    for phone in ["5101", "5102", "5103", "5104"] {
-        people.add_account(phone, phone).await;
-    }
-    for count in [1, 4] {
-        publish(&people, Source::File, &(rows("kim", 4) + &rows("lee", count))).await;
-        assert_eq!(open_pages(), [false, true, true, true]);
-    }
-    let questions = people.open_questions().await.unwrap();
-    assert_eq!(Vec::from_iter(questions.iter().map(|question| question.is_held_back)), [false, true, true, true]);
-    publish(&people, Source::File, &(rows("kim", 4) + &rows("lee", 4) + &rows("max", 2))).await;
-    assert_eq!(open_pages(), [false, false, true, true], "a later successor is no part of that change");
 }
 
 #[tokio::test]

@@ -3,6 +3,7 @@
 mod cases;
 mod company;
 mod guarded;
+mod held;
 mod history;
 mod model;
 mod stories;
@@ -64,7 +65,7 @@ impl People {
         };
         let rules = ImportRules {
             bytes_max: usize::MAX,
-            users_max: 100,
+            users_max: 1_000,
             columns: &Default::default(),
             plan: &Default::default(),
         };

@@ -23,6 +23,8 @@ pub struct Identities {
     pub decisions: BTreeMap<Address, Answer>,
     /// The questions that stay open, with their rows.
     pub waiting: Vec<Question>,
+    /// The people who are certainly disabled, if they are few. Their access ends even if the import is held back.
+    pub disabled: BTreeSet<Address>,
     /// The hashes of the addresses whose rows may be a successor's, and so inherit no name, mail address or id.
     pub(super) replaced: BTreeSet<u64>,
 }
@@ -230,7 +232,7 @@ impl Sides {
         let stated: BTreeSet<&Address> =
             self.groups.iter().filter(|rows| !rows.are_disabled).map(|rows| &rows.address).collect();
         let given_away = self.settled_addresses(&mut comparison);
-        let mut identities = Identities::default();
+        let mut identities = Identities { disabled: self.few_disabled(&comparison), ..Identities::default() };
         for (Listed { person, sip, is_only_entered }, result) in self.listed.iter().zip(&comparison.results) {
             let address = person.address.clone();
             let groups = match result {
@@ -249,7 +251,9 @@ impl Sides {
                     if is_disabled || has_left || (*is_only_entered && given_away.contains(&address)) {
                         identities.moves.insert(address.clone(), None);
                     }
-                    if let Some(answer) = person.answer.clone().or(is_disabled.then_some(Answer::Colleague)) {
+                    if is_disabled && person.answer != Some(Answer::Successor) {
+                        identities.decisions.insert(address, Answer::Colleague);
+                    } else if let Some(answer) = person.answer.clone() {
                         identities.decisions.insert(address, answer);
                     }
                     continue;
@@ -279,6 +283,23 @@ impl Sides {
         let mut is_left_out = is_left_out.into_iter();
         rows.retain(|_| is_left_out.next() == Some(false));
         Identities { waiting: comparison.questions.into_values().collect(), ..identities }
+    }
+
+    fn few_disabled(&self, comparison: &Comparison) -> BTreeSet<Address> {
+        let count = comparison.results.iter().filter(|result| **result == MatchResult::Disabled).count();
+        let extent = Extent { changed_count: count, ..self.extent };
+        let mut disabled = BTreeSet::new();
+        if extent.holds_back(count) {
+            return disabled;
+        }
+        for (Listed { person, .. }, result) in self.listed.iter().zip(&comparison.results) {
+            if *result == MatchResult::Disabled
+                && self.groups.iter().any(|rows| rows.are_disabled && person.description.is_meant_by(&rows.description))
+            {
+                disabled.insert(person.address.clone());
+            }
+        }
+        disabled
     }
 
     /// The addresses of the rows that apply. A doubtful person cannot keep such an address, and so leaves the list.

@@ -3,7 +3,6 @@
 mod identities;
 mod phones;
 mod plan;
-mod shared_phones;
 pub(crate) mod upload;
 
 use std::sync::Arc;
@@ -172,11 +171,6 @@ async fn import(
         return problem(StatusCode::CONFLICT, reason);
     }
     let is_held_back = plan.is_held_back;
-    // Questions about shared phones exist only once the rows apply, so they cannot wait for a later answer.
-    if !is_held_back && let Some(reason) = &questions.held_back {
-        let remedy = "answer in the preview, or import with `--successor shared_phone` or `--colleague shared_phone`";
-        return problem(StatusCode::CONFLICT, format!("{reason}; {remedy}"));
-    }
     let detail = (!plan.answered.is_empty()).then(|| Extension(AuditDetail(summary(&plan.answered))));
     match enter(&*state.backend(), plan).await {
         Ok(_) if is_held_back => {
@@ -226,9 +220,9 @@ async fn enter(backend: &dyn Backend, mut plan: Plan) -> Result<ImportView, NotD
 }
 
 /// Why the users of this file are not entered.
-fn objection(Plan { view, obstacle, .. }: &Plan, replace: bool) -> Option<String> {
+fn objection(Plan { view, obstacle, questions, .. }: &Plan, replace: bool) -> Option<String> {
     // A file may have only disabled people.
-    if view.users == 0 && (replace || view.removed == 0) {
+    if view.users == 0 && (replace || (view.removed == 0 && questions.is_empty())) {
         let first = view.problems.first().map(|first| format!(": {}; {}", first.says, first.remedy));
         return Some(format!("the file has no valid user{}", first.unwrap_or_default()));
     }

@@ -11,12 +11,13 @@ use lyncpin_proto::machine::directory::user_hash;
 use lyncpin_proto::machine::person_id::Address;
 use lyncpin_proto::machine::tel::Tel;
 use lyncpin_proto::machine::user_list::{ListedUser, Source};
+use lyncpin_proto::text::plural::listed;
 
 use super::identities::{Identities, Sides};
-use super::{phones, shared_phones};
+use super::phones;
 use crate::entered::EmployeeIds;
-use crate::files::{Appearance, ImportRules, ImportedRow, Loss, USERS_LOST, import_rows, is_generated};
-use crate::identity::{Answer, AnswerError, Answers, Kind, Question, Stake};
+use crate::files::{Absent, Appearance, ImportRules, ImportedRow, Loss, USERS_LOST, import_rows, is_generated};
+use crate::identity::{Answer, AnswerError, Answers, Kind, Newcomers, Question, Stake};
 use crate::machine::UserImport;
 use crate::view::{ImportChangeView, ImportColumnView, ImportView, RowProblemView};
 use crate::waiting::HeldRows;
@@ -34,6 +35,9 @@ pub type Visit<'v> = dyn Fn(&mut dyn FnMut(Source, ListedUser)) + 'v;
 pub trait Stakeholders {
     fn stake(&self, address: &Address) -> Stake;
 
+    /// The addresses whose stake is [`Stake::Access`].
+    fn with_access(&self) -> Arc<BTreeSet<Address>>;
+
     /// Reads every entry.
     fn employee_ids(&self) -> BTreeMap<Address, String>;
 }
@@ -46,6 +50,12 @@ pub struct PresentList<'l> {
     pub register: Option<&'l dyn Stakeholders>,
     /// Returns a warning if no link leads to a phone system.
     pub unlinked_system: &'l dyn Fn(&str) -> Option<Problem>,
+}
+
+impl PresentList<'_> {
+    fn with_access(&self) -> Arc<BTreeSet<Address>> {
+        self.register.map(|register| register.with_access()).unwrap_or_default()
+    }
 }
 
 /// The changes that an import makes.
@@ -89,6 +99,8 @@ impl Plan {
         rules: &ImportRules<'_>,
         terms: Terms<'_>,
     ) -> Result<Self, AnswerError> {
+        // Shared phones show only when the rows are used up, and the file is much smaller than a copy of them.
+        let file = if list.with_access().is_empty() { Vec::new() } else { bytes.clone() };
         let (mut rows, problems, columns) = import_rows(name, bytes, rules);
         let mut sides = Sides::read(list, &mut rows, terms.replace);
         let mut questions = Vec::from_iter(sides.compare(&rows, &[]).questions.into_values());
@@ -98,22 +110,85 @@ impl Plan {
         plan.view.columns = columns.into_iter().map(ImportColumnView::from_column).collect();
         plan.questions = questions;
         plan.answered = answered;
-        // These depend on the answers so far.
-        if !plan.is_held_back {
-            let about_phones = shared_phones::questions(list, &plan);
-            plan.questions.extend(about_phones);
-        }
+        let newcomers = plan.ask_about_phones(list);
         let all = terms.answers.assign(&plan.questions)?;
         plan.answered.extend(all.into_iter().filter(|(question, _)| question.kind == Kind::SharedPhone));
-        shared_phones::mark_if_many(list, &mut plan);
+        if plan.hold_back_for(&newcomers) {
+            (plan.held_rows, ..) = import_rows(name, file, rules);
+        }
         Ok(plan)
+    }
+
+    /// Adds the questions about phones that gain a person. They depend on the other answers.
+    fn ask_about_phones(&mut self, list: &PresentList<'_>) -> Newcomers {
+        let with_access = list.with_access();
+        if self.is_held_back || with_access.is_empty() {
+            return Newcomers::default();
+        }
+        let asked: BTreeSet<&Address> = self.questions.iter().map(|question| &question.address).collect();
+        let (mut before, mut guarded) = (BTreeSet::new(), BTreeSet::new());
+        (list.visit)(&mut |source, entry| {
+            let sip = match self.identities.move_of(source, &entry) {
+                Some(Some(sip)) => sip,
+                Some(None) => return,
+                None => &entry.appearance.sip,
+            };
+            if !entry.appearance.licensed {
+                return;
+            }
+            let (phone, former) = (entry.appearance.phone_hash(), Address::of(&entry.appearance.sip));
+            before.insert((phone, user_hash(sip)));
+            if with_access.contains(&former) && !asked.contains(&former) {
+                guarded.insert((phone, Address::of(sip)));
+            }
+        });
+        let mut newcomers = Newcomers::new(guarded);
+        let mut imported = BTreeMap::new();
+        for user in &self.users {
+            newcomers.add(Source::Entered, user);
+            imported.insert(key(user), user);
+        }
+        (list.visit)(&mut |source, entry| {
+            let is_replaced = imported.contains_key(&key(&entry)) || (source == Source::Entered && self.replaces);
+            if !is_replaced && self.identities.move_of(source, &entry).is_none() {
+                newcomers.add(source, &entry);
+            }
+        });
+        for mut question in newcomers.questions(|phone, _, other| !before.contains(&(phone, user_hash(other.as_str()))))
+        {
+            for user in question.candidates.iter().filter_map(|(other, _)| imported.get(&user_hash(other.as_str())?)) {
+                let (user, absent) = (ListedUser::clone(user), Absent::default());
+                question.rows.imported.push(ImportedRow {
+                    user,
+                    employee_id: None,
+                    is_disabled: false,
+                    absent,
+                    line: None,
+                });
+            }
+            self.questions.push(question);
+        }
+        newcomers
+    }
+
+    /// Holds the import back if many of those questions stay open. Returns whether it has done so.
+    fn hold_back_for(&mut self, newcomers: &Newcomers) -> bool {
+        if !newcomers.holds_back(self.unanswered().len() - self.identities.waiting.len()) {
+            return false;
+        }
+        for question in &mut self.questions {
+            question.is_held_back |= question.kind == Kind::SharedPhone;
+        }
+        self.is_held_back = true;
+        true
     }
 
     /// The questions that are open after the import.
     pub(super) fn unanswered(&self) -> Vec<Question> {
         let mut open = self.identities.waiting.clone();
+        let answered: BTreeSet<String> = self.answered.iter().map(|(question, _)| question.id()).collect();
         for question in self.questions.iter().filter(|question| question.kind == Kind::SharedPhone) {
-            if self.answered.iter().all(|(answered, _)| answered != question) {
+            if !answered.contains(&question.id()) {
                 open.push(question.clone());
             }
         }
@@ -124,7 +199,15 @@ impl Plan {
     pub fn of_held_rows(list: &PresentList<'_>, mut held: HeldRows, answered: &[(Question, Answer)]) -> Self {
         let terms = Terms { replace: held.replaces, accept_loss: true, answers: &Answers::default(), voters: None };
         let sides = Sides::read(list, &mut held.rows, held.replaces);
-        Self::with_answers(list, sides, (held.rows, Vec::new()), answered, terms)
+        let mut about_people = answered.to_vec();
+        about_people.retain(|(question, _)| question.kind != Kind::SharedPhone);
+        let mut plan = Self::with_answers(list, sides, (held.rows, Vec::new()), &about_people, terms);
+        plan.questions = about_people.into_iter().map(|(question, _)| question).collect();
+        plan.questions.extend_from_slice(&plan.identities.waiting);
+        plan.answered = answered.to_vec();
+        let newcomers = plan.ask_about_phones(list);
+        plan.hold_back_for(&newcomers);
+        plan
     }
 
     /// Imports the rows that wait in these questions, with later answers.
@@ -142,6 +225,18 @@ impl Plan {
         let mut sides = Sides::read(list, &mut rows, false);
         sides.restrict_to(questions);
         Self::with_answers(list, sides, (rows, Vec::new()), answered, terms)
+    }
+
+    /// `Anna Berg, Bert Ulm and 7 more`: the people of the entries that the import removes.
+    pub fn removals(&self) -> Option<String> {
+        let mut names = Vec::new();
+        for change in self.view.changes.iter().take(self.view.removed.min(phones::NAMED_MAX)) {
+            names.push(if change.name.is_empty() { change.user.clone() } else { change.name.clone() });
+        }
+        if self.view.removed > names.len() {
+            names.push(format!("{} more", self.view.removed - names.len()));
+        }
+        (!names.is_empty()).then(|| listed(&names))
     }
 
     /// Stores the users, and merges the list. The moves of [`Identities`] must be stored first.
