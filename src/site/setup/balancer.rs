@@ -14,6 +14,8 @@ global
     log /dev/log local0
     # After a reload, the old process checks no node. So it must close its connections, which clients then open again.
     hard-stop-after 2s
+    # Otherwise checks that have timed out together are repeated together, and a busy node never passes one again.
+    spread-checks 20
     stats socket /run/haproxy/lyncpin.sock mode 660 level operator
     user haproxy
 
