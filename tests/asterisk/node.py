@@ -4,11 +4,12 @@ import asyncio
 import shutil
 import signal
 import subprocess
+import time
 from pathlib import Path
 from typing import Any
 
 from manager import Manager
-from phones import Wire
+from phones import Phone, Wire
 from relay import Relay
 from softphone import Softphone
 
@@ -16,6 +17,7 @@ CONF = Path(__file__).parent / "conf"
 PHONES_PORT = 4000
 BOOTS_WITHIN = 60.0
 STOPS_WITHIN = 5.0
+TRANSFERS_WITHIN = 5.0
 # The first numbers have a queue each.
 QUEUES_MAX = 400
 
@@ -169,4 +171,16 @@ class Node:
             raise ValueError(f"{word!r} is no command, and no phone that is plugged in")
         if arguments == ["answer"]:
             await phone.until_it_rings()
+        if arguments[0] in ("transfer", "join"):
+            await self.until_it_can_transfer(phone)
         return phone.do(arguments[0], arguments[1:])
+
+    async def until_it_can_transfer(self, phone: Phone) -> None:
+        """A client can show a call before the phone has its dialog, and before its bridge. Asterisk refuses a REFER until then."""
+        gives_up_at = time.monotonic() + TRANSFERS_WITHIN
+        while phone.calls and time.monotonic() < gives_up_at:
+            has_dialogs = phone.calls[0].state == "up" and all(";tag=" in call.remote for call in phone.calls)
+            own = [one for one in await self.channels() if one["channel"].startswith(f"PJSIP/{phone.account}-")]
+            if has_dialogs and any(one["bridge"] for one in own):
+                return
+            await asyncio.sleep(0.05)

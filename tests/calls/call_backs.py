@@ -64,7 +64,7 @@ def site_chooses_the_numbers_of_the_front_desk(office: Office) -> None:
     calls_back(office, B, "0307140")
     office.owes("+49307140")
 
-    misses(office, F, "0307170", F)
+    misses(office, [F], "0307170", F)
     own = office.page_shows(F, "recent", number="tel:+49307170", is_pending=True, is_for_front_desk=False)
     office.page(B, "/done-all", {"at_ms": own["at_ms"]})
     office.page_shows(F, "recent", number="tel:+49307150", is_for_front_desk=True)
@@ -74,9 +74,10 @@ def site_chooses_the_numbers_of_the_front_desk(office: Office) -> None:
     office.owes("+49307170", F)
 
 
-def misses(office: Office, phone: str, caller: str, number: str) -> None:
+def misses(office: Office, phones: list[str], caller: str, number: str) -> None:
     office.ask(f"outside:{caller} dial {number}")
-    office.page_shows(phone, "calls", state="incoming")
+    for phone in phones:
+        office.page_shows(phone, "calls", state="incoming")
     office.hang_up(f"outside:{caller}")
 
 
@@ -86,7 +87,7 @@ def customer_is_not_reached(office: Office) -> None:
         office.page(phone, "/not-reached", {"number": row["number"], "at_ms": row["at_ms"]})
         office.owes("+49307180", B, C)
 
-    misses(office, B, "0307180", "0891234")
+    misses(office, [B, C], "0307180", "0891234")
     office.owes("+49307180", B, C)
     office.do(B, "call", number="0307180")
     office.owes("+49307180")
@@ -102,7 +103,7 @@ def customer_is_not_reached(office: Office) -> None:
 
 
 def colleague_answers_the_next_call(office: Office) -> None:
-    misses(office, C, "0307190", C)
+    misses(office, [C], "0307190", C)
     office.owes("+49307190", C)
     office.ask("outside:0307190 dial 0891234")
     office.page_shows(C, "calls", state="incoming")

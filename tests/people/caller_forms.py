@@ -104,6 +104,7 @@ def optional_outside_line(office: Office) -> None:
     office.browser.click("#guide-dial_plan-outside_line_is_optional")
     office.browser.click("#guide-dial_plan-save")
     office.browser.sees("#guide-caller", "Call in from your mobile")
+    office.site.until_settled()
     office.misses_call("2065550122")
     until("the call-back is open", lambda: any(row["is_pending"] for row in office.recent("+12065550122")))
     office.lab.ask(f"{PHONE} dial 2065550122")

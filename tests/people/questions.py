@@ -77,6 +77,7 @@ def waiting_rows_after_a_failover(site: Site) -> None:
     def names() -> list[str]:
         return sorted(user["name"] for user in at_node2("GET", "users")["users"])
 
+    until("the other node leads", lambda: (voter := at_node2("GET", "node")["voter"])["may_act"] and voter["leader"] == voter["id"])
     until("the other node asks", lambda: at_node2("GET", "questions")["questions_count"] == 2)
     assert names() == ["Anna Berg", "Bert Ulm"]
     until("it accepts the answer", lambda: at_node2("POST", "questions", {"same": "similar_name"}))

@@ -88,14 +88,14 @@ class Person:
         self.lab.ask(f"{caller} hangup")
         self.desk.office.until_idle()
 
-    def clicks_newest_call(self, earlier: set[str]) -> None:
-        until("the call is listed", lambda: self.recent_ids() - earlier)
+    def clicks_newest_call(self, digits: str, is_pending: bool) -> None:
+        def is_listed() -> bool:
+            return any(digits in call["number"] and call["is_pending"] == is_pending for call in self.desk.page.ask()["recent"][:1])
+
+        until(f"the newest call has {digits}", is_listed)
         call = self.desk.page.ask()["recent"][0]
         self.browser.click("#show-recent")
         self.browser.click(f"#recent-part li[data-key='{call['number' if call['is_pending'] else 'id']}'] button.person")
-
-    def recent_ids(self) -> set[str]:
-        return {call["id"] for call in self.desk.page.ask()["recent"]}
 
     def screenshot(self, name: str) -> None:
         if folder := os.environ.get("LYNCPIN_SCREENSHOTS"):
@@ -191,12 +191,12 @@ def links(person: Person) -> None:
 
 def uncertain_caller(person: Person) -> None:
     """It is a German mobile after the outside line, or a number in Texas."""
-    caller, earlier = "outside:0015125550123", person.recent_ids()
+    caller = "outside:0015125550123"
     person.lab.ask(f"{caller} dial {A}")
     shows(person.desk.page, "incoming")
     person.lab.ask(f"{caller} hangup")
     person.desk.office.until_idle()
-    person.clicks_newest_call(earlier)
+    person.clicks_newest_call("5125550123", is_pending=True)
     person.is_asked("Germany", "USA")
     person.chooses("Germany")
     person.has_called("015125550123")
@@ -227,10 +227,9 @@ def redial(person: Person) -> None:
     """The PBX takes a 9 in front, which the settings do not state. With a plus, these digits would be a number in India."""
     person.desk.move_to(COUNTRIES["united_states"], outside_line="")
     person.speaks("en")
-    earlier = person.recent_ids()
     person.lab.ask(f"{A} dial 912065550123")
     person.has_called("12065550123")
-    person.clicks_newest_call(earlier)
+    person.clicks_newest_call("2065550123", is_pending=False)
     person.has_called("12065550123")
 
 
