@@ -82,6 +82,10 @@ fn held_questions(list: &UserList, context: &Context, draft: &Draft, others: &[Q
         if newcomers.source_of(other) == Some(Source::Entered) || closes.contains_key(other) {
             return false;
         }
+        // An undo brings the earlier person back, who is not the newcomer's newcomer.
+        if waits(context, other, keeper) && !waits(context, keeper, other) {
+            return false;
+        }
         let Some(record) = draft.records.get(other) else { return true };
         let (own, person) = (&draft.records[keeper].holder, &record.holder);
         // After an undo, a sharer waits again.

@@ -64,7 +64,9 @@ async fn many_newcomers_wait_for_the_answer_also_after_a_restart() {
             assert_eq!(["kim0", "lee0"].map(|name| people.page_of(name)(&call)), [shares, !shares], "{source:?}");
 
             answer(&people, "undo", &people.recent_answers()[0].id).await;
-            assert_eq!(people.asked().await, 3, "{source:?} {word}");
+            // Imported rows stay, so the returning Kim is also a further person at the phone of `lee0`.
+            let asked = if source == Source::Entered && !shares { 4 } else { 3 };
+            assert_eq!(people.asked().await, asked, "{source:?} {word}");
             answer(&people, "colleague", "shared_phone").await;
             assert_eq!([people.phones_of("kim0"), people.phones_of("lee0")], [["5100"]; 2], "{source:?} {word}");
         }
