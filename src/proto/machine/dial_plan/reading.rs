@@ -116,9 +116,15 @@ impl Site<'_> {
             _ if digits.len() <= SHORT_DIGITS_MAX || !self.is_subscriber(digits) => None,
             CallerNumbers::WithoutPlus => self.e164(digits),
             CallerNumbers::WithoutNationalPrefix => {
-                self.international(digits).or_else(|| Reading::new(self.country, digits, By::NationalCall))
+                self.international(digits).or_else(|| self.without_national_prefix(digits))
             }
         }
+    }
+
+    /// Japan and India have long toll-free numbers that begin with 00. In a caller ID, such zeros are prefixes.
+    fn without_national_prefix(self, digits: &str) -> Option<Reading> {
+        let reading = Reading::new(self.country, digits, By::NationalCall)?;
+        if reading.is_long && digits.starts_with("00") { None } else { Some(reading) }
     }
 
     fn in_national_form(self, digits: &str) -> Option<Reading> {
