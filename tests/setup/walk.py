@@ -119,7 +119,7 @@ class Walk:
         self.bert.sees("#calls", "Hold")
 
     def holder(self) -> str:
-        """The number of the node with the pair's address, once all is well."""
+        """The number of the node with the virtual IP, once all is well."""
         self.admin.click("a[data-icon=overview]")
         self.admin.sees("#verdict-title", "All is well")
         return self.admin.sees("#verdict", f"The address {PAIR_ADDRESS} is at node").split(" is at node")[1][0]

@@ -11,7 +11,7 @@ GATEWAY = "gw.contoso.com"
 NODES = {1: "192.0.2.31", 2: "192.0.2.32"}
 VOTERS = NODES | {3: "192.0.2.33"}
 PAIR_ADDRESS = "192.0.2.20"
-# In place of a node's number: the node that has the pair's address.
+# In place of a node's number: the node that has the virtual IP.
 HOLDER = 0
 LYNC, LYNC_NAME = "192.0.2.12", "med01.contoso.com"
 PHONE_SYSTEM = "192.0.2.21"

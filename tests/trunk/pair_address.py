@@ -1,4 +1,4 @@
-"""Asterisk and Lync reach the trunk only at the pair's own address, which the real keepalived moves."""
+"""Asterisk and Lync reach the trunk only at the virtual IP, which the real keepalived moves."""
 
 import asyncio
 import json
@@ -121,7 +121,7 @@ async def standby_without_its_own_address(site: Site) -> None:
     network.run(f"ip -n voter{standby} address delete {own}")
 
     async def is_reported() -> bool:
-        return "cannot take the pair's address" in str(await site.pair.status(standby))
+        return "cannot take the virtual IP" in str(await site.pair.status(standby))
 
     async def is_well() -> bool:
         return not await is_reported()
@@ -140,7 +140,7 @@ async def drain_without_a_move_is_refused(site: Site) -> None:
     network.run(f"pkill -TERM --full keep-address.*keeper{3 - holder}")
     await until("the other keepalived ends", lambda: not (site.pair.folder / f"keeper{3 - holder}/keepalived.pid").exists())
     is_done, output = await site.pair.ctl(holder, "drain")
-    require(not is_done and "does not take the pair's address" in output, f"it is refused: {output}")
+    require(not is_done and "does not take the virtual IP" in output, f"it is refused: {output}")
     await new_calls_arrive(site, HOLDER)
 
 

@@ -90,9 +90,9 @@ class Sites(Machines):
 
         async def has_begun() -> bool:
             outputs.append((await self.ctl(1, "rehearse"))[1])
-            return "a rehearsal needs" not in outputs[-1]
+            return "a failover test needs" not in outputs[-1]
 
-        await until_reported("a rehearsal begins", has_begun)
+        await until_reported("a failover test begins", has_begun)
         print(outputs[-1])
         return outputs[-1]
 
@@ -120,7 +120,7 @@ class Sites(Machines):
             output = await self.rehearse()
         require("node2 failed" in output and f"from {DESK} to {PAIR_ADDRESS}:8480" in output, "it names the page")
         require(network.has_pair_address(1), "the address is back")
-        require("no client has tested the way that failed" in await self.rehearse(), "a rehearsal without the page does not end that")
+        require("no client has tested the way that failed" in await self.rehearse(), "a failover test without the page does not end that")
 
     async def the_admin_page_proves_nothing_about_the_phone_page(self) -> None:
         network.run(f"ip -n voter2 route add default via {ROUTER}")

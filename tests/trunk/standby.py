@@ -122,7 +122,7 @@ class Machines:
     async def the_address_returns_from_a_standby_that_fails_its_rehearsal(self) -> None:
         network.drop(2, "inet", f"ip daddr {PAIR_ADDRESS} tcp dport 8443")
         is_done, output = await self.ctl(1, "rehearse")
-        require(not is_done and "node2 failed the rehearsal" in output and "does not lead to the pair" in output, f"it fails: {output}")
+        require(not is_done and "node2 failed the failover test" in output and "does not lead to the pair" in output, f"it fails: {output}")
         require(network.has_pair_address(1), "the address is back")
         await self.until_problem(3, "rehearsal/node2", "warn")
 
@@ -134,7 +134,7 @@ class Machines:
             print(output)
             return is_done
 
-        await until_reported("the rehearsal passes", passes)
+        await until_reported("the failover test passes", passes)
         require(network.has_pair_address(1), "the address is back")
         await self.until_promise()
 

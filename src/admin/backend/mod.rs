@@ -122,7 +122,7 @@ pub struct Author {
 pub struct TraceRequest {
     /// A user's mail address, SIP address or its part before the `@`, a Line URI, a number or a device.
     pub who: String,
-    /// Show whole numbers instead of their last two digits.
+    /// Show unmasked numbers instead of their last two digits.
     #[serde(default)]
     #[schema(default = false)]
     pub shows_numbers: bool,

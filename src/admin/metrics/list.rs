@@ -26,7 +26,7 @@ pub(crate) const LIST: &[Metric] = &[
     Metric {
         name: "lyncpin_verdict_level",
         kind: Gauge,
-        help: "The verdict on the whole pair, as this machine sees it: 0 is OK, 1 a warning, 2 critical.",
+        help: "The health status of the whole pair, as this machine sees it: 0 is OK, 1 a warning, 2 critical.",
         samples: |scrape| vec![Sample::new(Verdict::new(&scrape.node, scrape.cluster.as_ref()).level as u64)],
     },
     Metric {

@@ -1,4 +1,4 @@
-//! The admin pages and phone pages that follow this process. A rehearsal expects them at the other node.
+//! The admin pages and phone pages that follow this process. A failover test expects them at the other node.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, SocketAddr};

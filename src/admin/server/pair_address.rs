@@ -1,4 +1,4 @@
-//! A further listener of the admin API, at the pair's address. That address is a setting of the site, and may change.
+//! A further listener of the admin API, at the virtual IP. That address is a setting of the site, and may change.
 
 use std::future::pending;
 use std::net::{IpAddr, SocketAddr};

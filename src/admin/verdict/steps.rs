@@ -1,4 +1,4 @@
-//! Steps of a user's way that fail at a node: the pair's address and name, the phone page, a sign-in, a call.
+//! Steps of a user's way that fail at a node: the virtual IP, the pair's name, the phone page, a sign-in, a call.
 //!
 //! Each node tests these steps itself, and the ports of the other node. It reports a failure as a trouble.
 
@@ -64,7 +64,7 @@ pub(super) fn findings(site: Site<'_>) -> Vec<Finding> {
     found
 }
 
-/// The node with the pair's address reaches its own page also behind a closed firewall, so only the other machines count.
+/// The node with the virtual IP reaches its own page also behind a closed firewall, so only the other machines count.
 /// The failure of the other node alone may be its own fault, unless it finds a closed port.
 fn is_unreached_from_outside(nodes: &[&NodeView], witnesses: &[&NodeView]) -> bool {
     let held_for_ms = |node: &NodeView| node.service.as_ref()?.way_in.as_ref()?.held_for_ms;

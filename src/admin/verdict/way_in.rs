@@ -19,13 +19,13 @@ fn ways(site: Site<'_>) -> impl Iterator<Item = (&str, &WayInView)> {
     site.services().filter_map(|(name, service)| Some((name, service.way_in.as_ref()?)))
 }
 
-/// The nodes that have had the pair's address for at least this time, each with the address.
+/// The nodes that have had the virtual IP for at least this time, each with the address.
 fn holders(site: Site<'_>, for_ms: u64) -> Vec<(&str, &str)> {
     let holding = ways(site).filter(|(_, way)| way.held_for_ms >= Some(for_ms));
     holding.filter_map(|(name, way)| Some((name, way.address.as_deref()?))).collect()
 }
 
-/// The summary's sentence about the node that has the pair's address.
+/// The summary's sentence about the node that has the virtual IP.
 pub(super) fn holder_sentence(site: Site<'_>) -> String {
     match holders(site, 0)[..] {
         [(name, address)] => format!(" The address {address} is at {name}."),
@@ -48,7 +48,7 @@ pub(super) fn promise(site: Site<'_>) -> String {
     }
     says += ": run `lyncpin ctl rehearse`";
     if report.address.is_none() {
-        // A rehearsal does not make a balancer move its connections.
+        // A failover test does not make a balancer move its connections.
         says += ", and drain each node in turn,";
     }
     says += " while people use it.";

@@ -47,7 +47,7 @@ pub struct Verdict {
     pub node_to_upgrade: Option<String>,
 }
 
-/// One problem of a verdict.
+/// One problem of the health status.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[schema(as = HealthProblem)]
 pub struct Finding {

@@ -140,7 +140,7 @@ pub struct ServiceView {
     /// People whose calls are not shown in Teams, because Entra ID has no account with their address. At most 100.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub without_teams_account: Vec<String>,
-    /// Where this node opens a page to test the pair's address and name. The witness tests them, too.
+    /// Where this node opens a page to test the virtual IP and the pair's name. The witness tests them, too.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub tested_urls: Vec<String>,
 }
@@ -148,7 +148,7 @@ pub struct ServiceView {
 /// How users are led to a node.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct WayInView {
-    /// The pair's own address. `None`: it has a balancer.
+    /// The virtual IP. `None`: the pair has a balancer.
     #[schema(required)]
     pub address: Option<String>,
     /// `None`: this node does not have that address now.

@@ -1,4 +1,4 @@
-//! `lyncpin keep-address`: runs the agent of the pair's address until a signal stops it.
+//! `lyncpin keep-address`: runs the agent of the virtual IP until a signal stops it.
 
 use std::fs;
 use std::io::{self, Write};

@@ -85,7 +85,7 @@ pub enum Command {
     Serve(serve::Serve),
     /// Run the witness of a pair: it stores the log and votes, but has no users.
     Witness(witness::Witness),
-    /// Move the pair's address for the node on this machine. The package's unit starts it when it is needed.
+    /// Move the virtual IP for the node on this machine. The package's unit starts it when it is needed.
     KeepAddress(keep_address::KeepAddress),
     /// Start a demonstration: a pair on this machine with both pages, a simulated phone system and simulated users.
     Up(up::Up),

@@ -67,7 +67,7 @@ pub struct Entry {
     /// The other party of a call, or the line that was requested.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub number: String,
-    /// The name of the number's holder, by the phone book at that time. For calls only if whole numbers are stored.
+    /// The name of the number's holder, by the phone book at that time. For calls only if unmasked numbers are stored.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub name: String,
     /// The event, in plain words and without numbers.

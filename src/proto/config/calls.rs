@@ -12,7 +12,7 @@ settings! {
         /// Also watch the phones at a PureConnect. This logs their users in, so they need a licence and may get ACD calls.
         watch_contact_centre: bool = false;
         /// What each person's list of recent calls stores. off: nothing; masked: the last two digits of the other number;
-        /// full: number and name, for redialling. Default: as much as the history stores. A call-back keeps its whole
+        /// full: number and name, for redialling. Default: as much as the history stores. A call-back keeps its unmasked
         /// number while it is open. Call-backs are stopped and deleted only if this key itself is set to off.
         list: Option<CallRecords> = None;
         /// Calls are deleted from these lists after this number of days.

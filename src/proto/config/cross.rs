@@ -257,7 +257,7 @@ fn profiles(config: &Config, found: &mut Vec<Problem>) {
             found.push(
                 Problem::fault("range", format!("profile[{n}].refresh_grace_s"))
                     .value(grace_s.to_string())
-                    .allowed("allowed is a whole number from 0 to 3600")
+                    .allowed("allowed is an integer from 0 to 3600")
                     .remedy("write such a value"),
             );
         }

@@ -97,13 +97,13 @@ choice! {
 }
 
 settings! {
-    /// A rule for numbers that the settings above do not cover. The first rule that matches the whole number applies.
+    /// A rule for numbers that the settings above do not cover. The first rule that matches the entire number applies.
     pub struct DialRule {
         /// dialled: from Lync to the phone system; shown: from the phone system to Lync.
         direction: Direction = Direction::Dialled;
         /// Only for this [[cti]] link, or for this phone system of [[trunk.peers]].
         link: Option<String> = None;
-        /// A regular expression for the whole number: '\+4989(\d+)'.
+        /// A regular expression for the entire number: '\+4989(\d+)'.
         pattern: String;
         /// The translated number. $1 is the first group: '0$1'.
         translation: String;

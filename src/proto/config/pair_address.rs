@@ -20,7 +20,7 @@ choice! {
 }
 
 settings! {
-    /// The address at which people and Lync reach whichever node works. docs/install/address.md describes it.
+    /// The virtual IP, at which people and Lync reach whichever node works. docs/install/address.md describes it.
     pub struct PairAddress {
         /// A free address in the network of both nodes: "192.0.2.20". Without one, the pair needs a balancer.
         ip: Option<IpAddr> = None;
@@ -30,7 +30,7 @@ settings! {
         /// Whether each node tests that it can connect to the phone page and to SIP at the other node. Default: yes with
         /// `ip`, and for a pair of `lyncpin init`.
         test_ports: Option<bool> = None;
-        /// The day of a weekly rehearsal, in UTC. Without one, the pair rehearses only on request.
+        /// The day of a weekly failover test, in UTC. Without one, the test runs only on request.
         rehearsal_day: Option<Weekday> = None;
         /// Its hour, in UTC.
         rehearsal_hour_utc: u32 = 3, 0 to 23;
@@ -72,7 +72,7 @@ pub(super) fn check(config: &Config, found: &mut Vec<Problem>) {
         if outward.peek().is_some() && !outward.any(|listener| listener.host.parse().is_ok_and(is_everywhere)) {
             let any = if ip.is_ipv4() { "0.0.0.0" } else { "[::]" };
             let problem = Problem::warning("not_at_pair_address", format!("{section}.listen"));
-            let problem = problem.allowed(format!("it does not answer at the pair's address {ip}"));
+            let problem = problem.allowed(format!("it does not answer at the virtual IP {ip}"));
             found.push(problem.remedy(format!("listen on {any}")));
         }
     }

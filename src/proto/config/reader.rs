@@ -40,7 +40,7 @@ pub struct Key {
 
 /// A value of the file: how it is read, described and shown.
 pub(super) trait Setting: Sized {
-    /// The allowed values: `a whole number`.
+    /// The allowed values: `an integer`.
     fn allowed() -> String;
 
     /// `None`: the problem has been reported already.

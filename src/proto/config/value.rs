@@ -25,7 +25,7 @@ macro_rules! whole_numbers {
             }
 
             fn allowed() -> String {
-                "a whole number".to_owned()
+                "an integer".to_owned()
             }
 
             fn read(input: &Input<'_>, value: &Spanned<DeValue<'_>>, key: &str, allowed: &str) -> Option<Self> {

@@ -88,7 +88,7 @@ pub struct PairAddress {
     held_since: Mutex<Option<Instant>>,
     /// See [`Order::is_quiet`].
     is_quiet: AtomicBool,
-    /// A drain or a rehearsal is in progress, so the other node must have the address.
+    /// A drain or a failover test is in progress, so the other node must have the address.
     is_yielding: AtomicBool,
 }
 
@@ -123,7 +123,7 @@ impl Feature for PairAddress {
     fn alerts(&self) -> Vec<TroubleView> {
         let own = self.problem.lock().as_ref().map(|problem| TroubleView {
             what: AlertName::PairAddress.into(),
-            says: format!("it cannot take the pair's address: {problem}"),
+            says: format!("it cannot take the virtual IP: {problem}"),
             remedy: "see docs/install/address.md#if-it-fails".to_owned(),
         });
         let closed_ports = self.port_test.iter().flat_map(|test| test.alerts());
@@ -138,7 +138,7 @@ impl Feature for PairAddress {
     fn describe(&self, service: &mut ServiceView) {
         let ms = |time: Duration| u64::try_from(time.as_millis()).unwrap_or(u64::MAX);
         let checks = health_checks::seen();
-        // A rehearsal chooses its roles by this, also right after the address has moved.
+        // A failover test chooses its roles by this, also right after the address has moved.
         if let Some(address) = self.address {
             self.note_holding(address);
         }
@@ -201,7 +201,7 @@ impl PairAddress {
         AgentError::Silent { socket: self.socket.clone(), error }
     }
 
-    /// The first step of a drain or a rehearsal: waits until the other node has taken the address, or should have.
+    /// The first step of a drain or a failover test: waits until the other node has taken the address, or should have.
     pub async fn yield_address(&self) -> Yielded<'_> {
         self.is_yielding.store(true, Ordering::Relaxed);
         let yielded = Yielded(self);
@@ -293,7 +293,7 @@ impl PairAddress {
         let is_held = is_own_address(address);
         let mut held_since = self.held_since.lock();
         if is_held != held_since.is_some() {
-            info!("this node has {} the pair's address {address}", if is_held { "taken" } else { "released" });
+            info!("this node has {} the virtual IP {address}", if is_held { "taken" } else { "released" });
             *held_since = is_held.then(Instant::now);
         }
     }

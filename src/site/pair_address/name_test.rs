@@ -1,4 +1,4 @@
-//! Tests regularly that the pair's address and name lead to a page of this pair, as they must for a browser.
+//! Tests regularly that the virtual IP and the pair's name lead to a page of this pair, as they must for a browser.
 //!
 //! The pair is recognised by its answer. The certificate cannot show it, because a balancer may have its own.
 //!
@@ -164,7 +164,7 @@ impl NameTest {
     pub fn alert(&self) -> Option<TroubleView> {
         self.failed_target().or_else(|| {
             let remedy =
-                "let the name resolve only to the pair's address or its balancer: docs/install/address.md".to_owned();
+                "let the name resolve only to the virtual IP or the load balancer: docs/install/address.md".to_owned();
             Some(TroubleView { what: AlertName::NameOfOneNode.into(), says: self.of_one_node.lock().clone()?, remedy })
         })
     }

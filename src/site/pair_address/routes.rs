@@ -15,10 +15,10 @@ use super::rehearsal::{Rehearsal, RehearsalView};
 
 pub fn declare(table: &mut RouteTable<AdminState>) {
     table.add(routes!(rehearsal), Role::Viewer, Audit::None);
-    table.add(routes!(rehearse), Role::Operator, Audit::Change("began a rehearsal"));
+    table.add(routes!(rehearse), Role::Operator, Audit::Change("began a failover test"));
 }
 
-/// Whether a rehearsal is in progress, and the result of the last one.
+/// Whether a failover test is in progress, and the result of the last one.
 #[utoipa::path(
     get, path = "/api/v1/rehearsal", operation_id = "rehearsal", tag = "Look",
     responses((status = 200, body = RehearsalView, description = "Empty, except at a running node of a pair.")),
@@ -27,7 +27,7 @@ async fn rehearsal(State(state): Shared) -> Json<RehearsalView> {
     Json(state.backend().feature::<Rehearsal>().map(|rehearsal| rehearsal.view()).unwrap_or_default())
 }
 
-/// Begin a rehearsal: users and the pair's address move to the standby, and back. It continues after the response.
+/// Begin a failover test: users and the virtual IP move to the standby, and back. It continues after the response.
 #[utoipa::path(
     post,
     path = "/api/v1/rehearsal",

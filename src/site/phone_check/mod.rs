@@ -200,7 +200,7 @@ enum TestRefusal {
     Ambiguous,
     #[error("the dial plan has no country; choose it first")]
     NoCountry,
-    #[error("expected the whole number of the calling phone, such as +49 171 5550123")]
+    #[error("expected the E.164 number of the calling phone, such as +49 171 5550123")]
     NotE164,
     #[error("{}; {}", .0.cause, .0.remedy)]
     AtPhoneSystem(admin::Trouble),

@@ -75,7 +75,7 @@ pub enum JoinRefusal {
     #[error("the node cannot connect to this machine at {0}; open that port, or name another address with --address")]
     Unreachable(SocketAddr),
     /// With the text of the node's agent.
-    #[error("this machine cannot share the pair's address: {reason}")]
+    #[error("this machine cannot share the virtual IP: {reason}")]
     PairAddress { reason: String },
 }
 

@@ -88,7 +88,7 @@ pub fn unknown_groups(config: &Config, plan: &DialPlan) -> Vec<Problem> {
     let warning = |rule: &Rule, key: String| {
         let problem = Problem::warning(UNKNOWN_GROUP, key).value(rule.unknown_group()?);
         let problem = problem.allowed("the pattern has no such group, so this rule gives no number");
-        Some(problem.remedy("write $1 for the first group, ${name} for (?<name>...), or $& for the whole number"))
+        Some(problem.remedy("write $1 for the first group, ${name} for (?<name>...), or $& for the entire number"))
     };
     let file = config.dial_plan.address_book_rules.as_deref().and_then(Path::file_name);
     let file = file.map(|name| name.to_string_lossy().into_owned());

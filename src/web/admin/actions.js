@@ -10,7 +10,7 @@ import { count, error_text, gap, sentence } from "./labels.js";
 /** @typedef {{ text: string, level?: string }} Paragraph */
 /** @typedef {{ id: string, method: string, path: string, button: string, title: string, yes?: string, says: Paragraph[], body?: Blob | string, done?: string, use?: (answer: any) => string, is_repeated?: boolean, empties?: string }} Choice `done`: the text shown afterwards; without it, the node's answer, or what `use` makes of that. `is_repeated`: it is sent again if the connection breaks. `empties`: the node whose sessions it moves */
 
-/** The pair's address moves within this time. */
+/** The virtual IP moves within this time. */
 const MOVE_MS = 1000;
 
 /**
@@ -30,7 +30,7 @@ const successor = (cluster, name) => cluster.nodes.find((node) => node.role === 
 function choices(cluster, name, own) {
   const service = cluster.nodes.find((node) => node.name === own)?.says?.service;
   if (!service) return [];
-  // At the pair's address, a request may arrive at either node, also when the browser sends it again by itself.
+  // At the virtual IP, a request may arrive at either node, also when the browser sends it again by itself.
   if (name === own && !service.way_in?.address) return choices_of(cluster, name);
   return choices_of(cluster, name).map((choice) => ({
     ...choice,
@@ -77,7 +77,7 @@ function choices_of(cluster, own) {
     empties: own,
     method: "POST",
     path: "/api/v1/drain",
-    // A drain first moves the pair's address, which resets the connection of this request.
+    // A drain first moves the virtual IP, which resets the connection of this request.
     is_repeated: Boolean(service.way_in?.address),
     button: `Drain ${own}${anyway} …`,
     title: `Drain ${own}?`,

@@ -1,4 +1,4 @@
-// The result of the last rehearsal, and the button that begins one: on the Overview, and in the set-up guide.
+// The result of the last failover test, and the button that begins one: on the Overview, and in the set-up guide.
 
 import * as actions from "./actions.js";
 import { fetch_json } from "./api.js";
@@ -12,7 +12,7 @@ const PLACES = /** @type {const} */ (["rehearsal", "guide-rehearsal"]);
 
 /** @param {Api.RehearsalView} view */
 function state({ is_running, passed_at_ms, waited_ms, untested, failure }) {
-  if (is_running) return [note("busy", "A rehearsal is in progress …")];
+  if (is_running) return [note("busy", "A failover test is in progress …")];
   const passed = (/** @type {number} */ at_ms) =>
     `Last passed ${moment(at_ms)}, ${ago(at_ms)}. Users waited at most ${gap(waited_ms)}.`;
   return [
@@ -41,14 +41,14 @@ export async function show({ service }, cluster) {
 /** @param {() => void} changed something may have changed */
 export function begin(changed) {
   const says = [
-    { text: "All users and the pair's address move to the standby. When their clients have followed, they move back." },
+    { text: "All users and the virtual IP move to the standby. When their clients have followed, they move back." },
     { text: "Calls continue, and users stay signed in. If the standby fails, they wait for some seconds." },
   ];
   const request = { method: "POST", path: "/api/v1/rehearsal", done: "It has begun. Close this to see the result." };
   for (const place of /** @type {const} */ ([...PLACES, "verdict-rehearsal"]))
     by(`${place}-start`).addEventListener("click", () =>
       actions.open(
-        { id: `${place}-start`, button: "Rehearse", title: "Rehearse a switchover?", says, ...request },
+        { id: `${place}-start`, button: "Test failover", title: "Test the failover?", says, ...request },
         changed,
       ),
     );

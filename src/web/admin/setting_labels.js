@@ -164,7 +164,7 @@ const USUAL = {
   "phone_page.cert": ["Certificate", "With its chain (PEM). Without one, that of the admin page is used."],
   "phone_page.key": ["Private key"],
   "pair_address.ip": ["Address", "A free one in the network of both nodes, outside the range of DHCP."],
-  "pair_address.rehearsal_day": ["Weekly rehearsal", "Its day, in UTC."],
+  "pair_address.rehearsal_day": ["Weekly failover test", "Its day, in UTC."],
   "pair_address.rehearsal_hour_utc": ["Its hour, in UTC", "Choose a quiet one."],
   "sip.fqdn": ["Host name of the pair", "Its name in DNS. Browsers and Lync's static route use it."],
   "sip.listen": ["Listen on", "Such as `mtls://0.0.0.0:5061` or `tcp://0.0.0.0:5060`."],
@@ -228,7 +228,7 @@ const USUAL = {
   "calls.watch_contact_centre": ["Also at PureConnect", "This logs its users in, so they may get ACD calls."],
   "calls.list": [
     "People's recent calls",
-    "Redialling needs whole numbers. Open call-backs have them, unless you turn this off. By default as in the history.",
+    "Redialling needs unmasked numbers. Open call-backs have them, unless you turn this off. By default as in the history.",
   ],
   "calls.days_max": ["Days to keep", ""],
   "history.days_max": ["Days to keep", "With 0, nothing is recorded."],

@@ -34,13 +34,13 @@ async fn open(host: &str, path: &str, node: &Machine) -> Body {
     POLL.until_async("the admin page opens", open).await.into_body()
 }
 
-/// HAProxy prefers the first node for the admin page, and a rehearsal does not change that.
+/// HAProxy prefers the first node for the admin page, and a failover test does not change that.
 async fn the_admin_page_is_proven_only_through_the_balancer(name: &str, first: &Machine, second: &Machine) {
     let until_says = async |words: &str| {
         first.until("/api/v1/health", |verdict| verdict["says"].to_string().contains(words)).await;
     };
     let _pages = [open(name, EVENTS, first).await, open(&second.address.to_string(), EVENTS, second).await];
-    POLL.until_async("a rehearsal passes", async || first.try_to_operate(&["ctl", "rehearse"]).await).await;
+    POLL.until_async("a failover test passes", async || first.try_to_operate(&["ctl", "rehearse"]).await).await;
     until_says("untested for the phone page, the admin page at node2").await;
     first.operate(&["ctl", "drain"]).await;
     let has_moved = async || {

@@ -1,4 +1,4 @@
-//! A restore never leaves a second copy of a site. `tests/setup/restore.sh` adds systemd, and the pair's address.
+//! A restore never leaves a second copy of a site. `tests/setup/restore.sh` adds systemd, and the virtual IP.
 
 use std::fs;
 use std::net::{TcpListener, TcpStream};

@@ -31,7 +31,7 @@ async fn until_ended(pair: &Pair, id: u32) -> Value {
 
 /// Repeats it while it is refused.
 async fn rehearse(pair: &Pair, id: u32) -> Value {
-    pair.until_ctl(id, &["rehearse"], |output| !output.to_string().contains("a rehearsal needs")).await
+    pair.until_ctl(id, &["rehearse"], |output| !output.to_string().contains("a failover test needs")).await
 }
 
 /// Two users of a front end, whose route names the returned address. It does not listen there yet.
@@ -74,7 +74,7 @@ fn a_call_continues_through_a_rehearsal_whose_result_outlasts_its_node() {
         WAIT.every_ms(100).until_async("it begins", begin).await;
         pair.kill(1);
         pair.until_it_serves(2).await;
-        // The other node may learn of that rehearsal only now.
+        // The other node may learn of that failover test only now.
         let refusal = pair.until_ctl(2, &["rehearse"], |output| !output.to_string().contains("in progress")).await;
         assert!(refusal.to_string().contains("node1 does not answer"), "{refusal}");
         pair.restart(1).await;
@@ -98,11 +98,11 @@ fn users_return_from_a_standby_that_lacks_their_phone_and_the_verdict_names_the_
         }
         pair.order(2, "undrain").await;
         let failure = rehearse(&pair, 1).await["error"].to_string();
-        assert!(failure.contains("node2 failed the rehearsal") && failure.contains(&device(1)), "{failure}");
+        assert!(failure.contains("node2 failed the failover test") && failure.contains(&device(1)), "{failure}");
         until_node_1_has(&pair, 2).await;
         whole.ask(Request::Ring { device: device(1), from: None }).await;
         whole.views_are_true(&users).await;
-        let is_named = |verdict: &str| verdict.contains("node2: it failed the last rehearsal");
+        let is_named = |verdict: &str| verdict.contains("node2: it failed the last failover test");
         until_verdict(&pair, 3, |verdict| is_named(verdict) && !verdict.contains(PROMISE)).await;
 
         partial.ask(Request::AddDevices { first: (FIRST + 1).to_string(), count: 1 }).await;
@@ -133,7 +133,7 @@ fn a_rehearsal_moves_no_user_until_the_nodes_reach_the_front_end_and_then_needs_
             .await;
         let failure = rehearse(&pair, 1).await["error"].to_string();
         assert!(
-            failure.contains(&format!("node2 failed the rehearsal: it cannot connect to the front end {address}")),
+            failure.contains(&format!("node2 failed the failover test: it cannot connect to the front end {address}")),
             "{failure}"
         );
         assert_eq!(pair.count_logged(1, "sessions handed over"), 0);

@@ -25,7 +25,7 @@ pub struct CheckDirectory {
     /// The configuration file [default: lyncpin.toml here, else the installed one].
     #[arg(default_value_os_t = usual_config(), hide_default_value = true)]
     pub file: PathBuf,
-    /// Show whole phone numbers instead of their last two digits.
+    /// Show unmasked phone numbers instead of their last two digits.
     #[arg(long)]
     pub numbers: bool,
     /// Show every user instead of the first ones.

@@ -102,7 +102,7 @@ pub enum What {
     Undrain,
     /// Move all users and the leadership to the other node; both nodes keep running.
     Switchover,
-    /// Test the failover: move the users and the pair's address to the standby, see that their clients follow, and move them back.
+    /// Test the failover: move the users and the virtual IP to the standby, see that their clients follow, and move them back.
     Rehearse,
     /// Reload the users file and the certificates now.
     Reload,

@@ -12,10 +12,10 @@ use super::{Failed, print_json, read};
 
 const PATH: &str = "/api/v1/rehearsal";
 const POLL_INTERVAL: Duration = Duration::from_millis(300);
-/// A move of the pair's address breaks the connection for a moment.
+/// A move of the virtual IP breaks the connection for a moment.
 const SILENCE_MAX: Duration = Duration::from_secs(20);
 
-/// Begins a rehearsal, and waits for its result.
+/// Begins a failover test, and waits for its result.
 pub(super) fn run(call: &Call, as_json: bool, out: &mut impl Write) -> Result<(), Failed> {
     call.send(Method::Post, PATH, &[])?;
     let mut answered_at = Instant::now();
@@ -35,7 +35,7 @@ pub(super) fn run(call: &Call, as_json: bool, out: &mut impl Write) -> Result<()
         None if view.passed_at_ms.is_none() => Err(Failed::Reason("this node has no result; ask the other".to_owned())),
         None if as_json => print_json(out, &json!(view)),
         None => {
-            writeln!(out, "the rehearsal has passed; users waited at most {} ms", view.waited_ms)?;
+            writeln!(out, "the failover test has passed; users waited at most {} ms", view.waited_ms)?;
             Ok(view.untested.iter().try_for_each(|what| writeln!(out, "not tested: {}", printable(what)))?)
         }
     }

@@ -25,7 +25,7 @@ pub struct Trace {
     /// The user's mail address, SIP address or its part before the @, a Line URI, a number or a phone.
     #[arg(value_name = "USER|LINE")]
     pub who: String,
-    /// Show whole numbers instead of their last two digits.
+    /// Show unmasked numbers instead of their last two digits.
     #[arg(long)]
     pub show_numbers: bool,
     /// Show whole messages under their arrows.

@@ -47,7 +47,7 @@ impl CheckBackup {
             writeln!(out, "The pair's name is {name}.")?;
         }
         if let Some(address) = location.pair_address {
-            writeln!(out, "The pair's address is {address}.")?;
+            writeln!(out, "The virtual IP is {address}.")?;
         }
         if let Some(id) = missing_key {
             return Err(SetupError::KeyDoesNotFit { id }.into());

@@ -81,7 +81,7 @@ pub(super) enum SetupError {
     #[error("the pair cannot have this address: {0}")]
     PairAddress(#[from] AddressError),
     #[error(
-        "the service has started, but does not answer at the pair's address {address}: {reason}. See \
+        "the service has started, but does not answer at the virtual IP {address}: {reason}. See \
          docs/install/address.md#if-it-fails, or change pair_address.ip with `lyncpin ctl config`, or for a restore \
          with --pair-address. Then repeat the command"
     )]

@@ -44,7 +44,7 @@ pub struct Init {
     /// The DNS name under which people and Lync will reach the pair. You can set it later, as sip.fqdn.
     #[arg(long, value_name = "NAME")]
     pub(super) name: Option<Host>,
-    /// A free address in the network of both nodes, which follows the one that works. You can set it later, as pair_address.ip.
+    /// The virtual IP: a free address in the network of both nodes. You can set it later, as pair_address.ip.
     #[arg(long, value_name = "IP")]
     pub(super) pair_address: Option<IpAddr>,
     /// A network that may open the pages and join, besides the private ones; may be repeated.
@@ -159,7 +159,7 @@ impl Init {
     }
 }
 
-/// Waits until this machine has the pair's address, and the admin page accepts a connection there.
+/// Waits until this machine has the virtual IP, and the admin page accepts a connection there.
 fn wait_for_address(address: IpAddr, call: &Call) -> Result<(), Failed> {
     let (page, started_at) = (SocketAddr::new(address, ADMIN_PORT), Instant::now());
     let mut reason = "keepalived has not taken it, or the firewall refuses the admin port".to_owned();
@@ -176,7 +176,7 @@ fn wait_for_address(address: IpAddr, call: &Call) -> Result<(), Failed> {
     Ok(())
 }
 
-/// Waits for the pair's address, then creates the tokens and the first account, and prints them. The account is last: it
+/// Waits for the virtual IP, then creates the tokens and the first account, and prints them. The account is last: it
 /// marks the set-up as complete.
 pub(super) fn welcome(installation: &Installation, call: &Call, out: &mut impl Write) -> Result<(), Failed> {
     let config = Merged::load(&installation.config()).checked.config;

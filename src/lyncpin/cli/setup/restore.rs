@@ -40,7 +40,7 @@ pub(super) struct RestoreOptions {
     /// The recovery key is lost. Restore everything else, and list the passwords to enter again.
     #[arg(long, requires = "backup")]
     without_key: bool,
-    /// Leave out the backup's address of the pair, because no address can move in this network.
+    /// Leave out the backup's virtual IP, because no address can move in this network.
     #[arg(long, requires = "backup", conflicts_with = "pair_address")]
     without_pair_address: bool,
 }

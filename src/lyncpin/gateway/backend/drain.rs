@@ -49,9 +49,7 @@ enum Unfinished {
     OnlyCallsMoved { reason: NoSuccessorError, successor: String },
     #[error("{reason}; the trunk still has {} here, too", counted(*stayed, "call"))]
     CallsStayed { reason: NoSuccessorError, stayed: usize },
-    #[error(
-        "{successor} does not take the pair's address, so nothing was moved; see docs/install/address.md#if-it-fails"
-    )]
+    #[error("{successor} does not take the virtual IP, so nothing was moved; see docs/install/address.md#if-it-fails")]
     AddressStays { successor: String },
     #[error("the drain was cancelled after {} had moved; the others stay", counted(*moved, "session"))]
     Cancelled { moved: usize },

@@ -1,4 +1,4 @@
-//! Whether events reach Lync's front ends: the sessions that cannot send theirs, and the answers in a rehearsal.
+//! Whether events reach Lync's front ends: the sessions that cannot send theirs, and the answers in a failover test.
 
 use std::collections::{BTreeMap, HashMap};
 use std::sync::atomic::AtomicU64;

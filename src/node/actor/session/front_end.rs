@@ -14,7 +14,7 @@ impl SessionActor {
         Attempt::Event { front_end: self.front_end().host }
     }
 
-    /// In a rehearsal, the next keep-alive is due at once. It takes the way of an event.
+    /// In a failover test, the next keep-alive is due at once. It takes the way of an event.
     pub(super) fn test_front_end_if_wanted(&mut self) {
         self.is_tester =
             self.session.keepalive_at.is_some() && self.node.hops.front_ends.add_tester(|| self.front_end());

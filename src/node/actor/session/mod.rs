@@ -98,7 +98,7 @@ pub struct SessionActor {
     refused_phone: Option<Arc<RefusedPhone>>,
     /// Set while an event cannot be sent. See `FrontEnds::report_unreached`.
     unreached: Option<Arc<tokio::time::Instant>>,
-    /// A rehearsal waits for the answer to this session's next request.
+    /// A failover test waits for the answer to this session's next request.
     is_tester: bool,
     /// See `Links::note_use`.
     link_in_use: Option<Arc<str>>,

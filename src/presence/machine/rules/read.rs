@@ -235,7 +235,7 @@ impl<'t> Reader<'t> {
     fn configuration(&mut self, element: Element<'_, '_>) -> Option<Configuration> {
         self.check_parts(element, &CONFIGURATION);
         let order = match self.required(element, "order") {
-            Some(_) => self.number(element, "order", "a whole number", |text| text.parse::<i32>().ok()).flatten(),
+            Some(_) => self.number(element, "order", "an integer", |text| text.parse::<i32>().ok()).flatten(),
             None => None,
         };
         let to_lync = self.choice(element, "enableIcToLyncSync", &FLAGS);
@@ -300,7 +300,7 @@ impl<'t> Reader<'t> {
         let status = self.required(element, "icStatus");
         let direction = self.choice(element, "direction", &DIRECTIONS);
         let mut availability = |name: &'static str| {
-            let allowed = format!("a whole number from 0 to {AVAILABILITY_MAX}");
+            let allowed = format!("an integer from 0 to {AVAILABILITY_MAX}");
             self.number(element, name, &allowed, |text| {
                 text.parse::<u32>().ok().filter(|number| *number <= AVAILABILITY_MAX)
             })

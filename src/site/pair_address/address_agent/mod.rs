@@ -207,7 +207,7 @@ impl Agent {
     fn report(&self, problem: Option<String>) {
         let former = std::mem::replace(&mut *self.shared.problem.lock(), problem.clone());
         if let Some(problem) = problem.filter(|problem| Some(problem) != former.as_ref()) {
-            error!("this machine cannot take the pair's address: {problem}");
+            error!("this machine cannot take the virtual IP: {problem}");
         }
     }
 

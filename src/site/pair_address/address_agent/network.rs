@@ -40,7 +40,7 @@ pub enum AddressError {
         "{address} is in use: the machine {mac} answers for it. A cloud may answer for every address; use a balancer there"
     )]
     InUse { address: IpAddr, mac: String },
-    #[error("the machine {mac} also has the pair's address {address}, so clients may reach that one")]
+    #[error("the machine {mac} also has the virtual IP {address}, so clients may reach that one")]
     SecondHolder { address: IpAddr, mac: String },
     #[error(
         "the network filters {address}: this machine reaches {partner} from its own address, but not from that one. \
@@ -220,7 +220,7 @@ fn interface_for(Placement { address, own, peer }: Placement, interfaces: &[Inte
     if !is_shareable(address) {
         return Err(AddressError::NotShareable(address));
     }
-    // The pair's address always has the longest prefix. With any other, it belongs to the machine.
+    // The virtual IP always has the longest prefix. With any other, it belongs to the machine.
     let is_machines = |one: &Assigned| one.local == address && one.prefixlen < bits(address).1;
     if address == own || Some(address) == peer || interfaces.iter().flat_map(|one| &one.addr_info).any(is_machines) {
         return Err(AddressError::OfNode(address));

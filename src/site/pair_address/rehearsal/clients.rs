@@ -1,4 +1,4 @@
-//! What one node finds out about the real clients, for the node that conducts a rehearsal.
+//! What one node finds out about the real clients, for the node that conducts a failover test.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeSet, HashMap};

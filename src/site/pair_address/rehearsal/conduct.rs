@@ -1,4 +1,4 @@
-//! The course of a rehearsal, which the real clients judge.
+//! The course of a failover test, which the real clients judge.
 //!
 //! A page that does not arrive at the standby may have been closed. It counts only if it returns with the address.
 
@@ -42,7 +42,7 @@ impl Rehearsal {
         Ok(())
     }
 
-    /// `judged`: the node that fails the rehearsal if this step fails.
+    /// `judged`: the node that fails the failover test if this step fails.
     async fn ask<T: DeserializeOwned>(&self, node: &str, step: RehearsalStep, judged: &str) -> Result<T, Failure> {
         let answer: Result<Result<T, NotDone>, NotDone> = if node == self.name {
             serde_json::from_value(self.answer(step).await).map_err(NotDone::failed)
@@ -81,7 +81,7 @@ impl Rehearsal {
         }
         let results = self.stored().ways;
         for node in [standby, serving] {
-            // Without an address, a rehearsal leads no client to that node.
+            // Without an address, a failover test leads no client to that node.
             if has_address && let Some(cause) = results.cause_of_block(node) {
                 return Err(Failure::new(
                     node,

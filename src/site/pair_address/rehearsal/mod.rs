@@ -1,4 +1,4 @@
-//! A rehearsal: a switchover with the address, and the way back. This module plans it and keeps its result.
+//! A failover test: a switchover with the address, and the way back. This module plans it and keeps its result.
 //!
 //! No node is drained for it. A node yields the address only while its own half runs, so a lost node leaves nothing behind.
 
@@ -40,9 +40,9 @@ const KEY: &str = RecordType::Rehearsal.prefix();
 const HOUR_MS: u64 = 3_600_000;
 /// A page that stays open for this long proves its way.
 const POLL_INTERVAL: Duration = Duration::from_secs(2);
-/// A rehearsal whose result could not be stored blocks the next one for this long.
+/// A failover test whose result could not be stored blocks the next one for this long.
 const LENGTH_MS_MAX: u64 = 5 * 60_000;
-/// A running rehearsal renews its record, because a slow phone system can make it last longer.
+/// A running failover test renews its record, because a slow phone system can make it last longer.
 const RENEWAL_INTERVAL: Duration = Duration::from_secs(60);
 /// Users may be without service meanwhile.
 const TEST_TIMEOUT: Duration = Duration::from_secs(3);
@@ -50,7 +50,7 @@ const RETRY_DELAY: Duration = Duration::from_millis(50);
 /// For the phone system to accept or refuse the monitors of the standby.
 const SETTLE_TIME: Duration = Duration::from_secs(1);
 
-/// The rehearsals of the pair.
+/// The failover tests of the pair.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct RehearsalView {
     pub is_running: bool,
@@ -74,7 +74,7 @@ pub struct RehearsalView {
 struct Stored {
     began_at_ms: u64,
     renewed_at_ms: u64,
-    /// The node that has begun a rehearsal and not ended it.
+    /// The node that has begun a failover test and not ended it.
     running_at: Option<Incarnation>,
     passed_at_ms: Option<u64>,
     waited_ms: u64,
@@ -86,7 +86,7 @@ impl RecordBody for Stored {
     const KIND: u8 = RecordType::Rehearsal as u8;
 }
 
-/// Why a rehearsal has not passed.
+/// Why a failover test has not passed.
 #[derive(Clone, PartialEq, Serialize, Deserialize)]
 struct Failure {
     /// The node that should have served.
@@ -99,9 +99,9 @@ struct Failure {
 
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
 enum RehearsalRefusal {
-    #[error("a rehearsal is in progress")]
+    #[error("a failover test is in progress")]
     Running,
-    #[error("a rehearsal needs a pair that survives the loss of any one machine: {reason}")]
+    #[error("a failover test needs a pair that survives the loss of any one machine: {reason}")]
     NoPromise { reason: String },
     #[error("the nodes have different versions; complete the upgrade first")]
     Versions,
@@ -158,7 +158,7 @@ impl Feature for Rehearsal {
         let own = self.stored().failure.filter(|failure| failure.node == self.name);
         Vec::from_iter(own.map(|Failure { cause, .. }| TroubleView {
             what: AlertName::Rehearsal.into(),
-            says: format!("it failed the last rehearsal: {cause}"),
+            says: format!("it failed the last failover test: {cause}"),
             remedy: "fix that, and run `lyncpin ctl rehearse` again".to_owned(),
         }))
     }
@@ -183,7 +183,9 @@ impl Rehearsal {
         let stored = self.stored();
         let is_running = self.is_running(&stored);
         let failure = match stored.running_at {
-            Some(_) if !is_running => Some("the last rehearsal was interrupted, because its node stopped".to_owned()),
+            Some(_) if !is_running => {
+                Some("the last failover test was interrupted, because its node stopped".to_owned())
+            }
             _ => stored.failure.as_ref().map(Failure::text),
         };
         let untested = self.way_views().iter().filter_map(WayView::untested_text).collect();
@@ -192,7 +194,7 @@ impl Rehearsal {
     }
 
     /// Returns before anything moves, because a move of the address resets the caller's connection. `unless_since_ms`:
-    /// a rehearsal that began at this time or later counts as this one.
+    /// a failover test that began at this time or later counts as this one.
     pub(super) async fn begin(&self, unless_since_ms: u64) -> Result<Done, NotDone> {
         if self.is_running(&self.stored()) {
             return Err(NotDone::refused(RehearsalRefusal::Running));
@@ -224,7 +226,7 @@ impl Rehearsal {
             if let Some(due_ms) = due_ms.filter(|due_ms| self.stored().began_at_ms < *due_ms)
                 && let Err(reason) = self.begin(due_ms).await
             {
-                debug!(%reason, "the weekly rehearsal does not begin");
+                debug!(%reason, "the weekly failover test does not begin");
             }
             let next = self.next.lock().take();
             if let Some(roles) = next {
@@ -250,7 +252,7 @@ impl Rehearsal {
     async fn record(&self, standby: &str, result: Result<u64, Failure>) {
         self.way_in.node.history.record(match &result {
             Ok(waited_ms) => {
-                Entry::new(Kind::Node, format!("{standby} passed a rehearsal; users waited at most {waited_ms} ms"))
+                Entry::new(Kind::Node, format!("{standby} passed a failover test; users waited at most {waited_ms} ms"))
             }
             Err(failure) => Entry::problem(Kind::Node, failure.text()),
         });
@@ -288,7 +290,7 @@ impl Rehearsal {
         let has_new_requests =
             self.lync_requests.swap(clients.lync_requests, Ordering::Relaxed) < clients.lync_requests;
         let mut worked = Vec::new();
-        // The clients of a node without the pair's address have come on another way, or have already left.
+        // The clients of a node without the virtual IP have come on another way, or have already left.
         if self.way_in.address.is_none_or(is_own_address) {
             worked.extend(clients.pages.iter().filter_map(|page| self.ways.taken_by(page)));
             if clients.is_reached_by_lync || has_new_requests {
@@ -327,7 +329,7 @@ impl Rehearsal {
         self.ways.views(self.stored().ways, &names)
     }
 
-    /// One half of a rehearsal: gives the address and the users to the other node. Returns how long they waited, in
+    /// One half of a failover test: gives the address and the users to the other node. Returns how long they waited, in
     /// milliseconds, or why that node does not serve them. On the way back, they move even if a test fails.
     async fn move_users(&self, is_return: bool) -> Result<u64, NotDone> {
         let way_in = &self.way_in;
@@ -338,7 +340,7 @@ impl Rehearsal {
         let test_name = || async {
             let failure = way_in.name_test.test_all().await;
             // Otherwise this node has reached itself.
-            if yielded.has_moved() { failure } else { Some("it does not take the pair's address".to_owned()) }
+            if yielded.has_moved() { failure } else { Some("it does not take the virtual IP".to_owned()) }
         };
         let reached = until_passed(test_name).await.map_err(NotDone::failed);
         let address_ms = way_in.address.map_or(0, |_| started_at.elapsed().as_millis() as u64);
@@ -365,7 +367,7 @@ impl Rehearsal {
         Ok(address_ms + done.pause_max_ms.unwrap_or_default())
     }
 
-    /// Without the failure of the last rehearsal, which must not prevent the next one.
+    /// Without the failure of the last failover test, which must not prevent the next one.
     async fn cluster(&self) -> ClusterView {
         let Some(backend) = self.way_in.backend.upgrade() else { return ClusterView::default() };
         let mut cluster = backend.cluster().await.unwrap_or_default();
@@ -395,7 +397,7 @@ impl Failure {
     }
 
     fn text(&self) -> String {
-        format!("{} failed the rehearsal: {}", self.node, self.cause)
+        format!("{} failed the failover test: {}", self.node, self.cause)
     }
 }
 
@@ -422,7 +424,7 @@ fn verdict(cluster: &ClusterView) -> Verdict {
     Verdict::new(&NodeView::default(), Some(cluster))
 }
 
-/// The node with the pair's address serves, or else the one with more sessions.
+/// The node with the virtual IP serves, or else the one with more sessions.
 fn roles(cluster: &ClusterView) -> Result<Roles, RehearsalRefusal> {
     let mut nodes = Vec::from_iter(services(cluster));
     nodes.sort_by_key(|(_, _, service)| (service.way_in.as_ref().and_then(|way| way.held_for_ms), service.sessions));
@@ -479,7 +481,7 @@ mod tests {
         });
         let stored: Stored = serde_json::from_value(record).unwrap();
         assert_eq!((stored.passed_at_ms, stored.waited_ms, stored.ways), (Some(7), 300, WayResults::default()));
-        assert_eq!(stored.failure.unwrap().text(), "node2 failed the rehearsal: a firewall");
+        assert_eq!(stored.failure.unwrap().text(), "node2 failed the failover test: a firewall");
     }
 
     #[test]

@@ -1,11 +1,11 @@
 //! Which ways between clients and nodes are proven.
 //!
 //! Either node may be lost, so a way is proven only when it has worked with real clients at both nodes. Each node stores
-//! its own successes, whatever has led the client there: a rehearsal, a drain, a takeover or a balancer.
+//! its own successes, whatever has led the client there: a failover test, a drain, a takeover or a balancer.
 //!
 //! ```text
-//!   no result ── a client takes the way ──▶ Worked ── its place changes, or the node fails a rehearsal ──▶ no result
-//!   any ── clients do not arrive in a rehearsal ──▶ Blocked ── a client takes the way ──▶ Worked
+//!   no result ── a client takes the way ──▶ Worked ── its place changes, or the node fails a failover test ──▶ no result
+//!   any ── clients do not arrive in a failover test ──▶ Blocked ── a client takes the way ──▶ Worked
 //! ```
 
 use std::collections::BTreeMap;
@@ -25,7 +25,7 @@ pub(super) enum Way {
     PhonePage,
     AdminPage,
     FromLync,
-    /// A node connects to a front end only if it has no other connection, so only a rehearsal tests this way.
+    /// A node connects to a front end only if it has no other connection, so only a failover test tests this way.
     ToLync,
 }
 
@@ -192,7 +192,7 @@ impl Ways {
     }
 }
 
-/// The admin page's listeners with TLS also answer at the pair's address, and behind the balancer of `lyncpin ctl balancer`.
+/// The admin page's listeners with TLS also answer at the virtual IP, and behind the balancer of `lyncpin ctl balancer`.
 fn shared_admin_listeners(config: &Config) -> Vec<ListenAddress> {
     let is_shared = |listener: &&ListenAddress| match config.pair_address.ip {
         Some(_) => !listener.is_loopback(),

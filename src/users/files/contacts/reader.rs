@@ -213,7 +213,8 @@ impl Reader<'_> {
         if !is_cell || is_trusted || !may_lack_zero(text, &uri, self.plan) {
             return Some(uri);
         }
-        let remedy = "format the column as text in the spreadsheet, and write the whole number with its zero or plus";
+        let remedy =
+            "format the column as text in the spreadsheet, and write the complete number with its zero or plus";
         if is_italian_mobile(&uri) {
             warn("contact_zero", "this is read as a mobile number; a landline would have lost a zero", remedy);
             return Some(uri);

@@ -142,7 +142,8 @@ impl<'t> ContactTable<'t> {
                 let problem =
                     Problem::warning("contact_prefix", "phone").at(Some(part.line)).value(format!("{:?}", part.text));
                 let problem = problem.allowed("this number is left out, because its prefix may be in another column");
-                warnings.push(problem.remedy("write each whole number in one cell, and remove the column of prefixes"));
+                warnings
+                    .push(problem.remedy("write each complete number in one cell, and remove the column of prefixes"));
             }
         }
         warnings.extend(self.unread.warnings(record, table));
