@@ -3,12 +3,13 @@
 //! | message | its outside party |
 //! |---|---|
 //! | Originated | is marked as called |
-//! | Delivered or Offered at the ringing phone | is marked as a caller |
+//! | Delivered or Offered at the ringing phone | is marked as a caller, unless its call has it already |
 //! | an answer, a transfer, a conference, an unpark or a snapshot, at any phone | gets the same mark again |
 //! | any other | has no mark, because the session has named it already |
 //!
 //! The ends of a call in a later message prove nothing: after a transfer, a dialled party can be the calling end. So a
-//! party has no mark if the driver has missed the beginning of its call.
+//! party has no mark if the driver has missed the beginning of its call. If the messages contradict each other, it is
+//! marked as unknown.
 
 use std::collections::VecDeque;
 use std::fmt;
@@ -24,6 +25,8 @@ use crate::Output;
 
 /// An older party is forgotten, and is uncertain if it is then transferred.
 const PARTIES_MAX: usize = 1_024;
+/// A transferred call rings at its next phone at once, so few other calls end in between.
+const DEPARTED_MAX: usize = 64;
 
 /// Whether a device id is one outside party if it was dialled, and another one as a caller. Only these need a mark.
 pub type IsAmbiguous = Arc<dyn Fn(&str) -> bool + Send + Sync>;
@@ -35,9 +38,13 @@ pub(crate) struct PartyOrigins {
     is_ambiguous: Option<AssertUnwindSafe<IsAmbiguous>>,
     /// The newest first.
     seen: VecDeque<SeenParty>,
+    /// Parties other than callers whose call has left its phone, the newest first. If one appears again, it was either
+    /// transferred without an event, or the PBX has reused the call id.
+    departed: VecDeque<SeenParty>,
 }
 
 /// An outside party of a running call. Its digits alone may be another number in another call.
+#[derive(Clone)]
 struct SeenParty {
     call: String,
     digits: String,
@@ -48,7 +55,7 @@ struct SeenParty {
 
 impl PartyOrigins {
     pub fn new(is_ambiguous: IsAmbiguous) -> Self {
-        Self { is_ambiguous: Some(AssertUnwindSafe(is_ambiguous)), seen: VecDeque::new() }
+        Self { is_ambiguous: Some(AssertUnwindSafe(is_ambiguous)), ..Self::default() }
     }
 
     /// Marks the parties in a driver's outputs. Each output must pass once, and in order.
@@ -69,16 +76,32 @@ impl PartyOrigins {
         if event.body.is_handed_on() {
             self.follow_transfer(&mut event.body);
         } else if let Some(call) = ended_call(&event.body) {
+            if matches!(event.body, EventBody::ConnectionCleared { .. }) {
+                self.note_departure(call, &event.xref);
+            }
             self.seen.retain(|party| !party.ends_with(call, &event.xref));
         }
-        let Some(Party { device, origin }) = first_party(&event.body) else { return };
+        let Some(Party { device, mut origin }) = first_party(&event.body) else { return };
         let Some(call) = event.body.call() else { return };
         let Some(AssertUnwindSafe(is_ambiguous)) = &self.is_ambiguous else { return };
         if is_ambiguous(device) {
+            // PureConnect reports a blind transfer as a new incoming call with the same id.
+            if origin == Origin::Caller {
+                origin = self.origin(device, &[call.to_owned()]).unwrap_or(origin);
+            }
             let monitor = Some(event.xref.clone());
             self.seen.truncate(PARTIES_MAX - 1);
             self.seen.push_front(SeenParty { call: call.to_owned(), digits: device.to_owned(), origin, monitor });
         }
+    }
+
+    fn note_departure(&mut self, call: &str, xref: &str) {
+        for party in &self.seen {
+            if party.origin != Origin::Caller && party.ends_with(call, xref) {
+                self.departed.push_front(party.clone());
+            }
+        }
+        self.departed.truncate(DEPARTED_MAX);
     }
 
     fn follow_transfer(&mut self, event: &mut EventBody) {
@@ -95,7 +118,7 @@ impl PartyOrigins {
     }
 
     fn mark_event(&self, event: &mut EventBody) {
-        if self.seen.is_empty() || !may_introduce_party(event) {
+        if (self.seen.is_empty() && self.departed.is_empty()) || !may_introduce_party(event) {
             return;
         }
         let calls = call_ids(event);
@@ -123,17 +146,20 @@ impl PartyOrigins {
         }
     }
 
-    /// `None`: no such party was seen, or one of each origin.
+    /// `None`: no such party was seen.
     fn origin(&self, digits: &str, calls: &[String]) -> Option<Origin> {
         let mut found = None;
         for party in &self.seen {
-            if party.digits != digits || !calls.contains(&party.call) {
+            if !party.matches(digits, calls) {
                 continue;
             }
             if found.is_some() && found != Some(party.origin) {
-                return None;
+                return Some(Origin::Unknown);
             }
             found = Some(party.origin);
+        }
+        if found.is_none() && self.departed.iter().any(|party| party.matches(digits, calls)) {
+            return Some(Origin::Unknown);
         }
         found
     }
@@ -146,6 +172,10 @@ impl fmt::Debug for PartyOrigins {
 }
 
 impl SeenParty {
+    fn matches(&self, digits: &str, calls: &[String]) -> bool {
+        self.digits == digits && calls.contains(&self.call)
+    }
+
     fn ends_with(&self, call: &str, xref: &str) -> bool {
         self.call == call && self.monitor.as_deref().is_none_or(|monitor| monitor == xref)
     }
@@ -248,6 +278,11 @@ mod tests {
         }
     }
 
+    fn left(call: &str) -> EventBody {
+        let (releasing, local) = (DeviceRef::default(), Some(LocalState::Null));
+        EventBody::ConnectionCleared { connection: at(call), releasing, local, cause: String::new() }
+    }
+
     fn cleared(call: &str) -> EventBody {
         EventBody::CallCleared { call: at(call), cause: String::new() }
     }
@@ -283,7 +318,12 @@ mod tests {
             (vec![("a", dialled("2")), ("b", ringing("3"))], Some(Origin::Called)),
             (vec![("a", ringing("1")), ("a", transferred("1", "2"))], Some(Origin::Caller)),
             (vec![("a", ringing("1")), ("a", transferred("1", "2")), ("b", cleared("2"))], None),
-            (vec![("a", ringing("1")), ("a", dialled("2")), ("a", transferred("1", "2"))], None),
+            (vec![("a", ringing("1")), ("a", dialled("2")), ("a", transferred("1", "2"))], Some(Origin::Unknown)),
+            (vec![("a", dialled("2")), ("a", transferred("2", "2")), ("b", ringing("2"))], Some(Origin::Called)),
+            (vec![("a", dialled("2")), ("b", ringing("2")), ("a", left("2"))], Some(Origin::Called)),
+            (vec![("a", dialled("2")), ("a", left("2")), ("b", ringing("2"))], Some(Origin::Unknown)),
+            (vec![("a", dialled("2")), ("a", left("2")), ("a", dialled("2"))], Some(Origin::Called)),
+            (vec![("a", ringing("2")), ("a", left("2")), ("b", ringing("2"))], Some(Origin::Caller)),
             (vec![("a", ringing("2")), ("b", ringing("2")), ("b", cleared("2"))], Some(Origin::Caller)),
             (vec![("a", dialled("2")), ("a", cleared("2"))], None),
         ] {
