@@ -196,9 +196,14 @@ impl Numbers<'_> {
     #[doc(hidden)]
     pub fn shown_from(&self, device: &str, origin: Origin) -> String {
         let Party { device, origin } = Party::parse(device, origin);
-        self.shown_by(device, |tel| match self.plan.settled(&tel, origin, self.link) {
-            Some((tel, origin)) => self.translated(tel, origin),
-            None => uncertain(tel),
+        self.shown_by(device, |tel| {
+            if let Some(digits) = self.plan.without_false_plus(&tel, self.link) {
+                return uncertain(digits);
+            }
+            match self.plan.settled(&tel, origin, self.link) {
+                Some((tel, origin)) => self.translated(tel, origin),
+                None => uncertain(tel),
+            }
         })
     }
 

@@ -3,7 +3,8 @@
 //!
 //! | origin | uncertain if |
 //! |---|---|
-//! | dialled | never |
+//! | any | it has a plus, but is a number only without it |
+//! | dialled | in no other case |
 //! | written | it has two readings, or its digits would reach another party |
 //! | caller | it has two readings or a rival one, or does not fit the stated form, or its digits would reach another party |
 //! | called | it is valid with and without the outside line, and `called_numbers` does not decide |
@@ -11,6 +12,7 @@
 
 use std::collections::BTreeSet;
 
+use super::country::without_stray_prefix;
 use super::network::{Reading, SHORT_DIGITS_MAX, Site, after};
 use super::reading::CALLER_FORMS;
 use super::{By, DialPlan, NATIONAL, Origin, SUBSCRIBER};
@@ -38,6 +40,20 @@ impl DialPlan {
         }
     }
 
+    /// The digits of a number to which a trunk has added a plus but no country code, such as `+4155550123` in New York.
+    pub(in crate::machine) fn without_false_plus(&self, tel: &Tel, link: &str) -> Option<Tel> {
+        let (site, digits) = (self.site()?, tel.number.strip_prefix('+')?);
+        let is_e164 = site.e164(digits).is_some_and(|reading| reading.is_assigned());
+        if is_e164 || digits.len() <= SHORT_DIGITS_MAX || !site.whole(digits)?.is_usual() {
+            return None;
+        }
+        let has_route = without_stray_prefix(&tel.number).is_some()
+            || self.extension_of(&tel.number).is_some()
+            || self.has_rule(tel, link)
+            || self.by_rules(&self.rules, tel, Direction::Dialled, link, By::Rule).is_some();
+        if has_route { None } else { Some(Tel { number: digits.to_owned(), ..tel.clone() }) }
+    }
+
     /// Whether the digits are one party if they were dialled, and another one as a caller.
     #[doc(hidden)]
     pub fn depends_on_origin(&self, tel: &Tel, link: &str) -> bool {
@@ -52,6 +68,9 @@ impl DialPlan {
         let digits = tel.number.as_str();
         let mut readings = Vec::from_iter(CALLER_FORMS.into_iter().filter_map(|form| site.in_form(digits, form)));
         readings.extend(site.at_phone(digits));
+        if !readings.iter().any(|reading| site.is_valid(reading)) {
+            readings.extend(site.in_foreign_form(digits));
+        }
         let mut numbers = Vec::new();
         for reading in readings {
             if site.is_valid(&reading) {
@@ -68,11 +87,15 @@ impl DialPlan {
         let mut spellings = BTreeSet::new();
         let Ok(party) = Tel::parse(party) else { return spellings };
         let (Some(country), Some(digits)) = (self.country, party.number.strip_prefix('+')) else { return spellings };
-        let mut public_forms = vec![digits.to_owned(), format!("{}{digits}", self.international_prefix)];
+        let mut public_forms =
+            vec![digits.to_owned(), format!("{}{digits}", self.international_prefix), format!("00{digits}")];
         if let Some(national) = digits.strip_prefix(country.code) {
             let area = self.settings.area_code.as_deref().unwrap_or_default();
             public_forms.extend([national.to_owned(), format!("{}{national}", self.national_prefix)]);
             public_forms.extend(after(national, &[area]).map(str::to_owned));
+            public_forms.extend(national.strip_prefix('0').map(str::to_owned));
+            let with_both_prefixes = format!("{}{}{national}", country.code, self.national_prefix);
+            public_forms.extend([format!("{}{with_both_prefixes}", self.international_prefix), with_both_prefixes]);
         }
         for public in public_forms {
             for number in [format!("{}{public}", self.outside_line()), public] {
@@ -110,6 +133,16 @@ impl DialPlan {
 }
 
 impl Site<'_> {
+    /// A foreign carrier may use its own conventions: it writes 00 in North America, or drops the zero of an Italian
+    /// number. Such a reading is only offered, and never certain.
+    fn in_foreign_form(self, digits: &str) -> Option<Reading> {
+        let reading = match digits.strip_prefix("00") {
+            Some(global) => self.e164(global),
+            None => self.e164(&format!("{}0{digits}", self.country.code)),
+        };
+        reading.filter(Reading::is_usual)
+    }
+
     /// The valid number that these digits are if a phone has called them.
     fn as_called(self, tel: &Tel, form: CalledNumbers) -> Option<Reading> {
         let reading = match form {

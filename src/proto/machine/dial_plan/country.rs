@@ -157,6 +157,16 @@ impl Country {
         self.emergency.contains(&digits)
     }
 
+    /// Whether one of the emergency numbers has this digit.
+    pub fn is_emergency_key(&self, key: char) -> bool {
+        self.emergency.iter().any(|emergency| emergency.contains(key))
+    }
+
+    /// Whether the digits begin with the same emergency number twice.
+    pub fn repeats_emergency(&self, digits: &str) -> bool {
+        self.emergency.iter().any(|emergency| digits.starts_with(&emergency.repeat(2)))
+    }
+
     /// An exchange connects an emergency call without waiting for further digits.
     pub fn begins_with_emergency(&self, digits: &str) -> bool {
         self.emergency.iter().any(|emergency| digits.starts_with(emergency))

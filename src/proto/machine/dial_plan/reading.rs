@@ -23,7 +23,7 @@
 //! | `4921123456`, which is valid after the own country code | Emden without the national prefix |
 //! | `442079460123`, longer than most German numbers | a German number without the national prefix |
 
-use super::network::{Reading, SHORT_DIGITS_MAX, Site};
+use super::network::{Reading, SHORT_DIGITS_MAX, Site, after};
 use super::{By, NATIONAL, Origin, SUBSCRIBER};
 use crate::config::CallerNumbers;
 use crate::machine::tel::Tel;
@@ -114,7 +114,7 @@ impl Site<'_> {
                 if is_ambiguous || self.is_service(digits) { None } else { Some(reading) }
             }
             _ if digits.len() <= SHORT_DIGITS_MAX || !self.is_subscriber(digits) => None,
-            CallerNumbers::WithoutPlus => self.e164(digits),
+            CallerNumbers::WithoutPlus => self.e164(digits).or_else(|| self.with_both_prefixes(digits)),
             CallerNumbers::WithoutNationalPrefix => {
                 self.international(digits).or_else(|| self.without_national_prefix(digits))
             }
@@ -128,7 +128,20 @@ impl Site<'_> {
     }
 
     fn in_national_form(self, digits: &str) -> Option<Reading> {
-        self.public(digits).filter(|reading| reading.global.is_some() && !reading.is_long_local())
+        match self.public(digits) {
+            Some(reading) if reading.global.is_none() || reading.is_long_local() => None,
+            Some(reading) => Some(reading),
+            None => self.with_both_prefixes(after(digits, &[&self.plan.international_prefix])?),
+        }
+    }
+
+    /// Some trunks add the own country code, and leave the national prefix 0 after it: `49 030555012`.
+    fn with_both_prefixes(self, digits: &str) -> Option<Reading> {
+        let national = digits.strip_prefix(self.country.code)?;
+        if !national.starts_with('0') || !self.is_subscriber(national) {
+            return None;
+        }
+        self.national(national).filter(Reading::is_usual)
     }
 
     /// Each number once, in the order of [`CALLER_FORMS`].

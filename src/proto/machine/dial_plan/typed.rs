@@ -66,6 +66,7 @@ impl DialPlan {
         // A number with a context was written by Lync or by Lyncpin, even if a person or a script sends it.
         let writer = if tel.phone_context.is_some() { Writer::LYNC } else { writer };
         match writer {
+            Writer::Person if typed.is_repeated_emergency() => typed.in_emergency(),
             Writer::Person => typed.without_false_emergency(typed.by_person()),
             Writer::Link => typed.without_false_emergency(typed.in_link()),
             Writer::Program(ProgramNumbers::AsDialled) => typed.unchanged(),
@@ -101,6 +102,25 @@ impl Typed<'_> {
             numbers.push(self.tel.clone());
         }
         numbers
+    }
+
+    /// Whether a person in panic may have repeated an emergency number or its keys: `911911911`, `1122222`, `112110112`.
+    fn is_repeated_emergency(&self) -> bool {
+        let (site, digits) = (self.site, self.tel.number.as_str());
+        if !site.begins_with_emergency(digits) {
+            return false;
+        }
+        site.country.repeats_emergency(digits)
+            || site.after_outside_line(digits).is_some_and(|rest| site.country.repeats_emergency(rest))
+            || digits.chars().all(|key| site.country.is_emergency_key(key) || site.plan.outside_line().contains(key))
+    }
+
+    /// The PBX gets the digits as from a desk phone, unless they are a subscriber's number, as `011 2112112` is in Turin.
+    fn in_emergency(&self) -> Vec<Tel> {
+        // North America has no area code 911, but the table of countries is too coarse to show that.
+        let is_subscriber = self.site.country.code != "1"
+            && self.site.public(&self.tel.number).is_some_and(|reading| reading.is_assigned());
+        if is_subscriber { self.by_person() } else { self.unchanged() }
     }
 
     fn in_link(&self) -> Vec<Tel> {

@@ -419,6 +419,54 @@ fn long_digits_that_only_begin_like_an_emergency_number_are_refused() {
 }
 
 #[test]
+fn a_repeated_emergency_number_is_dialled_at_once_and_unchanged() {
+    for (plan, keys) in [
+        (site("1", "425", "9"), ["911", "9911", "112"]),
+        (site("1", "", ""), ["911", "9111", "112"]),
+        (site("44", "20", "9"), ["999", "9999", "112"]),
+        (site("39", "", "0"), ["112", "118", "112113"]),
+        (plan(MUNICH), ["112", "0112", "110112"]),
+    ] {
+        let office = Office::new(plan);
+        for number in keys {
+            let last_key = &number[number.len() - 1..];
+            let mut texts = Vec::from_iter((1..12).map(|count| format!("{number}{}", last_key.repeat(count))));
+            for count in 2..5 {
+                texts.extend([number.repeat(count), vec![number; count].join(" ")]);
+            }
+            for text in texts {
+                assert_eq!(office.offered(&text, Source::Person), text.replace(' ', ""), "{text}");
+            }
+        }
+    }
+    assert_eq!(Office::new(plan(MUNICH)).offered("112112113", Source::Person), "112112113");
+    assert_eq!(Office::new(site("39", "", "0")).offered("011 2112112", Source::Person), "00112112112", "Turin");
+}
+
+#[test]
+fn a_caller_with_a_misplaced_prefix_is_offered_as_its_true_number() {
+    let [new_york, milan, munich] = [site("1", "212", "9"), site("39", "", "0"), plan(MUNICH)].map(Office::new);
+    for (office, reported, party) in [
+        (&new_york, "+3125550123", "+13125550123"),
+        (&new_york, "+4155550123", "+14155550123"),
+        (&new_york, "+011442079460123", "+442079460123"),
+        (&new_york, "00442079460123", "+442079460123"),
+        (&milan, "+3471234567", "+393471234567"),
+        (&milan, "655501234", "+390655501234"),
+        (&munich, "+030555012", "+4930555012"),
+        (&munich, "0049030555012", "+4930555012"),
+        (&munich, "49030555012", "+4930555012"),
+    ] {
+        let shown = office.uri(reported, Origin::Caller);
+        let offered = office.offered(&shown, Source::Person);
+        assert!(offered.ends_with('?') && offered.contains(&office.dialled(party)), "{reported}: {offered}");
+        assert!(office.plan.uncertain_spellings(party).contains(&shown), "{reported}");
+    }
+    assert_eq!(munich.with_callers(CallerNumbers::National).shown("0049030555012", Origin::Caller), "+4930555012");
+    assert_eq!(new_york.shown("+6467891234", Origin::Caller), "+6467891234");
+}
+
+#[test]
 fn an_emergency_number_is_no_extension_and_no_local_number() {
     let office = Office::new(plan(&format!("{MUNICH}\nextension_digits = 3\nshort_local_calls = true")));
     assert_eq!(office.shown("112", Origin::Dialled), "112");
