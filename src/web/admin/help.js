@@ -2,6 +2,7 @@
 // `#help/operate/backup#restore` shows a heading of docs/operate/backup.md.
 
 import { by, el, fill, help_address, with_code } from "./dom.js";
+import * as help_search from "./help_search.js";
 import { fetch_without_credentials, refusal_of } from "./http.js";
 import { error_text } from "./labels.js";
 import { markdown } from "./markdown.js";
@@ -69,8 +70,22 @@ async function menu() {
   return [el("a", { href: help_address(CONTENTS) }, "Contents"), ...entries];
 }
 
+/** All pages that the table of contents lists. */
+async function read_pages() {
+  const [_contents, ...links] = (await menu()).filter((entry) => entry instanceof HTMLAnchorElement);
+  return Promise.all(
+    links.map(async ({ hash, textContent }) => {
+      const name = hash.replace("#help/", "");
+      const blocks = await draw(name === "CHANGELOG" ? "CHANGELOG.md" : `docs/${name}.md`);
+      return { address: hash, title: textContent, blocks };
+    }),
+  );
+}
+
 /** @param {string} rest */
 async function open_page(rest) {
+  const is_result = by("help-results").contains(document.activeElement);
+  help_search.close();
   const { hash } = location;
   const guides = by("help-guides");
   try {
@@ -86,7 +101,14 @@ async function open_page(rest) {
     fill(by("help-text"), blocks);
     // A picture that loads later would move the heading.
     await Promise.allSettled([...by("help-text").querySelectorAll("img")].map((picture) => picture.decode()));
-    (by("help-text").querySelector(`[data-anchor="${CSS.escape(anchor)}"]`) ?? document.body).scrollIntoView();
+    const heading = by("help-text").querySelector(`[data-anchor="${CSS.escape(anchor)}"]`);
+    (heading ?? document.body).scrollIntoView();
+    // The chosen result is gone, so the keyboard and a screen reader continue at its heading.
+    const start = heading ?? by("help-text").firstElementChild;
+    if (is_result && start instanceof HTMLElement) {
+      start.tabIndex = -1;
+      start.focus({ preventScroll: true });
+    }
   } catch (error) {
     if (hash === location.hash) fill(by("help-text"), [el("p.problem", {}, error_text(error))]);
   }
@@ -120,6 +142,15 @@ async function routes() {
 
 export function begin() {
   views.on_open("help", open_page);
+  by("help-search").addEventListener("input", () => help_search.search(read_pages));
+  by("help-search-form").addEventListener("submit", (event) => {
+    event.preventDefault();
+    help_search.search(read_pages);
+  });
+  by("view-help").addEventListener("click", ({ target }) => {
+    // A link to the open place does not change the hash, but must close the results too.
+    if (target instanceof HTMLAnchorElement && target.hash === location.hash) views.open();
+  });
   views.on_open("api", async () =>
     fill(by("api-routes"), await routes().catch((error) => [el("p.problem", {}, error_text(error))])),
   );
