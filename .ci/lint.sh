@@ -11,6 +11,9 @@ format=("$tools/node_modules/.bin/prettier" --no-config --print-width 120 --log-
 if [ "${1:-}" = --fix ]; then "${format[@]}" --write; fi
 "${format[@]}" --check || failed=1
 
+mapfile -t files < <(git grep --untracked --files-with-matches '' -- '*.js' '*.mjs' '*.cjs')
+"$tools/node_modules/.bin/oxlint" --config .ci/oxlint.json --deny-warnings --format unix "${files[@]}" || failed=1
+
 mapfile -t files < <(git grep --untracked --files-with-matches '' -- '*.py')
 # By default ruff takes each folder of src for a Python package, and sorts the imports with these names apart.
 "$tools/bin/ruff" check --config 'src = []' --quiet --output-format concise --no-cache "${files[@]}" || failed=1
