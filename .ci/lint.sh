@@ -12,7 +12,7 @@ if [ "${1:-}" = --fix ]; then "${format[@]}" --write; fi
 "${format[@]}" --check || failed=1
 
 mapfile -t files < <(git grep --untracked --files-with-matches '' -- '*.js' '*.mjs' '*.cjs')
-"$tools/node_modules/.bin/oxlint" --config .ci/oxlint.json --deny-warnings --format unix "${files[@]}" || failed=1
+"$tools/node_modules/.bin/biome" lint --error-on-warnings --colors off "${files[@]}" >/dev/null || failed=1
 
 mapfile -t files < <(git grep --untracked --files-with-matches '' -- '*.py')
 # By default ruff takes each folder of src for a Python package, and sorts the imports with these names apart.

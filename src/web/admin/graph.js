@@ -89,7 +89,7 @@ function shapes(data, shape, width, chosen) {
             )
             .join("");
     made.push(draw("path", { class: "shape", "data-tone": tone, d: path }));
-    values.forEach((value, at) => (below[at] += value));
+    for (const [at, value] of values.entries()) below[at] += value;
   }
   let free = LEFT;
   at_ms.forEach((at, index) => {

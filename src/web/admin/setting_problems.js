@@ -54,7 +54,7 @@ export function show_problems(form, problems) {
       continue;
     }
     const input = setting.querySelector("input, select, textarea");
-    const line = key === problem.key ? "" : `Entry ${parseInt(problem.key.slice(key.length + 1)) + 1}: `;
+    const line = key === problem.key ? "" : `Entry ${parseInt(problem.key.slice(key.length + 1), 10) + 1}: `;
     const text = with_code(line + text_at_field(problem, input));
     setting.querySelector(".problems")?.append(el("p", { "data-severity": problem.severity }, ...text));
     if (input && problem.severity === "fault") input.ariaInvalid = "true";

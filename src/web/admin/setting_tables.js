@@ -135,6 +135,7 @@ function cards(setting) {
  */
 export function draw_table(setting) {
   const { key, field, table } = setting;
-  const parts = field.is_list ? cards(setting) : fields(setting, key, /** @type {Table} */ (table[field.name] ??= {}));
-  return el("div.stack", {}, ...parts);
+  if (field.is_list) return el("div.stack", {}, ...cards(setting));
+  table[field.name] ??= {};
+  return el("div.stack", {}, ...fields(setting, key, /** @type {Table} */ (table[field.name])));
 }

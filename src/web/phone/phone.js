@@ -169,7 +169,10 @@ const follower = {
     show_outside();
   },
   on_connection(is_live) {
-    if (!is_live) return void (losing ??= setTimeout(show_lost, LOST_MS, true));
+    if (!is_live) {
+      losing ??= setTimeout(show_lost, LOST_MS, true);
+      return;
+    }
     clearTimeout(losing);
     losing = undefined;
     show_lost(false);

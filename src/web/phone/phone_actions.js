@@ -27,7 +27,9 @@ export const on_command = (listener) => void listeners.push(listener);
 let offer_readings;
 
 /** @param {typeof offer_readings} handler gets each command that is refused because its number is ambiguous */
-export const on_ambiguous_number = (handler) => void (offer_readings = handler);
+export function on_ambiguous_number(handler) {
+  offer_readings = handler;
+}
 
 /** @param {string} name of a command */
 export const can = (name) => shown.phone?.status === "ready" && shown.phone.can.includes(name);
@@ -49,7 +51,9 @@ async function resume_for(what) {
 export function show_busy() {
   const all = [...under_way];
   /** @type {(control: Element, is_its: (what: Api.PhoneCommand) => boolean) => void} */
-  const mark = (control, is_its) => void (control.ariaBusy = all.some(is_its) ? "true" : null);
+  const mark = (control, is_its) => {
+    control.ariaBusy = all.some(is_its) ? "true" : null;
+  };
   for (const button of by("calls").querySelectorAll("button"))
     mark(button, (what) => what.do === button.dataset.do && Object.values(what).includes(button.dataset.call ?? ""));
   mark(by("dial-call"), (what) => what.do === "call" || what.do === "consult");

@@ -82,7 +82,10 @@ export const accepted = () => Promise.race([showing, sleep(ACCEPT_TIMEOUT_MS)]);
  */
 async function listed(registration, filter) {
   let awaited;
-  while (awaited !== showing) await (awaited = showing);
+  while (awaited !== showing) {
+    awaited = showing;
+    await awaited;
+  }
   return registration.getNotifications(filter);
 }
 
@@ -174,6 +177,8 @@ navigator.serviceWorker?.addEventListener("message", async ({ data: { action, ca
   if (failure) display(failure, { tag: "failure", data: { page: location.pathname } });
 });
 
-addEventListener("pagehide", () => open.forEach((one) => one.close()));
+addEventListener("pagehide", () => {
+  for (const one of open.values()) one.close();
+});
 addEventListener("focus", show_permission);
 void show_permission();

@@ -43,7 +43,10 @@ async function check() {
   if (!has_visit_due || !is_idle()) return;
   has_visit_due = false;
   const url = await sign_on.begin_renewal();
-  if (!is_idle()) return void (has_visit_due = true);
+  if (!is_idle()) {
+    has_visit_due = true;
+    return;
+  }
   sessionStorage.setItem(TRIED, String(ends_ms));
   // The provider returns at once, with a code or an error (OpenID Connect Core §3.1.2.1).
   location.replace(`${url}&prompt=none${login_hint ? `&login_hint=${encodeURIComponent(login_hint)}` : ""}`);

@@ -18,7 +18,9 @@ async function handle_click(action, { user, page, call, crm_url }) {
   const all = await clients.matchAll({ type: "window", includeUncontrolled: true });
   const tabs = all.filter(({ url }) => new URL(url).pathname === page);
   if (tabs.length === 0) return clients.openWindow(page);
-  return action ? tabs.forEach((tab) => tab.postMessage({ action, call, user })) : tabs[0].focus();
+  if (!action) return tabs[0].focus();
+  for (const tab of tabs) tab.postMessage({ action, call, user });
+  return undefined;
 }
 
 addEventListener("notificationclick", (event) => {

@@ -64,6 +64,7 @@ export const begin_renewal = () =>
 
 /** Lets the next person at this browser choose an account. */
 export function ask_again(for_s = 365 * 86_400) {
+  // biome-ignore lint/suspicious/noDocumentCookie: The Cookie Store API needs TLS and a recent browser.
   document.cookie = `${ASKS_AGAIN}=yes; path=/; samesite=strict; max-age=${for_s}`;
 }
 
