@@ -18,6 +18,8 @@ SETTINGS = {
     "calls": {"watch": True, "list": "full"},
     "phone_page": {"listen": ["tcp://0.0.0.0:8080"], "trusted_peers": ["127.0.0.0/8"]},
 }
+# The browsers of the current site. If they stayed open, their pages would send requests to each later site.
+BROWSERS: list[Browser] = []
 
 
 @functools.cache
@@ -27,7 +29,8 @@ def start_browsers() -> None:
 
 def new_browser() -> Browser:
     start_browsers()
-    return Browser("localhost", "127.0.0.1")
+    BROWSERS.append(Browser("localhost", "127.0.0.1"))
+    return BROWSERS[-1]
 
 
 class Site(Processes):
@@ -40,6 +43,11 @@ class Site(Processes):
 
     def spawn(self, name: str, *command: str | Path) -> subprocess.Popen[bytes]:
         return super().spawn(name, *self.launcher, *command)
+
+    def close(self) -> None:
+        super().close()
+        while BROWSERS:
+            BROWSERS.pop().close()
 
     def skip_days(self, days: int) -> None:
         """Restarts the node. It has this later date, as has each program that is started afterwards."""

@@ -11,13 +11,15 @@ from typing import Any
 
 from rig import DIRECT, PATIENCE, NotYet, until
 
+# Not the script in /usr/bin: the driver would end only that, and leave the browser running.
+HEADLESS_SHELL = "/usr/lib/chromium/chromium-headless-shell"
 DRIVER_PORT = 9515
 EXCERPT_MAX = 3000
 
 
-def ask(path: str, body: object = None) -> Any:
+def ask(path: str, body: object = None, method: str | None = None) -> Any:
     data = None if body is None else json.dumps(body).encode()
-    request = urllib.request.Request(f"http://127.0.0.1:{DRIVER_PORT}{path}", data, {"content-type": "application/json"})
+    request = urllib.request.Request(f"http://127.0.0.1:{DRIVER_PORT}{path}", data, {"content-type": "application/json"}, method=method)
     try:
         with DIRECT.open(request, timeout=PATIENCE) as response:
             return json.load(response)["value"]
@@ -38,12 +40,16 @@ def start_driver(home: Path, authority: Path | None = None, driver: tuple[str, s
 
 
 class Browser:
-    def __init__(self, name: str, address: str, program: str = "chromium-headless-shell", *flags: str) -> None:
+    def __init__(self, name: str, address: str, program: str = HEADLESS_SHELL, *flags: str) -> None:
         """`name` resolves to `address`."""
         arguments = ["--headless", "--no-sandbox", "--disable-gpu", "--no-proxy-server", "--window-size=1280,2400"]
-        arguments += [f"--host-resolver-rules=MAP {name} {address}", *flags]
+        # Without a graphics card, the animation of a ringing call keeps a processor busy.
+        arguments += ["--force-prefers-reduced-motion", f"--host-resolver-rules=MAP {name} {address}", *flags]
         options = {"binary": shutil.which(program), "args": arguments}
         self.session = "/session/" + ask("/session", {"capabilities": {"alwaysMatch": {"goog:chromeOptions": options}}})["sessionId"]
+
+    def close(self) -> None:
+        ask(self.session, method="DELETE")
 
     def open(self, url: str) -> None:
         until(f"{url} loads", lambda: ask(f"{self.session}/url", {"url": url}) is None)
