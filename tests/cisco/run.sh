@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # The bridge to Cisco CUCM: built without any file of Cisco's, and tested against a test double. The tests of takeovers use it below a pair.
+# `tests/run cisco` builds it if a source has changed, and then runs this script.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
-deploy/cisco/build.sh all
 java -cp target/cisco/tests lyncpin.cisco.tests.Tests
 systemd-analyze security --offline=true --threshold=15 --no-pager deploy/systemd/lyncpin-cisco@.service >/dev/null
 # Neither the repository nor the jar that is shipped may hold a part of Cisco's library, nor the interfaces written in its place.

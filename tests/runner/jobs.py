@@ -13,7 +13,8 @@ from job import ALONE, IDLE, Job
 BUILT = ("build",)
 READY = ("build", "install")
 IS_LONG = bool(os.environ.get("LYNCPIN_LONG"))
-SYSTEMS = ["asterisk", "cisco", "avaya", "genesys", "csta"]
+# The longest first.
+SYSTEMS = ["csta", "cisco", "asterisk", "avaya", "genesys"]
 SUITE_PATH = {"PYTHONPATH": "tests/support:tests/asterisk"}
 
 # One profile and one set of features serve all jobs, because each other choice would compile the large crates again.
@@ -33,6 +34,8 @@ MODULES = {
 }
 # The pairs of these modules have the default pace, whose lease is 300 ms.
 MODULES_WITH_SHORT_TIMERS = {"pair": ["layouts"]}
+# These programs use no real clock, so they can fill the time in which the cases of the trunk wait.
+PROGRAMS_WITHOUT_TIMERS = ["protocol", "simulation"]
 # The usual load saturates a program that is not optimised, so its rate would measure the machine. This one is lighter and longer.
 LIVE_CHAOS = {"CHAOS_SCENARIOS": "kill power-all", "CHAOS_EASE": "4", "CHAOS_CALM_S": "20"}
 
@@ -64,7 +67,8 @@ def small_test_programs() -> Iterator[Job]:
     for package in workspace["packages"]:
         for target in package["targets"]:
             if target["kind"] == ["test"] and target["name"] not in [*MODULES, "released"]:
-                job = rust_tests(target["name"], ["--test", target["name"]])
+                load = IDLE if target["name"] in PROGRAMS_WITHOUT_TIMERS else 1
+                job = rust_tests(target["name"], ["--test", target["name"]], load=load)
                 if job.subject == "protocol":
                     # The README's command tries only a sample of the inputs.
                     job = replace(job, environment=TEST_ENVIRONMENT | {"LYNCPIN_LONG": "1"})
@@ -114,7 +118,6 @@ def table() -> list[Job]:
         Job("chaos", [".ci/chaos", "live"], "live", READY, load=ALONE, environment=LIVE_CHAOS),
         Job("sipp", ["tests/sipp/run.sh", "100", "3", "3"], after=READY, needs="sipp", load=ALONE, is_isolated=True),
         Job("types", [".ci/types.sh"], after=BUILT, load=IDLE),
-        Job("old_tls", ["tests/setup/old_tls.py", "target/ci/lyncpin"], after=READY, needs="rust", is_isolated=True),
         Job("openapi", [".ci/openapi.sh"], after=BUILT, load=IDLE),
         Job("chaos", ["target/ci/chaos", "sim", "--seeds", "24", "--no-corpus", "--twice", "2"], "sim", BUILT, load=IDLE),
         # The build above has planted bugs, OpenSSL and the simulator's runtime. A user's own build has none of these.
@@ -123,6 +126,7 @@ def table() -> list[Job]:
         *(replace(suite("systems", system, "day.py"), subject="day", load=ALONE) for system in SYSTEMS),
         *module_tests("pair"),
         rust_tests("unit", ["--lib", "--bins", "--exclude", "lyncpin-tidy"]),
+        Job("old_tls", ["tests/setup/old_tls.py", "target/ci/lyncpin"], after=READY, needs="rust", is_isolated=True),
         suite("people"),
         *phone_page(),
         suite("calls"),
@@ -131,6 +135,6 @@ def table() -> list[Job]:
         *trunk(),
         *(suite("systems", system) for system in SYSTEMS),
         suite("systems", "countries", "countries.py"),
-        suite("systems", "origins", "origins.py"),
         suite("systems", "dialling", "dialling.py"),
+        suite("systems", "origins", "origins.py"),
     ]

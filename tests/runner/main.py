@@ -59,11 +59,12 @@ def main() -> None:
     if not is_single:
         report.print_heading()
     results = []
+    busy_before_s = report.busy_s()
     for result in schedule.run(jobs, settings):
         report.print_ended(result)
         results.append(result)
     if not is_single:
-        report.print_summary(results)
+        report.print_summary(results, report.busy_s() - busy_before_s)
     sys.exit(not all(result.has_passed for result in results))
 
 

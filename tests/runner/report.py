@@ -1,6 +1,8 @@
 """What the runner prints: each job when it ends, and all of them at the end."""
 
+import os
 from collections.abc import Sequence
+from pathlib import Path
 
 from job import TEST_LINE, Result
 
@@ -13,6 +15,12 @@ SUMMARY_LINE_CHARS_MAX = 200
 
 def clock(seconds: float) -> str:
     return f"{int(seconds) // 60:2}:{int(seconds) % 60:02}"
+
+
+def busy_s() -> float:
+    """The machine's processor time since it has started. Unlike a job's time, it includes the browsers and nodes that are killed last."""
+    user, nice, system, _idle, _iowait, irq, softirq = map(int, Path("/proc/stat").read_text().split()[1:8])
+    return (user + nice + system + irq + softirq) / os.sysconf("SC_CLK_TCK")
 
 
 def row(result: Result) -> str:
@@ -50,7 +58,7 @@ def print_ended(result: Result) -> None:
     print(*lines, sep="\n", flush=True)
 
 
-def print_summary(results: Sequence[Result]) -> None:
+def print_summary(results: Sequence[Result], processor_s: float) -> None:
     """The failures come last, where a reader of a long log begins."""
     times = [(seconds, f"{result.job.subject} {test}") for result in results for seconds, test in result.test_times()]
     if times:
@@ -63,7 +71,7 @@ def print_summary(results: Sequence[Result]) -> None:
         print(row(result))
         for reason in [] if result.has_passed else reasons(result):
             print(f"{'':<12}{reason[:SUMMARY_LINE_CHARS_MAX]}")
-    wall_s, processor_s = max(result.ended_s for result in results), sum(result.processor_s for result in results)
-    print(f"\nThe run took {clock(wall_s).strip()} minutes, and {clock(processor_s).strip()} of processor time.")
+    wall_s = max(result.ended_s for result in results)
+    print(f"\nThe run took {clock(wall_s).strip()} minutes, and {clock(processor_s).strip()} of the machine's processor time.")
     passed, failed, skipped = (sum(column) for column in zip(*(result.counts() for result in results), strict=True))
     print(f"{passed} passed, {failed} failed, {skipped} skipped")
