@@ -197,6 +197,7 @@ pub struct StopForSwitchover {
     pub at_once: bool,
 }
 
+/// The reply to [`StopForSwitchover`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, MessageResponse)]
 pub enum StopOutcome {
     /// The session has stopped. `version`: of its record.

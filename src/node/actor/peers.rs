@@ -6,7 +6,6 @@ use std::sync::{Arc, Weak};
 use bytes::Bytes;
 use futures_util::FutureExt;
 use futures_util::future::BoxFuture;
-use lyncpin_proto::id::SessionId;
 use lyncpin_proto::machine::deadline;
 use lyncpin_proto::machine::effect::NextHop;
 use lyncpin_proto::machine::input::{FlowId, Retire};
@@ -50,63 +49,77 @@ impl PeerHandler for PeerReceiver {
                 };
             }
             let (peer_message, text) = PeerMessage::read(&peer_message)?;
-            let answer = match peer_message {
-                // It was sent before the fence, or after a freeze between the check of the lease and the write.
-                _ if !node.is_member(&from) => PeerReply::NotNow,
-                PeerMessage::Message { flow, peer, secure } => take(&node, from, flow, peer, secure, &text),
-                PeerMessage::Outgoing { flow } => {
-                    let flow = FlowId(flow);
-                    let now = node.clock.now();
-                    let is_wanted = Message::parse(&text).is_ok_and(|answer| {
-                        node.far_flows.forget_sign_in(flow, &answer);
-                        node.routes.may_answer(now, flow, &answer)
-                    });
-                    match !is_wanted || node.flows.send(flow, text) {
-                        true => PeerReply::Taken,
-                        false => PeerReply::NotMine,
-                    }
-                }
-                PeerMessage::ToHop { host, port, secure } => {
-                    let flow = node.flows.to_hop(&NextHop { host, port, secure });
-                    match flow.is_some_and(|flow| node.flows.send(flow, text)) {
-                        true => PeerReply::Taken,
-                        false => PeerReply::NotMine,
-                    }
-                }
-                PeerMessage::SignIn { .. } if node.takes_no_more_users() || !node.may_act() => PeerReply::NotNow,
-                PeerMessage::SignIn { flow, peer, secure } => match remote_flow(&node, from, flow, peer, secure) {
-                    Some(local_flow) => sign_in::take_sign_in(&node, &local_flow, &text),
-                    None => PeerReply::NotNow,
-                },
-                PeerMessage::Closed { flow, is_broken } => {
-                    let remote = node.far_flows.lock().remove(&(from, flow));
-                    if let Some(handle) = remote.filter(|handle| node.flows.closed(handle.id)) {
-                        router::flow_closed(&node, handle.id, is_broken);
-                    }
-                    PeerReply::Taken
-                }
-                PeerMessage::Prepare { sessions } => successor::prepare(&node, sessions).await,
-                PeerMessage::Take { session, version } => successor::take(&node, &[Offer { session, version }]).await,
-                PeerMessage::TakeAll { offers } => take_with_flows(&node, &from, &offers, &text).await,
-                PeerMessage::Supersede { endpoint, by, began: started_at } => {
-                    if let Some(older) = node.routes.older_at_endpoint(&endpoint, &by, started_at) {
-                        older.notify(SessionNotice::End(Retire::Superseded));
-                    }
-                    PeerReply::Taken
-                }
-            };
+            let answer = execute(&node, from, peer_message, text).await;
             serde_json::to_vec(&answer).map_err(|reason| reason.to_string())
         })
     }
 }
 
+/// Executes a message of the node `from`, unless that node was fenced. `text` is the message's payload.
+async fn execute(node: &Arc<Node>, from: String, peer_message: PeerMessage, text: Bytes) -> PeerReply {
+    if !node.is_member(&from) {
+        // It was sent before the fence, or after a freeze between the check of the lease and the write.
+        return PeerReply::NotNow;
+    }
+    match peer_message {
+        PeerMessage::Message { flow, peer, secure } => take(node, from, flow, peer, secure, &text),
+        PeerMessage::Outgoing { flow } => send_outgoing(node, FlowId(flow), text),
+        PeerMessage::ToHop { host, port, secure } => match node.flows.to_hop(&NextHop { host, port, secure }) {
+            Some(flow) => send(node, flow, text),
+            None => PeerReply::NotMine,
+        },
+        PeerMessage::SignIn { .. } if node.takes_no_more_users() || !node.may_act() => PeerReply::NotNow,
+        PeerMessage::SignIn { flow, peer, secure } => match remote_flow(node, from, flow, peer, secure) {
+            Some(local_flow) => sign_in::take_sign_in(node, &local_flow, &text),
+            None => PeerReply::NotNow,
+        },
+        PeerMessage::Closed { flow, is_broken } => {
+            let remote = node.far_flows.lock().remove(&(from, flow));
+            if let Some(handle) = remote
+                && node.flows.closed(handle.id)
+            {
+                router::flow_closed(node, handle.id, is_broken);
+            }
+            PeerReply::Taken
+        }
+        PeerMessage::Prepare { sessions } => successor::prepare(node, sessions).await,
+        PeerMessage::Take { session, version } => successor::take(node, &[Offer { session, version }]).await,
+        PeerMessage::TakeAll { offers } => take_with_flows(node, &from, &offers, &text).await,
+        PeerMessage::Supersede { endpoint, by, began: started_at } => {
+            if let Some(older) = node.routes.older_at_endpoint(&endpoint, &by, started_at) {
+                older.notify(SessionNotice::End(Retire::Superseded));
+            }
+            PeerReply::Taken
+        }
+    }
+}
+
+/// Sends another node's SIP message over a flow of this node. A malformed or unwanted one is accepted and dropped.
+fn send_outgoing(node: &Node, flow: FlowId, text: Bytes) -> PeerReply {
+    let now = node.clock.now();
+    let Ok(message) = Message::parse(&text) else { return PeerReply::Taken };
+    node.far_flows.forget_sign_in(flow, &message);
+    if !node.routes.may_answer(now, flow, &message) {
+        return PeerReply::Taken;
+    }
+    send(node, flow, text)
+}
+
+fn send(node: &Node, flow: FlowId, text: Bytes) -> PeerReply {
+    if node.flows.send(flow, text) { PeerReply::Taken } else { PeerReply::NotMine }
+}
+
 async fn take_with_flows(node: &Arc<Node>, from: &str, offers: &[Offer], flows: &[u8]) -> PeerReply {
     // Err: the sender has an older version.
     let flows: Vec<KeptFlow> = serde_json::from_slice(flows).unwrap_or_default();
-    flows.iter().for_each(|flow| flow.adopt(node, from));
+    for flow in &flows {
+        flow.adopt(node, from);
+    }
     let reply = successor::take(node, offers).await;
     if reply != PeerReply::Taken {
-        flows.iter().for_each(|flow| node.routes.forget_flow(&flow.session));
+        for flow in &flows {
+            node.routes.forget_flow(&flow.session);
+        }
     }
     reply
 }
@@ -115,14 +128,12 @@ fn take(node: &Arc<Node>, from: String, flow: u64, peer: SocketAddr, secure: boo
     let Ok(mut message) = Message::parse(text) else { return PeerReply::NotMine };
     deadline::from_other_node(&mut message, node.clock.now());
     if is_out_of_dialog(&message) && message.method() == Some("CANCEL") {
-        let local_flow = remote_flow(node, from, flow, peer, secure);
-        return match local_flow.is_some_and(|local_flow| sign_in::cancel_here(node, &local_flow, message)) {
-            true => PeerReply::Taken,
-            false => PeerReply::NotMine,
-        };
+        let Some(local_flow) = remote_flow(node, from, flow, peer, secure) else { return PeerReply::NotMine };
+        let has_invite = sign_in::cancel_here(node, &local_flow, message);
+        return if has_invite { PeerReply::Taken } else { PeerReply::NotMine };
     }
-    let is_ours = |id: &SessionId| node.records.owner_of(&record::key(id)) == Some(node.records.incarnation());
-    if !node.routes.session_of(&message).is_some_and(|id| is_ours(&id)) {
+    let Some(id) = node.routes.session_of(&message) else { return PeerReply::NotMine };
+    if node.records.owner_of(&record::key(&id)) != Some(node.records.incarnation()) {
         return PeerReply::NotMine;
     }
     node.counters.count("relay", "taken");

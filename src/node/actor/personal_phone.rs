@@ -59,35 +59,45 @@ pub fn users_of_phone(node: &Node, phone: &Appearance) -> Vec<String> {
     let rules = node.rules.load();
     let mut users = vec![phone.sip.clone()];
     for entry in rules.directory.entries_of_device(&phone.device, phone.system.as_deref()) {
-        let own = || own_phones(&rules.directory, entry.sip, choice(&node.records, entry.sip).as_ref());
-        let is_new = users.len() < SHARERS_MAX && users.iter().all(|user| user != entry.sip);
-        if is_new && own().iter().any(|own| own.phone_hash() == phone.phone_hash()) {
+        if users.len() >= SHARERS_MAX || users.iter().any(|user| user == entry.sip) {
+            continue;
+        }
+        let chosen = choice(&node.records, entry.sip);
+        let phones = own_phones(&rules.directory, entry.sip, chosen.as_ref());
+        if phones.iter().any(|own| own.phone_hash() == phone.phone_hash()) {
             users.push(entry.sip.to_owned());
         }
     }
     users
 }
 
-/// The users who get the calls of a phone. Of those who use it on the phone page, that is the one who has taken it last.
-/// If none does, all users get the calls of a watched phone. So they do while it is in doubt whose phone it is.
+/// The users who get the calls of a phone. The first rule that applies decides:
+///
+/// 1. While it is in doubt whose phone it is, all its users get them.
+/// 2. Of the users at the phone page, those with the latest shift get them. If the phone is not watched, a token for
+///    events counts like a sign-in.
+/// 3. All users get the calls of a watched phone, and no user gets those of another phone.
 pub(crate) fn credited_users(node: &Node, phone: &Appearance, is_watched: bool) -> Vec<String> {
     let all = users_of_phone(node, phone);
     let in_doubt = node.call_feed.users_in_doubt.load();
     if (is_watched && all.len() == 1) || all.iter().any(|user| in_doubt.contains(&Address::of(user))) {
         return all;
     }
-    let with_shift = |user: &String| {
-        let record = node.records.load::<PersonalPhone>(&key(user)).ok()??.value;
+    let mut at_page: Vec<(String, Option<u64>)> = Vec::new();
+    for user in &all {
+        let Ok(Some(loaded)) = node.records.load::<PersonalPhone>(&key(user)) else { continue };
+        let record = loaded.value;
         let has_reader = !is_watched && record.tokens.all.iter().any(|token| token.scope == TokenScope::Events);
         let is_signed_in = record.sign_ins(node.clock.now().0).next().is_some();
-        (is_signed_in || has_reader).then(|| (user.clone(), record.shift))
-    };
-    let at_page: Vec<(String, Option<u64>)> = all.iter().filter_map(with_shift).collect();
-    match at_page.iter().map(|(_, shift)| *shift).max() {
-        Some(last) => at_page.into_iter().filter(|(_, shift)| *shift == last).map(|(user, _)| user).collect(),
-        None if is_watched => all,
-        None => Vec::new(),
+        if is_signed_in || has_reader {
+            at_page.push((user.clone(), record.shift));
+        }
     }
+    let Some(latest_shift) = at_page.iter().map(|(_, shift)| *shift).max() else {
+        return if is_watched { all } else { Vec::new() };
+    };
+    at_page.retain(|(_, shift)| *shift == latest_shift);
+    at_page.into_iter().map(|(user, _)| user).collect()
 }
 
 /// The phones that users have chosen, each with the key of the user's record.

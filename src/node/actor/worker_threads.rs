@@ -13,6 +13,7 @@ use crate::runtime::spawn_local;
 use crate::supervision::dynamic::Executor;
 use crate::transport::Accepted;
 
+/// A pool of threads that get new work in round-robin order.
 #[derive(Clone)]
 pub struct WorkerThreads {
     pub arbiters: Arc<[ArbiterHandle]>,

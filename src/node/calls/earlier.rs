@@ -1,4 +1,7 @@
 //! The calls of the last week that have left the journal of a busy phone.
+//!
+//! Calls that leave a journal together share one record. It is removed when all its calls are older than a week, when
+//! the site's rule for privacy keeps none of them, or when the phone has `RECORDS_MAX` newer records.
 
 use std::collections::BTreeSet;
 use std::convert::Infallible;
@@ -15,7 +18,7 @@ use crate::store::kinds::RecordType;
 use crate::store::site::{Edit, EditError};
 use crate::store::{Change, CommitRefused, RecordBody, part_of};
 
-/// The phone follows, and then the time of the last call.
+/// The prefix of the keys. A key continues with the phone, and the time at which the calls left its journal.
 pub(super) const PREFIX: &str = RecordType::EarlierCalls.prefix();
 /// Records of one phone.
 const RECORDS_MAX: usize = WEEK_CALLS_MAX / RECENT_MAX;
@@ -50,11 +53,17 @@ impl CallFeed {
         self.records.creation(&format!("{}{:015}-{}", prefix_for(key), now.0, journal.ended), &earlier)
     }
 
-    /// Some of them may still be in the journal.
+    /// The archived calls of a phone. Some of them may still be in the journal.
     pub(super) fn earlier_calls(&self, journal_key: &str) -> Vec<PhoneCall> {
         let records = self.records.store().scan(&prefix_for(journal_key));
-        let last = records.iter().rev().take(RECORDS_MAX).flat_map(part_of::<EarlierCalls, EarlierCalls>);
-        last.filter_map(|earlier| self.kept(earlier.calls)).flat_map(|earlier| earlier.calls).collect()
+        let mut calls = Vec::new();
+        for record in records.iter().rev().take(RECORDS_MAX) {
+            let Ok(earlier) = part_of::<EarlierCalls, EarlierCalls>(record) else { continue };
+            if let Some(kept) = self.kept(earlier.calls) {
+                calls.extend(kept.calls);
+            }
+        }
+        calls
     }
 
     /// Applies the limits, and the site's rule for privacy.
@@ -62,7 +71,10 @@ impl CallFeed {
         let feed = self.clone();
         let (untidy, surplus) = runtime::run_blocking(move || feed.untidy_earlier()).await;
         let decide = |key: &str, stored: Option<&EarlierCalls>| {
-            let kept = stored.filter(|_| !surplus.contains(key)).and_then(|stored| self.kept(stored.calls.clone()));
+            if surplus.contains(key) {
+                return Ok(Edit::Remove);
+            }
+            let kept = stored.and_then(|stored| self.kept(stored.calls.clone()));
             Ok(kept.map_or(Edit::Remove, Edit::Put))
         };
         for keys in untidy.chunks(AT_ONCE) {
@@ -75,13 +87,20 @@ impl CallFeed {
     fn untidy_earlier(&self) -> (Vec<Arc<str>>, BTreeSet<Arc<str>>) {
         let records = self.records.store().scan(PREFIX);
         let by_phone = records.chunk_by(|one, other| journal_key_for(&one.key) == journal_key_for(&other.key));
-        let surplus = by_phone.flat_map(|of_phone| of_phone.iter().rev().skip(RECORDS_MAX));
-        let surplus: BTreeSet<Arc<str>> = surplus.map(|record| record.key.clone()).collect();
-        let is_untidy = |earlier: EarlierCalls| self.kept(earlier.calls.clone()) != Some(earlier);
-        let untidy = records.iter().filter(|record| {
-            surplus.contains(&record.key) || part_of::<EarlierCalls, EarlierCalls>(record).is_ok_and(is_untidy)
-        });
-        (untidy.map(|record| record.key.clone()).collect(), surplus)
+        let mut surplus: BTreeSet<Arc<str>> = BTreeSet::new();
+        for of_phone in by_phone {
+            for record in of_phone.iter().rev().skip(RECORDS_MAX) {
+                surplus.insert(record.key.clone());
+            }
+        }
+        let must_change = |earlier: EarlierCalls| self.kept(earlier.calls.clone()) != Some(earlier);
+        let mut untidy = Vec::new();
+        for record in &records {
+            if surplus.contains(&record.key) || part_of::<EarlierCalls, EarlierCalls>(record).is_ok_and(must_change) {
+                untidy.push(record.key.clone());
+            }
+        }
+        (untidy, surplus)
     }
 
     /// `None`: no call may be kept, or all are older than a week.

@@ -59,6 +59,7 @@ pub struct CallFeed {
     details: broadcast::Sender<Arc<PhoneCall>>,
 }
 
+/// The summaries of all journals in memory, so that a user's open calls are found without reading the store.
 #[derive(Default)]
 struct Index {
     /// By the key of the journal.
@@ -108,10 +109,14 @@ impl Index {
         for user in previous.user_hashes() {
             let mut keys = self.users.remove(&user).unwrap_or_default();
             keys.retain(|other| other != key);
-            self.users.extend((!keys.is_empty()).then_some((user, keys)));
+            if !keys.is_empty() {
+                self.users.insert(user, keys);
+            }
         }
         if let Some(outline) = outline {
-            outline.user_hashes().into_iter().for_each(|user| self.users.entry(user).or_default().push(key.clone()));
+            for user in outline.user_hashes() {
+                self.users.entry(user).or_default().push(key.clone());
+            }
             self.phones.insert(key.clone(), outline);
         }
         previous
@@ -209,8 +214,8 @@ impl CallFeed {
         self.last_of(user, keys.iter().flat_map(|key| self.ended_calls(key)).collect(), RECENT_MAX)
     }
 
-    /// Those and the earlier ones of a week. `phones`: the hashes of the user's phones, whose journals may now have only
-    /// a colleague's calls.
+    /// A user's recent calls and the archived ones of the last week. `phones`: the hashes of the user's phones, whose
+    /// journals may now have only a colleague's calls.
     #[doc(hidden)]
     pub fn of_last_week(&self, user: &str, phones: &[u64]) -> Vec<PhoneCall> {
         let mut keys = BTreeSet::from_iter(phones.iter().copied().map(journal_key));
@@ -225,9 +230,10 @@ impl CallFeed {
     }
 
     fn last_of(&self, user: &str, mut calls: Vec<PhoneCall>, max: usize) -> Vec<PhoneCall> {
-        let (user, now) = (user_hash(user), self.clock.now());
-        calls
-            .retain_mut(|call| call.users.iter().any(|other| user_hash(other) == user) && self.privacy.keep(call, now));
+        let user = user_hash(user);
+        let now = self.clock.now();
+        calls.retain(|call| call.users.iter().any(|other| user_hash(other) == user));
+        calls.retain_mut(|call| self.privacy.keep(call, now));
         calls.sort_by(|one, other| (other.started_ms, &other.id).cmp(&(one.started_ms, &one.id)));
         calls.dedup_by(|one, other| one.id == other.id);
         calls.truncate(max);
@@ -246,10 +252,16 @@ impl CallFeed {
         self.privacy.list
     }
 
-    /// Each with the key of its journal.
+    /// The open calls of all phones, each with the key of its journal.
     pub(super) fn open_calls(&self) -> Vec<(Arc<str>, OpenCall)> {
         let index = self.index.lock();
-        index.phones.iter().flat_map(|(key, phone)| phone.open.iter().map(|open| (key.clone(), open.clone()))).collect()
+        let mut calls = Vec::new();
+        for (key, phone) in &index.phones {
+            for open in &phone.open {
+                calls.push((key.clone(), open.clone()));
+            }
+        }
+        calls
     }
 
     /// The keys of the journals with finished calls that are no longer needed.
@@ -266,7 +278,9 @@ impl CallFeed {
         let reading = runtime::run_blocking(move || {
             let mut keys: BTreeSet<Arc<str>> = feed.index.lock().phones.keys().cloned().collect();
             keys.extend(feed.records.store().scan(JOURNALS).into_iter().map(|record| record.key));
-            keys.iter().for_each(|key| feed.read(key));
+            for key in &keys {
+                feed.read(key);
+            }
         });
         reading.await;
     }
@@ -284,32 +298,45 @@ impl CallFeed {
         }
     }
 
+    /// Updates the index from one journal, and publishes the changes since the version that was read before.
     fn read(&self, key: &Arc<str>) {
         let record = self.records.store().read(key);
-        if record.as_ref().map(|record| record.version) == self.index.lock().phones.get(key).map(|known| known.version)
-        {
+        let stored_version = record.as_ref().map(|record| record.version);
+        let indexed_version = self.index.lock().phones.get(key).map(|known| known.version);
+        if stored_version == indexed_version {
             return;
         }
-        let mut outline = record.as_ref().and_then(|record| {
-            Some(JournalSummary { version: record.version, ..part_of::<Journal, JournalSummary>(record).ok()? })
-        });
-        self.monitored.note(key, outline.as_mut().and_then(|outline| outline.monitored.take()).as_deref());
+        let mut outline = None;
+        let mut monitored = None;
+        if let Some(record) = &record
+            && let Ok(mut summary) = part_of::<Journal, JournalSummary>(record)
+        {
+            summary.version = record.version;
+            monitored = summary.monitored.take();
+            outline = Some(summary);
+        }
+        self.monitored.note(key, monitored.as_deref());
         let before = self.index.lock().replace(key, outline.clone());
         let now = outline.unwrap_or_default();
         if self.events.receiver_count() == 0 {
             return;
         }
         let count = now.ended.saturating_sub(before.ended) as usize;
-        let journal =
-            if count > 0 { record.and_then(|record| part_of::<Journal, Journal>(&record).ok()) } else { None };
-        let mut recent = journal.unwrap_or_default().recent;
-        let ended = recent.split_off(recent.len().saturating_sub(count));
+        let mut ended = Vec::new();
+        if count > 0
+            && let Some(record) = &record
+            && let Ok(mut journal) = part_of::<Journal, Journal>(record)
+        {
+            let first_new = journal.recent.len().saturating_sub(count);
+            ended = journal.recent.split_off(first_new);
+        }
         for event in events_between(&before, &now, ended, self.clock.now().0) {
             // Err: the last subscriber has just left.
             let _ = self.events.send(Arc::new(event));
         }
         for OpenCall { call, .. } in now.open {
-            if before.call(&call.id).is_some_and(|known| *known != call && call.events_since(Some(known)).is_empty()) {
+            let Some(known) = before.call(&call.id) else { continue };
+            if *known != call && call.events_since(Some(known)).is_empty() {
                 let _ = self.details.send(Arc::new(call));
             }
         }
@@ -323,7 +350,10 @@ fn events_between(
     mut ended: Vec<PhoneCall>,
     now_ms: u64,
 ) -> Vec<CallEvent> {
-    for gone in before.open.iter().map(|open| &open.call).filter(|call| now.call(&call.id).is_none()) {
+    for OpenCall { call: gone, .. } in &before.open {
+        if now.call(&gone.id).is_some() {
+            continue;
+        }
         match ended.iter_mut().find(|call| call.id == gone.id) {
             Some(call) => {
                 call.number = gone.number.clone();
@@ -332,8 +362,10 @@ fn events_between(
             None => ended.push(PhoneCall { ended_ms: Some(now_ms), ..gone.clone() }),
         }
     }
-    let is_new = |finished: &&OpenCall| before.finished.iter().all(|known| known.call.id != finished.call.id);
-    for OpenCall { call, .. } in now.finished.iter().filter(is_new) {
+    for OpenCall { call, .. } in &now.finished {
+        if before.finished.iter().any(|known| known.call.id == call.id) {
+            continue;
+        }
         ended.retain(|other| other.id != call.id);
         ended.push(call.clone());
     }

@@ -20,6 +20,7 @@ const SEAT_INTERVAL: Duration = Duration::from_millis(250);
 /// If the end of a call is not in its journal by then, the upkeep has ended it there.
 const ENDED_MS: u64 = 60_000;
 
+/// The open calls of each link that reports whole calls.
 pub(super) struct Links {
     /// The phone systems whose calls are followed.
     systems: Vec<Option<String>>,

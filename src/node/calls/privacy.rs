@@ -9,6 +9,7 @@ use crate::trace::strictly_masked;
 
 const DAY_MS: u64 = 24 * 3_600_000;
 
+/// The site's retention rule for ended calls and call-backs.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Privacy {
     pub list: CallRecords,

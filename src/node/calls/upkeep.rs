@@ -24,6 +24,7 @@ const TIDY_EVERY_MS: u64 = 3_600_000;
 /// Whether the record of a session has the call with this id.
 type HasCall = fn(&Records, &SessionId, &str) -> bool;
 
+/// The state that the clean-up of the journals keeps between its rounds.
 #[derive(Default)]
 struct Upkeep {
     /// Since when no session has had a call, by its id.

@@ -61,6 +61,7 @@ pub(super) fn journal_key(hash: u64) -> Arc<str> {
     format!("{JOURNALS}{hash:016x}").into()
 }
 
+/// The updates of journals that wait for the writer, oldest first.
 #[derive(Default)]
 pub struct Queue {
     updates: Mutex<VecDeque<KeyedUpdate>>,

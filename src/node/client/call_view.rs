@@ -157,7 +157,7 @@ impl CallView {
     }
 
     pub(super) fn set_forwarding(&mut self, kind: &str, is_on: bool, to: Option<&str>) {
-        let to = to.filter(|_| is_on).map(str::to_owned);
+        let to = if is_on { to.map(str::to_owned) } else { None };
         // Each kind also exists for internal and for external callers alone.
         if let Some(at) = ["forwardImm", "forwardBusy", "forwardNoAns"].iter().position(|one| kind.starts_with(one)) {
             self.forwarded_to[at].clone_from(&to);
@@ -366,7 +366,9 @@ impl CallView {
             }
         }
         if reported == Some(LocalState::Null) {
-            gone.into_iter().for_each(|id| self.remember(id));
+            for id in gone {
+                self.remember(id);
+            }
             return;
         }
         if let Some(new) = items.iter().find_map(|i| i.new.as_ref()).filter(|n| !n.call.is_empty()) {
@@ -382,7 +384,11 @@ impl CallView {
                 merged.set_party(device, state);
             }
         }
-        gone.into_iter().filter(|id| *id != merged.id).for_each(|id| self.remember(id));
+        for id in gone {
+            if id != merged.id {
+                self.remember(id);
+            }
+        }
         self.ended.retain(|id| **id != *merged.id);
         merged.set_up_rank = 0;
         merged.note(body);

@@ -48,6 +48,7 @@ pub struct History {
     calls: CallRecords,
 }
 
+/// The state that the handles of a history share with its writer.
 struct Shared {
     /// `None`: everything stays in memory.
     folder: Option<PathBuf>,
@@ -57,6 +58,7 @@ struct Shared {
     wake: Condvar,
 }
 
+/// The part of a history that changes: the entries that are not yet written, the segments and the figures.
 #[derive(Default)]
 struct Inner {
     /// Oldest first. The first `being_written` of them are being written now.
@@ -106,7 +108,7 @@ impl History {
     /// `folder`: does not have to exist. `None`: the latest entries stay in memory, as for a demo.
     pub fn open(config: &config::History, folder: Option<PathBuf>) -> Self {
         let limits = Limits { days_max: config.days_max.into(), bytes_max: config.bytes_max as u64 };
-        let folder = folder.filter(|_| limits.days_max > 0);
+        let folder = if limits.days_max > 0 { folder } else { None };
         let mut inner = Inner { is_closed: limits.days_max == 0, ..Inner::default() };
         let mut is_unread = false;
         if let Some(folder) = &folder {
@@ -303,12 +305,11 @@ impl Writer {
             let changed = if are_figures_due { std::mem::take(&mut inner.figures.changed) } else { Default::default() };
             (if changed.is_empty() { Vec::new() } else { inner.figures.slots.clone() }, changed)
         };
-        let kept = match changed.is_empty() {
-            true => Ok(()),
-            false => {
-                self.metrics_written_at = Some(Instant::now());
-                figures_file::write(&self.folder.join(METRICS_FOLDER), &slots, changed.iter().copied())
-            }
+        let kept = if changed.is_empty() {
+            Ok(())
+        } else {
+            self.metrics_written_at = Some(Instant::now());
+            figures_file::write(&self.folder.join(METRICS_FOLDER), &slots, changed.iter().copied())
         };
         let mut inner = self.shared.lock();
         if kept.is_err() {

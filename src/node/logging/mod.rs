@@ -74,6 +74,7 @@ pub struct Filter {
     now: Mutex<Now>,
 }
 
+/// The log filter that is in force.
 #[derive(Debug)]
 struct Now {
     filter: String,

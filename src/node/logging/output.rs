@@ -26,8 +26,10 @@ const FLUSH_TIMEOUT: Duration = Duration::from_millis(500);
 /// The name of the log in the status.
 pub const PATH: &str = "/dev/stderr";
 
+/// The handle through which log lines are written.
 pub(super) struct Output<F>(Arc<Shared<F>>);
 
+/// The state that the output shares with its writing thread.
 struct Shared<F> {
     reader: F,
     /// The reader, if it is a regular file.
@@ -38,6 +40,7 @@ struct Shared<F> {
     changed: Condvar,
 }
 
+/// The lines that wait for the writing thread, and a count of those that were dropped.
 struct Queue {
     bytes: Vec<u8>,
     dropped: u64,

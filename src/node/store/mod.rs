@@ -51,6 +51,7 @@ pub trait RecordBody: Serialize + DeserializeOwned {
 #[derive(Clone)]
 pub struct Records(Arc<Shared>);
 
+/// The state that all clones of [`Records`] share.
 struct Shared {
     store: Arc<dyn FencedStore>,
     incarnation: Incarnation,

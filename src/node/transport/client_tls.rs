@@ -42,12 +42,14 @@ pub struct ClientTls {
     current: ArcSwap<Loaded>,
 }
 
+/// The client's settings, as built from one reading of its files.
 struct Loaded {
     engine: Engine,
     /// Hash of the files' content.
     fingerprint: u64,
 }
 
+/// The TLS library that opens the connections, with its settings.
 enum Engine {
     Rustls(Arc<ClientConfig>),
     #[cfg(feature = "legacy-tls")]

@@ -35,6 +35,7 @@ pub struct Copies {
     pub name: &'static str,
 }
 
+/// The engine that serves new connections, and where its certificate has come from.
 struct InUse {
     engine: Arc<dyn TlsEngine>,
     /// It was built from the configured files, and reloads them by itself.

@@ -38,6 +38,7 @@ pub type LegacyStream = SslStream<TcpStream>;
 /// The engine for old front ends. Sessions are never resumed, as with [`RustlsEngine`](super::RustlsEngine).
 pub struct LegacyEngine(Reloading<Contexts>);
 
+/// OpenSSL's settings for accepted and for opened connections, and the certificate that they present.
 struct Contexts {
     server: SslContext,
     client: SslContext,
@@ -130,11 +131,15 @@ async fn shake_hands(context: &SslContext, host: &str, socket: TcpStream) -> io:
     let mut tls = SslStream::new(ssl, socket)?;
     if let Err(error) = Pin::new(&mut tls).connect().await {
         let verified = tls.ssl().verify_result();
-        return Err(match (verified, weak(tls.ssl()).filter(|_| is_weak(verified))) {
-            (X509VerifyResult::OK, _) => into_io(error),
-            (_, Some(weak)) => io::Error::new(io::ErrorKind::InvalidData, weak),
-            (bad, None) => io::Error::new(io::ErrorKind::InvalidData, bad),
-        });
+        if verified == X509VerifyResult::OK {
+            return Err(into_io(error));
+        }
+        if let Some(weak) = weak(tls.ssl())
+            && is_weak(verified)
+        {
+            return Err(io::Error::new(io::ErrorKind::InvalidData, weak));
+        }
+        return Err(io::Error::new(io::ErrorKind::InvalidData, verified));
     }
     let der = tls.ssl().peer_certificate().and_then(|certificate| certificate.to_der().ok());
     let names = der.and_then(|der| CertificateFacts::parse(&der)).map_or(Vec::new(), |facts| facts.names);

@@ -342,7 +342,10 @@ impl Acceptor {
     fn opens_at(&self) -> Option<Instant> {
         let grace = Duration::from_millis(self.gate.options.handshake_grace_ms);
         let full = self.waiting.len() >= self.gate.options.handshakes_pending_max.max(1);
-        let displaceable = self.waiting.front().filter(|_| full).map(|oldest| oldest.since + grace);
+        if !full {
+            return self.retry;
+        }
+        let displaceable = self.waiting.front().map(|oldest| oldest.since + grace);
         self.retry.max(displaceable)
     }
 

@@ -54,6 +54,7 @@ impl TlsFiles {
     }
 }
 
+/// Whether a listener requests a certificate from its clients (mutual TLS).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum ClientCertificates {
     /// Not requested. Only the address allow-list decides.
@@ -64,6 +65,7 @@ pub enum ClientCertificates {
     Required,
 }
 
+/// A version of the TLS protocol. Older versions compare as less.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum TlsVersion {
     Tls10,
@@ -158,6 +160,7 @@ impl TlsError {
     }
 }
 
+/// The result of reading the certificate files again.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Reloaded {
     Unchanged,

@@ -15,6 +15,7 @@ use super::TlsError;
 use super::client_tls::{ServerVerifier, read_pem};
 use super::rustls_engine::certificates;
 
+/// Which server certificates are accepted: by a file, by the machine's authorities, or any.
 #[derive(Clone, Debug)]
 pub struct Trust {
     /// PEM: authorities, or the server's own certificate.

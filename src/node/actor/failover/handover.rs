@@ -48,7 +48,9 @@ async fn poll_reports(node: &Node, reported: &Notify) -> Infallible {
         let is_needed = decide(node, |handover| handover.needs_reports(requested_at)) == Some(true);
         let reports = if is_needed { reports::of_others(node).await } else { Vec::new() };
         for system in decide(node, |handover| handover.set_reports(requested_at, reports)).unwrap_or_default() {
-            node.links.of_system(&system).for_each(|link| link.check_soon(LinkCheck::Retry));
+            for link in node.links.of_system(&system) {
+                link.check_soon(LinkCheck::Retry);
+            }
         }
         if is_needed {
             reported.notify_one();
@@ -66,13 +68,18 @@ async fn hand_over_always(node: &Arc<Node>, reported: &Notify) -> Infallible {
     }
 }
 
+/// The node that should get the sessions of this phone system now. `None`: they stay, or this node has no lease.
+fn current_successor(node: &Node, system: &System) -> Option<String> {
+    let successor = decide(node, |handover| handover.successor(system).map(str::to_owned)).flatten()?;
+    if !node.may_act() {
+        return None;
+    }
+    Some(successor)
+}
+
 async fn hand_over(node: &Arc<Node>, system: &System) {
-    let successor_now = || {
-        let successor = decide(node, |handover| handover.successor(system).map(str::to_owned));
-        successor.flatten().filter(|_| node.may_act())
-    };
     let sessions = || node.routes.ids_of(system.as_deref());
-    let (Some(peers), Some(successor)) = (&node.peers, successor_now()) else { return };
+    let (Some(peers), Some(successor)) = (&node.peers, current_successor(node, system)) else { return };
     if sessions().is_empty() {
         return;
     }
@@ -82,7 +89,7 @@ async fn hand_over(node: &Arc<Node>, system: &System) {
         "no CTI link reaches this phone system: its sessions are handed over"
     );
     join_all(node.links.of_system(system).map(|link| link.check(LinkCheck::CloseIfSilent))).await;
-    let is_wanted = || successor_now().as_ref() == Some(&successor);
+    let is_wanted = || current_successor(node, system).as_ref() == Some(&successor);
     let mut switchover = Switchover::new(node, &successor);
     let are_all_accepted = switchover.move_at_once(sessions, &is_wanted).await;
     let (node, from) = (node.clone(), peers.own_name());
@@ -102,10 +109,12 @@ async fn hand_over(node: &Arc<Node>, system: &System) {
 pub async fn needed_for(node: &Node) -> Option<String> {
     let others = reports::of_others(node).await;
     let local_report = reports::local_report(node);
-    others.iter().find_map(|(other, report)| {
-        let system = report.yielded_to(&local_report).next()?;
-        Some(format!("{other} has no CTI link to the phone system \"{}\"", name(system)))
-    })
+    for (other, report) in &others {
+        if let Some(system) = report.yielded_to(&local_report).next() {
+            return Some(format!("{other} has no CTI link to the phone system \"{}\"", name(system)));
+        }
+    }
+    None
 }
 
 fn name(system: &System) -> &str {

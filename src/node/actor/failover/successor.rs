@@ -53,7 +53,9 @@ pub async fn take(node: &Arc<Node>, offers: &[Offer]) -> Taking {
     match node.records.take_all(records).await {
         Ok(_) => {
             node.counters.add(family.switchover_counters(), "taken", offers.len() as u64);
-            offers.iter().for_each(|offer| router::start(node, &offer.session));
+            for offer in offers {
+                router::start(node, &offer.session);
+            }
             Taking::Taken
         }
         // One record that has changed must not keep the others back.

@@ -47,14 +47,23 @@ impl Outline {
 
     /// See [`Phone::call`].
     fn plain_call(&self) -> Option<&str> {
-        let (id, call) = self.calls.0.first_key_value().filter(|_| self.calls.0.len() == 1)?;
+        if self.calls.0.len() != 1 {
+            return None;
+        }
+        let (id, call) = self.calls.0.first_key_value()?;
         let all_talk = call.parties.values().chain([&call.local]).all(|state| *state == LocalState::Connected);
-        all_talk.then(|| self.natives.get(id).unwrap_or(id).as_str())
+        if !all_talk {
+            return None;
+        }
+        Some(self.natives.get(id).unwrap_or(id).as_str())
     }
 
     /// `None`: the session needs no monitor, or its link is not configured here.
     pub(super) fn phone(&self, node: &Node, session: &SessionId) -> Option<Phone> {
-        let link = node.links.iter().position(|link| link.name == self.link).filter(|_| self.needs_monitor())?;
+        if !self.needs_monitor() {
+            return None;
+        }
+        let link = node.links.iter().position(|link| link.name == self.link)?;
         Some(self.phone_at(link, session, node.rules.load().device_id(&self.appearance).into()))
     }
 
@@ -85,7 +94,9 @@ impl Summaries {
         stored: &Record,
         phone_of: impl FnOnce(&Outline) -> Option<Phone>,
     ) -> Result<Summary, Unreadable> {
-        if let Some((_, summary)) = self.0.remove(&stored.key).filter(|(body, _)| *body == stored.body) {
+        if let Some((body, summary)) = self.0.remove(&stored.key)
+            && body == stored.body
+        {
             return Ok(summary);
         }
         let outline = part_of::<Session, Outline>(stored)?;

@@ -183,10 +183,14 @@ async fn keep_following(node: &Arc<Node>, phones: &[Phone]) -> Infallible {
 }
 
 async fn start_all(node: &Arc<Node>, ids: &[SessionId]) {
-    for some in ids.chunks(AT_ONCE) {
-        // Meanwhile a request or a call may have started a session, and a drain may have moved it.
-        some.iter().filter(|id| is_unserved(node, id)).for_each(|id| router::start(node, id));
-        until_served(node, some, GROUP_TIMEOUT).await;
+    for group in ids.chunks(AT_ONCE) {
+        for id in group {
+            // Meanwhile a request or a call may have started the session, and a drain may have moved it.
+            if is_unserved(node, id) {
+                router::start(node, id);
+            }
+        }
+        until_served(node, group, GROUP_TIMEOUT).await;
     }
 }
 
@@ -215,10 +219,11 @@ async fn record_when_served(node: &Node, peers: &dyn Peers, lost: Lost, unserved
 
 /// Waits while the links catch up with their phones. Returns the last time at which one was not monitored.
 async fn until_monitored(node: &Node) -> Instant {
-    let (started_at, mut countdown) = (Instant::now(), Countdown::begin());
+    let started_at = Instant::now();
+    let mut countdown = Countdown::begin();
     let mut unmonitored_at = started_at;
     while countdown.stalled_for() < STALLED_AFTER && started_at.elapsed() < MONITORS_TIMEOUT {
-        // First, because a session that has just started has not asked its link yet.
+        // The sleep comes first, because a session that has just started has not asked its link yet.
         tokio::time::sleep(MONITORS_POLL).await;
         match node.links.unmonitored_phones() {
             0 => break,
@@ -247,23 +252,29 @@ fn unserved(
     is_served: impl Fn(&SessionId) -> bool,
     phone_of: impl Fn(&SessionId, &Outline) -> Option<Phone>,
 ) -> Unserved {
-    let (mut unserved, mut young) = (Unserved::default(), Vec::new());
+    let mut unserved = Unserved::default();
+    let mut young = Vec::new();
     for stored in [CALL_PREFIX, record::PREFIX].into_iter().flat_map(|prefix| records.store().scan(prefix)) {
         // Decoding takes most of the time. After a start or a short loss of the lease, few records need it.
         if stored.owner != records.incarnation() {
             continue;
         }
-        let Some(id) = record::id_of(&stored.key).filter(|id| !is_served(id)) else { continue };
-        let summary = match (id.call(), calls) {
-            (None, _) => summaries.take(&stored, |outline| phone_of(&id, outline)),
-            (Some(_), Some(calls)) => match (calls.stage)(&stored) {
+        let Some(id) = record::id_of(&stored.key) else { continue };
+        if is_served(&id) {
+            continue;
+        }
+        let summary = if id.call().is_none() {
+            summaries.take(&stored, |outline| phone_of(&id, outline))
+        } else {
+            let Some(calls) = calls else { continue };
+            match (calls.stage)(&stored) {
                 Ok(CallStage::Young) => {
                     young.push(id);
                     continue;
                 }
-                stage => stage.map(|stage| Summary { can_wait: stage == CallStage::Ended, phone: None }),
-            },
-            (Some(_), None) => continue,
+                Ok(stage) => Ok(Summary { can_wait: stage == CallStage::Ended, phone: None }),
+                Err(error) => Err(error),
+            }
         };
         match summary {
             Ok(Summary { can_wait: false, .. }) => unserved.urgent.push(id),
@@ -284,9 +295,9 @@ async fn until_served(node: &Node, ids: &[SessionId], within: Duration) {
     let this_node = node.records.incarnation();
     let started_at = Instant::now();
     for id in ids {
-        let is_so =
+        let is_served_or_gone =
             || node.routes_of(id).session(id).is_some() || node.records.owner_of(&record::key(id)) != Some(this_node);
-        if !node.routes.until(within.saturating_sub(started_at.elapsed()), is_so).await {
+        if !node.routes.until(within.saturating_sub(started_at.elapsed()), is_served_or_gone).await {
             return;
         }
     }

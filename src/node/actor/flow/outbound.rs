@@ -65,13 +65,13 @@ pub fn send(node: &Arc<Node>, hop: NextHop, wanted: Wanted) -> Option<FlowId> {
 
 /// Opens a connection for all waiting messages, then runs it until it closes.
 async fn open(node: Arc<Node>, hop: NextHop, has_next: bool) {
-    let opened = match (hop.host.is_empty(), has_next) {
-        (true, _) => Err(std::io::Error::other("the dialog names no host")),
-        (false, true) => {
-            let opening = tokio::time::timeout(Duration::from_millis(NEXT_AFTER_MS), (node.connect)(hop.clone()));
-            opening.await.unwrap_or_else(|_| Err(std::io::ErrorKind::TimedOut.into()))
-        }
-        (false, false) => (node.connect)(hop.clone()).await,
+    let opened = if hop.host.is_empty() {
+        Err(std::io::Error::other("the dialog names no host"))
+    } else if has_next {
+        let opening = tokio::time::timeout(Duration::from_millis(NEXT_AFTER_MS), (node.connect)(hop.clone()));
+        opening.await.unwrap_or_else(|_| Err(std::io::ErrorKind::TimedOut.into()))
+    } else {
+        (node.connect)(hop.clone()).await
     };
     match opened {
         Ok(stream) => {
@@ -89,13 +89,10 @@ async fn open(node: Arc<Node>, hop: NextHop, has_next: bool) {
         Err(error) => {
             node.counters.count("connect", "failed");
             let waiting = node.hops.opened(&hop, false);
-            match has_next {
-                true => {
-                    debug!(peer = %hop.host, port = hop.port, reason = %error, "no connection to the front end on this node")
-                }
-                false => {
-                    warn!(peer = %hop.host, port = hop.port, reason = %error, events = waiting.len(), "cannot reach the front end; its events are tried again");
-                }
+            if has_next {
+                debug!(peer = %hop.host, port = hop.port, reason = %error, "no connection to the front end on this node");
+            } else {
+                warn!(peer = %hop.host, port = hop.port, reason = %error, events = waiting.len(), "cannot reach the front end; its events are tried again");
             }
             send_elsewhere(node, hop, waiting).await;
         }
@@ -111,17 +108,17 @@ pub async fn open_ahead(node: &Arc<Node>, hop: NextHop) -> std::io::Result<()> {
     Ok(())
 }
 
-/// The front end may be connected to another node.
+/// Asks the other nodes to send these messages, because the front end may be connected to one of them. After the first
+/// failure, the remaining messages are reported as undelivered without an attempt.
 async fn send_elsewhere(node: Arc<Node>, hop: NextHop, waiting: Vec<Wanted>) {
-    let mut is_known = true;
+    let mut is_reachable = true;
     for Wanted { session, cseq, message, inbox, .. } in waiting {
-        is_known = is_known && relay::send_to_hop(&node, &hop, &message).await;
-        let reported = match is_known {
-            true => DeliveryStatus::Sent { cseq, message, flow: FlowId::GONE },
-            false => {
-                node.hops.unserved(&hop, session, inbox.clone());
-                DeliveryStatus::Undelivered { cseq, message }
-            }
+        is_reachable = is_reachable && relay::send_to_hop(&node, &hop, &message).await;
+        let reported = if is_reachable {
+            DeliveryStatus::Sent { cseq, message, flow: FlowId::GONE }
+        } else {
+            node.hops.unserved(&hop, session, inbox.clone());
+            DeliveryStatus::Undelivered { cseq, message }
         };
         // Ignores the mailbox's bound: sent once per message.
         inbox.do_send(reported);

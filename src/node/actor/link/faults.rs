@@ -17,6 +17,7 @@ const SNAPSHOT_REMEDY: &str = "allow the link's user the service SnapshotDevice,
 /// A session repeats a refused snapshot at least twice in this time.
 const SNAPSHOT_REFUSED_MS: u64 = 70_000;
 
+/// The open faults of one link, as reported by its driver or found by the link itself.
 #[derive(Debug, Default)]
 pub(super) struct Faults {
     of_driver: Vec<CentreFault>,

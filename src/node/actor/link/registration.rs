@@ -81,7 +81,7 @@ impl LinkActor {
         let state = link.watch_state();
         let addr = start(link);
         let link_handle = Arc::new(Self::mail(&addr));
-        // First, because a session that finds the new addresses must find these too.
+        // The table is registered before the link, because a session that finds the new link must find its table.
         entry.register_table(TableMail {
             follow: addr.clone().recipient(),
             synchronise: addr.clone().recipient(),
@@ -122,9 +122,9 @@ async fn follow(node: &Node, entry: &LinkEntry, mut state: watch::Receiver<LinkS
             node.record_link(&entry.name, is_up, cause);
         }
         let is_down_too_long = async {
-            match given_up_at.filter(|_| !is_up) {
-                Some(at) => sleep_until(at).await,
-                None => std::future::pending().await,
+            match given_up_at {
+                Some(at) if !is_up => sleep_until(at).await,
+                _ => std::future::pending().await,
             }
         };
         tokio::select! {

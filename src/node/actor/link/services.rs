@@ -76,7 +76,7 @@ impl LinkActor {
         while self.machine.state() == LinkState::Up {
             let priority = self.phones.next_priority()?;
             let now = self.clock.now();
-            // The other half is left for the users.
+            // Half of `outstanding_max` is reserved for the users' commands.
             if priority != Priority::Command && self.asks.len() >= self.config.outstanding_max.div_ceil(2) {
                 return None;
             }
@@ -100,8 +100,9 @@ impl LinkActor {
     pub(super) fn send(&mut self, ticket: Ticket, now: Moment) -> Vec<Input> {
         let service = self.asks.get_mut(&ticket).and_then(|pending| pending.service.take());
         let has_room = self.connection.as_ref().and_then(Connection::room).is_some();
-        let Some(service) = service.filter(|_| has_room && self.may_serve(ticket)) else {
-            return vec![Input::NotTaken { ticket }];
+        let service = match service {
+            Some(service) if has_room && self.may_serve(ticket) => service,
+            _ => return vec![Input::NotTaken { ticket }],
         };
         match self.driver.send(ticket, &service, now) {
             Ok(outputs) => {

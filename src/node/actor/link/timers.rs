@@ -52,13 +52,23 @@ impl LinkActor {
 
     /// Without a connection a driver has no deadline.
     fn driver_deadline(&self) -> Option<Moment> {
-        self.driver.deadline().filter(|_| self.machine.is_current(self.machine.generation()))
+        if !self.machine.is_current(self.machine.generation()) {
+            return None;
+        }
+        self.driver.deadline()
     }
 
-    /// A timer that fires too early costs one turn. Moving it with every message would cost more.
+    /// Arms the timer for the earliest deadline. An earlier timer stays armed, because one needless wake-up costs less
+    /// than moving the timer with every message.
     fn arm_wake(&mut self, send_at: Option<Moment>, ctx: &mut Context<Self>) {
-        let all = [self.machine.deadline(), send_at, self.phones.deadline(), self.driver_deadline()];
-        let Some(deadline) = all.into_iter().chain([self.long_calls.deadline()]).flatten().min() else { return };
+        let deadlines = [
+            self.machine.deadline(),
+            send_at,
+            self.phones.deadline(),
+            self.driver_deadline(),
+            self.long_calls.deadline(),
+        ];
+        let Some(deadline) = deadlines.into_iter().flatten().min() else { return };
         match self.wake {
             Some((armed, _)) if armed <= deadline => return,
             Some((_, timer)) => drop(ctx.cancel_future(timer)),

@@ -1,4 +1,8 @@
 //! Passes a driver's whole calls on to the journals: it finds the users of each phone, and translates the numbers.
+//!
+//! A call has one entry for each phone's part in it, and one for the whole call. A phone also gets an entry if the call
+//! was meant for it and it has not rung. The entry of the whole call proposes a call-back if a listed phone has missed
+//! the call, or if a caller from a trunk was lost: unanswered, abandoned, or transferred to phones that did not answer.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -27,7 +31,8 @@ pub(super) fn deliver(node: &Node, link: &LinkEntry, news: CallNews) {
         CallNews::FrontDesk(desk) => link.front_desk.store(Arc::new(desk)),
         CallNews::Changed(change) => {
             let rules = node.rules.load();
-            let (numbers, call) = (rules.numbers(&link.name), &change.call);
+            let numbers = rules.numbers(&link.name);
+            let call = &change.call;
             let calling_phone = calling_phone(call, numbers);
             let origin = match calling_phone {
                 Some(_) => Origin::Dialled,
@@ -86,7 +91,10 @@ pub(super) fn owners(
         for phone in own_phones(numbers.directory, entry.sip, choice(&node.records, entry.sip).as_ref()) {
             if is_meant(&phone) {
                 let users = credited_users(node, &phone, is_watched || kept.is_some());
-                return (!users.is_empty()).then_some((phone, users));
+                if users.is_empty() {
+                    return None;
+                }
+                return Some((phone, users));
             }
         }
     }
@@ -110,25 +118,37 @@ struct Entries<'a> {
 impl Entries<'_> {
     fn enter(&self, change: &CallChange) {
         let passed_by = self.passed_by(change);
-        for (part, has_not_rung) in
-            change.parts.iter().map(|part| (part, false)).chain(passed_by.iter().map(|part| (part, true)))
-        {
-            if let Some((phone, users)) = self.owners(&part.device) {
-                let call = PhoneCall { users, line: phone.line.clone(), has_not_rung, ..self.of_part(part) };
-                self.merge(Some(&phone), call);
+        for part in &change.parts {
+            self.enter_part(part, false);
+        }
+        for part in &passed_by {
+            self.enter_part(part, true);
+        }
+        if change.is_new {
+            self.enter_whole(change, &passed_by);
+        }
+    }
+
+    fn enter_part(&self, part: &Part, has_not_rung: bool) {
+        let Some((phone, users)) = self.owners(&part.device) else { return };
+        let call = PhoneCall { users, line: phone.line.clone(), has_not_rung, ..self.of_part(part) };
+        self.merge(Some(&phone), call);
+    }
+
+    fn enter_whole(&self, change: &CallChange, passed_by: &[Part]) {
+        let devices = self.call.devices.iter().chain(passed_by.iter().map(|part| &part.device));
+        let mut users = BTreeSet::new();
+        for device in devices {
+            if let Some((_, owners)) = self.owners(device) {
+                users.extend(owners);
             }
         }
-        if !change.is_new {
-            return;
-        }
-        let devices = self.call.devices.iter().chain(passed_by.iter().map(|part| &part.device));
-        let users: BTreeSet<String> =
-            devices.filter_map(|device| self.owners(device)).flat_map(|(_, users)| users).collect();
         let joined = if self.call.joined.is_empty() { String::new() } else { self.hash("key", &self.call.joined) };
         let is_recorded = self.node.call_feed.watches_all || !users.is_empty();
-        let call_back = match self.call.end {
-            None if is_recorded => self.call_back_for_unseen_end(),
-            _ => self.call_back(change.parts.iter().chain(&passed_by)),
+        let call_back = if self.call.end.is_none() && is_recorded {
+            self.call_back_for_unseen_end()
+        } else {
+            self.call_back(change.parts.iter().chain(passed_by))
         };
         let whole = Whole { users, joined, call_back: call_back.map(Box::new) };
         if is_recorded || whole.call_back.is_some() {
@@ -136,23 +156,46 @@ impl Entries<'_> {
         }
     }
 
-    /// `None`: the call has not ended without an answer.
+    /// The call-back for an ended call. `None`: the call is still open, or no call-back is due.
     fn call_back<'p>(&self, parts: impl Iterator<Item = &'p Part>) -> Option<CallBack> {
         let call = self.call;
-        let end = call.end.as_ref().filter(|_| call.joined.is_empty() && self.node.call_feed.has_page)?;
-        let has_missed = |part: &&Part| part.end.as_ref().is_some_and(|end| end.result == CallResult::Missed);
-        let missed: Vec<&Part> = parts.filter(has_missed).filter(|part| self.is_phone(&part.device)).collect();
-        let is_unanswered = matches!(end.result, CallResult::Missed | CallResult::Failed);
-        // A transfer that calls no phone, as to a mailbox, is what the person has meant.
-        let has_transfer_failed = !call.transferred_to.is_empty() && !call.unanswered_at.is_empty();
-        let is_lost = is_unanswered || call.is_abandoned || has_transfer_failed;
-        let is_customer_lost = is_lost && self.is_from_customer();
-        let caller = missed.first().map(|part| &part.other).or(is_customer_lost.then_some(&call.caller))?;
-        let rung = missed.iter().filter(|part| part.other.number == caller.number).map(|part| &part.device);
-        let tried = call.unanswered_at.iter().filter(|device| is_customer_lost && self.is_phone(device));
-        let phones: BTreeSet<&String> = rung.chain(tried).collect();
+        let end = call.end.as_ref()?;
+        if !call.joined.is_empty() || !self.node.call_feed.has_page {
+            return None;
+        }
+        let mut missed: Vec<&Part> = Vec::new();
+        for part in parts {
+            let is_missed = part.end.as_ref().is_some_and(|end| end.result == CallResult::Missed);
+            if is_missed && self.is_phone(&part.device) {
+                missed.push(part);
+            }
+        }
+        let is_customer_lost = self.is_lost(end) && self.is_from_customer();
+        let caller = match missed.first() {
+            Some(part) => &part.other,
+            None if is_customer_lost => &call.caller,
+            None => return None,
+        };
+        let mut phones = BTreeSet::new();
+        for part in &missed {
+            if part.other.number == caller.number {
+                phones.insert(&part.device);
+            }
+        }
+        if is_customer_lost {
+            phones.extend(call.unanswered_at.iter().filter(|device| self.is_phone(device)));
+        }
         let end = End { at: end.at, result: CallResult::Missed, failure: None };
         self.propose(self.entry(caller, 0, Some(&end)), caller, &phones, call.is_abandoned)
+    }
+
+    /// Whether the call was not answered, was abandoned, or was transferred to phones that did not answer.
+    fn is_lost(&self, end: &End) -> bool {
+        let call = self.call;
+        let is_unanswered = matches!(end.result, CallResult::Missed | CallResult::Failed);
+        // A transfer that calls no phone, such as one to a mailbox, is intended and has not failed.
+        let has_transfer_failed = !call.transferred_to.is_empty() && !call.unanswered_at.is_empty();
+        is_unanswered || call.is_abandoned || has_transfer_failed
     }
 
     /// The call-back that is due if this open call ends while no node has a link. `None`: no caller waits.
@@ -201,8 +244,8 @@ impl Entries<'_> {
 
     fn merge(&self, phone: Option<&Appearance>, call: PhoneCall) {
         let source = Some(Source { system: self.link.system.clone(), is_partial: self.call.is_partial });
-        if !self.node.call_feed.merge(phone, OpenCall { pbx_id: call.leg.clone(), call, source, ..OpenCall::default() })
-        {
+        let open = OpenCall { pbx_id: call.leg.clone(), call, source, ..OpenCall::default() };
+        if !self.node.call_feed.merge(phone, open) {
             warn!(link = %self.link.name, "a call may be missing in its phone's journal: the store is too slow");
         }
     }
@@ -211,29 +254,23 @@ impl Entries<'_> {
     /// is not to be disturbed, the same after a transfer, and the members of a queue in which the caller has given up.
     fn passed_by(&self, change: &CallChange) -> Vec<Part> {
         let call = self.call;
-        let transferred_to = Some(&call.transferred_to).filter(|number| !number.is_empty());
-        let is_lost = call.is_abandoned || transferred_to.is_some();
+        if call.is_partial || !call.joined.is_empty() {
+            return Vec::new();
+        }
+        let does_answer_count = !call.is_abandoned && call.transferred_to.is_empty();
         let (at, result, answered_by) = match (&call.answer, &call.end) {
-            _ if call.is_partial || !call.joined.is_empty() => return Vec::new(),
-            (Some(answer), _) if !is_lost => (answer.at, CallResult::AnsweredElsewhere, answer.by.as_str()),
+            (Some(answer), _) if does_answer_count => (answer.at, CallResult::AnsweredElsewhere, answer.by.as_str()),
             (_, Some(end)) => (end.at, CallResult::Missed, ""),
             _ => return Vec::new(),
         };
-        let desk = self.link.front_desk.load();
-        let queues = desk.queues.iter().filter(|queue| call.is_abandoned && queue.name == call.group);
-        let members = queues.flat_map(|queue| &queue.members).map(|member| &member.phone);
-        let mut lines = Vec::new();
-        for number in members.chain(transferred_to) {
-            lines.push(self.numbers.shown_from(number, Origin::Dialled));
-        }
-        if change.is_decided {
-            lines.push(self.called.clone());
-        }
-        let devices =
-            lines.iter().filter_map(|line| self.numbers.directory.device_of_number(line, self.numbers.system));
-        let part = |device: &str| {
+        let mut parts = Vec::new();
+        for line in self.intended_lines(change) {
+            let Some(device) = self.numbers.directory.device_of_number(&line, self.numbers.system) else { continue };
+            if call.devices.contains(device) {
+                continue;
+            }
             let id = format!("{} for {device}", call.id);
-            Part {
+            parts.push(Part {
                 leg: id.clone(),
                 id,
                 device: device.to_owned(),
@@ -242,9 +279,30 @@ impl Entries<'_> {
                 answered_by: answered_by.to_owned(),
                 end: Some(End { at, result, failure: None }),
                 ..Part::default()
+            });
+        }
+        parts
+    }
+
+    /// The lines for which the call was meant, whether or not their phones have rung.
+    fn intended_lines(&self, change: &CallChange) -> Vec<String> {
+        let call = self.call;
+        let desk = self.link.front_desk.load();
+        let mut lines = Vec::new();
+        for queue in &desk.queues {
+            if call.is_abandoned && queue.name == call.group {
+                for member in &queue.members {
+                    lines.push(self.numbers.shown_from(&member.phone, Origin::Dialled));
+                }
             }
-        };
-        devices.filter(|device| !call.devices.contains(*device)).map(part).collect()
+        }
+        if !call.transferred_to.is_empty() {
+            lines.push(self.numbers.shown_from(&call.transferred_to, Origin::Dialled));
+        }
+        if change.is_decided {
+            lines.push(self.called.clone());
+        }
+        lines
     }
 
     fn owners(&self, device: &str) -> Option<(Appearance, Vec<String>)> {
@@ -329,7 +387,8 @@ impl Entries<'_> {
         self.numbers.shown_from(by, Origin::Written)
     }
 
-    /// Two phone systems may have the same id, and a call has the id of its first part.
+    /// The hash includes the phone system, because two of them may use the same id. It includes `kind`, because a call
+    /// has the id of its first part.
     fn hash(&self, kind: &str, id: &str) -> String {
         let system = self.link.system.as_deref().unwrap_or_default();
         format!("{:016x}", fingerprint(format!("{id}\n{system}\n{kind}").as_bytes()))

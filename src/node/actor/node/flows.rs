@@ -70,10 +70,7 @@ impl Flows {
 
     /// The flow's id, or [`FlowId::GONE`] if it has closed.
     pub fn if_open(&self, id: FlowId) -> FlowId {
-        match self.lock().flows.contains_key(&id) {
-            true => id,
-            false => FlowId::GONE,
-        }
+        if self.lock().flows.contains_key(&id) { id } else { FlowId::GONE }
     }
 
     pub fn open(&self, local: Option<SocketAddr>, peer: SocketAddr, secure: bool) -> FlowHandle {

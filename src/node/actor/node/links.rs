@@ -114,7 +114,8 @@ impl LinkEntry {
 
     /// `None`: the link is not up.
     fn contact(&self) -> Option<Contact> {
-        self.contact.lock().filter(|_| self.is_up())
+        let contact = self.contact.lock();
+        if self.is_up() { *contact } else { None }
     }
 
     /// Whether a phone system that answers heartbeats has left one unanswered. Known only in a pair.

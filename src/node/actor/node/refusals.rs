@@ -15,6 +15,7 @@ const RETAINED_MAX: usize = 256;
 /// Limit for a text that a client has sent.
 const TEXT_BYTES_MAX: usize = 256;
 
+/// One refused INVITE: its user, the requested line, and the reason.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RefusedSignIn {
     pub at: Moment,
@@ -27,6 +28,7 @@ pub struct RefusedSignIn {
     pub agent: String,
 }
 
+/// A node's latest refused sign-ins, its recent attempts, and the phones from which users are barred.
 #[derive(Default)]
 pub struct Refusals {
     retained: Mutex<VecDeque<RefusedSignIn>>,

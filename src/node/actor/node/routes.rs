@@ -110,7 +110,11 @@ impl Routes {
     pub fn notify_all(&self, notice: &SessionNotice) {
         let mut ids = self.ids();
         ids.sort_unstable();
-        ids.iter().filter_map(|id| self.session(id)).for_each(|actor| actor.notify(notice.clone()));
+        for id in &ids {
+            if let Some(actor) = self.session(id) {
+                actor.notify(notice.clone());
+            }
+        }
     }
 
     pub fn leave(&self, session: &Session) {

@@ -80,14 +80,15 @@ pub fn receive(node: &Arc<Node>, flow: FlowId, mut message: Box<Message>) {
     let sequence = node.routes.next_sequence();
     // Without a quorum, another node may already have executed a first copy of this request. So it is queued: a
     // refusal would mean that nothing was done.
-    let direct = (!is_request || node.may_act()).then(|| node.routes.read().router.direct(&message).cloned());
-    match direct.flatten() {
-        None => returned(node, sequence, flow, message),
-        Some(session) => match session.deliver(node, sequence, flow, message, returned) {
-            Ok(()) => {}
-            Err(NotTaken::Gone(message)) => returned(node, sequence, flow, message),
-            Err(NotTaken::Full(message)) => refuse(node, flow, &message, NotRouted::Later(TryLater::QueueFull)),
-        },
+    if is_request && !node.may_act() {
+        return returned(node, sequence, flow, message);
+    }
+    let direct = node.routes.read().router.direct(&message).cloned();
+    let Some(session) = direct else { return returned(node, sequence, flow, message) };
+    match session.deliver(node, sequence, flow, message, returned) {
+        Ok(()) => {}
+        Err(NotTaken::Gone(message)) => returned(node, sequence, flow, message),
+        Err(NotTaken::Full(message)) => refuse(node, flow, &message, NotRouted::Later(TryLater::QueueFull)),
     }
 }
 
@@ -142,7 +143,10 @@ pub fn start(node: &Arc<Node>, id: &SessionId) {
         return;
     }
     if Family::of(id) == Family::Calls {
-        return node.trunk().into_iter().for_each(|trunk| trunk.start(id));
+        if let Some(trunk) = node.trunk() {
+            trunk.start(id);
+        }
+        return;
     }
     let Some(sessions) = node.sessions.get() else { return };
     // Err: the session is already starting, or the node is full. The session's next request tries again.

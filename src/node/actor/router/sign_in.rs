@@ -1,5 +1,9 @@
 //! Signs users in: commits the record with its claims, then starts the session here or relays the sign-in to
 //! another node.
+//!
+//! A sign-in is relayed if this node accepts no more users, or if another node has a better link to the user's phone
+//! system. The client gets its 200 only after the commit. The record's claims decide between competing sign-ins: a copy
+//! of the INVITE goes to the session that was committed first, and another user of a claimed phone is refused.
 
 use std::sync::Arc;
 
@@ -43,10 +47,10 @@ fn sign_in(node: &Arc<Node>, flow: &FlowHandle, invite: Box<Message>, open: Open
     let cx_rules = node.rules.load();
     let cx = Context { rules: &cx_rules, now: node.clock.now() };
     if node.takes_no_more_users() {
-        return match node.peers.is_some() {
-            true => bring_elsewhere(node, flow, invite, open),
-            false => refuse_input(node, flow, &open),
-        };
+        if node.peers.is_some() {
+            return bring_elsewhere(node, flow, invite, open);
+        }
+        return refuse_input(node, flow, &open);
     }
     let Some(id) = fresh_id() else {
         flow.outgoing.push(TryLater::NotCommitted.response(cx.rules, &open).to_bytes());
@@ -54,7 +58,7 @@ fn sign_in(node: &Arc<Node>, flow: &FlowHandle, invite: Box<Message>, open: Open
     };
     let link_of = |system: Option<&str>| node.links.pick(system).map(|entry| entry.name.clone());
     let choice_of = |user: &str| allowed_choice(node, user);
-    match sign_in_as_chosen(cx, id.clone(), flow.id, &invite, &open, choice_of, link_of) {
+    match sign_in_as_chosen(cx, id, flow.id, &invite, &open, choice_of, link_of) {
         SignIn::Refused { response, refusal, user } => {
             refused(node, refusal, &user, &invite);
             flow.outgoing.push(response.to_bytes());
@@ -69,37 +73,49 @@ fn sign_in(node: &Arc<Node>, flow: &FlowHandle, invite: Box<Message>, open: Open
             if may_relay && let Some(other) = node_with_better_link(node, &session) {
                 return bring_to_link(node, other, flow, invite, open);
             }
-            let key = record::key(&session.id);
-            node.routes.sign_ins(|sign_ins| sign_ins.begin(session.id.clone(), invite_key(&invite)));
-            let commit = node.records.commit(&key, 0, record::claims(&session), &*session);
-            let (node, flow) = (node.clone(), flow.clone());
-            match commit.now() {
-                Ok(done) => arrived(&node, &flow, &session, effects, (&open, invite), done),
-                Err(commit) => {
-                    tasks::spawn("sign-in", async move {
-                        let signing_in = async {
-                            let mut done = commit.await;
-                            if done.as_ref().is_err_and(|error| !error.is_definite()) {
-                                let expected = Expected::written(&session);
-                                if let Some(version) = resolve::is_committed(node.clone(), id.clone(), expected).await {
-                                    done = Ok(version);
-                                }
-                            }
-                            arrived(&node, &flow, &session, effects, (&open, invite), done);
-                        };
-                        if has_panicked("sign-in", signing_in).await {
-                            // If the session exists, a retransmitted INVITE finds it.
-                            node.routes.sign_ins(|sign_ins| sign_ins.remove(&id));
-                        }
-                    });
-                }
-            }
+            commit_and_start(node, flow, session, effects, (open, invite));
         }
     }
 }
 
+/// Commits the record of an accepted sign-in, and passes the result to [`arrived`]. A task waits for a slow commit.
+fn commit_and_start(
+    node: &Arc<Node>,
+    flow: &FlowHandle,
+    session: Box<Session>,
+    effects: Vec<Effect>,
+    (open, invite): (OpenRequest, Box<Message>),
+) {
+    let key = record::key(&session.id);
+    node.routes.sign_ins(|sign_ins| sign_ins.begin(session.id.clone(), invite_key(&invite)));
+    let commit = node.records.commit(&key, 0, record::claims(&session), &*session);
+    let commit = match commit.now() {
+        Ok(done) => return arrived(node, flow, &session, effects, (&open, invite), done),
+        Err(pending) => pending,
+    };
+    let (node, flow) = (node.clone(), flow.clone());
+    tasks::spawn("sign-in", async move {
+        let signing_in = async {
+            let mut done = commit.await;
+            // After an unsettled failure, the record may exist nevertheless.
+            if done.as_ref().is_err_and(|error| !error.is_definite()) {
+                let expected = Expected::written(&session);
+                if let Some(version) = resolve::is_committed(node.clone(), session.id.clone(), expected).await {
+                    done = Ok(version);
+                }
+            }
+            arrived(&node, &flow, &session, effects, (&open, invite), done);
+        };
+        if has_panicked("sign-in", signing_in).await {
+            // If the session exists, a retransmitted INVITE finds it.
+            node.routes.sign_ins(|sign_ins| sign_ins.remove(&session.id));
+        }
+    });
+}
+
 fn node_with_better_link(node: &Node, session: &Session) -> Option<String> {
-    let (system, now) = (&session.appearance.system, node.clock.now());
+    let system = &session.appearance.system;
+    let now = node.clock.now();
     node.links.handover(now, |handover| handover.node_for_sign_in(system, now).map(str::to_owned))?
 }
 
@@ -157,7 +173,9 @@ pub(super) fn cancel(node: &Arc<Node>, flow: &FlowHandle, request: Box<Message>,
 
 /// False: the INVITE is not at this node.
 pub(in crate::actor) fn cancel_here(node: &Arc<Node>, flow: &FlowHandle, request: Message) -> bool {
-    if let Some(id) = invite_key(&request).and_then(|key| node.routes.sign_ins(|sign_ins| sign_ins.cancel(key))) {
+    if let Some(key) = invite_key(&request)
+        && let Some(id) = node.routes.sign_ins(|sign_ins| sign_ins.cancel(key))
+    {
         if let Ok(open) = OpenRequest::of(flow.id, &request) {
             // The To tag is that of the answer to the INVITE.
             let mut response = open.response(200, reason_of(200), Some(id.as_str()));
@@ -167,11 +185,9 @@ pub(in crate::actor) fn cancel_here(node: &Arc<Node>, flow: &FlowHandle, request
         return true;
     }
     // The INVITE has already been answered. Its session handles the CANCEL.
-    let session = node.routes.session_of(&request);
-    session.is_some_and(|session| {
-        router::send_to(node, &session, flow.id, Box::new(request));
-        true
-    })
+    let Some(session) = node.routes.session_of(&request) else { return false };
+    router::send_to(node, &session, flow.id, Box::new(request));
+    true
 }
 
 /// Answers a cancelled INVITE (RFC 3261 §9.2) whose session was committed meanwhile, and removes the record.
@@ -200,6 +216,7 @@ pub(in crate::actor) fn take_sign_in(node: &Arc<Node>, flow: &FlowHandle, text: 
     relay::PeerReply::Taken
 }
 
+/// Continues a sign-in with the result of its commit: starts the session, or else refuses or redirects the INVITE.
 fn arrived(
     node: &Arc<Node>,
     flow: &FlowHandle,

@@ -52,6 +52,7 @@ impl Answers {
     }
 }
 
+/// An answer whose request's connection has closed, and for which another one is being opened.
 struct Rerouted {
     answer: Bytes,
     /// Hops that have not been tried.
@@ -77,11 +78,17 @@ impl SessionActor {
         let Node { routes, flows, .. } = &*self.node;
         // The record names a flow of the former owner, also if this node had relayed the request.
         let awaiting = routes.read().router.flow_awaiting(&self.session.id, message);
-        let flow = awaiting.filter(|_| flows.if_open(flow) == FlowId::GONE).unwrap_or(flow);
-        let may_answer = |flow, answer: &Message| routes.may_answer(self.now(), flow, answer);
-        let is_sent = |(flow, copy): &&(FlowId, Message)| may_answer(*flow, copy) && flows.send(*flow, copy.to_bytes());
-        let is_elsewhere = others.iter().filter(is_sent).count() > 0;
-        if !may_answer(flow, message) {
+        let flow = match awaiting {
+            Some(awaiting) if flows.if_open(flow) == FlowId::GONE => awaiting,
+            _ => flow,
+        };
+        let mut is_elsewhere = false;
+        for (other, copy) in others {
+            if routes.may_answer(self.now(), *other, copy) && flows.send(*other, copy.to_bytes()) {
+                is_elsewhere = true;
+            }
+        }
+        if !routes.may_answer(self.now(), flow, message) {
             return;
         }
         let bytes = message.to_bytes();
@@ -189,18 +196,20 @@ impl SessionActor {
         self.answers.has_client_moved = false;
         let bytes = message.to_bytes();
         let flows = [self.last_flows.sent(), self.last_flows.received()];
-        let sent = flows.into_iter().find(|flow| self.node.flows.send(*flow, bytes.clone()));
-        let sent = sent.or_else(|| {
-            let wanted = Wanted {
-                session: self.session.id.clone(),
-                cseq: message.headers.cseq().ok().map(|cseq| cseq.number),
-                message: bytes,
-                inbox: ctx.address().recipient(),
-                has_next: false,
-            };
-            outbound::send(&self.node, next_hop, wanted)
-        });
-        if let Some(flow) = sent {
+        for flow in flows {
+            if self.node.flows.send(flow, bytes.clone()) {
+                self.last_flows.set_requested(flow);
+                return;
+            }
+        }
+        let wanted = Wanted {
+            session: self.session.id.clone(),
+            cseq: message.headers.cseq().ok().map(|cseq| cseq.number),
+            message: bytes,
+            inbox: ctx.address().recipient(),
+            has_next: false,
+        };
+        if let Some(flow) = outbound::send(&self.node, next_hop, wanted) {
             self.last_flows.set_requested(flow);
         }
     }

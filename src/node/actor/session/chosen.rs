@@ -30,9 +30,10 @@ impl SessionActor {
         if appearance == *present {
             return None;
         }
-        let link = match appearance.system == present.system {
-            true => self.session.link.clone(),
-            false => self.node.links.pick(appearance.system.as_deref())?.name.clone(),
+        let link = if appearance.system == present.system {
+            self.session.link.clone()
+        } else {
+            self.node.links.pick(appearance.system.as_deref())?.name.clone()
         };
         Some((appearance, link))
     }

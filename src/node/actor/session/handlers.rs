@@ -61,10 +61,10 @@ impl SessionActor {
         self.node.takeovers.outages.lock().expire(&mut message);
         let is_request = message.method().is_some();
         // If the message has waited for a restart of this session, its flow may have closed meanwhile.
-        let flow = match inbound.flow == self.last_flows.received() {
-            true => inbound.flow,
-            false => self.node.flows.if_open(inbound.flow),
-        };
+        let mut flow = inbound.flow;
+        if flow != self.last_flows.received() {
+            flow = self.node.flows.if_open(flow);
+        }
         if !self.session.dialog.owns(&message) {
             if is_request {
                 router::answer_481(&self.node, flow, &message);
@@ -119,8 +119,8 @@ impl Handler<StopForSwitchover> for SessionActor {
 
 impl SessionActor {
     pub(super) fn stop_for_switchover(&mut self, at_once: bool, ctx: &mut Context<Self>) -> StopOutcome {
-        let owes = |pending: &Asked| !pending.is_unsettled;
-        if !at_once && self.session.asked.iter().any(owes) {
+        let awaits_outcome = |pending: &Asked| !pending.is_unsettled;
+        if !at_once && self.session.asked.iter().any(awaits_outcome) {
             return StopOutcome::Busy;
         }
         self.is_over = true;

@@ -1,5 +1,14 @@
 //! The session actor: steps the session's machine, commits its record, then executes the effects. Its state is
 //! a cache of the record: a restart drops the state, reads the record and resumes.
+//!
+//! No effect is executed without its record and the lease:
+//!
+//! | result of the commit | action |
+//! |---|---|
+//! | committed within the lease | execute the effects |
+//! | failed or late, but the store then has the intended record | execute the effects |
+//! | lost with the leader a moment ago, and the record is unchanged | commit again |
+//! | any other | stop, and route the request again |
 
 mod answers;
 mod call_log;
@@ -182,8 +191,7 @@ impl SessionActor {
         };
         self.count(&input);
         let is_timeout = matches!(input, Input::Tick | Input::Settled { result: Err(_), .. });
-        let link = is_timeout.then(|| self.node.links.by_name(&self.session.link)).flatten();
-        let is_silent = link.is_some_and(|link| link.misses_heartbeat(self.now()));
+        let is_silent = is_timeout && self.is_link_silent();
         self.session.set_link_silent(is_silent);
         let rules = self.node.rules.load();
         let cx = lyncpin_proto::machine::session::Context { rules: &rules, now: self.now() };
@@ -191,6 +199,11 @@ impl SessionActor {
         if self.batch.is_closed() {
             self.commit(ctx);
         }
+    }
+
+    fn is_link_silent(&self) -> bool {
+        let Some(link) = self.node.links.by_name(&self.session.link) else { return false };
+        link.misses_heartbeat(self.now())
     }
 
     /// Answers an input that has crashed this session three times with an error.
@@ -216,7 +229,9 @@ impl SessionActor {
         }
         let commit = record::write(&self.node.records, &self.session, self.version, &batch.effects);
         if mutant(Mutant::AnswerBeforeCommit) {
-            batch.effects.drain(..).for_each(|effect| self.execute(effect, ctx));
+            for effect in batch.effects.drain(..) {
+                self.execute(effect, ctx);
+            }
         }
         match commit.now() {
             Ok(done) => self.committed(done, batch, ctx),
@@ -243,11 +258,7 @@ impl SessionActor {
             Ok(_) => "the lease has run out".to_owned(),
             Err(refused) => refused.to_string(),
         };
-        let expected = match batch.effects.iter().any(|effect| matches!(effect, Effect::End(_))) {
-            true => Expected::Removed,
-            false if self.session.is_to_be_recorded() => Expected::written(&self.session),
-            false => Expected::Unchanged(self.version),
-        };
+        let expected = self.expected_record(&batch);
         self.is_committing = true;
         let repeat_until = self.now().after_ms(REPEAT_COMMIT_WITHIN_MS);
         let found = record::resolve::is_committed(self.node.clone(), self.session.id.clone(), expected);
@@ -263,6 +274,17 @@ impl SessionActor {
             }
             this.go_on(ctx);
         }));
+    }
+
+    /// The state of the record if the commit of this batch was applied.
+    fn expected_record(&self, batch: &Batch) -> Expected {
+        if batch.effects.iter().any(|effect| matches!(effect, Effect::End(_))) {
+            Expected::Removed
+        } else if self.session.is_to_be_recorded() {
+            Expected::written(&self.session)
+        } else {
+            Expected::Unchanged(self.version)
+        }
     }
 
     /// Whether the record is still as it was before the commit. Both attempts expect that version, so only one applies.
@@ -331,22 +353,31 @@ impl SessionActor {
         }
     }
 
-    /// Passes a service to the link. It may wait in the link's queue, unless the user waits for it. False: it is not sent.
-    fn invoke(&self, ask: ServiceId, service: Service, deadline: Moment) -> bool {
-        let (session, now) = (self.session.id.clone(), self.now());
+    /// Whether a service may wait in the link's queue. Those that only synchronise the session with its phone may.
+    fn may_be_queued(&self, ask: ServiceId, service: &Service) -> bool {
         let Session { asked, waiting, monitors, dialog, .. } = &self.session;
         let is_sign_in = monitors.is_empty();
+        // The session needs the service itself: the client has not requested it.
         let is_own = !asked.iter().any(|pending| pending.ask == ask);
         let has_command = asked.iter().any(|pending| !pending.open.is_question);
-        let may_wait = match &service {
+        match service {
             Service::MonitorStart { .. } => !is_sign_in || is_phone_page(&dialog.user_agent),
             Service::SnapshotDevice { .. } | Service::SnapshotCall { .. } => {
                 is_own && !has_command && waiting.is_empty()
             }
             Service::GetDoNotDisturb { .. } | Service::GetForwarding { .. } => is_own,
             _ => false,
-        };
-        if may_wait && let Some(table) = &self.table {
+        }
+    }
+
+    /// Passes a service to the link. Returns false if it is not sent.
+    fn invoke(&self, ask: ServiceId, service: Service, deadline: Moment) -> bool {
+        let session = self.session.id.clone();
+        let now = self.now();
+        if self.may_be_queued(ask, &service)
+            && let Some(table) = &self.table
+        {
+            let is_sign_in = self.session.monitors.is_empty();
             let recorded = self.session.recorded_setting(&service);
             let Session { calls, pbx_call_ids, .. } = &self.session;
             let known_calls = calls.0.keys().map(|call| pbx_call_ids.get(call).unwrap_or(call).clone()).collect();
@@ -355,8 +386,11 @@ impl SessionActor {
             self.hurry_if_user_waits();
             return is_taken;
         }
-        let invoke = Invoke { session, ask, service, deadline_ms: deadline.ms_from(now) };
-        now < deadline && self.link.as_ref().is_some_and(|link| link.invoke.try_send(invoke).is_ok())
+        if now >= deadline {
+            return false;
+        }
+        let Some(link) = &self.link else { return false };
+        link.invoke.try_send(Invoke { session, ask, service, deadline_ms: deadline.ms_from(now) }).is_ok()
     }
 
     fn bind(&mut self, ctx: &mut Context<Self>) {

@@ -38,19 +38,31 @@ impl Sighting {
         if self.answered.is_none() && talks(&call.local) && other_talks {
             self.answered = Some(now);
         }
-        let called = call.called.as_device().filter(|_| self.is_outgoing && self.with.is_empty());
-        // Only a transfer changes the party. One that leaves a conference, or a call that has gone to coverage, stays.
         self.has_had_several |= call.parties.values().filter(|state| talks(state)).count() > 1;
-        let stays = is_address(&self.with) && (self.has_had_several || call.parties.contains_key(&self.with));
-        let party = call.parties.keys().find(|party| is_address(party)).or(call.parties.keys().next());
-        if let Some(with) = party.map(String::as_str).or(called).filter(|with| !stays && *with != self.with) {
+        self.update_party(call);
+    }
+
+    /// Only a transfer changes the party. One that leaves a conference, or a call that has gone to coverage, stays.
+    fn update_party(&mut self, call: &Call) {
+        if is_address(&self.with) && (self.has_had_several || call.parties.contains_key(&self.with)) {
+            return;
+        }
+        let with_address = call.parties.keys().find(|party| is_address(party));
+        let party = match with_address.or(call.parties.keys().next()) {
+            Some(party) => Some(party.as_str()),
+            None if self.is_outgoing && self.with.is_empty() => call.called.as_device(),
+            None => None,
+        };
+        if let Some(with) = party
+            && with != self.with
+        {
             self.with = with.to_owned();
             self.name.clear();
         }
     }
 }
 
-/// After a takeover or a restart they are found again in the session's record.
+/// The open calls of one session. After a takeover or a restart they are found again in the session's record.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Sightings(pub Vec<Sighting>);
 
@@ -64,11 +76,13 @@ impl Sightings {
         now: Moment,
     ) -> Vec<Sighting> {
         for (id, call) in &calls.0 {
-            let at = self.0.iter().position(|seen| seen.id == *id).unwrap_or_else(|| {
-                self.0.push(Sighting::new(id, call, local_devices, started_at.get(id).copied().unwrap_or(now)));
-                self.0.len() - 1
-            });
-            self.0[at].update(call, now);
+            if let Some(seen) = self.0.iter_mut().find(|seen| seen.id == *id) {
+                seen.update(call, now);
+                continue;
+            }
+            let mut seen = Sighting::new(id, call, local_devices, started_at.get(id).copied().unwrap_or(now));
+            seen.update(call, now);
+            self.0.push(seen);
         }
         let ended = self.0.extract_if(.., |seen| !calls.contains(&seen.id)).collect();
         self.0.shrink_to_fit();

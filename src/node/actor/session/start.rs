@@ -41,7 +41,9 @@ pub fn start(node: &Arc<Node>, id: &SessionId, starter: Starter) {
         None => None,
     };
     let parked = starter.parked().clone();
-    let (mut session, version, node) = (loaded.value, loaded.version, node.clone());
+    let mut session = loaded.value;
+    let version = loaded.version;
+    let node = node.clone();
     session.begin_as_recorded();
     if let Some(other) = node.links.replacement(&session.link, &session.appearance) {
         info!(session = %id, was = %session.link, link = %other.name, "the session moves to another link of its phone system");
@@ -60,7 +62,9 @@ pub fn start(node: &Arc<Node>, id: &SessionId, starter: Starter) {
         let first = match accepted {
             Some(accepted) => {
                 last_flows.set(accepted.flow);
-                if let Some(endpoint) = endpoint_key(&session).filter(|_| node.peers.is_some()) {
+                if let Some(endpoint) = endpoint_key(&session)
+                    && node.peers.is_some()
+                {
                     relay::supersede_elsewhere(&node, endpoint, session.id.clone(), session.began);
                 }
                 accepted.first

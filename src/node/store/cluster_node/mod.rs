@@ -54,6 +54,7 @@ pub trait StatusSource: Send + Sync + 'static {
     }
 }
 
+/// Why this node cannot start its voter or join the cluster.
 #[derive(Debug, thiserror::Error)]
 pub enum ClusterNodeError {
     #[error(transparent)]
@@ -72,6 +73,7 @@ pub enum ClusterNodeError {
 #[derive(Clone)]
 pub struct ClusterNode(Arc<Shared>);
 
+/// The running voter and its settings, which all clones of a `ClusterNode` share.
 struct Shared {
     node: Node,
     handlers: Handlers,
@@ -300,8 +302,10 @@ impl ClusterNode {
     /// Transfers the leadership to the voter of this name, if this node is the leader.
     pub async fn transfer_leadership_to(&self, name: &str) {
         let node = self.0.node.clone();
-        let id = node.named(name);
-        let Some(id) = id.filter(|_| node.replica().is_leader()) else { return };
+        let Some(id) = node.named(name) else { return };
+        if !node.replica().is_leader() {
+            return;
+        }
         // Err: it is not the leader any more.
         let _ = self.on_runtime(async move { node.hand_over(id).await }).await;
     }
