@@ -48,6 +48,7 @@ pub(super) enum Start {
 #[rtype(result = "()")]
 struct ResumeDue;
 
+/// One call of the trunk at the node that owns its record.
 pub(super) struct CallActor {
     trunk: Arc<Trunk>,
     id: SessionId,
@@ -129,7 +130,9 @@ impl CallActor {
             Input::Message { flow, message } => (fingerprint_of(message), Some((*flow, message.clone()))),
             _ => (0, None),
         };
-        if let Some((flow, message)) = message.as_ref().filter(|_| self.supervised.parked.contains(&print)) {
+        if let Some((flow, message)) = message.as_ref()
+            && self.supervised.parked.contains(&print)
+        {
             error!(call = %self.id, "a message that crashed this call three times is refused; please report it");
             return self.trunk.refuse(*flow, message, 500, None);
         }
@@ -138,7 +141,8 @@ impl CallActor {
         super::tests::panic_if_planted(&input);
         let other = message.as_ref().and_then(|(_, message)| self.trunk.replaced_by(message));
         let other = other.as_ref().filter(|other| other.id() != self.call.id());
-        let (now, settings) = (self.trunk.node.clock.now(), self.trunk.settings());
+        let now = self.trunk.node.clock.now();
+        let settings = self.trunk.settings();
         let effects =
             self.call.step(input, &trunk::Context { now, settings: &settings, peers: &self.trunk.load().peers, other });
         self.counted.update(&self.call);
@@ -146,7 +150,8 @@ impl CallActor {
     }
 
     fn continue_call(&mut self, ctx: &mut Context<Self>) {
-        let (now, settings) = (self.trunk.node.clock.now(), self.trunk.settings());
+        let now = self.trunk.node.clock.now();
+        let settings = self.trunk.settings();
         let effects = self.call.repeat(&trunk::Context {
             now,
             settings: &settings,
@@ -157,10 +162,12 @@ impl CallActor {
     }
 
     fn commit(&mut self, step: Step, ctx: &mut Context<Self>) {
-        let (records, key) = (&self.trunk.node.records, record::key(&self.id));
-        let commit = match step.ends_call() {
-            true => records.remove(&key, self.version),
-            false => records.commit(&key, self.version, Claims::default(), &*self.call),
+        let records = &self.trunk.node.records;
+        let key = record::key(&self.id);
+        let commit = if step.ends_call() {
+            records.remove(&key, self.version)
+        } else {
+            records.commit(&key, self.version, Claims::default(), &*self.call)
         };
         self.is_committing = true;
         match commit.now() {
@@ -170,10 +177,14 @@ impl CallActor {
     }
 
     fn committed(&mut self, result: Result<u64, CommitRefused>, step: Step, ctx: &mut Context<Self>) {
-        let (node, key) = (self.trunk.node.clone(), record::key(&self.id));
-        if let Some(version) = result.ok().filter(|_| node.may_act()) {
+        let node = self.trunk.node.clone();
+        let key = record::key(&self.id);
+        if let Ok(version) = result
+            && node.may_act()
+        {
             return self.execute(version, step.effects, ctx);
         }
+        // The commit has failed, or the lease has run out. The stored record decides whether the effects are executed.
         let expected = if step.ends_call() { Expected::Removed } else { Expected::written(&*self.call) };
         let settling = async move { node.records.settle::<Call>(&key, &expected, || node.may_act()).await };
         ctx.wait(settling.into_actor(self).map(|version, this, ctx| match version {
@@ -187,12 +198,14 @@ impl CallActor {
     }
 
     fn execute(&mut self, version: u64, effects: Vec<Effect>, ctx: &mut Context<Self>) {
-        (self.version, self.is_committing) = (version, false);
+        self.version = version;
+        self.is_committing = false;
         let mut diagnostics = None;
         for effect in effects {
             match effect {
                 Effect::Request(outgoing) => {
-                    let (flow, server) = (self.in_flight.add(&outgoing), self.call.server_of(&outgoing.message));
+                    let flow = self.in_flight.add(&outgoing);
+                    let server = self.call.server_of(&outgoing.message);
                     self.trunk.request(outgoing, Some(Requester { actor: ctx.address().recipient(), flow, server }));
                 }
                 Effect::Respond { peer, flow, message } => self.trunk.respond(&peer, flow, &message),
@@ -236,21 +249,29 @@ impl CallActor {
 
     /// One timer, for the earliest deadline. If it fires too early, it is only armed again.
     fn arm(&mut self, ctx: &mut Context<Self>) {
-        let Some(deadline) = self.call.deadline().filter(|_| !self.is_over) else { return };
+        if self.is_over {
+            return;
+        }
+        let Some(deadline) = self.call.deadline() else { return };
         if self.timer.is_some_and(|(armed, _)| armed <= deadline) {
             return;
         }
         let delay = Duration::from_millis(deadline.ms_from(self.trunk.node.clock.now())).max(TIMER_MIN);
-        let handle = ctx.run_later(delay, |this, ctx| {
-            this.timer = None;
-            match this.call.deadline().is_some_and(|deadline| deadline <= this.trunk.node.clock.now()) {
-                _ if this.is_committing => {}
-                true => this.step(Input::Tick, ctx),
-                false => this.arm(ctx),
-            }
-        });
+        let handle = ctx.run_later(delay, Self::on_timer);
         if let Some((_, later)) = self.timer.replace((deadline, handle)) {
             ctx.cancel_future(later);
+        }
+    }
+
+    fn on_timer(&mut self, ctx: &mut Context<Self>) {
+        self.timer = None;
+        if self.is_committing {
+            // `execute` arms the timer again after the commit.
+            return;
+        }
+        match self.call.deadline() {
+            Some(deadline) if deadline <= self.trunk.node.clock.now() => self.step(Input::Tick, ctx),
+            _ => self.arm(ctx),
         }
     }
 
@@ -296,7 +317,8 @@ impl CallActor {
         let delay = Duration::from_millis(self.ms_until_resume(interval_ms));
         if delay.is_zero() {
             self.resume(ctx);
-        } else if !std::mem::replace(&mut self.is_resume_due, true) {
+        } else if !self.is_resume_due {
+            self.is_resume_due = true;
             // Through the mailbox, which waits for a commit.
             ctx.run_later(delay, |_, ctx| ctx.address().do_send(ResumeDue));
         }
@@ -321,10 +343,14 @@ impl Actor for CallActor {
     fn started(&mut self, ctx: &mut Self::Context) {
         ctx.set_mailbox_capacity(MAILBOX_MAX);
         match self.start.take() {
-            Some(Start::New(effects)) => match (Step { effects, message: None }) {
-                step if step.ends_call() => self.commit(step, ctx),
-                step => self.execute(self.version, step.effects, ctx),
-            },
+            Some(Start::New(effects)) => {
+                let step = Step { effects, message: None };
+                if step.ends_call() {
+                    self.commit(step, ctx);
+                } else {
+                    self.execute(self.version, step.effects, ctx);
+                }
+            }
             Some(Start::Continue) => self.continue_call(ctx),
             _ => self.step(Input::Resume, ctx),
         }
@@ -336,7 +362,11 @@ impl Handler<Inbound> for CallActor {
     type Result = ();
 
     fn handle(&mut self, mut inbound: Inbound, ctx: &mut Self::Context) {
-        let Some(message) = inbound.message.take_if(|_| !self.is_over) else { return };
+        if self.is_over {
+            // A message that is not taken out of `inbound` is routed again.
+            return;
+        }
+        let Some(message) = inbound.message.take() else { return };
         let flow = inbound.flow;
         if begins_call(&message) && !self.call.claims(&message) {
             // The call has had its final response while this INVITE was queued.

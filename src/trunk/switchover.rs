@@ -37,7 +37,9 @@ impl Trunk {
             let has_moved = |call: &&Loaded<Call>| records.owner_of(&call.key).is_some_and(|owner| owner != call.owner);
             for call in before.iter().filter(has_moved) {
                 moved.moved += 1;
-                moved.in_set_up.extend(call.value.is_in_set_up().then(|| call.key.to_string()));
+                if call.value.is_in_set_up() {
+                    moved.in_set_up.push(call.key.to_string());
+                }
             }
             moved.stayed = self.local_calls().len();
             // Without a drain, new calls keep beginning here.
@@ -54,7 +56,8 @@ impl Trunk {
 
     /// The calls of this node that have not ended.
     fn local_calls(&self) -> Vec<Loaded<Call>> {
-        let (records, this_node) = (&self.node.records, self.node.records.incarnation());
+        let records = &self.node.records;
+        let this_node = records.incarnation();
         records
             .load_all::<Call>(PREFIX)
             .flatten()
@@ -65,11 +68,15 @@ impl Trunk {
     /// Takes the calls of nodes that handle none.
     pub(super) async fn take_over_orphans(&self) {
         let nodes = serving_nodes::all(&self.node.records);
-        let orphans =
-            self.node.records.store().scan(PREFIX).into_iter().filter(|record| !nodes.contains(&record.owner));
-        let offers =
-            orphans.filter_map(|call| Some(Offer { session: record::id_of(&call.key)?, version: call.version }));
-        for group in offers.collect::<Vec<Offer>>().chunks(32) {
+        let mut offers = Vec::new();
+        for call in self.node.records.store().scan(PREFIX) {
+            if !nodes.contains(&call.owner)
+                && let Some(session) = record::id_of(&call.key)
+            {
+                offers.push(Offer { session, version: call.version });
+            }
+        }
+        for group in offers.chunks(32) {
             successor::take(&self.node, group).await;
         }
     }
