@@ -24,6 +24,7 @@ struct Good {
     warnings: Vec<Problem>,
 }
 
+/// The presence rules that are in force, and the file from which they are reloaded.
 pub struct RulesFile {
     path: Option<PathBuf>,
     copies: Option<LastGood>,
@@ -33,6 +34,7 @@ pub struct RulesFile {
     seen: Mutex<Seen>,
 }
 
+/// The file's stamp when it was last read, and at the last check. A change is read once two checks find the same stamp.
 #[derive(Default)]
 struct Seen {
     read: Stamp,
@@ -143,7 +145,9 @@ impl RulesFile {
         seen.read = now;
         match load(path) {
             Ok(Good { rules, text, warnings }) => {
-                warnings.iter().for_each(|warning| tracing::warn!("{warning}"));
+                for warning in &warnings {
+                    tracing::warn!("{warning}");
+                }
                 tracing::info!(file = %path.display(), "the rules of presence are in force");
                 self.rules.store(Arc::new(rules));
                 self.problems.store(Arc::default());
