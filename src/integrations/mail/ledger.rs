@@ -21,6 +21,7 @@ const BURST_MAX: usize = 6;
 const HOUR_MS: u64 = 3_600_000;
 const THROTTLE_MS: u64 = 600_000;
 
+/// The stored part of the ledger: the open problems that were mailed, and the times of the last mails.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 struct Reported {
     open: Vec<Finding>,
@@ -38,6 +39,7 @@ impl Reported {
     }
 }
 
+/// Keeps the mailed problems across restarts, so that they are not reported as new again.
 pub(super) struct Ledger {
     reported: Reported,
     /// `None`: the node writes no files.

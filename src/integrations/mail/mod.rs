@@ -41,6 +41,7 @@ const TICK: Duration = Duration::from_secs(1);
 /// A shorter time without a quorum is an election.
 const ELECTION_MAX: Duration = Duration::from_secs(3);
 
+/// The feature that mails the changes of the verdict to the administrators.
 pub struct Mail {
     pub mailer: Arc<Mailer>,
     node: Arc<Node>,

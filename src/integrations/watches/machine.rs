@@ -1,4 +1,10 @@
 //! Which phones need a watch. A phone needs none while the phone page monitors it, so it costs one monitor either way.
+//!
+//! | state of the phone | step |
+//! |---|---|
+//! | wanted, and no session monitors it | begin a watch |
+//! | watched, but no longer wanted with this entry of the user list | end the watch at once |
+//! | watched, and another session monitors it | end the watch after `OVERLAP_MS` |
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -11,12 +17,14 @@ const OVERLAP_MS: u64 = 2_000;
 /// By [`Appearance::phone_hash`].
 pub(crate) type Phones = HashMap<u64, Appearance>;
 
+/// An action for the scheduler: begin a watch of a phone, or end one.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum Step {
     Begin(Appearance),
     End(SessionId),
 }
 
+/// Compares the phones that should be monitored with the sessions that monitor them.
 #[derive(Default)]
 pub(crate) struct Watches {
     wanted: Phones,
@@ -42,7 +50,9 @@ impl Watches {
         if let Some(previous) = self.phone_of.remove(session) {
             let mut others = self.monitors.remove(&previous).unwrap_or_default();
             others.retain(|(other, _)| other != session);
-            self.monitors.extend((!others.is_empty()).then_some((previous, others)));
+            if !others.is_empty() {
+                self.monitors.insert(previous, others);
+            }
             self.unsettled.entry(previous).or_insert(now);
         }
         if let Some(phone) = phone {

@@ -14,6 +14,7 @@ use lyncpin_node::supervision::spec::ChildSpec;
 
 use self::scheduler::{WatchScheduler, WatchScope};
 
+/// The feature that runs this node's scheduler of watches.
 pub struct WatchedCalls {
     node: Arc<Node>,
     alerts: Arc<Alerts>,

@@ -14,7 +14,7 @@ use lyncpin_node::actor::record::resolve::{Expected, is_committed};
 use lyncpin_node::actor::{personal_phone, record, router};
 use lyncpin_node::runtime;
 use lyncpin_node::store::changes::Changed;
-use lyncpin_node::store::{job, part_of};
+use lyncpin_node::store::{Record, job, part_of};
 use lyncpin_proto::alert_name::AlertName;
 use lyncpin_proto::config::Config;
 use lyncpin_proto::id::{Moment, SessionId};
@@ -68,11 +68,13 @@ struct WatchedSession {
     dialog: Client,
 }
 
+/// The part of a session's dialog that shows whether its client is the phone page.
 #[derive(Deserialize)]
 struct Client {
     user_agent: String,
 }
 
+/// Passes the stored sessions and the wanted phones to [`Watches`], and executes the steps that it returns.
 pub(super) struct WatchScheduler {
     node: Arc<Node>,
     alerts: Arc<Alerts>,
@@ -164,7 +166,9 @@ impl WatchScheduler {
         let prefix = if self.is_idle() { record::WATCHES } else { record::PREFIX };
         let stored = self.node.records.store().scan(prefix).into_iter().map(|record| record.key.to_string());
         let keys: BTreeSet<String> = stored.chain(self.is_page.keys().map(record::key)).collect();
-        keys.iter().for_each(|key| self.read(key));
+        for key in &keys {
+            self.read(key);
+        }
         self.users = None;
     }
 
@@ -180,17 +184,22 @@ impl WatchScheduler {
         let Some(id) = key.strip_prefix(record::PREFIX).map(SessionId::new) else { return };
         let phone = match self.node.records.store().read(key) {
             Some(_) if self.is_page.get(&id) == Some(&false) => return,
-            Some(record) => part_of::<Session, WatchedSession>(&record).ok().and_then(|session| {
-                let is_page = is_phone_page(&session.dialog.user_agent);
-                self.is_page.insert(id.clone(), is_page);
-                (id.is_watch() || (is_page && !session.monitors.is_empty())).then_some(session.appearance)
-            }),
+            Some(record) => self.read_session(&id, &record),
             None => {
                 self.is_page.remove(&id);
                 None
             }
         };
         self.watches.set_monitor(&id, phone, self.node.clock.now());
+    }
+
+    /// Notes the kind of a session. Returns its phone if it is a watch, or a phone page that has a monitor.
+    fn read_session(&mut self, id: &SessionId, record: &Record) -> Option<Appearance> {
+        let session = part_of::<Session, WatchedSession>(record).ok()?;
+        let is_page = is_phone_page(&session.dialog.user_agent);
+        self.is_page.insert(id.clone(), is_page);
+        let keeps_monitor = id.is_watch() || (is_page && !session.monitors.is_empty());
+        if keeps_monitor { Some(session.appearance) } else { None }
     }
 
     fn are_users_outdated(&self) -> bool {
@@ -211,8 +220,8 @@ impl WatchScheduler {
             names.iter().flat_map(|user| own_phones(&users, user, self.choices.get(&personal_phone::key(user))));
         // Those with kept calls come first, so that a new user does not restart a watch during a call.
         let phones = self.kept.iter().cloned().chain(phones);
-        // The other half is left for clients.
         let mut wanted = Phones::new();
+        // Half of `sessions_max` is reserved for clients.
         let max = self.node.sessions_max / 2;
         let mut left_out = 0;
         for phone in phones.filter(|phone| self.scope.systems.contains(&phone.system)) {
@@ -237,7 +246,8 @@ impl WatchScheduler {
         let node = self.node.clone();
         let is_oldest =
             job::worker(&node.records).is_some_and(|worker| worker.incarnation == node.records.incarnation());
-        let since = Moment(node.clock.now().0.saturating_sub(if is_oldest { 0 } else { SECOND_CHOICE_MS }));
+        let delay_ms = if is_oldest { 0 } else { SECOND_CHOICE_MS };
+        let since = Moment(node.clock.now().0.saturating_sub(delay_ms));
         let room = node.sessions_max.saturating_sub(node.routes.sessions_count()).min(AT_ONCE);
         let mut beginning = Vec::new();
         let room = if node.may_act() && !node.takes_no_more_users() { room } else { 0 };
@@ -245,14 +255,16 @@ impl WatchScheduler {
             match step {
                 Step::Begin(phone) => beginning.push(begin(&node, phone)),
                 Step::End(id) => {
-                    node.routes
-                        .session(&id)
-                        .iter()
-                        .for_each(|watch| watch.notify(SessionNotice::End(Retire::Superseded)));
+                    if let Some(watch) = node.routes.session(&id) {
+                        watch.notify(SessionNotice::End(Retire::Superseded));
+                    }
                 }
             }
         }
-        join_all(beginning).await.into_iter().flatten().for_each(|key| self.read(&key));
+        let new_keys = join_all(beginning).await;
+        for key in new_keys.into_iter().flatten() {
+            self.read(&key);
+        }
     }
 }
 
