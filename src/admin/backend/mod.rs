@@ -212,7 +212,9 @@ pub trait Backend: Send + Sync + 'static {
     fn visit_users(&self, visit: &mut dyn FnMut(Source, ListedUser)) {
         let (mut users, _) = self.users("", None, None, usize::MAX);
         users.sort_by_key(|user| user.source);
-        users.into_iter().for_each(|user| visit(user.source, entry_of(user)));
+        for user in users {
+            visit(user.source, entry_of(user));
+        }
     }
 
     /// The id of the person who has this SIP address now.

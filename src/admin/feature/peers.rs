@@ -23,6 +23,7 @@ const COMMAND_TIMEOUT: Duration = Duration::from_secs(120);
 const COMMAND_TIME_MAX: Duration = Duration::from_secs(24 * 3_600);
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(10);
 
+/// A query or command that one node's admin API sends to the other node.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum PeerRequest {
@@ -54,6 +55,7 @@ pub enum TurnRequest {
     End { process: u64 },
 }
 
+/// A part of a failover rehearsal that a node performs on request.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum RehearsalStep {
@@ -62,6 +64,7 @@ pub enum RehearsalStep {
     MoveUsers { is_return: bool },
 }
 
+/// A [`PeerRequest`] on the wire. The member's name distinguishes it from the other messages between nodes.
 #[derive(Deserialize)]
 pub struct Envelope {
     pub admin: PeerRequest,

@@ -175,7 +175,9 @@ pub(crate) const LIST: &[Metric] = &[
         help: "Duration of the last takeover, until every session had begun here. 0 if this process has had none.",
         samples: |scrape| {
             let mut samples = service_sample(scrape, |_| scrape.figures.takeover_last_ms);
-            samples.iter_mut().for_each(|sample| sample.value /= 1_000.0);
+            for sample in &mut samples {
+                sample.value /= 1_000.0;
+            }
             samples
         },
     },

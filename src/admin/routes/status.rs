@@ -62,6 +62,7 @@ async fn cluster(State(state): Shared) -> Response {
     }
 }
 
+/// The filter, order and limit of a request for the list of sessions.
 #[derive(Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 struct Parameters {
@@ -76,6 +77,7 @@ struct Parameters {
     max: Option<usize>,
 }
 
+/// The sessions that match a search, up to its limit.
 #[derive(Serialize, ToSchema)]
 struct Sessions {
     /// The number of matches.

@@ -41,6 +41,7 @@ pub const RELOAD_EVERY: Duration = Duration::from_secs(5);
 /// left.
 const SPARE_DESCRIPTORS: usize = 16;
 
+/// Why the admin API or the phone page cannot be served.
 #[derive(Debug, thiserror::Error)]
 pub enum StartError {
     #[error("the admin API cannot listen on {address}: is the port taken? Name another one in [admin] listen")]

@@ -1,4 +1,7 @@
 //! Problems of the machines: one is missing or accepts no users, or none is spare.
+//!
+//! A machine has at most one finding. The first that applies counts: it does not answer, is starting, serves alone, has
+//! no quorum, is drained, or is not ready. The lack of a spare machine is reported only if nothing else is found here.
 
 use lyncpin_proto::alert_name::AlertName;
 use lyncpin_proto::text::plural::listed;
@@ -11,9 +14,15 @@ use crate::view::{SeenNode, ServiceView};
 pub(super) const RESTORE_QUORUM: &str = "start the missing machines, or check the network between them";
 
 pub(super) fn findings(site: Site<'_>) -> Vec<Finding> {
-    let of_machines = site.0.nodes.iter().filter_map(|node| machine_finding(site, node));
-    let found: Vec<Finding> = outage(site).into_iter().chain(of_machines).collect();
-    if found.is_empty() { no_spare(site).into_iter().collect() } else { found }
+    let mut found = Vec::new();
+    found.extend(outage(site));
+    for node in &site.0.nodes {
+        found.extend(machine_finding(site, node));
+    }
+    if found.is_empty() {
+        found.extend(no_spare(site));
+    }
+    found
 }
 
 fn serves(service: &ServiceView) -> bool {
@@ -22,8 +31,11 @@ fn serves(service: &ServiceView) -> bool {
 
 /// A single node's own finding states its outage.
 fn outage(site: Site<'_>) -> Option<Finding> {
+    if site.any(serves) || site.is_single() {
+        return None;
+    }
     let remedy = "fix the other problems; until then, sign-ins are refused";
-    (!site.any(serves) && !site.is_single()).then(|| Finding::new(Bad, "no_service", "no node accepts users", remedy))
+    Some(Finding::new(Bad, "no_service", "no node accepts users", remedy))
 }
 
 fn machine_finding(site: Site<'_>, node: &SeenNode) -> Option<Finding> {

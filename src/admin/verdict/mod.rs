@@ -1,6 +1,7 @@
 //! Derives the [`Verdict`] from the reports of the nodes. The page, `lyncpin ctl` and mail all show this one result.
 //!
 //! It is a pure function of the views, so `lyncpin ctl` can also judge nodes of an older version.
+//! The findings are sorted by their level. The gravest one gives the verdict its level and its headline.
 
 mod machines;
 pub(super) mod phones;
@@ -60,6 +61,18 @@ fn has_trouble(node: &NodeView, what: AlertName) -> bool {
     node.troubles.iter().any(|trouble| trouble.what == what)
 }
 
+/// Returns `None` for serving alone and for failed steps, which have their own findings.
+fn trouble_finding(node: Option<&String>, trouble: &TroubleView) -> Option<Finding> {
+    let TroubleView { what, says, remedy } = trouble;
+    if *what == AlertName::ServesAlone || steps::is_step(trouble) {
+        return None;
+    }
+    let is_grave = *what == AlertName::CertificateExpired || *what == AlertName::CannotStore;
+    let level = if is_grave { Level::Bad } else { Level::Warn };
+    // The id does not name the node, because jobs such as presence take their troubles along when they move.
+    Some(Finding { node: node.cloned(), ..Finding::new(level, what, says, remedy) })
+}
+
 /// All machines of an installation.
 #[derive(Clone, Copy)]
 struct Site<'a>(&'a ClusterView);
@@ -116,24 +129,23 @@ impl<'a> Site<'a> {
         }
     }
 
-    /// The problems that the nodes have worded themselves. Serving alone and failed steps have their own findings.
-    fn troubles(self) -> impl Iterator<Item = Finding> {
-        let finding = |node: Option<&String>, TroubleView { what, says, remedy }: &TroubleView| {
-            let level = if *what == AlertName::CertificateExpired || *what == AlertName::CannotStore {
-                Level::Bad
-            } else {
-                Level::Warn
-            };
-            // Without the node: jobs such as presence take their troubles along when they move.
-            Finding { node: node.cloned(), ..Finding::new(level, what, says, remedy) }
-        };
-        let reports = self.0.nodes.iter().filter_map(|node| node.says.as_ref());
-        let of_nodes = reports.flat_map(|node| node.troubles.iter().map(move |trouble| (Some(&node.name), trouble)));
-        let of_nodes = of_nodes.filter(|(_, trouble)| Revert::in_trouble(trouble).is_none());
-        let of_nodes = of_nodes.filter(|(_, trouble)| trouble.what != AlertName::CallListsShortened);
-        let all = of_nodes.chain(self.0.troubles.iter().map(|trouble| (None, trouble)));
-        all.filter(|(_, trouble)| trouble.what != AlertName::ServesAlone && !steps::is_step(trouble))
-            .map(move |(node, trouble)| finding(node, trouble))
+    /// The problems that the nodes have worded themselves.
+    fn troubles(self) -> Vec<Finding> {
+        let mut found = Vec::new();
+        for node in &self.0.nodes {
+            let Some(report) = &node.says else { continue };
+            for trouble in &report.troubles {
+                // `reverts` and `budget_sentence` report these.
+                if Revert::in_trouble(trouble).is_some() || trouble.what == AlertName::CallListsShortened {
+                    continue;
+                }
+                found.extend(trouble_finding(Some(&report.name), trouble));
+            }
+        }
+        for trouble in &self.0.troubles {
+            found.extend(trouble_finding(None, trouble));
+        }
+        found
     }
 
     /// Shortened lists of past calls are no problem, so they only add a sentence to the summary.

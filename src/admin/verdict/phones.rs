@@ -1,4 +1,7 @@
 //! Problems between the nodes and the phones: links that are missing, down or silent, and phones without a monitor.
+//!
+//! A link that is down is a warning while another link can serve its users, and bad otherwise. A site without any phone
+//! system is bad, too. All other findings here are warnings.
 
 use std::collections::BTreeSet;
 
@@ -24,8 +27,13 @@ pub(super) fn findings(site: Site<'_>) -> Vec<Finding> {
 
 /// Whether a phone system works at one node and not at another.
 pub(super) fn depends_on_one_node(site: Site<'_>) -> bool {
-    all_links(&site.0.nodes)
-        .any(|link| site.any(|service| reaches(service, link)) && site.any(|service| !reaches(service, link)))
+    for link in all_links(&site.0.nodes) {
+        let is_reached = site.any(|service| reaches(service, link));
+        if is_reached && site.any(|service| !reaches(service, link)) {
+            return true;
+        }
+    }
+    false
 }
 
 /// Whether a node has no link that answers to one of the phone systems.
@@ -69,14 +77,19 @@ fn is_cut_off(service: &ServiceView) -> bool {
 /// Links to a phone system for which another node has no link at all.
 pub fn missing_links(nodes: &[SeenNode]) -> Vec<Finding> {
     let mut found = Vec::new();
-    for (node, service) in services(nodes).filter(|(_, service)| service.link_states.is_some()) {
-        let missing = all_links(nodes).filter(|link| links(service).all(|own| own.system != link.system));
-        found.extend(missing.map(|LinkView { name, .. }| {
+    for (node, service) in services(nodes) {
+        // An older node does not report which links it has.
+        let Some(own_links) = &service.link_states else { continue };
+        for LinkView { name, system, .. } in all_links(nodes) {
+            if own_links.iter().any(|own| own.system == *system) {
+                continue;
+            }
             let remedy = format!(
                 "give both nodes the same [[cti]] settings. Until then, {node} cannot serve the users of {name}"
             );
-            Finding::new(Warn, format!("link_missing/{name}"), format!("{name} is not configured at {node}"), remedy)
-        }));
+            let message = format!("{name} is not configured at {node}");
+            found.push(Finding::new(Warn, format!("link_missing/{name}"), message, remedy));
+        }
     }
     found
 }
@@ -89,12 +102,16 @@ fn missing_systems(site: Site<'_>) -> Vec<Finding> {
         let remedy = "add one on the admin page, or as [[cti]] in the configuration";
         return vec![Finding::new(Bad, "no_phone_system", "no phone system is configured", remedy)];
     }
-    let is_missing = |system: &&String| running.iter().all(|service| service.unlinked_systems.contains(system));
-    let finding = |system: &String| {
+    let mut found = Vec::new();
+    for system in &first.unlinked_systems {
+        if !running.iter().all(|service| service.unlinked_systems.contains(system)) {
+            continue;
+        }
         let message = format!("the phone system \"{system}\" has users, but no link");
-        Finding::new(Warn, format!("system_unlinked/{system}"), message, "add a link, or correct these users")
-    };
-    first.unlinked_systems.iter().filter(is_missing).map(finding).collect()
+        let remedy = "add a link, or correct these users";
+        found.push(Finding::new(Warn, format!("system_unlinked/{system}"), message, remedy));
+    }
+    found
 }
 
 /// Nodes whose links are all down.
@@ -105,9 +122,10 @@ fn cut_off(site: Site<'_>) -> Option<Finding> {
         1 => "reaches",
         _ => "reach",
     };
-    let (level, effect) = match site.any(|service| service.is_ready && service.links_up > 0) {
-        true => (Warn, "Users move to the other node"),
-        false => (Bad, "Users cannot control their phones"),
+    let (level, effect) = if site.any(|service| service.is_ready && service.links_up > 0) {
+        (Warn, "Users move to the other node")
+    } else {
+        (Bad, "Users cannot control their phones")
     };
     let remedy = format!("{effect}. {CHECK_SYSTEM}{}", last_error(site, |_| true));
     Some(Finding::new(level, "no_link", format!("{} {reach} no phone system", listed(&nodes)), remedy))
@@ -117,7 +135,8 @@ fn cut_off(site: Site<'_>) -> Option<Finding> {
 fn links_down(site: Site<'_>) -> Vec<Finding> {
     let connected = site.services().filter(|(_, service)| !is_cut_off(service));
     let names: BTreeSet<&String> = connected.flat_map(|(_, service)| &service.links_down).collect();
-    let finding = |name: &String| {
+    let mut found = Vec::new();
+    for name in names {
         let nodes = site.nodes_where(|service| service.links_down.contains(name));
         let (level, effect) = match all_links(&site.0.nodes).find(|link| link.name == *name) {
             Some(link) if site.any(|service| reaches(service, link)) => (Warn, "Another link can serve its users. "),
@@ -125,26 +144,36 @@ fn links_down(site: Site<'_>) -> Vec<Finding> {
             None => (Warn, ""),
         };
         let remedy = format!("{effect}{CHECK_SYSTEM}{}", last_error(site, |link| link.name == *name));
-        Finding::new(level, format!("link_down/{name}"), format!("{name} is down at {}", listed(&nodes)), remedy)
-    };
-    names.into_iter().map(finding).collect()
+        let message = format!("{name} is down at {}", listed(&nodes));
+        found.push(Finding::new(level, format!("link_down/{name}"), message, remedy));
+    }
+    found
 }
 
 /// " (pbx1: connection refused)", or nothing.
 fn last_error(site: Site<'_>, is_meant: impl Fn(&LinkView) -> bool) -> String {
-    let mut down = all_links(&site.0.nodes).filter(|link| link.state != "up" && is_meant(link));
-    down.find_map(|link| Some(format!(" ({}: {})", link.name, link.last_error.as_ref()?))).unwrap_or_default()
+    for link in all_links(&site.0.nodes) {
+        if link.state != "up"
+            && is_meant(link)
+            && let Some(error) = &link.last_error
+        {
+            return format!(" ({}: {error})", link.name);
+        }
+    }
+    String::new()
 }
 
 fn silent_links(site: Site<'_>) -> Vec<Finding> {
     let silent = all_links(&site.0.nodes).filter(|link| link.is_silent);
     let names: BTreeSet<&String> = silent.map(|link| &link.name).collect();
-    let finding = |name: &String| {
+    let mut found = Vec::new();
+    for name in names {
         let nodes = site.nodes_where(|service| links(service).any(|link| link.is_silent && link.name == *name));
         let remedy = format!("The connection is open, but a heartbeat has no answer. {CHECK_SYSTEM}");
-        Finding::new(Warn, format!("link_silent/{name}"), format!("{name} does not answer {}", listed(&nodes)), remedy)
-    };
-    names.into_iter().map(finding).collect()
+        let message = format!("{name} does not answer {}", listed(&nodes));
+        found.push(Finding::new(Warn, format!("link_silent/{name}"), message, remedy));
+    }
+    found
 }
 
 /// A node that reaches none of the links of a phone system has a finding with the cause instead.

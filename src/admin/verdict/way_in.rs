@@ -58,6 +58,15 @@ pub(super) fn promise(site: Site<'_>) -> String {
     says
 }
 
+/// The interval of a balancer's health checks at a node. `None`: there are no regular checks, or they have stopped.
+fn balancer_interval_ms(way: &WayInView) -> Option<u64> {
+    let interval_ms = way.check_interval_ms?;
+    if interval_ms > CHECK_INTERVAL_MS_MAX || way.unchecked_for_ms > interval_ms * 2 + 1_000 {
+        return None;
+    }
+    Some(interval_ms)
+}
+
 pub(super) fn findings(site: Site<'_>) -> Vec<Finding> {
     let mut found = Vec::new();
     if let [(one, address), (other, same)] = holders(site, MOVE_MS_MAX)[..]
@@ -69,11 +78,7 @@ pub(super) fn findings(site: Site<'_>) -> Vec<Finding> {
         found.push(Finding::new(Warn, "address_twice", says, remedy));
     }
     let with_balancer = || ways(site).filter(|(_, way)| way.address.is_none());
-    let checked = with_balancer().filter_map(|(_, way)| {
-        let interval_ms = way.check_interval_ms.filter(|ms| *ms <= CHECK_INTERVAL_MS_MAX)?;
-        (way.unchecked_for_ms <= interval_ms * 2 + 1_000).then_some(interval_ms)
-    });
-    if let Some(interval_ms) = checked.max() {
+    if let Some(interval_ms) = with_balancer().filter_map(|(_, way)| balancer_interval_ms(way)).max() {
         let silence_ms = UNCHECKED_MS_MAX.max(interval_ms * MISSED_CHECKS_MAX);
         for (name, _) in with_balancer().filter(|(_, way)| way.unchecked_for_ms > silence_ms) {
             let says = format!("the balancer checks the other node, but not {name}, so it would lead no user there");

@@ -55,6 +55,7 @@ pub struct PhoneView {
     pub failed: Option<FailedCallView>,
 }
 
+/// Whether the page can control the phone, or why it cannot.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum PhoneStatus {
@@ -68,6 +69,7 @@ pub enum PhoneStatus {
     Refused,
 }
 
+/// A call that the phone has now.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct PhoneCallView {
     pub id: String,
@@ -107,6 +109,7 @@ pub struct CallRouteView {
     pub group: String,
 }
 
+/// An outgoing call that has just failed, with the reason.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct FailedCallView {
     pub id: String,
@@ -116,6 +119,7 @@ pub struct FailedCallView {
     pub reason: CallFailure,
 }
 
+/// An ended call in the person's call history.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct RecentCallView {
     pub id: String,
@@ -168,6 +172,7 @@ pub struct RecentCallView {
     pub crm_url: Option<String>,
 }
 
+/// How a call in the call history has ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum RecentResult {
@@ -209,6 +214,7 @@ pub struct FrontDeskView {
     pub queues: Vec<QueueView>,
 }
 
+/// A caller who waits in a parking space of the phone system.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
 pub struct ParkedCallView {
     /// A call to this number retrieves it.
@@ -225,6 +231,7 @@ pub struct WaitingCallerView {
     pub since_ms: u64,
 }
 
+/// A call queue, and the person's state as its agent.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
 pub struct QueueView {
     /// The name of the contact with the queue's number, or else the phone system's name for the queue.
@@ -241,6 +248,7 @@ pub struct QueueView {
     pub callers: Vec<WaitingCallerView>,
 }
 
+/// A colleague or favourite, with the state of their phone.
 #[derive(Clone, Debug, Serialize, ToSchema)]
 pub struct ColleagueView {
     /// A SIP address or a number, for `add_favourite` and `remove_favourite`.
@@ -259,6 +267,7 @@ pub struct ColleagueView {
     pub caller: Option<WaitingCallerView>,
 }
 
+/// The state of a call at the person's own phone.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum PhoneCallState {
@@ -272,6 +281,7 @@ pub enum PhoneCallState {
     Failed,
 }
 
+/// An incoming call that ended while the phone rang.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct MissedCallView {
     pub number: String,
