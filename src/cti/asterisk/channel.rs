@@ -35,7 +35,7 @@ pub enum Stage {
 
 impl Stage {
     /// From the field `ChannelState` of an event.
-    pub fn of(state: &str) -> Self {
+    pub fn from_state(state: &str) -> Self {
         match state {
             "3" | "4" => Self::Calling,
             "5" => Self::Ringing,
@@ -46,6 +46,7 @@ impl Stage {
     }
 }
 
+/// The technology of a channel, which its name shows.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Kind {
     /// A phone or an outside line at this PJSIP endpoint, or a [`hold_channel`](super::hold_channel) of one of its calls.
@@ -59,7 +60,7 @@ pub enum Kind {
 
 impl Kind {
     /// From a channel's name. The endpoint is the text between the first `/` and the last `-`.
-    pub fn of(name: &str) -> Self {
+    pub fn from_name(name: &str) -> Self {
         match name.split_once('/') {
             Some(("PJSIP", rest)) => {
                 rest.rsplit_once('-').map_or(Self::Inner, |(device, _)| Self::Pjsip(device.into()))
@@ -85,7 +86,7 @@ pub enum Presentation {
 
 impl Presentation {
     /// From `CALLERID(num-pres)`. Without the module func_callerid the value is empty, and nothing can be withheld.
-    pub fn of(value: &str) -> Self {
+    pub fn from_value(value: &str) -> Self {
         if value.starts_with("prohib") { Self::Withheld } else { Self::Allowed }
     }
 }
@@ -127,6 +128,7 @@ impl Dial {
     }
 }
 
+/// The state of one Asterisk channel, as far as this link has received it.
 #[derive(Clone, Debug)]
 pub struct Channel {
     pub id: ChannelId,
@@ -179,17 +181,18 @@ impl Channel {
     /// From a `Newchannel` event or a row of `Status`.
     pub fn begun(block: &Block) -> Self {
         let (id, name) = (block.get("Uniqueid"), block.get("Channel"));
-        let stage = Stage::of(block.get("ChannelState"));
+        let stage = Stage::from_state(block.get("ChannelState"));
         let dialled = match Purpose::of(id) {
             Some(Purpose::Call(_)) => Some(block.variable("LYNCPIN_DIALLED")),
             Some(_) => None,
             None if !block.get("DNID").is_empty() => Some(block.get("DNID")),
-            None => Some(block.get("Exten")).filter(|_| stage == Stage::Calling),
+            None if stage == Stage::Calling => Some(block.get("Exten")),
+            None => None,
         };
         let dialled = dialled.map(|dialled| number(dialled).unwrap_or_default());
         let kind = match (Purpose::of(id), name.strip_prefix("Local/").and_then(|rest| rest.split_once('@'))) {
             (Some(Purpose::Replaces(_)), Some((device, _))) => Kind::Pjsip(device.into()),
-            _ => Kind::of(name),
+            _ => Kind::from_name(name),
         };
         let caller_name: Arc<str> = unescaped(given(block.get("CallerIDName"))).into();
         Self {
@@ -306,13 +309,13 @@ mod tests {
 
     #[test]
     fn a_channel_names_its_kind() {
-        assert_eq!(Kind::of("PJSIP/my-trunk-0000002a"), Kind::Pjsip("my-trunk".into()));
-        assert_eq!(Kind::of("Local/5102@a-00000001;2"), Kind::Local("Local/5102@a-00000001;1".into()));
+        assert_eq!(Kind::from_name("PJSIP/my-trunk-0000002a"), Kind::Pjsip("my-trunk".into()));
+        assert_eq!(Kind::from_name("Local/5102@a-00000001;2"), Kind::Local("Local/5102@a-00000001;1".into()));
         for foreign in ["SIP/5101-0000002a", "DAHDI/7-1"] {
-            assert_eq!(Kind::of(foreign), Kind::Foreign, "{foreign}");
+            assert_eq!(Kind::from_name(foreign), Kind::Foreign, "{foreign}");
         }
         for inner in ["Message/ast_msg_queue", "none", ""] {
-            assert_eq!(Kind::of(inner), Kind::Inner, "{inner}");
+            assert_eq!(Kind::from_name(inner), Kind::Inner, "{inner}");
         }
     }
 }

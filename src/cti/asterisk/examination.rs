@@ -34,6 +34,7 @@ const CHANNEL_IS_HIDDEN: &str = "check whether your dial plan bars calls by a ph
 const NO_PRESENTATIONS: &str = "a caller who hangs up while the link is slow may be listed without a number, and get no \
     call-back. In manager.conf, add channelvars = CALLERID(num-pres),CONNECTEDLINE(num-pres) to [general]";
 
+/// One result of the check, for the administrator.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Finding {
     /// The test call is over, and these of its events have not arrived. This is the last finding about the link.
@@ -46,6 +47,7 @@ pub enum Finding {
     CannotAnswer(String),
 }
 
+/// A running check of one link. It places a test call to see which events arrive.
 #[derive(Debug)]
 pub struct Examination {
     findings: mpsc::Sender<Finding>,
@@ -65,7 +67,9 @@ impl Examination {
 
     /// The link has logged in.
     pub fn begin(&mut self, missing: &BTreeSet<Module>, now: Moment) -> Output {
-        missing.iter().for_each(|module| self.report(Finding::Advice(module.advice().to_owned())));
+        for module in missing {
+            self.report(Finding::Advice(module.advice().to_owned()));
+        }
         let id = check_id(now.0);
         let steps = [("Ringing", ""), ("Answer", ""), ("Wait", "0.1")];
         let (writes, originate) = local_pair(&id, ("Dial", &local_channel("check")), "check", &steps);

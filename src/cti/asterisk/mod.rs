@@ -94,6 +94,7 @@ const ANSWER_EVENTS: &str = "answer-events";
 const PHONE_OBEYS: &str = "obeys";
 const PHONE_IS_PLAIN: &str = "plain";
 
+/// Translates CSTA services into AMI actions, and AMI events into CSTA events.
 #[derive(Debug)]
 pub struct AsteriskDriver {
     link: Cti,
@@ -169,7 +170,7 @@ impl AsteriskDriver {
         // A recording has no greeting, or its substitute as a line of the first message.
         self.reader.has_greeted = true;
         for block in self.reader.received(bytes)? {
-            if let ("Newchannel", Kind::Pjsip(device)) = (block.get("Event"), Kind::of(block.get("Channel")))
+            if let ("Newchannel", Kind::Pjsip(device)) = (block.get("Event"), Kind::from_name(block.get("Channel")))
                 && self.monitors.reported(&device).is_none()
             {
                 self.monitors.start(&device, Default::default(), &self.channels, now);
@@ -215,7 +216,9 @@ impl AsteriskDriver {
                 self.monitors.device_changed(block.get("Device"), block.get("State"), outputs);
             }
             "AttendedTransfer" => {
-                self.whole_calls.iter_mut().for_each(|calls| calls.transferred(block, now));
+                if let Some(calls) = &mut self.whole_calls {
+                    calls.transferred(block, now);
+                }
                 self.channel_event(event, block, now, outputs);
             }
             "MessageWaiting" => self.monitors.messages(block.get("Mailbox"), block.get("New"), outputs),
@@ -241,10 +244,12 @@ impl AsteriskDriver {
                 outputs.extend(self.on_own_call_answered(block).into_iter().chain(self.on_answer(block)));
             }
             "BlindTransfer" if block.get("Result") == "Success" => {
-                self.whole_calls.iter_mut().for_each(|calls| calls.sent_on(block));
+                if let Some(calls) = &mut self.whole_calls {
+                    calls.sent_on(block);
+                }
                 let id = block.get("TransfererUniqueid");
                 let call = self.channels.get(id).map_or(original(id), |channel| &channel.call);
-                if let Kind::Pjsip(device) = Kind::of(block.get("TransfererChannel")) {
+                if let Kind::Pjsip(device) = Kind::from_name(block.get("TransfererChannel")) {
                     self.monitors.sends(&device, call, block.get("Extension"));
                 } else if let Some(phone) = self.channels.stood_in_for(id)
                     && let Some(device) = phone.device()
@@ -266,7 +271,7 @@ impl AsteriskDriver {
             self.refused_as_busy(&refused.id, now);
         }
         if let "Newchannel" | "Hangup" = event
-            && let Kind::Pjsip(device) = Kind::of(block.get("Channel"))
+            && let Kind::Pjsip(device) = Kind::from_name(block.get("Channel"))
         {
             outputs.extend(self.monitors.ask_for_user(&device));
         }
@@ -292,8 +297,10 @@ impl AsteriskDriver {
     /// A phone's own call shows its name.
     fn on_new_channel(&mut self, block: &Block, outputs: &mut Vec<Output>) {
         let Some(channel) = self.channels.get(block.get("Uniqueid")) else { return };
-        let is_phones_call = channel.stage == Stage::Calling && channel.purpose().is_none();
-        let Some(device) = channel.device().filter(|_| is_phones_call) else { return };
+        if channel.stage != Stage::Calling || channel.purpose().is_some() {
+            return;
+        }
+        let Some(device) = channel.device() else { return };
         // On an outside line, number and name are those of the caller. Anyone could be in the phone book with them.
         if *channel.number == **device
             && let Some(named) = self.phones.calls_itself(device, &channel::unescaped(block.get("CallerIDName")))
@@ -305,7 +312,10 @@ impl AsteriskDriver {
     /// A phone's INVITE shows whether it has remote control. Before the answer, the question would delay the ringing.
     fn on_own_call_answered(&self, block: &Block) -> Option<Output> {
         let channel = self.channels.get(block.get("Uniqueid"))?;
-        let device = channel.device().filter(|_| channel.dialled.is_some() && channel.purpose().is_none())?;
+        let device = channel.device()?;
+        if channel.dialled.is_none() || channel.purpose().is_some() {
+            return None;
+        }
         let is_new_phone = *channel.number == **device && !self.phones.has_called(device);
         let is_wanted = self.link.talk_events == TalkEvents::Auto && (self.monitors.is_served(device) || is_new_phone);
         is_wanted.then(|| ask(read_on(&channel.name, phones::ADDRESS), PHONE_ADDRESS, &channel.id))
@@ -323,9 +333,12 @@ impl AsteriskDriver {
     /// The first list of channels is complete. The ping after the questions about them completes the log-in.
     fn listed(&mut self, now: Moment, outputs: &mut Vec<Output>) {
         let listed = self.channels.end_list();
-        listed.channels.iter().for_each(|id| self.check_later(id, now));
-        outputs
-            .extend(listed.possible_holders.iter().map(|id| ask(read_on(id, "CHANNEL(rtp,hold)"), watch::HOLDER, id)));
+        for id in &listed.channels {
+            self.check_later(id, now);
+        }
+        for id in &listed.possible_holders {
+            outputs.push(ask(read_on(id, "CHANNEL(rtp,hold)"), watch::HOLDER, id));
+        }
         if let Some(whole_calls) = &mut self.whole_calls {
             whole_calls.listed(&self.link, &self.channels, now, outputs);
         }
@@ -500,10 +513,13 @@ impl Driver for AsteriskDriver {
             Service::GetCstaFeatures { line: None } => {
                 answer(Outcome::GetCstaFeatures { features: plan::offered(&self.link.astdb) })
             }
-            Service::MonitorStop { xref } => answer(match self.monitors.stop(xref) {
-                true => Outcome::MonitorStop,
-                false => Outcome::Failed(Failure::invalid_monitor_cross_ref_id()),
-            }),
+            Service::MonitorStop { xref } => {
+                if self.monitors.stop(xref) {
+                    answer(Outcome::MonitorStop)
+                } else {
+                    answer(Outcome::Failed(Failure::invalid_monitor_cross_ref_id()))
+                }
+            }
             Service::SnapshotDevice { device } => answer(self.snapshot_device(device, now)),
             Service::SnapshotCall { call } => answer(self.snapshot_call(call, now)),
             service => {

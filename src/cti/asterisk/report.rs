@@ -23,6 +23,7 @@ use super::view::{ANONYMOUS, Leg, Legs};
 /// How a device's channel ended, by call id.
 pub type Endings = BTreeMap<String, Ending>;
 
+/// How a call has left a device. It decides which event reports that.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Ending {
     /// Cause (Q.850).
@@ -33,6 +34,7 @@ pub struct Ending {
     pub at: Option<Moment>,
 }
 
+/// Collects the events for one device.
 struct Report<'a> {
     device: &'a str,
     channels: &'a Channels,
@@ -160,20 +162,8 @@ impl Report<'_> {
     fn ended(&mut self, id: &str, leg: &Leg, ending: Ending) {
         let connection = self.local_connection(id);
         let is_answered = matches!(leg.call.local, LocalState::Connected | LocalState::Hold);
-        let remote = leg.remote.iter().find_map(|remote| self.channels.get(remote));
-        let rings_elsewhere = || {
-            let remote =
-                remote.filter(|_| leg.call.local == LocalState::Alerting && ending.cause != ANSWERED_ELSEWHERE)?;
-            let is_next = |other: &&Channel| other.moved_at >= ending.at && !other.is_called_line();
-            self.channels
-                .ringing_for(remote)
-                .into_iter()
-                .find(is_next)
-                .and_then(|next| number(&next.number))
-                .map(Arc::from)
-        };
-        let sent_to = ending.sent_to.clone().or_else(rings_elsewhere).map(|to| marked(&to, Origin::Called));
-        if let (Some(to), true) = (&sent_to, is_answered) {
+        let sent_to = self.new_destination(leg, &ending).map(|to| marked(&to, Origin::Called));
+        if is_answered && let Some(to) = &sent_to {
             return self.report(EventBody::Transferred {
                 primary: connection,
                 secondary: None,
@@ -219,6 +209,20 @@ impl Report<'_> {
             local: Some(LocalState::Null),
             cause: cause(ending.cause).into(),
         });
+    }
+
+    /// The number to which an ended call was sent, or else the phone that has since begun to ring for its caller.
+    fn new_destination(&self, leg: &Leg, ending: &Ending) -> Option<Arc<str>> {
+        if let Some(to) = &ending.sent_to {
+            return Some(to.clone());
+        }
+        if leg.call.local != LocalState::Alerting || ending.cause == ANSWERED_ELSEWHERE {
+            return None;
+        }
+        let caller = leg.remote.iter().find_map(|remote| self.channels.get(remote))?;
+        let ringing = self.channels.ringing_for(caller);
+        let next = ringing.into_iter().find(|other| other.moved_at >= ending.at && !other.is_called_line())?;
+        number(&next.number).map(Arc::from)
     }
 
     /// Reports the parties that have resumed the call.
@@ -287,7 +291,10 @@ impl Report<'_> {
 }
 
 pub fn only_party(leg: &Leg) -> Option<(&str, LocalState)> {
-    let (party, state) = leg.call.parties.first_key_value().filter(|_| leg.call.parties.len() == 1)?;
+    if leg.call.parties.len() != 1 {
+        return None;
+    }
+    let (party, state) = leg.call.parties.first_key_value()?;
     Some((party, *state))
 }
 

@@ -83,6 +83,7 @@ pub fn precedence(channel: &Channel) -> (usize, bool, bool) {
     (replacements, !channel.dial_is(DialState::Cancelled), channel.stage == Stage::Up)
 }
 
+/// Computes one device's calls, and until when further events may still change them.
 struct Viewer<'a> {
     channels: &'a Channels,
     device: &'a str,
@@ -106,7 +107,9 @@ impl<'a> Viewer<'a> {
         match channel.purpose() {
             Some(Purpose::Replaces(replaced)) if !channel.is_attached() && !channel.was_bridged => {
                 let is_alone = channel.stage == Stage::Up && self.channels.get(replaced).is_none();
-                self.wait(channel.moved_at.filter(|_| is_alone), EVENT_TIMEOUT_MS);
+                if is_alone {
+                    self.wait(channel.moved_at, EVENT_TIMEOUT_MS);
+                }
                 is_alone
             }
             _ if self.channels.is_tentative(channel) => false,

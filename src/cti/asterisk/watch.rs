@@ -225,7 +225,7 @@ impl AsteriskDriver {
     pub(super) fn channel_answered(&mut self, kind: &str, id: &str, block: &Block, now: Moment) -> Option<Change> {
         // The channel has ended meanwhile. If not, its number stays hidden.
         let is_error = block.get("Response") == "Error";
-        let presentation = if is_error { Presentation::Unknown } else { Presentation::of(block.get("Value")) };
+        let presentation = if is_error { Presentation::Unknown } else { Presentation::from_value(block.get("Value")) };
         let is_row = block.get("Event") == "Status";
         if kind == APPLICATION && (is_row || is_error) {
             self.checks.open.remove(id);

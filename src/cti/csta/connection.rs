@@ -42,6 +42,7 @@ pub(crate) enum Decoded {
     Noise,
 }
 
+/// A received document, classified for the driver.
 #[derive(Debug, PartialEq)]
 pub(crate) enum Content {
     Outcome(Outcome),

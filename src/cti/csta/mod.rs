@@ -25,6 +25,7 @@ use super::{Driver, EncodeError, LinkBroken, Output};
 
 const APPLICATION_ID: &str = "lyncpin";
 
+/// The protocol state of one link to a PBX with standard CSTA.
 #[derive(Debug)]
 pub struct CstaDriver {
     connection: Connection,

@@ -9,6 +9,7 @@ use lyncpin_proto::machine::link::Ticket;
 /// Delay of the release, so that the services of one sign-in or one call need one id.
 const RELEASE_AFTER_MS: u64 = 5_000;
 
+/// The open services and the monitors, each with the devices whose ids it needs.
 #[derive(Debug, Default)]
 pub(super) struct InUse {
     services: HashMap<Ticket, Open>,
@@ -17,6 +18,7 @@ pub(super) struct InUse {
     release_at: Option<Moment>,
 }
 
+/// A service that the AES has not answered yet.
 #[derive(Debug)]
 struct Open {
     devices: Vec<String>,

@@ -220,11 +220,7 @@ impl DmccDriver {
 
     fn device_named(&mut self, device: &str, content: &Content, now: Moment) -> Result<Vec<Output>, LinkBroken> {
         let named = match content {
-            Content::Other(body) => Tree::parse(body).ok().and_then(|tree| {
-                let root = tree.root();
-                let found = root.child("device").filter(|_| root.name() == "GetThirdPartyDeviceIdResponse");
-                found.map(|device| device.token().into_owned()).filter(|opaque| !opaque.is_empty())
-            }),
+            Content::Other(body) => Self::third_party_device_id(body),
             _ => None,
         };
         match (named, content) {
@@ -242,6 +238,17 @@ impl DmccDriver {
                 Ok(self.refuse_waiting(device, |ticket| Received::Answer { ticket, outcome: outcome.clone() }))
             }
         }
+    }
+
+    /// The id in a GetThirdPartyDeviceIdResponse. `None`: this is another document, or it has no id.
+    fn third_party_device_id(body: &[u8]) -> Option<String> {
+        let tree = Tree::parse(body).ok()?;
+        let root = tree.root();
+        if root.name() != "GetThirdPartyDeviceIdResponse" {
+            return None;
+        }
+        let id = root.child("device")?.token().into_owned();
+        if id.is_empty() { None } else { Some(id) }
     }
 
     fn device_question(&mut self, device: &str, now: Moment) -> Result<Vec<u8>, EncodeError> {

@@ -28,6 +28,7 @@ pub struct Account {
     pub kind: Option<UserType>,
 }
 
+/// One line of the file: a phone and its user's account.
 #[derive(Deserialize)]
 struct Row {
     device: String,
@@ -65,6 +66,7 @@ impl Presence {
     }
 }
 
+/// Why the accounts file cannot be used.
 #[derive(Debug, thiserror::Error)]
 pub enum AccountsError {
     #[error("the accounts file cannot be read: {0}")]

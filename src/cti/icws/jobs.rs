@@ -14,6 +14,7 @@ use super::status::Setting;
 use super::wire::{Arrival, Method};
 use super::{IcwsDriver, Output, Received, RequestKind};
 
+/// One CSTA service in progress, with the ICWS requests that remain to be sent.
 #[derive(Debug)]
 pub struct Job {
     device: Arc<str>,
@@ -86,7 +87,9 @@ impl IcwsDriver {
             return self.go_on(ticket, &body, outputs);
         }
         let Some(job) = self.jobs.get_mut(&ticket) else { return };
-        if let Some(path) = job.otherwise.take().filter(|_| status < 500) {
+        if let Some(path) = job.otherwise.take()
+            && status < 500
+        {
             job.steps.push_front(Step { method: Method::Post, path, body: Value::Null, otherwise: None });
             return self.go_on(ticket, &Value::Null, outputs);
         }

@@ -66,6 +66,7 @@ use super::centre::{CentreAsk, CentreFault};
 use super::party_origins::{IsAmbiguous, PartyOrigins};
 use super::{Driver, EncodeError, LinkBroken, Output};
 
+/// Translates CSTA services into ICWS requests, and changes of the users' queues into CSTA events.
 #[derive(Debug)]
 pub struct IcwsDriver {
     lines: LineReader,

@@ -59,6 +59,7 @@ pub struct Consultation {
     pub original: String,
 }
 
+/// A device as the driver controls it: through the ICWS session of its user.
 #[derive(Debug)]
 pub struct Phone {
     pub stage: Stage,
@@ -187,14 +188,13 @@ impl Phone {
         if std::mem::replace(&mut self.is_out_of_service, !is_in_service) != is_in_service {
             return;
         }
-        let (device, cause) = (DeviceRef::device(device), None);
-        self.report(
-            &match is_in_service {
-                true => EventBody::BackInService { device, cause },
-                false => EventBody::OutOfService { device, cause },
-            },
-            outputs,
-        );
+        let device = DeviceRef::device(device);
+        let event = if is_in_service {
+            EventBody::BackInService { device, cause: None }
+        } else {
+            EventBody::OutOfService { device, cause: None }
+        };
+        self.report(&event, outputs);
     }
 
     pub fn leg(&self, call: &str) -> Result<&Leg, Failure> {

@@ -28,6 +28,7 @@ pub const ATTRIBUTES: [&str; 10] = [
 /// Limit of interactions in one queue. More are ignored.
 const INTERACTIONS_MAX: usize = 1_024;
 
+/// PureConnect's object for a call or for a party of a conference.
 #[derive(Debug, Default)]
 struct Interaction {
     /// By their name in lower case: ICWS does not distinguish case.
@@ -59,6 +60,7 @@ impl Leg {
 /// By call id: the lowest id of its members.
 pub type Legs = BTreeMap<String, Leg>;
 
+/// The driver's copy of a user's queue, with the interactions by their ids.
 #[derive(Debug, Default)]
 pub struct Queue {
     all: BTreeMap<String, Interaction>,
@@ -73,7 +75,8 @@ impl Queue {
     pub fn apply(&mut self, message: &Value) {
         if message["isDelta"] != Value::Bool(true) {
             self.all.clear();
-            (self.is_loaded, self.is_current) = (true, true);
+            self.is_loaded = true;
+            self.is_current = true;
         }
         let listed = |list: &str| message[list].as_array().into_iter().flatten();
         let id_of = |one: &Value| one["interactionId"].as_str().filter(|id| !id.is_empty()).map(str::to_owned);
@@ -175,12 +178,22 @@ fn party_state(interaction: &Interaction) -> Option<LocalState> {
     }
 }
 
+/// The phone's state in a call: that of its first interaction, unless it is connected to any party of a conference.
+fn local_state(members: &[(&String, &Interaction)]) -> LocalState {
+    let mut first = None;
+    for (_, member) in members {
+        let Some((local, _)) = states(member) else { continue };
+        if local == LocalState::Connected {
+            return local;
+        }
+        first = first.or(Some(local));
+    }
+    first.unwrap_or(LocalState::Hold)
+}
+
 fn leg(device: &str, members: &[(&String, &Interaction)], children: &[(&String, &Interaction)]) -> Leg {
     let (_, first) = members[0];
-    let locals = || members.iter().filter_map(|(_, member)| Some(states(member)?.0));
-    // Connected to one party of a conference means connected.
-    let local = locals().find(|local| *local == LocalState::Connected).or_else(|| locals().next());
-    let mut call = Call::new(local.unwrap_or(LocalState::Hold));
+    let mut call = Call::new(local_state(members));
     for (_, party) in if children.is_empty() { members } else { children } {
         if let (Some(state), Some(party_number)) = (party_state(party), remote_number(party))
             && call.parties.len() < PARTIES_MAX
@@ -189,8 +202,8 @@ fn leg(device: &str, members: &[(&String, &Interaction)], children: &[(&String, 
             call.parties.insert(party_number, state);
         }
     }
-    let (local_party, other) =
-        (DeviceRef::device(device), remote_number(first).map_or(DeviceRef::NotKnown, DeviceRef::Device));
+    let local_party = DeviceRef::device(device);
+    let other = remote_number(first).map_or(DeviceRef::NotKnown, DeviceRef::Device);
     if call.local != LocalState::Initiated {
         (call.calling, call.called) = if is_outgoing(first) { (local_party, other) } else { (other, local_party) };
     }
@@ -208,7 +221,10 @@ fn leg(device: &str, members: &[(&String, &Interaction)], children: &[(&String, 
 fn remote_number(interaction: &Interaction) -> Option<String> {
     let names = ["Eic_RemoteTnRaw", "Eic_RemoteTn", "Eic_RemoteAddress"];
     let number = names.into_iter().map(|name| number(text(interaction, name))).find(|number| !number.is_empty());
-    let dialled = given(interaction, DIALLED).filter(|_| is_outgoing(interaction));
+    if !is_outgoing(interaction) {
+        return number;
+    }
+    let dialled = given(interaction, DIALLED);
     // The contact centre may add or remove a prefix: the user sees the number that was dialled.
     match (number, dialled) {
         (Some(number), Some(dialled)) => {

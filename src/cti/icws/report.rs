@@ -15,6 +15,7 @@ use super::queue::{Leg, Legs};
 /// Why a call leaves the phone, by call id. It is known before the contact centre removes the call.
 pub type Endings = BTreeMap<String, Ending>;
 
+/// How a call has left a phone. It decides which event reports that.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Ending {
     /// Its party is joined with that of the other call.
@@ -25,6 +26,7 @@ pub enum Ending {
     Abandoned,
 }
 
+/// Collects the events for one phone.
 struct Report<'a> {
     device: &'a str,
     /// The client's view of the calls after the events so far.
@@ -116,7 +118,10 @@ impl Report<'_> {
                 cause: "callCancelled".into(),
             },
             Ending::Joined { active } => {
-                let Some(other) = before.get(active).filter(|_| self.reported.contains(active)) else { return };
+                let Some(other) = before.get(active) else { return };
+                if !self.reported.contains(active) {
+                    return;
+                }
                 EventBody::Transferred {
                     primary: self.local_connection(id),
                     secondary: Some(self.local_connection(active)),

@@ -24,7 +24,7 @@ impl Substitutes {
             match piece.split_once('>') {
                 Some((tag, text)) if is_tag => {
                     let is_closed = tag.starts_with('/') || tag.ends_with('/');
-                    element = tag.split_whitespace().next().filter(|_| !is_closed).unwrap_or_default();
+                    element = if is_closed { "" } else { tag.split_whitespace().next().unwrap_or_default() };
                     replaced += &format!("{}>{}", self.in_tag(tag), self.in_field(element, text));
                 }
                 // CDATA, a comment, or a bracket that is not escaped.

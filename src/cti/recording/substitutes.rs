@@ -33,6 +33,7 @@ const VOCABULARY: &str = "address Alive allowed amp anonymous answer apos blind 
 /// A number is replaced in parts of this length from its end, so that its national and international forms stay alike.
 const PART_DIGITS: usize = 4;
 
+/// The replacements chosen so far, so that the same text always gets the same one.
 #[derive(Default)]
 pub(super) struct Substitutes {
     words: HashMap<String, usize>,

@@ -1,4 +1,7 @@
 //! Applies Asterisk's events to the channels.
+//!
+//! Each event returns a [`Change`] with the devices that were in the call before or after it. Asterisk sends events from
+//! several threads, so one may overtake another, or name a channel that has already ended.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -47,7 +50,7 @@ impl Channels {
             // A swap follows a consultation with the parking lot.
             "ParkedCall" | "ParkedCallSwap" => |channels, _, block, now| channels.set_parking_space(block, now),
             "OriginateResponse" => Self::originated,
-            "SoftHangupRequest" => |channels, id, _, _| channels.is_ending(id),
+            "SoftHangupRequest" => |channels, id, _, _| channels.note_ending(id),
             "MusicOnHoldStart" => |channels, _, block, _| channels.note_if_parked(block),
             _ => return None,
         };
@@ -60,9 +63,13 @@ impl Channels {
     /// Makes a change to these channels, and finds the devices around them before and after it.
     pub fn change(&mut self, ids: &[&str], apply: impl FnOnce(&mut Self)) -> Change {
         let mut devices = BTreeSet::new();
-        ids.iter().for_each(|id| self.add_devices_around(id, &mut devices));
+        for id in ids {
+            self.add_devices_around(id, &mut devices);
+        }
         apply(self);
-        ids.iter().for_each(|id| self.add_devices_around(id, &mut devices));
+        for id in ids {
+            self.add_devices_around(id, &mut devices);
+        }
         let channels = ids.iter().filter(|id| !id.is_empty()).map(|id| ChannelId::from(*id)).collect();
         Change { channels, devices, ..Change::default() }
     }
@@ -74,10 +81,12 @@ impl Channels {
         }
         if let Some(Purpose::Replaces(replaced)) = Purpose::of(block.get("Uniqueid")) {
             if let Some(replaced) = self.all.get(replaced) {
-                (channel.call, channel.dialled) = (replaced.call.clone(), replaced.dialled.clone());
+                channel.call = replaced.call.clone();
+                channel.dialled = replaced.dialled.clone();
             }
         } else if let Some(sibling) = self.sibling_of(&channel) {
-            (channel.call, channel.has_rung) = (sibling.call.clone(), channel.has_rung || sibling.has_rung);
+            channel.call = sibling.call.clone();
+            channel.has_rung |= sibling.has_rung;
         }
         self.insert(channel);
     }
@@ -90,16 +99,22 @@ impl Channels {
                 && !one.dial_is(DialState::Cancelled)
                 && one.linked == channel.linked
         };
-        self.of_device(channel.device().filter(|_| is_offered(channel))?).find(|other| is_offered(other))
+        let device = channel.device()?;
+        if !is_offered(channel) {
+            return None;
+        }
+        self.of_device(device).find(|other| is_offered(other))
     }
 
     fn end(&mut self, id: &str, cause: u16) -> Change {
         if let Some(list) = &mut self.list {
             list.ended.insert(id.into());
         }
-        let refused = self.get(id).filter(|channel| channel.stage < Stage::Up && is_refusal(cause));
-        let caller = refused.and_then(|refused| Some(self.caller_of(refused)?.id.clone()));
-        if let Some(route) = caller.and_then(|caller| self.route_mut(&caller)) {
+        let is_unanswered = self.get(id).is_some_and(|channel| channel.stage < Stage::Up);
+        if is_unanswered
+            && is_refusal(cause)
+            && let Some(route) = self.callers_route_mut(id)
+        {
             route.refusal = Some(cause);
         }
         let mut ended = None;
@@ -130,7 +145,7 @@ impl Channels {
                 *current = text.into();
             }
         }
-        let stage = Stage::of(block.get("ChannelState"));
+        let stage = Stage::from_state(block.get("ChannelState"));
         if stage <= channel.stage {
             return;
         }
@@ -147,34 +162,47 @@ impl Channels {
         }
     }
 
+    /// Marks this channel as having rung, with the device's other channels of the same call and the caller's route.
     pub(super) fn rings(&mut self, id: &str) {
         let Some(channel) = self.get(id) else { return };
-        let caller = self.caller_of(channel).map(|caller| caller.id.clone());
-        let siblings = channel.device().into_iter().flat_map(|device| self.of_device(device));
-        let siblings = siblings.filter(|other| other.call == channel.call).map(|other| other.id.clone());
-        for id in siblings.chain([channel.id.clone()]).collect::<Vec<_>>() {
-            self.all.entry(id).and_modify(|sibling| sibling.has_rung = true);
+        let mut ringing = vec![channel.id.clone()];
+        if let Some(device) = channel.device() {
+            for sibling in self.of_device(device) {
+                if sibling.call == channel.call {
+                    ringing.push(sibling.id.clone());
+                }
+            }
         }
-        if let Some(route) = caller.and_then(|caller| self.route_mut(&caller)) {
+        for ringing_id in ringing {
+            if let Some(channel) = self.all.get_mut(&ringing_id) {
+                channel.has_rung = true;
+            }
+        }
+        if let Some(route) = self.callers_route_mut(id) {
             route.reaches(Progress::Ringing);
         }
     }
 
     fn on_dial_begin(&mut self, id: &str, block: &Block, now: Moment) {
         self.describe(id, block, now);
-        let (called_id, presented) = (block.get("DestUniqueid"), given(block.get("DestConnectedLineNum")));
+        let called_id = block.get("DestUniqueid");
+        let presented = given(block.get("DestConnectedLineNum"));
         let forwarded_by = self.all.get_mut(id).and_then(|caller| caller.follows_forwarding_of.take());
         let Some(called) = self.all.get_mut(called_id) else { return };
-        let line_number = passed_to_line(block.get("DialString")).filter(|_| called.is_party());
+        let line_number = if called.is_party() { passed_to_line(block.get("DialString")) } else { None };
         match &mut called.dial {
-            Some(dial) => (dial.state, dial.is_handed_on) = (DialState::Pending, true),
+            Some(dial) => {
+                dial.state = DialState::Pending;
+                dial.is_handed_on = true;
+            }
             None => called.dial = Some(Dial { forwarded_by, ..Dial::new(line_number, DialState::Pending) }),
         }
         if !presented.is_empty() {
             called.connected = presented.into();
         }
         called.moved_at = Some(now);
-        let (has_rung, is_own_number) = (called.has_rung, *called.number == *presented);
+        let has_rung = called.has_rung;
+        let is_own_number = *called.number == *presented;
         self.read_sent_presentation(called_id, presented, block, "DestChanVariable");
         // The phone of a call from the client shows the number that it will call.
         self.set_dialled(called_id, if is_own_number { "" } else { presented });
@@ -182,8 +210,7 @@ impl Channels {
         match &mut caller.route {
             Some(route) if !route.is_over => route.dials(),
             route => {
-                let numbers = [number(block.get("Exten")), line_number, number(block.get("DestCallerIDNum"))];
-                let digits = numbers.into_iter().flatten().next();
+                let digits = number(block.get("Exten")).or(line_number).or(number(block.get("DestCallerIDNum")));
                 let route = route.insert(Route::transferred_to(digits.unwrap_or_default()));
                 // No event has shown what was dialled before the outbound route.
                 if digits.is_some() && digits == line_number {
@@ -204,15 +231,21 @@ impl Channels {
     }
 
     fn dial_ended(&mut self, id: &str, block: &Block, now: Moment) {
-        let (called_id, status) = (block.get("DestUniqueid"), block.get("DialStatus"));
+        let called_id = block.get("DestUniqueid");
+        let status = block.get("DialStatus");
         let is_known = self.all.contains_key(id);
-        if let Some(caller) = self.all.get_mut(id).filter(|_| !block.get("Forward").is_empty()) {
+        if !block.get("Forward").is_empty()
+            && let Some(caller) = self.all.get_mut(id)
+        {
             caller.follows_forwarding_of = number(block.get("DestCallerIDNum")).map(Arc::from);
         }
         let call_of_caller = self.get(id).map(|caller| caller.linked.clone());
         let Some(called) = self.all.get_mut(called_id) else { return };
         // The first list finds no caller for a phone that was handed another call while it rang.
-        if let Some(dial) = called.dial.as_mut().filter(|dial| dial.by.is_none() && dial.state == DialState::Pending) {
+        if let Some(dial) = &mut called.dial
+            && dial.by.is_none()
+            && dial.state == DialState::Pending
+        {
             dial.is_handed_on |= call_of_caller.is_some_and(|call| call != called.linked);
         }
         // A channel that picks up a call has no DialBegin.
@@ -225,25 +258,32 @@ impl Channels {
                 self.answered(id, called_id, block.get("ConnectedLineNum"));
             }
         } else if dial.state == DialState::Pending && dial.by.as_deref().unwrap_or_default() == id {
-            (dial.state, called.moved_at) = (DialState::Cancelled, Some(now));
-            let cause = [("BUSY", USER_BUSY), ("CONGESTION", NO_CIRCUIT)].into_iter().find(|(name, _)| *name == status);
-            let mut cause = cause.map(|(_, cause)| cause);
-            // A dial plan also reports a wrong number as congestion. Only a line's refusal shows that it is full.
-            if cause == Some(NO_CIRCUIT)
-                && let Some(half) = self.get(called_id).and_then(|called| self.other_half(called))
+            dial.state = DialState::Cancelled;
+            called.moved_at = Some(now);
+            if let Some(cause) = self.refusal_of_dial(called_id, status)
+                && let Some(route) = self.route_mut(id)
             {
-                // `Congestion` also sets its channel to the state busy.
-                cause = half.route.as_ref().and_then(|route| route.refusal).filter(|cause| *cause != USER_BUSY);
-            }
-            // FreePBX also plays the busy tone after it has announced another refusal of the line.
-            if cause == Some(USER_BUSY) {
-                let half = self.get(called_id).and_then(|called| self.other_half(called));
-                cause = half.and_then(|half| half.route.as_ref()?.refusal).or(cause);
-            }
-            if let (Some(route), Some(cause)) = (self.route_mut(id), cause) {
                 route.refusal = Some(cause);
             }
         }
+    }
+
+    /// The cause (Q.850) of a dial that has ended with this `DialStatus`. `None`: it was not refused.
+    fn refusal_of_dial(&self, called_id: &str, status: &str) -> Option<u16> {
+        let reported = match status {
+            "BUSY" => USER_BUSY,
+            "CONGESTION" => NO_CIRCUIT,
+            _ => return None,
+        };
+        let Some(half) = self.get(called_id).and_then(|called| self.other_half(called)) else { return Some(reported) };
+        let line_refusal = half.route.as_ref().and_then(|route| route.refusal);
+        if reported == USER_BUSY {
+            // FreePBX also plays the busy tone after it has announced another refusal of the line.
+            return Some(line_refusal.unwrap_or(USER_BUSY));
+        }
+        // A dial plan also reports a wrong number as congestion. Only a line's refusal shows that it is full.
+        // Busy does not count, because `Congestion` also sets its channel to that state.
+        line_refusal.filter(|cause| *cause != USER_BUSY)
     }
 
     /// Keeps the numbers that both phones show at the answer. `presented`: the one at the caller's phone.
@@ -253,16 +293,23 @@ impl Channels {
         let is_phone = called.is_party() && !called.is_called_line() && called.dialled.is_none();
         let alias = number(presented).filter(|presented| is_phone && **presented != *caller.number).map(Arc::from);
         let is_withheld = called.dial.as_ref().is_some_and(|dial| dial.presentation == Presentation::Withheld);
-        let first = self.first_caller(called).filter(|first| is_phone && first.is_party());
-        let first = first.map(|first| (first.id.clone(), called.connected.clone()));
-        if let Some((first, connected)) = first.and_then(|(id, connected)| Some((self.all.get_mut(&id)?, connected))) {
-            first.alias = Some(connected).filter(|connected| !connected.is_empty());
+        let connected = called.connected.clone();
+        let first_id = self.first_caller(called).map(|first| first.id.clone());
+        if is_phone
+            && let Some(first_id) = first_id
+            && let Some(first) = self.all.get_mut(&first_id)
+            && first.is_party()
+        {
+            first.alias = if connected.is_empty() { None } else { Some(connected) };
             if is_withheld {
                 first.presentation = Presentation::Withheld;
             }
         }
-        if let Some(Channel { dial: Some(dial), alias: current, .. }) = self.all.get_mut(called_id) {
-            (dial.dialled_as, *current) = (dialled_as, alias);
+        if let Some(called) = self.all.get_mut(called_id)
+            && let Some(dial) = &mut called.dial
+        {
+            dial.dialled_as = dialled_as;
+            called.alias = alias;
         }
         if let Some(route) = self.route_mut(caller_id) {
             route.reaches(Progress::Answered);
@@ -273,7 +320,7 @@ impl Channels {
     fn entered(&mut self, id: &str, block: &Block, now: Moment) {
         self.describe(id, block, now);
         self.unpark(id, now);
-        self.set_bridge(id, Some((block.get("BridgeUniqueid"), BridgeKind::of(block))));
+        self.set_bridge(id, Some((block.get("BridgeUniqueid"), BridgeKind::from_block(block))));
         let Some(channel) = self.all.get_mut(id) else { return };
         channel.moved_at = Some(now);
         if let Some(route) = &mut channel.route {
@@ -283,8 +330,10 @@ impl Channels {
     }
 
     fn left(&mut self, id: &str, block: &Block, now: Moment) {
-        let is_in = |channel: &&mut Channel| channel.bridge.as_deref() == Some(block.get("BridgeUniqueid"));
-        let Some(channel) = self.all.get_mut(id).filter(is_in) else { return };
+        let Some(channel) = self.all.get_mut(id) else { return };
+        if channel.bridge.as_deref() != Some(block.get("BridgeUniqueid")) {
+            return;
+        }
         channel.linked = block.get("Linkedid").into();
         // `ParkedCall` can overtake the event for the bridge that the caller was in before.
         if block.get("BridgeType") == "parking" {
@@ -304,12 +353,16 @@ impl Channels {
     /// An answered dial connects two channels until both are in bridges, or one has left its bridge.
     fn close_dials(&mut self, id: &str, has_left: bool) {
         let Some(channel) = self.get(id) else { return };
-        let is_over = |called: &&Channel| {
-            let are_bridged =
-                || called.bridge.is_some() && self.caller_of(called).is_some_and(|by| by.bridge.is_some());
-            called.dial_is(DialState::Answered) && (has_left || are_bridged())
-        };
-        let over: Vec<_> = self.called_by(channel).chain([channel]).filter(is_over).map(|one| one.id.clone()).collect();
+        let mut over = Vec::new();
+        for called in self.called_by(channel).chain([channel]) {
+            if !called.dial_is(DialState::Answered) {
+                continue;
+            }
+            let is_caller_bridged = self.caller_of(called).is_some_and(|caller| caller.bridge.is_some());
+            if has_left || (called.bridge.is_some() && is_caller_bridged) {
+                over.push(called.id.clone());
+            }
+        }
         for called in over {
             self.set_caller(&called, None);
             if let Some(dial) = self.all.get_mut(&called).and_then(|called| called.dial.as_mut()) {
@@ -320,8 +373,10 @@ impl Channels {
 
     fn transferred(&mut self, _: &str, block: &Block, _: Moment) {
         // With several transferred parties, a Local channel takes the call and they stay in their bridge.
-        let is_sent = block.get("Result") == "Success" && block.get("ReplaceUniqueid").is_empty();
-        let Some(transferee) = self.all.get_mut(block.get("TransfereeUniqueid")).filter(|_| is_sent) else { return };
+        if block.get("Result") != "Success" || !block.get("ReplaceUniqueid").is_empty() {
+            return;
+        }
+        let Some(transferee) = self.all.get_mut(block.get("TransfereeUniqueid")) else { return };
         let mut route = Route::transferred_to(number(block.get("Extension")).unwrap_or_default());
         // Another thread moves the transferred party, so it may have reached a parking lot before this event.
         if transferee.bridge.as_deref().is_some_and(|bridge| bridge != block.get("BridgeUniqueid")) {
@@ -338,21 +393,36 @@ impl Channels {
             return;
         }
         for side in ["OrigTransferer", "SecondTransferer"] {
-            let [id, linked] = ["Uniqueid", "Linkedid"].map(|field| block.get(&format!("{side}{field}")));
-            let was_called = |channel: &&Channel| {
-                let caller = channel.dial.as_ref().and_then(|dial| dial.by.as_deref());
-                channel.dial_is(DialState::Pending) && caller.map_or(*channel.linked == *linked, |caller| caller == id)
-            };
-            let called: Vec<ChannelId> = self.all().filter(was_called).map(|channel| channel.id.clone()).collect();
+            let id = block.get(&format!("{side}Uniqueid"));
+            let linked = block.get(&format!("{side}Linkedid"));
+            let called = self.still_dialled_by(id, linked);
             let number = self.get(id).and_then(|former| self.number_dialled(former)).unwrap_or_default();
             for called in called {
                 self.set_caller(&called, Some(transferee.into()));
                 if let Some(dial) = self.all.get_mut(&called).and_then(|called| called.dial.as_mut()) {
                     dial.is_handed_on = true;
                 }
-                self.all.entry(transferee.into()).and_modify(|one| one.route = Some(Route::transferred_to(&number)));
+                if let Some(transferee) = self.all.get_mut(transferee) {
+                    transferee.route = Some(Route::transferred_to(&number));
+                }
             }
         }
+    }
+
+    /// The channels with a pending dial from this caller. A dial without a known caller is matched by its `Linkedid`.
+    fn still_dialled_by(&self, caller_id: &str, linked: &str) -> Vec<ChannelId> {
+        let mut called = Vec::new();
+        for channel in self.all() {
+            let Some(dial) = &channel.dial else { continue };
+            let is_from_caller = match dial.by.as_deref() {
+                Some(by) => by == caller_id,
+                None => *channel.linked == *linked,
+            };
+            if is_from_caller && dial.state == DialState::Pending {
+                called.push(channel.id.clone());
+            }
+        }
+        called
     }
 
     pub fn set_parking_space(&mut self, block: &Block, now: Moment) {
@@ -379,15 +449,17 @@ impl Channels {
 
     /// Stores the number of a call from the client. `Newchannel` lacks it.
     pub fn set_dialled(&mut self, id: &str, text: &str) {
-        let is_open = |channel: &&mut Channel| channel.lacks_dialled();
-        if let Some(Channel { dialled, route: Some(route), .. }) = self.all.get_mut(id).filter(is_open) {
+        let Some(channel) = self.all.get_mut(id) else { return };
+        if channel.lacks_dialled()
+            && let Some(route) = &mut channel.route
+        {
             route.number = text.into();
-            *dialled = Some(text.into());
+            channel.dialled = Some(text.into());
         }
     }
 
     /// The channel runs its `h` extension, which is no conversation.
-    fn is_ending(&mut self, id: &str) {
+    fn note_ending(&mut self, id: &str) {
         if let Some(channel) = self.all.get_mut(id) {
             channel.route.take_if(|route| route.is_over);
         }
@@ -395,5 +467,12 @@ impl Channels {
 
     pub fn route_mut(&mut self, id: &str) -> Option<&mut Route> {
         self.all.get_mut(id)?.route.as_mut()
+    }
+
+    /// The route of the channel that has dialled this one.
+    fn callers_route_mut(&mut self, called_id: &str) -> Option<&mut Route> {
+        let called = self.get(called_id)?;
+        let caller_id = self.caller_of(called)?.id.clone();
+        self.route_mut(&caller_id)
     }
 }

@@ -20,6 +20,7 @@ use crate::asterisk::route::{Progress, Route, USER_BUSY, is_dialling};
 pub const VARIABLES: &str =
     "LYNCPIN_DIALLED,DIALEDPEERNUMBER,CHANNEL(onhold),CALLERID(num-pres),CONNECTEDLINE(num-pres)";
 
+/// The facts that are collected from the rows until the list is complete.
 #[derive(Debug, Default)]
 pub(super) struct FirstList {
     /// Channels that ended meanwhile and may still be on the list.
@@ -50,7 +51,7 @@ impl Channels {
 
     pub fn list_bridge(&mut self, block: &Block) {
         if let Some(list) = &mut self.list {
-            list.bridges.insert(block.get("BridgeUniqueid").into(), BridgeKind::of(block));
+            list.bridges.insert(block.get("BridgeUniqueid").into(), BridgeKind::from_block(block));
         }
     }
 
@@ -106,17 +107,20 @@ impl FirstList {
     fn read(&mut self, channel: &mut Channel, block: &Block, now: Moment) {
         let (application, data) = (block.get("Application"), block.get("Data"));
         self.rows.push(channel.id.clone());
-        channel.presentation = Presentation::of(block.variable("CALLERID(num-pres)"));
+        channel.presentation = Presentation::from_value(block.variable("CALLERID(num-pres)"));
         if block.variable("CHANNEL(onhold)") == "1" {
             self.on_hold.push(channel.id.clone());
         }
         if application.starts_with("App") && !matches!(channel.purpose(), Some(Purpose::Call(_))) {
-            let line_number = passed_to_line(block.variable("DIALEDPEERNUMBER")).filter(|_| channel.is_party());
+            let dial_string = block.variable("DIALEDPEERNUMBER");
+            let line_number = if channel.is_party() { passed_to_line(dial_string) } else { None };
             let state = if channel.stage == Stage::Up { DialState::Answered } else { DialState::Pending };
-            let presentation = Presentation::of(block.variable("CONNECTEDLINE(num-pres)"));
+            let presentation = Presentation::from_value(block.variable("CONNECTEDLINE(num-pres)"));
             channel.dial = Some(Dial { presentation, ..Dial::new(line_number, state) });
-            (channel.dialled, channel.route) = (None, None);
-            return self.called.push(channel.id.clone());
+            channel.dialled = None;
+            channel.route = None;
+            self.called.push(channel.id.clone());
+            return;
         }
         if is_dialling(application) {
             self.callers.entry(block.get("Linkedid").into()).or_default().push((channel.id.clone(), data.into()));
@@ -140,12 +144,15 @@ impl FirstList {
     fn caller_of(&self, channels: &Channels, called: &Channel) -> Option<Arc<str>> {
         let (resource, _) = called.name.rsplit_once('-')?;
         let half = channels.other_half(called).map(|half| &half.id);
-        let is_possible = |(id, _): &&(ChannelId, Box<str>)| {
-            Some(id) != half && channels.get(id).is_some_and(|caller| caller.bridge == called.bridge)
-        };
-        let rank = |(id, data): &&(ChannelId, Box<str>)| {
-            (!data.contains(resource), !channels.get(id).is_some_and(Channel::is_party))
-        };
-        self.callers.get(&*called.linked)?.iter().filter(is_possible).min_by_key(rank).map(|(id, _)| id.clone())
+        let mut candidates = Vec::new();
+        for (id, arguments) in self.callers.get(&*called.linked)? {
+            let Some(caller) = channels.get(id) else { continue };
+            if Some(id) != half && caller.bridge == called.bridge {
+                let rank = (!arguments.contains(resource), !caller.is_party());
+                candidates.push((rank, id));
+            }
+        }
+        let (_, best) = candidates.into_iter().min_by_key(|(rank, _)| *rank)?;
+        Some(best.clone())
     }
 }

@@ -28,6 +28,7 @@ pub enum End<'a> {
     DialPlan(&'a Channel),
 }
 
+/// The far ends that a channel reaches through bridges, Local pairs and dials.
 #[derive(Debug, Default)]
 pub struct Reach<'a> {
     pub ends: Vec<End<'a>>,
@@ -147,7 +148,10 @@ impl Channels {
         let mut channel = self.get(&channel.id)?;
         for _ in 0..HOPS_MAX {
             let is_transfer = channel.route.as_ref().is_some_and(|route| route.is_transfer);
-            let Some(half) = self.other_half(channel).filter(|_| !is_transfer) else { break };
+            if is_transfer {
+                break;
+            }
+            let Some(half) = self.other_half(channel) else { break };
             if let Some(number) = half.dial.as_ref().and_then(|dial| dial.dialled_as.clone()) {
                 return Some(number);
             }

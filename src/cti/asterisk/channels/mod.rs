@@ -17,6 +17,7 @@ use super::block::Block;
 use super::channel::{Channel, ChannelId, Kind, Stage};
 use super::originated::{Purpose, hold_id};
 
+/// The purpose of a bridge, which decides whether its members are each other's parties.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum BridgeKind {
     #[default]
@@ -27,12 +28,14 @@ pub enum BridgeKind {
     Holding,
 }
 
+/// The channels that Asterisk has joined under one `BridgeUniqueid`.
 #[derive(Debug, Default)]
 struct Bridge {
     kind: BridgeKind,
     members: Vec<ChannelId>,
 }
 
+/// The live channels by their `Uniqueid`, with indexes for following a call from one to the next.
 #[derive(Debug, Default)]
 pub struct Channels {
     all: HashMap<ChannelId, Channel>,
@@ -181,7 +184,7 @@ impl Channels {
 
 impl BridgeKind {
     /// From an event that describes the bridge.
-    fn of(block: &Block) -> Self {
+    fn from_block(block: &Block) -> Self {
         match (block.get("BridgeTechnology"), block.get("BridgeCreator")) {
             ("holding_bridge", _) => Self::Holding,
             (_, "ConfBridge") => Self::Room,

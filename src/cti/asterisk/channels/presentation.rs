@@ -21,7 +21,7 @@ fn reported(event: &Block, field: &str, prefix: &str) -> Option<Presentation> {
             && let Some(value) = text.strip_prefix(prefix)
             && !value.is_empty()
         {
-            return Some(Presentation::of(value));
+            return Some(Presentation::from_value(value));
         }
     }
     None

@@ -23,6 +23,7 @@ use super::{Output, Received};
 /// time they are reported as one step.
 const SETTLE_MS: u64 = 30;
 
+/// The state that all CSTA monitors of one device share.
 #[derive(Debug, Default)]
 struct Monitor {
     xrefs: Vec<String>,
@@ -35,6 +36,7 @@ struct Monitor {
     forwarding: Option<String>,
 }
 
+/// The monitors of one link, by device and by cross-reference id.
 #[derive(Debug, Default)]
 pub struct Monitors {
     all: BTreeMap<Arc<str>, Monitor>,

@@ -34,11 +34,10 @@ impl Planner<'_> {
             }
             _ => return Err(Failure::no_call_to_answer().into()),
         };
-        let answer = match self.obeys(device_channel)? {
-            true => {
-                vec![Step::Command(notify(device_channel, "talk"), Goal::Up(device_channel.id.clone()), by_asterisk)]
-            }
-            false => by_asterisk?,
+        let answer = if self.obeys(device_channel)? {
+            vec![Step::Command(notify(device_channel, "talk"), Goal::Up(device_channel.id.clone()), by_asterisk)]
+        } else {
+            by_asterisk?
         };
         let mut steps = Vec::new();
         for (id, other) in view(self.channels, &call.device, self.now).legs {

@@ -108,13 +108,15 @@ impl Planner<'_> {
         }
         let mut steps = self.release(channel);
         if channel.is_held {
-            let (resumed, by_asterisk) =
-                (Goal::Resumed(channel.id.clone()), fallback(self.replace_held(&leg, channel, &call.device))?);
-            match self.obeys(channel)? {
-                true => steps.push(Step::Command(notify(channel, "talk"), resumed, by_asterisk)),
+            let resumed = Goal::Resumed(channel.id.clone());
+            let by_asterisk = fallback(self.replace_held(&leg, channel, &call.device))?;
+            if self.obeys(channel)? {
+                steps.push(Step::Command(notify(channel, "talk"), resumed, by_asterisk));
+            } else if follows_clear {
                 // The other call must not end unless this one can be resumed.
-                false if follows_clear => steps.push(Step::AwaitPhone(resumed, Ok(by_asterisk?))),
-                false => steps.extend(by_asterisk?),
+                steps.push(Step::AwaitPhone(resumed, Ok(by_asterisk?)));
+            } else {
+                steps.extend(by_asterisk?);
             }
         }
         Ok(steps)

@@ -158,8 +158,10 @@ impl<'a> Planner<'a> {
     /// Redirects the channel that calls the phone. To redirect the ringing phone would answer the call.
     pub(super) fn deflect(&self, call: &ConnectionId, to: &str) -> Steps {
         let (leg, channel) = self.leg(call)?;
-        let caller = self.channels.caller_of(channel).filter(|_| channel.dial_is(DialState::Pending));
-        let (LocalState::Alerting, Some(caller)) = (leg.call.local, caller) else {
+        if leg.call.local != LocalState::Alerting || !channel.dial_is(DialState::Pending) {
+            return Err(Failure::invalid_connection_state().into());
+        }
+        let Some(caller) = self.channels.caller_of(channel) else {
             return Err(Failure::invalid_connection_state().into());
         };
         let [application] = self.ask([read_on(&caller.id, "CHANNEL(appname)")])?;

@@ -34,6 +34,7 @@ const UNKNOWN_END_MS: u64 = 5_000;
 /// The end of a call waits this long for the answer whether its caller may be shown.
 const CALLER_TIMEOUT_MS: u64 = 2_000;
 
+/// Derives one [`WholeCall`] from its channels, and keeps the last report so that only changes are reported.
 #[derive(Debug)]
 pub(super) struct CallTracker {
     call: WholeCall,
@@ -43,7 +44,7 @@ pub(super) struct CallTracker {
     /// Each `Linkedid` that they have had.
     pub links: Vec<Arc<str>>,
     pub due: Option<Moment>,
-    /// A question for its group is open.
+    /// Asterisk has been asked for the call's group, and has not answered yet.
     pub is_asked: bool,
     /// The extension of the dial plan at which it has last begun to dial. Empty: that is no number, as in a subroutine.
     pub extension: String,
@@ -76,6 +77,7 @@ pub(super) struct CallTracker {
     failure: Option<CallFailure>,
 }
 
+/// A [`Part`] whose end has not been reported yet, with the facts that decide its result.
 #[derive(Debug, Default)]
 struct OpenPart {
     part: Part,
@@ -101,7 +103,8 @@ type Legs<'a> = BTreeMap<&'a str, (&'a Channel, Option<Leg>)>;
 impl OpenPart {
     fn end(&mut self, result: CallResult, now: Moment) {
         let at = self.hung_up.map_or(now, |(at, _)| at);
-        self.part.end = Some(End { at, result, failure: self.failure.filter(|_| result == CallResult::Failed) });
+        let failure = if result == CallResult::Failed { self.failure } else { None };
+        self.part.end = Some(End { at, result, failure });
     }
 
     fn is_declined(&self) -> bool {
@@ -110,6 +113,26 @@ impl OpenPart {
 
     fn talks_to(&self, leg: &Leg, channels: &Channels) -> bool {
         leg.remote.iter().filter_map(|id| channels.get(id)).any(|other| Some(&other.call) == self.remote.as_ref())
+    }
+
+    /// Another channel of the same phone that reaches this part's party. In a conference, one channel of the phone
+    /// carries both of its calls.
+    fn continuing_channel<'a>(&self, legs: &Legs<'a>, channels: &Channels) -> Option<&'a Channel> {
+        let remote = self.remote.as_ref()?;
+        for &(channel, _) in legs.values() {
+            if device_of(channel) != self.part.device {
+                continue;
+            }
+            if channels.reach(channel).parties().any(|other| other.call == *remote) {
+                return Some(channel);
+            }
+        }
+        None
+    }
+
+    /// Whether a phone was called, and not an outside line.
+    fn is_called_phone(&self) -> bool {
+        !self.part.is_outgoing && self.address == self.part.device
     }
 }
 
@@ -193,10 +216,17 @@ impl CallTracker {
 
     pub fn show_caller(&mut self, is_allowed: bool) {
         self.awaits_caller_until = None;
-        let Some((_, caller)) = self.origin.as_ref().filter(|_| is_allowed) else { return };
-        let called = self.parts.iter_mut().filter(|open| !open.part.is_outgoing).map(|open| &mut open.part.other);
-        for party in called.chain([&mut self.call.caller]).filter(|party| party.number.is_empty()) {
-            party.clone_from(caller);
+        if !is_allowed {
+            return;
+        }
+        let Some((_, caller)) = &self.origin else { return };
+        for open in &mut self.parts {
+            if !open.part.is_outgoing && open.part.other.number.is_empty() {
+                open.part.other.clone_from(caller);
+            }
+        }
+        if self.call.caller.number.is_empty() {
+            self.call.caller.clone_from(caller);
         }
     }
 
@@ -270,8 +300,11 @@ impl CallTracker {
     /// Compares the parts with the channels. Returns when to do that again, even without an event.
     pub fn update(&mut self, channels: &Channels, members: &HashMap<ChannelId, Member>, now: Moment) -> Option<Moment> {
         let (legs, mut again_at) = self.legs(channels, members, now);
-        let connected = legs.values().filter(|(channel, _)| is_connected(channel, channels));
-        self.connected.extend(connected.map(|(channel, _)| channel.call.clone()));
+        for (channel, _) in legs.values() {
+            if is_connected(channel, channels) {
+                self.connected.insert(channel.call.clone());
+            }
+        }
         self.follow_ended_legs(&legs, channels, now);
         for (channel, leg) in legs.values() {
             if let (Some(leg), Some(member)) = (leg, members.get(&channel.id)) {
@@ -281,13 +314,7 @@ impl CallTracker {
         self.name_caller(channels, members);
         self.confirm_numbers();
         if self.channels.is_empty() {
-            let wait_ms = match self.result() {
-                CallResult::Unknown => UNKNOWN_END_MS,
-                _ if self.call.is_partial => PARTIAL_END_MS,
-                _ => 0,
-            };
-            let ends_at = self.last_hang_up.after_ms(wait_ms);
-            let ends_at = ends_at.max(self.awaits_caller_until.unwrap_or_default());
+            let ends_at = self.ends_at();
             if ends_at <= now {
                 self.call.is_abandoned = self.has_queue && self.is_waiting;
                 self.call.transferred_to = std::mem::take(&mut self.transferred_to);
@@ -299,6 +326,16 @@ impl CallTracker {
         }
         self.end_waiting_parts(now);
         again_at
+    }
+
+    /// When a call without channels is reported as ended.
+    fn ends_at(&self) -> Moment {
+        let wait_ms = match self.result() {
+            CallResult::Unknown => UNKNOWN_END_MS,
+            _ if self.call.is_partial => PARTIAL_END_MS,
+            _ => 0,
+        };
+        self.last_hang_up.after_ms(wait_ms).max(self.awaits_caller_until.unwrap_or_default())
     }
 
     fn legs<'a>(
@@ -316,21 +353,40 @@ impl CallTracker {
             let (leg, settles_at) = view_of(channels, channel, now);
             again_at = again_at.into_iter().chain(settles_at).min();
             let member = members.get(&channel.id);
-            let is_settled = settles_at.is_none() && !member.is_some_and(|member| member.lending.is_open());
-            let has_part = || self.parts.iter().any(|open| open.part.leg == *channel.call);
-            let is_last_chance = member.is_some_and(|member| member.is_hanging_up) && !has_part();
-            let is_too_late =
-                || is_answered && !has_part() && member.is_some_and(|member| self.has_lost(channel, member));
-            let leg = leg.filter(|leg| match leg.call.local {
-                LocalState::Initiated => false,
-                LocalState::Alerting if is_too_late() => false,
-                _ => is_settled || is_last_chance,
-            });
+            let leg = leg.filter(|leg| self.is_reportable(channel, leg, member, is_answered, settles_at));
             if leg.is_some() || !legs.contains_key(&*channel.call) {
                 legs.insert(&channel.call, (channel, leg));
             }
         }
         (legs, again_at)
+    }
+
+    /// Whether this leg may begin or change a part now. `is_answered`: a called phone is off-hook.
+    fn is_reportable(
+        &self,
+        channel: &Channel,
+        leg: &Leg,
+        member: Option<&Member>,
+        is_answered: bool,
+        settles_at: Option<Moment>,
+    ) -> bool {
+        if leg.call.local == LocalState::Initiated {
+            return false;
+        }
+        let Some(member) = member else { return settles_at.is_none() };
+        let is_late = is_answered && leg.call.local == LocalState::Alerting;
+        if is_late && !self.has_part(channel) && self.has_lost(channel, member) {
+            return false;
+        }
+        if settles_at.is_none() && !member.lending.is_open() {
+            return true;
+        }
+        // A channel that is hanging up has no later chance to get a part.
+        member.is_hanging_up && !self.has_part(channel)
+    }
+
+    fn has_part(&self, channel: &Channel) -> bool {
+        self.parts.iter().any(|open| open.part.leg == *channel.call)
     }
 
     /// Whether a phone that begins to ring in an answered call is one of a group. Asterisk cancels the others only some
@@ -343,13 +399,13 @@ impl CallTracker {
     }
 
     fn follow_ended_legs(&mut self, legs: &Legs<'_>, channels: &Channels, now: Moment) {
-        for open in self.parts.iter_mut().filter(|open| !open.is_waiting && !legs.contains_key(&*open.part.leg)) {
-            // In a conference, one channel of the phone carries both of its calls.
-            let mut at_device = legs.values().filter(|(channel, _)| device_of(channel) == open.part.device);
-            let carries_it = |(channel, _): &&(&Channel, Option<Leg>)| {
-                channels.reach(channel).parties().any(|other| Some(&other.call) == open.remote.as_ref())
-            };
-            if let Some((channel, _)) = at_device.find(carries_it).filter(|_| open.part.answered_at.is_some()) {
+        for open in &mut self.parts {
+            if open.is_waiting || legs.contains_key(&*open.part.leg) {
+                continue;
+            }
+            if open.part.answered_at.is_some()
+                && let Some(channel) = open.continuing_channel(legs, channels)
+            {
                 open.part.leg = channel.call.to_string();
                 open.hung_up = None;
             } else if open.part.answered_at.is_some() {
@@ -393,13 +449,7 @@ impl CallTracker {
                 open.failure = Some(CallFailure::from_cause(cause(refusal_for(channels, channel))));
             }
             if is_outgoing && self.call.origin.is_empty() {
-                self.call.origin = device_of(channel).to_owned();
-                self.call.called = unmarked(leg.call.called.as_device().unwrap_or_default()).to_owned();
-                if let Some(caller_id) = channel.spellings.first()
-                    && is_extension(caller_id)
-                {
-                    self.call.origin_extension = caller_id.to_string();
-                }
+                self.set_origin(channel, leg);
             }
             if leg.was_answered {
                 self.answer(at, now);
@@ -408,26 +458,39 @@ impl CallTracker {
         if is_outgoing && leg.was_answered && self.call.answer.is_none() && channels.reach(channel).has_room {
             self.call.answer = Some(Answer { at: now, by: String::new() });
         }
-        let ringing = self.parts.iter().filter(|open| open.address == open.part.device && !open.part.is_outgoing);
-        if !self.has_group()
-            && !self.is_asked
-            && ringing.filter(|open| open.part.answered_at.is_none() && !open.is_waiting).count() > 1
-        {
+        if !self.has_group() && !self.is_asked && self.ringing_phones() > 1 {
             self.call.group = self.number_of_group(channel, channels);
         }
+    }
+
+    /// Stores which device has begun the call, and which number it has called.
+    fn set_origin(&mut self, channel: &Channel, leg: &Leg) {
+        self.call.origin = device_of(channel).to_owned();
+        self.call.called = unmarked(leg.call.called.as_device().unwrap_or_default()).to_owned();
+        if let Some(caller_id) = channel.spellings.first()
+            && is_extension(caller_id)
+        {
+            self.call.origin_extension = caller_id.to_string();
+        }
+    }
+
+    fn ringing_phones(&self) -> usize {
+        let called = self.parts.iter().filter(|open| open.is_called_phone());
+        called.filter(|open| open.part.answered_at.is_none() && !open.is_waiting).count()
     }
 
     /// Several phones ring, and this channel is one of them. The number that an outside caller has dialled only leads to
     /// their group.
     fn number_of_group(&self, channel: &Channel, channels: &Channels) -> String {
-        let is_sent_there =
-            |caller: &&Channel| !self.is_from_outside || caller.route.as_ref().is_some_and(|route| route.is_transfer);
-        let caller = channels.first_caller(channel).filter(is_sent_there);
-        let dialled = caller.and_then(|caller| channels.number_dialled(caller));
-        dialled.as_deref().unwrap_or(&self.extension).to_owned()
+        let Some(caller) = channels.first_caller(channel) else { return self.extension.clone() };
+        let is_transferred = caller.route.as_ref().is_some_and(|route| route.is_transfer);
+        if self.is_from_outside && !is_transferred {
+            return self.extension.clone();
+        }
+        channels.number_dialled(caller).as_deref().unwrap_or(&self.extension).to_owned()
     }
 
-    /// The places of the parts on this channel's leg. There is at least one afterwards.
+    /// The indexes of the parts on this channel's leg. There is at least one afterwards.
     fn parts_of(&mut self, channel: &Channel, is_outgoing: bool, now: Moment) -> Vec<usize> {
         let leg = &*channel.call;
         let on_leg = |at: &usize| self.parts[*at].part.leg == leg && self.parts[*at].part.end.is_none();
@@ -439,13 +502,15 @@ impl CallTracker {
         let line_number = channel.dial.as_ref().and_then(|dial| dial.line_number.as_deref());
         let address = line_number.unwrap_or(device);
         let rings_again = |open: &OpenPart| open.is_waiting && open.address == address && !is_outgoing;
-        let at = self.parts.iter().position(rings_again).unwrap_or_else(|| {
+        let at = if let Some(at) = self.parts.iter().position(rings_again) {
+            at
+        } else {
             let part =
                 Part { id: leg.to_owned(), device: device.to_owned(), is_outgoing, started_at: now, ..Part::default() };
             self.call.devices.insert(device.to_owned());
             self.parts.push(OpenPart { part, address: address.to_owned(), ..OpenPart::default() });
             self.parts.len() - 1
-        });
+        };
         let open = &mut self.parts[at];
         leg.clone_into(&mut open.part.leg);
         open.is_waiting = false;
@@ -453,7 +518,7 @@ impl CallTracker {
         vec![at]
     }
 
-    /// A called phone that has lifted has not answered until its caller is connected: the dial plan may first ask for
+    /// A called phone that is off-hook has not answered until its caller is connected: the dial plan may first ask for
     /// a key, which a mobile's mailbox never presses.
     fn answer(&mut self, at: usize, now: Moment) {
         let open = &mut self.parts[at];
@@ -506,8 +571,7 @@ impl CallTracker {
             return;
         }
         // A part that has come from a joined consultation has changed, and may still show the colleague.
-        let shows_caller =
-            |open: &&OpenPart| !open.part.is_outgoing && open.address == open.part.device && open.part.changes == 0;
+        let shows_caller = |open: &&OpenPart| open.is_called_phone() && open.part.changes == 0;
         if !self.call.is_partial
             && let Some(open) = self.parts.iter().find(shows_caller)
         {
@@ -537,9 +601,8 @@ impl CallTracker {
     /// The party of the call's first channel, if a called phone shows its number.
     fn shown_caller(&self) -> Option<NamedParty> {
         for open in &self.parts {
-            let is_at_phone = !open.part.is_outgoing && open.address == open.part.device;
             let has_caller = open.remote.as_deref() == Some(self.call.id.as_str());
-            if is_at_phone && has_caller && !open.part.other.number.is_empty() {
+            if open.is_called_phone() && has_caller && !open.part.other.number.is_empty() {
                 return Some(open.part.other.clone());
             }
         }
@@ -547,11 +610,14 @@ impl CallTracker {
     }
 
     fn result(&self) -> CallResult {
-        match self {
-            Self { call: WholeCall { answer: Some(_), .. }, .. } => CallResult::Answered,
-            Self { call: WholeCall { is_partial: true, .. }, .. } => CallResult::Unknown,
-            Self { failure: Some(_), .. } => CallResult::Failed,
-            _ => CallResult::Missed,
+        if self.call.answer.is_some() {
+            CallResult::Answered
+        } else if self.call.is_partial {
+            CallResult::Unknown
+        } else if self.failure.is_some() {
+            CallResult::Failed
+        } else {
+            CallResult::Missed
         }
     }
 
@@ -593,7 +659,9 @@ impl CallTracker {
         let mut parts = Vec::new();
         for open in self.parts.iter_mut().filter(|open| !open.is_hidden) {
             if has_new_group || open.reported.as_ref() != Some(&open.part) {
-                self.met.extend(open.remote.clone().map(|remote| (remote, open.part.device.clone())));
+                if let Some(remote) = &open.remote {
+                    self.met.insert((remote.clone(), open.part.device.clone()));
+                }
                 open.reported = Some(open.part.clone());
                 parts.push(open.part.clone());
             }

@@ -54,6 +54,7 @@ struct Member {
     is_hanging_up: bool,
 }
 
+/// Assigns channels to their calls' trackers, and collects the trackers' reports.
 #[derive(Debug, Default)]
 pub struct WholeCalls {
     /// The channels have been listed on this connection.

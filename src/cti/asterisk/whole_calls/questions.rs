@@ -96,7 +96,7 @@ impl WholeCalls {
         let mut outputs = Vec::new();
         let now = site.now;
         match (kind, &mut member.lending) {
-            (CALLER, _) if block.get("Response") != "Error" => member.presentation = Presentation::of(value),
+            (CALLER, _) if block.get("Response") != "Error" => member.presentation = Presentation::from_value(value),
             (QUEUE, _) => {
                 let Some(tracker) = self.trackers.get_mut(&member.call) else { return outputs };
                 tracker.is_asked = false;
