@@ -7,6 +7,7 @@ use super::Config;
 use super::dial_plan::LaterDialPlan;
 use super::phone_page::LaterPhonePage;
 
+/// The added keys, by section. A new field in a released type would break the code that constructs it.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct LaterKeys {
     pub dial_plan: LaterDialPlan,

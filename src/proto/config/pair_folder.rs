@@ -14,6 +14,7 @@ use super::files;
 use super::last_good::write_private;
 use super::section::Config;
 
+/// One of the files in a [`PairFolder`].
 #[derive(Clone, Copy, Debug)]
 pub enum PairFile {
     Authority,
@@ -45,6 +46,7 @@ impl Machine {
     }
 }
 
+/// The path of the folder that holds this machine's identity in the pair.
 #[derive(Clone, Debug)]
 pub struct PairFolder(PathBuf);
 

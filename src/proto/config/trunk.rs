@@ -143,10 +143,10 @@ impl TrunkPeer {
 
     /// The networks that may connect as this peer.
     pub fn sources(&self) -> Vec<Network> {
-        match self.networks.is_empty() {
-            true => self.address.host.parse().into_iter().collect(),
-            false => self.networks.clone(),
+        if self.networks.is_empty() {
+            return self.address.host.parse().into_iter().collect();
         }
+        self.networks.clone()
     }
 }
 
@@ -237,7 +237,10 @@ fn check_fqdn(config: &Config, found: &mut Vec<Problem>) {
     let trunk = &config.trunk;
     let trunk_fqdn = trunk.fqdn.as_ref().unwrap_or(&config.sip.fqdn);
     let is_remote = |peer: &&TrunkPeer| !peer.address.host.is_empty() && !peer.address.is_loopback();
-    let Some(remote) = trunk.peers.iter().find(is_remote).filter(|_| is_loopback(trunk_fqdn.as_str())) else { return };
+    let Some(remote) = trunk.peers.iter().find(is_remote) else { return };
+    if !is_loopback(trunk_fqdn.as_str()) {
+        return;
+    }
     let problem = Problem::fault("no_trunk_name", "trunk.fqdn");
     let problem = match &trunk.fqdn {
         Some(trunk_fqdn) => problem.value(format!("{:?}", trunk_fqdn.as_str())),

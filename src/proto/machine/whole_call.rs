@@ -15,6 +15,7 @@ use super::tel::Tel;
 use crate::config::CallerNumbers;
 use crate::id::Moment;
 
+/// One report of a driver to its link.
 #[derive(Clone, Debug, PartialEq)]
 pub enum CallNews {
     /// The link has read which calls exist. Each of them is reported next.
@@ -23,6 +24,7 @@ pub enum CallNews {
     FrontDesk(FrontDesk),
 }
 
+/// The present state of a call, and how it differs from the last report.
 #[derive(Clone, Debug, PartialEq)]
 pub struct CallChange {
     pub call: WholeCall,
@@ -85,6 +87,7 @@ impl NamedParty {
     }
 }
 
+/// The facts that all phones in a call share.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct WholeCall {
     /// The phone system's own id, which its call records have.
@@ -119,6 +122,7 @@ pub struct WholeCall {
     pub ringing: Vec<(String, NamedParty)>,
 }
 
+/// When and where a call was answered.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Answer {
     pub at: Moment,
@@ -126,6 +130,7 @@ pub struct Answer {
     pub by: String,
 }
 
+/// When and how a call or a part has ended.
 #[derive(Clone, Debug, PartialEq)]
 pub struct End {
     pub at: Moment,
@@ -160,6 +165,7 @@ pub struct FrontDesk {
     pub queues: Vec<Queue>,
 }
 
+/// A caller who is parked or in a queue.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct WaitingCaller {
     pub party: NamedParty,
@@ -169,6 +175,7 @@ pub struct WaitingCaller {
     pub known_to: Vec<String>,
 }
 
+/// A call queue of the PBX, with its waiting callers and its agents.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Queue {
     pub name: String,
@@ -181,6 +188,7 @@ pub struct Queue {
     pub pause_code: Option<String>,
 }
 
+/// An agent's phone that is logged in to a queue.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct QueueMember {
     /// A device or an extension.

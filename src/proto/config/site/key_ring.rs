@@ -17,6 +17,7 @@ pub struct KeyRing(pub(super) BTreeSet<Key>);
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Key(pub(super) String);
 
+/// An encrypted value, in the form in which it is stored.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Sealed {
     /// The id of its key.

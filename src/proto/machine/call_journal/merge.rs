@@ -13,17 +13,21 @@ impl OpenCall {
         self.finished_at.is_some_and(|at| now.ms_from(at) >= FINISHED_MS)
     }
 
+    /// Whether its link was already up when the call began.
+    fn has_seen_beginning(&self) -> bool {
+        self.source.as_ref().is_some_and(|source| !source.is_partial)
+    }
+
     /// Whether every reporter of both has the same id for the same call.
     fn has_ids_like(&self, other: &Self) -> bool {
-        [self, other].iter().all(|one| one.source.as_ref().is_some_and(|source| !source.is_partial))
+        self.has_seen_beginning() && other.has_seen_beginning()
     }
 
     /// A link that has missed the beginning cannot know the result. The link that has seen it reports the end, however
     /// slow its node is. If that node is lost, the call is ended as abandoned.
     fn awaits_better_end_than(&self, reported: &Self) -> bool {
-        let is_partial = |one: &Self| one.source.as_ref().map(|source| source.is_partial);
-        reported.call.result == Some(CallResult::Unknown)
-            && (is_partial(self), is_partial(reported)) == (Some(false), Some(true))
+        let (Some(own), Some(theirs)) = (&self.source, &reported.source) else { return false };
+        reported.call.result == Some(CallResult::Unknown) && !own.is_partial && theirs.is_partial
     }
 
     fn has_leg_of(&self, other: &Self) -> bool {
@@ -38,7 +42,8 @@ impl OpenCall {
 }
 
 impl PhoneCall {
-    fn add_facts(&mut self, reported: &Self) {
+    /// Takes over a newer party with its whole call, and fills in the missing details of the present one.
+    fn update_party(&mut self, reported: &Self) {
         // A link that has missed the beginning may not know who has called.
         let knows_no_caller = reported.whole.is_some() && reported.is_estimated && reported.number.is_empty();
         if reported.changes() > self.changes() && !knows_no_caller {
@@ -75,6 +80,10 @@ impl PhoneCall {
         if self.label.is_empty() {
             self.label.clone_from(&reported.label);
         }
+    }
+
+    fn add_facts(&mut self, reported: &Self) {
+        self.update_party(reported);
         if self.key.is_empty() || self.key == reported.key {
             self.key.clone_from(&reported.key);
             for (own, theirs) in self.of_whole_call(reported).into_iter().filter(|(own, _)| own.is_empty()) {
@@ -132,32 +141,41 @@ impl Journal {
         if self.finished.iter().map(|finished| &finished.call).chain(&self.recent).any(|call| call.id == *id) {
             return Vec::new();
         }
-        let find = |is_it: &dyn Fn(&OpenCall) -> bool| self.open.iter().position(is_it);
-        let known = find(&|open| open.call.id == *id)
-            .or_else(|| find(&|open| open.has_leg_of(reported)))
-            .or_else(|| find(&|open| open.rings_for(reported)));
+        let known = self.index_of(reported);
         let before = known.map(|at| self.open[at].call.clone());
         let Some(at) = known.or_else(|| self.begin_reported(reported, now)) else { return Vec::new() };
         let open = &mut self.open[at];
         open.pbx_id.clone_from(&reported.pbx_id);
         // A link that has just come up may report a call before the link that has seen its beginning.
-        let has_seen_beginning = reported.source.as_ref().is_some_and(|source| !source.is_partial);
-        if open.source.is_none() || (has_seen_beginning && open.call.id == *id) {
+        if open.source.is_none() || (reported.has_seen_beginning() && open.call.id == *id) {
             open.source.clone_from(&reported.source);
         }
         open.call.add_facts(&reported.call);
-        let Some(ended_ms) = reported.call.ended_ms.filter(|_| !open.awaits_better_end_than(reported)) else {
-            return open.call.events_since(before.as_ref());
-        };
-        let open = self.open.remove(at);
-        self.finish(open, Moment(ended_ms), now).call.events_since(before.as_ref())
+        if let Some(ended_ms) = reported.call.ended_ms
+            && !open.awaits_better_end_than(reported)
+        {
+            let open = self.open.remove(at);
+            return self.finish(open, Moment(ended_ms), now).call.events_since(before.as_ref());
+        }
+        open.call.events_since(before.as_ref())
+    }
+
+    /// Finds the open entry of a report: by its id, or else by its leg, or else by the whole call for which it rings.
+    fn index_of(&self, reported: &OpenCall) -> Option<usize> {
+        if let Some(at) = self.open.iter().position(|open| open.call.id == reported.call.id) {
+            return Some(at);
+        }
+        if let Some(at) = self.open.iter().position(|open| open.has_leg_of(reported)) {
+            return Some(at);
+        }
+        self.open.iter().position(|open| open.rings_for(reported))
     }
 
     pub fn forget_finished(&mut self, now: Moment) {
         self.finished.retain(|finished| !finished.is_outdated(now));
     }
 
-    /// Returns the place of the new call.
+    /// Returns the index of the new call.
     fn begin_reported(&mut self, reported: &OpenCall, now: Moment) -> Option<usize> {
         let has_ended = self.finished.iter().any(|finished| finished.has_leg_of(reported))
             || self.has_session_ended(&reported.pbx_id, now);

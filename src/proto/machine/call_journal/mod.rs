@@ -106,12 +106,14 @@ pub struct PhoneCall {
     pub whole: Option<Whole>,
 }
 
+/// How often a call's party or key has changed, and when it did so last.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PartyChange {
     pub count: u32,
     pub at_ms: u64,
 }
 
+/// The members that only the entry of a whole call has.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Whole {
@@ -152,21 +154,29 @@ impl PhoneCall {
 
     /// The events that lead to this call from an earlier state of it. `None`: the call is new.
     pub fn events_since(&self, before: Option<&Self>) -> Vec<CallEvent> {
-        let is_answered = self.answered_ms.is_some() && before.is_none_or(|before| before.answered_ms.is_none());
+        let mut events = Vec::new();
         let has_ended = self.ended_ms.is_some();
+        if self.whole.is_some() {
+            if has_ended {
+                events.push(CallEvent::of(Stage::Completed, self));
+            }
+            return events;
+        }
+        if before.is_none() && !self.has_not_rung {
+            events.push(CallEvent::of(Stage::Ringing, self));
+        }
+        let is_answered = self.answered_ms.is_some() && before.is_none_or(|before| before.answered_ms.is_none());
+        if is_answered {
+            events.push(CallEvent::of(Stage::Answered, self));
+        }
         // The other events name the new party themselves.
-        let has_changed = !is_answered && !has_ended && before.is_some_and(|before| before.changes() < self.changes());
-        let stages = if self.whole.is_some() {
-            vec![(Stage::Completed, has_ended)]
-        } else {
-            vec![
-                (Stage::Ringing, before.is_none() && !self.has_not_rung),
-                (Stage::Answered, is_answered),
-                (Stage::Changed, has_changed),
-                (Stage::Ended, has_ended),
-            ]
-        };
-        stages.into_iter().filter(|(_, is_due)| *is_due).map(|(stage, _)| CallEvent::of(stage, self)).collect()
+        if !is_answered && !has_ended && before.is_some_and(|before| before.changes() < self.changes()) {
+            events.push(CallEvent::of(Stage::Changed, self));
+        }
+        if has_ended {
+            events.push(CallEvent::of(Stage::Ended, self));
+        }
+        events
     }
 
     /// No link has seen the end.
@@ -178,6 +188,7 @@ impl PhoneCall {
     }
 }
 
+/// The step of a call that a [`CallEvent`] reports.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Stage {
@@ -203,6 +214,7 @@ impl Stage {
     }
 }
 
+/// One step of a call, for webhooks and event streams.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CallEvent {
     pub stage: Stage,
@@ -212,9 +224,14 @@ pub struct CallEvent {
 impl CallEvent {
     /// The call as it was at this stage.
     pub fn of(stage: Stage, call: &PhoneCall) -> Self {
-        let answered_ms = call.answered_ms.filter(|_| stage >= Stage::Answered);
-        let ended_ms = call.ended_ms.filter(|_| matches!(stage, Stage::Ended | Stage::Completed));
-        Self { stage, call: PhoneCall { answered_ms, ended_ms, ..call.clone() } }
+        let mut call = call.clone();
+        if stage < Stage::Answered {
+            call.answered_ms = None;
+        }
+        if !matches!(stage, Stage::Ended | Stage::Completed) {
+            call.ended_ms = None;
+        }
+        Self { stage, call }
     }
 
     /// The event's id, which is the same on every node and in every attempt.
@@ -252,6 +269,7 @@ pub struct OpenCall {
     pub finished_at: Option<Moment>,
 }
 
+/// Describes the link that has reported an entry.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Source {
     pub system: Option<String>,
@@ -351,7 +369,10 @@ impl Journal {
     pub fn archive(&mut self, now: Moment) -> Option<Vec<PhoneCall>> {
         let count = self.ended.saturating_sub(self.archived.unwrap_or(0)) as usize;
         let calls = &self.recent[self.recent.len().saturating_sub(count)..];
-        calls.iter().rev().nth(RECENT_MAX).filter(|call| now.ms_from(Moment(call.last_ms())) < WEEK_MS)?;
+        let newest_over_limit = calls.iter().rev().nth(RECENT_MAX)?;
+        if now.ms_from(Moment(newest_over_limit.last_ms())) >= WEEK_MS {
+            return None;
+        }
         self.archived = Some(self.ended);
         Some(calls.to_vec())
     }

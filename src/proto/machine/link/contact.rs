@@ -30,9 +30,10 @@ impl Link {
     pub fn contact(&self) -> Option<Contact> {
         let State::Up { keep_alive, .. } = &self.state else { return None };
         let answers = self.quirks.answers_heartbeat;
+        let expects_answer = answers || keep_alive.is_unresponsive;
         Some(Contact {
             received: answers.then_some(keep_alive.received_at),
-            unanswered_since: keep_alive.unanswered_since.filter(|_| answers || keep_alive.is_unresponsive),
+            unanswered_since: if expects_answer { keep_alive.unanswered_since } else { None },
         })
     }
 

@@ -14,6 +14,7 @@ pub struct Heartbeat {
     requested_at: Option<Moment>,
 }
 
+/// The action that the heartbeat's timer requires.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Beat {
     /// Nothing to do.

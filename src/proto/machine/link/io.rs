@@ -64,6 +64,7 @@ fn backoff_max_ms(link: &Cti) -> u64 {
     }
 }
 
+/// A command, a report of the transport or the driver, or a timer that advances the link.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Input {
     /// Connect now, and again after every loss.
@@ -291,6 +292,7 @@ pub enum LinkRequest {
     Logout,
 }
 
+/// An action that the link's actor must carry out.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Effect {
     Connect {

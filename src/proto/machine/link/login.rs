@@ -76,10 +76,10 @@ impl Link {
         match &mut self.state {
             State::Authenticating { is_in_service, .. } => {
                 *is_in_service = serves;
-                match serves && self.quirks.ignores_login {
-                    true => self.come_up(KeepAlive::new(&self.timing, now), false, now),
-                    false => Vec::new(),
+                if serves && self.quirks.ignores_login {
+                    return self.come_up(KeepAlive::new(&self.timing, now), false, now);
                 }
+                Vec::new()
             }
             State::Syncing { .. } if serves => self.synced(now),
             State::Syncing { is_out_of_service, .. } => {

@@ -70,6 +70,7 @@ struct Quirks {
     answers_heartbeat: bool,
 }
 
+/// The states in the diagram of [`Link`], each with its timers.
 #[derive(Debug)]
 enum State {
     /// `None`: no attempt to connect.
@@ -264,10 +265,10 @@ impl Link {
         {
             self.tries = 0;
         }
-        let wanted = !matches!(self.state, State::Draining { .. });
+        let is_draining = matches!(self.state, State::Draining { .. });
         let pause_ms =
             if self.may_lock_account(&error) { self.rest.refused() } else { jitter.spread(self.backoff_ms()) };
-        let next_try = wanted.then(|| now.after_ms(pause_ms));
+        let next_try = if is_draining { None } else { Some(now.after_ms(pause_ms)) };
         self.tries = self.tries.saturating_add(1);
         self.state = State::Down { next_try };
         self.last_trouble = Some(error.clone());
@@ -283,8 +284,8 @@ impl Link {
     }
 
     fn received(&mut self, received: Received, now: Moment, jitter: Jitter) -> Vec<Effect> {
-        let is_alive = !matches!(&received, Received::Unreadable { what, .. } if !what.is_well_formed);
-        if let Some(keep_alive) = self.keep_alive_mut().filter(|_| is_alive) {
+        let is_malformed = matches!(&received, Received::Unreadable { what, .. } if !what.is_well_formed);
+        if !is_malformed && let Some(keep_alive) = self.keep_alive_mut() {
             keep_alive.received(now);
         }
         match received {
@@ -334,8 +335,8 @@ impl Link {
     }
 
     fn ask(&mut self, ticket: Ticket, kind: ServiceKind, timeout_ms: u64, now: Moment) -> Vec<Effect> {
-        let takes = matches!(self.state, State::Up { .. }) && self.open.len() < self.timing.outstanding_max;
-        if !takes {
+        let is_up = matches!(self.state, State::Up { .. });
+        if !is_up || self.open.len() >= self.timing.outstanding_max {
             return vec![Effect::Settle { ticket, result: Err(LinkFailed::NotSent) }];
         }
         if kind == ServiceKind::CallSnapshot && self.silence.is_final() {

@@ -61,7 +61,8 @@ impl Link {
     #[doc(hidden)]
     pub fn rests_until(&self) -> Option<Moment> {
         let State::Down { next_try } = self.state else { return None };
-        next_try.filter(|_| self.last_trouble.as_ref().is_some_and(|error| self.may_lock_account(error)))
+        let trouble = self.last_trouble.as_ref()?;
+        if self.may_lock_account(trouble) { next_try } else { None }
     }
 
     /// A link without a password may receive a text about somebody else's, such as that of the Cisco bridge.

@@ -45,7 +45,7 @@ pub enum Verdict {
     Reached { key: String, by: String },
 }
 
-/// See the rules above.
+/// One whole call, assembled from the reports of the monitors at its phones.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct MonitoredCall {
@@ -126,7 +126,11 @@ impl MonitoredCall {
         let is_just_over = leg.started_at <= left_at.after_ms(SKEW_MS);
         let mut is_related = false;
         let mut is_transferred = false;
-        for part in self.parts.iter().filter(|part| part.left_at().is_some_and(|at| left_at <= at.after_ms(SKEW_MS))) {
+        for part in &self.parts {
+            let has_left_last = part.left_at().is_some_and(|at| left_at <= at.after_ms(SKEW_MS));
+            if !has_left_last {
+                continue;
+            }
             // The party that was left on the line has reached another phone, or a slow link reports that party's own phone.
             let own = &part.entry;
             let has_same_party = is_same_number(&own.number, party);
@@ -151,25 +155,43 @@ impl MonitoredCall {
 
     /// Whether the call has just stopped ringing at the phone of this leg, which a transfer has begun.
     pub(super) fn is_resumed_by(&self, report: &LegReport) -> bool {
-        let has_just_left = |part: &Part| part.left_at().is_some_and(|at| report.at <= at.after_ms(SKEW_MS));
-        let mut at_phone = self.parts.iter().filter(|part| part.phone == report.phone && part.is_pending());
-        report.leg.is_handed_on && at_phone.any(has_just_left)
+        if !report.leg.is_handed_on {
+            return false;
+        }
+        for part in &self.parts {
+            let Some(left_at) = part.left_at() else { continue };
+            if part.phone == report.phone && part.is_pending() && report.at <= left_at.after_ms(SKEW_MS) {
+                return true;
+            }
+        }
+        false
     }
 
     /// Whether a transfer or conference at this time, which names one of this call's ids, means this call.
     pub(super) fn can_join(&self, other: &Self, at: Moment) -> bool {
         let Some(left_at) = self.left_at() else { return true };
-        let has_same_customer = |part: &Part| {
-            !part.is_party_inside && other.parts.iter().any(|theirs| theirs.entry.number == part.entry.number)
-        };
+        if at <= left_at.after_ms(SKEW_MS) {
+            return true;
+        }
         let is_recent = self.may_return() || at <= left_at.after_ms(GAP_MS);
-        at <= left_at.after_ms(SKEW_MS) || (is_recent && self.parts.iter().any(has_same_customer))
+        is_recent && self.has_customer_of(other)
+    }
+
+    /// Whether an outside party of this call is also in the other one.
+    fn has_customer_of(&self, other: &Self) -> bool {
+        for part in &self.parts {
+            if !part.is_party_inside && other.parts.iter().any(|theirs| theirs.entry.number == part.entry.number) {
+                return true;
+            }
+        }
+        false
     }
 
     /// Of two joined calls, the lower one continues: the customer's, or else the older one.
     pub(super) fn rank(&self) -> (bool, Option<u64>) {
-        let is_from_outside = self.first().is_some_and(|part| !part.entry.is_outgoing && !part.is_party_inside);
-        (!is_from_outside, self.first().map(|part| part.entry.started_ms))
+        let Some(first) = self.first() else { return (true, None) };
+        let is_from_outside = !first.entry.is_outgoing && !first.is_party_inside;
+        (!is_from_outside, Some(first.entry.started_ms))
     }
 
     /// The part with which the call began. A called phone may be reported before its caller's.
@@ -200,9 +222,15 @@ impl MonitoredCall {
         self.closed_at = None;
     }
 
-    /// Brings all pending entries up to date.
+    /// Brings all pending entries up to date, and returns the call's verdict if it has a new one.
     pub(super) fn decide(&mut self, now: Moment) -> Option<Verdict> {
         let is_over = self.over_at().is_some_and(|at| at <= now);
+        self.decide_parts(is_over, now);
+        self.next_verdict(is_over, now)
+    }
+
+    /// Applies the table at the top of this file to each pending part.
+    fn decide_parts(&mut self, is_over: bool, now: Moment) {
         let unreached = self.unreached_result();
         for at in 0..self.parts.len() {
             if !self.parts[at].is_pending() {
@@ -227,6 +255,10 @@ impl MonitoredCall {
                 part.close(if is_unreached { unreached } else { CallResult::AnsweredElsewhere });
             }
         }
+    }
+
+    /// Revises a lost call that has been answered since, or closes a call that is over.
+    fn next_verdict(&mut self, is_over: bool, now: Moment) -> Option<Verdict> {
         if self.is_lost && !self.parts.iter().any(|part| self.is_unreached(part) && part.left.is_some()) {
             self.is_lost = false;
             let by = self.parts.iter().find_map(|part| self.answerer(part)).unwrap_or_default().to_owned();
@@ -264,22 +296,31 @@ impl MonitoredCall {
     /// The party of a part, if another phone's monitor has shown more than its own.
     fn better_party(&self, part: &Part) -> Option<OtherParty> {
         let number = &part.entry.number;
-        let others = || self.parts.iter().filter(|other| other.phone != part.phone);
+        let mut others = self.parts.iter().filter(|other| other.phone != part.phone);
         if is_uncertain(number) {
-            let is_certain = |other: &str| !is_uncertain(other) && is_same_number(other, number);
-            return others().find(|other| is_certain(&other.entry.number)).map(Part::party);
+            let certain = others
+                .find(|other| !is_uncertain(&other.entry.number) && is_same_number(&other.entry.number, number))?;
+            return Some(certain.party());
         }
-        // The colleague who has called this phone has transferred their other party to it.
-        let has_handed_over = |other: &&Part| {
-            let is_party = is_same_number(&other.entry.line, number)
-                || (number.is_empty() && part.is_handed_on && part.involves(&other.entry.line));
-            let is_back = others().any(|again| again.phone == other.phone && again.left.is_none());
-            let is_in_time = part.left_at().is_none_or(|at| other.left_at() <= Some(at.after_ms(SKEW_MS)));
-            is_party && is_in_time && !is_back && other.departure() == Some(&Departure::Transferred)
-        };
-        let first = others().filter(has_handed_over).min_by_key(|other| other.entry.started_ms)?;
-        let is_other_party = !first.involves(&part.entry.line) && first.entry.answered_ms.is_some();
-        (!part.entry.is_outgoing && is_other_party).then(|| first.party())
+        let colleagues = others.filter(|other| self.has_transferred_to(other, part));
+        let first = colleagues.min_by_key(|other| other.entry.started_ms)?;
+        if part.entry.is_outgoing || first.involves(&part.entry.line) || first.entry.answered_ms.is_none() {
+            return None;
+        }
+        Some(first.party())
+    }
+
+    /// Whether `colleague`, at another phone, has called the phone of `part` and has transferred a party to it.
+    fn has_transferred_to(&self, colleague: &Part, part: &Part) -> bool {
+        if colleague.departure() != Some(&Departure::Transferred) {
+            return false;
+        }
+        let number = &part.entry.number;
+        let is_party = is_same_number(&colleague.entry.line, number)
+            || (number.is_empty() && part.is_handed_on && part.involves(&colleague.entry.line));
+        let is_back = self.parts.iter().any(|again| again.phone == colleague.phone && again.left.is_none());
+        let is_in_time = part.left_at().is_none_or(|at| colleague.left_at() <= Some(at.after_ms(SKEW_MS)));
+        is_party && is_in_time && !is_back
     }
 
     /// The line that has answered instead of this phone. A mailbox has no line in the user list.
@@ -314,27 +355,35 @@ impl MonitoredCall {
 
     /// Whether the phone has rung, and no person has answered since.
     fn is_unreached(&self, part: &Part) -> bool {
-        let is_taken = |other: &Part| match &other.left {
-            Some((at, Departure::Taken(_))) => at.0 >= part.entry.started_ms && other.is_handed_on == part.is_handed_on,
-            _ => false,
-        };
-        part.is_unanswered()
-            && part.entry.result != Some(CallResult::AnsweredElsewhere)
-            && self.answerer(part).is_none()
-            && !self.parts.iter().any(is_taken)
+        if !part.is_unanswered() || part.entry.result == Some(CallResult::AnsweredElsewhere) {
+            return false;
+        }
+        if self.answerer(part).is_some() {
+            return false;
+        }
+        for other in &self.parts {
+            let Some((at, Departure::Taken(_))) = &other.left else { continue };
+            if at.0 >= part.entry.started_ms && other.is_handed_on == part.is_handed_on {
+                return false;
+            }
+        }
+        true
     }
 
+    /// The verdict [`Verdict::Lost`], if a caller is owed a call-back. An outside caller ranks before a colleague.
     fn loss(&self) -> Option<Verdict> {
         let unreached = Vec::from_iter(self.parts.iter().filter(|part| !part.is_continued && self.is_unreached(part)));
         let last = unreached.iter().max_by_key(|part| (!part.is_party_inside, part.left_at()))?;
         // An invitation to a conference may show the customer, who has talked all the time.
-        let has_talked_on = |other: &Part| {
+        for other in &self.parts {
             let has_stayed = !other.is_sent_on() && other.left_at() >= last.left_at();
             let is_seen = other.departure() != Some(&Departure::Unseen);
-            has_stayed && is_seen && other.entry.answered_ms.is_some() && other.entry.number == last.entry.number
-        };
+            if has_stayed && is_seen && other.entry.answered_ms.is_some() && other.entry.number == last.entry.number {
+                return None;
+            }
+        }
         let is_colleague_declined = last.is_party_inside && unreached.iter().all(|part| part.is_declined);
-        if self.parts.iter().any(has_talked_on) || is_colleague_declined {
+        if is_colleague_declined {
             return None;
         }
         let mut users = Vec::new();
@@ -389,13 +438,7 @@ impl MonitoredCall {
             call.number.clone_from(&first.entry.number);
             call.name.clone_from(&first.entry.name);
         }
-        // If a phone has rung, only a colleague's answer counts, and not that of its mailbox.
-        let is_unreached = self.parts.iter().any(|part| self.is_unreached(part));
-        let is_answer = |part: &&Part| {
-            part.entry.answered_ms.is_some() && !(part.entry.is_outgoing && is_unreached && !part.is_sent_on())
-        };
-        if let Some(Part { entry, .. }) = self.parts.iter().filter(is_answer).min_by_key(|part| part.entry.answered_ms)
-        {
+        if let Some(Part { entry, .. }) = self.first_answered() {
             call.answered_ms = entry.answered_ms;
             call.answered_by.clone_from(if entry.is_outgoing { &entry.number } else { &entry.line });
         } else if let Some(taken) = self.parts.iter().find(|part| matches!(part.departure(), Some(Departure::Taken(_))))
@@ -415,6 +458,19 @@ impl MonitoredCall {
         let users = self.parts.iter().flat_map(|part| &part.entry.users).cloned().collect();
         call.whole = Some(Whole { users, joined: joined.to_owned(), call_back: None });
         Some(call)
+    }
+
+    /// The part with the first answer. If a phone has rung, only a colleague's answer counts, and not that of its mailbox.
+    fn first_answered(&self) -> Option<&Part> {
+        let is_unreached = self.parts.iter().any(|part| self.is_unreached(part));
+        let mut answered = Vec::new();
+        for part in &self.parts {
+            let may_be_mailbox = part.entry.is_outgoing && is_unreached && !part.is_sent_on();
+            if part.entry.answered_ms.is_some() && !may_be_mailbox {
+                answered.push(part);
+            }
+        }
+        answered.into_iter().min_by_key(|part| part.entry.answered_ms)
     }
 }
 

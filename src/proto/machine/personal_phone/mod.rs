@@ -129,6 +129,7 @@ impl Choice {
     }
 }
 
+/// One browser's sign-in to the phone page.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PhoneSignIn {
     /// The hash of its token.

@@ -23,6 +23,7 @@ const ANSWERED_MS: u64 = 4_000;
 /// Interval between checks for late requests.
 const SWEEP_MS: u64 = 250;
 
+/// One relayed request, with the flow on which its response must be sent.
 #[derive(Debug)]
 struct Relayed {
     flow: FlowId,
@@ -40,6 +41,7 @@ struct Relayed {
     has_timed_out: bool,
 }
 
+/// How far a relayed request has come.
 #[derive(Debug)]
 enum Stage {
     /// Queued, or being relayed to the owner.
@@ -49,6 +51,7 @@ enum Stage {
     Answered,
 }
 
+/// The requests that this node has relayed, by session.
 #[derive(Debug, Default)]
 pub struct Relays {
     by_session: BTreeMap<SessionId, Vec<Relayed>>,

@@ -32,6 +32,7 @@ pub struct Batch {
     is_closed: bool,
 }
 
+/// A copy of the session's calls between two steps of a batch.
 #[derive(Debug)]
 struct CallState {
     calls: Calls,
@@ -40,7 +41,7 @@ struct CallState {
 }
 
 impl CallState {
-    fn of(session: &Session) -> Self {
+    fn new(session: &Session) -> Self {
         Self { calls: session.calls.clone(), began: session.calls_began.clone(), pbx_ids: session.pbx_call_ids.clone() }
     }
 
@@ -61,7 +62,7 @@ impl Batch {
     pub fn step(&mut self, session: &mut Session, cx: Context<'_>, input: Input, commit_ms: u64) {
         let has_earlier = self.steps > 0;
         if has_earlier && self.earlier_calls.last().is_none_or(|last| last.calls != session.calls) {
-            self.earlier_calls.push(CallState::of(session));
+            self.earlier_calls.push(CallState::new(session));
         }
         // A request is the last step: if the commit fails, only one must be routed again. Events without answers stay in
         // order by their flow, which is chosen after each step.
@@ -77,10 +78,12 @@ impl Batch {
             || effects
                 .iter()
                 .any(|effect| matches!(effect, Effect::Invoke { .. } | Effect::Recovered | Effect::End(_)));
-        let due = cx.now.after_ms(match is_acknowledgement && effects.is_empty() {
-            true => ACKNOWLEDGEMENT_DELAY_MS,
-            false => (commit_ms / LINGER_DIVISOR).min(LINGER_MAX_MS),
-        });
+        let delay_ms = if is_acknowledgement && effects.is_empty() {
+            ACKNOWLEDGEMENT_DELAY_MS
+        } else {
+            (commit_ms / LINGER_DIVISOR).min(LINGER_MAX_MS)
+        };
+        let due = cx.now.after_ms(delay_ms);
         self.due = Some(self.due.map_or(due, |earlier| earlier.min(due)));
         self.effects.extend(effects);
     }

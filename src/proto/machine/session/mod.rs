@@ -331,15 +331,19 @@ impl Session {
     /// The deadline without the keep-alive.
     fn deadline_of_others(&self) -> Moment {
         let mut first = self.expires_at();
-        let mut consider = |moment: Moment| first = first.min(moment);
-        self.outbox.deadline().map(&mut consider);
-        self.asked.iter().for_each(|pending| consider(pending.answer_by));
-        self.waiting.iter().for_each(|waiting| consider(waiting.until));
-        if let Some(unconfirmed) = &self.unconfirmed {
-            consider(unconfirmed.repeat_at.min(unconfirmed.give_up_at));
+        for pending in &self.asked {
+            first = first.min(pending.answer_by);
         }
-        self.pbx.deadline().map(&mut consider);
-        self.refresh_deadline().map(&mut consider);
+        for waiting in &self.waiting {
+            first = first.min(waiting.until);
+        }
+        if let Some(unconfirmed) = &self.unconfirmed {
+            first = first.min(unconfirmed.repeat_at).min(unconfirmed.give_up_at);
+        }
+        let timers = [self.outbox.deadline(), self.pbx.deadline(), self.refresh_deadline()];
+        for deadline in timers.into_iter().flatten() {
+            first = first.min(deadline);
+        }
         first
     }
 

@@ -118,6 +118,7 @@ impl Session {
 #[derive(Debug, Default)]
 pub struct OpenQuestions(Vec<Request>);
 
+/// An open question as it was received, with the flow for its response.
 #[derive(Debug)]
 struct Request {
     /// No two open questions have the same number.

@@ -13,8 +13,10 @@ impl Session {
     /// When to refresh. `None` while an event is being sent: if it has to be repeated under its number, that
     /// number must still be our latest one.
     pub(super) fn refresh_deadline(&self) -> Option<Moment> {
-        let is_free = self.outbox.lane == Lane::Idle && !self.outbox.is_numbered;
-        self.dialog.refresh.filter(|_| is_free).map(|refresh| refresh.at)
+        if self.outbox.lane != Lane::Idle || self.outbox.is_numbered {
+            return None;
+        }
+        self.dialog.refresh.map(|refresh| refresh.at)
     }
 
     pub(super) fn tick_refresh(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {

@@ -1,4 +1,14 @@
 //! Sends events to the client as INFO requests, and handles the responses.
+//!
+//! Events leave in order. If the client answers events, only one is in flight, and its response decides the next step:
+//!
+//! | response | the session |
+//! |---|---|
+//! | 2xx, or none in time | sends the next event |
+//! | 404, 410, 481 | ends, because the dialog is gone |
+//! | 430 | sends the event again after the route has been repaired |
+//! | 408, 480, 503, 504 | sends the event again after a back-off |
+//! | any other final one | notes the status, and sends the next event |
 
 use std::collections::VecDeque;
 
@@ -25,13 +35,7 @@ impl Session {
     pub(super) fn report(&mut self, cx: Context<'_>, mut event: EventBody, effects: &mut Vec<Effect>) {
         let line = self.line.clone();
         self.complete_join(&mut event);
-        let ended: Vec<String> = match &event {
-            EventBody::Transferred { primary, secondary, local: Some(LocalState::Null), .. } => {
-                let secondary = secondary.iter().map(|connection| connection.call.clone());
-                std::iter::once(primary.call.clone()).chain(secondary).collect()
-            }
-            _ => Vec::new(),
-        };
+        let ended = ended_by_transfer(&event);
         match &event {
             EventBody::DoNotDisturb { on, .. } => self.is_do_not_disturb = *on,
             EventBody::Forwarding { forwarding_type, on, .. } if forwarding_type == FORWARDING_TYPES[0] => {
@@ -234,16 +238,21 @@ impl Session {
     /// replaced by a new one, because it must show the present state of the session.
     fn repeat_unanswered(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
         self.outbox.is_flow_lost = false;
-        let is_current = |sent: &&InFlight| self.is_wanted(&sent.outgoing) && !self.outbox.is_outdated(sent);
-        let wait_until = cx.now.after_ms(cx.rules.event_wait_ms);
-        let again = |sent: &InFlight| InFlight { wait_until, ..sent.clone() };
-        let unanswered: VecDeque<InFlight> = self.outbox.unanswered.iter().filter(is_current).map(again).collect();
+        let mut unanswered = VecDeque::new();
+        for sent in &self.outbox.unanswered {
+            if let Some(again) = self.retransmission(cx, sent) {
+                unanswered.push_back(again);
+            }
+        }
         let in_flight = match &self.outbox.lane {
-            Lane::InFlight(flight) => Some(flight).filter(is_current).map(again),
+            Lane::InFlight(flight) => self.retransmission(cx, flight),
             _ => None,
         };
-        unanswered.iter().for_each(|sent| self.write(cx, sent, effects));
-        (self.outbox.unanswered, self.outbox.lane) = (unanswered, Lane::Idle);
+        for sent in &unanswered {
+            self.write(cx, sent, effects);
+        }
+        self.outbox.unanswered = unanswered;
+        self.outbox.lane = Lane::Idle;
         match in_flight {
             Some(flight) if flight.outgoing == Outgoing::RepairRoute => self.send(cx, flight.outgoing, effects),
             Some(flight) => {
@@ -252,6 +261,14 @@ impl Session {
             }
             None => {}
         }
+    }
+
+    /// The same request with a new time-out. `None`: its monitor has stopped, or it is outdated.
+    fn retransmission(&self, cx: Context<'_>, sent: &InFlight) -> Option<InFlight> {
+        if !self.is_wanted(&sent.outgoing) || self.outbox.is_outdated(sent) {
+            return None;
+        }
+        Some(InFlight { wait_until: cx.now.after_ms(cx.rules.event_wait_ms), ..sent.clone() })
     }
 
     /// The flow of our last requests was lost, and perhaps those without an answer with it.
@@ -284,8 +301,8 @@ impl Session {
 
     /// The client can be reached again: a request of the dialog was received, or a flow is open.
     pub(super) fn client_is_reachable(&mut self) {
-        let is_tired = matches!(self.outbox.lane, Lane::Held) && self.outbox.rested_ms > 0;
-        if is_tired || matches!(self.outbox.lane, Lane::Resting { .. }) {
+        let has_used_up_retries = matches!(self.outbox.lane, Lane::Held) && self.outbox.rested_ms > 0;
+        if has_used_up_retries || matches!(self.outbox.lane, Lane::Resting { .. }) {
             self.outbox.release();
         }
     }
@@ -368,8 +385,7 @@ impl Session {
     pub(super) fn on_flow_failed(&mut self, cx: Context<'_>, response: &Message, outgoing: Option<Outgoing>) {
         let action = response.headers.get("P-Dialog-Recovery-Action").unwrap_or_default().to_ascii_lowercase();
         let is_ours = action.contains("dialog-route-set-update") && !action.contains("registration-route-set-update");
-        let was_repaired = is_ours && std::mem::replace(&mut self.outbox.is_repaired, true);
-        if was_repaired {
+        if is_ours && self.outbox.is_repaired {
             // The repair did not help, so the next one is delayed.
             self.outbox.is_repaired = false;
             if let Some(outgoing) = outgoing {
@@ -381,6 +397,7 @@ impl Session {
             self.outbox.returned = Some(outgoing);
         }
         if is_ours {
+            self.outbox.is_repaired = true;
             self.outbox.waiting.push_front(Outgoing::RepairRoute);
         } else {
             self.outbox.lane = Lane::Held;
@@ -452,4 +469,16 @@ impl Session {
             lane @ (Lane::Idle | Lane::Held) => self.outbox.lane = lane,
         }
     }
+}
+
+/// The calls that the device leaves if this event is a transfer.
+fn ended_by_transfer(event: &EventBody) -> Vec<String> {
+    let EventBody::Transferred { primary, secondary, local: Some(LocalState::Null), .. } = event else {
+        return Vec::new();
+    };
+    let mut ended = vec![primary.call.clone()];
+    if let Some(secondary) = secondary {
+        ended.push(secondary.call.clone());
+    }
+    ended
 }

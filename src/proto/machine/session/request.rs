@@ -381,13 +381,15 @@ impl Session {
 
 /// Sends the response on every flow on which the request was received.
 pub(super) fn reply(open: &OpenRequest, message: Message) -> Effect {
-    let by_way = |way: &ReplyPath| {
+    let mut others = Vec::new();
+    for ReplyPath { flow, vias, .. } in &open.ways {
         let mut copy = message.clone();
         copy.headers.remove("Via");
-        way.vias.iter().rev().for_each(|via| copy.headers.insert_first("Via", via));
-        (way.flow, copy)
-    };
-    let others = open.ways.iter().map(by_way).collect();
+        for via in vias.iter().rev() {
+            copy.headers.insert_first("Via", via);
+        }
+        others.push((*flow, copy));
+    }
     Effect::Respond { flow: open.flow, message, others }
 }
 

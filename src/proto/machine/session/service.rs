@@ -1,4 +1,7 @@
 //! Services of the client: answered by the session, or sent to the PBX, whose outcome is translated.
+//!
+//! Services for the PBX wait in order until the link is ready, and are refused after their deadline. If the answer to a
+//! command is lost, the command is not sent again: its INFO stays open while `settle` derives the result.
 
 use super::pbx::{Coverage, hide_trunk};
 use super::request::{reply, xml};
@@ -36,30 +39,24 @@ impl Session {
     }
 
     fn serve_by(&mut self, cx: Context<'_>, request: Waiting, effects: &mut Vec<Effect>) {
-        let Waiting { open, namespace, service, until } = request;
+        let Waiting { open, namespace, service, .. } = &request;
         match service {
             Service::RequestSystemStatus { .. } => {
-                let body = self.status_body(cx, &namespace);
-                let response = self.dialog.answer(&open, 200, reason_of(200), cx.rules, Some(&body));
-                self.remember(&open, 200, AnswerBody::Xml(body));
-                effects.push(reply(&open, response));
+                let body = self.status_body(cx, namespace);
+                let response = self.dialog.answer(open, 200, reason_of(200), cx.rules, Some(&body));
+                self.remember(open, 200, AnswerBody::Xml(body));
+                effects.push(reply(open, response));
             }
-            Service::GetCstaFeatures { .. } => {
-                self.serve_features(cx, Waiting { open, namespace, service, until }, effects)
-            }
-            Service::SystemStatus { .. } => self.answer_service(cx, &open, &namespace, Outcome::SystemStatus, effects),
+            Service::GetCstaFeatures { .. } => self.serve_features(cx, request, effects),
+            Service::SystemStatus { .. } => self.answer_service(cx, open, namespace, Outcome::SystemStatus, effects),
             Service::SystemRegister => {
                 let outcome = Outcome::SystemRegister { register_id: self.id.to_string() };
-                self.answer_service(cx, &open, &namespace, outcome, effects);
+                self.answer_service(cx, open, namespace, outcome, effects);
             }
-            Service::MonitorStart { .. } => {
-                self.monitor_start(cx, Waiting { open, namespace, service, until }, effects)
-            }
-            Service::MonitorStop { xref } => self.monitor_stop(cx, &open, &namespace, &xref, effects),
-            service if self.is_answered_from_view(&service) => {
-                self.serve_snapshot(cx, Waiting { open, namespace, service, until }, effects);
-            }
-            service => self.put_to_pbx(cx, Waiting { open, namespace, service, until }, effects),
+            Service::MonitorStart { .. } => self.monitor_start(cx, request, effects),
+            Service::MonitorStop { xref } => self.monitor_stop(cx, open, namespace, xref, effects),
+            _ if self.is_answered_from_view(service) => self.serve_snapshot(cx, request, effects),
+            _ => self.put_to_pbx(cx, request, effects),
         }
     }
 
@@ -409,15 +406,15 @@ impl Session {
         if device == self.line || device == entry.device {
             return true;
         }
-        let tel = Tel::parse(device);
-        let is_line = |line: &str| matches!((&tel, Tel::parse(line)), (Ok(a), Ok(b)) if a.is_same_line(&b));
-        is_line(&self.line)
-            || is_line(&entry.line)
-            || cx
-                .rules
-                .directory
-                .appearance(&entry.sip, Some(device))
-                .is_ok_and(|found| (&found.device, &found.partition) == (&entry.device, &entry.partition))
+        if let Ok(tel) = Tel::parse(device) {
+            for line in [self.line.as_str(), entry.line.as_str()] {
+                if Tel::parse(line).is_ok_and(|line| tel.is_same_line(&line)) {
+                    return true;
+                }
+            }
+        }
+        let Ok(found) = cx.rules.directory.appearance(&entry.sip, Some(device)) else { return false };
+        found.device == entry.device && found.partition == entry.partition
     }
 
     /// The client's id for a call, given the PBX's id.

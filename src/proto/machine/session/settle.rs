@@ -1,5 +1,12 @@
 //! Settles commands whose answer was lost: the PBX's state shows whether they were carried out. They are never
 //! sent again.
+//!
+//! | the snapshot | the client's INFO gets |
+//! |---|---|
+//! | shows the command's result | the positive outcome |
+//! | does not show it, but the command may still be on its way | no response until another snapshot |
+//! | does not show it after that time | a CSTA failure |
+//! | looks the same either way, or is not available | 504, because the result is not known |
 
 use lyncpin_cluster::mutant::{Mutant, mutant};
 
@@ -89,13 +96,15 @@ impl Session {
     ) -> bool {
         // A call that the client has already can only match by correlator data.
         let is_new = !self.calls.contains(&self.name_of(&connection.call));
-        let is_its = |pending: &Asked| {
-            (correlator.is_some() || (is_new && pending.found.is_none()))
-                && self.is_call_of(cx, pending, correlator, (&call.calling, &call.called))
-        };
-        let Some(at) = self.asked.iter().position(is_its) else { return false };
-        self.asked[at].found = Some(connection.clone());
-        true
+        for at in 0..self.asked.len() {
+            let pending = &self.asked[at];
+            let may_match = correlator.is_some() || (is_new && pending.found.is_none());
+            if may_match && self.is_call_of(cx, pending, correlator, (&call.calling, &call.called)) {
+                self.asked[at].found = Some(connection.clone());
+                return true;
+            }
+        }
+        false
     }
 
     /// Whether this service has begun the call: by correlator data, or, if the PBX does not report them, by
@@ -113,17 +122,17 @@ impl Session {
         if let Some(correlator) = correlator {
             return pending.correlator().is_some_and(|expected| expected.eq_ignore_ascii_case(correlator));
         }
-        let is_dialled = |number: &str| called.as_device() == Some(&*self.names(cx, &[]).text(number, Origin::Dialled));
-        calling.as_device() == Some(self.line.as_str()) && pending.number().is_some_and(is_dialled)
+        if calling.as_device() != Some(self.line.as_str()) {
+            return false;
+        }
+        let Some(number) = pending.number() else { return false };
+        let dialled = self.names(cx, &[]).text(number, Origin::Dialled);
+        called.as_device() == Some(dialled.as_str())
     }
 
     /// Answers a MakeCall that the PBX leaves unanswered, as soon as the PBX has reported its call.
     pub(super) fn settle_by_events(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
-        let placed = |this: &Self| {
-            let mut unsettled = this.asked.iter().enumerate().filter(|(_, pending)| pending.is_unsettled);
-            unsettled.find_map(|(at, pending)| Some((at, this.reported_call(cx, pending)?)))
-        };
-        while let Some((at, call)) = placed(self) {
+        while let Some((at, call)) = self.first_placed_call(cx) {
             let pending = self.asked.remove(at);
             let begun = ConnectionId::new(self.native_call(&call), cx.rules.device_id(&self.appearance));
             let outcome = match pending.service {
@@ -133,6 +142,18 @@ impl Session {
             effects.push(Effect::Note(Note::Settled { service: pending.service.name(), verdict: "done" }));
             self.answer_pending(cx, &pending, outcome, effects);
         }
+    }
+
+    /// The index of the first unsettled command whose call the PBX has reported, and the id of that call.
+    fn first_placed_call(&self, cx: Context<'_>) -> Option<(usize, String)> {
+        for (at, pending) in self.asked.iter().enumerate() {
+            if pending.is_unsettled
+                && let Some(call) = self.reported_call(cx, pending)
+            {
+                return Some((at, call));
+            }
+        }
+        None
     }
 
     /// Answers every unsettled command from the snapshot.
@@ -149,8 +170,7 @@ impl Session {
                 self.asked.push(pending);
                 continue;
             }
-            let (service, label) = (pending.service.name(), verdict.label());
-            effects.push(Effect::Note(Note::Settled { service, verdict: label }));
+            effects.push(Effect::Note(Note::Settled { service: pending.service.name(), verdict: verdict.label() }));
             match verdict {
                 Verdict::Done(outcome) => self.answer_pending(cx, &pending, outcome, effects),
                 Verdict::NotDone => {
@@ -209,7 +229,10 @@ impl Session {
             return None;
         };
         let call = self.name_of(&connection.call);
-        (!self.pbx.is_link_silent && !self.monitors.is_empty() && self.calls.contains(&call)).then_some(call)
+        if self.pbx.is_link_silent || self.monitors.is_empty() || !self.calls.contains(&call) {
+            return None;
+        }
+        Some(call)
     }
 
     /// Answers that the call is cleared, then reports its end.
@@ -258,7 +281,9 @@ impl Session {
     /// The link was lost or replaced, so open services get no answer. Commands wait for a snapshot. Questions
     /// that concern no call are sent to the new link; all others fail.
     pub(super) fn fail_pending(&mut self, cx: Context<'_>, effects: &mut Vec<Effect>) {
-        self.asked.iter_mut().for_each(|pending| pending.is_unsettled = true);
+        for pending in &mut self.asked {
+            pending.is_unsettled = true;
+        }
         self.pbx.timed_out = Vec::new();
         let questions: Vec<Asked> = self.asked.extract_if(.., |pending| !pending.service.changes_world()).collect();
         for mut pending in questions {

@@ -108,7 +108,10 @@ impl WrittenNumber {
             _ => format!("{context}{local}"),
         };
         let tel = Tel { ext: self.tel.ext.clone(), ..Tel::parse(&whole).ok()? };
-        (digit_count(&tel.number) <= E164_DIGITS_MAX).then(|| Self { text: tel.shown(), tel, ..self.clone() })
+        if digit_count(&tel.number) > E164_DIGITS_MAX {
+            return None;
+        }
+        Some(Self { text: tel.shown(), tel, ..self.clone() })
     }
 }
 
@@ -125,7 +128,7 @@ fn grouped(number: &str) -> String {
     groups.join("-")
 }
 
-/// What stands around a pasted number and has no meaning.
+/// Whether this character may surround a pasted number without changing its meaning.
 fn is_frame(c: char) -> bool {
     c.is_whitespace() || "\"'<>“”„‘’«»「」|".contains(c)
 }
@@ -232,14 +235,25 @@ fn has_digits_in_remark(number: &str) -> bool {
 
 /// Whether a whole number is followed by one that begins alike: with the same area code, or with the national 0.
 fn has_second_beginning(groups: &[&str], is_global: bool) -> bool {
-    let is_national =
-        |digits: &str| digits.starts_with('0') && !["00", "010", "011"].iter().any(|abroad| digits.starts_with(abroad));
-    (1..groups.len()).any(|at| {
-        let (one, other) = (groups[..at].concat(), groups[at..].concat());
-        let has_same_code = groups[0].len() > 2 && other.starts_with(groups[0].get(..4).unwrap_or(groups[0]));
-        let are_national = !is_global && is_national(&one) && is_national(&other);
-        one.len().min(other.len()) >= WHOLE_DIGITS_MIN && (has_same_code || are_national)
-    })
+    for at in 1..groups.len() {
+        let first = groups[..at].concat();
+        let second = groups[at..].concat();
+        if first.len() < WHOLE_DIGITS_MIN || second.len() < WHOLE_DIGITS_MIN {
+            continue;
+        }
+        let area_code = groups[0].get(..4).unwrap_or(groups[0]);
+        let has_same_code = area_code.len() > 2 && second.starts_with(area_code);
+        let are_national = !is_global && is_national(&first) && is_national(&second);
+        if has_same_code || are_national {
+            return true;
+        }
+    }
+    false
+}
+
+/// Whether the digits begin with the national 0, and not with an international prefix.
+fn is_national(digits: &str) -> bool {
+    digits.starts_with('0') && !["00", "010", "011"].iter().any(|abroad| digits.starts_with(abroad))
 }
 
 /// A slash ends the area code, or comes before an extension: `069/555/12`. After a whole number, it means "or".
@@ -250,12 +264,16 @@ fn has_slash_of_list(number: &str, is_global: bool) -> bool {
     let all = all.trim_start_matches('0');
     let slashes = all.matches('/').count();
     let is_set_apart = slashes == 1 && (number.contains("/ ") || number.contains("/-"));
-    all.match_indices('/').any(|(at, _)| {
+    for (at, _) in all.match_indices('/') {
         let before = digit_count(&all[..at]);
         // With more slashes, they separate all groups: `01/23/45/67/89`.
         let is_whole = before > codes_max + 1 && slashes <= 2;
-        is_whole || (before > codes_max && (is_set_apart || digit_count(&all[at..]) >= EXTENSION_DIGITS_MAX))
-    })
+        let is_second_number = is_set_apart || digit_count(&all[at..]) >= EXTENSION_DIGITS_MAX;
+        if is_whole || (before > codes_max && is_second_number) {
+            return true;
+        }
+    }
+    false
 }
 
 /// The extension at the beginning of `rest`, as in ` x12` or ` (Durchwahl -12)`, and the text after it.

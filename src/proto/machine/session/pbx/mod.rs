@@ -111,6 +111,7 @@ pub struct Pbx {
     last_service_id: u64,
 }
 
+/// The state of the link, as far as this session has been informed.
 #[derive(Clone, Debug, Default, PartialEq)]
 enum View {
     /// Bound to the link, whose state is not known yet.
@@ -123,6 +124,7 @@ enum View {
     Syncing(Sync),
 }
 
+/// The answers that a synchronisation awaits: to MonitorStart, then SnapshotDevice, then each SnapshotCall.
 #[derive(Clone, Debug, PartialEq)]
 enum Sync {
     Monitor(ServiceId),

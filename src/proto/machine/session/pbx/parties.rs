@@ -30,8 +30,10 @@ pub(crate) fn keep_names(line: &str, call: &mut Call, known: Option<&Call>, unna
     if call.local == LocalState::Alerting && !is_outgoing {
         return keep_caller(call, known, unnamed);
     }
-    if names.is_empty() {
-        names.extend(remote.as_device().map(|remote| (remote.to_owned(), LocalState::Connected)));
+    if names.is_empty()
+        && let Some(remote) = remote.as_device()
+    {
+        names.insert(remote.to_owned(), LocalState::Connected);
     }
     // Events report no party for a caller without a number.
     let has_hidden_caller = names.is_empty() && !is_outgoing && call.parties.len() == 1;
@@ -42,8 +44,9 @@ pub(crate) fn keep_names(line: &str, call: &mut Call, known: Option<&Call>, unna
         let fitting = names.keys().filter(|name| is_unnamed || is_same_number(name, &stranger));
         if let Some(name) = fitting.max_by_key(|name| is_address(name)).cloned() {
             names.remove(&name);
-            let state = call.parties.remove(&stranger);
-            call.parties.extend(state.map(|state| (name, state)));
+            if let Some(state) = call.parties.remove(&stranger) {
+                call.parties.insert(name, state);
+            }
         } else if has_hidden_caller && (is_unnamed || call.calling == DeviceRef::Restricted) {
             call.parties.retain(|_, state| !matches!(*state, LocalState::Connected | UNSTATED));
         }
@@ -83,10 +86,16 @@ fn keep_caller(call: &mut Call, known: Option<&Call>, unnamed: &[String]) {
         let caller = call.parties.keys().find(|party| is_address(party) && !unnamed.contains(party));
         call.calling = caller.map_or(DeviceRef::NotKnown, |caller| DeviceRef::device(caller.as_str()));
     }
-    call.parties = match known.filter(|known| known.calling == call.calling) {
-        Some(known) => known.parties.clone(),
-        None => call.calling.as_device().map(|caller| (caller.to_owned(), LocalState::Connected)).into_iter().collect(),
-    };
+    if let Some(known) = known
+        && known.calling == call.calling
+    {
+        call.parties = known.parties.clone();
+        return;
+    }
+    call.parties.clear();
+    if let Some(caller) = call.calling.as_device() {
+        call.parties.insert(caller.to_owned(), LocalState::Connected);
+    }
 }
 
 fn keep_device(device: &mut DeviceRef, known: &DeviceRef) {

@@ -185,7 +185,9 @@ impl Session {
         let mut snapshot = snapshot.calls;
         // Calls that an answer began after the snapshot was taken; their events follow.
         for call in std::mem::take(&mut self.pbx.begun) {
-            if let Some(existing) = self.calls.0.get(&call).filter(|_| !snapshot.contains(&call)) {
+            if let Some(existing) = self.calls.0.get(&call)
+                && !snapshot.contains(&call)
+            {
                 snapshot.0.insert(call, existing.clone());
             }
         }
