@@ -95,8 +95,11 @@ impl AsteriskDriver {
         match (event, &change.ended) {
             ("BridgeLeave" | "Hangup", _) => {
                 for device in &change.devices {
-                    let holds = self.channels.of_device(device).filter_map(|channel| self.channels.hold_of(channel));
-                    holds.for_each(|hold| self.checks.add(&hold.id, now.after_ms(FIRST_CHECK_MS)));
+                    for channel in self.channels.of_device(device) {
+                        if let Some(hold) = self.channels.hold_of(channel) {
+                            self.checks.add(&hold.id, now.after_ms(FIRST_CHECK_MS));
+                        }
+                    }
                 }
             }
             // The phone's own key ends both holds. Ours outlasts its `Hold`, for which a bridge of three plays no music.
@@ -176,10 +179,13 @@ impl AsteriskDriver {
     /// A phone that forwards its calls has redirected the call from its own client. With `redirect_method = uri_core`,
     /// Asterisk has called the new address already.
     fn stop_forward(&self, block: &Block) -> Option<Output> {
+        if !block.get("Forward").starts_with("PJSIP/") {
+            return None;
+        }
         let forwarder = self.channels.get(block.get("DestUniqueid")).filter(|channel| channel.purpose().is_some())?;
         let is_forwarded =
             |other: &&Channel| other.purpose().is_none() && other.dial_is(DialState::Pending) && !other.is_attached();
-        let device = forwarder.device().filter(|_| block.get("Forward").starts_with("PJSIP/"))?;
+        let device = forwarder.device()?;
         Some(act(hang_up(&self.channels.of_device(device).filter(is_forwarded).last()?.id, NORMAL_CLEARING)))
     }
 

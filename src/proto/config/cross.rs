@@ -84,7 +84,9 @@ fn collide(one: &ListenAddress, other: &ListenAddress) -> bool {
 fn peers(config: &Config, found: &mut Vec<Problem>) {
     let sip = &config.sip;
     let exposed = sip.listen.iter().find(|address| !address.is_loopback());
-    if let Some(exposed) = exposed.filter(|_| sip.trusted_peers.is_empty()) {
+    if let Some(exposed) = exposed
+        && sip.trusted_peers.is_empty()
+    {
         found.push(
             Problem::fault("no_trusted_peers", "sip.trusted_peers")
                 .value("[]")
@@ -100,8 +102,10 @@ fn peers(config: &Config, found: &mut Vec<Problem>) {
                 .remedy("name the front ends' addresses or networks"),
         );
     }
-    for (n, balancer) in sip.balancers.iter().enumerate().filter(|_| exposed.is_some()) {
-        if let Some(peer) = sip.trusted_peers.iter().find(|peer| peer.contains(*balancer) && !peer.is_everything()) {
+    for (n, balancer) in sip.balancers.iter().enumerate() {
+        if exposed.is_some()
+            && let Some(peer) = sip.trusted_peers.iter().find(|peer| peer.contains(*balancer) && !peer.is_everything())
+        {
             found.push(
                 Problem::warning("balancer_is_peer", format!("sip.balancers[{n}]"))
                     .value(format!("{:?}", balancer.to_string()))
@@ -111,7 +115,9 @@ fn peers(config: &Config, found: &mut Vec<Problem>) {
         }
     }
     let mtls = sip.listen.iter().find(|address| address.security == Security::Mtls);
-    if let Some(address) = mtls.filter(|_| sip.peer_names.is_empty()) {
+    if let Some(address) = mtls
+        && sip.peer_names.is_empty()
+    {
         found.push(
             Problem::fault("no_peer_names", "sip.peer_names")
                 .value("[]")
@@ -153,7 +159,9 @@ fn tls(config: &Config, found: &mut Vec<Problem>) {
                 .remedy("set legacy = true beside it, or ask for \"1.2\""),
         );
     }
-    if let Some(ciphers) = tls.legacy_ciphers.as_ref().filter(|_| !tls.legacy) {
+    if let Some(ciphers) = tls.legacy_ciphers.as_ref()
+        && !tls.legacy
+    {
         found.push(
             Problem::fault("ciphers_without_legacy", "sip.tls.legacy_ciphers")
                 .value(format!("{ciphers:?}"))

@@ -181,10 +181,10 @@ impl<'i> Input<'i> {
         let is_secret = ["password", "secret", "token", "passwd"].iter().any(|word| name.contains(word));
         let problem = Problem::fault("unknown_key", key).at(Some(self.line(span)));
         let written = self.text.get(value.span()).unwrap_or_default();
-        let problem = match matches!(value.get_ref(), DeValue::Table(_)) {
-            true => problem,
-            false if is_secret => problem.value("***"),
-            false => problem.value(written.lines().next().unwrap_or_default()),
+        let problem = match value.get_ref() {
+            DeValue::Table(_) => problem,
+            _ if is_secret => problem.value("***"),
+            _ => problem.value(written.lines().next().unwrap_or_default()),
         };
         if is_secret && siblings.contains(&"password_file") {
             self.report(
@@ -240,10 +240,10 @@ impl<'r, 'i, 't> Reader<'r, 'i, 't> {
         self.requested_keys.push(name);
         let (key, value) = self.table.iter().find(|(key, _)| key.get_ref() == name)?;
         let path = self.key(name);
-        match self.input.note(&path, &key.span()) {
-            true => T::read(self.input, value, &path, allowed),
-            false => None,
+        if !self.input.note(&path, &key.span()) {
+            return None;
         }
+        T::read(self.input, value, &path, allowed)
     }
 
     pub fn required<T: Setting>(&mut self, name: &'static str, allowed: &str) -> Option<T> {
@@ -374,7 +374,7 @@ macro_rules! settings {
                     keys.push(Key {
                         path,
                         doc: if is_table { <$type as Setting>::about() } else { &[$($doc),*] },
-                        default: default.as_ref().filter(|_| !is_table).and_then(Setting::show),
+                        default: if is_table { None } else { default.as_ref().and_then(Setting::show) },
                         is_required: default.is_none(),
                         is_table,
                         allowed: settings!(@allowed $type $(, $min to $max)?),

@@ -63,7 +63,10 @@ pub(super) fn ask_about_ended(
 ) -> Option<Output> {
     let is_open = matches!(member.presentation, Presentation::Requested(_))
         && matches!(channel.presentation, Presentation::Unknown | Presentation::Requested(_));
-    let line = channel.device().filter(|_| is_open && tracker.await_caller(channel, now))?;
+    let line = channel.device()?;
+    if !is_open || !tracker.await_caller(channel, now) {
+        return None;
+    }
     Some(ask(setting(line, "trust_id_inbound"), TRUST, &member.call))
 }
 
