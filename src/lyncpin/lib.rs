@@ -1,7 +1,10 @@
 //! Lyncpin: a gateway for Remote Call Control, with which people control their desk phone from Microsoft Lync.
 //!
 //! This crate joins all others to one node ([`gateway`]), and has the commands ([`cli`]). It may use every crate in `src`.
-//! Those are internal; the other modules here are the parts of them that we offer as a library.
+//!
+//! **The library is that of version 0.5.0.** Its documented items keep working, and later versions add none. Hidden
+//! items and the `lyncpin-*` crates in `src` are internal, and may change in any version. Use newer features through
+//! the commands, the configuration and the HTTP API.
 //!
 //! A request takes this path: [`transport`] → [`actor::flow`] → [`actor::router`] → [`actor::session`] →
 //! [`machine::session`] → [`store`] (commit) → [`actor::link`] → [`cti`] → phone system. An event takes the same path

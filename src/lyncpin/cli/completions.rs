@@ -3,11 +3,12 @@
 use std::io::{self, Write};
 use std::process::ExitCode;
 
-use clap::Args;
+use clap::{Args, CommandFactory};
 use clap_complete::Shell;
 
-use super::program;
+use super::program::Program;
 
+/// The arguments of `lyncpin completions`.
 #[derive(Debug, Args)]
 pub struct Completions {
     /// The shell.
@@ -17,7 +18,7 @@ pub struct Completions {
 impl Completions {
     pub fn run(&self, out: &mut impl Write) -> io::Result<ExitCode> {
         let mut script = Vec::new();
-        clap_complete::generate(self.shell, &mut program(), "lyncpin", &mut script);
+        clap_complete::generate(self.shell, &mut Program::command(), "lyncpin", &mut script);
         out.write_all(&script)?;
         Ok(ExitCode::SUCCESS)
     }

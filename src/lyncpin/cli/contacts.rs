@@ -4,7 +4,7 @@ use std::io::{self, Write};
 use std::path::PathBuf;
 use std::process::ExitCode;
 
-use clap::{Args, Parser, Subcommand};
+use clap::{Args, Subcommand};
 use lyncpin_users::entered_contacts::{ContactFields, ContactView, ContactsView};
 use lyncpin_users::identity::Answers;
 
@@ -15,14 +15,14 @@ const PATH: &str = "/api/v1/contacts";
 
 const EXAMPLES: &str = "\
 Examples:
-  lyncpin contacts add --name 'Anna Sommer' --company 'Hafen GmbH' --number '+49 40 555012'
+  lyncpin contacts add --name 'Anna Sommer' --number '+49 40 555012'
   lyncpin contacts import customers.xlsx --dry-run
   lyncpin contacts export --workbook contacts.xlsx";
 
-/// List, add, edit, remove, export and import the outside contacts of a running node or pair.
-#[derive(Debug, Parser)]
-#[command(name = "contacts", after_help = EXAMPLES)]
-pub(super) struct Contacts {
+/// The arguments of `lyncpin contacts`.
+#[derive(Debug, Args)]
+#[command(after_help = EXAMPLES)]
+pub(crate) struct Contacts {
     #[command(flatten)]
     node: NodeOptions,
     /// Report as JSON, for programs.

@@ -90,8 +90,8 @@ The control port takes one JSON object a line:
   {\"op\":\"ring\",\"device\":\"5101\",\"from\":\"+14255550199\"}
   {\"op\":\"answer\",\"device\":\"5101\"}          hold, retrieve, hangup, dial, dnd
   {\"op\":\"calls\"}                           history, links, stats
-  {\"op\":\"switch_over\"}                     the contact centre's backup server becomes active
-  {\"op\":\"limit\",\"requests_per_s\":200}      the speed of all CTI links together; 0: no limit
+  {\"op\":\"switch_over\"}                     fail over to the backup ICWS server
+  {\"op\":\"limit\",\"requests_per_s\":200}      for all CTI links together; 0: none
   {\"op\":\"freeze\",\"link\":\"pbx1\",\"on\":true}  drop, refuse, delay, restart, heal";
 
 /// Users `user10001@contoso.com`, ... with extensions counted upwards.

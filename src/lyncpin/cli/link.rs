@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::Duration;
 
-use clap::{Parser, Subcommand};
+use clap::{Args, Subcommand};
 use lyncpin_cti::recording::{Entry, Kind, RECORDING_BYTES_MAX, Replayed, replay};
 use lyncpin_proto::config::create_private;
 use lyncpin_site::phone_check::acceptance::{AcceptanceRequest, AcceptanceView, StepResult, StepView};
@@ -24,10 +24,10 @@ Examples:
   lyncpin link test 5101 5102 5103
   lyncpin link record cm1 transfer.jsonl --for 5m";
 
-/// Try every service of a running link, see its refusals, and record it for a report.
-#[derive(Debug, Parser)]
-#[command(name = "link", after_help = EXAMPLES)]
-pub(super) struct Link {
+/// The arguments of `lyncpin link`.
+#[derive(Debug, Args)]
+#[command(after_help = EXAMPLES)]
+pub(crate) struct Link {
     #[command(flatten)]
     node: NodeOptions,
     #[command(subcommand)]

@@ -8,6 +8,7 @@
 pub(crate) mod admin;
 mod admin_server;
 mod backend_features;
+pub(crate) mod cli;
 pub(crate) mod cti;
 pub(crate) mod features;
 pub(crate) mod lab;

@@ -7,7 +7,7 @@ mod check;
 mod config;
 mod crm_token;
 mod history;
-pub(super) mod prepare_stop;
+mod prepare_stop;
 mod recover;
 mod rehearse;
 pub(super) mod restore;
@@ -29,19 +29,51 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 
 use self::account::Account;
-pub(super) use self::call::{Call, Method, NodeOptions, escaped};
+pub(crate) use self::call::{Call, Method, NodeOptions, escaped};
 use self::certificate::Certificate;
 use self::check::Check;
 use self::config::ConfigCommand;
 pub(super) use self::config::until_newest_is_in_use;
 use self::crm_token::CrmToken;
 use self::history::History;
+use self::prepare_stop::PrepareStop;
 use self::recover::Recover;
 use self::setup::NewJoinToken;
 pub(super) use self::setup::create_join_token;
 pub(super) use self::table::{printable, table};
 use self::trace::Trace;
 use super::duration;
+
+/// The arguments of `lyncpin ctl`. [`Ctl`] is the frozen part of them.
+#[derive(Debug, Args)]
+#[command(after_help = EXAMPLES)]
+pub(crate) struct CtlCommand {
+    #[command(flatten)]
+    pub node: NodeOptions,
+    /// Report as JSON, for programs.
+    #[arg(long, global = true)]
+    pub json: bool,
+    #[command(subcommand)]
+    pub action: Action,
+}
+
+/// A subcommand of `lyncpin ctl`. Add a new one here, because [`What`] is frozen.
+#[derive(Debug, Subcommand)]
+pub(crate) enum Action {
+    #[command(flatten)]
+    Offered(What),
+    PrepareStop(PrepareStop),
+}
+
+impl CtlCommand {
+    pub fn run(self, out: &mut impl Write, err: &mut impl Write) -> io::Result<ExitCode> {
+        let Self { node, json, action } = self;
+        match action {
+            Action::Offered(what) => Ctl { node, json, what }.run(out, err),
+            Action::PrepareStop(command) => exit_status(command.execute(&node, json, out), "ctl", json, out, err),
+        }
+    }
+}
 
 /// Operate a running node or pair: status, sessions, links, drain, switchover, backup.
 #[derive(Debug, Args)]
@@ -58,20 +90,20 @@ pub struct Ctl {
 
 const EXAMPLES: &str = "\
 Examples:
-  lyncpin ctl status                       roles of the nodes, and readiness for an upgrade
-  lyncpin ctl check                        whether all is well, as an exit status for monitoring
-  lyncpin ctl refusals                     who could not sign in, why, and what to do
-  lyncpin ctl sessions alice               where alice is served, and her calls
-  lyncpin ctl history alice --since 24h    what happened to her since yesterday
-  lyncpin ctl trace alice --pcap FILE      her SIP and CSTA messages, and a file for Wireshark
-  lyncpin ctl log-level debug --for 10m    log more for a while
-  lyncpin ctl prepare-stop && reboot       waits until this machine may stop, and moves its users
-  lyncpin ctl config apply site.toml       change the settings of both nodes
-  lyncpin ctl backup pair.bak              save settings, accounts, users and sessions
-  lyncpin ctl account add grace --role operator    asks for her password
-  lyncpin ctl --admin https://node1.contoso.com:8480 --ca ca.pem --token-file token status
+  lyncpin ctl status                     # health and roles of the machines
+  lyncpin ctl check                      # health as an exit status
+  lyncpin ctl refusals                   # who could not sign in, and why
+  lyncpin ctl sessions alice             # Alice's node and calls
+  lyncpin ctl history alice --since 24h  # her events since yesterday
+  lyncpin ctl trace alice --pcap FILE    # her SIP and CSTA, also for Wireshark
+  lyncpin ctl log-level debug --for 10m  # log more for a while
+  lyncpin ctl prepare-stop && reboot     # reboot as soon as that is safe
+  lyncpin ctl config apply site.toml     # change the settings of both nodes
+  lyncpin ctl backup pair.bak            # save settings, accounts and users
+  lyncpin ctl account add grace --role operator
+  lyncpin ctl status --admin https://node1:8480 --ca ca.pem --token-file token
 
-Without --admin and --config it asks the node that is installed here (with sudo: the token is in
+Without --admin and --config it asks the node that is installed here (with sudo: the token is in \
 /etc/lyncpin), else http://127.0.0.1:8480.";
 
 #[derive(Debug, Subcommand)]

@@ -11,22 +11,20 @@
 
 use std::io::{self, Write};
 use std::path::Path;
-use std::process::ExitCode;
 use std::sync::mpsc::{self, RecvTimeoutError};
 use std::thread::{self, sleep};
 use std::time::{Duration, Instant};
 
-use clap::{ArgMatches, FromArgMatches, Parser};
+use clap::Args;
 use lyncpin_admin::stop::{self, Stop};
 use lyncpin_admin::{ClusterView, Done, NodeView, SeenNode};
 use lyncpin_proto::config::load;
 use lyncpin_site::turn::{BALANCER_DELAY, HOLD_MAX, TurnError};
 use serde_json::json;
 
-use super::{Call, Failed, Method, NodeOptions, exit_status, print_json, printable, read};
+use super::{Call, Failed, Method, NodeOptions, print_json, printable, read};
 use crate::cli::duration;
 
-const NAME: &str = "prepare-stop";
 const TURN: &str = "/api/v1/turn";
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 const LEASE: Duration = Duration::from_secs(10);
@@ -35,9 +33,9 @@ const RENEWAL_INTERVAL: Duration = Duration::from_secs(2);
 const CUT_SHOWN_WITHIN: Duration = Duration::from_secs(7);
 
 /// Before a reboot or an upgrade: wait until this machine may stop, take the pair's turn, and drain.
-#[derive(Debug, Parser)]
-#[command(name = NAME, after_help = "Example, also on all machines at once:\n  lyncpin ctl prepare-stop && reboot")]
-pub(in crate::cli) struct PrepareStop {
+#[derive(Debug, Args)]
+#[command(after_help = "Example, also on all machines at once:\n  lyncpin ctl prepare-stop && reboot")]
+pub(crate) struct PrepareStop {
     /// Fail if the machine may still not stop after this time.
     #[arg(long, value_name = "TIME", value_parser = duration::parse, default_value = "1h")]
     timeout: Duration,
@@ -50,15 +48,7 @@ pub(in crate::cli) struct PrepareStop {
 }
 
 impl PrepareStop {
-    /// `ctl`: the arguments of `lyncpin ctl`. `None`: they name another command.
-    pub fn run(ctl: &ArgMatches) -> Option<io::Result<ExitCode>> {
-        let command = Self::from_arg_matches(ctl.subcommand_matches(NAME)?).ok()?;
-        let node = NodeOptions::from_arg_matches(ctl).ok()?;
-        let (as_json, mut out) = (ctl.get_flag("json"), io::stdout());
-        Some(exit_status(command.execute(&node, as_json, &mut out), "ctl", as_json, &mut out, &mut io::stderr()))
-    }
-
-    fn execute(&self, node: &NodeOptions, as_json: bool, out: &mut impl Write) -> Result<(), Failed> {
+    pub(super) fn execute(&self, node: &NodeOptions, as_json: bool, out: &mut impl Write) -> Result<(), Failed> {
         if self.hold > HOLD_MAX {
             return Err(Failed::Reason(TurnError::Length.to_string()));
         }

@@ -1,10 +1,10 @@
 //! The page of all commands and options, from `clap`.
 
 use clap::builder::StyledStr;
-use clap::{Arg, Command};
+use clap::{Arg, Command, CommandFactory};
 
 use super::page::{Page, code, prose};
-use crate::cli::program;
+use crate::cli::program::Program;
 
 const INTRODUCTION: &str = "\
 This page lists every command of `lyncpin` with its options. `lyncpin COMMAND --help` prints the same for one command,
@@ -16,7 +16,7 @@ names others. The reason for a failure is on the standard error stream.";
 pub(super) fn page() -> Page {
     let mut page = Page::new("Commands");
     page.paragraph(INTRODUCTION);
-    let mut program = program();
+    let mut program = Program::command();
     program.build();
     add_subcommands(&mut page, &program, 2);
     page

@@ -26,12 +26,15 @@ use super::opening::open_admin_api;
 use super::signals::Signals;
 use crate::gateway::{self, Gateway, Membership, StartingBackend};
 
+const MORE: &str = "\
+SIGTERM hands the users to the other node, then ends this one; SIGHUP reloads changed users and certificates.
+
+A file to start from is /usr/share/doc/lyncpin/examples/pair.toml. This command explains every key:
+  lyncpin check-config --reference";
+
 /// Run a node that serves users; without --config, a demo on loopback with a simulated phone system and demo users.
 #[derive(Debug, Default, Args)]
-#[command(after_help = "\
-A file to start from: /usr/share/doc/lyncpin/examples/pair.toml; every key: `lyncpin check-config
---reference`. SIGTERM hands the users to the other node, then ends this one; SIGHUP reloads changed users and
-certificates.")]
+#[command(after_help = MORE)]
 pub struct Serve {
     /// The configuration file.
     #[arg(long, value_name = "FILE")]

@@ -5,7 +5,7 @@ use std::io::{self, Read, Write};
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode};
 
-use clap::Parser;
+use clap::Args;
 use lyncpin_proto::config::site::KeyRing;
 use lyncpin_proto::text::plural::counted;
 use lyncpin_site::backup::SavedSite;
@@ -17,10 +17,9 @@ use crate::cli::ctl::{Failed, exit_status};
 const GZIP: &[u8] = b"\x1f\x8b";
 const KEY_FILE_BYTES_MAX: u64 = 64 * 1024;
 
-/// Check that a backup is whole, and that the recovery key fits. It changes and starts nothing.
-#[derive(Debug, Parser)]
-#[command(name = "check-backup")]
-pub(in crate::cli) struct CheckBackup {
+/// The arguments of `lyncpin check-backup`.
+#[derive(Debug, Args)]
+pub(crate) struct CheckBackup {
     /// The backup.
     file: PathBuf,
     /// Its recovery key, or the archive lyncpin-files.tar.gz that contains it; may be repeated.

@@ -94,8 +94,9 @@ It prints the addresses of the admin page and the phone page, each with a sign-i
 receiver and Teams. Two nodes, a witness, the phone system, a balancer and the users are separate processes. \
 If you kill one, it is started again. Ctrl-C stops all of them.
 
-Your own phones: `lyncpin up --cti ami://lyncpin@pbx.contoso.com --phone 5101 --phone 5102` signs a simulated Lync user in for each \
-phone. You then make, answer, hold and end calls from this terminal.
+With your own PBX, it signs in a simulated Lync user for each phone. You then make, answer, hold and end calls from \
+this terminal:
+  lyncpin up --cti ami://lyncpin@pbx.contoso.com --phone 5101 --phone 5102
 
 Exit status of --drill and --kills: 0 when every promise held; 1 when one did not, or when they were stopped.";
 

@@ -1,7 +1,7 @@
 //! `lyncpin users`: lists, adds, removes and imports users over a node's admin API.
 
 pub(super) mod import;
-pub(super) mod questions;
+pub(crate) mod questions;
 
 use std::io::{self, Write};
 use std::path::PathBuf;
@@ -17,35 +17,37 @@ use serde::Deserialize;
 use serde_json::Value;
 
 use self::import::Import;
+use self::questions::{AnswerOptions, QuestionCommand};
 use super::ctl::{Call, Failed, Method, NodeOptions, escaped, exit_status, print_json, read, table};
+pub use crate::offered::cli::users::{Users, What};
 
-/// List, add, remove and import the users of a running node or pair.
+/// The arguments of `lyncpin users`.
 #[derive(Debug, Args)]
 #[command(after_help = EXAMPLES)]
-pub struct Users {
+pub(crate) struct UsersCommand {
     #[command(flatten)]
     pub node: NodeOptions,
     /// Report as JSON, for programs.
     #[arg(long, global = true)]
     pub json: bool,
     #[command(subcommand)]
-    pub what: What,
+    pub action: Action,
 }
 
-const EXAMPLES: &str = "\
+pub(crate) const EXAMPLES: &str = "\
 Examples:
-  lyncpin users list ager                      users whose address, name, number or phone contains a text
-  lyncpin users list --csv > users.csv         all users, for a spreadsheet
-  lyncpin users import users.csv --dry-run     what a file would change, and its faulty rows
-  lyncpin users add alice@contoso.com 'tel:+14255550101;ext=5101' 5101 --name 'Alice Ager'
+  lyncpin users list ager                   # search by name, address or number
+  lyncpin users list --csv > users.csv      # export all users
+  lyncpin users import users.csv --dry-run  # preview changes and faulty rows
+  lyncpin users add alice@contoso.com 'tel:+14255550101;ext=5101' 5101
   lyncpin users remove alice@contoso.com
-  lyncpin users questions                      same person, or successor?
+  lyncpin users questions                   # same person, or successor?
   lyncpin users import users.csv --same mail_domain
 
 Users from the users file and from Active Directory are changed there. A user added by hand overrides them.";
 
 #[derive(Debug, Subcommand)]
-pub enum What {
+pub(crate) enum Action {
     /// List users, optionally only those whose address, name, number or phone contains a text.
     List {
         /// Part of an address, a name, a number or a phone.
@@ -83,9 +85,13 @@ pub enum What {
         /// Correct the guessed columns, by name or number: device=Extension,name=2,mail=
         #[arg(long, value_name = "FIELD=COLUMN,...")]
         columns: Option<String>,
+        #[command(flatten)]
+        answers: AnswerOptions,
     },
     /// Use this node's users file and contacts file although they have lost more than half of their people.
     AcceptLoss,
+    #[command(flatten)]
+    Question(QuestionCommand),
     /// Only an import starts it.
     #[command(hide = true)]
     ReadWorkbook {
@@ -127,49 +133,55 @@ struct Found {
     users: Vec<ListedUserView>,
 }
 
-impl Users {
+impl UsersCommand {
     /// Returns exit status 1 if something was not done, and prints the reason.
     pub fn run(&self, out: &mut impl Write, err: &mut impl Write) -> io::Result<ExitCode> {
-        exit_status(self.execute(&Answers::default(), out), "users", self.json, out, err)
+        exit_status(self.execute(out), "users", self.json, out, err)
     }
 
-    /// `answers`: for the questions of an import.
-    fn execute(&self, answers: &Answers, out: &mut impl Write) -> Result<(), Failed> {
+    fn execute(&self, out: &mut impl Write) -> Result<(), Failed> {
         let call = || Call::of(&self.node);
-        match &self.what {
-            What::List { like, max, csv } => {
+        match &self.action {
+            Action::List { like, max, csv } => {
                 let like = escaped(like.as_deref().unwrap_or_default());
                 let max = if *csv { USERS_MAX } else { *max };
                 let found = call()?.get(&format!("/api/v1/users?like={like}&max={max}"))?;
-                match (csv, self.json) {
-                    (true, _) => Ok(out.write_all(users_csv(read::<Found>(found)?.users).as_bytes())?),
-                    (false, true) => print_json(out, &found),
-                    (false, false) => list(out, &read(found)?),
+                if *csv {
+                    return Ok(out.write_all(users_csv(read::<Found>(found)?.users).as_bytes())?);
                 }
+                if self.json {
+                    return print_json(out, &found);
+                }
+                list(out, &read(found)?)
             }
-            What::Add(add) => {
+            Action::Add(add) => {
                 let body = serde_json::to_vec(&add.entered()).unwrap_or_default();
                 self.done(&call()?.send(Method::Post, "/api/v1/users", &body)?, out)
             }
-            What::Remove { who } => {
+            Action::Remove { who } => {
                 let call = call()?;
                 let user = entered(&call, who)?;
                 let path = format!("/api/v1/users/{}?version={}", escaped(&user.id), user.version);
                 self.done(&call.send(Method::Delete, &path, &[])?, out)
             }
-            &What::Import { ref file, dry_run, replace, accept_loss, ref sheet, ref columns } => Import {
-                noun: "user",
-                file,
-                sheet: sheet.as_deref(),
-                columns: columns.as_deref(),
-                dry_run,
-                replace,
-                accept_loss,
-                json: self.json,
+            &Action::Import { ref file, dry_run, replace, accept_loss, ref sheet, ref columns, ref answers } => {
+                Import {
+                    noun: "user",
+                    file,
+                    sheet: sheet.as_deref(),
+                    columns: columns.as_deref(),
+                    dry_run,
+                    replace,
+                    accept_loss,
+                    json: self.json,
+                }
+                .run(&call()?, &Answers::from(answers), out)
             }
-            .run(&call()?, answers, out),
-            What::AcceptLoss => self.done(&call()?.send(Method::Post, "/api/v1/reload?accept_loss=true", &[])?, out),
-            What::ReadWorkbook { memory_mb, sheet } => Ok(workbook::process::print(sheet.as_deref(), *memory_mb, out)?),
+            Action::Question(command) => command.execute(&self.node, self.json, out),
+            Action::AcceptLoss => self.done(&call()?.send(Method::Post, "/api/v1/reload?accept_loss=true", &[])?, out),
+            Action::ReadWorkbook { memory_mb, sheet } => {
+                Ok(workbook::process::print(sheet.as_deref(), *memory_mb, out)?)
+            }
         }
     }
 

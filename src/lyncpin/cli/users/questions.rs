@@ -1,13 +1,11 @@
 //! `lyncpin users questions`, `answer` and `undo`, and the answers that `lyncpin users import` takes.
 
 use std::io::{self, Write};
-use std::process::ExitCode;
 
-use clap::{ArgGroup, ArgMatches, Args, Command, FromArgMatches, Subcommand};
+use clap::{ArgGroup, Args, Subcommand};
 use lyncpin_users::identity::{Answers, QuestionView, QuestionsView};
 
-use super::Users;
-use crate::cli::ctl::{Call, Failed, Method, NodeOptions, exit_status, print_json, printable, read, table};
+use crate::cli::ctl::{Call, Failed, Method, NodeOptions, print_json, printable, read, table};
 
 const PATH: &str = "/api/v1/questions";
 /// Earlier answers that are listed as text.
@@ -15,7 +13,7 @@ const ANSWERED_MAX: usize = 10;
 
 // Clap would show a doc comment here as the help of `lyncpin users`.
 #[derive(Debug, Subcommand)]
-enum QuestionCommand {
+pub(crate) enum QuestionCommand {
     /// List the open questions about who a person is, grouped by what has changed, and the latest answers.
     Questions,
     /// Answer such questions. Name a question or a group by its id, or a group by its kind. `all` means the rest.
@@ -29,8 +27,8 @@ enum QuestionCommand {
 }
 
 /// The answers on a command line.
-#[derive(Debug, Args)]
-struct AnswerOptions {
+#[derive(Debug, Default, Args)]
+pub(crate) struct AnswerOptions {
     /// These questions or groups, such as mail_domain, are the same people, who keep their accounts and calls. `all`
     /// skips ambiguous questions, and rows that share only the phone.
     #[arg(long, value_name = "ID,...")]
@@ -49,32 +47,8 @@ impl From<&AnswerOptions> for Answers {
     }
 }
 
-/// Adds these commands and flags to `lyncpin users`, whose types are frozen.
-pub(in crate::cli) fn extend(users: Command) -> Command {
-    QuestionCommand::augment_subcommands(users).mut_subcommands(|command| {
-        if command.get_name() != "import" {
-            return command;
-        }
-        let about = command.get_about().cloned().unwrap_or_default();
-        AnswerOptions::augment_args(command).about(about)
-    })
-}
-
-/// `users`: the arguments of `lyncpin users`. `None`: they name a command that [`extend`] has not touched.
-pub(in crate::cli) fn run(users: &ArgMatches) -> Option<io::Result<ExitCode>> {
-    let (as_json, mut out) = (users.get_flag("json"), io::stdout());
-    let outcome = if let Some(import) = users.subcommand_matches("import") {
-        let answers = Answers::from(&AnswerOptions::from_arg_matches(import).ok()?);
-        Users::from_arg_matches(users).ok()?.execute(&answers, &mut out)
-    } else {
-        let command = QuestionCommand::from_arg_matches(users).ok()?;
-        command.execute(&NodeOptions::from_arg_matches(users).ok()?, as_json, &mut out)
-    };
-    Some(exit_status(outcome, "users", as_json, &mut out, &mut io::stderr()))
-}
-
 impl QuestionCommand {
-    fn execute(&self, node: &NodeOptions, as_json: bool, out: &mut impl Write) -> Result<(), Failed> {
+    pub(super) fn execute(&self, node: &NodeOptions, as_json: bool, out: &mut impl Write) -> Result<(), Failed> {
         let call = Call::of(node)?;
         let answers = match self {
             Self::Questions if as_json => return print_json(out, &call.get(PATH)?),
