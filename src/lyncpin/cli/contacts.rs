@@ -32,6 +32,7 @@ pub(crate) struct Contacts {
     what: What,
 }
 
+/// A subcommand of `lyncpin contacts`.
 #[derive(Debug, Subcommand)]
 enum What {
     /// List the first 1,000 contacts, with their ids.
@@ -81,6 +82,7 @@ enum What {
     },
 }
 
+/// The fields of a contact that `add` and `edit` set.
 #[derive(Clone, Debug, Args)]
 struct Fields {
     /// The name of a person, a queue or a group.
@@ -118,7 +120,7 @@ impl Contacts {
     }
 
     fn execute(&self, out: &mut impl Write) -> Result<(), Failed> {
-        let call = Call::of(&self.node)?;
+        let call = Call::new(&self.node)?;
         let find = |search: &str| call.get(&format!("{PATH}?limit=1000&search={}", escaped(search)));
         let response = match &self.what {
             What::List { like } => find(like.as_deref().unwrap_or_default())?,

@@ -17,12 +17,14 @@ use super::installed::usual_config;
 
 const COLLEAGUE: &str = "users: a colleague's phone";
 
+/// A subcommand of `lyncpin dial-plan`.
 #[derive(Debug, Subcommand)]
 pub enum DialPlanCommand {
     /// Print all readings of a number in both directions, and which setting decides.
     Test(Test),
 }
 
+/// The arguments of `lyncpin dial-plan test`.
 #[derive(Debug, Args)]
 pub struct Test {
     /// Numbers as Lync or the phone system writes them: +498912345, 5102, 0089123.

@@ -15,6 +15,7 @@ use lyncpin_proto::text::plural::counted;
 
 use super::serve::chain;
 
+/// A subcommand of `lyncpin lab`.
 #[derive(Debug, Subcommand)]
 pub enum Lab {
     /// A simulated phone system with phones, calls and CTI links, and a control port to operate its phones.
@@ -277,6 +278,7 @@ fn domain(text: &str) -> Result<String, Invalid> {
     text.parse::<Host>().map(|host| host.as_str().to_owned())
 }
 
+/// A text is not the beginning of an E.164 number.
 #[derive(Debug, thiserror::Error)]
 #[error("expected + and up to 14 digits")]
 struct PrefixError;

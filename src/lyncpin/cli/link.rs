@@ -34,6 +34,7 @@ pub(crate) struct Link {
     what: What,
 }
 
+/// A subcommand of `lyncpin link`.
 #[derive(Debug, Subcommand)]
 enum What {
     /// The acceptance test: try every service with real calls between three phones.
@@ -75,7 +76,7 @@ impl Link {
     }
 
     fn execute(&self, out: &mut impl Write) -> Result<(), Failed> {
-        let call = || Call::of(&self.node);
+        let call = || Call::new(&self.node);
         match &self.what {
             What::Test { phones, yes, json } => {
                 let view = if *json {

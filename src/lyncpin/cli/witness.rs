@@ -51,7 +51,9 @@ impl Witness {
         lyncpin_node::logging::start(&config.log);
         lyncpin_node::clock::use_pair_time();
         tokio::runtime::Builder::new_current_thread().enable_all().build()?.block_on(async {
-            report.problems.iter().for_each(report_problem);
+            for problem in &report.problems {
+                report_problem(problem);
+            }
             let mut signals = Signals::listen()?;
             let started = tokio::select! {
                 started = with_admin_api(&config, Some(copies.clone()), ClusterNode::start(&config)) => started,

@@ -15,6 +15,7 @@ use parking_lot::Mutex;
 
 use super::file_checks::unanswered_alert;
 
+/// The sources of a machine's own alerts, such as its certificates and the passwords of its CTI links.
 #[derive(Default)]
 pub(super) struct MachineAlerts {
     /// The alerts that tasks report, including the tasks of features.
@@ -68,8 +69,12 @@ impl MachineAlerts {
     /// All other alerts. They are values in memory.
     pub fn all(&self) -> Vec<TroubleView> {
         let mut all = Vec::from_iter(self.sip_alert());
-        let as_client = self.sip.as_ref().filter(|_| self.is_sip_client).and_then(|engine| engine.facts());
-        all.extend(as_client.as_ref().and_then(client_purpose_alert));
+        if self.is_sip_client
+            && let Some(engine) = &self.sip
+            && let Some(facts) = engine.facts()
+        {
+            all.extend(client_purpose_alert(&facts));
+        }
         all.extend(self.links.lock().iter().map(|(name, reason)| TroubleView {
             what: AlertName::LinkPassword.into(),
             says: format!("CTI link {name} stays down, because its password cannot be read: {reason}"),

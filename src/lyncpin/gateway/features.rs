@@ -125,6 +125,7 @@ impl Features {
     }
 }
 
+/// The features of a node, in the order of their creation.
 #[derive(Default)]
 struct List(Vec<Arc<dyn Feature>>);
 

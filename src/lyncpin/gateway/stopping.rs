@@ -49,7 +49,9 @@ impl Gateway {
     /// connections.
     pub(crate) async fn change_mode(self, membership: &mut Membership) {
         let trunk = self.backend.features.trunk.clone();
-        trunk.iter().for_each(|trunk| trunk.pause());
+        if let Some(trunk) = &trunk {
+            trunk.pause();
+        }
         self.make_way().await;
         membership.trunk = trunk.map(|trunk| trunk.take_listeners());
     }

@@ -12,9 +12,7 @@ use lyncpin_integrations::webhooks::machine::SigningKey;
 use lyncpin_node::clock::seconds_until;
 use lyncpin_node::store;
 use lyncpin_node::transport::{CertificateFacts, TlsError, TlsFiles, library_tls};
-use lyncpin_proto::config::{
-    ActiveDirectory, Config, Cti, ListenAddress, MailSecurity, Problem, SecretError, SecretSource, files,
-};
+use lyncpin_proto::config::{Config, Cti, ListenAddress, MailSecurity, Problem, SecretError, SecretSource, files};
 use rustix::fs::{Access, access};
 
 use super::super::serve::chain;
@@ -35,9 +33,10 @@ pub(super) fn check(config: &Config) -> Vec<Problem> {
     problems.extend(trunk_certificates(config));
     problems.extend(authorities("teams.authorities", config.teams.authorities.as_deref(), "proxy"));
     problems.extend(crate::cli::check_teams::certificate_problem(config));
-    problems.extend(config.webhooks.receivers.iter().enumerate().filter_map(|(n, receiver)| {
-        authorities(&format!("webhooks.receivers[{n}].authorities"), receiver.authorities.as_deref(), "receiver")
-    }));
+    for (n, receiver) in config.webhooks.receivers.iter().enumerate() {
+        let key = format!("webhooks.receivers[{n}].authorities");
+        problems.extend(authorities(&key, receiver.authorities.as_deref(), "receiver"));
+    }
     problems.extend(authorities("mail.proxy_authorities", config.mail.proxy_authorities.as_deref(), "proxy"));
     problems.extend(machine_authorities(config));
     problems.extend(client_purpose(config));
@@ -97,12 +96,15 @@ fn certificates(config: &Config) -> Vec<Problem> {
 
 impl Certificates<'_> {
     fn problems(&self, load: impl FnOnce(&TlsFiles) -> Result<(), Box<dyn Error>>) -> Vec<Problem> {
-        let named = self.keys.iter().zip(self.paths).filter(|(key, _)| !key.is_empty());
-        let unread = named.filter_map(|(key, path)| {
-            let path = path.as_ref()?;
-            files::read_at_most(path, 0).err().map(|error| unreadable((*key).to_owned(), path, error.kind()))
-        });
-        let unread: Vec<Problem> = unread.collect();
+        let mut unread = Vec::new();
+        for (key, path) in self.keys.into_iter().zip(self.paths) {
+            if !key.is_empty()
+                && let Some(path) = path
+                && let Err(error) = files::read_at_most(path, 0)
+            {
+                unread.push(unreadable(key.to_owned(), path, error.kind()));
+            }
+        }
         let [Some(certificate), Some(key), authorities] = self.paths else { return unread };
         if !unread.is_empty() {
             return unread;
@@ -210,9 +212,13 @@ fn machine_authorities(config: &Config) -> Vec<Problem> {
     users.into_iter().map(fault).collect()
 }
 
+/// Checks that the SIP certificate may authenticate a client, if presence uses it for that.
 fn client_purpose(config: &Config) -> Option<Problem> {
+    if !config.presence.uses_sip_certificate() {
+        return None;
+    }
     let facts = CertificateFacts::of_file(config.sip.tls.cert.as_deref()?).ok()?;
-    let alert = gateway::client_purpose_alert(&facts).filter(|_| config.presence.uses_sip_certificate())?;
+    let alert = gateway::client_purpose_alert(&facts)?;
     Some(Problem::warning("certificate_purpose", "sip.tls.cert").allowed(alert.says).remedy(alert.remedy))
 }
 
@@ -235,28 +241,33 @@ fn trunk_certificates(config: &Config) -> Option<Problem> {
 
 fn secrets(config: &Config) -> Vec<Problem> {
     let mut problems = Vec::new();
-    let links = config.cti.iter().enumerate();
-    let passwords = links.map(|(n, link)| (format!("cti[{n}].password"), link.password()));
-    let peers = config.trunk.peers.iter().enumerate();
-    let passwords = passwords.chain(peers.map(|(n, peer)| (format!("trunk.peers[{n}].password"), peer.password())));
-    let passwords = passwords.chain(config.webhooks.receivers.iter().enumerate().flat_map(|(n, receiver)| {
-        let secrets =
-            receiver.secrets().chain(receiver.proxy_keys().password().map(|source| ("proxy_password", source)));
-        secrets.map(move |(key, source)| (format!("webhooks.receivers[{n}].{key}"), Some(source)))
-    }));
-    let domain = Some(&config.active_directory).filter(|domain| domain.is_used()).and_then(ActiveDirectory::password);
-    let others = [
+    let mut sources = Vec::new();
+    for (n, link) in config.cti.iter().enumerate() {
+        sources.push((format!("cti[{n}].password"), link.password()));
+    }
+    for (n, peer) in config.trunk.peers.iter().enumerate() {
+        sources.push((format!("trunk.peers[{n}].password"), peer.password()));
+    }
+    for (n, receiver) in config.webhooks.receivers.iter().enumerate() {
+        for (key, source) in receiver.secrets() {
+            sources.push((format!("webhooks.receivers[{n}].{key}"), Some(source)));
+        }
+        sources.push((format!("webhooks.receivers[{n}].proxy_password"), receiver.proxy_keys().password()));
+    }
+    let domain = if config.active_directory.is_used() { config.active_directory.password() } else { None };
+    sources.extend([
         ("admin.secret".to_owned(), config.admin.secret()),
         ("active_directory.password".to_owned(), domain),
         ("mail.password".to_owned(), config.mail.password()),
         ("teams.password".to_owned(), config.teams.password()),
         ("mail.proxy_password".to_owned(), config.mail.proxy_keys().password()),
         ("teams.proxy_password".to_owned(), config.teams.proxy_keys().password()),
-    ];
+    ]);
     // Sections without a proxy of their own have a copy of the site's.
     let of_site = config.web_services.proxy_keys().password();
-    let own = passwords.chain(others).filter(|(name, source)| !name.ends_with("proxy_password") || *source != of_site);
-    for (name, source) in own.chain([("web_services.proxy_password".to_owned(), of_site.clone())]) {
+    sources.retain(|(name, source)| !name.ends_with("proxy_password") || *source != of_site);
+    sources.push(("web_services.proxy_password".to_owned(), of_site));
+    for (name, source) in sources {
         let Some(source) = source else { continue };
         let key = match source {
             SecretSource::File(_) => format!("{name}_file"),

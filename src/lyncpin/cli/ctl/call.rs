@@ -30,7 +30,7 @@ const PROGRESS_INTERVAL: Duration = Duration::from_secs(2);
 const UPLOAD_TIMEOUT: Duration = Duration::from_secs(1_800);
 const ANSWER_BYTES_MAX: u64 = 2 * 1024 * 1024 * 1024;
 
-// The node that a command asks. No doc comment: it would become the help of each command that has these options.
+/// The node that a command connects to, and the credentials for it.
 #[derive(Clone, Debug, Default, Args)]
 pub struct NodeOptions {
     /// Address of the node: its [admin] listen.
@@ -50,6 +50,7 @@ pub struct NodeOptions {
     pub ca: Option<PathBuf>,
 }
 
+/// The HTTP method of a request that changes something.
 #[derive(Clone, Copy)]
 pub enum Method {
     Post,
@@ -57,6 +58,7 @@ pub enum Method {
     Delete,
 }
 
+/// A client of one node's admin API.
 pub struct Call {
     agent: Agent,
     base: String,
@@ -79,7 +81,7 @@ impl Drop for Call {
 }
 
 impl Call {
-    pub fn of(node: &NodeOptions) -> Result<Self, Failed> {
+    pub fn new(node: &NodeOptions) -> Result<Self, Failed> {
         let mut token = std::env::var("LYNCPIN_TOKEN").ok();
         let mut missing = None;
         let mut base = node.admin.as_deref().map(with_scheme);

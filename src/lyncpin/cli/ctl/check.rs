@@ -26,7 +26,7 @@ pub struct Check {
 
 impl Check {
     pub(super) fn run(&self, node: &NodeOptions, as_json: bool, out: &mut impl Write) -> io::Result<ExitCode> {
-        let verdict = match Call::of(node).and_then(|call| self.ask_in_time(call)) {
+        let verdict = match Call::new(node).and_then(|call| self.ask_in_time(call)) {
             Ok(verdict) => verdict,
             Err(Failed::Reason(reason)) if !as_json => {
                 writeln!(out, "LYNCPIN UNKNOWN - {}", plugin_text(&reason))?;

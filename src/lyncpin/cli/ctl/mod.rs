@@ -106,6 +106,7 @@ Examples:
 Without --admin and --config it asks the node that is installed here (with sudo: the token is in \
 /etc/lyncpin), else http://127.0.0.1:8480.";
 
+/// A subcommand of `lyncpin ctl` that the library offers.
 #[derive(Debug, Subcommand)]
 pub enum What {
     /// Show whether all is well, the nodes with roles, leases, versions, lag, and whether a switchover or an upgrade may begin.
@@ -204,7 +205,7 @@ impl Ctl {
     }
 
     fn execute(&self, what: &What, out: &mut impl Write) -> Result<(), Failed> {
-        let call = Call::of(&self.node)?;
+        let call = Call::new(&self.node)?;
         match what {
             What::Status => {
                 let node = call.get("/api/v1/node")?;
@@ -324,15 +325,17 @@ pub(super) fn exit_status(
         Err(Failed::Output(error)) => Err(error),
         Err(Failed::Reported) => Ok(ExitCode::FAILURE),
         Err(Failed::Reason(reason)) => {
-            match as_json {
-                true => writeln!(out, "{}", json!({ "error": reason }))?,
-                false => writeln!(err, "lyncpin {command}: {reason}")?,
+            if as_json {
+                writeln!(out, "{}", json!({ "error": reason }))?;
+            } else {
+                writeln!(err, "lyncpin {command}: {reason}")?;
             }
             Ok(ExitCode::FAILURE)
         }
     }
 }
 
+/// The first sessions that match a search, and the number of all matches.
 #[derive(Deserialize)]
 struct Found {
     total: usize,

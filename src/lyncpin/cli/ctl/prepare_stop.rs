@@ -52,7 +52,7 @@ impl PrepareStop {
         if self.hold > HOLD_MAX {
             return Err(Failed::Reason(TurnError::Length.to_string()));
         }
-        let call = Call::of(node)?;
+        let call = Call::new(node)?;
         let done = if self.cancel { read(call.send(Method::Delete, TURN, &[])?)? } else { self.wait(call)? };
         if as_json {
             return print_json(out, &json!(done));

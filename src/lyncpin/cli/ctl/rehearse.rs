@@ -1,4 +1,4 @@
-//! `lyncpin ctl rehearse`.
+//! `lyncpin ctl rehearse`: runs a failover test, and prints its result.
 
 use std::io::Write;
 use std::time::{Duration, Instant};

@@ -22,7 +22,10 @@ pub fn table(out: &mut impl Write, head: &[&str], rows: &[Vec<String>]) -> io::R
         writeln!(out, "  {}", printable(&padded.join("  ")).trim_end())
     };
     line(&mut head.iter().copied())?;
-    rows.iter().try_for_each(|row| line(&mut row.iter().map(String::as_str)))
+    for row in rows {
+        line(&mut row.iter().map(String::as_str))?;
+    }
+    Ok(())
 }
 
 /// Replaces control characters, so that no text of a user controls the terminal.
@@ -54,39 +57,7 @@ pub fn status(out: &mut impl Write, node: &NodeView, cluster: Option<&ClusterVie
         "Pair {}, epoch {}, feature level {}; seen from {}\n",
         cluster.name, cluster.epoch, cluster.feature_level, node.name
     )?;
-    let rows: Vec<Vec<String>> = cluster
-        .nodes
-        .iter()
-        .map(|seen| {
-            let view = seen.says.as_ref();
-            let voter = view.and_then(|view| view.voter.as_ref());
-            let service = view.and_then(|view| view.service.as_ref());
-            let state = match (view, service) {
-                (None, _) => "no answer".to_owned(),
-                (Some(_), Some(service)) if service.is_stopping => "stopping".to_owned(),
-                (Some(_), Some(ServiceView { is_draining: true, sessions: 0, .. })) => "drained".to_owned(),
-                (Some(_), Some(service)) if service.is_draining => "draining".to_owned(),
-                (Some(_), Some(service)) if service.is_ready => "serves".to_owned(),
-                (Some(_), Some(service)) => service.not_ready.join(", "),
-                (Some(_), None) => "votes".to_owned(),
-            };
-            let or_dash = |text: Option<String>| text.unwrap_or_else(|| "-".to_owned());
-            vec![
-                name(seen),
-                seen.role.clone(),
-                state,
-                if cluster.leader == Some(seen.id) { "leader" } else { "" }.to_owned(),
-                or_dash(voter.map(|voter| if voter.may_act { "yes" } else { "NO" }.to_owned())),
-                or_dash(service.map(|service| service.sessions.to_string())),
-                or_dash(service.map(|service| service.calls.to_string())),
-                or_dash(service.map(|service| format!("{}/{}", service.links_up, service.links))),
-                or_dash(seen.lag.map(|lag| lag.to_string())),
-                or_dash(voter.map(|voter| bytes(voter.disk_bytes))),
-                or_dash(view.map(version)),
-                or_dash(view.map(|view| duration(view.uptime_s))),
-            ]
-        })
-        .collect();
+    let rows: Vec<Vec<String>> = cluster.nodes.iter().map(|seen| machine_row(cluster, seen)).collect();
     let head =
         ["NODE", "ROLE", "STATE", "LEADS", "LEASE", "SESSIONS", "CALLS", "LINKS", "LAG", "DISK", "VERSION", "UP"];
     table(out, &head, &rows)?;
@@ -97,18 +68,26 @@ pub fn status(out: &mut impl Write, node: &NodeView, cluster: Option<&ClusterVie
     if let Some(last) = services.filter_map(|service| service.last_takeover.as_ref()).max_by_key(|last| last.at_ms) {
         writeln!(out, "{}", takeover(last))?;
     }
-    let answering = || cluster.nodes.iter().filter_map(|node| node.says.as_ref());
-    for node in answering() {
+    let answering: Vec<&NodeView> = cluster.nodes.iter().flat_map(|node| &node.says).collect();
+    for node in &answering {
         let count = node.service.as_ref().map_or(0, |service| service.refused_phones.unmonitored);
         if count > 0 {
             writeln!(out, "Not monitored at {}: {}.", node.name, counted(count, "phone"))?;
         }
     }
-    answering().try_for_each(|node| presence(out, node))?;
-    answering().try_for_each(|node| teams(out, node))?;
-    answering().try_for_each(|node| trunk(out, node))?;
-    answering().try_for_each(|node| backup(out, node))?;
-    for node in answering() {
+    for node in &answering {
+        presence(out, node)?;
+    }
+    for node in &answering {
+        teams(out, node)?;
+    }
+    for node in &answering {
+        trunk(out, node)?;
+    }
+    for node in &answering {
+        backup(out, node)?;
+    }
+    for node in &answering {
         let Some(ended) = node.service.as_ref().and_then(|service| service.drain_ended.as_ref()) else { continue };
         let (ago, reason) = (duration(seconds_since(ended.at_ms)), &ended.why);
         writeln!(out, "{} takes users again: its drain ended by itself {ago} ago, because {reason}.", node.name)?;
@@ -120,6 +99,37 @@ pub fn status(out: &mut impl Write, node: &NodeView, cluster: Option<&ClusterVie
         readiness(out, "an upgrade", &cluster.ready_for_upgrade)?;
     }
     problems(out, "the pair", &verdict.problems)
+}
+
+/// One machine in the first table of the status.
+fn machine_row(cluster: &ClusterView, seen: &SeenNode) -> Vec<String> {
+    let view = seen.says.as_ref();
+    let voter = view.and_then(|view| view.voter.as_ref());
+    let service = view.and_then(|view| view.service.as_ref());
+    let state = match (view, service) {
+        (None, _) => "no answer".to_owned(),
+        (Some(_), Some(service)) if service.is_stopping => "stopping".to_owned(),
+        (Some(_), Some(ServiceView { is_draining: true, sessions: 0, .. })) => "drained".to_owned(),
+        (Some(_), Some(service)) if service.is_draining => "draining".to_owned(),
+        (Some(_), Some(service)) if service.is_ready => "serves".to_owned(),
+        (Some(_), Some(service)) => service.not_ready.join(", "),
+        (Some(_), None) => "votes".to_owned(),
+    };
+    let or_dash = |text: Option<String>| text.unwrap_or_else(|| "-".to_owned());
+    vec![
+        name(seen),
+        seen.role.clone(),
+        state,
+        if cluster.leader == Some(seen.id) { "leader" } else { "" }.to_owned(),
+        or_dash(voter.map(|voter| if voter.may_act { "yes" } else { "NO" }.to_owned())),
+        or_dash(service.map(|service| service.sessions.to_string())),
+        or_dash(service.map(|service| service.calls.to_string())),
+        or_dash(service.map(|service| format!("{}/{}", service.links_up, service.links))),
+        or_dash(seen.lag.map(|lag| lag.to_string())),
+        or_dash(voter.map(|voter| bytes(voter.disk_bytes))),
+        or_dash(view.map(version)),
+        or_dash(view.map(|view| duration(view.uptime_s))),
+    ]
 }
 
 fn name(node: &SeenNode) -> String {
@@ -182,11 +192,14 @@ fn backup(out: &mut impl Write, node: &NodeView) -> io::Result<()> {
 
 /// Lists the problems that an administrator must fix, with their remedies.
 fn problems(out: &mut impl Write, site: &str, problems: &[Finding]) -> io::Result<()> {
-    problems.iter().try_for_each(|Finding { node, says, remedy, runbook, .. }| {
+    for Finding { node, says, remedy, runbook, .. } in problems {
         let whose = node.as_deref().unwrap_or(site);
         writeln!(out, "\nTO FIX at {whose}: {}\n  -> {}", printable(says), printable(remedy))?;
-        runbook.iter().try_for_each(|entry| writeln!(out, "     More steps: {entry}"))
-    })
+        if let Some(entry) = runbook {
+            writeln!(out, "     More steps: {entry}")?;
+        }
+    }
+    Ok(())
 }
 
 /// Describes the last takeover or switchover of all nodes.
@@ -194,9 +207,10 @@ fn takeover(last: &TakeoverView) -> String {
     let from = last.from.as_deref().unwrap_or("A node");
     let (ago, TakeoverView { to, moved, gap_ms, .. }) = (duration(seconds_since(last.at_ms)), last);
     let moved = counted(moved, "session");
-    match last.is_planned {
-        true => format!("{from} gave {moved} to {to} {ago} ago; the longest pause was {gap_ms} ms."),
-        false => format!("{from} was lost {ago} ago; {to} took over {moved} within {gap_ms} ms."),
+    if last.is_planned {
+        format!("{from} gave {moved} to {to} {ago} ago; the longest pause was {gap_ms} ms.")
+    } else {
+        format!("{from} was lost {ago} ago; {to} took over {moved} within {gap_ms} ms.")
     }
 }
 
@@ -205,7 +219,10 @@ fn readiness(out: &mut impl Write, what: &str, readiness: &Readiness) -> io::Res
         return writeln!(out, "Ready for {what}.");
     }
     writeln!(out, "NOT ready for {what}:")?;
-    readiness.reasons.iter().try_for_each(|reason| writeln!(out, "  - {reason}"))
+    for reason in &readiness.reasons {
+        writeln!(out, "  - {reason}")?;
+    }
+    Ok(())
 }
 
 const HEAD_ALONE: &[&str] = &["STATE", "SESSIONS", "CALLS", "LINKS", "CONNECTIONS"];
@@ -274,11 +291,10 @@ pub fn links(out: &mut impl Write, links: &[LinkView]) -> io::Result<()> {
             link.outstanding.to_string(),
             link.heartbeat_rtt_ms.map_or_else(|| "-".to_owned(), |ms| format!("{ms} ms")),
             link.generation.to_string(),
-            link.last_error
-                .clone()
-                .filter(|_| link.state != "up")
-                .or_else(|| link.unreadable.clone())
-                .unwrap_or_default(),
+            match &link.last_error {
+                Some(error) if link.state != "up" => error.clone(),
+                _ => link.unreadable.clone().unwrap_or_default(),
+            },
         ]
     };
     let rows: Vec<Vec<String>> = links.iter().map(row).collect();

@@ -70,9 +70,10 @@ impl Trace {
             if let Some(capture) = &mut capture {
                 capture.take(&line)?;
             }
-            match as_json {
-                true => out.write_all(text.as_bytes())?,
-                false => self.show(&line, out)?,
+            if as_json {
+                out.write_all(text.as_bytes())?;
+            } else {
+                self.show(&line, out)?;
             }
             out.flush()?;
             if matches!(line.what, What::Ended { .. }) {
@@ -143,10 +144,7 @@ fn arrow(direction: Way, is_towards_lync: bool, summary: &str) -> String {
         Some(_) => summary.chars().take(room - 1).chain(['…']).collect(),
     };
     let dashes = "-".repeat(room - summary.chars().count());
-    match is_to_the_right {
-        true => format!("|-- {summary} {dashes}->"),
-        false => format!("|<- {summary} {dashes}--"),
-    }
+    if is_to_the_right { format!("|-- {summary} {dashes}->") } else { format!("|<- {summary} {dashes}--") }
 }
 
 /// Time of day in UTC.

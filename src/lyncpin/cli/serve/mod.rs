@@ -75,7 +75,9 @@ impl Serve {
         let mut exit_deadline = None;
         gateway::block_on(async {
             let signals = Signals::listen()?;
-            prepared.problems.iter().for_each(report_problem);
+            for problem in &prepared.problems {
+                report_problem(problem);
+            }
             let files = raise_limit();
             if !is_demo && files < flows_max as u64 + RESERVE_MAX {
                 warn!(

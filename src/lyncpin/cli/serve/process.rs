@@ -23,6 +23,7 @@ use crate::cli::signals::{self, Request, Signals};
 use crate::cli::{end_at_once, notify};
 use crate::gateway::{Gateway, Membership, NodeBackend, Options, StartingBackend};
 
+/// The parts of a node that continue while one gateway replaces another.
 pub(super) struct Process {
     pub in_use: Prepared,
     /// The phone page that `admin` serves.

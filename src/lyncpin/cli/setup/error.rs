@@ -10,6 +10,7 @@ use lyncpin_site::setup::token::MalformedToken;
 
 use crate::cli::ctl::Failed;
 
+/// Why a machine was not set up.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum SetupError {
     #[error("{} cannot be written: {source}. Install the package and use sudo, or name a folder with --dir", .folder.display())]

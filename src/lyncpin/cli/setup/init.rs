@@ -39,6 +39,7 @@ const ELSEWHERE: IpAddr = IpAddr::V4(Ipv4Addr::new(203, 0, 113, 1));
 const ADDRESS_TIMEOUT: Duration = Duration::from_secs(15);
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
+/// The arguments of `lyncpin init`.
 #[derive(Debug, Args)]
 pub struct Init {
     /// The DNS name under which people and Lync will reach the pair. You can set it later, as sip.fqdn.
@@ -75,7 +76,7 @@ impl Init {
         }
         installation.check_address(&self.machine)?;
         installation.repair().map_err(SetupError::Io)?;
-        let mut service = Service::of(&installation);
+        let mut service = Service::new(&installation);
         if self.machine.no_start {
             return service.print_how_to_start(out);
         }
@@ -142,7 +143,7 @@ impl Init {
             self.name.as_ref().map_or_else(|| self.pair_address.unwrap_or(address).to_string(), ToString::to_string);
         let sip = json!({ "fqdn": name, "listen": listen("tcp", SIP_PORT) });
         let is_free = |port| TcpListener::bind((any_address(address), port)).is_ok();
-        let mut phone_page = if Service::of(installation).has_unit() && is_free(HTTPS_PORT) && is_free(HTTP_PORT) {
+        let mut phone_page = if Service::new(installation).has_unit() && is_free(HTTPS_PORT) && is_free(HTTP_PORT) {
             json!({ "listen": listen("tls", HTTPS_PORT), "redirect_port": HTTP_PORT })
         } else {
             json!({ "listen": listen("tls", PHONE_PAGE_PORT) })

@@ -25,7 +25,7 @@ use crate::cli::installed::{CONFIG_DIR, DATA_DIR, config_name, package_user, res
 /// One of these is in the data folder of a voter or a single node that has run.
 const STORES: [&str; 2] = ["identity.json", "site"];
 
-// No doc comment: it would become the help of each command that has these options.
+/// The options of a set-up that describe this machine.
 #[derive(Debug, Args)]
 pub(super) struct MachineOptions {
     /// The fixed address at which the other machines reach this one [default: by the routing table].
@@ -55,6 +55,7 @@ impl MachineOptions {
     }
 }
 
+/// The role of this machine, and the places of its configuration, data and credentials.
 pub(super) struct Installation {
     pub role: MachineRole,
     pub config_dir: PathBuf,

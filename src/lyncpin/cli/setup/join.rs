@@ -29,6 +29,7 @@ use crate::gateway::distance_remedy;
 const TIMEOUT: Duration = Duration::from_secs(30);
 const RETRY_DELAY: Duration = Duration::from_millis(500);
 
+/// The arguments of `lyncpin join`.
 #[derive(Debug, Args)]
 pub struct Join {
     /// From `lyncpin init`, `lyncpin ctl join-token` or the admin page. It decides between node and witness.
@@ -58,7 +59,7 @@ impl Join {
         if let Some(warning) = distance_warning(&installation, token.node) {
             writeln!(out, "{warning}")?;
         }
-        let mut service = Service::of(&installation);
+        let mut service = Service::new(&installation);
         if self.machine.no_start {
             return service.print_how_to_start(out);
         }

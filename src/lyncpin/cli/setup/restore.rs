@@ -27,7 +27,7 @@ use super::running_site;
 use super::service::Service;
 use crate::cli::ctl::{self, Failed, until_newest_is_in_use};
 
-// No doc comment: it would become the help of `init`.
+/// The options with which `lyncpin init` begins from a backup.
 #[derive(Debug, Args)]
 pub(super) struct RestoreOptions {
     /// After the loss of all machines: begin with the settings, accounts and people of this backup. --name and
@@ -67,7 +67,7 @@ pub(super) fn run(init: &Init, file: &Path, out: &mut impl Write) -> Result<(), 
     let restore = Restore::check(init, &installation, backup)?;
     let stage = restore.stage;
     let former_data = installation.data_entries().map_err(SetupError::Io)?;
-    let mut service = Service::of(&installation);
+    let mut service = Service::new(&installation);
     let reason = match restore.carry_out(&mut service, out) {
         Err(Failed::Reason(reason)) => reason,
         Err(Failed::Output(error)) => error.to_string(),

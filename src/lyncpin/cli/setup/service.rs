@@ -37,7 +37,7 @@ pub(super) struct Service<'a> {
 }
 
 impl<'a> Service<'a> {
-    pub fn of(installation: &'a Installation) -> Self {
+    pub fn new(installation: &'a Installation) -> Self {
         let (subcommand, unit) = match installation.role {
             MachineRole::Node => ("serve", "lyncpin"),
             MachineRole::Witness => ("witness", "lyncpin-witness"),
@@ -59,7 +59,7 @@ impl<'a> Service<'a> {
     pub fn start(&mut self, out: &mut impl Write) -> Result<Call, Failed> {
         let (config, token_file) = (self.installation.config(), self.installation.config_dir.join(ADMIN_TOKEN));
         let call =
-            Call::of(&NodeOptions { config: Some(config), token_file: Some(token_file), ..NodeOptions::default() })?;
+            Call::new(&NodeOptions { config: Some(config), token_file: Some(token_file), ..NodeOptions::default() })?;
         let status = || call.get("/api/v1/node").and_then(read::<NodeView>).ok();
         self.launch(status().is_some(), out)?;
         let started_at = Instant::now();

@@ -74,7 +74,7 @@ impl SetAddress {
         let text = with_addresses(&text, &machines, old, new).ok_or(SetupError::NotSetUp)?;
         installation.change(&machines, &page_names(&config, &new.to_string()), &text)?;
         writeln!(out, "This machine now has the address {new}.")?;
-        Service::of(&installation).restart(out)?;
+        Service::new(&installation).restart(out)?;
         if self.addresses.len() > 1 {
             writeln!(out, "Run the same command on each other machine that moves.")?;
         }

@@ -67,6 +67,7 @@ impl Person {
     }
 }
 
+/// The pages of a demonstration, and the simulated services around them.
 pub struct Demo {
     /// The extensions of the Lync users. Those of [`PEOPLE`] follow.
     lync_users: Range<usize>,
@@ -88,8 +89,12 @@ impl Demo {
         let crm = crm::start(pbx.clone(), &alice, &carol, phone_pages[0]).await?;
         let receiver = Arc::new(Receiver::start(free_address()?, SECRET).await?);
         let teams = Graph::start(free_address()?).await?;
-        lync_users.clone().for_each(|extension| teams.add_user(&account(extension).user));
-        PEOPLE.iter().for_each(|person| teams.add_user(&person.sip_address()));
+        for extension in lync_users.clone() {
+            teams.add_user(&account(extension).user);
+        }
+        for person in &PEOPLE {
+            teams.add_user(&person.sip_address());
+        }
         Ok(Self { lync_users, admin_pages, phone_pages, pbx, crm, receiver, teams })
     }
 
@@ -223,7 +228,7 @@ On the admin page, add or import contacts for everybody under Phone book.
 /// Stores the accounts at the first node, and checks that the second one has them. An account from an earlier run with
 /// the same `--dir` is reset, so that the printed password is right.
 fn store_accounts(nodes: [SocketAddr; 2]) -> Result<(), Failed> {
-    let client = |address| Call::of(&NodeOptions { admin: Some(format!("http://{address}")), ..Default::default() });
+    let client = |address| Call::new(&NodeOptions { admin: Some(format!("http://{address}")), ..Default::default() });
     let listed = |node: &Call| read::<Vec<AccountView>>(node.get(ACCOUNTS_PATH)?);
     let first = client(nodes[0])?;
     let second = client(nodes[1])?;

@@ -158,9 +158,10 @@ impl Up {
     }
 
     async fn run_site(&self, own: Option<OwnSite>, out: &mut impl Write, err: &mut impl Write) -> io::Result<ExitCode> {
-        let mut screen = match self.json {
-            true => Screen::new(err, io::stderr().is_terminal()),
-            false => Screen::new(out, io::stdout().is_terminal()),
+        let mut screen = if self.json {
+            Screen::new(err, io::stderr().is_terminal())
+        } else {
+            Screen::new(out, io::stdout().is_terminal())
         };
         let screen = &mut screen;
         if let Some(own) = own {

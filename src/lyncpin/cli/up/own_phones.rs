@@ -51,6 +51,7 @@ pub struct Phone {
     pub device: String,
 }
 
+/// A value of `--phone` is malformed.
 #[derive(Clone, Copy, Debug, thiserror::Error)]
 #[error("expected a number such as 5101, or NUMBER=NAME such as 5101=SEP001122334455")]
 pub struct NoPhone;
@@ -66,6 +67,7 @@ impl std::str::FromStr for Phone {
     }
 }
 
+/// Why a `KEY=VALUE` for the CTI link is malformed.
 #[derive(Clone, Copy, Debug, thiserror::Error)]
 enum KeyError {
     #[error("expected KEY=VALUE")]

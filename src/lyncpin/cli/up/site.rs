@@ -169,7 +169,9 @@ impl Site {
         self.print(links, options, out)?;
         until_started(&self.pair).await?;
         self.until_signed_in(out).await?;
-        self.trunk.iter_mut().for_each(Trunk::begin);
+        if let Some(trunk) = &mut self.trunk {
+            trunk.begin();
+        }
         let calls = counted(self.pbx_control.calls().await?.len(), "call");
         if let Some(demo) = &self.demo {
             demo.begin().await?;
@@ -295,7 +297,9 @@ fn links(icws: bool) -> io::Result<[SocketAddr; 2]> {
 async fn lync_pool(users: usize) -> io::Result<PoolLab> {
     let pool = PoolLab::start(PoolOptions::default()).await?;
     let available = LyncPresence { availability: AVAILABLE, ..LyncPresence::default() };
-    (FIRST..FIRST + users).for_each(|extension| pool.choose(&account(extension).user, &available));
+    for extension in FIRST..FIRST + users {
+        pool.choose(&account(extension).user, &available);
+    }
     Ok(pool)
 }
 

@@ -28,6 +28,7 @@ const PAUSE: Duration = Duration::from_secs(1);
 /// Time-out of one wait for a change. The wait is then repeated.
 const WAIT_TIMEOUT: Duration = Duration::from_secs(3_600);
 
+/// A prompt that controls phones through simulated Lync users.
 pub struct Terminal {
     users: Vec<(String, RccUser)>,
     /// Typed lines, and lines to print.
@@ -37,6 +38,7 @@ pub struct Terminal {
     _front_end: FrontEnd,
 }
 
+/// A line that was typed, or an event of a phone to print.
 enum Input {
     Typed(String),
     Event(String),
@@ -62,6 +64,7 @@ enum ParseError {
     Request,
 }
 
+/// Why a typed command failed.
 #[derive(Debug, thiserror::Error)]
 enum CommandError {
     #[error("there is no such call at this phone")]

@@ -46,6 +46,7 @@ Examples:
 
 Users from the users file and from Active Directory are changed there. A user added by hand overrides them.";
 
+/// A subcommand of `lyncpin users`.
 #[derive(Debug, Subcommand)]
 pub(crate) enum Action {
     /// List users, optionally only those whose address, name, number or phone contains a text.
@@ -102,6 +103,7 @@ pub(crate) enum Action {
     },
 }
 
+/// The arguments of `lyncpin users add`.
 #[derive(Debug, Args)]
 pub struct Add {
     /// The SIP address.
@@ -127,6 +129,7 @@ pub struct Add {
     pub unlicensed: bool,
 }
 
+/// The first users that match a search, and the number of all matches.
 #[derive(Deserialize)]
 struct Found {
     total: usize,
@@ -140,7 +143,7 @@ impl UsersCommand {
     }
 
     fn execute(&self, out: &mut impl Write) -> Result<(), Failed> {
-        let call = || Call::of(&self.node);
+        let call = || Call::new(&self.node);
         match &self.action {
             Action::List { like, max, csv } => {
                 let like = escaped(like.as_deref().unwrap_or_default());

@@ -11,7 +11,7 @@ const PATH: &str = "/api/v1/questions";
 /// Earlier answers that are listed as text.
 const ANSWERED_MAX: usize = 10;
 
-// Clap would show a doc comment here as the help of `lyncpin users`.
+/// A subcommand of `lyncpin users` that lists or answers questions.
 #[derive(Debug, Subcommand)]
 pub(crate) enum QuestionCommand {
     /// List the open questions about who a person is, grouped by what has changed, and the latest answers.
@@ -49,7 +49,7 @@ impl From<&AnswerOptions> for Answers {
 
 impl QuestionCommand {
     pub(super) fn execute(&self, node: &NodeOptions, as_json: bool, out: &mut impl Write) -> Result<(), Failed> {
-        let call = Call::of(node)?;
+        let call = Call::new(node)?;
         let answers = match self {
             Self::Questions if as_json => return print_json(out, &call.get(PATH)?),
             Self::Questions => return Ok(list(out, &read(call.get(PATH)?)?)?),

@@ -62,6 +62,7 @@ use super::features::Features;
 /// A session thread that does not answer within this time counts as hung.
 const PROBE: Duration = Duration::from_millis(500);
 
+/// The admin API's access to a running node.
 pub struct NodeBackend {
     pub(super) node: Arc<Node>,
     pub(super) arbiters: Arc<[ArbiterHandle]>,
@@ -231,7 +232,9 @@ impl Backend for NodeBackend {
     }
 
     fn visit_users(&self, visit: &mut dyn FnMut(Source, lyncpin_proto::machine::user_list::ListedUser)) {
-        self.features.users.list.entries().for_each(|entry| visit(entry.source, entry.user));
+        for entry in self.features.users.list.entries() {
+            visit(entry.source, entry.user);
+        }
     }
 
     fn person_id(&self, user: &str) -> Option<String> {

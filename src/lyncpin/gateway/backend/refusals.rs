@@ -1,4 +1,7 @@
 //! Refused sign-ins, each with its cause or the entry of the list that was probably meant.
+//!
+//! A refusal counts as fixed if its cause has ended: the list now has the user, the phone is no longer barred, or the
+//! person has since signed in to the phone page.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -48,8 +51,14 @@ fn depends_on_list(refusal: &RefusalView) -> bool {
 
 /// Compares refusals with the present list. A user may be listed by now, or left out because of their domain account.
 fn explain(refusals: &mut [RefusalView], user_list: &Directory, left_out: &[LeftOutAccounts]) {
-    let accounts = left_out.iter().flat_map(|group| group.named.iter().map(move |user| (user, group)));
-    let accounts: BTreeMap<u64, _> = accounts.filter_map(|(user, group)| Some((user_hash(user)?, group))).collect();
+    let mut accounts: BTreeMap<u64, &LeftOutAccounts> = BTreeMap::new();
+    for group in left_out {
+        for user in &group.named {
+            if let Some(hash) = user_hash(user) {
+                accounts.insert(hash, group);
+            }
+        }
+    }
     for refusal in refusals.iter_mut().filter(|refusal| depends_on_list(refusal)) {
         if user_list.appearances_of(&refusal.user).next().is_some() {
             let line = Some(refusal.line.as_str()).filter(|line| !line.is_empty());
@@ -83,6 +92,7 @@ fn note_lifted_bars(refusals: &mut [RefusalView], barred: &BarredPhones) {
 #[derive(Default)]
 pub(crate) struct NearestEntries(Mutex<Cache>);
 
+/// The closest entry for each refused user and line, in one version of the user list.
 #[derive(Default)]
 struct Cache {
     /// The digest of the list that was searched.

@@ -12,8 +12,12 @@ use crate::gateway::file_checks::require_answers;
 
 impl NodeBackend {
     pub(super) async fn reload(&self) -> Result<Done, NotDone> {
-        self.node.links.iter().for_each(|link| link.check_soon(LinkCheck::RetryPasswords));
-        self.features.presence.iter().for_each(|presence| presence.retry());
+        for link in self.node.links.iter() {
+            link.check_soon(LinkCheck::RetryPasswords);
+        }
+        if let Some(presence) = &self.features.presence {
+            presence.retry();
+        }
         let certificates = self.reload_certificates().await;
         let users = &self.features.users;
         let files = users.reload().await?;

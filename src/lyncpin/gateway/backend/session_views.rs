@@ -47,17 +47,23 @@ impl NodeBackend {
         let like = like.to_ascii_lowercase();
         let records = &self.node.records;
         let book = self.features.users.list.phone_book_at_hand();
-        let place = |summary: &Loaded<SessionSummary>| {
-            order.map(|order| order.place(self.session_key(summary, order.column, &book)))
-        };
-        let alike = session_summaries(records).filter(|summary| summary.value.is_like(&like));
-        let mut found: Vec<_> =
-            alike.map(|summary| (place(&summary), summary.value.appearance.sip, summary.key)).collect();
+        let mut found = Vec::new();
+        for summary in session_summaries(records) {
+            if summary.value.is_like(&like) {
+                let place = order.map(|order| order.place(self.session_key(&summary, order.column, &book)));
+                found.push((place, summary.value.appearance.sip, summary.key));
+            }
+        }
         let total = found.len();
         found.sort();
-        // A session that has ended meanwhile is left out.
-        let displayed = found.iter().take(max).filter_map(|(_, _, key)| records.load::<Session>(key).ok().flatten());
-        (displayed.map(|loaded| self.session_view(&loaded, &book)).collect(), total)
+        let mut views = Vec::new();
+        for (_, _, key) in found.iter().take(max) {
+            // A session that has ended meanwhile is left out.
+            if let Ok(Some(loaded)) = records.load::<Session>(key) {
+                views.push(self.session_view(&loaded, &book));
+            }
+        }
+        (views, total)
     }
 
     pub(super) fn listed_session(&self, id: &str) -> Option<SessionView> {

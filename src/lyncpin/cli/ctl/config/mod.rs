@@ -25,6 +25,7 @@ const ROLLOUT_TIMEOUT: Duration = Duration::from_secs(180);
 /// A node that does not answer for this long is down, and is not waited for.
 const SILENT_MAX: Duration = Duration::from_secs(10);
 
+/// A subcommand of `lyncpin ctl config`.
 #[derive(Debug, Subcommand)]
 pub enum ConfigCommand {
     /// Print the settings as a file for `apply`, without passwords.
@@ -158,7 +159,9 @@ fn show(mut view: SettingsView, out: &mut impl Write) -> Result<(), Failed> {
     if !view.in_file.is_empty() {
         writeln!(out, "# This node's configuration file sets {}.", view.in_file.join(", "))?;
     }
-    view.in_file.iter().for_each(|key| set(&mut view.sections, key, None));
+    for key in &view.in_file {
+        set(&mut view.sections, key, None);
+    }
     let text = toml::to_string(&view.sections).map_err(|error| Failed::Reason(error.to_string()))?;
     Ok(write!(out, "\n{text}")?)
 }

@@ -1,4 +1,8 @@
 //! The status of the cluster: the reports of all voters, and whether a switchover or an upgrade may begin.
+//!
+//! Another node can take this node's users if it is ready, is not stopping, has a CTI link that is up, and is at most
+//! [`LAG_MAX`] entries behind; [`links_suffice`] has the one exception. To take trunk calls, it needs only its lease and a
+//! trunk, and must be neither draining nor stopping.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -61,30 +65,29 @@ fn host_name() -> Option<String> {
 pub(super) async fn cluster_view(pair: &ClusterNode, local_view: NodeView) -> ClusterView {
     let (name, epoch) = pair.cluster();
     let status = pair.status();
-    let mut statuses: BTreeMap<u64, Option<NodeView>> = pair
-        .peer_statuses()
-        .await
-        .into_iter()
-        .map(|(id, bytes)| (id, bytes.and_then(|bytes| serde_json::from_slice(&bytes).ok())))
-        .collect();
-    statuses.insert(status.id, Some(local_view));
-    let newest = statuses.values().flatten().filter_map(|node| node.voter.as_ref()?.last).max().unwrap_or_default();
-    let mut nodes: Vec<SeenNode> = status
-        .voters
-        .iter()
-        .map(|(id, voter)| {
-            let says = statuses.remove(id).flatten();
-            let applied = says.as_ref().and_then(|node| node.voter.as_ref()).and_then(|voter| voter.applied);
-            SeenNode {
-                id: *id,
-                name: voter.name.clone(),
-                role: voter.role.to_string(),
-                address: voter.address.clone(),
-                lag: says.is_some().then(|| newest.saturating_sub(applied.unwrap_or_default())),
-                says,
-            }
-        })
-        .collect();
+    let mut statuses: BTreeMap<u64, NodeView> = BTreeMap::new();
+    for (id, bytes) in pair.peer_statuses().await {
+        if let Some(bytes) = bytes
+            && let Ok(view) = serde_json::from_slice(&bytes)
+        {
+            statuses.insert(id, view);
+        }
+    }
+    statuses.insert(status.id, local_view);
+    let newest = statuses.values().filter_map(|node| node.voter.as_ref()?.last).max().unwrap_or_default();
+    let mut nodes: Vec<SeenNode> = Vec::new();
+    for (id, voter) in &status.voters {
+        let says = statuses.remove(id);
+        let applied = says.as_ref().and_then(|node| node.voter.as_ref()).and_then(|voter| voter.applied);
+        nodes.push(SeenNode {
+            id: *id,
+            name: voter.name.clone(),
+            role: voter.role.to_string(),
+            address: voter.address.clone(),
+            lag: says.is_some().then(|| newest.saturating_sub(applied.unwrap_or_default())),
+            says,
+        });
+    }
     // A voter that has lost its disk gets a new id. Sorted by name, it keeps its place.
     nodes.sort_by(|one, other| one.name.cmp(&other.name));
     let witness = nodes.iter().find(|node| node.role != "data").map(|node| node.name.as_str());
@@ -113,13 +116,18 @@ pub(super) async fn cluster_view(pair: &ClusterNode, local_view: NodeView) -> Cl
 
 /// The refused sign-ins of all nodes that answer, newest first.
 pub(super) async fn refusals(pair: &ClusterNode, local_view: NodeView, refusals: Vec<RefusalView>) -> Vec<RefusalView> {
-    let statuses: Vec<Vec<u8>> = pair.peer_statuses().await.into_values().flatten().collect();
-    let others = statuses.iter().filter_map(|bytes| serde_json::from_slice::<Additions>(bytes).ok());
     let mut all = refusals;
-    all.extend(others.flat_map(|other| other.refusals));
+    let mut nodes = Vec::new();
+    for bytes in pair.peer_statuses().await.into_values().flatten() {
+        if let Ok(additions) = serde_json::from_slice::<Additions>(&bytes) {
+            all.extend(additions.refusals);
+        }
+        if let Ok(node) = serde_json::from_slice::<NodeView>(&bytes) {
+            nodes.push(node);
+        }
+    }
+    nodes.push(local_view);
     all.sort_by_key(|refusal| Reverse(refusal.at_ms));
-    let nodes = statuses.iter().filter_map(|bytes| serde_json::from_slice::<NodeView>(bytes).ok());
-    let mut nodes: Vec<NodeView> = nodes.chain([local_view]).collect();
     nodes.sort_by(|one, other| one.name.cmp(&other.name));
     let services = nodes.iter().filter_map(|node| Some((node.name.as_str(), node.service.as_ref()?)));
     correct_refusal_advice(&mut all, &services.collect::<Vec<_>>());
@@ -128,13 +136,33 @@ pub(super) async fn refusals(pair: &ClusterNode, local_view: NodeView, refusals:
 
 /// How many voters may fail before the majority is lost. A voter that is being added does not count yet.
 fn spare_failures(nodes: &[SeenNode], voting: &BTreeSet<u64>) -> usize {
-    let troubles = nodes.iter().flat_map(|node| &node.says).flat_map(|report| &report.troubles);
-    let out = troubles.filter_map(Revert::in_trouble).filter(|(revert, _)| revert.keeps_machine_out());
-    let out: BTreeSet<&str> = out.map(|(_, machine)| machine).collect();
-    let is_good = |node: &&SeenNode| {
-        voting.contains(&node.id) && node.lag.is_some_and(|lag| lag <= LAG_MAX) && !out.contains(node.name.as_str())
-    };
-    nodes.iter().filter(is_good).count().saturating_sub(voting.len() / 2 + 1)
+    let mut kept_out: BTreeSet<&str> = BTreeSet::new();
+    for node in nodes {
+        let Some(report) = &node.says else { continue };
+        for trouble in &report.troubles {
+            if let Some((revert, machine)) = Revert::in_trouble(trouble)
+                && revert.keeps_machine_out()
+            {
+                kept_out.insert(machine);
+            }
+        }
+    }
+    let mut healthy: usize = 0;
+    for node in nodes {
+        if voting.contains(&node.id) && has_caught_up(node) && !kept_out.contains(node.name.as_str()) {
+            healthy += 1;
+        }
+    }
+    let majority = voting.len() / 2 + 1;
+    healthy.saturating_sub(majority)
+}
+
+fn has_caught_up(node: &SeenNode) -> bool {
+    node.lag.is_some_and(|lag| lag <= LAG_MAX)
+}
+
+fn is_other_data_node(node: &SeenNode, local_name: &str) -> bool {
+    node.role == "data" && node.name != local_name
 }
 
 fn service(node: &SeenNode) -> Option<&ServiceView> {
@@ -174,14 +202,17 @@ fn links_suffice(cluster: &ClusterView, local: &str, successor: &ServiceView) ->
 
 /// The node that can take this one's trunk calls. It may be unable to take users.
 pub(super) fn successor_for_calls(cluster: &ClusterView, local_name: &str) -> Option<String> {
-    let takes_calls = |node: &&SeenNode| {
-        let may_act = node.says.as_ref().and_then(|status| status.voter.as_ref()).is_some_and(|voter| voter.may_act);
-        let is_leaving = |service: &ServiceView| service.is_draining || service.is_stopping;
-        may_act && service(node).is_some_and(|service| service.trunk.is_some() && !is_leaving(service))
-    };
-    cluster.nodes.iter().filter(|node| node.name != local_name).find(takes_calls).map(|node| node.name.clone())
+    for node in &cluster.nodes {
+        let Some(NodeView { voter: Some(voter), service: Some(service), .. }) = &node.says else { continue };
+        let is_leaving = service.is_draining || service.is_stopping;
+        if node.name != local_name && voter.may_act && service.trunk.is_some() && !is_leaving {
+            return Some(node.name.clone());
+        }
+    }
+    None
 }
 
+/// Why no other node can take this node's users.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum NoSuccessorError {
     #[error("there is no other node that serves users")]
@@ -195,39 +226,45 @@ pub(super) enum NoSuccessorError {
 
 /// The node that can take this one's users.
 pub(super) fn successor(cluster: &ClusterView, local_name: &str) -> Result<String, NoSuccessorError> {
-    let has_links = |service: &ServiceView| links_suffice(cluster, local_name, service);
-    let others = || cluster.nodes.iter().filter(|node| node.role == "data" && node.name != local_name);
-    let is_ready = |node: &&SeenNode| {
-        service(node).is_some_and(|service| service.is_ready && !service.is_stopping && has_links(service))
-            && node.lag.is_some_and(|lag| lag <= LAG_MAX)
-    };
-    if let Some(successor) = others().find(is_ready) {
-        return Ok(successor.name.clone());
+    let mut reasons = Vec::new();
+    for node in &cluster.nodes {
+        if !is_other_data_node(node, local_name) {
+            continue;
+        }
+        let name = &node.name;
+        let Some(service) = service(node) else {
+            reasons.push(format!("{name} does not answer"));
+            continue;
+        };
+        let has_links = links_suffice(cluster, local_name, service);
+        if service.is_ready && !service.is_stopping && has_links && has_caught_up(node) {
+            return Ok(name.clone());
+        }
+        reasons.push(if service.is_stopping {
+            format!("{name} is being stopped")
+        } else if service.is_draining {
+            format!("{name} is draining; end that first (`lyncpin ctl undrain` at {name}), or stop {name} instead")
+        } else if !has_links && !service.is_starting {
+            format!("{name} has no CTI link that is up")
+        } else {
+            format!("{name} is not ready: {}", service.not_ready.join(", "))
+        });
     }
-    let reasons: Vec<String> = others()
-        .map(|node| match service(node) {
-            None => format!("{} does not answer", node.name),
-            Some(service) if service.is_stopping => format!("{} is being stopped", node.name),
-            Some(service) if service.is_draining => {
-                let name = &node.name;
-                format!("{name} is draining; end that first (`lyncpin ctl undrain` at {name}), or stop {name} instead")
-            }
-            Some(service) if !has_links(service) && !service.is_starting => {
-                format!("{} has no CTI link that is up", node.name)
-            }
-            Some(service) => format!("{} is not ready: {}", node.name, service.not_ready.join(", ")),
-        })
-        .collect();
     Err(if reasons.is_empty() { NoSuccessorError::NoOtherNode } else { NoSuccessorError::NotReady { reasons } })
 }
 
 /// Whether a node that cannot take users now may take them in a moment: it answers, has a link to the PBX or is
 /// starting, and is not drained. A drain there ends by itself when this node stops.
 pub(super) fn may_have_successor_soon(cluster: &ClusterView, local_name: &str, is_stopping: bool) -> bool {
-    let others = cluster.nodes.iter().filter(|node| node.role == "data" && node.name != local_name);
-    let may_take = |service: &ServiceView| !service.is_stopping && (is_stopping || !service.is_draining);
-    let has_links_soon = |service: &ServiceView| links_suffice(cluster, local_name, service) || service.is_starting;
-    others.filter_map(service).any(|service| may_take(service) && has_links_soon(service))
+    for node in &cluster.nodes {
+        let Some(service) = service(node) else { continue };
+        let may_take = !service.is_stopping && (is_stopping || !service.is_draining);
+        let has_links_soon = links_suffice(cluster, local_name, service) || service.is_starting;
+        if is_other_data_node(node, local_name) && may_take && has_links_soon {
+            return true;
+        }
+    }
+    false
 }
 
 pub(super) async fn backup(pair: &ClusterNode) -> Result<Vec<u8>, NotDone> {
