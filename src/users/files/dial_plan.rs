@@ -76,7 +76,7 @@ pub fn dial_plan(config: &Config) -> Result<DialPlan, Vec<Problem>> {
     let address_book = settings.address_book_rules.as_deref().map(address_book).transpose();
     match address_book {
         Ok(address_book) if faults.is_empty() => {
-            Ok(DialPlan::new(settings.clone(), rules, address_book.unwrap_or_default()).with_links(config))
+            Ok(DialPlan::from_config(config, rules, address_book.unwrap_or_default()))
         }
         Ok(_) => Err(faults),
         Err(more) => Err(faults.into_iter().chain(more).collect()),

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use super::network::SHORT_DIGITS_MAX;
 use super::reading::CALLER_FORMS;
-use super::{DialPlan, NATIONAL, Origin, SUBSCRIBER};
+use super::{DialPlan, NATIONAL, Origin, Rule, SUBSCRIBER};
 use crate::config::{CalledNumbers, CallerNumbers, Config, ProgramNumbers};
 use crate::machine::tel::Tel;
 
@@ -40,9 +40,9 @@ pub enum CallerFit {
 }
 
 impl DialPlan {
-    /// Adds the stated forms, some of which depend on the link.
+    /// The site's dial plan. Unlike [`Self::new`], it includes the stated forms, some of which depend on the link.
     #[doc(hidden)]
-    pub fn with_links(self, config: &Config) -> Self {
+    pub fn from_config(config: &Config, rules: Vec<Rule>, address_book: Vec<Rule>) -> Self {
         let stated = &config.later().dial_plan;
         let called = config.cti.iter().filter_map(|link| Some((link.name.clone(), config.called_numbers(link)?)));
         let forms = Forms {
@@ -51,7 +51,7 @@ impl DialPlan {
             outside_line_is_optional: stated.outside_line_is_optional,
             called: called.collect(),
         };
-        Self { forms, ..self }
+        Self { forms, ..Self::new(config.dial_plan.clone(), rules, address_book) }
     }
 
     /// The form in which callers are read.

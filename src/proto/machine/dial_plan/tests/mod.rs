@@ -17,7 +17,7 @@ pub(crate) fn plan(settings: &str) -> DialPlan {
     let config = config::examine(&format!("[dial_plan]\n{settings}")).config;
     let rules = config.dial_plan.rule.iter().zip(1..).map(|(rule, place)| Rule::new(place, rule).expect("a pattern"));
     let rules = rules.collect();
-    DialPlan::new(config.dial_plan.clone(), rules, Vec::new()).with_links(&config)
+    DialPlan::from_config(&config, rules, Vec::new())
 }
 
 /// An empty text is a setting that is not made.
