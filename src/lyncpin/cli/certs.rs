@@ -26,25 +26,25 @@ pub struct Certs {
     /// Folder for the files; created if it is missing.
     #[arg(long, value_name = "DIR", default_value = "certs")]
     pub dir: PathBuf,
-    /// Ids of the voters. Each gets a certificate from the voters' own authority.
+    /// Ids of the nodes and the witness. Each gets a certificate from the cluster's own CA.
     #[arg(long, value_name = "IDS", value_delimiter = ',', default_value = "1,2,3",
           value_parser = clap::value_parser!(u32).range(1..=255))]
     pub voters: Vec<u32>,
-    /// Also create an authority for SIP, and a certificate for this name, which is the pair's [sip] fqdn.
+    /// Also create a certificate authority (CA) for SIP, and a certificate for this name, which is the pair's [sip] fqdn.
     #[arg(long, value_name = "NAME")]
     pub fqdn: Option<Host>,
-    /// Create a certificate from the SIP authority for a peer of the pair: a laboratory's front end, or a
+    /// Create a certificate from the SIP CA for a peer of the pair: a laboratory's front end, or a
     /// load balancer's health checks; may be repeated.
     #[arg(long, value_name = "NAME", requires = "fqdn")]
     pub client: Vec<Host>,
-    /// Add a certificate for this name, such as the phone page's, from the SIP authority in the folder; may be
+    /// Add a certificate for this name, such as the phone page's, from the SIP CA in the folder; may be
     /// repeated. Without --fqdn, the voters get none.
     #[arg(long, value_name = "NAME", conflicts_with = "use_ca")]
     pub name: Vec<Host>,
-    /// Use the voters' authority that is already in the folder, to add a voter later.
+    /// Use the cluster's CA that is already in the folder, to add a voter later.
     #[arg(long, conflicts_with = "fqdn")]
     pub use_ca: bool,
-    /// Days for which the certificates are valid; authorities are valid for ten years.
+    /// Days for which the certificates are valid; CAs are valid for ten years.
     #[arg(long, value_name = "N", default_value_t = 825, value_parser = clap::value_parser!(u32).range(1..=3650))]
     pub days: u32,
     /// Report as one JSON object, for programs.

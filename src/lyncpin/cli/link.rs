@@ -149,7 +149,10 @@ fn show_results(view: &AcceptanceView, out: &mut impl Write) -> Result<(), Faile
     writeln!(out)?;
     table(out, &["SERVICE", "RESULT", ""], &Vec::from_iter(view.steps.iter().map(row)))?;
     writeln!(out)?;
-    Ok(view.numbers.iter().chain([&view.says]).try_for_each(|line| writeln!(out, "{}", printable(line)))?)
+    for line in view.numbers.iter().chain([&view.says]) {
+        writeln!(out, "{}", printable(line))?;
+    }
+    Ok(())
 }
 
 fn show_services(all: Vec<ServiceResultsView>, out: &mut impl Write) -> Result<(), Failed> {
@@ -186,7 +189,11 @@ fn show_replay(path: &Path, out: &mut impl Write) -> Result<(), Failed> {
     let reading = File::open(path).and_then(|file| file.take(2 * RECORDING_BYTES_MAX as u64).read_to_string(&mut text));
     reading.map_err(|error| about(path, error))?;
     let Replayed { read, unreadable } = replay(&text).map_err(|error| about(path, error))?;
-    read.iter().try_for_each(|line| writeln!(out, "{line}"))?;
-    unreadable.iter().try_for_each(|line| writeln!(out, "UNREADABLE {}", printable(line)))?;
+    for line in &read {
+        writeln!(out, "{line}")?;
+    }
+    for line in &unreadable {
+        writeln!(out, "UNREADABLE {}", printable(line))?;
+    }
     if unreadable.is_empty() { Ok(()) } else { Err(Failed::Reported) }
 }

@@ -14,7 +14,7 @@ use super::{
     end_at_once, exit_watch, keep_address, lab, link, reference, serve, setup, up, users, witness,
 };
 
-/// Control desk phones from Lync or a browser. Users stay signed in when a node fails.
+/// Control the desk phones of a PBX from Lync or a browser. Users stay signed in during a failover.
 #[derive(Debug, Parser)]
 #[command(version = VERSION, arg_required_else_help = true, after_help = EXAMPLES)]
 pub(crate) struct Program {
@@ -47,7 +47,7 @@ The manual is Help on the admin page, and /usr/share/doc/lyncpin/docs/README.md.
 /// A command of the program, with its arguments.
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
-    /// Start a demonstration: a pair on this machine with both pages, a simulated phone system and simulated users.
+    /// Start a demonstration: a high-availability pair on this machine, with a simulated PBX and simulated users.
     Up(up::Up),
     /// Set up and start the first machine. Prints its page, a sign-in, and the commands for the other two.
     Init(setup::Init),
@@ -62,7 +62,7 @@ pub(crate) enum Command {
     /// Show how numbers are translated between Lync and the phone system.
     #[command(subcommand)]
     DialPlan(dial_plan::DialPlanCommand),
-    /// Try every service of a running link, see its refusals, and record it for a report.
+    /// Try every service of a running CTI link, see its refusals, and record it for a report.
     Link(link::Link),
     /// Check a configuration and its users file, and list every fault.
     CheckConfig(check_config::CheckConfig),
@@ -82,7 +82,7 @@ pub(crate) enum Command {
     Witness(witness::Witness),
     /// Move the virtual IP for the node on this machine. The package's unit starts it when it is needed.
     KeepAddress(keep_address::KeepAddress),
-    /// Create certificates for the voters, and for a laboratory also those for front ends.
+    /// Create TLS certificates for the nodes and the witness, and for a lab's Lync front ends.
     Certs(certs::Certs),
     /// Simulated parts for trials without Lync or a phone system.
     #[command(subcommand)]

@@ -36,7 +36,7 @@ pub struct NodeOptions {
     /// Address of the node: its [admin] listen.
     #[arg(long, global = true, value_name = "URL", env = "LYNCPIN_ADMIN")]
     pub admin: Option<String>,
-    /// Read the admin address, token and authority from a node's configuration file instead.
+    /// Read the admin address, token and CA from a node's configuration file instead.
     #[arg(long, global = true, value_name = "FILE")]
     pub config: Option<PathBuf>,
     /// A file with the token [default: the environment variable LYNCPIN_TOKEN].
@@ -45,7 +45,7 @@ pub struct NodeOptions {
     /// Sign in with this account instead of a token. Its password is read from the terminal or standard input.
     #[arg(long, global = true, value_name = "NAME", conflicts_with = "token_file")]
     pub sign_in: Option<String>,
-    /// A PEM file with the authority of the node's admin certificate.
+    /// A PEM file with the certificate authority (CA) of the node's admin certificate.
     #[arg(long, global = true, value_name = "FILE")]
     pub ca: Option<PathBuf>,
 }

@@ -11,7 +11,7 @@ use lyncpin_node::history::{Kind, now_ms};
 use super::{Call, Failed, escaped, print_json, read, table};
 use crate::cli::duration;
 
-/// List what happened on all nodes: refused sign-ins, sessions, calls, takeovers, changes by administrators.
+/// List what happened on all nodes: refused sign-ins, sessions, calls, failovers, changes by administrators.
 #[derive(Debug, Args)]
 pub struct History {
     /// Only entries whose user, administrator or phone contains this text.

@@ -165,7 +165,7 @@ pub enum What {
     },
     /// Print the command with which one machine joins the pair, or replaces a lost one.
     JoinToken(NewJoinToken),
-    /// Print the HAProxy configuration for this pair.
+    /// Print the configuration of an HAProxy load balancer for this pair.
     Balancer,
     /// Install or remove the certificate that browsers get from both pages.
     #[command(subcommand)]

@@ -37,7 +37,9 @@ pub(in crate::cli) fn send(
         print_json(out, &answer)?;
     } else {
         writeln!(out, "{}", done.done)?;
-        skipped.iter().try_for_each(|skipped| writeln!(out, "  skipped {}", skipped.says))?;
+        for skipped in &skipped {
+            writeln!(out, "  skipped {}", skipped.says)?;
+        }
         writeln!(out, "Sign-ins at the pages are not restored. The users file and Active Directory are read again.")?;
     }
     if skipped.iter().any(|skipped| skipped.is_problem) { Err(Failed::Reported) } else { Ok(()) }

@@ -125,7 +125,9 @@ impl Installation {
 
     /// The first step: keeps a former configuration as `.old`, and stores the authority. A witness has no `key`.
     pub fn begin(&self, authority: &str, key: Option<&str>) -> io::Result<()> {
-        self.present_configs().try_for_each(|config| fs::rename(&config, config.with_extension("toml.old")))?;
+        for config in self.present_configs() {
+            fs::rename(&config, config.with_extension("toml.old"))?;
+        }
         self.restore_mark().remove()?;
         self.credentials.folder.write(PairFile::Authority, authority)?;
         key.map_or(Ok(()), |key| self.credentials.folder.write(PairFile::AuthorityKey, key))

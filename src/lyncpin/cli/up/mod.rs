@@ -34,7 +34,7 @@ use self::site::Site;
 /// After a fault, the users' views must be correct within this time.
 const VIEWS_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Start a demonstration: a pair on this machine with both pages, a simulated phone system and simulated users.
+/// Start a demonstration: a high-availability pair on this machine, with a simulated PBX and simulated users.
 #[derive(Debug, Args)]
 #[command(after_help = MORE)]
 pub struct Up {
@@ -91,7 +91,7 @@ pub struct Up {
 
 const MORE: &str = "\
 It prints the addresses of the admin page and the phone page, each with a sign-in, and those of a simulated CRM, webhook \
-receiver and Teams. Two nodes, a witness, the phone system, a balancer and the users are separate processes. \
+receiver and Teams. Two nodes, a witness, the phone system, a load balancer and the users are separate processes. \
 If you kill one, it is started again. Ctrl-C stops all of them.
 
 With your own PBX, it signs in a simulated Lync user for each phone. You then make, answer, hold and end calls from \

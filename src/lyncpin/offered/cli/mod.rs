@@ -13,7 +13,7 @@ use crate::cli::{
     keep_address, lab, reference, serve, setup, up, witness,
 };
 
-/// Control desk phones from Lync or a browser. Users stay signed in when a node fails.
+/// Control the desk phones of a PBX from Lync or a browser. Users stay signed in during a failover.
 #[derive(Debug, Parser)]
 #[command(version = VERSION, arg_required_else_help = true, after_help = EXAMPLES)]
 pub struct Cli {
@@ -40,7 +40,7 @@ pub enum Command {
     Witness(witness::Witness),
     /// Move the virtual IP for the node on this machine. The package's unit starts it when it is needed.
     KeepAddress(keep_address::KeepAddress),
-    /// Start a demonstration: a pair on this machine with both pages, a simulated phone system and simulated users.
+    /// Start a demonstration: a high-availability pair on this machine, with a simulated PBX and simulated users.
     Up(up::Up),
     /// Operate a running node or pair: status, sessions, links, drain, switchover, backup.
     Ctl(ctl::Ctl),
@@ -57,7 +57,7 @@ pub enum Command {
     /// Show how numbers are translated between Lync and the phone system.
     #[command(subcommand)]
     DialPlan(dial_plan::DialPlanCommand),
-    /// Create certificates for the voters, and for a laboratory also those for front ends.
+    /// Create TLS certificates for the nodes and the witness, and for a lab's Lync front ends.
     Certs(certs::Certs),
     /// Simulated parts for trials without Lync or a phone system.
     #[command(subcommand)]
