@@ -23,7 +23,7 @@ pub struct UsersOptions {
     /// The key of that certificate.
     #[arg(long, value_name = "FILE", requires = "cert")]
     pub key: Option<PathBuf>,
-    /// The authority of the gateway's certificate.
+    /// The certificate authority (CA) of the gateway's certificate.
     #[arg(long, value_name = "FILE", requires = "cert")]
     pub ca: Option<PathBuf>,
     /// Instead of a load, show one call from sign-in to sign-out, and print every message.
@@ -57,7 +57,7 @@ pub struct UsersOptions {
     #[arg(long)]
     pub own_connections: bool,
     /// Accept connections from the gateway at this address, as a Lync front end does. The gateway needs it if
-    /// no other connection is left, as after a takeover. Without it, events for an idle user wait until its
+    /// no other connection is left, as after a failover. Without it, events for an idle user wait until its
     /// next request.
     #[arg(long, value_name = "HOST:PORT", conflicts_with = "own_connections")]
     pub listen: Option<SocketAddr>,

@@ -13,6 +13,7 @@ use lyncpin_site::pair_address::address_agent;
 
 use super::signals::Signals;
 
+/// The arguments of `lyncpin keep-address`.
 #[derive(Debug, Args)]
 pub struct KeepAddress {
     /// The folder for the files of keepalived. Without systemd, also for the socket, which is named `socket`.

@@ -36,9 +36,10 @@ impl Check {
                 return exit_status(Err(failed), "ctl", as_json, out, &mut io::sink()).map(|_| UNKNOWN.into());
             }
         };
-        match as_json {
-            true => writeln!(out, "{:#}", json!(verdict))?,
-            false => report(&verdict, out)?,
+        if as_json {
+            writeln!(out, "{:#}", json!(verdict))?;
+        } else {
+            report(&verdict, out)?;
         }
         Ok(ExitCode::from(match verdict.level {
             Level::Ok => 0,

@@ -1,4 +1,6 @@
 //! The folders of this machine, and the files that a set-up writes there.
+//!
+//! A set-up never overwrites a store, or a configuration that an administrator has written.
 
 use std::fs::{self, DirBuilder, Permissions};
 use std::io::{self, Write};
@@ -119,8 +121,13 @@ impl Installation {
                 _ => return Err(SetupError::IsSetUp(config)),
             }
         }
-        let store = STORES.iter().map(|name| self.data_dir.join(name)).find(|path| path.exists());
-        store.map_or(Ok(None), |path| Err(SetupError::IsSetUp(path)))
+        for name in STORES {
+            let path = self.data_dir.join(name);
+            if path.exists() {
+                return Err(SetupError::IsSetUp(path));
+            }
+        }
+        Ok(None)
     }
 
     /// The first step: keeps a former configuration as `.old`, and stores the authority. A witness has no `key`.
@@ -130,7 +137,10 @@ impl Installation {
         }
         self.restore_mark().remove()?;
         self.credentials.folder.write(PairFile::Authority, authority)?;
-        key.map_or(Ok(()), |key| self.credentials.folder.write(PairFile::AuthorityKey, key))
+        if let Some(key) = key {
+            self.credentials.folder.write(PairFile::AuthorityKey, key)?;
+        }
+        Ok(())
     }
 
     /// The last step: after it and [`Self::repair`], the service can start.
@@ -167,16 +177,13 @@ impl Installation {
     /// Refuses a repeated set-up at another address: its files would stay as they are, and may be a copy.
     pub fn check_address(&self, options: &MachineOptions) -> Result<(), SetupError> {
         let Some(own) = load(&self.config()).config.own_machine() else { return Ok(()) };
-        match own.host().parse() {
-            Ok(former)
-                if TcpListener::bind(SocketAddr::new(former, 0)).is_err()
-                    || options.address.is_some_and(|new| new != former) =>
-            {
-                let new = options.address.map_or_else(|| "IP".to_owned(), |new| new.to_string());
-                Err(SetupError::OtherAddress { name: Cluster::voter_name(own.number), former, new })
-            }
-            _ => Ok(()),
+        let Ok(former) = own.host().parse::<IpAddr>() else { return Ok(()) };
+        let has_former = TcpListener::bind(SocketAddr::new(former, 0)).is_ok();
+        if has_former && options.address.is_none_or(|new| new == former) {
+            return Ok(());
         }
+        let new = options.address.map_or_else(|| "IP".to_owned(), |new| new.to_string());
+        Err(SetupError::OtherAddress { name: Cluster::voter_name(own.number), former, new })
     }
 
     /// Lets the service use its folder and its files, and replaces a missing token. A new disk belongs to root.

@@ -21,6 +21,7 @@ use super::machine_file::ctl_address;
 use super::service::Service;
 use crate::cli::ctl::{Failed, exit_status};
 
+/// The arguments of `lyncpin set-address`.
 #[derive(Debug, Args)]
 pub struct SetAddress {
     /// This machine's new address. If several machines move, run one line on each: node1=IP node2=IP witness=IP.
@@ -31,6 +32,7 @@ pub struct SetAddress {
     dir: Option<PathBuf>,
 }
 
+/// A machine, and the address that it moves to.
 #[derive(Clone, Debug)]
 struct NewAddress {
     /// `None`: this machine.
