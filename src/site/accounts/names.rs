@@ -23,6 +23,7 @@ pub(crate) enum Fit {
     Mail,
 }
 
+/// Indexes of the user list and of the accounts. Each is rebuilt on the first use after its source has changed.
 pub(crate) struct Names {
     users: Arc<UserList>,
     listed: Mutex<(Weak<InUse>, ListedNames)>,
@@ -92,11 +93,11 @@ impl Names {
         let mail = typed.trim().to_lowercase();
         let listed = self.person((&mail, None), false).await.ok().map(|(address, _)| address);
         let accounts_at = |address: Address| equal_range(places, address.as_str(), |(address, _)| address.as_str());
-        // The list no longer leads to a person in doubt, who must still be able to read the reason.
-        let own = listed
-            .map(accounts_at)
-            .filter(|own| !own.is_empty())
-            .or_else(|| people.in_doubt_with_mail(&mail).map(accounts_at))?;
+        let own = match listed.map(accounts_at) {
+            Some(own) if !own.is_empty() => own,
+            // The list no longer leads to a person in doubt, who must still be able to read the reason.
+            _ => accounts_at(people.in_doubt_with_mail(&mail)?),
+        };
         let mut own: Vec<&Account> = own.iter().map(|(_, at)| &book.accounts()[*at]).collect();
         if page == Page::Admin {
             own.retain(|account| account.role != Role::User);
@@ -141,6 +142,7 @@ fn equal_range<'a, T>(sorted: &'a [T], wanted: &str, key: impl Fn(&'a T) -> &'a 
     &sorted[edge(std::cmp::Ordering::Greater)..edge(std::cmp::Ordering::Less)]
 }
 
+/// The listed people, with an index by mail address.
 #[derive(Default)]
 struct ListedNames {
     /// The address and the mail address of each entry. Sorted.

@@ -1,4 +1,7 @@
 //! Adds the accounts of a backup to those that are here, by name and without their sign-ins.
+//!
+//! A present account is never overwritten, and a removed one stays removed. If an account's person does not return, an
+//! account of the phone page is skipped, and an account of the admin page is restored without its phone.
 
 use std::sync::Arc;
 
@@ -94,11 +97,16 @@ fn merge(book: &mut AccountBook, saved: &[Saved], mut tally: Tally) -> Tally {
         let added = match book.account(&account.name) {
             Some(present) if present == account => Err(Skip::Present),
             Some(_) => Err(Skip::Changed),
-            None => objection.map_or_else(|| book.add(account.clone()).map_err(|_| Skip::Limit), Err),
+            None => match objection {
+                Some(reason) => Err(*reason),
+                None => book.add(account.clone()).map_err(|_| Skip::Limit),
+            },
         };
         match added {
             Ok(()) => {
-                person.iter().for_each(|person| book.name_person(&account.name, person.clone()));
+                if let Some(person) = person {
+                    book.name_person(&account.name, person.clone());
+                }
                 tally.restored += 1;
             }
             Err(reason) => tally.skip(reason, &account.name),

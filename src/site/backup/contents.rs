@@ -39,6 +39,7 @@ const REBUILT: [&str; 9] = [
     "site/trunk/",
 ];
 
+/// Why an uploaded backup cannot be used.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum ReadError {
     #[error("the upload was cut off, or is too long: {0}")]
@@ -49,6 +50,7 @@ pub(super) enum ReadError {
     TooLarge,
 }
 
+/// The restorable records of a backup, grouped by type.
 #[derive(Default)]
 pub(super) struct Contents {
     pub accounts: Vec<Record>,

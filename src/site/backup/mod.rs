@@ -68,6 +68,7 @@ use crate::page_certificate::PageCertificate;
 use crate::people::People;
 use crate::settings::{NodeSettings, Settings};
 
+/// The feature behind the backup routes. It holds the parts of the node that a restore changes.
 pub struct Backups {
     node: Arc<Node>,
     users: Arc<Users>,

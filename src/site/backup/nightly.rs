@@ -28,6 +28,7 @@ const POLL_INTERVAL: Duration = Duration::from_secs(30);
 const HOUR_MS: u64 = 3_600_000;
 const DAY_MS: u64 = 24 * HOUR_MS;
 
+/// The schedule and the folder of this node's automatic backups.
 pub(crate) struct NightlyBackups {
     folder: PathBuf,
     /// Begins the names of this node's files. Other files in the folder are left alone.
@@ -38,6 +39,7 @@ pub(crate) struct NightlyBackups {
     state: Mutex<State>,
 }
 
+/// The times of the written backups, and the last failure.
 #[derive(Default)]
 struct State {
     /// When each file was written, the newest last.

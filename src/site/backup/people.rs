@@ -51,7 +51,9 @@ impl SavedPeople {
         for record in self.address_records.values_mut() {
             let subjects = record.holder.subject.iter().chain(&record.barred_subjects);
             let forgotten: Vec<String> = subjects.filter(|subject| is_revoked(&right_of(subject))).cloned().collect();
-            forgotten.iter().for_each(|subject| record.forget(subject));
+            for subject in &forgotten {
+                record.forget(subject);
+            }
         }
         self
     }

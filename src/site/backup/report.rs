@@ -8,6 +8,7 @@ use super::settings;
 
 const SECTION: &str = "section";
 
+/// The restored and the skipped items of each type.
 pub(super) struct Report {
     pub accounts: Tally,
     pub users: Tally,

@@ -1,4 +1,7 @@
 //! Restores the sessions of Lync clients and the calls of the trunk, so that they continue as after a takeover.
+//!
+//! A session is skipped if it is present, if its user has signed in again, if it has ended, or if its user no longer
+//! has that phone. Sessions of the phone page count as ended. So do all sessions on a single node.
 
 use std::collections::HashSet;
 use std::sync::Arc;

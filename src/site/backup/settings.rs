@@ -15,6 +15,7 @@ use lyncpin_proto::machine::restore::{Skip, Tally};
 use super::RestoreRefusal;
 use crate::settings::{NodeSettings, versions};
 
+/// The settings' part of a restore's report.
 #[derive(Default)]
 pub(super) struct Restored {
     pub versions: Tally,
@@ -56,7 +57,9 @@ pub(super) async fn restore(
     let draft = Version { number: whole.number, comment: format!("restored {name} from a backup"), ..version };
     let mut kept = own_sections(&stored, saved.at_ms);
     let (mut next, secrets) = merge(&draft, &present, &mut kept, &settings.in_use().file);
-    secrets.iter().for_each(|key| restored.secrets.skip(Skip::NoKey, key));
+    for key in &secrets {
+        restored.secrets.skip(Skip::NoKey, key);
+    }
     for section in kept.into_iter().filter(|section| present.sections.get(*section) != saved.sections.get(*section)) {
         restored.sections.skip(Skip::Changed, section);
     }

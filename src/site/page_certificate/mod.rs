@@ -65,6 +65,7 @@ enum ShowError {
     Tls(TlsError),
 }
 
+/// The replicated record: the certificate chain and its encrypted private key.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 struct Stored {
     /// PEM.
@@ -82,6 +83,7 @@ pub(crate) fn recovery_key_id(record: &Record) -> Option<String> {
     Some(stored.pointer("/key/sealed/key")?.as_str()?.to_owned())
 }
 
+/// Stores the pair's certificate, and provides it to this node's HTTPS listeners.
 pub struct PageCertificate {
     shown: PreferredCertificate,
     records: Records,

@@ -69,6 +69,7 @@ pub enum AgentError {
     Reported { problem: String },
 }
 
+/// This node's side of the virtual IP. It reports the node's rank to the address agent.
 pub struct PairAddress {
     /// `None`: the pair has no address of its own.
     address: Option<IpAddr>,
@@ -300,8 +301,10 @@ impl PairAddress {
 
     /// Follows the health check of a balancer.
     async fn rank(&self) -> Rank {
-        let is_yielding = self.is_yielding.load(Ordering::Relaxed);
-        let Some(backend) = self.backend.upgrade().filter(|_| !is_yielding) else { return Rank::NotReady };
+        if self.is_yielding.load(Ordering::Relaxed) {
+            return Rank::NotReady;
+        }
+        let Some(backend) = self.backend.upgrade() else { return Rank::NotReady };
         let reasons = backend.not_ready().await;
         let is_first = || other_node(&self.pair, self.number).is_none_or(|other| self.number < other.number);
         match reasons.as_slice() {

@@ -30,6 +30,7 @@ const INBOX_MAX: usize = 1_024;
 /// Time-out for a clean logout.
 const LOGOUT_TIMEOUT: Duration = Duration::from_secs(1);
 
+/// A test's session on a CTI link. It sends services, and receives their outcomes and events.
 pub struct Conversation {
     link: Arc<LinkMail>,
     /// `None`: the link is a running one of the node.
@@ -51,6 +52,7 @@ pub enum NotDone {
     Failed(LinkFailed),
 }
 
+/// Passes the link's messages to a [`Conversation`].
 struct Inbox(mpsc::Sender<FromLink>);
 
 impl Actor for Inbox {

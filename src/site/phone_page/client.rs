@@ -41,6 +41,7 @@ const FAILURE_SHOWN_FOR: Duration = Duration::from_secs(10);
 /// The result of an order, which its copies wait for.
 type SharedResult = Arc<OnceCell<Result<Done, OrderError>>>;
 
+/// One person's session and its published view, which all their open pages share.
 pub(super) struct PhoneClient {
     pub user: String,
     phones: Weak<PhonePage>,
@@ -58,6 +59,7 @@ pub(super) struct PhoneClient {
     pub dialling: tokio::sync::Mutex<()>,
 }
 
+/// The client's session, and the facts from which it builds the view.
 #[derive(Default)]
 struct State {
     session: Option<RccUser>,
@@ -399,14 +401,15 @@ impl PhoneClient {
 
     /// Reads what can change at a phone without an event: forwarding, do-not-disturb, voicemail and its features.
     async fn read_settings(&self, session: &RccUser) {
-        // All at once, because after a takeover a ringing call waits for them. Their outcomes are part of the session's
-        // view. Err: it keeps what it had.
+        // The requests run concurrently, because after a takeover a ringing call waits for them. Their outcomes update
+        // the session's view. If one fails, the view keeps its previous value.
         let _ = tokio::join!(
             OptionFuture::from(self.can("getDoNotDisturb").then(|| session.do_not_disturb())),
             OptionFuture::from(self.can("getForwarding").then(|| session.forwarding())),
             OptionFuture::from(self.can("getMessageWaitingIndicator").then(|| session.message_waiting())),
         );
-        if let Some((phones, phone)) = self.phones.upgrade().zip(self.state(|state| state.controlled.clone()))
+        if let Some(phones) = self.phones.upgrade()
+            && let Some(phone) = self.state(|state| state.controlled.clone())
             && let Some(features) = phones.features_of(&phone).await
         {
             self.state(|state| state.phone_features = Some(features));
@@ -465,10 +468,14 @@ impl PhoneClient {
         let state = &mut *self.state.lock();
         let record = phones.record(&self.user);
         // Without a session, the phone that the next one will control.
-        let controlled = if state.session.is_some() { state.controlled.clone() } else { None };
-        let phone = controlled.or_else(|| phones.own_phone(&self.user).ok());
+        let phone = match &state.controlled {
+            Some(controlled) if state.session.is_some() => Some(controlled.clone()),
+            _ => phones.own_phone(&self.user).ok(),
+        };
         let mut can = commands(|leaf| state.can(leaf));
-        can.extend(phone.iter().flat_map(|phone| phones.commands_of_system(phone, |leaf| state.can(leaf))));
+        if let Some(phone) = &phone {
+            can.extend(phones.commands_of_system(phone, |leaf| state.can(leaf)));
+        }
         let (line, device) = phone.map(|phone| (phone.line.clone(), phone.without_phone().device)).unwrap_or_default();
         let mut view = PhoneView {
             status: state.status,

@@ -34,8 +34,16 @@ impl PhonePage {
     pub(super) fn changed(&self, key: Option<&str>) {
         let clients = self.clients();
         match key {
-            Some(key) => clients.get(key).into_iter().for_each(|running| running.client.record_changed()),
-            None => clients.values().for_each(|running| running.client.record_changed()),
+            Some(key) => {
+                if let Some(running) = clients.get(key) {
+                    running.client.record_changed();
+                }
+            }
+            None => {
+                for running in clients.values() {
+                    running.client.record_changed();
+                }
+            }
         }
     }
 
@@ -59,7 +67,9 @@ impl PhonePage {
                 || book.accounts() != former_book.accounts()
                 || !names.ptr_eq(&former_names)
             {
-                self.clients().values().for_each(|running| running.client.check_phone());
+                for running in self.clients().values() {
+                    running.client.check_phone();
+                }
             }
         }
     }

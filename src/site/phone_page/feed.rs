@@ -19,7 +19,11 @@ impl PhonePage {
         let mut calls = self.node.call_feed.subscribe_to_details();
         loop {
             match calls.recv().await {
-                Ok(call) => call.users.iter().for_each(|user| self.changed(Some(&key(user)))),
+                Ok(call) => {
+                    for user in &call.users {
+                        self.changed(Some(&key(user)));
+                    }
+                }
                 Err(RecvError::Lagged(_)) => self.changed(None),
                 Err(RecvError::Closed) => return,
             }
@@ -33,7 +37,9 @@ impl PhonePage {
                 Ok(event) => {
                     self.note_conversation(&event.call);
                     if event.stage == Stage::Ended || !event.call.key.is_empty() || !event.call.name.is_empty() {
-                        event.call.users.iter().for_each(|user| self.changed(Some(&key(user))));
+                        for user in &event.call.users {
+                            self.changed(Some(&key(user)));
+                        }
                     }
                 }
                 Err(RecvError::Lagged(_)) => self.changed(None),

@@ -68,14 +68,17 @@ impl PhonePage {
         code: fn(&Cti) -> &Option<String>,
         colleague: &str,
     ) -> Result<String, PhoneError> {
-        let link = self.own_phone(user).ok().and_then(|phone| self.link_of(&phone));
-        let (link, code) = link
-            .and_then(|link| Some((link, code(link).as_ref()?)))
-            .ok_or_else(|| PhoneProblem::NotSupported.refused())?;
-        let rules = self.node.rules.load();
-        let extension =
-            extension(&rules.numbers(&link.name), colleague).ok_or_else(|| PhoneProblem::InvalidNumber.refused())?;
-        Ok(format!("{code}{extension}"))
+        if let Ok(phone) = self.own_phone(user)
+            && let Some(link) = self.link_of(&phone)
+            && let Some(code) = code(link)
+        {
+            let rules = self.node.rules.load();
+            return match extension(&rules.numbers(&link.name), colleague) {
+                Some(extension) => Ok(format!("{code}{extension}")),
+                None => Err(PhoneProblem::InvalidNumber.refused()),
+            };
+        }
+        Err(PhoneProblem::NotSupported.refused())
     }
 
     /// Whether a pickup at this colleague's number would get this call.
@@ -125,6 +128,8 @@ impl PhonePage {
         queues
     }
 
+    /// The parked calls and the queues of this phone. A caller's number and name appear only if the user may see all
+    /// callers, or if the phone has had that caller.
     pub(super) fn front_desk_of(&self, user: &str, phone: &Appearance) -> FrontDeskView {
         let Some(link) = self.link_of(phone) else { return FrontDeskView::default() };
         let mut view = FrontDeskView {
@@ -132,11 +137,8 @@ impl PhonePage {
             own_mailbox_number: link.own_mailbox_number.clone(),
             ..FrontDeskView::default()
         };
-        let Some(desk) =
-            self.node.links.of_system(&phone.system).find(|link| link.is_up()).map(|link| link.front_desk.load_full())
-        else {
-            return view;
-        };
+        let Some(connected) = self.node.links.of_system(&phone.system).find(|link| link.is_up()) else { return view };
+        let desk = connected.front_desk.load_full();
         let rules = self.node.rules.load();
         let numbers = rules.numbers(&link.name);
         let sees_callers = self.sees_all_callers(user);
@@ -146,47 +148,53 @@ impl PhonePage {
                 return WaitingCallerView { number: String::new(), name: String::new(), since_ms: since.0 };
             }
             let number = party.shown(numbers);
-            let name =
-                Some(self.name_of(&number)).filter(|name| !name.is_empty()).unwrap_or_else(|| party.name.clone());
+            let listed = self.name_of(&number);
+            let name = if listed.is_empty() { party.name.clone() } else { listed };
             WaitingCallerView { number, name, since_ms: since.0 }
         };
         if link.park_number.is_some() {
             // Two parking lots may have the same space. Only a phone that has had the caller is known to reach its lot.
             let is_unique = |space: &String| desk.parked.iter().filter(|(other, _)| other == space).count() == 1;
-            view.parked = desk
-                .parked
-                .iter()
-                .filter(|(space, waiting)| is_known(waiting) || is_unique(space))
-                .map(|(space, waiting)| ParkedCallView { space: space.clone(), caller: caller(waiting) })
-                .collect();
+            for (space, waiting) in &desk.parked {
+                if is_known(waiting) || is_unique(space) {
+                    view.parked.push(ParkedCallView { space: space.clone(), caller: caller(waiting) });
+                }
+            }
         }
-        let queue = |queue: &Queue| {
-            let is_own =
-                |member: &str| numbers.directory.device_of_number(member, numbers.system) == Some(&phone.device);
+        let is_own = |member: &str| numbers.directory.device_of_number(member, numbers.system) == Some(&phone.device);
+        for queue in &desk.queues {
             let member = queue.members.iter().find(|member| is_own(&member.phone));
-            let number = |reported: &Option<String>, configured: &Option<String>| {
-                Some(format!("{}{}", reported.as_ref().or(configured.as_ref())?, queue.name))
-                    .filter(|number| is_dialable(number))
+            let log_in_number = match member {
+                Some(member) if member.is_fixed => None,
+                _ => queue_number(queue, queue.log_in_code.as_deref(), link.queue_log_in_code.as_deref()),
             };
-            QueueView {
+            if member.is_none() && log_in_number.is_none() {
+                continue;
+            }
+            view.queues.push(QueueView {
                 name: self.name_of_group(&queue.name),
                 is_logged_in: member.is_some(),
                 is_paused: member.is_some_and(|member| member.is_paused),
-                log_in_number: number(&queue.log_in_code, &link.queue_log_in_code)
-                    .filter(|_| !member.is_some_and(|member| member.is_fixed)),
-                pause_number: number(&queue.pause_code, &link.queue_pause_code),
-                callers: member.map(|_| queue.callers.iter().map(caller).collect()).unwrap_or_default(),
-            }
-        };
-        view.queues =
-            desk.queues.iter().map(queue).filter(|queue| queue.is_logged_in || queue.log_in_number.is_some()).collect();
+                log_in_number,
+                pause_number: queue_number(queue, queue.pause_code.as_deref(), link.queue_pause_code.as_deref()),
+                callers: if member.is_some() { queue.callers.iter().map(caller).collect() } else { Vec::new() },
+            });
+        }
         view
     }
+}
+
+/// A feature code followed by the queue's name. A code that the PBX reports overrides the configured one.
+fn queue_number(queue: &Queue, reported: Option<&str>, configured: Option<&str>) -> Option<String> {
+    let code = reported.or(configured)?;
+    let number = format!("{code}{}", queue.name);
+    is_dialable(&number).then_some(number)
 }
 
 /// The number that the phones of this phone system dial to reach a colleague there.
 fn extension(numbers: &Numbers<'_>, colleague: &str) -> Option<String> {
     let dialled = numbers.dialled(colleague).ok()?;
     let line = Tel::parse(&numbers.shown(&dialled)).ok()?;
-    numbers.directory.device_of(&line, numbers.system).is_some().then_some(dialled).filter(|number| is_dialable(number))
+    let is_colleague = numbers.directory.device_of(&line, numbers.system).is_some();
+    (is_colleague && is_dialable(&dialled)).then_some(dialled)
 }

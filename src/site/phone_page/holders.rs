@@ -1,4 +1,8 @@
 //! Compares people's records with Active Directory: sign-ins end with their account, and belongings follow it.
+//!
+//! If a domain account no longer has a record's address, the record releases that account. The exception is a holder
+//! who is still in the user list, because the register of people then moves the whole record. Where a sign-in would
+//! end, a token is only suspended.
 
 use std::collections::BTreeSet;
 
@@ -25,7 +29,10 @@ fn with_access(phone: &PersonalPhone) -> impl Iterator<Item = &str> {
 
 /// The domain account behind the sign-ins and tokens that came through the provider.
 fn provided_account(phone: &PersonalPhone) -> Option<&str> {
-    phone.provided.as_ref().filter(|_| phone.has_provided_access())?.domain.as_deref()
+    if !phone.has_provided_access() {
+        return None;
+    }
+    phone.provided.as_ref()?.domain.as_deref()
 }
 
 /// All domain accounts that a record depends on.
@@ -38,14 +45,24 @@ impl PhonePage {
     /// The address at which this account has a phone, whether it signs in with its password or through the provider.
     pub(super) fn user_of(&self, person: &Person) -> Option<String> {
         let DomainAccount { id, sip, .. } = &person.account;
-        // Its log-on name may be the SIP address of a colleague whom only the users file has.
-        let has_other_mail = |user: &String| {
-            let listed = self.users.phone_book_at_hand().contact_of(user).map(|one| one.person.mail.to_lowercase());
-            listed.filter(|mail| !mail.is_empty()).zip(person.mail.as_ref()).is_some_and(|(listed, own)| listed != *own)
-        };
-        let is_certain =
-            |user: &String| sip.as_ref() == Some(user) || self.users.has_account(id) || !has_other_mail(user);
-        person.addresses().find(|user| self.has_phone(user) && self.is_address_of(user, id) && is_certain(user))
+        for user in person.addresses() {
+            if !self.has_phone(&user) || !self.is_address_of(&user, id) {
+                continue;
+            }
+            // Its log-on name may be the SIP address of a colleague whom only the users file has.
+            if sip.as_ref() == Some(&user) || self.users.has_account(id) || !self.has_other_mail(&user, person) {
+                return Some(user);
+            }
+        }
+        None
+    }
+
+    /// Whether the phone book's entry for `user` and the account both have a mail address, and the two differ.
+    fn has_other_mail(&self, user: &str, person: &Person) -> bool {
+        let Some(contact) = self.users.phone_book_at_hand().contact_of(user) else { return false };
+        let Some(own) = &person.mail else { return false };
+        let listed = contact.person.mail.to_lowercase();
+        !listed.is_empty() && listed != *own
     }
 
     /// `records`: all of them, each with its user.
@@ -85,18 +102,30 @@ impl PhonePage {
 
     /// Releases the accounts that no longer have this address.
     async fn follow_accounts(&self, user: &str, phone: &PersonalPhone, review: &Review) -> Result<(), PhoneError> {
-        let has_address = |id: &&str| {
-            review.person(id).is_some_and(|person| person.addresses().any(|candidate| key(&candidate) == key(user)))
-        };
-        let (present, mut gone): (Vec<&str>, Vec<&str>) = holders_of(phone).partition(has_address);
-        // If the record's holder is in the user list, the register of people moves the whole record.
-        let is_listed = |id: &str| review.person(id).is_some() && self.users.has_account(id);
-        gone.retain(|id| phone.domain_holder() != Some(id) || !is_listed(id));
+        let mut present: Vec<&str> = Vec::new();
+        let mut gone: Vec<&str> = Vec::new();
+        for id in holders_of(phone) {
+            let Some(person) = review.person(id) else {
+                gone.push(id);
+                continue;
+            };
+            if person.addresses().any(|address| key(&address) == key(user)) {
+                present.push(id);
+                continue;
+            }
+            // If the record's holder is in the user list, the register of people moves the whole record.
+            let moves_with_record = phone.domain_holder() == Some(id) && self.users.has_account(id);
+            if !moves_with_record {
+                gone.push(id);
+            }
+        }
         if gone.is_empty() && (present.is_empty() || phone.domain_holder().is_some()) {
             return Ok(());
         }
         let follow = |phone: &mut PersonalPhone| {
-            gone.iter().for_each(|id| phone.release_domain(id));
+            for id in &gone {
+                phone.release_domain(id);
+            }
             if let Some(id) = present.first()
                 && phone.domain_holder().is_none()
             {
@@ -142,8 +171,12 @@ impl PhonePage {
         }
         let adopt = |phone: &mut PersonalPhone| {
             if is_unheld(phone) {
-                person.iter().for_each(|person| phone.hold_for_domain(person));
-                local.iter().for_each(|name| phone.hold_for_local(name, person.as_deref()));
+                if let Some(person) = &person {
+                    phone.hold_for_domain(person);
+                }
+                for name in &local {
+                    phone.hold_for_local(name, person.as_deref());
+                }
             }
         };
         self.change_record(user, adopt).await
@@ -162,8 +195,13 @@ impl PhonePage {
             };
             if is_suspended != holder.is_suspended && (is_suspended || review.is_answered()) {
                 let change = |phone: &mut PersonalPhone| {
-                    let stored = phone.tokens.all.iter_mut().filter(|stored| stored.id == token.id);
-                    stored.flat_map(|stored| &mut stored.holder).for_each(|holder| holder.is_suspended = is_suspended);
+                    for stored in &mut phone.tokens.all {
+                        if stored.id == token.id
+                            && let Some(holder) = &mut stored.holder
+                        {
+                            holder.is_suspended = is_suspended;
+                        }
+                    }
                 };
                 self.change_record(user, change).await?;
             }

@@ -129,6 +129,7 @@ impl PhoneChoices {
     }
 }
 
+/// The phone page's backend on one node. It owns the clients of the people that it serves.
 pub struct PhonePage {
     node: Arc<Node>,
     threads: WorkerThreads,
@@ -164,6 +165,7 @@ pub struct PhonePage {
     is_closed: watch::Sender<bool>,
 }
 
+/// A client, and the handle that stops its task.
 struct Running {
     client: Arc<PhoneClient>,
     task: AbortHandle,

@@ -18,6 +18,7 @@ const READ_TIMEOUT: Duration = Duration::from_secs(2);
 /// An order is answered by its deadline.
 const ORDER_TIMEOUT: Duration = Duration::from_secs(12);
 
+/// A query or a command for the clients on the home node.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum Request {
@@ -35,11 +36,13 @@ pub(super) enum Request {
     },
 }
 
+/// Marks a request between the nodes as one for the phone page.
 #[derive(Serialize, Deserialize)]
 struct Envelope {
     phone_page: Request,
 }
 
+/// Why a request to the other node has no result.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) enum PeerError {
     /// Definite: the node's phone page is off, or it runs version 0.1.0.

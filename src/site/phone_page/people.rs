@@ -56,7 +56,10 @@ impl Lists {
         self.addresses.push((sip.clone(), phones.sees_all_callers(user) || is_near));
         let is_number = favourite.as_ref().is_some_and(|id| !id.contains('@'));
         let id = favourite.unwrap_or(sip);
-        let number = numbers.into_iter().next().filter(|_| !is_number).unwrap_or_else(|| id.clone());
+        let number = match numbers.into_iter().next() {
+            Some(first) if !is_number => first,
+            _ => id.clone(),
+        };
         ColleagueView {
             id,
             name: person.name,
@@ -132,9 +135,10 @@ impl Lists {
         for ((row, hash), (sip, sees_caller)) in rows.zip(&self.users).zip(&self.addresses) {
             let state = phones.states.state_of(*hash);
             let (call, caller) = if state == PhoneState::Ringing { phones.ringing_at(sip, user) } else { (None, None) };
-            let caller = caller.filter(|_| *sees_caller);
+            let caller = if *sees_caller { caller } else { None };
             has_changed |= (&row.ringing_call, &row.caller) != (&call, &caller);
-            (row.ringing_call, row.caller) = (call, caller);
+            row.ringing_call = call;
+            row.caller = caller;
             has_changed |= std::mem::replace(&mut row.state, state) != state;
         }
         has_changed.then(|| self.view.clone())

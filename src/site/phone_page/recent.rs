@@ -158,16 +158,20 @@ impl PhonePage {
             CallResult::Failed => RecentResult::Failed,
             CallResult::Unknown => RecentResult::Unknown,
         };
-        let colleague = call.answered_by.clone();
+        let colleague = self.name_of(&call.answered_by);
+        let answered_by = if colleague.is_empty() { call.answered_by.clone() } else { colleague };
         let rules = self.node.rules.load();
         let is_colleague =
             |tel: &Tel| self.systems.keys().any(|system| rules.directory.device_of(tel, system.as_deref()).is_some());
         let can_redial = can_redial(&call, &rules.dial_plan, is_colleague);
         // A colleague's number may have passed to a successor, whereas a contact's name may have been corrected.
         let is_outside = || Tel::parse(&call.number).is_ok_and(|tel| !is_colleague(&tel));
-        let in_book = (can_redial && (call.name.is_empty() || is_outside())).then(|| self.name_of(&call.number));
-        let name = record.contacts.get(&call.number).cloned().or(in_book).filter(|name| !name.is_empty());
-        let name = name.unwrap_or_else(|| call.name.clone());
+        let current_name = match record.contacts.get(&call.number) {
+            Some(personal) => personal.clone(),
+            None if can_redial && (call.name.is_empty() || is_outside()) => self.name_of(&call.number),
+            None => String::new(),
+        };
+        let name = if current_name.is_empty() { call.name.clone() } else { current_name };
         let is_missed_without_number = may_be_missed(&call) && call.number.is_empty() && !is_settled;
         RecentCallView {
             is_outgoing: call.is_outgoing,
@@ -183,7 +187,7 @@ impl PhonePage {
             can_redial,
             redial_number: self.redial_number(user, record, &call),
             route: self.route_of(&call),
-            answered_by: Some(self.name_of(&colleague)).filter(|name| !name.is_empty()).unwrap_or(colleague),
+            answered_by,
             failure: call.failure,
             is_estimated: call.is_estimated,
             crm_url: self.crm_link(user, &call.number, &name),
@@ -210,7 +214,7 @@ impl PhonePage {
         has_readings.then(|| call.number.clone())
     }
 
-    /// `None`: the caller has dialled this line.
+    /// The number and the group through which an incoming call arrived. `None`: the caller dialled this line directly.
     pub(super) fn route_of(&self, call: &PhoneCall) -> Option<CallRouteView> {
         if call.is_outgoing {
             return None;
@@ -233,9 +237,14 @@ impl PhonePage {
             group.clear();
         }
         let name = self.name_of(&called);
-        let label =
-            if [&name, &group].iter().any(|one| one.eq_ignore_ascii_case(&call.label)) { "" } else { &call.label };
-        let names: Vec<&str> = [name.as_str(), label].into_iter().filter(|name| !name.is_empty()).collect();
+        let mut names: Vec<&str> = Vec::new();
+        if !name.is_empty() {
+            names.push(&name);
+        }
+        let is_label_repeated = name.eq_ignore_ascii_case(&call.label) || group.eq_ignore_ascii_case(&call.label);
+        if !call.label.is_empty() && !is_label_repeated {
+            names.push(&call.label);
+        }
         Some(CallRouteView { called_name: names.join(" · "), called, group })
     }
 

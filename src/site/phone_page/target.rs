@@ -199,19 +199,24 @@ impl PhonePage {
                 || book.contact_of(&tel.shown()).is_some_and(|contact| !contact.sip.is_empty())
                 || numbers.dialled(&without_extension).is_ok_and(|digits| digits != target.digits)
         };
-        let extension =
-            Tel::parse(&number).ok().filter(|tel| tel.ext.is_some() && !is_reached(tel)).and_then(|tel| tel.ext);
+        let extension = match Tel::parse(&number) {
+            Ok(tel) if tel.ext.is_some() && !is_reached(&tel) => tel.ext,
+            _ => None,
+        };
         let shown = match Tel::parse(&target.shown) {
             Ok(tel) if extension.is_some() => Tel { ext: extension.clone(), ..tel }.shown(),
             _ => target.shown,
         };
-        let outside = book.contact_of(&shown).filter(|contact| contact.sip.is_empty());
+        let company = match book.contact_of(&shown) {
+            Some(contact) if contact.sip.is_empty() => contact.person.department,
+            _ => String::new(),
+        };
         TargetView {
             number,
             region: target.region.map(str::to_owned),
             dialled: target.digits,
             name: book.name_of(&shown).unwrap_or_default().to_owned(),
-            company: outside.map(|contact| contact.person.department).unwrap_or_default(),
+            company,
             shown,
             extension,
             pin: pin.map(|pin| pin.as_str().to_owned()),

@@ -121,6 +121,9 @@ fn fault(key: &str, reason: impl Into<String>) -> Problem {
 
 /// The key that excludes all `connected` front ends.
 fn key_excluding_front_ends(old: &Sip, new: &Sip, connected: &[IpAddr]) -> Option<&'static str> {
+    if connected.is_empty() {
+        return None;
+    }
     let is_trusted = |address: &IpAddr| new.trusted_peers.iter().any(|network| network.contains(*address));
     let is_new_balancer = |address: &IpAddr| new.balancers.contains(address) && !old.balancers.contains(address);
     let is_mutual = new.listen.iter().any(|address| address.security == Security::Mtls);
@@ -133,7 +136,8 @@ fn key_excluding_front_ends(old: &Sip, new: &Sip, connected: &[IpAddr]) -> Optio
         ("sip.tls.ca", is_mutual && none_stays(&authorities(old), &authorities(new))),
         ("sip.tls.require_client_eku", is_mutual && new.tls.require_client_eku && !old.tls.require_client_eku),
     ];
-    excludes.into_iter().find(|(_, is_so)| *is_so && !connected.is_empty()).map(|(key, _)| key)
+    let (key, _) = excludes.into_iter().find(|(_, excludes_all)| *excludes_all)?;
+    Some(key)
 }
 
 /// Refuses to exclude half of the `visitors` or more. Without visitors, a part of a trusted network must stay.
@@ -156,8 +160,10 @@ fn phone_page_fault(old: &PhonePage, new: &PhonePage, visitors: &BTreeSet<IpAddr
     }
     let overlap =
         |one: &PhonePage, other| one.trusted_peers.iter().any(|Network { address, .. }| trusts(other, *address));
-    let all_go = !old.trusted_peers.is_empty() && !overlap(old, new) && !overlap(new, old);
-    all_go.then(|| fault(KEY, COULD_LOSE))
+    if old.trusted_peers.is_empty() || overlap(old, new) || overlap(new, old) {
+        return None;
+    }
+    Some(fault(KEY, COULD_LOSE))
 }
 
 fn no_listener_stays(old: &[ListenAddress], new: &[ListenAddress]) -> bool {

@@ -45,6 +45,7 @@ use crate::pair_address::PairAddress;
 use crate::phone_check::PhoneCheck;
 use crate::phone_check::view::QueueNamesView;
 
+/// The feature behind the settings routes, with the parts of the node that check a change.
 pub struct Settings {
     /// `None`: the node has no configuration file.
     pub(crate) process: Option<Arc<NodeSettings>>,

@@ -11,6 +11,7 @@ use utoipa::ToSchema;
 use super::error::SettingsError;
 use crate::phone_page::target;
 
+/// A region that a dial plan can use, with its E.164 country code.
 #[derive(Debug, Serialize, ToSchema)]
 pub(super) struct CountryView {
     /// Two letters of ISO 3166: `DE`.

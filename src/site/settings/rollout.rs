@@ -146,6 +146,7 @@ impl Settings {
     }
 }
 
+/// The result of reading the configuration file again.
 enum FileChange {
     None,
     Adopted(Arc<ConfigFile>),

@@ -6,6 +6,7 @@ use lyncpin_proto::config::site::{KeyChange, Sections};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+/// The site's current settings, and their state on each node.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct SettingsView {
     /// The newest one. 0: nothing is stored.
@@ -19,6 +20,7 @@ pub struct SettingsView {
     pub differences: Vec<DifferenceView>,
 }
 
+/// The version of the settings that one node uses.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct NodeSettingsView {
     pub name: String,
@@ -45,6 +47,7 @@ pub struct DifferenceView {
     pub there: Option<String>,
 }
 
+/// New settings, and the version on which they are based.
 #[derive(Clone, Default, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SettingsChange {
@@ -63,6 +66,7 @@ pub struct SettingsChange {
     pub is_adoption: bool,
 }
 
+/// The result of a change: the changed keys, and any problems.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct SettingsChangedView {
     /// The version that has the change.
@@ -100,6 +104,7 @@ impl From<Problem> for SettingProblemView {
     }
 }
 
+/// One version in the history of the settings.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct SettingsVersionView {
     pub version: u64,

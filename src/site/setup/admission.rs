@@ -14,6 +14,7 @@ pub const AUTHORITY_PATH: &str = "/authority";
 pub const JOIN_PATH: &str = "/join";
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(3);
 
+/// A new machine's token, address and public key, with which it asks to become a voter.
 #[derive(Serialize, Deserialize)]
 pub struct JoinRequest {
     pub token: String,
@@ -50,6 +51,7 @@ pub struct SharedKeys {
     pub trusted_peers: Vec<String>,
 }
 
+/// The secrets that a joining node receives, and a witness does not.
 #[derive(Serialize, Deserialize)]
 pub struct NodeSecrets {
     /// PEM.

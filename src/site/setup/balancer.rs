@@ -45,6 +45,7 @@ frontend alive
     monitor fail if { nbsrv(admin_page) eq 0 }
 ";
 
+/// The setting that is missing for an HAProxy configuration.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
 pub enum BalancerError {
     #[error("the pair has no name of its own: set sip.fqdn to the DNS name or the address of the balancer")]
@@ -53,6 +54,7 @@ pub enum BalancerError {
     NoAdminPort,
 }
 
+/// The facts from which the HAProxy configuration is written.
 pub struct Balancer<'a> {
     config: &'a Config,
     nodes: Vec<&'a Machine>,

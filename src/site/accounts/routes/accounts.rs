@@ -37,6 +37,7 @@ pub(super) fn declare(table: &mut RouteTable<AdminState>) {
     table.add(routes!(remove), Role::Administrator, Audit::DetailedChange("removed the account"));
 }
 
+/// An account of the gateway, without its password.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct AccountView {
     pub name: String,

@@ -72,6 +72,7 @@ impl RequestBody for NewPerson {
     const EXAMPLE: &str = r#"{"name": "Erin Ager", "device": "5105", "password": "..."}"#;
 }
 
+/// The result of adding a person.
 #[derive(Serialize, ToSchema)]
 struct AddedPerson {
     /// Of the entry in the user list.
@@ -119,6 +120,7 @@ async fn add(
     }
 }
 
+/// Why a person was not added: invalid fields, or a change that was refused or failed.
 enum NotAdded {
     Invalid(Vec<FieldProblemView>),
     NotDone(NotDone),
@@ -173,8 +175,12 @@ fn address_for(backend: &dyn Backend, user: &ListedUser) -> String {
             proved.insert(entry.appearance.sip);
         }
     });
-    let only = proved.pop_first().filter(|_| proved.is_empty());
-    only.unwrap_or_else(|| unused_address(&user.person.name, &user.appearance, &mut taken))
+    if proved.len() == 1
+        && let Some(only) = proved.pop_first()
+    {
+        return only;
+    }
+    unused_address(&user.person.name, &user.appearance, &mut taken)
 }
 
 async fn checked_account(

@@ -32,6 +32,7 @@ const FROZEN_AFTER_STEPS: u64 = 120;
 const STARTED_AFTER: Duration = Duration::from_secs(1);
 const STOP_TIMEOUT: Duration = Duration::from_secs(5);
 
+/// The parameters of the VRRP instance that keepalived runs.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Instance {
     pub placement: Placement,

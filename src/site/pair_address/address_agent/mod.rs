@@ -124,6 +124,7 @@ async fn problem_of(check: fn(Placement) -> Result<(), AddressError>, placement:
     }
 }
 
+/// The state of the agent: its keepalived process, the virtual IP, and the last failure.
 struct Agent {
     folder: PathBuf,
     shared: Arc<Shared>,

@@ -22,6 +22,7 @@ const PATH: &str = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
 const PROBE_TIME: Duration = Duration::from_millis(1_200);
 const PROBE_POLL: Duration = Duration::from_millis(50);
 
+/// Why this machine cannot use an address as the virtual IP.
 #[derive(Debug, thiserror::Error)]
 pub enum AddressError {
     #[error("{0} is not an address that two machines can share")]
@@ -71,6 +72,7 @@ struct Interface {
     addr_info: Vec<Assigned>,
 }
 
+/// One address of an interface, in the JSON of `ip address`.
 #[derive(Deserialize)]
 struct Assigned {
     local: IpAddr,
@@ -216,6 +218,17 @@ fn survey(placement: Placement) -> Result<(String, bool), AddressError> {
     Ok((interface, interfaces.iter().flat_map(|one| &one.addr_info).any(|one| one.local == placement.address)))
 }
 
+/// The interface that has this address, and the length of the address's prefix.
+fn interface_with(address: IpAddr, interfaces: &[Interface]) -> Option<(&Interface, u32)> {
+    for interface in interfaces {
+        if let Some(assigned) = interface.addr_info.iter().find(|one| one.local == address) {
+            return Some((interface, assigned.prefixlen));
+        }
+    }
+    None
+}
+
+/// The interface for the virtual IP. It must support ARP, and both nodes and the virtual IP must be in its subnet.
 fn interface_for(Placement { address, own, peer }: Placement, interfaces: &[Interface]) -> Result<&str, AddressError> {
     if !is_shareable(address) {
         return Err(AddressError::NotShareable(address));
@@ -225,9 +238,7 @@ fn interface_for(Placement { address, own, peer }: Placement, interfaces: &[Inte
     if address == own || Some(address) == peer || interfaces.iter().flat_map(|one| &one.addr_info).any(is_machines) {
         return Err(AddressError::OfNode(address));
     }
-    let with_own = |interface: &Interface| Some(interface.addr_info.iter().find(|one| one.local == own)?.prefixlen);
-    let found = interfaces.iter().find_map(|interface| Some((interface, with_own(interface)?)));
-    let (interface, prefix) = found.ok_or(AddressError::NoInterface(own))?;
+    let (interface, prefix) = interface_with(own, interfaces).ok_or(AddressError::NoInterface(own))?;
     let has_flag = |flag: &str| interface.flags.iter().any(|one| one == flag);
     if !has_flag("BROADCAST") || has_flag("NOARP") {
         return Err(AddressError::NoEthernet(interface.ifname.clone()));
@@ -235,7 +246,8 @@ fn interface_for(Placement { address, own, peer }: Placement, interfaces: &[Inte
     let (own_bits, width) = bits(own);
     let host_mask = u128::MAX.checked_shr(128 - width + prefix).unwrap_or(0);
     let is_near = |other: IpAddr| other.is_ipv4() == own.is_ipv4() && (bits(other).0 ^ own_bits) & !host_mask == 0;
-    if !is_near(address) || [0, host_mask].contains(&(bits(address).0 & host_mask)) {
+    let is_network_or_broadcast = [0, host_mask].contains(&(bits(address).0 & host_mask));
+    if !is_near(address) || is_network_or_broadcast {
         return Err(AddressError::OtherNetwork { address, own, prefix });
     }
     match peer {

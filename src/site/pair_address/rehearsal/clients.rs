@@ -42,6 +42,7 @@ pub(super) struct Clients {
     pub lync_requests: u64,
 }
 
+/// A Lync front end, and its response if it was sent a request.
 #[derive(Serialize, Deserialize)]
 pub(super) struct FrontEnd {
     pub address: String,
@@ -51,6 +52,7 @@ pub(super) struct FrontEnd {
     pub status: Option<u16>,
 }
 
+/// This node cannot connect to a front end, so the test moves no user.
 #[derive(Debug, thiserror::Error)]
 #[error("it cannot connect to the front end {address}, so Lync would show no calls: {error}. No user was moved")]
 struct Unreachable {

@@ -97,6 +97,7 @@ struct Failure {
     blocked_ways: Vec<Way>,
 }
 
+/// Why a failover test cannot begin.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
 enum RehearsalRefusal {
     #[error("a failover test is in progress")]
@@ -119,12 +120,14 @@ enum MoveFailure {
     Problem { says: String },
 }
 
+/// The names of the two nodes, by their role before the test.
 #[derive(Debug, PartialEq, Eq)]
 struct Roles {
     serving: String,
     standby: String,
 }
 
+/// Starts failover tests, on request or weekly.
 pub struct Rehearsal {
     way_in: Arc<PairAddress>,
     name: String,

@@ -29,6 +29,7 @@ use self::trial::Trial;
 pub use self::view::{AcceptanceRequest, AcceptanceView, StepResult, StepView};
 use crate::phone_page::InnerFrontEnd;
 
+/// Runs one acceptance test at a time, and keeps its results.
 pub struct Acceptance {
     node: Arc<Node>,
     threads: WorkerThreads,
@@ -39,6 +40,7 @@ pub struct Acceptance {
     is_stopped: AtomicBool,
 }
 
+/// Why an acceptance test cannot begin.
 #[derive(Debug, thiserror::Error)]
 enum Unfit {
     #[error("an acceptance test is running")]

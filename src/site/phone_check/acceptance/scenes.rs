@@ -42,6 +42,7 @@ pub(super) const SCENES: [(Scene, &str, &str); 14] = [
     (Scene::Set(Setting::DoNotDisturb), DO_NOT_DISTURB, "setDoNotDisturb"),
 ];
 
+/// One service under test, with the calls that it needs.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Scene {
     End,

@@ -29,6 +29,7 @@ const RESTORE_AFTER_MS: u64 = 30_000;
 /// Later, the setting may be the person's own.
 const RESTORE_WITHIN_MS: u64 = 3_600_000;
 
+/// A feature of a phone that the test switches on and off.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum Setting {
@@ -36,6 +37,7 @@ pub(super) enum Setting {
     DoNotDisturb,
 }
 
+/// Records that the test changes a phone's setting, so that it can be switched off again.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 struct TestedSetting {
     phone: Appearance,

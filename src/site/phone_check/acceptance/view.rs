@@ -4,6 +4,7 @@ use lyncpin_admin::Trouble;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+/// The phones with which to run an acceptance test.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct AcceptanceRequest {
@@ -14,6 +15,7 @@ pub struct AcceptanceRequest {
     pub dry_run: bool,
 }
 
+/// The progress and the result of an acceptance test.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct AcceptanceView {
     pub is_running: bool,
@@ -26,6 +28,7 @@ pub struct AcceptanceView {
     pub numbers: Vec<String>,
 }
 
+/// One step of an acceptance test, with its result.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct StepView {
     pub name: String,

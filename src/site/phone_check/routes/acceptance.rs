@@ -51,8 +51,13 @@ async fn begin(State(state): Shared, JsonBody(mut request): JsonBody<AcceptanceR
         *name = to_sip(&*state.backend(), name).await;
     }
     let begun = state.backend().feature::<Acceptance>().and_then(|test| test.begin(&request));
-    let phones = Vec::from_iter(request.phones.iter().filter(|_| begun.is_ok()).map(|phone| masked(phone.trim())));
-    let detail = if request.dry_run { "only its plan".to_owned() } else { phones.join(", ") };
+    let detail = if request.dry_run {
+        "only its plan".to_owned()
+    } else if begun.is_ok() {
+        Vec::from_iter(request.phones.iter().map(|phone| masked(phone.trim()))).join(", ")
+    } else {
+        String::new()
+    };
     (Extension(AuditDetail(detail)), respond(begun)).into_response()
 }
 

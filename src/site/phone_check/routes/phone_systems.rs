@@ -69,6 +69,7 @@ async fn extensions(State(state): Shared, Path(link): Path<String>) -> Response 
     }
 }
 
+/// A phone, and the number that it calls as a test.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct TestCall {

@@ -164,11 +164,13 @@ impl PhoneBackend for PhonePage {
                     });
                 }
                 let in_use = present.and_then(|present| listing.phone_of(present));
-                views.extend(listing.0.iter().map(|ListedPhone { name, is_registered }| AppearanceView {
-                    choice: Choice::of(&entry.at_phone(name)),
-                    is_chosen: in_use.as_ref().is_some_and(|in_use| in_use.eq_ignore_ascii_case(name)),
-                    is_registered: Some(*is_registered),
-                }));
+                for ListedPhone { name, is_registered } in listing.0.iter() {
+                    views.push(AppearanceView {
+                        choice: Choice::of(&entry.at_phone(name)),
+                        is_chosen: in_use.as_ref().is_some_and(|in_use| in_use.eq_ignore_ascii_case(name)),
+                        is_registered: Some(*is_registered),
+                    });
+                }
             }
             views
         })

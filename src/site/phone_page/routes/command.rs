@@ -55,11 +55,21 @@ pub(super) enum HeaderError {
 
 pub(super) fn read_order(action: PhoneAction, headers: &HeaderMap) -> Result<PhoneOrder, HeaderError> {
     let text = |name| headers.get(name).map(|value| value.to_str().unwrap_or_default());
-    let is_id =
-        |id: &str| (1..=ID_BYTES_MAX).contains(&id.len()) && id.bytes().all(|c| c.is_ascii_alphanumeric() || c == b'-');
-    let id = text(ID_HEADER).map(|id| is_id(id).then(|| id.to_owned()).ok_or(HeaderError::Id)).transpose()?;
-    let deadline = text(DEADLINE_HEADER).map(str::parse).transpose().map_err(|_| HeaderError::Deadline)?;
-    Ok(PhoneOrder { action, id, deadline })
+    let id = text(ID_HEADER);
+    if let Some(id) = id
+        && !is_command_id(id)
+    {
+        return Err(HeaderError::Id);
+    }
+    let deadline = match text(DEADLINE_HEADER) {
+        Some(deadline) => Some(deadline.parse().map_err(|_| HeaderError::Deadline)?),
+        None => None,
+    };
+    Ok(PhoneOrder { action, id: id.map(str::to_owned), deadline })
+}
+
+fn is_command_id(id: &str) -> bool {
+    (1..=ID_BYTES_MAX).contains(&id.len()) && id.bytes().all(|c| c.is_ascii_alphanumeric() || c == b'-')
 }
 
 /// Only a client that sends deadlines receives the statuses after which it may send a copy.

@@ -83,6 +83,7 @@ async fn choose(
     order(state, owner.user.clone(), &headers, PhoneAction::Choose(choice)).await
 }
 
+/// The query parameters of a command.
 #[derive(Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 struct CommandParameters {
@@ -160,6 +161,7 @@ async fn people(State(state): Shared, Extension(owner): Extension<Arc<Owner>>) -
     }
 }
 
+/// The query of a search in the phone book.
 #[derive(Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 struct Parameters {
@@ -168,6 +170,7 @@ struct Parameters {
     search: String,
 }
 
+/// The first matches in the phone book, and the count of all matches.
 #[derive(Serialize, ToSchema)]
 struct Found {
     total: usize,

@@ -35,6 +35,7 @@ pub(super) fn declare(table: &mut RouteTable<PhoneState>) {
     table.add(routes!(dial), Access::Token(TokenScope::Dial), Audit::None);
 }
 
+/// The number to call, and the user whose phone calls it.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct DialRequest {
@@ -44,6 +45,7 @@ struct DialRequest {
     user: Option<String>,
 }
 
+/// The result of placing a call.
 #[derive(Serialize, ToSchema)]
 struct DialledView {
     done: String,
@@ -81,10 +83,18 @@ async fn dial(
         Some(user) => Some(to_sip(&*state.backend(), &user).await),
         None => None,
     };
-    if bearer.user().zip(user.as_deref()).is_some_and(|(own, named)| user_hash(own) != user_hash(named)) {
+    if let Some(own) = bearer.user()
+        && let Some(named) = user.as_deref()
+        && user_hash(own) != user_hash(named)
+    {
         return phone_problem(StatusCode::FORBIDDEN, PhoneProblem::TokenScope);
     }
-    let user = bearer.user().map(str::to_owned).or_else(|| phone_user(&user?).ok()?);
+    // A personal token dials for its own user. With any other token, the request must name the user.
+    let user = match (bearer.user(), user) {
+        (Some(own), _) => Some(own.to_owned()),
+        (None, Some(named)) => phone_user(&named).unwrap_or_default(),
+        (None, None) => None,
+    };
     let Some(user) = user.filter(|user| state.backend().phone().is_ok_and(|backend| backend.has_phone(user))) else {
         return answer(Err(PhoneProblem::UnknownUser.refused()));
     };

@@ -52,6 +52,7 @@ struct Parameters {
     source: Option<NumberSource>,
 }
 
+/// A typed or pasted text that may contain a phone number.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct NumberRequest {

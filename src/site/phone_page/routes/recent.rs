@@ -106,6 +106,7 @@ async fn settle_all(
     answer(settled.await.map(|()| Done::new("done")))
 }
 
+/// A number, and the name under which the person wants to see it.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct NameRequest {

@@ -1,4 +1,7 @@
 //! `/api/v1/phone/renewal`: an open page extends its sign-in. The token stays the same, so all its tabs continue.
+//!
+//! A renewal is due halfway between the last authentication and the end of the sign-in. It needs the provider of single
+//! sign-on if the sign-in came from there, or if the site accepts no passwords.
 
 use std::sync::Arc;
 
@@ -51,15 +54,21 @@ impl RenewalView {
         let phone = page.record(&owner.user);
         let sign_in = phone.sign_in(&owner.sign_in, now_ms()).ok_or_else(|| PhoneProblem::SignedOut.refused())?;
         let is_provided = sign_in.account == PhoneAccount::Provider;
-        let sign_on = page.sign_on.as_ref().filter(|sign_on| is_provided || !sign_on.settings().accepts_passwords());
         let mut proved_ms = sign_in.began_ms;
         let mut ends_ms = sign_in.began_ms + SIGN_IN_MAX_MS;
-        if let Some(sign_on) = sign_on {
-            proved_ms = proved_ms.max(phone.provided.as_ref().map_or(0, |provided| provided.confirmed_ms));
+        let mut needs_provider = false;
+        let mut hint = None;
+        if let Some(sign_on) = &page.sign_on
+            && (is_provided || !sign_on.settings().accepts_passwords())
+        {
+            if let Some(provided) = &phone.provided {
+                proved_ms = proved_ms.max(provided.confirmed_ms);
+            }
             ends_ms = ends_ms.min(proved_ms + sign_on.access_ms());
+            needs_provider = true;
+            hint = login_hint(page, sign_on, owner);
         }
-        let login_hint = sign_on.and_then(|sign_on| login_hint(page, sign_on, owner));
-        Ok(Self { due_ms: proved_ms.midpoint(ends_ms), ends_ms, needs_provider: sign_on.is_some(), login_hint })
+        Ok(Self { due_ms: proved_ms.midpoint(ends_ms), ends_ms, needs_provider, login_hint: hint })
     }
 }
 
@@ -70,6 +79,7 @@ fn login_hint(page: &PhonePage, sign_on: &SignOn, owner: &Owner) -> Option<Strin
     (is_log_on_name && binding.registration == sign_on.registration).then_some(binding.name)
 }
 
+/// A request to extend a sign-in.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct Renewal {

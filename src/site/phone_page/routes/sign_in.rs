@@ -50,6 +50,7 @@ pub(super) fn declare(table: &mut RouteTable<PhoneState>) {
     table.add(routes!(me), Role::User, Audit::None);
 }
 
+/// An authenticated account, and the user whose phone it signs in to.
 pub(super) struct Verified {
     pub user: String,
     pub account: PhoneAccount,
@@ -59,6 +60,7 @@ pub(super) struct Verified {
     pub provided: Option<Provided>,
 }
 
+/// The result of checking the credentials of a sign-in.
 enum Checked {
     Right(Verified),
     /// `reason`: for the log.
@@ -153,7 +155,9 @@ impl PhoneState {
         sign_in.password_set_ms = password_set_ms;
         let address = user.clone();
         let change = move |phone: &mut PersonalPhone| {
-            provided.iter().for_each(|provided| phone.confirm_provided(provided.clone()));
+            if let Some(provided) = &provided {
+                phone.confirm_provided(provided.clone());
+            }
             begin(phone, &book, &address, sign_in.clone(), person.as_deref());
         };
         self.change(user.clone(), Box::new(change)).await?;
