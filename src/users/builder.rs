@@ -62,10 +62,18 @@ impl UserList {
     #[doc(hidden)]
     pub fn is_whole(&self) -> bool {
         let file = self.local_file();
-        let is_file_stored = |head: Head| head.is_whole && (head.digest == file.digest || !self.counts(&file));
         // A source that was never read has no users.
-        self.head(Source::ActiveDirectory).is_none_or(|head| head.is_whole || head.read_at_ms == 0)
-            && (!self.is_shared || self.head(Source::File).is_none_or(is_file_stored))
+        if let Some(head) = self.head(Source::ActiveDirectory)
+            && !head.is_whole
+            && head.read_at_ms != 0
+        {
+            return false;
+        }
+        if !self.is_shared {
+            return true;
+        }
+        let Some(head) = self.head(Source::File) else { return true };
+        head.is_whole && (head.digest == file.digest || !self.counts(&file))
     }
 
     /// `None`: nothing has changed since `previous`.
@@ -99,8 +107,10 @@ impl UserList {
         let node_file = local_file_counts.then_some(&node_file);
         let is_unmasked = basis.mask.is_empty() && previous.basis.mask.is_empty();
         let is_comparable = is_unmasked && !index.is_empty() && basis.file == previous.basis.file;
-        let updated = is_comparable.then(|| self.updated(previous, &records, node_file, &mut index)).flatten();
-        let next = updated.or_else(|| self.merged(&records, node_file, &basis.mask, &mut index))?;
+        if is_comparable && let Some(next) = self.updated(previous, &records, node_file, &mut index) {
+            return Some(InUse { basis, ..next });
+        }
+        let next = self.merged(&records, node_file, &basis.mask, &mut index)?;
         Some(InUse { basis, ..next })
     }
 
@@ -123,7 +133,9 @@ impl UserList {
         let read = entries.len();
         let merged = merge(entries);
         let mut counts = BTreeMap::new();
-        merged.entries.iter().for_each(|entry| *counts.entry(entry.source).or_default() += 1);
+        for entry in &merged.entries {
+            *counts.entry(entry.source).or_default() += 1;
+        }
         match Directory::placed(merged.entries.into_iter().map(|entry| (entry.place(), entry.appearance))) {
             Ok(user_list) => {
                 let conflicts = merged.conflicts;

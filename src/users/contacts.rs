@@ -19,6 +19,7 @@ use super::{UserList, UserRefused};
 /// Records in one change: about 200 of 50,000 contacts.
 pub(super) const BATCH: usize = 16;
 
+/// One record's share of the contacts, sorted by id.
 #[derive(Clone, Debug, Default, PartialEq, Hash, Serialize, Deserialize)]
 pub(super) struct ContactBucket {
     pub contacts: Vec<ListedContact>,
@@ -64,7 +65,9 @@ impl UserList {
                 let bucket = buckets.entry(bucket_of(prefix, &id).into()).or_default();
                 bucket.contacts.push(ListedContact { id, contact, uid: String::new() });
             }
-            buckets.values_mut().for_each(|bucket| bucket.contacts.sort_by(|one, other| one.id.cmp(&other.id)));
+            for bucket in buckets.values_mut() {
+                bucket.contacts.sort_by(|one, other| one.id.cmp(&other.id));
+            }
             changed(&records, prefix, buckets, &compared)
         });
         let plan = comparing.await.map_err(|_| CommitRefused::from(CommitError::Closed))?;

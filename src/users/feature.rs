@@ -35,6 +35,7 @@ const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(5);
 /// Returns the known presences in Lync, by address: `alice@contoso.com` in lower case.
 pub(crate) type Presences = Box<dyn Fn(&Records) -> BTreeMap<Arc<str>, LyncPresence> + Send + Sync>;
 
+/// The feature that holds a node's user list, its sources, and the states of the users' phones.
 pub struct Users {
     pub list: Arc<UserList>,
     pub file: Arc<DirectoryWatch>,
@@ -189,7 +190,9 @@ impl Users {
         match outcome {
             Reload::Unchanged | Reload::Settling => {}
             Reload::Loaded { users, warnings } => {
-                warnings.iter().for_each(|warning| warn!("{warning}"));
+                for warning in &warnings {
+                    warn!("{warning}");
+                }
                 if let Some(register) = self.register.get() {
                     // An account or a call of the last moments belongs to a row of the old file. Err: there is no quorum.
                     let _ = timeout(CATCH_UP_TIMEOUT, register.update()).await;

@@ -1,4 +1,8 @@
 //! The users file: if the nodes have different ones, both nodes use the newest.
+//!
+//! A file that changes while its node runs replaces the stored list only if that list is the file's predecessor, or
+//! came from the same node. The node first stores the new digest, then writes the users, and then marks the list as
+//! whole. If the node is lost in between, another node with the same file continues.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -163,13 +167,14 @@ impl UserList {
         let members = self.records().store().members();
         let mark = |head: Option<&Head>| {
             let mut next = head.cloned().unwrap_or_default();
-            let is_newest = file.replaces.is_some_and(|(previous, read)| match read {
+            let is_newest = match file.replaces {
+                None => false,
                 // The other node's change may have been faster. A list of this node is one of its earlier files.
-                FileRead::WhileRunning => {
+                Some((previous, FileRead::WhileRunning)) => {
                     previous == head.map(|head| head.digest) || head.is_some_and(|head| head.node == self.node())
                 }
-                FileRead::AtStart { .. } => file.is_newer(head, self.node(), read),
-            });
+                Some((_, read @ FileRead::AtStart { .. })) => file.is_newer(head, self.node(), read),
+            };
             if is_newest && (head.is_none() || next.digest != file.digest) {
                 next.former.extend(head.map(|head| head.digest));
                 next.former.retain(|previous| *previous != file.digest);

@@ -44,6 +44,7 @@ pub struct Bucket {
     pub users: Vec<SourceUser>,
 }
 
+/// One user in a [`Bucket`].
 #[derive(Clone, Debug, PartialEq, Hash, Serialize, Deserialize)]
 pub struct SourceUser {
     pub user: ListedUser,
@@ -66,16 +67,19 @@ pub struct Outline {
     pub appearance: Appearance,
 }
 
+/// Reads only the [`Outline`] of an [`EnteredUser`].
 #[derive(Deserialize)]
 pub struct OutlineOfEntered {
     pub user: Outline,
 }
 
+/// Reads only the outlines of a [`Bucket`].
 #[derive(Deserialize)]
 pub struct OutlineOfBucket {
     pub users: Vec<OutlineOfUser>,
 }
 
+/// Reads only the [`Outline`] and the rank of a [`SourceUser`].
 #[derive(Deserialize)]
 pub struct OutlineOfUser {
     pub user: Outline,
@@ -115,6 +119,7 @@ impl RecordBody for Head {
     const KIND: u8 = RecordType::UserSource as u8;
 }
 
+/// A problem with a source of users, and how an administrator fixes it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SourceTrouble {
     pub problem: String,

@@ -120,7 +120,9 @@ fn differences(
     for one in users {
         buckets.entry(bucket_key(source, &one.user.id).into()).or_default().users.push(one);
     }
-    buckets.values_mut().for_each(|bucket| bucket.users.sort_by(|one, other| one.user.id.cmp(&other.user.id)));
+    for bucket in buckets.values_mut() {
+        bucket.users.sort_by(|one, other| one.user.id.cmp(&other.user.id));
+    }
     changed(records, &prefix(source), buckets, compared)
 }
 

@@ -14,6 +14,7 @@ const ATTRIBUTES_MAX: usize = 8;
 /// File name of the copy of the last valid file.
 const COPY: &str = "attributes.txt";
 
+/// A field of the phone book that is filled from an LDAP attribute.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Field {
     Name,

@@ -38,6 +38,7 @@ const SHOW_DELETED: &str = "1.2.840.113556.1.4.417";
 /// Loads the TLS settings for a connection. `Err`: why the authorities cannot be used.
 pub type LoadTls = Arc<dyn Fn() -> Result<Arc<ClientConfig>, String> + Send + Sync>;
 
+/// An LDAP client: its settings, and its connection while one is open.
 pub(super) struct Connection {
     settings: ActiveDirectory,
     tls: LoadTls,
@@ -46,6 +47,7 @@ pub(super) struct Connection {
     password: Option<Secret>,
 }
 
+/// An established LDAP connection, and the identity of the domain controller behind it.
 struct Open {
     ldap: Ldap,
     invocation_id: Vec<u8>,
@@ -140,7 +142,9 @@ impl Connection {
             let reading = ldap.with_controls(controls).search(base, Scope::Subtree, filter, attributes);
             let SearchResult(entries, result) = within(PAGE_TIMEOUT, reading).await?;
             succeeded(&result)?;
-            entries.into_iter().filter_map(entry).for_each(&mut *found);
+            for read in entries.into_iter().filter_map(entry) {
+                found(read);
+            }
             cookie = next_page(&result);
             if cookie.is_empty() {
                 return Ok(());

@@ -55,6 +55,7 @@ async fn change<T: Send + 'static>(
     state.backend().feature::<Users>()?.change_contacts(decide).await
 }
 
+/// The query of a search among the entered contacts.
 #[derive(Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 struct Parameters {

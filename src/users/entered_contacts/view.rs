@@ -11,6 +11,7 @@ use super::ContactRefused;
 use crate::contacts::ListedContact;
 use crate::files::{NUMBERS_MAX, visible, without_pin};
 
+/// The fields of a contact that an administrator can edit.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct ContactFields {
@@ -26,12 +27,14 @@ impl RequestBody for ContactFields {
     const EXAMPLE: &str = r#"{"name": "Anna Sommer", "company": "Hafen GmbH", "numbers": ["+49 40 555012"]}"#;
 }
 
+/// A stored contact with its id.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct ContactView {
     pub id: String,
     pub contact: ContactFields,
 }
 
+/// The first matching contacts by name, and the count of all matches.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct ContactsView {
     /// The number of matches.
@@ -68,20 +71,24 @@ impl ContactsView {
     pub(super) fn find(all: impl Iterator<Item = ListedContact>, search: &str, max: usize) -> Self {
         let words = sort_key(search).unwrap_or_default();
         let digits = |text: &str| text.replace(|c: char| !c.is_ascii_digit(), "").trim_start_matches('0').to_owned();
-        let number = Some(digits(search)).filter(|digits| !digits.is_empty() && !search.contains(char::is_alphabetic));
+        let number = digits(search);
+        let is_number = !number.is_empty() && !search.contains(char::is_alphabetic);
         let is_match = |ListedContact { id, contact, .. }: &ListedContact| {
             let text = sort_key(&contact.person.texts().join(" ")).unwrap_or_default();
-            let has_number = |wanted: &String| contact.numbers.iter().any(|own| digits(own).contains(wanted));
-            id == search
-                || words.split_whitespace().all(|word| text.contains(word))
-                || number.as_ref().is_some_and(has_number)
+            if id == search || words.split_whitespace().all(|word| text.contains(word)) {
+                return true;
+            }
+            is_number && contact.numbers.iter().any(|own| digits(own).contains(&number))
         };
         let mut found = Vec::from_iter(all.filter(|listed| words.is_empty() || is_match(listed)));
         found.sort_by_cached_key(|listed| sort_key(&listed.contact.person.name));
-        let view = |ListedContact { id, contact: Contact { person, numbers, .. }, .. }| {
+        let total = found.len();
+        let mut contacts = Vec::new();
+        for ListedContact { id, contact, .. } in found.into_iter().take(max) {
+            let Contact { person, numbers, .. } = contact;
             let Person { name, department: company, title, mail } = person;
-            ContactView { id, contact: ContactFields { name, company, title, mail, numbers } }
-        };
-        Self { total: found.len(), contacts: found.into_iter().take(max).map(view).collect() }
+            contacts.push(ContactView { id, contact: ContactFields { name, company, title, mail, numbers } });
+        }
+        Self { total, contacts }
     }
 }

@@ -178,7 +178,9 @@ pub(super) fn in_code_page(text: Text) -> Text {
 /// Decides about the columns whose meaning depends on the others.
 pub(super) fn resolve_ambiguous(table: &mut Table<'_>) {
     if !table.has(CUCM_LINE) {
-        CUCM_LABELS.for_each(|label| table.set_field(label, None));
+        for label in CUCM_LABELS {
+            table.set_field(label, None);
+        }
     }
     if !table.has(LAST_NAME) && (table.has(FIRST_NAME) || !table.has(NAME)) {
         table.set_field(LAST_NAME, table.field(SN));

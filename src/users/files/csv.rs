@@ -299,10 +299,10 @@ fn shifted(record: &Record, table: &Table<'_>, text: &Text) -> Option<Problem> {
     let is_absent = |&column: &usize| table.field(column).is_some_and(|field| field >= fields.len());
     let is_cut_off = !table.is_alias(LINE) && [SIP, LINE, DEVICE].iter().any(is_absent);
     let is_too_long = fields.iter().skip(table.width()).any(|field| !field.is_empty());
-    let is_wrong = is_shifted || is_cut_off || is_too_long;
-    is_wrong.then(|| {
-        let problem = Problem::fault("csv_fields", "entry").value(format!("{} fields", fields.len()));
-        let problem = problem.allowed(format!("the header names {} columns", table.width()));
-        problem.remedy("give each line as many; quote fields that hold the separator")
-    })
+    if !(is_shifted || is_cut_off || is_too_long) {
+        return None;
+    }
+    let problem = Problem::fault("csv_fields", "entry").value(format!("{} fields", fields.len()));
+    let problem = problem.allowed(format!("the header names {} columns", table.width()));
+    Some(problem.remedy("give each line as many; quote fields that hold the separator"))
 }

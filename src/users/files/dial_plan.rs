@@ -120,19 +120,22 @@ fn digits(config: &Config) -> Vec<Problem> {
         ("international_prefix", &settings.international_prefix, &is_prefix, "digits, or \"none\""),
         ("company_number", &settings.company_number, &is_global, "+ and digits, e.g. \"+4989123\""),
     ];
-    let wrong = checks.into_iter().filter_map(|(name, value, fits, allowed)| {
-        let value = value.as_deref().filter(|value| !fits(value))?;
-        let problem = Problem::fault("dial_digits", format!("dial_plan.{name}")).value(format!("{value:?}"));
-        Some(problem.allowed(format!("allowed is: {allowed}")).remedy("write such a value"))
-    });
-    let mut faults: Vec<Problem> = wrong.collect();
+    let mut faults = Vec::new();
+    for (name, value, fits, allowed) in checks {
+        if let Some(value) = value.as_deref()
+            && !fits(value)
+        {
+            let problem = Problem::fault("dial_digits", format!("dial_plan.{name}")).value(format!("{value:?}"));
+            faults.push(problem.allowed(format!("allowed is: {allowed}")).remedy("write such a value"));
+        }
+    }
     if settings.country_code.is_none() {
-        let needing = checks_that_need_a_country(config);
-        faults.extend(needing.map(|name| {
-            Problem::fault("dial_country", format!("dial_plan.{name}"))
+        for name in checks_that_need_a_country(config) {
+            let problem = Problem::fault("dial_country", format!("dial_plan.{name}"))
                 .allowed("it has no effect without country_code")
-                .remedy("add country_code, e.g. country_code = \"49\"")
-        }));
+                .remedy("add country_code, e.g. country_code = \"49\"");
+            faults.push(problem);
+        }
     }
     faults
 }

@@ -7,6 +7,7 @@ use lyncpin_proto::machine::user_list::People;
 
 use super::copy::{PERSON_TEXTS, digest, digest_of_person};
 
+/// The loaded content of a users file. Clones share it.
 #[derive(Clone, Debug, Default)]
 pub struct FileUsers {
     pub directory: Arc<Directory>,

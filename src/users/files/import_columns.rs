@@ -88,7 +88,9 @@ impl ColumnChoice {
                 let fault = fault.value(format!("{column:?}")).allowed("the file has no such column");
                 return Err(vec![fault.remedy("choose a name of the header, or a column's number")]);
             }
-            sources(*field).for_each(|source| table.set_field(source, None));
+            for source in sources(*field) {
+                table.set_field(source, None);
+            }
             table.set_field(*field, position);
         }
         prefer_chosen_names(table, self);
@@ -141,7 +143,8 @@ impl<'t> ImportTable<'t> {
         let mut table = Table::find_widest(text, &COLUMNS)?;
         resolve_ambiguous(&mut table);
         let phones = [DEVICE, EXTENSION, CUCM_LINE].into_iter().find_map(|column| table.field(column));
-        let numbers = table.field(WORK_PHONE).or(table.field(LABELLED_PHONES.start)).filter(|_| !table.is_alias(LINE));
+        let numbers =
+            if table.is_alias(LINE) { None } else { table.field(WORK_PHONE).or(table.field(LABELLED_PHONES.start)) };
         table.set_field(DEVICE, phones.or(numbers));
         Ok(Self { table, is_users_file, is_address_book: phones.is_none() && numbers.is_some() })
     }
@@ -188,12 +191,17 @@ impl<'t> ImportTable<'t> {
 /// The columns of a table, each with those of these fields that it fills.
 pub(super) fn offered_columns(table: &Table<'_>, fields: &[(&'static str, usize)]) -> Vec<ImportColumn> {
     let position_of = |field: usize| sources(field).find_map(|source| table.field(source));
-    let column = |(position, name): (usize, &String)| {
-        let filled = fields.iter().copied().filter(|(_, field)| position_of(*field) == Some(position));
-        let fields = filled.map(|(field, _)| field).collect();
-        ImportColumn { name: name.chars().take(PERSON_CHARS_MAX).collect(), fields }
-    };
-    table.header.iter().take(OFFERED_MAX).enumerate().map(column).collect()
+    let mut columns = Vec::new();
+    for (position, name) in table.header.iter().take(OFFERED_MAX).enumerate() {
+        let mut filled = Vec::new();
+        for &(label, field) in fields {
+            if position_of(field) == Some(position) {
+                filled.push(label);
+            }
+        }
+        columns.push(ImportColumn { name: name.chars().take(PERSON_CHARS_MAX).collect(), fields: filled });
+    }
+    columns
 }
 
 /// Ignores a guessed whole name if a part of the name was chosen. `Name` stays while it may be the other part.

@@ -48,7 +48,9 @@ pub(super) fn load_within(config: &Config, lines: &Lines, room: Room) -> Result<
         let rows_max = (users_max + 1).saturating_sub(rows.len());
         let (mut more, problems) = from_file(path, config.users.file_bytes_max, rows_max, room);
         let mut size = ListSize::default();
-        more.iter().for_each(|row| size.add_user(&row.appearance, &row.person));
+        for row in &more {
+            size.add_user(&row.appearance, &row.person);
+        }
         room.check_list(size, FILE_USER, config).map_err(|error| no_room(path, KEY, error))?;
         // The rows of the file are many, and are not copied.
         more.splice(..0, rows);

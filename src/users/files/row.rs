@@ -195,10 +195,14 @@ impl Row {
     /// The faults of an entry that is new to the list. A line break counts here, although stored entries may have one.
     pub fn faults(&self) -> Vec<Problem> {
         let faults: Vec<Fault> = self.appearance.faults().collect();
-        let is_reported = |field: &&str| faults.iter().any(|fault| fault.field() == Some(*field));
-        let controls = FIELDS.into_iter().filter(|field| !is_reported(field));
-        let controls = controls.filter_map(|field| self.control_character(field));
-        faults.iter().map(|fault| self.problem(fault, None)).chain(controls).collect()
+        let mut problems: Vec<Problem> = faults.iter().map(|fault| self.problem(fault, None)).collect();
+        for field in FIELDS {
+            let is_reported = faults.iter().any(|fault| fault.field() == Some(field));
+            if !is_reported {
+                problems.extend(self.control_character(field));
+            }
+        }
+        problems
     }
 
     fn control_character(&self, field: &str) -> Option<Problem> {
@@ -211,9 +215,11 @@ impl Row {
     /// Warns if a program has damaged a value. A fault would reject the whole file, with the changes of all other
     /// users.
     pub fn damage(&self) -> Option<Problem> {
-        let control = || FIELDS.into_iter().find_map(|field| self.control_character(field));
-        let control = || control().map(|problem| Problem { severity: Severity::Warning, ..problem });
-        self.damaged_device().or_else(|| self.lost_zeros()).or_else(|| self.lost_letters()).or_else(control)
+        if let Some(problem) = self.damaged_device().or_else(|| self.lost_zeros()).or_else(|| self.lost_letters()) {
+            return Some(problem);
+        }
+        let problem = FIELDS.into_iter().find_map(|field| self.control_character(field))?;
+        Some(Problem { severity: Severity::Warning, ..problem })
     }
 
     fn lost_letters(&self) -> Option<Problem> {

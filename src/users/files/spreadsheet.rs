@@ -11,16 +11,22 @@ pub(super) fn plain_value(field: &str) -> String {
     if let Some(text) = value.strip_prefix("=\"").and_then(|value| value.strip_suffix('"')) {
         value = text.trim_matches(is_blank);
     }
-    if let Some(text) =
-        value.strip_prefix('\'').filter(|text| text.starts_with(|c: char| c.is_ascii_digit() || c == '#'))
+    if let Some(text) = value.strip_prefix('\'')
+        && text.starts_with(|c: char| c.is_ascii_digit() || c == '#')
     {
         value = text;
     }
     if value.is_ascii() && !value.contains('\'') {
         return value.to_owned();
     }
-    let is_guard = |(c, guards): &(char, bool)| *c == '\'' && *guards;
-    formula_starts(value).filter(|found| !is_guard(found)).map(|(c, _)| plain(c)).collect()
+    let mut text = String::new();
+    for (c, guards) in formula_starts(value) {
+        let is_guard = c == '\'' && guards;
+        if !is_guard {
+            text.push(plain(c));
+        }
+    }
+    text
 }
 
 /// Removes the invisible marks that pasted text can have, such as those for the direction of writing. The joiners stay,
@@ -86,12 +92,16 @@ impl Damage {
 
     /// Checks the name of a phone.
     pub fn find_in_device(device: &str) -> Option<Self> {
-        let has_decimals = || {
-            let is_number = |text: &str| !text.is_empty() && text.bytes().all(|b| b.is_ascii_digit());
-            let (whole, part) = device.split_once(['.', ','])?;
-            (is_number(whole) && is_number(part) && part.bytes().all(|b| b == b'0')).then_some(Self::Decimals)
-        };
-        Self::find_in_text(device).or_else(|| are_thousands(device).then_some(Self::Thousands)).or_else(has_decimals)
+        if let Some(damage) = Self::find_in_text(device) {
+            return Some(damage);
+        }
+        if are_thousands(device) {
+            return Some(Self::Thousands);
+        }
+        // A cell with decimal places turns 5103 into `5103.00`.
+        let is_number = |text: &str| !text.is_empty() && text.bytes().all(|b| b.is_ascii_digit());
+        let (whole, part) = device.split_once(['.', ','])?;
+        (is_number(whole) && is_number(part) && part.bytes().all(|b| b == b'0')).then_some(Self::Decimals)
     }
 
     /// Checks a telephone number. People write dots in one, but never a minus before it.

@@ -157,7 +157,7 @@ impl<'t> Cards<'t> {
         let has_soft_breaks = part.trim_end().ends_with('=') && Property::new(line, part).is_quoted_printable();
         let mut text = String::new();
         loop {
-            let before_break = part.trim_end().strip_suffix('=').filter(|_| has_soft_breaks);
+            let before_break = if has_soft_breaks { part.trim_end().strip_suffix('=') } else { None };
             let room = PROPERTY_BYTES_MAX.saturating_sub(text.len());
             text.extend(before_break.unwrap_or(part).chars().take(room));
             part = match self.lines.next_if(|(_, next)| before_break.is_some() || next.starts_with([' ', '\t'])) {

@@ -42,6 +42,7 @@ const COPY: &str = "users.csv";
 /// For this time after a change, the other node may not have read its file yet.
 const NEW: Duration = Duration::from_secs(30);
 
+/// The state of the file at the last check, and of a change that is held back.
 #[derive(Debug, Default)]
 struct Seen {
     file: SeenFile,

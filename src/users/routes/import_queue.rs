@@ -22,6 +22,7 @@ const UPLOAD_TIME_MAX: Duration = Duration::from_secs(300);
 /// How long the rest of a refused file is read and dropped.
 const DISCARD_TIME: Duration = Duration::from_secs(30);
 
+/// Limits the imports that wait, and lets one run at a time.
 pub(crate) struct ImportQueue {
     places: Arc<Semaphore>,
     running: Arc<Semaphore>,
@@ -39,6 +40,7 @@ pub(crate) struct Turn {
     _running: OwnedSemaphorePermit,
 }
 
+/// Why the file of an import was rejected before it was parsed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum NotReceived {
     #[error("the file has more than [users] file_bytes_max = {0} bytes")]

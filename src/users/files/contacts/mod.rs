@@ -60,7 +60,9 @@ fn contacts_within(config: &Config, plan: &DialPlan, room: Room) -> Result<(Load
         return Err(whole("too_many_contacts", allowed, "remove some"));
     }
     let mut size = ListSize::default();
-    loaded.people.iter().for_each(|(_, contact)| size.add_contact(contact));
+    for (_, contact) in &loaded.people {
+        size.add_contact(contact);
+    }
     room.check_list(size, FILE_CONTACT, config).map_err(|error| no_room(path, KEY, error))?;
     let warnings = shortened(loaded.warnings.into_iter().map(in_file).collect());
     Ok((LoadedContacts { warnings, people: loaded.people }, text_digest))

@@ -99,6 +99,7 @@ struct Choice<'w> {
     best: Option<(usize, SheetTable)>,
 }
 
+/// The facts about one sheet by which the sheet to import is chosen.
 struct Summary {
     name: String,
     is_hidden: bool,
