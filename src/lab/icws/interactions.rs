@@ -92,7 +92,7 @@ impl Interactions {
     }
 
     /// The interactions of the phone's user.
-    pub fn of(&self, pbx: &SharedPbx, device: &str) -> Vec<Interaction> {
+    pub fn at_device(&self, pbx: &SharedPbx, device: &str) -> Vec<Interaction> {
         pbx.calls_of(device).unwrap_or_default().iter().flat_map(|call| self.of_call(call, device)).collect()
     }
 

@@ -36,6 +36,7 @@ const IDLE: Duration = Duration::from_secs(90);
 #[derive(Clone)]
 pub struct Centre(Arc<Inside>);
 
+/// The data that all request handlers share.
 struct Inside {
     pbx: SharedPbx,
     /// User and password of applications; `None`: any. All users have the same password.
@@ -44,6 +45,7 @@ struct Inside {
     state: Mutex<State>,
 }
 
+/// One server of the contact centre, which a test can take down.
 struct Server {
     name: String,
     host: String,
@@ -51,6 +53,7 @@ struct Server {
     is_down: watch::Sender<bool>,
 }
 
+/// The part of the contact centre that requests change.
 #[derive(Default)]
 struct State {
     /// The active server.

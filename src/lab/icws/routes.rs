@@ -35,7 +35,7 @@ impl Centre {
             return Err(Answer::refused(403, "error.request.forbidden", "the session has no station or no licence"));
         }
         let user = session.user.clone();
-        let of_user = state.interactions.of(&self.0.pbx, &user);
+        let of_user = state.interactions.at_device(&self.0.pbx, &user);
         let of = |id: &str| of_user.iter().find(|one| one.id == id).ok_or_else(not_found);
         match path {
             [] => self.create(state, &user, request),

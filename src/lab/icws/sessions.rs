@@ -17,6 +17,7 @@ const MESSAGES_MAX: usize = 10_000;
 /// `state` of a subscription.
 const FAULTED: u64 = 3;
 
+/// One user's login at one server.
 pub struct Session {
     pub server: usize,
     pub user: String,
@@ -101,7 +102,9 @@ impl Session {
                 news.extend(queue.news(id, pbx, interactions));
             }
         }
-        news.into_iter().for_each(|message| self.send(message));
+        for message in news {
+            self.send(message);
+        }
     }
 
     /// Sends the statuses that differ from those that were sent. `stations`: by user.
@@ -148,7 +151,7 @@ impl Queue {
     fn news(&mut self, id: &str, pbx: &SharedPbx, interactions: &Interactions) -> Option<Value> {
         let is_requested = |name: &String| self.names.iter().any(|requested| requested.eq_ignore_ascii_case(name));
         let now: BTreeMap<String, Listed> = interactions
-            .of(pbx, &self.user)
+            .at_device(pbx, &self.user)
             .into_iter()
             .map(|one| {
                 (one.id, (one.parent, one.attributes.into_iter().filter(|(name, _)| is_requested(name)).collect()))

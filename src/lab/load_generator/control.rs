@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 use super::traffic::Counted;
 use crate::workload::Asked;
 
+/// A command or a query on the control port.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(tag = "op", rename_all = "snake_case", deny_unknown_fields)]
 pub enum Request {
@@ -27,6 +28,7 @@ pub enum Request {
 /// The answer to every request. `Err`: the request cannot be executed now.
 pub type Answer<T> = Result<T, String>;
 
+/// The progress of the sign-ins, and the counters of the traffic.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct LoadGeneratorStatus {
     pub signed_in: usize,
@@ -48,6 +50,7 @@ pub struct LoadMix {
     pub round: u32,
 }
 
+/// The requests that the users have sent, and their results.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct LoadResults {
     /// One entry for each user who sent requests.
@@ -65,6 +68,7 @@ pub enum CommandResult {
     Unknown,
 }
 
+/// The result of checking that every user still has a session.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct RollCall {
     /// Time until a request in every dialog was answered. All were sent at once.

@@ -18,6 +18,7 @@ const REFUSED: Backoff = Backoff { first_ms: 50, ceiling_ms: 2_000 };
 /// The longest wait for an event of a placed call.
 const CALL_TIMEOUT: Duration = Duration::from_secs(60);
 
+/// A Lync client of the workload, and the device that it controls.
 pub struct Member {
     pub user: RccUser,
     pub device: String,

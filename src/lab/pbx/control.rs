@@ -159,6 +159,7 @@ fn page_usual() -> usize {
     1_000
 }
 
+/// The answer to one request on the control port.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(tag = "reply", rename_all = "snake_case")]
 pub enum Reply {
@@ -226,6 +227,7 @@ pub struct CallSeen {
     pub parties: Vec<PartySeen>,
 }
 
+/// One party of a call, as the control port reports it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PartySeen {
     pub party: String,
@@ -242,6 +244,7 @@ pub struct StatusSeen {
     pub sets: u64,
 }
 
+/// A link's faults and usage, as the control port reports them.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LinkSeen {
     pub link: String,

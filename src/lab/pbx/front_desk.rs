@@ -20,6 +20,7 @@ const PAUSE_CODE: &str = "*46";
 const FIRST_SPACE: u32 = 71;
 const REPORT_INTERVAL: Duration = Duration::from_millis(250);
 
+/// The waiting calls, and the queue's members with whether each is paused.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(super) struct Desk {
     /// By call.
@@ -28,6 +29,7 @@ pub(super) struct Desk {
     members: BTreeMap<Arc<str>, bool>,
 }
 
+/// A call that is parked in a space, or waits in the queue.
 #[derive(Clone, Debug, PartialEq)]
 struct Waiting {
     caller: WaitingCaller,
@@ -53,7 +55,11 @@ impl Desk {
                     self.members.insert(device.clone(), false);
                 }
             }
-            Some(PAUSE_CODE) => self.members.get_mut(device).into_iter().for_each(|is_paused| *is_paused ^= true),
+            Some(PAUSE_CODE) => {
+                if let Some(is_paused) = self.members.get_mut(device) {
+                    *is_paused = !*is_paused;
+                }
+            }
             _ => return false,
         }
         true

@@ -7,6 +7,7 @@ use serde::Deserialize;
 
 use super::model::{Applied, Model, state};
 
+/// The deviations from the model that a test has switched on.
 #[derive(Debug, Default, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Habits {
@@ -37,9 +38,11 @@ impl Habits {
         for (standard, own) in &self.spellings {
             text = text.replace(standard, own);
         }
-        for element in ["deviceIdentifier", "deviceID"].into_iter().filter(|_| self.has_types_of_numbers) {
-            let typed = format!(r#"<{element} typeOfNumber="explicitPublic:international">"#);
-            text = text.replace(&format!("<{element}>+"), &typed);
+        if self.has_types_of_numbers {
+            for element in ["deviceIdentifier", "deviceID"] {
+                let typed = format!(r#"<{element} typeOfNumber="explicitPublic:international">"#);
+                text = text.replace(&format!("<{element}>+"), &typed);
+            }
         }
         text.into_bytes()
     }

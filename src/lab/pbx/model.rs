@@ -39,6 +39,7 @@ pub struct OutsideRule {
     pub does: OutsideDoes,
 }
 
+/// How an outside number reacts to a call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum OutsideDoes {
@@ -150,7 +151,8 @@ impl Model {
     /// stay as they are.
     pub fn add_devices(&mut self, first: &str, count: usize) -> Result<(), AddDevicesError> {
         let is_extension = !first.is_empty() && first.len() <= 12 && first.bytes().all(|b| b.is_ascii_digit());
-        let Some(start) = is_extension.then(|| first.parse::<u64>().ok()).flatten() else {
+        let start = if is_extension { first.parse::<u64>().ok() } else { None };
+        let Some(start) = start else {
             return Err(AddDevicesError::NotAnExtension(first.to_owned()));
         };
         if count > self.options.devices_max.saturating_sub(self.devices.len()) {
@@ -198,7 +200,9 @@ impl Model {
     pub fn forget_calls(&mut self) {
         self.calls.clear();
         self.ringing_groups.clear();
-        self.devices.values_mut().for_each(|device| device.calls.clear());
+        for device in self.devices.values_mut() {
+            device.calls.clear();
+        }
     }
 
     /// Normalizes a number: an extension if the number, its `ext=` or the plan leads to a device, otherwise
@@ -336,7 +340,10 @@ impl Model {
             Some(name) => call.find(name).or_else(|| call.find(&self.number(name)?)),
             None => {
                 let mut devices = call.devices();
-                devices.next().filter(|_| devices.next().is_none())
+                match (devices.next(), devices.next()) {
+                    (Some(only), None) => Some(only),
+                    _ => None,
+                }
             }
         };
         let connection = found.ok_or_else(|| operation("invalidConnectionID"))?;

@@ -125,9 +125,10 @@ impl Switch {
             self.rename_outcome(session, &mut applied.outcome);
             let outcome = std::mem::replace(&mut applied.outcome, Outcome::SystemStatus);
             let dialect = session.and_then(|id| self.sessions.get(&id)).map(|session| &session.dialect);
-            let body = match is_empty {
-                true => Writer::document(&format!("{}Response", service.name()), &namespace, |_| {}),
-                false => self.habits.written(aes::written(dialect, outcome, &namespace)),
+            let body = if is_empty {
+                Writer::document(&format!("{}Response", service.name()), &namespace, |_| {})
+            } else {
+                self.habits.written(aes::written(dialect, outcome, &namespace))
             };
             self.answer(flow, invoke, &body)
         };

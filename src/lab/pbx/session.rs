@@ -35,6 +35,7 @@ pub struct Session {
     pub cleaned_up: Instant,
 }
 
+/// The variant of CSTA that a session uses: the standard's, or Avaya's DMCC.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Dialect {
     /// Cross-reference ids start at "0" in every session, and the session ends with its connection.

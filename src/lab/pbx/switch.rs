@@ -84,6 +84,7 @@ pub struct Stats {
     pub timers: usize,
 }
 
+/// The work that is due when a timer expires.
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Task {
     Model(Due),
@@ -94,6 +95,7 @@ pub(super) enum Task {
     Request,
 }
 
+/// Everything that the simulated PBX keeps under its lock.
 pub struct Switch {
     pub(super) options: PbxOptions,
     pub(super) habits: Habits,

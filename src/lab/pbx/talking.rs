@@ -64,7 +64,9 @@ impl Model {
         let Some(index) = call.connections.iter().position(|c| c.party.name == at.name) else { return };
         let gone = call.connections.remove(index);
         let is_over = call.is_over();
-        if let Some(successor) = call.connections.first().filter(|_| call.calling == gone.party.shown()) {
+        if let Some(successor) = call.connections.first()
+            && call.calling == gone.party.shown()
+        {
             // A phone that rings later must show a party that is still in the call.
             call.calling = successor.party.shown();
         }
