@@ -112,10 +112,8 @@ pub fn mutants(args: &MutantsArgs) -> anyhow::Result<()> {
         return crate::live::planted::prove(&args.names, args.json);
     }
     let is_named = |planted: &&Planted| args.names.contains(&format!("{:?}", planted.mutant));
-    let wanted: Vec<&Planted> = match args.names.is_empty() {
-        true => ALL.iter().collect(),
-        false => ALL.iter().filter(is_named).collect(),
-    };
+    let wanted: Vec<&Planted> =
+        if args.names.is_empty() { ALL.iter().collect() } else { ALL.iter().filter(is_named).collect() };
     ensure!(!wanted.is_empty(), "there is no such bug");
     let (next, reply) = (Mutex::new(wanted.iter()), Mutex::new(Tally::default()));
     std::thread::scope(|scope| {
@@ -202,6 +200,7 @@ impl fmt::Display for Proof {
     }
 }
 
+/// The planted bugs that were found, those that survived, and the seeds that ran.
 #[derive(Default)]
 struct Tally {
     found: Vec<Proof>,

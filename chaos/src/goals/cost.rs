@@ -16,6 +16,7 @@ const RUN: Duration = Duration::from_secs(2);
 const ROUNDS: usize = 9;
 const CALLERS: usize = 64;
 
+/// The operation whose processor time is measured.
 #[derive(Clone, Copy)]
 enum Work {
     /// GetDoNotDisturb.
@@ -59,8 +60,12 @@ async fn repeat(work: Work, users: &[RccUser], until: Instant) -> Result<f64> {
             Work::Call => users[0].hang_up(&talk(&users[0], &users[1], PATIENCE).await?.0).await?,
         };
         ensure!(reply.is_done(), "a service was refused: {:?}", reply.refusal());
-        for user in users.iter().filter(|_| matches!(work, Work::Call)) {
-            user.until(PATIENCE, |view| view.calls().is_empty().then_some(())).await.context("a call does not end")?;
+        if matches!(work, Work::Call) {
+            for user in users.iter() {
+                user.until(PATIENCE, |view| view.calls().is_empty().then_some(()))
+                    .await
+                    .context("a call does not end")?;
+            }
         }
         count += 1;
     }

@@ -75,6 +75,7 @@ pub struct Goals {
     inside: bool,
 }
 
+/// A group of measurements that can run alone.
 #[derive(Clone, Copy, Debug, ValueEnum)]
 enum Part {
     /// Commands, new calls and ends of calls when the recommended installation loses its node. Needs root and keepalived.

@@ -34,6 +34,7 @@ const SIGN_INS_MAX: usize = 32;
 /// Pause between two commands of a user. A session is handed over when it has no open command.
 const PAUSE: Duration = Duration::from_millis(2);
 
+/// One version of the program under measurement, and how it is started.
 #[derive(Clone)]
 pub struct Build {
     pub name: &'static str,
@@ -67,11 +68,13 @@ impl Variant {
     }
 }
 
+/// The PBX behind the measured pair.
 pub enum PhoneSystem {
     Simulated(PbxLab),
     Asterisk(Arc<Exchange>),
 }
 
+/// Everything that runs for one measurement: the pair, the front end, the users and the PBX.
 pub struct Place {
     pub pair: Pair,
     pub users: Vec<RccUser>,
@@ -105,7 +108,9 @@ impl PhoneSystem {
         let mut options = PbxOptions { devices, ..PbxOptions::with_links(if variant.has_one_link { 1 } else { 2 }) };
         options.control = Some((Ipv4Addr::LOCALHOST, 0).into());
         options.model.ring_timeout_ms = None;
-        options.links.iter_mut().for_each(|link| link.address.set_ip(variant.own_host().into()));
+        for link in &mut options.links {
+            link.address.set_ip(variant.own_host().into());
+        }
         options.monitors_max = usize::MAX;
         let pbx = PbxLab::start(options).await?;
         let links = csta_links(pbx.addresses(), variant.link_keys);

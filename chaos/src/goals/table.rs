@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+/// The limit that a figure must meet.
 #[derive(Clone, Copy)]
 pub enum Goal {
     None,

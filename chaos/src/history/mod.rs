@@ -248,6 +248,7 @@ pub enum By {
     Api,
 }
 
+/// The stages of a run, in their order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Phase {
@@ -262,6 +263,7 @@ pub enum Phase {
     Over,
 }
 
+/// The start or the exit of a process.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum ProcessTurn {
@@ -269,6 +271,7 @@ pub enum ProcessTurn {
     Ended,
 }
 
+/// The progress of one injected fault.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum FaultTurn {
@@ -278,6 +281,7 @@ pub enum FaultTurn {
     Healed,
 }
 
+/// One request of a client, with its result.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Operation {
     pub user: String,
@@ -303,6 +307,7 @@ pub enum Done {
     Unknown(String),
 }
 
+/// A service that reached the PBX, and the node that sent it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Asked {
     pub node: u32,
@@ -321,6 +326,7 @@ pub struct Asked {
     pub was_done: bool,
 }
 
+/// A user's calls in views that should agree, but do not.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Difference {
     pub user: String,
@@ -338,6 +344,7 @@ struct Seal {
     digest: String,
 }
 
+/// Why a file cannot be read as a complete history.
 #[derive(Debug, thiserror::Error)]
 pub enum OpenError {
     #[error(transparent)]

@@ -85,13 +85,23 @@ impl World {
         match fault {
             Fault::Kill { node } => self.kill(node),
             Fault::PowerCut { node } => self.cut_power(node),
-            Fault::Blackout => ALL.iter().for_each(|node| self.cut_power(*node)),
+            Fault::Blackout => {
+                for node in ALL {
+                    self.cut_power(node);
+                }
+            }
             Fault::Pause { node } => self.machine(node).borrow().pause(true),
             Fault::CutOneWay { from, to } => self.net.cut(from, to),
-            Fault::Isolate { node } => self.ways(node).for_each(|(from, to)| self.net.cut(from, to)),
+            Fault::Isolate { node } => {
+                for (from, to) in self.ways(node) {
+                    self.net.cut(from, to);
+                }
+            }
             Fault::LargeLost { node, outward, inward } => {
                 let ways = self.ways(node).filter(|(from, _)| if *from == node { outward } else { inward });
-                ways.for_each(|(from, to)| self.net.lose_large(from, to));
+                for (from, to) in ways {
+                    self.net.lose_large(from, to);
+                }
             }
             Fault::HungDisk { node } => return self.slow_disks(Some(node), lasts.as_millis() as u64, lasts).await,
             Fault::Hold { from, to } => self.net.hold(from, to),
@@ -145,11 +155,17 @@ impl World {
             Fault::Pause { node } => self.machine(node).borrow().pause(false),
             Fault::CutOneWay { from, to } => self.net.repair(from, to),
             Fault::Isolate { node } | Fault::LargeLost { node, .. } => {
-                self.ways(node).for_each(|(from, to)| self.net.repair(from, to));
+                for (from, to) in self.ways(node) {
+                    self.net.repair(from, to);
+                }
             }
             Fault::Hold { from, to } => self.net.release(from, to),
             Fault::PbxLimit { .. } => self.pbx.limit_requests(0),
-            Fault::Blackout => self.machines.iter().for_each(|machine| machine.borrow_mut().start()),
+            Fault::Blackout => {
+                for machine in &self.machines {
+                    machine.borrow_mut().start();
+                }
+            }
             other => {
                 if let Some(node) = other.stops() {
                     self.machine(node).borrow_mut().start();

@@ -81,7 +81,9 @@ impl Gateways {
     /// The machine's process has stopped.
     pub fn remove(&self, machine: u64) {
         self.nodes.borrow_mut().remove(&machine);
-        self.trunks.iter().for_each(|trunks| trunks.remove(machine));
+        if let Some(trunks) = &self.trunks {
+            trunks.remove(machine);
+        }
     }
 
     /// Serves on the machine's task set, from the node's join until its process must exit.
@@ -98,7 +100,9 @@ impl Gateways {
             spawn_local(handover::run(node.clone()));
         }
         let (_until_exit, stop) = StopSignal::new();
-        self.trunks.iter().for_each(|trunks| trunks.start(machine, &node, stop.clone()));
+        if let Some(trunks) = &self.trunks {
+            trunks.start(machine, &node, stop.clone());
+        }
         spawn_local(session::supervisor::install(&node, vec![Executor::Local]).run(stop));
         self.nodes.borrow_mut().insert(machine, node.clone());
         if mode == Mode::Alone {
@@ -153,6 +157,7 @@ impl Gateways {
     }
 }
 
+/// Carries a node's requests to its peer over the simulated network.
 struct SimulatedPeers {
     local: Arc<LocalNode>,
     net: Net,

@@ -74,6 +74,7 @@ pub fn start(node: &Arc<Node>, port: Port, origin: Origin, config: Cti) {
 #[derive(Clone, Default)]
 struct Wire(Arc<Mutex<Queues>>);
 
+/// The messages that wait between the driver and its stream, in both directions.
 #[derive(Default)]
 struct Queues {
     outgoing: VecDeque<ToPbx>,
@@ -113,6 +114,7 @@ impl Driver for Wire {
     fn abandon(&mut self, _: Ticket, _: Moment) {}
 }
 
+/// Presents a simulated connection as a byte stream. Each written byte sends one queued message.
 struct Stream {
     connection: Connection,
     wire: Wire,
@@ -130,7 +132,9 @@ impl AsyncRead for Stream {
 
 impl AsyncWrite for Stream {
     fn poll_write(self: Pin<&mut Self>, _: &mut Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
-        self.wire.lock().outgoing.drain(..bytes.len()).for_each(|message| self.connection.send(message));
+        for message in self.wire.lock().outgoing.drain(..bytes.len()) {
+            self.connection.send(message);
+        }
         Poll::Ready(Ok(bytes.len()))
     }
 

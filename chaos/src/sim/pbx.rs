@@ -71,6 +71,7 @@ impl RestartNotice {
     pub const ALL: [Self; 4] = [Self::StatusFirst, Self::StopsFirst, Self::OnlyStatus, Self::OnlyStops];
 }
 
+/// A message to the task that runs the PBX.
 enum Post {
     Open { origin: Origin, port: Port, opened: oneshot::Sender<Connection> },
     Send(Sent),
@@ -82,6 +83,7 @@ enum Post {
     SwitchReturns,
 }
 
+/// A node's message to the PBX, with its origin and time.
 struct Sent {
     link: u64,
     origin: Origin,
@@ -89,6 +91,7 @@ struct Sent {
     message: ToPbx,
 }
 
+/// A step that the PBX takes after a delay.
 enum Scheduled {
     Arrives(Sent),
     /// It has waited for the limit of requests.
@@ -107,6 +110,7 @@ pub struct Pbx {
     state: Rc<RefCell<State>>,
 }
 
+/// The call model, with the links and monitors of all nodes.
 struct State {
     model: Model,
     notes: Arc<Notes>,
@@ -128,11 +132,13 @@ struct State {
     run_log: RunLog,
 }
 
+/// A monitored device, and the link that receives its events.
 struct Monitor {
     device: Arc<str>,
     link: u64,
 }
 
+/// The PBX's end of one CTI link, with the messages that a fault holds back.
 struct Link {
     machine: u64,
     back: mpsc::UnboundedSender<Received>,
@@ -252,7 +258,9 @@ impl Pbx {
     }
 
     pub fn stop_faults(&self) {
-        DATA.into_iter().for_each(|machine| self.set_way(machine, Way::Open));
+        for machine in DATA {
+            self.set_way(machine, Way::Open);
+        }
         self.state.borrow_mut().takes_ms = 1..5;
     }
 
@@ -393,10 +401,14 @@ impl State {
         let mut held = Vec::new();
         for link in self.links.values_mut().filter(|link| link.machine == machine) {
             // Err: the node has just closed the link.
-            link.held_out.drain(..).for_each(|what| drop(link.back.send(what)));
+            for what in link.held_out.drain(..) {
+                drop(link.back.send(what));
+            }
             held.append(&mut link.held_in);
         }
-        held.into_iter().for_each(|sent| self.forward(sent, agenda, turn));
+        for sent in held {
+            self.forward(sent, agenda, turn);
+        }
     }
 
     fn cut(&mut self, machine: u64, agenda: &mut Agenda) {

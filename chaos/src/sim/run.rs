@@ -63,6 +63,7 @@ pub struct Outcome {
     pub history: Option<History>,
 }
 
+/// A broken invariant, with the evidence.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Violation {
     /// The invariant's name in the list of invariants: `I14`.
@@ -123,7 +124,9 @@ impl World {
         let (run_log, notes) = (RunLog::new(keeps_log), Notes::new());
         node_log::copy_to(&run_log);
         let net = Net::new(plan.conditions.clone());
-        plan.lines.iter().for_each(|(ends, speed)| net.lay_line(*ends, *speed));
+        for (ends, speed) in &plan.lines {
+            net.lay_line(*ends, *speed);
+        }
         let (ended, restarts) = mpsc::unbounded_channel();
         let timers = if plan.lan_timers { Timers::LAN } else { Timers::DEFAULT };
         let phones = (users::device(1), plan.users as usize);
@@ -175,7 +178,9 @@ impl World {
         start_hub: impl FnOnce(Rc<dyn Machines>),
     ) -> Outcome {
         let (plan, until_ms) = (&self.plan, self.plan.faults_until_ms);
-        self.machines.iter().for_each(|machine| machine.borrow_mut().start());
+        for machine in &self.machines {
+            machine.borrow_mut().start();
+        }
         start_hub(self.clone());
         spawn_local(self.clone().restart(restarts));
         spawn_local(self.clone().look_at_monitors());
@@ -183,7 +188,9 @@ impl World {
             spawn_local(self.clone().look_at_stores());
         }
         if plan.profile == Profile::Alone {
-            DATA.into_iter().for_each(|machine| drop(spawn_local(self.clone().observe(machine))));
+            for machine in DATA {
+                drop(spawn_local(self.clone().observe(machine)));
+            }
         }
         if plan.profile == Profile::Reverts {
             spawn_local(self.clone().admit_voters());
@@ -239,7 +246,9 @@ impl World {
         } else {
             log_line!(self.run_log, "{}", self.what_is_wrong());
         }
-        DATA.iter().for_each(|node| self.notes.add(What::Health { node: *node as u32, serves: is_healthy }));
+        for node in &DATA {
+            self.notes.add(What::Health { node: *node as u32, serves: is_healthy });
+        }
         let history = self.history();
         let mut violations = self.found.take();
         for finding in check::all(&history).into_iter().filter(|finding| !plan.loses_changes() || finding.id == "I13") {

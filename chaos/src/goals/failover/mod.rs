@@ -15,6 +15,7 @@ const PAGE_USERS: usize = 25;
 /// From this size on, the time until all sessions answer has a goal.
 const LARGE_SITE: usize = 100_000;
 
+/// How the serving node is lost.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Fault {
     /// The machine sends nothing more, and closes no connection.
@@ -24,6 +25,7 @@ enum Fault {
     Freeze,
 }
 
+/// The activity of the users at the time of the fault.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Load {
     Idle,
@@ -100,7 +102,11 @@ impl Plan {
                 eprintln!("  {}: {}, round {round} ...", build.name, name_of((load, fault)));
                 let build =
                     Build { folder: build.folder.join(format!("{}-{round}", u8::from(has_monitors))), ..build.clone() };
-                let site = match running.take().filter(|_| !has_asterisk) {
+                if has_asterisk {
+                    // Each round gets a new site. The previous one stops first.
+                    running = None;
+                }
+                let site = match running.take() {
                     Some(site) => site,
                     None => Site::start(&build, users, variant).await?,
                 };

@@ -50,6 +50,7 @@ pub struct Samples {
     pub repeated_commands: Cell<u32>,
 }
 
+/// A running pair with its users and their open phone pages.
 pub struct Site {
     pub place: Place,
     pages: Vec<Page>,
