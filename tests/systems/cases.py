@@ -272,17 +272,20 @@ def called_numbers(office: Office) -> None:
     is_listed("tel:+4930555012", can_redial=True)
     office.crm.gets("ended", A, number="+4930555012")
     office.crm.gets("ended", A, number=uncertain)
+    office.save({"dial_plan": DIAL_PLAN})
 
-    # These digits are a local number if they were dialled, and Berlin as a caller. A transfer does not show which.
+
+def transferred_numbers(office: Office) -> None:
+    """The digits are a local number if they were dialled, and Berlin as a caller. A transfer does not show which."""
     office.save({"dial_plan": {**DIAL_PLAN, "outside_line": "0", "called_numbers": "as_dialled"}})
     office.gather()
     office.until_idle()
     calls_outside(office, office.lync[B], "030555012;phone-context=dialstring")
     hands_on(office, "+498930555012")
-    system.ring(B, "030555012")
+    office.system.ring(B, "030555012")
     answers(office.lync[B])
     hands_on(office, "+4930555012")
-    office.save({"dial_plan": DIAL_PLAN})
+    office.save({"dial_plan": {**DIAL_PLAN, **office.system.dial_plan}})
 
 
 def hands_on(office: Office, number: str) -> None:

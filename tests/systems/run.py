@@ -20,6 +20,7 @@ CASES: dict[str, Callable[[Office], None]] = {
     "from_the_page": cases.from_the_page,
     "parties": cases.parties,
     "called_numbers": cases.called_numbers,
+    "transferred_numbers": cases.transferred_numbers,
     "kill": partial(cases.survives, SIGKILL),
     "freeze": partial(cases.survives, SIGSTOP),
     "stop": partial(cases.survives, SIGTERM),
@@ -54,6 +55,7 @@ OWN = {
     "asterisk": ["acceptance_passes"],
     "csta": [
         "called_numbers",
+        "transferred_numbers",
         "uncertain_result",
         "acceptance_finds_empty_snapshots",
         "acceptance_spares_other_calls",
@@ -62,7 +64,7 @@ OWN = {
     ],
     "avaya": ["uncertain_result", "one_monitor", "held_call_at_avaya", "refused_events", "system_statuses"],
     "cisco": ["uncertain_result", "pickup_and_hunt_at_cisco", "parked_at_cisco", "unparked_at_cisco", "tests_need_no_login_at_cisco"],
-    "genesys": ["uncertain_result"],
+    "genesys": ["transferred_numbers", "uncertain_result"],
 }
 OWN_LONG = {"asterisk": ["lost_end"], "csta": ["lost_end", "acceptance_outlasts_its_node"]}
 
