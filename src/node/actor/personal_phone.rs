@@ -11,7 +11,7 @@ use tokio::time::sleep;
 use tracing::warn;
 
 use crate::actor::node::Node;
-use crate::actor::node::barred_phones::BarredPhones;
+use crate::actor::node::barred_phones::{Bar, BarredPhones};
 use crate::runtime::spawn_task;
 use crate::store::kinds::RecordType;
 use crate::store::{Notice, RecordBody, Records, Watched};
@@ -47,11 +47,14 @@ pub fn choice(records: &Records, sip: &str) -> Option<Choice> {
     }
 }
 
-/// The same choice, unless the user is barred from that phone.
+/// The same choice, unless the user is barred from that phone, and may be allowed another one.
 pub(crate) fn allowed_choice(node: &Node, sip: &str) -> Option<Choice> {
     let chosen = choice(&node.records, sip)?;
     let phone = node.rules.load().directory.entry_of(sip, &chosen)?;
-    if BarredPhones::load(node).contains(&phone) { None } else { Some(chosen) }
+    match BarredPhones::load(node).bar_on(&phone) {
+        Some(Bar::Phones(_)) => None,
+        Some(Bar::AllPhones) | None => Some(chosen),
+    }
 }
 
 /// The user of this entry, and all who share the phone.

@@ -2,6 +2,7 @@
 //!
 //! | the session's phone | the session |
 //! |---|---|
+//! | is that of a person whose page the question "same person, or successor?" closes | ends, and sign-ins are refused |
 //! | is barred by the [guard](super::guard) | ends, and sign-ins are refused |
 //! | is now listed only for other people, or the session's line has another phone | ends |
 //! | is only missing from the list, or disabled | continues until its next refresh, because a list may be incomplete |
@@ -9,7 +10,7 @@
 //! If a list takes the phones of most sessions, it is probably faulty, so it ends none. A session ends with a BYE to its
 //! client, which does not affect a call at the PBX.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::convert::Infallible;
 use std::sync::{Arc, Weak};
 use std::time::Instant;
@@ -17,7 +18,7 @@ use std::time::Instant;
 use lyncpin_admin::feature::{Context, Feature};
 use lyncpin_node::actor::messages::SessionNotice;
 use lyncpin_node::actor::node::Node;
-use lyncpin_node::actor::node::barred_phones::{BarredPhones, is_lync_session};
+use lyncpin_node::actor::node::barred_phones::{Bar, BarredPhones, is_lync_session};
 use lyncpin_node::actor::record;
 use lyncpin_node::runtime::{polls, run_blocking};
 use lyncpin_node::store::changes::Changed;
@@ -31,7 +32,7 @@ use lyncpin_proto::machine::session::Session;
 use tracing::{info, warn};
 
 use super::guard::people_at;
-use super::machine::AddressRecord;
+use super::machine::{AddressRecord, Holder};
 use super::register::{PREFIX, Register, key};
 use super::{CHECK_INTERVAL, PAUSE_FACTOR, PAUSE_MAX, People};
 
@@ -39,7 +40,7 @@ use super::{CHECK_INTERVAL, PAUSE_FACTOR, PAUSE_MAX, People};
 const HELD_BACK_MIN: usize = 3;
 
 /// The people with barred phones, by the keys of their records.
-type BarredByKey = BTreeMap<Arc<str>, (Address, BTreeSet<u64>)>;
+type BarredByKey = BTreeMap<Arc<str>, (Address, Bar)>;
 
 /// Applies the register and the user list to the Lync sessions of this node.
 pub struct LyncAccess {
@@ -130,10 +131,18 @@ impl LyncAccess {
     }
 }
 
+/// The phones that this person may not control in Lync.
+pub(super) fn bar_for(holder: &Holder) -> Option<Bar> {
+    if holder.is_closed_in_lync {
+        return Some(Bar::AllPhones);
+    }
+    let phones = holder.barred_phones();
+    if phones.is_empty() { None } else { Some(Bar::Phones(phones)) }
+}
+
 fn add_barred(barred: &mut BarredByKey, record: AddressRecord) {
-    let phones = record.holder.barred_phones();
-    if !phones.is_empty() {
-        barred.insert(key(&record.address), (record.address, phones));
+    if let Some(bar) = bar_for(&record.holder) {
+        barred.insert(key(&record.address), (record.address, bar));
     }
 }
 

@@ -80,6 +80,9 @@ pub struct Holder {
     /// Since when a waiting row closes the phone page to this person.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub closed_since_ms: Option<u64>,
+    /// The waiting row also closes call control in Lync.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_closed_in_lync: bool,
     /// The rows may be those of several people, so they open no phone page. This holder ends if they are corrected.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_contested: bool,
@@ -163,6 +166,7 @@ impl Holder {
             description: None,
             file_rows: Vec::new(),
             closed_since_ms: None,
+            is_closed_in_lync: false,
             is_contested: false,
         }
     }

@@ -179,9 +179,11 @@ fn next_step(
             }
         }
     }
+    let barred = closed_in_lync(&questions, &context.stakes);
     let mut leavers = Vec::new();
     for AddressRecord { address, holder, .. } in draft.records.values_mut() {
         holder.closed_since_ms = closed.get(&*address).copied();
+        holder.is_closed_in_lync = barred.contains(&*address);
         // No row of the leaver has stayed, so the next person at this address is another one.
         if holder.state == State::Vacant {
             holder.guard.left_phones.clear();
@@ -193,6 +195,19 @@ fn next_step(
         }
     }
     Step::Store(Outcome { draft, stored_questions, questions, leavers, columns: Arc::new(columns) })
+}
+
+/// The people who lose call control in Lync together with their page. A candidate keeps it, because it is no leaver.
+fn closed_in_lync(questions: &[Question], stakes: &Stakes) -> BTreeSet<Address> {
+    let mut closed = BTreeSet::new();
+    for question in questions {
+        // A second source raises its question even at a site with only Lync, and the person is not in doubt.
+        let is_exempt = question.kind == Kind::OtherPhone && !stakes.0.contains(&question.address);
+        if question.closes() && !is_exempt {
+            closed.insert(question.address.clone());
+        }
+    }
+    closed
 }
 
 /// False: an administrator has removed the person of an import's question, or has entered the waiting row by hand.

@@ -1,18 +1,22 @@
 //! A phone passes to another person while the earlier one is signed in to Lync.
 
-use lyncpin::client::{RccUser, SignInError, Unanswered};
+use lyncpin::client::{RccUser, SignInError, Unanswered, UserOptions};
 
 use crate::admin::restore::ctl;
-use crate::support::pair::{PATIENCE, Pair, run, until};
+use crate::support::pair::{PATIENCE, Pair, account, run, until};
 use crate::support::retry::{insist, sign_in};
 use crate::support::wait::WAIT;
 
 /// Gives each user, in order, the phone with this number. The lines stay the same.
-async fn assign_phones(pair: &Pair, phones: [usize; 3]) {
+fn table(phones: [usize; 3]) -> String {
     let mut table = "sip,line,device\n".to_owned();
     for (user, phone) in (10_001..).zip(phones) {
         table += &format!("sip:user{user}@contoso.com,tel:+1425555{user};ext={user},{phone}\n");
     }
+    table
+}
+
+async fn publish(pair: &Pair, table: &str) {
     std::fs::write(pair.folder().join("users.new"), table).unwrap();
     std::fs::rename(pair.folder().join("users.new"), pair.folder().join("users.csv")).unwrap();
     pair.until_ctl(2, &["reload"], |output| output["done"].is_string()).await;
@@ -28,17 +32,20 @@ async fn until_admitted(user: &RccUser) {
     WAIT.every_ms(100).until_async(format!("{} signs in", user.name()), async || user.sign_in().await).await;
 }
 
+/// Until a node has masked a waiting row, it may refuse the sign-in for another reason.
 async fn assert_barred(pair: &Pair, user: &RccUser) {
     let attempt = async || match user.sign_in().await {
-        Err(SignInError::Invite(Unanswered::Sip { status: 403, .. })) => Ok(()),
+        Err(SignInError::Invite(Unanswered::Sip { status: 403, .. })) => {
+            let (_, refusals) = pair.ctl(2, &["refusals"]).await;
+            if refusals[0]["reason"] == "phone_has_new_person" { Ok(()) } else { Err(refusals.to_string()) }
+        }
         other => Err(format!("{other:?}")),
     };
     WAIT.every_ms(100).until_async("the sign-in is refused", attempt).await;
-    pair.until_ctl(2, &["refusals"], |refusals| refusals[0]["reason"] == "phone_has_new_person").await;
 }
 
 #[test]
-fn lync_follows_the_question_about_a_shared_phone() {
+fn lync_follows_the_questions_about_a_phone() {
     run(async {
         let mut pair = Pair::start(3).await;
         let users = pair.users(3, 1).await;
@@ -46,12 +53,18 @@ fn lync_follows_the_question_about_a_shared_phone() {
         ctl(&pair, &["account", "add", "anna", "--role", "user", "--user", "user10001@contoso.com"]).await;
         sign_in(anna).await;
         sign_in(bert).await;
+        let user_agent = Some("Lyncpin-phone-page/0.7.0".to_owned());
+        let imitation = pair.user(UserOptions { user_agent, epid: "1a2b".to_owned(), ..account(0) });
+        sign_in(&imitation).await;
         assert!(insist(anna, async || anna.make_call("tel:+12065550100").await).await.is_done());
 
-        assign_phones(&pair, [10_001, 10_001, 10_003]).await;
+        let shared = table([10_001, 10_001, 10_003]);
+        publish(&pair, &shared).await;
         until("the question ends Anna's session", || !anna.is_signed_in()).await;
         until("Bert's session at his former phone ends", || !bert.is_signed_in()).await;
+        until("the page's User-Agent exempts no outside client", || !imitation.is_signed_in()).await;
         pair.kill(1);
+        assert_barred(&pair, &imitation).await;
         assert_barred(&pair, anna).await;
 
         answer(&pair, "--colleague").await;
@@ -60,7 +73,13 @@ fn lync_follows_the_question_about_a_shared_phone() {
             .await
             .expect("her call continues");
 
-        assign_phones(&pair, [10_001, 10_002, 10_001]).await;
+        publish(&pair, &shared.replace("user10001@", "dora@")).await;
+        until("a possible successor ends Anna's session", || !anna.is_signed_in()).await;
+        assert_barred(&pair, anna).await;
+        publish(&pair, &shared).await;
+        until_admitted(anna).await;
+
+        publish(&pair, &table([10_001, 10_002, 10_001])).await;
         until("the next question ends Anna's session", || !anna.is_signed_in()).await;
         answer(&pair, "--successor").await;
         until_admitted(carl).await;

@@ -6,11 +6,13 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use lyncpin_proto::machine::input::FlowId;
+use lyncpin_proto::sip::Message;
 use tracing::{debug, warn};
 
 use crate::actor::flow::{self, FlowEnd, WRITE_TIMEOUT_MS};
 use crate::actor::node::Node;
 use crate::actor::node::flows::FlowHandle;
+use crate::actor::node::recent_attempts::is_own_client;
 use crate::actor::router;
 use crate::actor::router::relay;
 use crate::transport::{Patient, Stream};
@@ -28,6 +30,18 @@ pub async fn accept(node: Arc<Node>, stream: Stream, peer: SocketAddr, secure: b
     run_connection(node, stream, handle).await;
 }
 
+/// Rewrites the `User-Agent` of an INVITE from a socket if it names one of the node's own clients.
+///
+/// Those clients connect in memory, and may control a barred phone. The session's record keeps the header, so the
+/// distinction also holds after a relay or a failover.
+fn mark_outside_client(invite: &mut Message) {
+    let agent = invite.headers.get("User-Agent").unwrap_or_default();
+    if is_own_client(agent) {
+        let marked = format!("(outside) {agent}");
+        invite.headers.set("User-Agent", marked);
+    }
+}
+
 pub(super) async fn run_connection(node: Arc<Node>, stream: Stream, handle: FlowHandle) {
     /// Notifies the sessions that this flow has closed, even after a panic.
     struct CloseGuard<'a>(&'a Arc<Node>, FlowId);
@@ -38,12 +52,17 @@ pub(super) async fn run_connection(node: Arc<Node>, stream: Stream, handle: Flow
     }
     debug!(peer = %handle.peer, flow = handle.id.0, "flow opened");
     let carried = CloseGuard(&node, handle.id);
+    // The handle of a connection that was opened ahead has no local address, even if it is a socket.
+    let is_socket = stream.local_address().is_some();
     let mut stream = Patient::new(stream.behind(node.sip_gate()), KERNEL_TIMEOUT);
-    let end = flow::run(&mut stream, &handle, node.flow_options, &node.tap, |message| {
+    let end = flow::run(&mut stream, &handle, node.flow_options, &node.tap, |mut message| {
         let counter = if message.method().is_some() { &node.counters.requests } else { &node.counters.responses };
         counter.fetch_add(1, Ordering::Relaxed);
         if handle.local.is_some() && message.method() == Some("INFO") {
             node.hops.front_ends.requests.fetch_add(1, Ordering::Relaxed);
+        }
+        if is_socket && message.method() == Some("INVITE") {
+            mark_outside_client(&mut message);
         }
         router::receive(&node, handle.id, message);
     })

@@ -15,12 +15,21 @@ use super::recent_attempts::is_own_client;
 /// The reason in the list of refused sign-ins.
 pub const REASON: &str = "phone_has_new_person";
 /// Advice for the administrator.
-pub const REMEDY: &str = "answer under Users whether they share the phone, or run `lyncpin users questions`. If you \
+pub const REMEDY: &str = "answer the question about this user under Users, or run `lyncpin users questions`. If you \
     have answered that this user has left, remove the user's row at its source, or undo the answer";
 
-/// The barred phones of each user, by [`Appearance::phone_hash`].
+/// The phones from which one user is barred.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Bar {
+    /// The user may have a successor.
+    AllPhones,
+    /// These phones, by [`Appearance::phone_hash`], have gained a person.
+    Phones(BTreeSet<u64>),
+}
+
+/// The barred phones of each user.
 #[derive(Debug, Default, PartialEq, Eq)]
-pub struct BarredPhones(pub BTreeMap<Address, BTreeSet<u64>>);
+pub struct BarredPhones(pub BTreeMap<Address, Bar>);
 
 impl BarredPhones {
     /// The phones that are barred at this node now.
@@ -32,17 +41,24 @@ impl BarredPhones {
         *node.refusals.barred.lock() = Arc::new(self);
     }
 
-    pub fn contains(&self, phone: &Appearance) -> bool {
+    /// The bar that keeps the user of this entry from its phone.
+    pub fn bar_on(&self, phone: &Appearance) -> Option<&Bar> {
         if self.0.is_empty() {
-            return false;
+            return None;
         }
-        let Some(hashes) = self.0.get(&Address::of(&phone.sip)) else { return false };
-        hashes.contains(&phone.phone_hash()) || hashes.contains(&phone.without_phone().phone_hash())
+        let bar = self.0.get(&Address::of(&phone.sip))?;
+        let applies = match bar {
+            Bar::AllPhones => true,
+            Bar::Phones(hashes) => {
+                hashes.contains(&phone.phone_hash()) || hashes.contains(&phone.without_phone().phone_hash())
+            }
+        };
+        applies.then_some(bar)
     }
 
     /// Whether this session may not run.
     pub fn bars(&self, session: &Session) -> bool {
-        is_lync_session(session) && self.contains(&session.appearance)
+        is_lync_session(session) && self.bar_on(&session.appearance).is_some()
     }
 }
 

@@ -11,7 +11,9 @@ pub const PAGE_AGENT: &str = "Lyncpin-phone-page/";
 /// The `User-Agent` of the acceptance test.
 pub const TEST_AGENT: &str = "Lyncpin-acceptance-test";
 
-/// Its sign-ins show nothing about those from Lync.
+/// Whether the client is part of a node. Its sign-ins show nothing about those from Lync.
+///
+/// An outside client cannot pass for one, because its connection rewrites such a `User-Agent`.
 pub fn is_own_client(user_agent: &str) -> bool {
     user_agent.starts_with(PAGE_AGENT) || user_agent == TEST_AGENT
 }

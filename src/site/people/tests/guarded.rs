@@ -2,6 +2,7 @@
 
 use super::waiting::{answer, publish};
 use super::*;
+use crate::people::lync_access::bar_for;
 
 /// Anna and Bert have these phones. `None`: the source lacks her.
 async fn seat(people: &People, source: Source, anna: Option<u32>, bert: u32) {
@@ -39,6 +40,46 @@ async fn a_leaver_stays_closed_while_a_source_lists_her_at_the_phone() {
         let moved = anna(&people);
         assert!(!moved.is_closed() && moved.guard.withholds(called_ms, &[&moved.id]), "{source:?}");
     }
+}
+
+#[tokio::test]
+async fn a_possible_successor_closes_lync_together_with_the_page() {
+    let before =
+        "anna@x.test,tel:5101,5101,Anna Berg\nbert@x.test,tel:5102,5102,Bert Ulm\nkai@x.test,tel:5103,5103,Kai Roth\n";
+    let one = before.replace("anna@", "carl@").replace("Anna Berg", "Carl Ott");
+    let all =
+        "carl@x.test,tel:5101,5101,Carl Ott\neva@x.test,tel:5102,5102,Eva Pohl\nudo@x.test,tel:5103,5103,Udo Zahn\n";
+    for source in [Source::File, Source::Entered] {
+        for (case, has_account, after, is_closed) in [
+            ("a successor", true, one.as_str(), true),
+            ("a change of many", true, all, false),
+            ("only Lync", false, one.as_str(), false),
+        ] {
+            let people = People::in_memory().await;
+            publish(&people, source, before).await;
+            if has_account {
+                people.add_account("anna", "5101").await;
+            }
+            publish(&people, source, after).await;
+            assert_eq!(people.asked().await > 0, has_account, "{case}, {source:?}");
+            let anna = anna(&people);
+            assert_eq!((anna.is_closed(), bar_for(&anna).is_some()), (is_closed, is_closed), "{case}, {source:?}");
+        }
+    }
+}
+
+#[tokio::test]
+async fn a_second_source_signs_out_no_user_at_a_site_with_only_lync() {
+    let people = People::in_memory().await;
+    publish(&people, Source::Entered, "anna@x.test,tel:5101,5101,Anna Berg\n").await;
+    // Her first call would add this record.
+    let keep = |_: &mut machine::AddressRecord| Ok::<_, std::convert::Infallible>(());
+    assert!(people.register.edit(&[Address::of("anna@x.test")], keep).await.is_ok());
+    people.request_review();
+    people.review().await.unwrap();
+    publish(&people, Source::File, "anna@x.test,tel:5107,5107,Anna Berg\n").await;
+    assert!(anna(&people).is_closed());
+    assert_eq!(bar_for(&anna(&people)), None);
 }
 
 #[tokio::test]
