@@ -7,8 +7,8 @@
 //! | is now listed only for other people, or the session's line has another phone | ends |
 //! | is only missing from the list, or disabled | continues until its next refresh, because a list may be incomplete |
 //!
-//! If a list takes the phones of most sessions, it is probably faulty, so it ends none. A session ends with a BYE to its
-//! client, which does not affect a call at the PBX.
+//! If a list takes the phones of most sessions, it is probably faulty, so it ends only those of removed people.
+//! A session ends with a BYE to its client, which does not affect a call at the PBX.
 
 use std::collections::BTreeMap;
 use std::convert::Infallible;
@@ -32,7 +32,7 @@ use lyncpin_proto::machine::session::Session;
 use tracing::{info, warn};
 
 use super::guard::people_at;
-use super::machine::{AddressRecord, Holder};
+use super::machine::{AddressRecord, Holder, State};
 use super::register::{PREFIX, Register, key};
 use super::{CHECK_INTERVAL, PAUSE_FACTOR, PAUSE_MAX, People};
 
@@ -160,6 +160,7 @@ fn sessions_to_end(records: &Records, barred: &BarredPhones, list: Option<&Direc
     if list.is_none() && barred.0.is_empty() {
         return ending;
     }
+    let register = Register(records.clone());
     let mut losing = Vec::new();
     let mut sessions_count = 0;
     let mut lost_count = 0;
@@ -176,7 +177,12 @@ fn sessions_to_end(records: &Records, barred: &BarredPhones, list: Option<&Direc
             ending.push(session.id);
         } else if list.is_some_and(|list| has_lost(list, &session.appearance)) {
             lost_count += 1;
-            if is_lync_session(&session) {
+            if !is_lync_session(&session) {
+                continue;
+            }
+            if is_removed(&register.address_record(&Address::of(&session.appearance.sip))) {
+                ending.push(session.id);
+            } else {
                 losing.push(session.id);
             }
         }
@@ -187,6 +193,11 @@ fn sessions_to_end(records: &Records, barred: &BarredPhones, list: Option<&Direc
         warn!(sessions = losing.len(), "the user list changes the phones of most sessions, so they stay signed in");
     }
     ending
+}
+
+/// Whether the person of this address has ended, as by the answer "successor", rather than moved or gone missing.
+pub(super) fn is_removed(record: &AddressRecord) -> bool {
+    record.holder.state == State::Vacant && record.holder.id.generation > 0 && record.moved.is_empty()
 }
 
 /// Whether the user has a licensed entry for a station, which is named as in [`Session::claims`].

@@ -2,7 +2,7 @@
 
 use super::waiting::{answer, publish};
 use super::*;
-use crate::people::lync_access::bar_for;
+use crate::people::lync_access::{bar_for, is_removed};
 
 /// Anna and Bert have these phones. `None`: the source lacks her.
 async fn seat(people: &People, source: Source, anna: Option<u32>, bert: u32) {
@@ -65,6 +65,19 @@ async fn a_possible_successor_closes_lync_together_with_the_page() {
             let anna = anna(&people);
             assert_eq!((anna.is_closed(), bar_for(&anna).is_some()), (is_closed, is_closed), "{case}, {source:?}");
         }
+    }
+}
+
+#[tokio::test]
+async fn a_new_address_is_no_removal_but_a_successor_is() {
+    for word in ["same", "successor"] {
+        let people = People::in_memory().await;
+        publish(&people, Source::File, "anna@x.test,tel:5101,5101,Anna Berg\n").await;
+        people.add_account("anna", "5101").await;
+        publish(&people, Source::File, "roth@x.test,tel:5101,5101,Anna Roth\n").await;
+        answer(&people, word, "all").await;
+        let record = people.register.address_record(&Address::of("anna@x.test"));
+        assert_eq!(is_removed(&record), word == "successor");
     }
 }
 
