@@ -23,6 +23,7 @@ use crate::accounts::phone_holders::has_ended;
 /// People in the list of all. The others have their cards.
 const LISTED_MAX: usize = 500;
 
+/// The people who have access to the admin page or the phone page.
 #[derive(Serialize, ToSchema)]
 pub(super) struct AllAccessView {
     admin_page: Vec<AdminAccessView>,
@@ -31,6 +32,7 @@ pub(super) struct AllAccessView {
     phone_page_count: usize,
 }
 
+/// One account of the admin page, and the number of its sign-ins.
 #[derive(Serialize, ToSchema)]
 struct AdminAccessView {
     name: String,
@@ -40,6 +42,7 @@ struct AdminAccessView {
     sign_ins: usize,
 }
 
+/// One user of the phone page, and the numbers of their sign-ins and tokens.
 #[derive(Serialize, ToSchema)]
 struct PhoneAccessView {
     /// The SIP address.
@@ -63,6 +66,7 @@ pub(super) struct AccessView {
     is_bound: bool,
 }
 
+/// One current sign-in of a person.
 #[derive(Serialize, ToSchema)]
 struct PersonSignInView {
     /// With what the person has signed in, in words.
@@ -70,6 +74,7 @@ struct PersonSignInView {
     began_ms: u64,
 }
 
+/// A personal token, without its secret.
 #[derive(Serialize, ToSchema)]
 struct PersonTokenView {
     name: String,

@@ -1,4 +1,6 @@
 //! Notices that a whole column of the users file has changed, although the register knows only a few of its people.
+//!
+//! A value counts as replaced if it has gone and another one has come. Rows that are only added or only removed do not count.
 
 use lyncpin_proto::machine::transaction::fingerprint;
 use lyncpin_proto::machine::user_list::Source;

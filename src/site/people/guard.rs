@@ -87,6 +87,7 @@ struct WithheldCalls {
     newcomers: BTreeSet<PersonId>,
 }
 
+/// A record has changed since it was read, so this commit stores nothing, and the review is repeated.
 #[derive(Debug, thiserror::Error)]
 #[error("the other node has changed the person's record meanwhile")]
 struct Outdated;

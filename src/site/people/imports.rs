@@ -205,7 +205,11 @@ impl People {
         let planning = run_blocking(move || {
             let people = Detached(&list, register, stakes);
             let present = PresentList {
-                visit: &|visit| list.entries().for_each(|entry| visit(entry.source, entry.user)),
+                visit: &|visit| {
+                    for entry in list.entries() {
+                        visit(entry.source, entry.user);
+                    }
+                },
                 accounts: &book,
                 register: Some(&people),
                 unlinked_system: &|_| None,

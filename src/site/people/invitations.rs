@@ -23,6 +23,7 @@ const VALID_MS: u64 = 7 * 24 * 3_600_000;
 /// Invitations in one commit.
 const BATCH: usize = 256;
 
+/// A link for choosing a password, and the person to send it to.
 #[derive(Serialize, ToSchema)]
 pub(super) struct InvitationView {
     /// The person's SIP address.
@@ -47,7 +48,9 @@ impl People {
         let invited = self.invited(user.as_deref().map(Address::of)).await?;
         let book = self.accounts.load()?;
         let password = user.as_deref().and_then(|user| password_mark(&book, &Address::of(user)));
-        if let Some(who) = user.filter(|_| invited.is_empty()) {
+        if let Some(who) = user
+            && invited.is_empty()
+        {
             return Err(Refusal::UnknownUser { who }.into());
         }
         let expires_ms = now_ms() + VALID_MS;

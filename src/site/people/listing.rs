@@ -1,4 +1,7 @@
 //! The rows of all sources that concern the register, and the ids by which they identify its people.
+//!
+//! A domain account identifies its person, and otherwise an entry's id identifies a listed person. Neither does so at
+//! an address that also has another person's row.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -36,6 +36,7 @@ pub struct AddressRecord {
     pub kept_calls: Vec<KeptCalls>,
 }
 
+/// The person who has an address now. These facts move with the person to a new address.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Holder {
     pub id: PersonId,
@@ -122,6 +123,7 @@ pub struct Marks {
     pub in_file: Option<FileRow>,
 }
 
+/// The facts by which older versions recognise a person in the users file.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct FileRow {
     pub name: String,
@@ -136,6 +138,7 @@ pub struct Stay {
     pub until_ms: u64,
 }
 
+/// An unused link with which a person chooses a password for the phone page.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Invitation {
     /// The hash of its token.

@@ -72,6 +72,7 @@ const PAUSE_MAX: Duration = Duration::from_secs(30);
 /// Reviews in a row, while the other node reviews too or a source of the list is being written.
 const ATTEMPTS_MAX: usize = 8;
 
+/// Keeps the register, the accounts and the kept calls consistent with the user list.
 pub struct People {
     pub register: Register,
     pub(crate) rights: Rights,
@@ -97,6 +98,7 @@ pub struct People {
     newest: parking_lot::Mutex<NewestList>,
 }
 
+/// The latest user list, and the time limit for waiting for its review.
 struct NewestList {
     list: Weak<InUse>,
     /// Until then, requests wait for its review.

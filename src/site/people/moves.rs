@@ -1,4 +1,7 @@
 //! Moves people between the addresses of the register, and ends them.
+//!
+//! A person keeps the id in a move, and each former address points to the new one. If another person takes the address
+//! of a missing one, the missing person waits at an address without a phone.
 
 use lyncpin_proto::machine::person_id::{Address, PersonId};
 use lyncpin_proto::machine::transaction::fingerprint;

@@ -23,10 +23,12 @@ use super::register::{PREFIX, Register, key};
 use super::review::AddressRecords;
 use super::{ATTEMPTS_MAX, CHECK_INTERVAL, People, older};
 
+/// The user list has changed during every attempt to review it.
 #[derive(Debug, thiserror::Error)]
 #[error("the user list is being changed; try again")]
 struct ListChanges;
 
+/// The answers cover too few shared phones to release their import.
 #[derive(Debug, thiserror::Error)]
 #[error(
     "the import stays held back, so no answer about its shared phones applies; answer for their whole group, \

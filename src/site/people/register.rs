@@ -23,6 +23,7 @@ pub(crate) fn key(address: &Address) -> Arc<str> {
     format!("{PREFIX}{:016x}", fingerprint(address.as_str().as_bytes())).into()
 }
 
+/// A view of the store that maps addresses to people, and people to addresses.
 #[derive(Clone)]
 pub struct Register(pub Records);
 

@@ -32,8 +32,10 @@ use super::yielding::Yielding;
 /// Records, or accounts, in one commit.
 const BATCH: usize = 64;
 
+/// The records of the register in memory.
 pub(super) type AddressRecords = BTreeMap<Address, AddressRecord>;
 
+/// A record has changed since it was read, so this commit stores nothing, and the review is repeated.
 #[derive(Debug, thiserror::Error)]
 #[error("the other node has changed the register of people meanwhile")]
 struct Outdated;
@@ -370,7 +372,7 @@ impl People {
             let by_key: BTreeMap<Arc<str>, Address> = addresses.into_iter().map(|one| (key(&one), one)).collect();
             let decide = |key: &str, stored: Option<&AddressRecord>| {
                 let address = &by_key[key];
-                let read = survey.address_records.get(address).filter(|_| survey.stored.contains(address));
+                let read = if survey.stored.contains(address) { survey.address_records.get(address) } else { None };
                 if stored == read { Ok(Edit::Put(next[address].clone())) } else { Err(Outdated) }
             };
             match self.register.0.edit_all(&Vec::from_iter(by_key.keys().cloned()), decide).await {
@@ -475,7 +477,9 @@ impl People {
     ) -> Result<(), NotDone> {
         for some in changes.chunks(BATCH).map(<[T]>::to_vec).collect::<Vec<_>>() {
             let change = move |book: &mut AccountBook| {
-                some.iter().for_each(|one| apply(book, one));
+                for one in &some {
+                    apply(book, one);
+                }
                 Ok(())
             };
             self.accounts.change(Box::new(change)).await?;

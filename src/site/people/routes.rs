@@ -136,6 +136,7 @@ async fn unbind(State(state): Shared, Path(user): Path<String>) -> Response {
     answer(unbound.await.map(|()| Done::new("the next account that signs in as this person is bound instead")))
 }
 
+/// Names the people to invite.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 struct InvitationRequest {
@@ -147,6 +148,7 @@ impl RequestBody for InvitationRequest {
     const EXAMPLE: &str = r#"{"user": "alice@contoso.com"}, or {} for all people without an account"#;
 }
 
+/// The links that one request has created.
 #[derive(Serialize, ToSchema)]
 struct InvitationsView {
     invitations: Vec<InvitationView>,

@@ -48,6 +48,7 @@ impl RecordBody for Answered {
     const KIND: u8 = RecordType::Answered as u8;
 }
 
+/// Why an answer cannot be undone.
 #[derive(Debug, thiserror::Error)]
 enum UndoError {
     #[error("no answer of the last seven days has the id {id:?}")]

@@ -22,6 +22,7 @@ use super::machine::{Holder, State};
 use super::moves::{Decision, Draft};
 use super::review::Context;
 
+/// Rows grouped by their SIP address.
 type RowsByAddress = BTreeMap<Address, Vec<SourceRow>>;
 
 /// The effects of the table above.

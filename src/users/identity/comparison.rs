@@ -157,6 +157,7 @@ fn suggests_successor(Question { before, candidates, kind, .. }: &Question) -> b
     *kind == Kind::Phone || candidates.iter().all(is_stranger)
 }
 
+/// A condition under which rows fit a person.
 type Test = fn(&Person, &Rows) -> bool;
 
 /// A comparison in progress.

@@ -1,4 +1,7 @@
 //! The facts that the user list states about a person, and when they prove who that is.
+//!
+//! A row proves a person if it has the phone and only adds or lacks facts, or if it has the name with the SIP or mail
+//! address. If the other one of these addresses differs, it also needs the phone.
 
 use std::collections::BTreeSet;
 use std::fmt;

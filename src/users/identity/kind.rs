@@ -1,4 +1,7 @@
 //! The kinds of changes by which questions are grouped.
+//!
+//! Mixed rows, a new mail domain, and rows that share only the phone are recognised first. Any other change is named
+//! after the one fact that differs. An entirely new name counts as several changes.
 
 use serde::{Deserialize, Serialize};
 

@@ -187,6 +187,7 @@ impl RequestBody for Answers {
     const EXAMPLE: &str = r#"{"successor": "5f0c27d1a3b9", "same": "all"}"#;
 }
 
+/// Why the answers of a request are refused.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
 pub enum AnswerError {
     #[error("{id:?} is not open for this answer; the list may have changed, so read the questions again")]

@@ -11,6 +11,7 @@ const QUESTIONS_SHOWN_MAX: usize = 200;
 /// People whom the history names for each answer of one request. The log names all.
 const NAMED_MAX: usize = 3;
 
+/// The open questions about who a person is, grouped by what has changed.
 #[derive(Debug, Default, Serialize, Deserialize, ToSchema)]
 pub struct QuestionsView {
     /// The first 200 of each group.
@@ -66,6 +67,7 @@ pub struct QuestionView {
     pub is_closed: bool,
 }
 
+/// New rows that may belong to the person in question.
 #[derive(Debug, Serialize, Deserialize, ToSchema)]
 pub struct CandidateView {
     pub id: String,

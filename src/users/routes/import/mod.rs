@@ -37,6 +37,7 @@ use crate::view::ImportView;
 const EXAMPLE_FILE: &str =
     "sip,line,device,name\nsip:erin@contoso.com,tel:+14255550105;ext=5105,5105,Erin Ager\nsip:bob,tel:5102,5102,Bob\n";
 
+/// The bytes of an uploaded file.
 #[derive(ToSchema)]
 #[schema(value_type = String, format = Binary)]
 pub(crate) struct File(());
@@ -45,6 +46,7 @@ pub(super) fn declare(table: &mut RouteTable<AdminState>, imports: Arc<ImportQue
     table.add(routes!(import).layer(Extension(imports)), Role::Operator, Audit::DetailedChange("imported users"));
 }
 
+/// The query parameters that control how a file is read and applied.
 #[derive(Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 struct ImportOptions {
@@ -201,8 +203,11 @@ fn plan_at(
     };
     let mut plan = Plan::new(&list, file, rules, terms)?;
     for change in plan.view.changes.iter_mut().filter(|change| change.change != "new") {
-        let mut moves = plan.identities.moves.iter().filter(|_| change.change == "changed");
-        let former = moves.find(|(_, to)| to.as_ref() == Some(&change.user)).map(|(from, _)| from.as_str());
+        let mut former = None;
+        if change.change == "changed" {
+            let moved = plan.identities.moves.iter().find(|(_, to)| to.as_ref() == Some(&change.user));
+            former = moved.map(|(from, _)| from.as_str());
+        }
         change.person = backend.person_id(former.unwrap_or(&change.user));
     }
     Ok(plan)

@@ -1,4 +1,6 @@
 //! Compares the rows of an import with the user list by their phones.
+//!
+//! An account that loses its person and a phone with two users are warnings. Neither refuses the import.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -350,6 +350,7 @@ struct User {
     source: Option<Source>,
 }
 
+/// How an imported row relates to the entries of the other sources.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum RowState {
     Own,
@@ -459,7 +460,9 @@ impl Diff {
             (entry.person.name, entry.person.mail) = Default::default();
         }
         let import = UserImport::compare(&inheritable, rows.iter().map(take).collect());
-        rows.iter().zip(import.users).for_each(|(at, user)| self.rows[*at].user = user);
+        for (at, user) in rows.iter().zip(import.users) {
+            self.rows[*at].user = user;
+        }
         for row in import.new.iter().map(|n| &self.rows[rows[*n]]) {
             self.new.add(|| change("new", &row.user, place(&row.user)));
         }
@@ -491,7 +494,9 @@ impl Diff {
         let (foreign, imported): (Vec<usize>, Vec<usize>) = user.rows.iter().copied().partition(is_foreign);
         // Either the other source stays in charge, or an export has listed its overruled entries beside the entered ones.
         if imported.is_empty() == entered.is_empty() {
-            foreign.iter().for_each(|at| self.states[*at] = RowState::Skipped);
+            for at in &foreign {
+                self.states[*at] = RowState::Skipped;
+            }
             return imported;
         }
         // One source counts with all lines of a user, so all rows are needed.
@@ -518,7 +523,9 @@ impl Diff {
         let skipped = Some(valid - users.len()).filter(|rows| *rows > 0).map(skipped);
         users.extend(retained);
         let mut after = others;
-        users.iter().for_each(|user| after.add_user(&user.appearance, &user.person));
+        for user in &users {
+            after.add_user(&user.appearance, &user.person);
+        }
         let entered_after = after.people;
         let loss = if terms.accept_loss { None } else { Loss::detect(before, entered_after).map(held_back) };
         let obstacle = after.too_large(new.count, changed.count, terms.voters).or(loss);
