@@ -29,7 +29,8 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 
 use self::account::Account;
-pub(crate) use self::call::{Call, Method, NodeOptions, escaped};
+pub(crate) use self::call::NodeOptions;
+pub(super) use self::call::{Call, Method, escaped};
 use self::certificate::Certificate;
 use self::check::Check;
 use self::config::ConfigCommand;
