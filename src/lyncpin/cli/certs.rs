@@ -21,6 +21,7 @@ const SIP_CA: &str = "sip-ca";
 /// Days for which an authority is valid.
 const CA_DAYS: u32 = 3650;
 
+/// The arguments of `lyncpin certs`.
 #[derive(Debug, Args)]
 pub struct Certs {
     /// Folder for the files; created if it is missing.
@@ -96,15 +97,19 @@ impl Certs {
 
     /// With `--name` alone, only that certificate is added.
     fn voters(&self) -> BTreeSet<u32> {
-        self.voters.iter().copied().filter(|_| self.name.is_empty() || self.fqdn.is_some()).collect()
+        if !self.name.is_empty() && self.fqdn.is_none() {
+            return BTreeSet::new();
+        }
+        self.voters.iter().copied().collect()
     }
 
     fn make(&self) -> Result<Vec<Made>, CertsError> {
         let mut made = Vec::new();
         if !self.voters().is_empty() {
-            let voters = match self.use_ca {
-                true => self.load_authority(VOTERS_CA)?,
-                false => self.authority(VOTERS_CA, "the voters' authority", &mut made)?,
+            let voters = if self.use_ca {
+                self.load_authority(VOTERS_CA)?
+            } else {
+                self.authority(VOTERS_CA, "the voters' authority", &mut made)?
             };
             for id in self.voters() {
                 self.issue(&voters, &format!("node-{id}"), &node_name(id.into()), &mut made)?;
@@ -162,7 +167,10 @@ impl Certs {
             return Err(CertsError::IsThere(there.file.clone()));
         }
         fs::create_dir_all(&self.dir).map_err(|error| CertsError::Write(self.dir.clone(), error))?;
-        made.iter().try_for_each(|made| write_new(made).map_err(|error| CertsError::Write(made.file.clone(), error)))
+        for one in made {
+            write_new(one).map_err(|error| CertsError::Write(one.file.clone(), error))?;
+        }
+        Ok(())
     }
 
     fn print(&self, made: &[Made], out: &mut impl Write) -> io::Result<()> {

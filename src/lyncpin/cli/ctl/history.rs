@@ -30,6 +30,7 @@ pub struct History {
     csv: bool,
 }
 
+/// `--kind` names a kind of entry that does not exist.
 #[derive(Debug, thiserror::Error)]
 #[error("there is no kind {name}; expected some of {}", Kind::ALL.map(Kind::name).join(","))]
 struct KindError {
