@@ -4,7 +4,8 @@
 //! |---|---|
 //! | what a phone has dialled, or the target of a transfer | called |
 //! | a channel's caller ID | caller |
-//! | only known as Asterisk has sent it to a trunk, or has come during the call, past the dial plan | written |
+//! | only known as Asterisk has sent it to a trunk | written |
+//! | one that has come during the call, past the dial plan | renamed |
 //! | the caller ID of another program's `Originate` | unknown, until Asterisk dials |
 
 use lyncpin_proto::csta::{ConnectionId, DeviceRef};
@@ -65,7 +66,7 @@ pub fn name_of(channel: &Channel, remote: &Channel) -> DeviceRef {
             return named(&dialled.digits, dialled.origin);
         }
     }
-    let origin = if remote.is_renamed { Origin::Written } else { Origin::Caller };
+    let origin = if remote.is_renamed { Origin::Renamed } else { Origin::Caller };
     presented(caller_id.unwrap_or_default(), origin, remote.presentation)
 }
 
@@ -93,7 +94,7 @@ fn presented(text: &str, origin: Origin, presentation: Presentation) -> DeviceRe
 
 /// Whether Asterisk has dialled the party `now` in the place of `before`, which was only another program's caller ID.
 pub fn is_clarified(before: Origin, now: Origin) -> bool {
-    before == Origin::Unknown && matches!(now, Origin::Called | Origin::Written)
+    before == Origin::Unknown && matches!(now, Origin::Called | Origin::Written | Origin::Renamed)
 }
 
 /// Leaves plain device ids, for a user of the driver that has no dial plan.

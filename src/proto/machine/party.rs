@@ -9,6 +9,7 @@
 //! | `called.invalid` | the digits were dialled at the PBX | sessions and journals |
 //! | `caller.invalid` | they are a caller ID | the same |
 //! | `public.invalid` | they are as on a trunk, so they have no outside line | the same |
+//! | `renamed.invalid` | the far side has sent them during the call | the same |
 //! | `unknown.invalid` | another program has chosen them, in any form | the same |
 //! | `uncertain.invalid` | the dial plan has found no single reading | clients |
 
@@ -33,7 +34,7 @@ impl<'t> Party<'t> {
     /// `if_unmarked`: the origin that the text's place in its message implies.
     pub fn parse(text: &'t str, if_unmarked: Origin) -> Self {
         if let Some((device, context)) = text.rsplit_once(CONTEXT) {
-            for origin in [Origin::Called, Origin::Caller, Origin::Written, Origin::Unknown] {
+            for origin in [Origin::Called, Origin::Caller, Origin::Written, Origin::Renamed, Origin::Unknown] {
                 if context == mark(origin) {
                     return Self { device, origin };
                 }
@@ -54,6 +55,7 @@ fn mark(origin: Origin) -> &'static str {
         Origin::Dialled | Origin::Called => "called.invalid",
         Origin::Caller => "caller.invalid",
         Origin::Written => "public.invalid",
+        Origin::Renamed => "renamed.invalid",
         Origin::Unknown => "unknown.invalid",
     }
 }
@@ -80,7 +82,7 @@ mod tests {
     #[test]
     fn a_mark_keeps_the_origin_and_the_whole_device_id() {
         for device in ["030555012", "N<030555012>Hafen GmbH", "30555012;phone-context=national"] {
-            for origin in [Origin::Called, Origin::Caller, Origin::Written, Origin::Unknown] {
+            for origin in [Origin::Called, Origin::Caller, Origin::Written, Origin::Renamed, Origin::Unknown] {
                 let party = Party { device, origin };
                 assert_eq!(Party::parse(&party.to_string(), Origin::Dialled), party);
                 assert_eq!(Party::parse(device, origin), party);

@@ -6,6 +6,7 @@
 //! | any | it has a plus, but is a number only without it |
 //! | dialled | in no other case |
 //! | written | it has two readings, or its digits would reach another party |
+//! | renamed | it is uncertain as written, has a rival reading, or is another party in the provider's stated form |
 //! | caller | it has two readings or a rival one, or does not fit the stated form, or its digits would reach another party |
 //! | called | it is valid with and without the outside line, and `called_numbers` does not decide |
 //! | unknown | it is one party if it was dialled, and another one as a caller |
@@ -29,6 +30,8 @@ impl DialPlan {
             Origin::Dialled => Some((tel.clone(), origin)),
             Origin::Written if site.is_certain_as_written(tel) => Some((tel.clone(), origin)),
             Origin::Written => None,
+            Origin::Renamed if site.is_contested(&tel.number, link) || site.differs_in_provider_form(tel) => None,
+            Origin::Renamed => self.settled(tel, Origin::Written, link),
             Origin::Called => Some((site.as_dialled(tel, form)?, Origin::Dialled)),
             Origin::Unknown if self.depends_on_origin(tel, link) => None,
             Origin::Unknown if site.caller_readings(&tel.number).is_empty() && site.as_called(tel, form).is_some() => {
@@ -185,6 +188,16 @@ impl Site<'_> {
         }
     }
 
+    /// Whether the provider's stated form reads another valid party than a contact with these digits is.
+    fn differs_in_provider_form(self, tel: &Tel) -> bool {
+        let form = self.plan.caller_numbers();
+        if !matches!(form, CallerNumbers::WithoutPlus | CallerNumbers::WithoutNationalPrefix) {
+            return false;
+        }
+        let Some(stated) = self.in_form(&tel.number, form).filter(Reading::is_assigned) else { return false };
+        self.written_readings(&tel.number).iter().any(|written| written.global != stated.global)
+    }
+
     pub fn is_certain_caller(self, caller: &Tel) -> bool {
         match self.caller_readings(&caller.number).len() {
             0 => self.can_call_back_unread(caller, Origin::Caller),
@@ -220,7 +233,7 @@ impl Site<'_> {
         let has_line = match origin {
             Origin::Dialled | Origin::Called => true,
             Origin::Caller | Origin::Unknown => plan.caller_numbers() == CallerNumbers::WithOutsideLine,
-            Origin::Written => false,
+            Origin::Written | Origin::Renamed => false,
         };
         if has_line || plan.outside_line().is_empty() || self.is_service(digits) {
             return false;

@@ -57,6 +57,8 @@ pub enum Origin {
     Caller,
     /// A person has written them down, as in a contact. They have no outside line.
     Written,
+    /// The far side has sent them during a call. They have no outside line, but may be in the provider's form.
+    Renamed,
     /// A party has joined a call, or was handed on. It may have called, or have been called.
     Unknown,
 }

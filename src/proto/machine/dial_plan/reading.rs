@@ -50,7 +50,7 @@ impl Site<'_> {
             Origin::Dialled => self.dialled(digits, self.plan.forms.outside_line_is_optional),
             Origin::Called => self.dialled(digits, true),
             Origin::Caller | Origin::Unknown => only(self.caller_readings(digits)),
-            Origin::Written => only(self.written_readings(digits)),
+            Origin::Written | Origin::Renamed => only(self.written_readings(digits)),
         }
     }
 

@@ -402,6 +402,27 @@ fn a_caller_with_a_rival_reading_is_certain_only_after_other_callers_have_ruled_
 }
 
 #[test]
+fn a_renamed_party_is_uncertain_if_the_provider_may_mean_another_one() {
+    let (new_york, munich) = (Office::new(site("1", "212", "9")), Office::new(plan(MUNICH)));
+    for (office, digits) in [
+        (new_york.after_callers(&["442079460123"]), "6467891234"),
+        (new_york.with_callers(CallerNumbers::WithoutPlus), "6467891234"),
+        (munich.with_callers(CallerNumbers::WithoutNationalPrefix), "4312345"),
+    ] {
+        assert!(is_uncertain(&office.uri(digits, Origin::Renamed)), "{digits}");
+        assert!(!is_uncertain(&office.uri(digits, Origin::Written)), "the contact {digits}");
+    }
+    for (office, digits, party) in [
+        (new_york.after_callers(&["2065550123"]), "6467891234", "+16467891234"),
+        (new_york.with_callers(CallerNumbers::National), "6467891234", "+16467891234"),
+        (new_york.with_callers(CallerNumbers::WithoutPlus), "16467891234", "+16467891234"),
+        (munich.with_callers(CallerNumbers::WithOutsideLine), "030555012", "+4930555012"),
+    ] {
+        assert_eq!(office.shown(digits, Origin::Renamed), party);
+    }
+}
+
+#[test]
 fn long_digits_that_only_begin_like_an_emergency_number_are_refused() {
     let (seattle, munich) = (Office::new(site("1", "425", "9")), Office::new(plan(MUNICH)));
     for (office, refused, dialled) in [
