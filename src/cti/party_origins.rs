@@ -3,7 +3,7 @@
 //! | message | its outside party |
 //! |---|---|
 //! | Originated | is marked as called |
-//! | Delivered or Offered at the ringing phone | is marked as a caller, unless its call has it already |
+//! | Delivered or Offered at the ringing phone | is marked as a caller, unless its call has it already or is known as dialled |
 //! | an answer, a transfer, a conference, an unpark or a snapshot, at any phone | gets the same mark again |
 //! | any other | has no mark, because the session has named it already |
 //!
@@ -72,6 +72,17 @@ impl PartyOrigins {
         }
     }
 
+    /// Notes that the event's call was made by dialling `dialled`, so its party is no caller. Other digits may be in any
+    /// form. This must precede [`Self::mark`].
+    pub fn note_dialled(&mut self, event: &Event, dialled: &str) {
+        let Some(Party { device, origin: Origin::Caller }) = first_party(&event.body) else { return };
+        let Some(call) = event.body.call() else { return };
+        if !self.seen.iter().any(|party| party.call == call && party.digits == device) {
+            let origin = if device == dialled { Origin::Called } else { Origin::Unknown };
+            self.remember(Party { device, origin }, call, &event.xref);
+        }
+    }
+
     fn note_event(&mut self, event: &mut Event) {
         if event.body.is_handed_on() {
             self.follow_transfer(&mut event.body);
@@ -83,13 +94,17 @@ impl PartyOrigins {
         }
         let Some(Party { device, mut origin }) = first_party(&event.body) else { return };
         let Some(call) = event.body.call() else { return };
+        // A PBX may report a blind transfer as a new incoming call with the same id.
+        if origin == Origin::Caller {
+            origin = self.origin(device, &[call.to_owned()]).unwrap_or(origin);
+        }
+        self.remember(Party { device, origin }, call, &event.xref);
+    }
+
+    fn remember(&mut self, Party { device, origin }: Party<'_>, call: &str, xref: &str) {
         let Some(AssertUnwindSafe(is_ambiguous)) = &self.is_ambiguous else { return };
         if is_ambiguous(device) {
-            // PureConnect reports a blind transfer as a new incoming call with the same id.
-            if origin == Origin::Caller {
-                origin = self.origin(device, &[call.to_owned()]).unwrap_or(origin);
-            }
-            let monitor = Some(event.xref.clone());
+            let monitor = Some(xref.to_owned());
             self.seen.truncate(PARTIES_MAX - 1);
             self.seen.push_front(SeenParty { call: call.to_owned(), digits: device.to_owned(), origin, monitor });
         }

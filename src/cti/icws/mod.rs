@@ -151,6 +151,21 @@ impl IcwsDriver {
         }
     }
 
+    /// A call that a colleague has dialled may ring here after a blind transfer, and its party is then no caller.
+    fn note_dialled_calls(&mut self, outputs: &[Output]) {
+        for output in outputs {
+            if let Output::Received(Received::Event(event)) = output
+                && let Some(device) = self.monitors.get(&event.xref)
+                && let Some(phone) = self.phones.get(device)
+                && let Some(call) = event.body.call()
+                && let Some(leg) = phone.legs().get(call)
+                && let Some(dialled) = &leg.dialled
+            {
+                self.origins.note_dialled(event, dialled);
+            }
+        }
+    }
+
     /// Writes a request; `session` is a phone, or empty for the gateway's own session.
     fn request(&mut self, session: &str, purpose: RequestKind, what: What) -> Vec<u8> {
         self.last_request += 1;
@@ -349,6 +364,7 @@ impl Driver for IcwsDriver {
         for reply in self.lines.received(bytes)? {
             self.on_reply(reply, now, &mut outputs);
         }
+        self.note_dialled_calls(&outputs);
         self.origins.mark(&mut outputs);
         Ok(outputs)
     }

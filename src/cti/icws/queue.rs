@@ -49,6 +49,9 @@ pub struct Leg {
     /// The call for which this one is a consultation.
     pub consults_for: Option<String>,
     pub intent: Option<String>,
+    /// The number for which a gateway has made the interaction. Attributes travel with a transferred interaction
+    /// (Interaction Attributes Technical Reference, "About Objects and Attributes").
+    pub dialled: Option<String>,
 }
 
 impl Leg {
@@ -214,6 +217,7 @@ fn leg(device: &str, members: &[(&String, &Interaction)], children: &[(&String, 
         conference: given(first, "Eic_ConferenceId"),
         consults_for: given(first, "Eic_ConsultingCallId"),
         intent: given(first, INTENT),
+        dialled: given(first, DIALLED),
     }
 }
 

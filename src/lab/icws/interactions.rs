@@ -30,6 +30,9 @@ pub struct Interactions {
     /// A blind transfer moves the interaction itself to another queue (Interaction Designer, "Blind Transfer").
     /// These are their ids, by the new call in the PBX.
     transferred: BTreeMap<u64, String>,
+    /// Attributes travel with these interactions (Interaction Attributes Technical Reference, "About Objects and
+    /// Attributes").
+    carried: BTreeMap<u64, Attributes>,
     /// The user who has made each conference.
     makers: BTreeMap<u64, String>,
     /// Attributes set by applications, by call and user.
@@ -42,6 +45,12 @@ impl Interactions {
         kept.cloned().unwrap_or_else(|| call.to_string())
     }
 
+    fn custom_attributes(&self, call: u64, user: &str) -> Attributes {
+        let mut attributes = self.carried.get(&call).cloned().unwrap_or_default();
+        attributes.extend(self.set.get(&(call, user.to_owned())).cloned().unwrap_or_default());
+        attributes
+    }
+
     /// Keeps the ids of the interactions that a user's transfer or conference has moved.
     pub fn follow(&mut self, user: &str, outcome: &Outcome) {
         match outcome {
@@ -49,8 +58,11 @@ impl Interactions {
             Outcome::SingleStepTransferCall { transferred, connections } => {
                 self.moved(connections);
                 if let Some(old) = connections.iter().find_map(|row| row.old.as_ref()) {
-                    let id = self.id(old.call.parse().unwrap_or(0), user);
-                    self.transferred.insert(transferred.call.parse().unwrap_or(0), id);
+                    let (from, to) = (old.call.parse().unwrap_or(0), transferred.call.parse().unwrap_or(0));
+                    let (id, mut attributes) = (self.id(from, user), self.custom_attributes(from, user));
+                    attributes.remove("Eic_ConsultingCallId");
+                    self.transferred.insert(to, id);
+                    self.carried.insert(to, attributes);
                 }
             }
             Outcome::ConferenceCall { conference, connections } => {
@@ -135,7 +147,12 @@ impl Interactions {
             Some(DeviceRef::Device(name)) => name,
             _ => String::new(),
         };
-        let mut attributes: Attributes = self.set.get(&(call.id, device)).cloned().unwrap_or_default();
+        // A colleague whose call was transferred has another interaction than the receiver.
+        let mut attributes = if is_outgoing {
+            self.set.get(&(call.id, device)).cloned().unwrap_or_default()
+        } else {
+            self.custom_attributes(call.id, &device)
+        };
         for (name, value) in [
             ("Eic_State", state),
             ("Eic_ObjectType", "Call"),

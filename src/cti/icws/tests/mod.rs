@@ -294,10 +294,18 @@ fn a_call_that_exists_already_is_not_dialled_again() {
 
 #[test]
 fn a_party_has_its_origin_in_its_first_event_and_in_a_snapshot() {
-    for (state, direction, origin) in [("A", "I", "caller"), ("R", "O", "called")] {
+    for (state, direction, dialled, origin) in [
+        ("A", "I", "", "caller"),
+        ("R", "O", "", "called"),
+        // A colleague has dialled and transferred these.
+        ("A", "I", "030555012", "called"),
+        ("A", "I", "0030555012", "unknown"),
+    ] {
         let (mut talk, stream) = Talk::monitored(json!([]));
         assert!(talk.driver.mark_parties(Arc::new(|digits: &str| digits == "030555012")));
-        let attributes = json!({"Eic_State": state, "Eic_CallDirection": direction, "Eic_RemoteTn": "030555012"});
+        let attributes = json!({
+            "Eic_State": state, "Eic_CallDirection": direction, "Eic_RemoteTn": "030555012", "Lyncpin_Dialled": dialled,
+        });
         let events = talk.queue(stream, true, json!([{"interactionId": "1001", "attributes": attributes}]));
         let snapshot = talk.send(2, &Service::SnapshotCall { call: at("1001") });
         for outputs in [events, snapshot] {
