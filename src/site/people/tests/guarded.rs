@@ -59,6 +59,8 @@ async fn a_possible_successor_closes_lync_together_with_the_page() {
             publish(&people, source, before).await;
             if has_account {
                 people.add_account("anna", "5101").await;
+                people.add_account("bert", "5102").await;
+                people.add_account("kai", "5103").await;
             }
             publish(&people, source, after).await;
             assert_eq!(people.asked().await > 0, has_account, "{case}, {source:?}");
