@@ -40,21 +40,14 @@ def alternatives(tokens: list[str]) -> set[Shape]:
         if token == "|":
             done, heads = done | heads, {()}
             continue
-        part = (
-            alternatives(tokens)
-            if token[0] == "("
-            else {("".join(re.findall(token, DIGITS)),)}
-        )
+        part = alternatives(tokens) if token[0] == "(" else {("".join(re.findall(token, DIGITS)),)}
         counts = [1]
         if tokens and tokens[0][0] in "?{":
             counts = [int(count) for count in re.findall(r"\d+", tokens.pop(0))] or [
                 0,
                 1,
             ]
-        repeated = [
-            itertools.product(part, repeat=count)
-            for count in range(counts[0], counts[-1] + 1)
-        ]
+        repeated = [itertools.product(part, repeat=count) for count in range(counts[0], counts[-1] + 1)]
         tails = {sum(parts, ()) for parts in itertools.chain(*repeated)}
         heads = {head + tail for head in heads for tail in tails}
     return done | heads
@@ -67,24 +60,14 @@ def shapes(pattern: str) -> set[Shape]:
 
 
 def common(first: Iterable[Shape], second: set[Shape]) -> set[Shape]:
-    pairs = (
-        zip(one, other, strict=True)
-        for one in first
-        for other in second
-        if len(one) == len(other)
-    )
-    both = (
-        tuple("".join(digit for digit in one if digit in other) for one, other in pair)
-        for pair in pairs
-    )
+    pairs = (zip(one, other, strict=True) for one in first for other in second if len(one) == len(other))
+    both = (tuple("".join(digit for digit in one if digit in other) for one, other in pair) for pair in pairs)
     return {shape for shape in both if all(shape)}
 
 
 def runs(numbers: Iterable[int]) -> str:
     """3,5-7"""
-    groups = itertools.groupby(
-        enumerate(sorted(numbers)), lambda pair: pair[1] - pair[0]
-    )
+    groups = itertools.groupby(enumerate(sorted(numbers)), lambda pair: pair[1] - pair[0])
     found = [[number for _, number in group] for _, group in groups]
     return ",".join(f"{run[0]}-{run[-1]}" if run[1:] else str(run[0]) for run in found)
 
@@ -97,23 +80,14 @@ def ranges(numbers: set[Shape], width: int, finer: str = "none") -> str:
             for rest in itertools.product(*shape[width : width + 2 * (start == finer)]):
                 lengths.setdefault(start + "".join(rest), set()).add(len(shape))
     starts = enumerate(sorted(lengths, key=lambda start: (len(start), start)))
-    groups = itertools.groupby(
-        starts, lambda pair: (int(pair[1]) - pair[0], len(pair[1]), lengths[pair[1]])
-    )
+    groups = itertools.groupby(starts, lambda pair: (int(pair[1]) - pair[0], len(pair[1]), lengths[pair[1]]))
     found = [[start for _, start in group] for _, group in groups]
-    return " ".join(
-        f"{run[0]}{'-' + run[-1] if run[1:] else ''}:{runs(lengths[run[0]])}"
-        for run in found
-    )
+    return " ".join(f"{run[0]}{'-' + run[-1] if run[1:] else ''}:{runs(lengths[run[0]])}" for run in found)
 
 
 def described(regions: list[Any], kinds: list[str], member: str) -> list[str]:
     """A member of each kind of number that these regions have."""
-    values = (
-        getattr(getattr(region, kind, None), member, None)
-        for region in regions
-        for kind in kinds
-    )
+    values = (getattr(getattr(region, kind, None), member, None) for region in regions for kind in kinds)
     return list(dict.fromkeys(filter(None, values)))
 
 
@@ -129,11 +103,7 @@ def formatted(number_format: Any) -> set[Shape]:
     """The numbers that have this format."""
     whole = shapes(number_format.pattern)
     starts = shapes((number_format.leading_digits_pattern or [r"\d"])[-1])
-    padded = {
-        start + (DIGITS,) * (len(shape) - len(start))
-        for start in starts
-        for shape in whole
-    }
+    padded = {start + (DIGITS,) * (len(shape) - len(start)) for start in starts for shape in whole}
     return common(padded, whole)
 
 
@@ -146,22 +116,14 @@ def without_prefix(main: Any, assigned: set[Shape]) -> tuple[set[Shape], set[Sha
     optional: set[Shape] = set()
     never: set[Shape] = set()
     subscribers = examples([main], SUBSCRIBERS)
-    is_prefix_usual = any(
-        one.national_prefix_formatting_rule for one in main.number_format
-    )
+    is_prefix_usual = any(one.national_prefix_formatting_rule for one in main.number_format)
     for one in main.number_format if main.national_prefix else []:
-        has_prefix = main.national_prefix in (
-            one.national_prefix_formatting_rule or ""
-        ).replace("\\1", "")
+        has_prefix = main.national_prefix in (one.national_prefix_formatting_rule or "").replace("\\1", "")
         if not has_prefix or one.national_prefix_optional_when_formatting:
             numbers = common(formatted(one), assigned)
             optional |= numbers
             if is_prefix_usual and not one.national_prefix_formatting_rule:
-                never |= (
-                    set()
-                    if any(has(numbers, number) for number in subscribers)
-                    else numbers
-                )
+                never |= set() if any(has(numbers, number) for number in subscribers) else numbers
     return optional, never
 
 
@@ -179,11 +141,7 @@ def country(code: int, regions: list[Any], short: Any) -> list[str]:
     assigned: set[Shape] = set()
     for region in regions:
         assigned |= common(matching(region, KINDS), matching(region, ["general_desc"]))
-    assigned = {
-        shape
-        for shape in assigned
-        if len(shape) not in main.general_desc.possible_length_local_only
-    }
+    assigned = {shape for shape in assigned if len(shape) not in main.general_desc.possible_length_local_only}
     usual = examples([main], SUBSCRIBERS) or examples(regions, KINDS)
     emergency = matching(short, ["emergency"])
     services = matching(short, SERVICES)
@@ -197,13 +155,7 @@ def country(code: int, regions: list[Any], short: Any) -> list[str]:
         international_prefix(main),
         main.national_prefix or "",
         " ".join(usual),
-        " ".join(
-            sorted(
-                "".join(digits)
-                for shape in emergency
-                for digits in itertools.product(*shape)
-            )
-        ),
+        " ".join(sorted("".join(digits) for shape in emergency for digits in itertools.product(*shape))),
         ranges(assigned, 2, str(code)),
         ranges(optional - never, 2),
         ranges(never, 4),
@@ -214,17 +166,11 @@ def country(code: int, regions: list[Any], short: Any) -> list[str]:
 def main() -> None:
     countries, numbers = [HEAD], [HEAD]
     metadata = LIBRARY.PhoneMetadata
-    for code, names in sorted(
-        LIBRARY.COUNTRY_CODE_TO_REGION_CODE.items(), key=lambda pair: str(pair[0])
-    ):
-        regions = [
-            metadata.metadata_for_region_or_calling_code(code, name) for name in names
-        ]
+    for code, names in sorted(LIBRARY.COUNTRY_CODE_TO_REGION_CODE.items(), key=lambda pair: str(pair[0])):
+        regions = [metadata.metadata_for_region_or_calling_code(code, name) for name in names]
         short = metadata.short_metadata_for_region(names[0])
         countries.append("|".join(country(code, regions, short)) + "\n")
-        numbers.append(
-            f"{code}|{' '.join(examples(regions, KINDS))}|{' '.join(examples([short], SERVICES))}\n"
-        )
+        numbers.append(f"{code}|{' '.join(examples(regions, KINDS))}|{' '.join(examples([short], SERVICES))}\n")
     (FOLDER / "countries.txt").write_text("".join(countries))
     (FOLDER / "examples.txt").write_text("".join(numbers))
 

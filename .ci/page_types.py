@@ -36,7 +36,10 @@ def type_of(schema: dict[str, Any]) -> str:
     if "properties" not in schema:
         return "Record<string, any>"
     required = schema.get("required", [])
-    fields = [f"{name}{'' if name in required else '?'}: {type_of(field)}" for name, field in schema.get("properties", {}).items()]
+    fields = [
+        f"{name}{'' if name in required else '?'}: {type_of(field)}"
+        for name, field in schema.get("properties", {}).items()
+    ]
     return f"{{ {'; '.join(fields)} }}"
 
 

@@ -192,7 +192,9 @@ def measure(settings: str, accounts: int, controller: Controller | None = None) 
                         raise SystemExit("the deletion was not noticed")
                     time.sleep(0.1)
                 megabytes = (controller.sent - sent) / 1e6
-                print(f"a deleted user is gone after {time.monotonic() - began:.1f} s, for which {megabytes:.1f} MB were sent")
+                print(
+                    f"a deleted user is gone after {time.monotonic() - began:.1f} s, for which {megabytes:.1f} MB were sent"
+                )
         finally:
             node.terminate()
             node.wait()
@@ -229,7 +231,10 @@ def main() -> None:
         measure(server + common, wanted.accounts, controller)
         return
     lab = subprocess.Popen(
-        [ROOT / "tests/active_directory/lab", str(wanted.accounts)], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True
+        [ROOT / "tests/active_directory/lab", str(wanted.accounts)],
+        stdin=subprocess.PIPE,
+        stdout=subprocess.PIPE,
+        text=True,
     )
     with lab:
         assert lab.stdout

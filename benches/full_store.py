@@ -53,7 +53,10 @@ def guide(phones: int) -> list[int]:
     """The bytes of a node, of the witness and of the past calls, from the guide's row for this many users."""
     for row in GUIDE.read_text().splitlines():
         if row.startswith(f"| {phones:,} |"):
-            return [int(number) * (MIB if unit == "M" else 1024 * MIB) for number, unit in re.findall(r"(\d+) ([MG])iB", row)]
+            return [
+                int(number) * (MIB if unit == "M" else 1024 * MIB)
+                for number, unit in re.findall(r"(\d+) ([MG])iB", row)
+            ]
     raise SystemExit(f"{GUIDE} has no row for {phones:,} users")
 
 
@@ -153,7 +156,9 @@ def admin(pair: Pair, voter: int, path: str = "node") -> Any:
 
 def await_service(pair: Pair, node: int, watches: int) -> None:
     def is_served() -> bool:
-        has_caught_up = admin(pair, node)["voter"] and admin(pair, node, "cluster")["spare_failures"] == len(pair.voters) - 2
+        has_caught_up = (
+            admin(pair, node)["voter"] and admin(pair, node, "cluster")["spare_failures"] == len(pair.voters) - 2
+        )
         return bool(has_caught_up and control(PBX_CONTROL, "stats")["monitors"] >= watches)
 
     until("all voters have caught up, and all phones are monitored", is_served, PATIENCE_S, every_s=1)
@@ -182,7 +187,9 @@ def measure(stack: ExitStack, phones: int, per_cent: int, kind: str) -> None:
     peaks: dict[int, int] = {}
     for voter in VOTERS:
         role, file = "witness" if voter == WITNESS else "serve", pair.folder / f"voter{voter}.toml"
-        pair.voters[voter] = pair.spawn(file.stem, *limits[voter], PROGRAM, role, "--config", file, "--until-input-ends")
+        pair.voters[voter] = pair.spawn(
+            file.stem, *limits[voter], PROGRAM, role, "--config", file, "--until-input-ends"
+        )
         threading.Thread(target=follow_peak, args=(pair.voters[voter], peaks, voter), daemon=True).start()
     await_service(pair, 1, watches)
     report("peaks of the restart: node / node / witness, MiB", " / ".join(str(peaks[voter]) for voter in VOTERS))
@@ -199,7 +206,12 @@ def measure(stack: ExitStack, phones: int, per_cent: int, kind: str) -> None:
     spare, working = sorted(NODES, key=lambda node: admin(pair, node)["service"]["sessions"])
     pair.kill(f"voter{working}")
     del pair.voters[working]
-    until("the other node has all sessions", lambda: admin(pair, spare)["service"]["sessions"] >= watches, PATIENCE_S, every_s=1)
+    until(
+        "the other node has all sessions",
+        lambda: admin(pair, spare)["service"]["sessions"] >= watches,
+        PATIENCE_S,
+        every_s=1,
+    )
     await_service(pair, spare, watches)
     report("peak of a node / its limit, MiB", f"{max(peaks[node] for node in NODES)} / {node_bytes // MIB}")
     report("peak of the witness / its limit, MiB", f"{peaks[WITNESS]} / {witness_bytes // MIB}")
@@ -209,7 +221,9 @@ def measure(stack: ExitStack, phones: int, per_cent: int, kind: str) -> None:
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("phones", type=int, help="a number of users in the guide's table")
-    parser.add_argument("--per-cent", type=int, default=100, help="of the budget; with more, as after an upgrade, the lists must shrink")
+    parser.add_argument(
+        "--per-cent", type=int, default=100, help="of the budget; with more, as after an upgrade, the lists must shrink"
+    )
     parser.add_argument("--unwatched", action="store_true", help="measure the store alone, without sessions")
     wanted = parser.parse_args()
     random.seed(1)

@@ -45,7 +45,9 @@ def contacts(count: int, first_phone: int, has_details: bool) -> str:
 
 
 def configuration(voter: int, voters: int) -> str:
-    text = voter_tables(voter, ADDRESSES if voters > 1 else {}) + f'[admin]\nlisten = ["tcp://{HOST}:{ADMIN + voter}"]\n'
+    text = (
+        voter_tables(voter, ADDRESSES if voters > 1 else {}) + f'[admin]\nlisten = ["tcp://{HOST}:{ADMIN + voter}"]\n'
+    )
     if voter == WITNESS:
         return text
     return text + (
@@ -95,7 +97,9 @@ def site(voters: int) -> Iterator[Site]:
         (folder / "users.csv").write_text("sip,line,device\nsip:first@contoso.com,tel:+14250005101,5101\n")
         (folder / "contacts.csv").write_text(contacts(1, FIRST, has_details=False))
         processes = stack.enter_context(closing(Processes(folder)))
-        started = Site(folder, [processes.start_voter(voter, configuration(voter, voters)) for voter in VOTERS[:voters]])
+        started = Site(
+            folder, [processes.start_voter(voter, configuration(voter, voters)) for voter in VOTERS[:voters]]
+        )
         until("the node has started", lambda: started.command("ctl reload").wait() == 0)
         yield started
 
@@ -120,7 +124,10 @@ def main() -> None:
         peaks = single.peaks_mb("new.csv", users(200_000, FIRST, False), "users import new.csv")
         show("an import of 200,000 users with three columns", peaks)
     with site(3) as pair:
-        for what, first_phone in ("an import of 100,000 users with three columns", FIRST), ("another phone for each of them", 4 * FIRST):
+        for what, first_phone in (
+            ("an import of 100,000 users with three columns", FIRST),
+            ("another phone for each of them", 4 * FIRST),
+        ):
             show(what, pair.peaks_mb("new.csv", users(100_000, first_phone, False), "users import new.csv"))
     for has_details, rows in (False, "three columns"), (True, "300 bytes each"):
         for name, table in ("users", users), ("contacts", contacts):

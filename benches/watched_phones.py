@@ -90,13 +90,18 @@ class Pair(Processes):
         (self.folder / "users.csv").write_text("sip,line,device\n" + "".join(rows))
         links = f"--listen {HOST}:{LINK + 1} --listen {HOST}:{LINK + 2}"
         self.start("pbx", f"lab pbx {links} --control {HOST}:{PBX_CONTROL} --first-extension {FIRST} --phones {phones}")
-        self.voters = {voter: self.start_voter(voter, configuration(voter, phones, kind, cluster), "--until-input-ends") for voter in VOTERS}
+        self.voters = {
+            voter: self.start_voter(voter, configuration(voter, phones, kind, cluster), "--until-input-ends")
+            for voter in VOTERS
+        }
         until("the pair stores an account", self.add_account)
         if kind == LYNC:
             ports = f"--gateway {HOST}:{SIP + 1} --node {HOST}:{SIP + 1} --pbx {HOST}:{PBX_CONTROL} --control {HOST}:{USERS_CONTROL}"
             self.start("users", f"lab office {ports} --users {phones} --first-extension {FIRST}")
             until("all users sign in", lambda: control(USERS_CONTROL, "status")["Ok"]["is_open"], GIVES_UP_AFTER_S)
-        self.working = 1 if kind == NO_SESSIONS else int(self.last_of_all("MonitorStart", 0)["link"].removeprefix("pbx"))
+        self.working = (
+            1 if kind == NO_SESSIONS else int(self.last_of_all("MonitorStart", 0)["link"].removeprefix("pbx"))
+        )
         self.standby = 3 - self.working
 
     def start(self, name: str, arguments: str) -> None:
@@ -105,12 +110,19 @@ class Pair(Processes):
     def expect_voters(self) -> None:
         for voter, process in self.voters.items():
             if process.poll() is not None:
-                raise SystemExit(f"voter {voter} has exited:\n" + (self.folder / f"voter{voter}.log").read_text()[-2000:])
+                raise SystemExit(
+                    f"voter {voter} has exited:\n" + (self.folder / f"voter{voter}.log").read_text()[-2000:]
+                )
 
     def add_account(self) -> bool:
         self.expect_voters()
         line = f"ctl --admin http://{HOST}:{ADMIN + 1} account add alice --role user --user sip:user{FIRST}@contoso.com"
-        return subprocess.run([PROGRAM, *line.split()], input=PASSWORD, text=True, capture_output=True, check=False).returncode == 0
+        return (
+            subprocess.run(
+                [PROGRAM, *line.split()], input=PASSWORD, text=True, capture_output=True, check=False
+            ).returncode
+            == 0
+        )
 
     def last_of_all(self, service: str, after: int) -> Any:
         """Waits until the phone system has received this service for each phone. Returns the last phone's entry of its history."""
@@ -132,7 +144,9 @@ class Pair(Processes):
         """Of one core, for all voters during the next seconds."""
 
         def used_s() -> float:
-            stats = (Path(f"/proc/{voter.pid}/stat").read_text().rsplit(")")[-1].split() for voter in self.voters.values())
+            stats = (
+                Path(f"/proc/{voter.pid}/stat").read_text().rsplit(")")[-1].split() for voter in self.voters.values()
+            )
             return sum(int(stat[11]) + int(stat[12]) for stat in stats) / os.sysconf("SC_CLK_TCK")
 
         before = used_s()
@@ -142,20 +156,28 @@ class Pair(Processes):
 
     def memory_mb(self) -> str:
         files = (Path(f"/proc/{self.voters[voter].pid}/statm") for voter in (self.working, self.standby, WITNESS))
-        return " / ".join(f"{int(file.read_text().split()[1]) * os.sysconf('SC_PAGE_SIZE') / 1e6:.0f}" for file in files)
+        return " / ".join(
+            f"{int(file.read_text().split()[1]) * os.sysconf('SC_PAGE_SIZE') / 1e6:.0f}" for file in files
+        )
 
     def takeover_ms(self) -> int:
         """Kills the working node. Returns the time until the other one has asked for the calls of each monitored phone."""
         self.expect_voters()
         # Both nodes may have begun watches.
         for order in ("drain", "undrain"):
-            subprocess.run([PROGRAM, "ctl", "--admin", f"http://{HOST}:{ADMIN + self.standby}", order], capture_output=True, check=True)
+            subprocess.run(
+                [PROGRAM, "ctl", "--admin", f"http://{HOST}:{ADMIN + self.standby}", order],
+                capture_output=True,
+                check=True,
+            )
         time.sleep(SETTLE_S)
         after = control(PBX_CONTROL, "history", max=1)["last_seq"]
         # It changes nothing, but its entry has the time on the phone system's clock.
         control(PBX_CONTROL, "heal")
         self.voters[self.working].kill()
-        mark = next(entry for entry in control(PBX_CONTROL, "history", after=after)["entries"] if entry["kind"] == "fault")
+        mark = next(
+            entry for entry in control(PBX_CONTROL, "history", after=after)["entries"] if entry["kind"] == "fault"
+        )
         return int(self.last_of_all("SnapshotDevice", mark["seq"])["ms"] - mark["ms"])
 
 
@@ -232,7 +254,10 @@ def measure(pair: Pair, kind: str, rate: int, rings: int) -> Iterator[tuple[str,
         with calls(pair.phones, rate):
             delays = sorted(notification_ms(browser) for _ in range(rings))
         shares = (delays[math.ceil(rings * share) - 1] for share in (0.5, 0.99, 1))
-        yield f"ringing to notification during such calls, {rings} times: p50 / p99 / longest, ms", " / ".join(f"{ms:.0f}" for ms in shares)
+        yield (
+            f"ringing to notification during such calls, {rings} times: p50 / p99 / longest, ms",
+            " / ".join(f"{ms:.0f}" for ms in shares),
+        )
     yield "monitors at the phone system", str(control(PBX_CONTROL, "stats")["monitors"])
     if kind != NO_SESSIONS:
         yield "all are monitored again after `kill -9`, ms", str(pair.takeover_ms())
@@ -241,7 +266,9 @@ def measure(pair: Pair, kind: str, rate: int, rings: int) -> Iterator[tuple[str,
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("phones", type=int, nargs="?", default=10_000)
-    parser.add_argument("--rate", type=int, default=30, help="calls a second; the default is 11 an hour at each of 10,000 phones")
+    parser.add_argument(
+        "--rate", type=int, default=30, help="calls a second; the default is 11 an hour at each of 10,000 phones"
+    )
     parser.add_argument("--rings", type=int, default=300, help="notifications to measure; 0 needs no browser")
     wanted = parser.parse_args()
     if not 0 < wanted.rate < wanted.phones - 1 or wanted.rings < 0:

@@ -47,23 +47,31 @@ def finds_openssl(environment: dict[str, str]) -> bool:
     return subprocess.run(["pkg-config", "--exists", "openssl"], env=environment, check=False).returncode == 0
 
 
-def build(target: str | None, machine: str, profile: str, features: list[str], has_cisco: bool, has_openssl: bool) -> None:
+def build(
+    target: str | None, machine: str, profile: str, features: list[str], has_cisco: bool, has_openssl: bool
+) -> None:
     """Compiles the program and the connector for Cisco. If that needs more than is installed, lists all of it first."""
     command = ["cargo", "build", "--locked", "--profile", profile, "--bin", "lyncpin", *features]
     environment = dict(os.environ)
     missing = []
     if has_cisco and not shutil.which("javac"):
-        missing.append("a JDK for the connector to Cisco CUCM: apt-get install default-jdk-headless, or add --without-cisco")
+        missing.append(
+            "a JDK for the connector to Cisco CUCM: apt-get install default-jdk-headless, or add --without-cisco"
+        )
     if has_openssl and machine != os.uname().machine:
         environment.setdefault("PKG_CONFIG_ALLOW_CROSS", "1")
         environment.setdefault("PKG_CONFIG_LIBDIR", f"/usr/lib/{machine}-linux-gnu/pkgconfig")
     if has_openssl and not finds_openssl(environment):
-        missing.append(f"OpenSSL for old Lync servers: apt-get install pkg-config libssl-dev:{ARCHITECTURES[machine]}, {OR_NO_OPENSSL}")
+        missing.append(
+            f"OpenSSL for old Lync servers: apt-get install pkg-config libssl-dev:{ARCHITECTURES[machine]}, {OR_NO_OPENSSL}"
+        )
     if target:
         command += ["--target", target]
         rustc = os.environ.get("RUSTC", "rustc")
         if not Path(output_of(rustc, "--print", "target-libdir", "--target", target)).is_dir():
-            missing.append(f"Rust's standard library for {target}: rustup target add {target}, or RUSTC=a compiler that has it")
+            missing.append(
+                f"Rust's standard library for {target}: rustup target add {target}, or RUSTC=a compiler that has it"
+            )
         linker = f"{machine}-linux-gnu-gcc"
         if machine != os.uname().machine:
             if not shutil.which(linker):
@@ -141,7 +149,9 @@ def roff(markdown: str) -> Iterator[str]:
             cells = [cell.strip() for cell in re.split(r"(?<!\\)\|", line)[1:-1]]
             if labels:
                 yield from [".TP", roff_text(cells[0]), roff_text(cells[1])]
-                yield from (roff_text(f"{label.capitalize()}: {cell}.") for label, cell in zip(labels[2:], cells[2:]) if cell)
+                yield from (
+                    roff_text(f"{label.capitalize()}: {cell}.") for label, cell in zip(labels[2:], cells[2:]) if cell
+                )
             else:
                 labels = cells
         elif not line:
@@ -154,7 +164,14 @@ def roff(markdown: str) -> Iterator[str]:
 def write_manual_pages(version: str, tree: Path) -> None:
     """They are made from the manual, because a program for another architecture cannot be run here."""
     for name, section, purpose, source in MANUAL_PAGES:
-        head = [f'.TH {name.upper()} {section} "" "Lyncpin {version}"', ".nr HY 0", ".nh", ".ad l", ".SH NAME", f"{name} \\- {purpose}"]
+        head = [
+            f'.TH {name.upper()} {section} "" "Lyncpin {version}"',
+            ".nr HY 0",
+            ".nh",
+            ".ad l",
+            ".SH NAME",
+            f"{name} \\- {purpose}",
+        ]
         foot = [".SH SEE ALSO", "The whole manual begins at /usr/share/doc/lyncpin/docs/README.md.", ""]
         text = "\n".join([*head, *roff((ROOT / source).read_text()), *foot])
         target = tree / f"usr/share/man/man{section}/{name}.{section}.gz"
@@ -177,7 +194,9 @@ def copyright_text(package: dict[str, Any], machine: str, features: list[str]) -
     for crate in (crate for crate in metadata["packages"] if crate["id"] in used and crate["source"]):
         folder = Path(crate["manifest_path"]).parent
         files = [path for path in sorted(folder.rglob("*")) if path.is_file() and NOTICE_FILE.fullmatch(path.name)]
-        without_file = f"Licensed under {crate['license']}. Authors: {', '.join(crate['authors']) or crate['repository']}"
+        without_file = (
+            f"Licensed under {crate['license']}. Authors: {', '.join(crate['authors']) or crate['repository']}"
+        )
         for text in dict.fromkeys(path.read_text(errors="replace").strip() for path in files) or [without_file]:
             notices.setdefault(text, []).append(f"{crate['name']} {crate['version']}")
     own = f"{package['metadata']['deb']['copyright']}\n\n{(ROOT / 'LICENSE').read_text()}"
@@ -254,7 +273,10 @@ def archive(package: dict[str, Any], machine: str, tree: Path, out: Path, is_fas
         entry.mtime = int(os.environ.get("SOURCE_DATE_EPOCH", entry.mtime))
         return entry
 
-    with gzip.GzipFile(made, "wb", compresslevel=1 if is_fast else 9, mtime=0) as file, tarfile.open(fileobj=file, mode="w") as tar:
+    with (
+        gzip.GzipFile(made, "wb", compresslevel=1 if is_fast else 9, mtime=0) as file,
+        tarfile.open(fileobj=file, mode="w") as tar,
+    ):
         for inside, place in {"usr/bin": "bin", "usr/lib": "lib", "usr/share": "share"}.items():
             tar.add(tree / inside, f"{name}/{place}", filter=anonymous)
     return made
@@ -274,10 +296,18 @@ def main() -> None:
     parser.add_argument("--target", metavar="TRIPLE", help="for another architecture: aarch64-unknown-linux-gnu")
     parser.add_argument("--build", action="store_true", help="compile the program and the connector for Cisco first")
     parser.add_argument("--features", default="", help="further features of the program")
-    parser.add_argument("--without-legacy-tls", action="store_true", help="leave out OpenSSL, which Lync Server 2013 and older need")
-    parser.add_argument("--without-cisco", action="store_true", help="leave out the connector for Cisco CUCM, which needs a JDK")
     parser.add_argument(
-        "--glibc", type=version_number, default=OLDEST_GLIBC, metavar="VERSION", help="the oldest that must run it (%(default)s)"
+        "--without-legacy-tls", action="store_true", help="leave out OpenSSL, which Lync Server 2013 and older need"
+    )
+    parser.add_argument(
+        "--without-cisco", action="store_true", help="leave out the connector for Cisco CUCM, which needs a JDK"
+    )
+    parser.add_argument(
+        "--glibc",
+        type=version_number,
+        default=OLDEST_GLIBC,
+        metavar="VERSION",
+        help="the oldest that must run it (%(default)s)",
     )
     parser.add_argument("--out", type=Path, default=ROOT / "target/packages")
     parser.add_argument("--fast", action="store_true", help="keep symbols and compress little: for tests")
@@ -299,7 +329,14 @@ def main() -> None:
     # Before the long build, because it may need the network.
     notices = copyright_text(package, machine, features)
     if wanted.build:
-        build(wanted.target, machine, wanted.profile, features, has_cisco=not wanted.without_cisco, has_openssl=has_openssl)
+        build(
+            wanted.target,
+            machine,
+            wanted.profile,
+            features,
+            has_cisco=not wanted.without_cisco,
+            has_openssl=has_openssl,
+        )
     if wanted.without_cisco:
         package["metadata"]["deb"] = without_cisco(package["metadata"]["deb"])
     built = Path(os.environ.get("CARGO_TARGET_DIR", ROOT / "target")) / (wanted.target or "") / wanted.profile
@@ -309,10 +346,16 @@ def main() -> None:
         stage(package["metadata"]["deb"]["assets"], built, tree)
         check_glibc(tree / "usr/bin/lyncpin", wanted.glibc)
         is_native = machine == os.uname().machine
-        if is_native and not wanted.build and package["version"] not in output_of(built / "lyncpin", "--version").replace("+", " ").split():
+        if (
+            is_native
+            and not wanted.build
+            and package["version"] not in output_of(built / "lyncpin", "--version").replace("+", " ").split()
+        ):
             raise SystemExit(f"{built / 'lyncpin'} is not version {package['version']}: add --build")
         if has_openssl and not wanted.build and "libssl" not in output_of("readelf", "--dynamic", built / "lyncpin"):
-            raise SystemExit(f"{built / 'lyncpin'} was built without the feature legacy-tls: add --build, {OR_NO_OPENSSL}")
+            raise SystemExit(
+                f"{built / 'lyncpin'} was built without the feature legacy-tls: add --build, {OR_NO_OPENSSL}"
+            )
         write_manual_pages(package["version"], tree)
         (tree / "usr/share/doc/lyncpin/copyright").write_text(notices)
         if not wanted.fast:

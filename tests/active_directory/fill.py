@@ -26,7 +26,19 @@ LYNC = {
 }
 REMOTE_CALL_CONTROL, ENTERPRISE_VOICE, LYNC_ONLY = "272", "385", "257"
 GIVEN = ["Jörg", "Zoë", "Anna", "Björn", "Chloé", "Dörte", "Emil", "Françoise", "Günther", "Łukasz"]
-FAMILY = ["Müller", "Weiß", "Österberg", "Nuñez", "O'Neill", "Yılmaz", "Dvořák", "Şahin", "Meyer-Lüdenscheidt", "Ågren", "Ek"]
+FAMILY = [
+    "Müller",
+    "Weiß",
+    "Österberg",
+    "Nuñez",
+    "O'Neill",
+    "Yılmaz",
+    "Dvořák",
+    "Şahin",
+    "Meyer-Lüdenscheidt",
+    "Ågren",
+    "Ek",
+]
 PASSWORD = "Reader-Passw0rd"
 IN_PEOPLE = 1300
 # 2011, in units of 100 ns since 1601.

@@ -81,7 +81,9 @@ def add_child(domain: Domain) -> str:
     domain.db.add(head, AS_PROVISION)
     deleted = f"CN=Deleted Objects,{emea}"
     domain.db.add({"dn": deleted, "objectClass": "container", "isDeleted": "TRUE"}, AS_PROVISION)
-    well_known = f"dn: {emea}\nchangetype: modify\nadd: wellKnownObjects\nwellKnownObjects: B:32:{DELETED_OBJECTS}:{deleted}\n"
+    well_known = (
+        f"dn: {emea}\nchangetype: modify\nadd: wellKnownObjects\nwellKnownObjects: B:32:{DELETED_OBJECTS}:{deleted}\n"
+    )
     domain.db.modify_ldif(well_known, [*AS_PROVISION, "show_deleted:1"])
     reference = {
         "dn": f"CN=EMEA,CN=Partitions,{domain.db.get_config_basedn()}",

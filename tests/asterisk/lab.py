@@ -133,9 +133,15 @@ async def run(options: argparse.Namespace, version: int, root: Path) -> None:
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--asterisk", type=int, choices=system.SUITES, default=int(os.environ.get("LYNCPIN_ASTERISK", "22")))
-    parser.add_argument("--install", action="store_true", help="only install it, or an older one if need be, and print which")
-    parser.add_argument("--installed", action="store_true", help="only show by the exit status whether a lab can start at once")
+    parser.add_argument(
+        "--asterisk", type=int, choices=system.SUITES, default=int(os.environ.get("LYNCPIN_ASTERISK", "22"))
+    )
+    parser.add_argument(
+        "--install", action="store_true", help="only install it, or an older one if need be, and print which"
+    )
+    parser.add_argument(
+        "--installed", action="store_true", help="only show by the exit status whether a lab can start at once"
+    )
     parser.add_argument("--nodes", type=int, choices=range(1, NODES_MAX + 1), default=1)
     parser.add_argument("--first", type=int, default=5000, help="the first number that a phone may have")
     parser.add_argument("--numbers", type=int, default=400, help="how many there are")

@@ -44,14 +44,24 @@ class Node:
         own = (etc / "asterisk.conf").read_text().splitlines()
         # Where Debian has put modules and sounds differs between versions.
         kept = [line for line in own if line.startswith(("astmoddir", "astdatadir", "astagidir"))]
-        folders = {"etc": "etc", "varlib": "var", "db": "var", "key": "var", "spool": "spool", "run": "run", "log": "log"}
+        folders = {
+            "etc": "etc",
+            "varlib": "var",
+            "db": "var",
+            "key": "var",
+            "spool": "spool",
+            "run": "run",
+            "log": "log",
+        }
         moved = [f"ast{name}dir => {self.inside}/{folder}" for name, folder in folders.items()]
         name = f"pbx{self.host.rsplit('.', 1)[1]}"
         lines = ["[directories]", *kept, *moved, "[options]", f"systemname = {name}"]
         (etc / "asterisk.conf").write_text("\n".join(lines) + "\n")
         phones, hints, mailboxes = [], [], ["[other]", "4104 => 1234,Named by MAC", "[default]"]
         for n in self.numbers:
-            phones.append(f'[{n}](phone)\naors = {n}\ncallerid = "Phone {n}" <{n}>\n[{n}](place)\nmailboxes = {n}@default\n')
+            phones.append(
+                f'[{n}](phone)\naors = {n}\ncallerid = "Phone {n}" <{n}>\n[{n}](place)\nmailboxes = {n}@default\n'
+            )
             hints.append(f"exten => {n},hint,PJSIP/{n}&Custom:DND{n}\n")
             mailboxes.append(f"{n} => 1234,Phone {n}")
         (etc / "phones.conf").write_text("".join(phones))
@@ -79,7 +89,9 @@ class Node:
                 return await self.manager.open()
             except ConnectionError:
                 await asyncio.sleep(0.02)
-        raise ChildProcessError(f"Asterisk at {self.host} did not start: " + (self.folder / "log/console").read_text()[-500:])
+        raise ChildProcessError(
+            f"Asterisk at {self.host} did not start: " + (self.folder / "log/console").read_text()[-500:]
+        )
 
     async def stop(self, how: signal.Signals = signal.SIGTERM) -> None:
         self.manager.close()
@@ -114,9 +126,17 @@ class Node:
             state = one["ChannelStateDesc"]
             if state == "Up" and one["Channel"].startswith("PJSIP/"):
                 # Not as a variable of Status, which then holds a lock that a phone's next hold wants, and all of Asterisk hangs.
-                [answer] = await self.manager.ask("Getvar", ("Channel", one["Uniqueid"]), ("Variable", "CHANNEL(rtp,hold)"))
+                [answer] = await self.manager.ask(
+                    "Getvar", ("Channel", one["Uniqueid"]), ("Variable", "CHANNEL(rtp,hold)")
+                )
                 state = "Held" if ("Value", "1") in answer else state
-            shown = {"channel": "Channel", "id": "Uniqueid", "call": "Linkedid", "bridge": "BridgeID", "application": "Application"}
+            shown = {
+                "channel": "Channel",
+                "id": "Uniqueid",
+                "call": "Linkedid",
+                "bridge": "BridgeID",
+                "application": "Application",
+            }
             found.append({"state": state} | {name: one.get(field, "") for name, field in shown.items()})
         return found
 
@@ -143,7 +163,10 @@ class Node:
             case "channels", []:
                 return await self.channels()
             case "states", []:
-                return {name: sorted(call.shown()["state"] for call in phone.calls) for name, phone in self.wire.phones.items()}
+                return {
+                    name: sorted(call.shown()["state"] for call in phone.calls)
+                    for name, phone in self.wire.phones.items()
+                }
             case "storm", [first, count]:
                 return self.wire.storm(int(first), int(count))
             case "calm", []:

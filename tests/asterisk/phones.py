@@ -36,8 +36,28 @@ ANSWERS_MAX = 20_000
 # `slow` reacts late to both requests. `audio` sends and receives sound. `polite` holds its other calls when it picks up.
 # `withheld` calls with `Privacy: id`. `single` has call waiting off. `unlisted` is a model that the gateway does not know.
 # `late` begins to ring late.
-MODES = {"auto", "busy", "dnd", "deaf", "manual", "plain", "brittle", "slow", "audio", "polite", "withheld", "single", "unlisted", "late"}
-REFUSALS = {"busy": "486 Busy Here", "dnd": "480 Temporarily Unavailable", "unknown": "404 Not Found", "full": "503 Service Unavailable"}
+MODES = {
+    "auto",
+    "busy",
+    "dnd",
+    "deaf",
+    "manual",
+    "plain",
+    "brittle",
+    "slow",
+    "audio",
+    "polite",
+    "withheld",
+    "single",
+    "unlisted",
+    "late",
+}
+REFUSALS = {
+    "busy": "486 Busy Here",
+    "dnd": "480 Temporarily Unavailable",
+    "unknown": "404 Not Found",
+    "full": "503 Service Unavailable",
+}
 # A phone without call waiting stays busy for a moment after a call.
 BUSY_AFTER_CALL_S = 0.2
 # An outside number behaves according to its last digit; the others answer, and so does a person with the mode `auto`.
@@ -138,7 +158,12 @@ class Call:
 
     def shown(self) -> dict[str, Any]:
         hears = self.audio.hears() if self.audio else ""
-        return {"state": "held" if self.is_held else self.state, "party": self.party, "digits": self.digits, "hears": hears}
+        return {
+            "state": "held" if self.is_held else self.state,
+            "party": self.party,
+            "digits": self.digits,
+            "hears": hears,
+        }
 
     def sdp(self, direction: str = "sendrecv") -> str:
         return self.phone.wire.sdp(direction, self.audio.port if self.audio else NO_AUDIO_PORT)
@@ -154,8 +179,16 @@ class Call:
             self.invite_branch = branch
         self.send(method, self.cseq, self.remote, branch, body, kind, more or [])
 
-    def send(self, method: str, cseq: int, to: str, branch: str, body: str = "", kind: str = "", more: Headers | None = None) -> None:
-        headers = [("From", self.local), ("To", to), ("Call-ID", self.call_id), ("CSeq", f"{cseq} {method}"), *(more or [])]
+    def send(
+        self, method: str, cseq: int, to: str, branch: str, body: str = "", kind: str = "", more: Headers | None = None
+    ) -> None:
+        headers = [
+            ("From", self.local),
+            ("To", to),
+            ("Call-ID", self.call_id),
+            ("CSeq", f"{cseq} {method}"),
+            *(more or []),
+        ]
         self.phone.wire.request(method, self.target, self.phone, headers, branch, body, kind)
 
     def act(self, what: str) -> None:
@@ -230,7 +263,12 @@ class Phone:
     def register(self, seconds: int) -> None:
         host = self.wire.host
         own = f"<sip:{self.account}@{host}>"
-        headers = [("From", f"{own};tag=r"), ("To", own), ("Call-ID", f"register-{self.name}-{host}"), ("Expires", str(seconds))]
+        headers = [
+            ("From", f"{own};tag=r"),
+            ("To", own),
+            ("Call-ID", f"register-{self.name}-{host}"),
+            ("Expires", str(seconds)),
+        ]
         headers.append(("CSeq", f"{next(_count)} REGISTER"))
         self.is_registered = False
         self.wire.request("REGISTER", f"sip:{host}", self, headers, token())
@@ -250,7 +288,10 @@ class Phone:
         first, last = self.calls[0], self.calls[-1]
         tags = [text.rsplit(";tag=", 1)[1] for text in (last.remote, last.local)]
         replaces = f"{last.call_id}%3Bto-tag%3D{tags[0]}%3Bfrom-tag%3D{tags[1]}"
-        more = [("Refer-To", f"<{last.target}?Replaces={replaces}>"), ("Referred-By", f"<sip:{self.account}@{self.wire.host}>")]
+        more = [
+            ("Refer-To", f"<{last.target}?Replaces={replaces}>"),
+            ("Referred-By", f"<sip:{self.account}@{self.wire.host}>"),
+        ]
         first.request("REFER", more=more)
 
     async def until_it_rings(self) -> None:
@@ -271,13 +312,21 @@ class Phone:
                 self.mode = set(modes)
             case "state", []:
                 calls = [call.shown() for call in self.calls]
-                return {"calls": calls, "registered": self.is_registered, "messages": self.has_messages, "rang": self.rang, **self.counts}
+                return {
+                    "calls": calls,
+                    "registered": self.is_registered,
+                    "messages": self.has_messages,
+                    "rang": self.rang,
+                    **self.counts,
+                }
             case "forward", number:
                 self.forwards_to = "".join(number)
             case "name", words:
                 self.display_name = " ".join(words)
             case "becomes", [number] if self.calls:  # the far phone system has transferred the call
-                self.calls[-1].request("INVITE", self.calls[-1].sdp(), more=[("P-Asserted-Identity", f"<sip:{number}@{self.wire.host}>")])
+                self.calls[-1].request(
+                    "INVITE", self.calls[-1].sdp(), more=[("P-Asserted-Identity", f"<sip:{number}@{self.wire.host}>")]
+                )
             case "forget", []:  # as after a power cut
                 for call in list(self.calls):
                     call.end()
@@ -380,7 +429,9 @@ class Wire(asyncio.DatagramProtocol):
             headers.append(("Allow-Events", "talk, hold"))
         return [*headers, ("Content-Type", kind)] if body else headers
 
-    def request(self, method: str, uri: str, phone: Phone, headers: Headers, branch: str, body: str = "", kind: str = "") -> None:
+    def request(
+        self, method: str, uri: str, phone: Phone, headers: Headers, branch: str, body: str = "", kind: str = ""
+    ) -> None:
         via = ("Via", f"SIP/2.0/UDP {self.host}:{self.port};branch={branch}")
         all_headers = [via, ("Max-Forwards", "70"), *headers, *self.own_headers(phone, body, kind)]
         data = Message(f"{method} {uri} SIP/2.0", all_headers, body).bytes()
@@ -406,7 +457,9 @@ class Wire(asyncio.DatagramProtocol):
         if method == "REGISTER" and status == 200:
             # The answer lists the contacts that are left.
             name = message.get("call-id").removeprefix("register-").removesuffix(f"-{self.host}")
-            self.phones[name].is_registered = any(own == "contact" and number_of(uri) == name for own, uri in message.headers)
+            self.phones[name].is_registered = any(
+                own == "contact" and number_of(uri) == name for own, uri in message.headers
+            )
         if method != "INVITE" or not call:
             return
         # A call that still rings can be transferred by the tag of its early dialog (RFC 3891).
@@ -433,7 +486,11 @@ class Wire(asyncio.DatagramProtocol):
             if confirmed := self.unconfirmed.pop(message.get("call-id"), None):
                 confirmed.stop()
             return
-        phone = call.phone if call else self.phones.get(number_of(uri)) or self.people_outside.get(number_of(uri), self.outside)
+        phone = (
+            call.phone
+            if call
+            else self.phones.get(number_of(uri)) or self.people_outside.get(number_of(uri), self.outside)
+        )
         if "deaf" in phone.mode:
             return
         key = (branch_of(message), method)
@@ -445,8 +502,17 @@ class Wire(asyncio.DatagramProtocol):
 
         def reply(status: str, body: str = "", contact: str = "") -> None:
             vias = [("Via", value) for name, value in message.headers if name == "via"]
-            same = [("From", message.get("from")), ("To", to), ("Call-ID", message.get("call-id")), ("CSeq", message.get("cseq"))]
-            headers = [*vias, *same, *([("Contact", contact)] if contact else self.own_headers(phone, body, "application/sdp"))]
+            same = [
+                ("From", message.get("from")),
+                ("To", to),
+                ("Call-ID", message.get("call-id")),
+                ("CSeq", message.get("cseq")),
+            ]
+            headers = [
+                *vias,
+                *same,
+                *([("Contact", contact)] if contact else self.own_headers(phone, body, "application/sdp")),
+            ]
             data = self.answers[key] = Message(f"SIP/2.0 {status}", headers, body).bytes()
             if len(self.answers) > ANSWERS_MAX:
                 del self.answers[next(iter(self.answers))]
@@ -477,7 +543,9 @@ class Wire(asyncio.DatagramProtocol):
             return reply(refusal)
         call_id = message.get("call-id")
         party = number if is_outside else number_of(message.get("from"))
-        call = Call(phone, call_id, to, message.get("from"), target_of(message.get("contact")), "ringing", party, reply=reply)
+        call = Call(
+            phone, call_id, to, message.get("from"), target_of(message.get("contact")), "ringing", party, reply=reply
+        )
         call.received_sdp(message.body)
         phone.rang = time.time()
         asks = re.search("answer-after=0|auto.?answer", (message.get("call-info") + message.get("alert-info")).lower())
@@ -496,7 +564,10 @@ class Wire(asyncio.DatagramProtocol):
         event, mode = message.get("event"), call.phone.mode
         if method == "INVITE":
             call.received_sdp(message.body)
-            return reply("200 OK", call.sdp("sendonly" if call.is_held else "recvonly" if "a=sendonly" in message.body else "sendrecv"))
+            return reply(
+                "200 OK",
+                call.sdp("sendonly" if call.is_held else "recvonly" if "a=sendonly" in message.body else "sendrecv"),
+            )
         if method == "NOTIFY" and event in ("talk", "hold") and mode & {"plain", "brittle"}:
             return reply("489 Bad Event" if "plain" in mode else "481 Call Does Not Exist")
         reply("200 OK")

@@ -24,7 +24,9 @@ class Relay:
 
     def damage(self, event: str, phone: str) -> None:
         """At each open connection, the phone's next event of this kind has a misspelt `Uniqueid`."""
-        pattern = re.compile(rf"(Event: {event}\r\n(?:.+\r\n)*?Channel: PJSIP/{phone}-.+\r\n(?:.+\r\n)*?)Uniqueid:".encode())
+        pattern = re.compile(
+            rf"(Event: {event}\r\n(?:.+\r\n)*?Channel: PJSIP/{phone}-.+\r\n(?:.+\r\n)*?)Uniqueid:".encode()
+        )
         self.to_damage = dict.fromkeys(self.to_damage, pattern)
 
     async def open(self) -> asyncio.Server:

@@ -9,7 +9,14 @@ from typing import Any
 
 STARTS_WITHIN = 30.0
 STATES = {"CALL_INCOMING": "ringing", "CALL_OUTGOING": "dialling", "CALL_RINGING": "dialling", "CALL_ESTABLISHED": "up"}
-COMMANDS = {"dial": "dial", "answer": "accept", "hold": "hold", "resume": "resume", "hangup": "hangup", "transfer": "transfer"}
+COMMANDS = {
+    "dial": "dial",
+    "answer": "accept",
+    "hold": "hold",
+    "resume": "resume",
+    "hangup": "hangup",
+    "transfer": "transfer",
+}
 
 
 class Softphone:
@@ -46,7 +53,9 @@ class Softphone:
         self.configure(port)
         with (self.folder / "log").open("a") as log:
             command = ["setpriv", "--pdeathsig", "KILL", "baresip", "-4", "-f", str(self.folder)]
-            self.process = await asyncio.create_subprocess_exec(*command, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+            self.process = await asyncio.create_subprocess_exec(
+                *command, stdin=subprocess.DEVNULL, stdout=log, stderr=log
+            )
         async with asyncio.timeout(STARTS_WITHIN):
             while True:
                 try:
@@ -83,7 +92,10 @@ class Softphone:
         elif kind == "CALL_CLOSED":
             self.calls.pop(event["id"], None)
         elif kind in STATES:
-            self.calls[event["id"]] = {"state": STATES[kind], "party": event["peeruri"].removeprefix("sip:").partition("@")[0]}
+            self.calls[event["id"]] = {
+                "state": STATES[kind],
+                "party": event["peeruri"].removeprefix("sip:").partition("@")[0],
+            }
 
     async def do(self, command: str, arguments: list[str]) -> Any:
         """Carries out one command of a person at this phone; a text is an error. A held call has the state `up`."""

@@ -86,7 +86,16 @@ def _install(version: int, root: Path, log: int) -> None:
     no_services.write_text("#!/bin/sh\nexit 101\n")
     no_services.chmod(0o755)
     shutil.copytree("/etc/apt/apt.conf.d", new / "etc/apt/apt.conf.d", dirs_exist_ok=True)
-    run("chroot", new, "apt-get", "install", "-qy", "--no-install-recommends", *PACKAGES, *MORE_PACKAGES.get(version, []))
+    run(
+        "chroot",
+        new,
+        "apt-get",
+        "install",
+        "-qy",
+        "--no-install-recommends",
+        *PACKAGES,
+        *MORE_PACKAGES.get(version, []),
+    )
     run("chroot", new, "asterisk", "-V")
     for folder in ["var/cache/apt", "var/lib/apt/lists", "usr/share/doc", "usr/share/man"]:
         shutil.rmtree(new / folder, ignore_errors=True)

@@ -149,7 +149,10 @@ def busy_phones(office: Office) -> None:
 
 def another_number_of_the_contact(office: Office) -> None:
     for name, mobile in [("Eve Lang", "0171 7070"), ("Tom Kurz", "0171 7080")]:
-        request("http://127.0.0.1:8482/api/v1/contacts", {"name": name, "numbers": [f"030 {mobile[5:]}", mobile, "030 7090"]})
+        request(
+            "http://127.0.0.1:8482/api/v1/contacts",
+            {"name": name, "numbers": [f"030 {mobile[5:]}", mobile, "030 7090"]},
+        )
     for caller in ("0307070", "0307090"):
         office.ask(f"outside:{caller} dial {D}")
         office.page_shows(D, "calls", state="incoming")

@@ -34,8 +34,13 @@ def ring_group(office: Office) -> None:
     office.picks_up(B)
     office.hang_up(CUSTOMER)
     other = office.crm.gets("ended", C, result="answered_elsewhere", answered_by=whole(B))
-    assert recent(office, C, other).items() >= {"result": "answered_elsewhere", "answered_by": f"Person {B}", "is_pending": False}.items()
-    office.crm.gets("completed", key=other["key"], result="answered", number=ITS_NUMBER, answered_by=whole(B), group=f"*1{B}")
+    assert (
+        recent(office, C, other).items()
+        >= {"result": "answered_elsewhere", "answered_by": f"Person {B}", "is_pending": False}.items()
+    )
+    office.crm.gets(
+        "completed", key=other["key"], result="answered", number=ITS_NUMBER, answered_by=whole(B), group=f"*1{B}"
+    )
 
 
 def unanswered_group(office: Office) -> None:
@@ -73,7 +78,9 @@ def mailbox_of_a_mobile_lifts(office: Office) -> None:
     until("the mobile is asked for a key", lambda: "'application': 'Read'" in str(office.ask("channels")))
     until("the mobile is dropped", lambda: "'application': 'Read'" not in str(office.ask("channels")))
     office.hang_up(CUSTOMER)
-    office.page_shows(A, "recent", id=recent(office, A, office.crm.gets("ended", A, result="missed"))["id"], is_pending=True)
+    office.page_shows(
+        A, "recent", id=recent(office, A, office.crm.gets("ended", A, result="missed"))["id"], is_pending=True
+    )
     office.crm.gets("completed", result="missed", answered_by=None)
 
 
@@ -118,7 +125,9 @@ def transfer_that_rings_no_phone(office: Office) -> None:
         office.picks_up(A)
         office.do(A, "transfer", call=office.page_shows(A, "calls", state="talking")["id"], number=number)
         if phone == C:
-            until("the customer waits in the queue", lambda: office.page_shows(C, "queues", is_logged_in=True)["callers"])
+            until(
+                "the customer waits in the queue", lambda: office.page_shows(C, "queues", is_logged_in=True)["callers"]
+            )
             office.hang_up(f"outside:{customer}")
         office.crm.gets("ended", phone, result="missed", number=f"+49{customer[1:]}")
     office.ask(f"cli database del DND {B}")
@@ -181,10 +190,15 @@ def parked_are(office: Office, phone: str, numbers: list[str]) -> bool:
 def fixed_member_of_a_queue(office: Office) -> None:
     file = office.folder / "etc/queues.conf"
     usual = file.read_text()
-    for text, is_member in [(usual.replace("[600](queue)", f"[600](queue)\nmember => PJSIP/{A}"), True), (usual, False)]:
+    for text, is_member in [
+        (usual.replace("[600](queue)", f"[600](queue)\nmember => PJSIP/{A}"), True),
+        (usual, False),
+    ]:
         file.write_text(text)
         office.ask("cli queue reload all")
-        office.page_shows(A, "queues", is_logged_in=is_member, log_in_number=None if is_member else "*45600", name="Sales")
+        office.page_shows(
+            A, "queues", is_logged_in=is_member, log_in_number=None if is_member else "*45600", name="Sales"
+        )
 
 
 def answers_before_a_change(office: Office, phone: str) -> None:
@@ -293,7 +307,13 @@ def name_of_the_caller(office: Office) -> None:
 
 def inbound_routes(office: Office) -> None:
     """The group is the one that the dial plan rings, and its label is no part of the caller's name."""
-    for called, group, label in [("0", "610", "Support"), ("1", "611", "Support"), ("2", None, ""), ("3", "613", ""), ("4", "0891234", "")]:
+    for called, group, label in [
+        ("0", "610", "Support"),
+        ("1", "611", "Support"),
+        ("2", None, ""),
+        ("3", "613", ""),
+        ("4", "0891234", ""),
+    ]:
         office.ask(f"outside:040555099 dial 089123{called}")
         number = office.crm.gets("ringing", B, answered_at=None, called=f"+4989123{called}")["called"]
         if called == "4":
@@ -320,7 +340,9 @@ def label_beside_a_name(office: Office) -> None:
     office.ask("outside:040555013 name Werft AG")
     for caller, name in {"outside:040555012": "Hafen GmbH", "outside:040555013": "Werft AG"}.items():
         office.ask(f"{caller} dial 0891230")
-        office.page_shows(B, "calls", name=name, route={"called": "tel:+49891230", "called_name": "Support", "group": "610"})
+        office.page_shows(
+            B, "calls", name=name, route={"called": "tel:+49891230", "called_name": "Support", "group": "610"}
+        )
         office.hang_up(caller)
         office.crm.gets("ended", B, name=name, group="610")
 
@@ -536,7 +558,10 @@ def delayed_group(office: Office) -> None:
 
 def until_ringing(office: Office, phones: int) -> None:
     def ringing() -> int:
-        return sum(channel["state"] == "Ringing" and channel["channel"].startswith("PJSIP/") for channel in office.ask("channels"))
+        return sum(
+            channel["state"] == "Ringing" and channel["channel"].startswith("PJSIP/")
+            for channel in office.ask("channels")
+        )
 
     until(f"Asterisk has {phones} ringing phones", lambda: ringing() == phones)
 
@@ -604,7 +629,9 @@ def slash_in_a_number(office: Office) -> None:
 
 def dial_by_token(office: Office, number: str = "0305550") -> None:
     token = request("http://127.0.0.1:8481/api/v1/tokens", {"name": f"crm{time.time_ns()}", "scope": "dial"})["token"]
-    answer = request("http://127.0.0.1:8081/api/v1/phone/dial", {"number": number, "user": office.page(A)["user"]}, token)
+    answer = request(
+        "http://127.0.0.1:8081/api/v1/phone/dial", {"number": number, "user": office.page(A)["user"]}, token
+    )
     office.page_shows(A, "calls", state="talking")
     office.hang_up(A)
     assert answer.keys() == {"done", "pbx_id"}
@@ -650,7 +677,10 @@ def upgrade(office: Office) -> None:
         office.page_shows(B, "recent", number=f"tel:+49{callers[-1][1:]}")
 
     def marks() -> list[tuple[object, ...]]:
-        return [(row["id"], row["number"], row["result"], row["is_pending"], row["is_new"]) for row in office.page(C)["recent"]]
+        return [
+            (row["id"], row["number"], row["result"], row["is_pending"], row["is_new"])
+            for row in office.page(C)["recent"]
+        ]
 
     # C sends a call on, misses one and calls back, misses one and sees it, and misses one.
     office.ask(f"outside:0305000 dial {C}")
@@ -667,7 +697,13 @@ def upgrade(office: Office) -> None:
     calls_back(office, C, "0305010")
     office.page_shows(C, "recent", result="answered")
     marked = marks()
-    assert [mark[3:] for mark in marked] == [(False, False), (True, True), (True, False), (False, False), (False, False)], marked
+    assert [mark[3:] for mark in marked] == [
+        (False, False),
+        (True, True),
+        (True, False),
+        (False, False),
+        (False, False),
+    ], marked
     misses_a_call()
     office.ask(f"{CUSTOMER} dial {A}")
     office.picks_up(A)
@@ -682,7 +718,10 @@ def upgrade(office: Office) -> None:
     office.crm.is_down = False
     office.crm.gets("ended", A, number=ITS_NUMBER, result="answered")
     for caller in callers:
-        assert recent(office, B, office.crm.gets("ended", B, number=f"+49{caller[1:]}", result="missed"))["result"] == "missed"
+        assert (
+            recent(office, B, office.crm.gets("ended", B, number=f"+49{caller[1:]}", result="missed"))["result"]
+            == "missed"
+        )
     assert len(office.page(B)["recent"]) == len(callers)
 
 

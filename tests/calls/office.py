@@ -114,7 +114,10 @@ class Office(Asterisk):
     def start(self, voter: int, without_quorum: str = "stop") -> None:
         is_old = b" 0.3." in subprocess.run([self.program, "--version"], check=True, capture_output=True).stdout
         cluster = f'name = "office"\npace = "wan"\nwithout_quorum = "{without_quorum}"'
-        text = voter_tables(voter, ADDRESSES, cluster=cluster, has_tls=True) + f'[admin]\nlisten = ["tcp://127.0.0.1:848{voter}"]\n'
+        text = (
+            voter_tables(voter, ADDRESSES, cluster=cluster, has_tls=True)
+            + f'[admin]\nlisten = ["tcp://127.0.0.1:848{voter}"]\n'
+        )
         if voter != WITNESS:
             front_desk, rights, new_keys = ("", "", "") if is_old else (FRONT_DESK, self.rights, NEW_KEYS)
             text += NODE.format(voter=voter, port=PORT, front_desk=front_desk, rights=rights) + new_keys
@@ -156,7 +159,9 @@ class Office(Asterisk):
         until(f"{phone} is added", lambda: request("http://127.0.0.1:8481/api/v1/people", person))
 
         def signs_in() -> bool:
-            self.tokens[phone] = request("http://127.0.0.1:8081/api/v1/phone/sign-in", {"name": phone, "password": PASSWORD})["token"]
+            self.tokens[phone] = request(
+                "http://127.0.0.1:8081/api/v1/phone/sign-in", {"name": phone, "password": PASSWORD}
+            )["token"]
             return True
 
         until(f"{phone} signs in", signs_in)
@@ -186,7 +191,12 @@ class Office(Asterisk):
         """Waits until exactly these people each have one open call-back for this whole number."""
 
         def is_so() -> bool:
-            owing = [phone for phone in PHONES for row in self.page(phone)["recent"] if row["is_pending"] and row["number"] == f"tel:{number}"]
+            owing = [
+                phone
+                for phone in PHONES
+                for row in self.page(phone)["recent"]
+                if row["is_pending"] and row["number"] == f"tel:{number}"
+            ]
             if owing != sorted(phones):
                 raise NotYet(f"It is open for {owing}")
             return True

@@ -13,7 +13,11 @@ import cases
 from office import Office
 from suite import chosen, run_cases
 
-USUAL: list[Callable[[Office], None]] = [*call_backs.CASES, *cases.CASES, call_backs.site_chooses_the_numbers_of_the_front_desk]
+USUAL: list[Callable[[Office], None]] = [
+    *call_backs.CASES,
+    *cases.CASES,
+    call_backs.site_chooses_the_numbers_of_the_front_desk,
+]
 BY_NAME = {case.__name__: case for case in [*USUAL, cases.upgrade]}
 
 

@@ -67,7 +67,9 @@ class Site:
         self.ip(name, "address", "add", f"{address}/32", "dev", "eth0")
         self.ip(name, "route", "add", "default", "dev", "eth0")
 
-    def start(self, name: str, *command: object, stdout: IO[str] | None = None, env: dict[str, str] | None = None) -> subprocess.Popen[bytes]:
+    def start(
+        self, name: str, *command: object, stdout: IO[str] | None = None, env: dict[str, str] | None = None
+    ) -> subprocess.Popen[bytes]:
         inside = ["ip", "netns", "exec", f"{LAB}-{name}", *map(str, command)]
         with (self.work / f"{name}.log").open("ab") as log:
             process = subprocess.Popen(inside, stdin=subprocess.DEVNULL, stdout=stdout or log, stderr=log, env=env)
@@ -76,10 +78,14 @@ class Site:
 
     def ask(self, name: str, *command: str) -> str:
         """Its output, also if it fails."""
-        return subprocess.run(["ip", "netns", "exec", f"{LAB}-{name}", *command], check=False, capture_output=True, text=True).stdout
+        return subprocess.run(
+            ["ip", "netns", "exec", f"{LAB}-{name}", *command], check=False, capture_output=True, text=True
+        ).stdout
 
     def programs(self, name: str) -> dict[int, str]:
-        pids = subprocess.run(["ip", "netns", "pids", f"{LAB}-{name}"], check=False, capture_output=True, text=True).stdout
+        pids = subprocess.run(
+            ["ip", "netns", "pids", f"{LAB}-{name}"], check=False, capture_output=True, text=True
+        ).stdout
         found = {}
         for pid in pids.split():
             with contextlib.suppress(FileNotFoundError, ProcessLookupError):  # it has ended since
@@ -125,7 +131,9 @@ exec chroot . setpriv --reuid "$ID" --regid "$ID" --clear-groups --no-new-privs 
 class Container:
     process: subprocess.Popen[bytes]
 
-    def __init__(self, site: Site, name: str, address: str, command: list[str], mounts: list[Mount], identity: int) -> None:
+    def __init__(
+        self, site: Site, name: str, address: str, command: list[str], mounts: list[Mount], identity: int
+    ) -> None:
         self.site, self.name, self.command, self.mounts, self.identity = site, name, command, mounts, identity
         self.address = address
         self.folder = site.work / "containers" / name
@@ -137,15 +145,27 @@ class Container:
         mounts = [part for mount in self.mounts for part in mount]
         arguments = ["unshare", "--mount", "--pid", "--fork", "--uts", "--kill-child", "sh", "-c", ENTER, "sh"]
         env = dict(os.environ, ID=str(self.identity), HOSTS=str(self.site.hosts), PROGRAM=str(PROGRAM))
-        self.process = self.site.start(self.name, *arguments, self.folder, self.name, *mounts, "--", *self.command, env=env)
+        self.process = self.site.start(
+            self.name, *arguments, self.folder, self.name, *mounts, "--", *self.command, env=env
+        )
 
     def execute(self, *command: str) -> subprocess.CompletedProcess[str]:
         """As `kubectl exec` does. Fails while the gateway is not running."""
         pids = [pid for pid, program in self.site.programs(self.name).items() if program == "lyncpin"]
         if not pids:
             return subprocess.CompletedProcess(command, 1, "", f"{self.name} is not running")
-        enter = ["nsenter", f"--target={pids[0]}", "--all", "--root", "--wd", f"--setuid={self.identity}", f"--setgid={self.identity}"]
-        return subprocess.run([*enter, *command], check=False, capture_output=True, text=True, env={"PATH": "/usr/bin:/bin"})
+        enter = [
+            "nsenter",
+            f"--target={pids[0]}",
+            "--all",
+            "--root",
+            "--wd",
+            f"--setuid={self.identity}",
+            f"--setgid={self.identity}",
+        ]
+        return subprocess.run(
+            [*enter, *command], check=False, capture_output=True, text=True, env={"PATH": "/usr/bin:/bin"}
+        )
 
     def stop(self, within: float) -> None:
         """As an engine does: SIGTERM, and its patience."""
@@ -168,7 +188,17 @@ class Pod(Container):
     def is_probed(self, get: dict[str, str]) -> bool:
         """As a kubelet does it: any certificate, any answer from 200 to 399."""
         url = f"{get['scheme'].lower()}://{self.address}:{self.ports[get['port']]}{get['path']}"
-        curl = ["curl", "--silent", "--insecure", "--max-time", "2", "--output", "/dev/null", "--write-out", "%{http_code}"]
+        curl = [
+            "curl",
+            "--silent",
+            "--insecure",
+            "--max-time",
+            "2",
+            "--output",
+            "/dev/null",
+            "--write-out",
+            "%{http_code}",
+        ]
         return self.site.ask("kubelet", *curl, url).startswith(("2", "3"))
 
 
@@ -181,18 +211,41 @@ def owned(path: Path, identity: int) -> Path:
 
 def signed_in(site: Site, certs: Path, gateways: list[str]) -> subprocess.Popen[bytes]:
     """Users of a front end, who call each other until they are stopped."""
-    tls = ["--cert", certs / "client-pool01.contoso.com.pem", "--key", certs / "client-pool01.contoso.com.key", "--ca", certs / "sip-ca.pem"]
+    tls = [
+        "--cert",
+        certs / "client-pool01.contoso.com.pem",
+        "--key",
+        certs / "client-pool01.contoso.com.key",
+        "--ca",
+        certs / "sip-ca.pem",
+    ]
     where = [part for gateway in gateways for part in ["--gateway", f"{gateway}:5065"]]
-    habits = ["--listen", f"{FRONT_END}:5061", "--repeat", "--calls-per-s", 2, "--talk-ms", 1000, "--duration-s", 600, "--json", "--quiet"]
+    habits = [
+        "--listen",
+        f"{FRONT_END}:5061",
+        "--repeat",
+        "--calls-per-s",
+        2,
+        "--talk-ms",
+        1000,
+        "--duration-s",
+        600,
+        "--json",
+        "--quiet",
+    ]
     with (site.work / "users.json").open("w") as report:
-        return site.start("fe", PROGRAM, "lab", "users", "--users-csv", site.work / "users.csv", *where, *tls, *habits, stdout=report)
+        return site.start(
+            "fe", PROGRAM, "lab", "users", "--users-csv", site.work / "users.csv", *where, *tls, *habits, stdout=report
+        )
 
 
 def signed_out(site: Site, users: subprocess.Popen[bytes]) -> int:
     site.tell("fe", signal.SIGINT)
     users.wait(timeout=60)
     report = json.loads((site.work / "users.json").read_text())
-    is_good = report["signed_in"] == USERS and report["calls_ok"] > 5 and not report["failures"] and not report["violations"]
+    is_good = (
+        report["signed_in"] == USERS and report["calls_ok"] > 5 and not report["failures"] and not report["violations"]
+    )
     if not is_good:
         raise SystemExit(f"the users saw what they must not: {json.dumps(report, indent=1)}")
     return int(report["calls_ok"])
@@ -227,8 +280,28 @@ def has_only_own_keys(container: Container, certs: Path, own: set[str]) -> None:
 
 def reaches_phone_page(site: Site, certs: Path, balancer: str) -> bool:
     """Not the page itself: a debug build reads that from the sources, which the user of a container may not open."""
-    where = ["--cacert", str(certs / "phone-ca.pem"), "--connect-to", f"{PHONE}:443:{balancer}:8443", f"https://{PHONE}/readyz?last-resort"]
-    return site.ask("browser", "curl", "--silent", "--max-time", "2", "--output", "/dev/null", "--write-out", "%{http_code}", *where) == "200"
+    where = [
+        "--cacert",
+        str(certs / "phone-ca.pem"),
+        "--connect-to",
+        f"{PHONE}:443:{balancer}:8443",
+        f"https://{PHONE}/readyz?last-resort",
+    ]
+    return (
+        site.ask(
+            "browser",
+            "curl",
+            "--silent",
+            "--max-time",
+            "2",
+            "--output",
+            "/dev/null",
+            "--write-out",
+            "%{http_code}",
+            *where,
+        )
+        == "200"
+    )
 
 
 def kubernetes(site: Site) -> None:
@@ -274,7 +347,10 @@ def kubernetes(site: Site) -> None:
     for pod in pods.values():
         pod.start()
     ctl = ["lyncpin", "ctl", "--config", "/run/lyncpin/lyncpin.toml"]
-    until("the pair has a quorum", lambda: '"spare_failures": 1' in pods["node-0"].execute(*ctl, "--json", "status").stdout)
+    until(
+        "the pair has a quorum",
+        lambda: '"spare_failures": 1' in pods["node-0"].execute(*ctl, "--json", "status").stdout,
+    )
     applied = pods["node-0"].execute(*ctl, "config", "apply", "/config/site.toml")
     if applied.returncode != 0:
         raise SystemExit(f"the site's settings were not stored: {applied.stdout}{applied.stderr}")
@@ -293,7 +369,9 @@ def kubernetes(site: Site) -> None:
         pod.start()
         until(f"{pod.name} is ready again", pod.is_ready)
         time.sleep(2)
-    print(f"kubernetes: three pods ready, rolled one by one, {USERS} users stayed signed in, {signed_out(site, users)} calls went well")
+    print(
+        f"kubernetes: three pods ready, rolled one by one, {USERS} users stayed signed in, {signed_out(site, users)} calls went well"
+    )
     for name in ["witness-0", "node-0"]:
         site.tell(name, signal.SIGKILL, only=None)
     log = site.work / "balancer-0.log"
@@ -314,7 +392,17 @@ def compose(site: Site) -> None:
     image = dict(re.findall(r"^(USER|ENTRYPOINT|CMD) (.*)$", (DEPLOY / "docker/Dockerfile").read_text(), re.MULTILINE))
     identity = int(image["USER"].split(":")[0])
     certs, here = site.work / "certs", site.work / "docker"
-    lyncpin("certs", "--dir", certs, "--fqdn", "rccgw.contoso.com", "--client", "pool01.contoso.com", "--client", "haproxy.contoso.com")
+    lyncpin(
+        "certs",
+        "--dir",
+        certs,
+        "--fqdn",
+        "rccgw.contoso.com",
+        "--client",
+        "pool01.contoso.com",
+        "--client",
+        "haproxy.contoso.com",
+    )
     phone_certificate(certs)
     phone_cfg = (DEPLOY / "haproxy/phone.cfg").read_text()
     services = file["services"]
@@ -342,11 +430,18 @@ def compose(site: Site) -> None:
     folder.mkdir()
     text = (DEPLOY / "haproxy/tls.cfg").read_text().replace("maxconn 45000", "maxconn 4000")
     text += phone_cfg[phone_cfg.index("\nfrontend ") :]
-    for example, real in [("192.0.2.20", balancer), ("192.0.2.30", balancer), ("192.0.2.31", address_of["node1"]), ("192.0.2.32", address_of["node2"])]:
+    for example, real in [
+        ("192.0.2.20", balancer),
+        ("192.0.2.30", balancer),
+        ("192.0.2.31", address_of["node1"]),
+        ("192.0.2.32", address_of["node2"]),
+    ]:
         text = text.replace(example, real)
     (folder / "haproxy.cfg").write_text(text)
     client = certs / "client-haproxy.contoso.com"
-    (folder / "lyncpin-check.pem").write_text(client.with_suffix(".com.pem").read_text() + client.with_suffix(".com.key").read_text())
+    (folder / "lyncpin-check.pem").write_text(
+        client.with_suffix(".com.pem").read_text() + client.with_suffix(".com.key").read_text()
+    )
     shutil.copy(certs / "sip-ca.pem", folder / "lyncpin-ca.pem")
     shutil.copy(certs / "phone-ca.pem", folder)
     owned(folder, 99)
@@ -366,7 +461,12 @@ def compose(site: Site) -> None:
         given = service.get("command")
         command = [*json.loads(image["ENTRYPOINT"]), *(given or json.loads(image["CMD"]))] if is_own else given
         containers[name] = Container(site, name, address_of[name], command, mounts, identity if is_own else 99)
-    own_keys = {"node1": {"node-1", "sip", "phone"}, "node2": {"node-2", "sip", "phone"}, "witness": {"node-3"}, "haproxy": {client.name}}
+    own_keys = {
+        "node1": {"node-1", "sip", "phone"},
+        "node2": {"node-2", "sip", "phone"},
+        "witness": {"node-3"},
+        "haproxy": {client.name},
+    }
     for container in containers.values():
         has_only_own_keys(container, certs, own_keys[container.name])
     for container in containers.values():
@@ -382,7 +482,9 @@ def compose(site: Site) -> None:
     time.sleep(4)
 
     def is_redundant(name: str) -> bool:
-        return '"spare_failures": 1' in site.ask(name, str(PROGRAM), "ctl", "--admin", "http://127.0.0.1:8480", "--json", "status")
+        return '"spare_failures": 1' in site.ask(
+            name, str(PROGRAM), "ctl", "--admin", "http://127.0.0.1:8480", "--json", "status"
+        )
 
     for name in ["node1", "node2"]:
         container = containers[name]
@@ -390,7 +492,9 @@ def compose(site: Site) -> None:
         container.start()
         until(f"{name} is back", partial(is_redundant, name))
         time.sleep(2)
-    print(f"compose: pair and HAProxy up, both nodes restarted, {USERS} users stayed signed in, {signed_out(site, users)} calls went well")
+    print(
+        f"compose: pair and HAProxy up, both nodes restarted, {USERS} users stayed signed in, {signed_out(site, users)} calls went well"
+    )
 
 
 ATTEMPTS = {attempt.__name__: attempt for attempt in [kubernetes, compose]}
@@ -405,7 +509,18 @@ for attempt in [ATTEMPTS[name] for name in sys.argv[1:] or ATTEMPTS]:
             site.machine("fe", FRONT_END)
             site.machine("pbx", PBX)
             site.ip("pbx", "address", "add", "192.0.2.22/32", "dev", "eth0")
-            site.start("pbx", PROGRAM, "lab", "pbx", "--listen", f"{PBX}:8800", "--listen", "192.0.2.22:8800", "--phones", USERS)
+            site.start(
+                "pbx",
+                PROGRAM,
+                "lab",
+                "pbx",
+                "--listen",
+                f"{PBX}:8800",
+                "--listen",
+                "192.0.2.22:8800",
+                "--phones",
+                USERS,
+            )
             attempt(site)
         except BaseException:
             for log in sorted(work.glob("*.log")):

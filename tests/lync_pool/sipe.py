@@ -81,7 +81,8 @@ class EventLoop(ctypes.Structure):
     """PurpleEventLoopUiOps."""
 
     _fields_ = [(name, ctypes.c_void_p) for name in ("timeout_add", "timeout_remove", "input_add", "input_remove")] + [
-        (name, ctypes.c_void_p) for name in ("input_get_error", "timeout_add_seconds", "reserved2", "reserved3", "reserved4")
+        (name, ctypes.c_void_p)
+        for name in ("input_get_error", "timeout_add_seconds", "reserved2", "reserved3", "reserved4")
     ]
 
 

@@ -49,7 +49,9 @@ def dismissed_administrator(site: Site) -> None:
     token = at_admin_page(provider, "anna")
     provider.set_account("anna", email="aberg@contoso.com", roles=["lyncpin-operator"])
     at_admin_page(provider, "anna")
-    assert site.ctl("account", "sign-out", "aberg@contoso.com").returncode == 0 and not is_operator(token), "also under a former name"
+    assert site.ctl("account", "sign-out", "aberg@contoso.com").returncode == 0 and not is_operator(token), (
+        "also under a former name"
+    )
     assert site.ctl("account", "sign-out", "aberg@contoso.com").returncode != 0
 
     for roles in (["lyncpin-viewer"], []):
@@ -103,7 +105,10 @@ def access_ends_by_default(site: Site) -> None:
     anna = at_phone(with_anna(site), "anna", "5101")
     anna.dials_from(site, "5101")
     site.skip_days(40)
-    until("her token is refused", lambda: exchange("POST", f"{PAGE}/api/v1/phone/dial", {"number": "5199"}, anna.token)[0] == 401)
+    until(
+        "her token is refused",
+        lambda: exchange("POST", f"{PAGE}/api/v1/phone/dial", {"number": "5199"}, anna.token)[0] == 401,
+    )
     anna.has_no_access()
 
 

@@ -124,7 +124,9 @@ def answers_on_the_admin_page(site: Site) -> None:
 
 
 def one_address_in_two_different_rows(site: Site) -> None:
-    site.import_users("sip,line,device,name\na@contoso.com,tel:5101,5101,Anna Berg\na@contoso.com,tel:5102,5102,A. Berg\n")
+    site.import_users(
+        "sip,line,device,name\na@contoso.com,tel:5101,5101,Anna Berg\na@contoso.com,tel:5102,5102,A. Berg\n"
+    )
     site.admin("POST", "accounts", {"name": "anna", "role": "user", "password": PASSWORD, "user": "sip:a@contoso.com"})
     refusal = exchange("POST", f"{PAGE}/api/v1/phone/sign-in", {"name": "anna", "password": PASSWORD})
     assert "in_doubt" in str(refusal), refusal
@@ -135,4 +137,8 @@ def one_address_in_two_different_rows(site: Site) -> None:
     assert [phone["choice"]["device"] for phone in Person("anna").page("GET", "/appearances")] == ["5101", "5102"]
 
 
-CASES: list[Callable[[Site], None]] = [answers_of_a_script, answers_on_the_admin_page, one_address_in_two_different_rows]
+CASES: list[Callable[[Site], None]] = [
+    answers_of_a_script,
+    answers_on_the_admin_page,
+    one_address_in_two_different_rows,
+]

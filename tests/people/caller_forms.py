@@ -75,7 +75,9 @@ class Office:
 def callers_with_the_outside_line(office: Office) -> None:
     office.begin_with(MUNICH | {"outside_line": "0"})
     verdict = office.test_call("0171 5550123", "0030555012", "001715550123")
-    assert "Save how callers are reported" in verdict and "as 001715550123" in verdict and "30555012" not in verdict, verdict
+    assert "Save how callers are reported" in verdict and "as 001715550123" in verdict and "30555012" not in verdict, (
+        verdict
+    )
 
     office.begin_with(MUNICH | {"outside_line": "0", "caller_numbers": "national"})
     assert "has failed" in office.test_call("0171 5550123", "001715550123")
@@ -111,7 +113,9 @@ def optional_outside_line(office: Office) -> None:
     office.lab.picks_up("outside:2065550122")
     office.lab.phone_is(PHONE, "up")
     office.hang_up(PHONE)
-    until("the call-back is done", lambda: [row["is_pending"] for row in office.recent("+12065550122")] == [False, False])
+    until(
+        "the call-back is done", lambda: [row["is_pending"] for row in office.recent("+12065550122")] == [False, False]
+    )
 
 
 def caller_with_a_rival_reading(office: Office) -> None:
@@ -143,7 +147,9 @@ def forms_of_callers(site: Site) -> None:
         office = Office(site, lab)
         callers_with_the_outside_line(office)
         for number in ["", "5102", "+49", "Anna"]:
-            status, body = exchange("POST", f"{ADMIN}/api/v1/links/pbx/caller-test", {"phone": PHONE, "number": number}, site.token)
+            status, body = exchange(
+                "POST", f"{ADMIN}/api/v1/links/pbx/caller-test", {"phone": PHONE, "number": number}, site.token
+            )
             assert status == 409 and "E.164 number" in str(body), (number, body)
         callers_without_a_plus(office)
         optional_outside_line(office)

@@ -38,7 +38,11 @@ class Company:
 
     def add(self) -> None:
         name, (address, phone) = f"Person {self.count}", self.free()
-        self.site.admin("POST", "people", {"name": name, "device": phone, "user": address, "password": PASSWORD, "account": f"p{self.count}"})
+        self.site.admin(
+            "POST",
+            "people",
+            {"name": name, "device": phone, "user": address, "password": PASSWORD, "account": f"p{self.count}"},
+        )
         self.site.answer()
         self.present.append(Colleague(name, address, phone, Person(f"p{self.count}")))
         self.ring(self.present[-1])
@@ -63,12 +67,18 @@ class Company:
         name, (address, phone) = f"Person {self.count}", self.free()
         self.removed.append(self.present.pop(self.random.randrange(len(self.present))))
         rows = [(one.address, one.phone, one.name) for one in self.present] + [(address, phone, name)]
-        table = "sip,line,device,name\n" + "".join(f"sip:{user},tel:{device},{device},{shown}\n" for user, device, shown in rows)
+        table = "sip,line,device,name\n" + "".join(
+            f"sip:{user},tel:{device},{device},{shown}\n" for user, device, shown in rows
+        )
         self.site.import_users(table, "replace=true&accept_loss=true&successor=all")
         self.site.answer()
         [invitation] = self.site.admin("POST", "invitations", {})["invitations"]
         acceptance = {"token": invitation["link"].rpartition("=")[2], "password": PASSWORD}
-        self.present.append(Colleague(name, address, phone, Person(accepted("POST", f"{PAGE}/api/v1/phone/invitation", acceptance)["name"])))
+        self.present.append(
+            Colleague(
+                name, address, phone, Person(accepted("POST", f"{PAGE}/api/v1/phone/invitation", acceptance)["name"])
+            )
+        )
         self.ring(self.present[-1])
 
     def step(self) -> None:
@@ -98,14 +108,22 @@ class CompanyWithFile(Company):
         site.use_table("file", self.table([]))
 
     def table(self, new: list[tuple[str, str, str]]) -> str:
-        rows = [("lobby@contoso.com", "5110", "Lobby"), *((one.address, one.phone, one.name) for one in self.present), *new]
-        return "sip,line,device,name\n" + "".join(f"sip:{user},tel:{device},{device},{name}\n" for user, device, name in rows)
+        rows = [
+            ("lobby@contoso.com", "5110", "Lobby"),
+            *((one.address, one.phone, one.name) for one in self.present),
+            *new,
+        ]
+        return "sip,line,device,name\n" + "".join(
+            f"sip:{user},tel:{device},{device},{name}\n" for user, device, name in rows
+        )
 
     def add(self) -> None:
         name, (address, phone) = f"p{self.count}", self.free()
         self.site.save_users_file(self.table([(address, phone, name)]))
         self.site.answer()
-        self.site.admin("POST", "accounts", {"name": name, "role": "user", "password": PASSWORD, "user": f"sip:{address}"})
+        self.site.admin(
+            "POST", "accounts", {"name": name, "role": "user", "password": PASSWORD, "user": f"sip:{address}"}
+        )
         self.present.append(Colleague(name, address, phone, Person(name)))
         self.ring(self.present[-1])
 

@@ -13,7 +13,12 @@ from questions import open_users
 from rig import PROGRAM, exchange, until
 
 CALLER = "+4930555012"
-ROWS = [["Kunden 2027"], [], ["Name", "Firma", "Telefon", "Mobil"], ["Zoë Weiß", "Hafen GmbH", "030 555012", "0171 5550"]]
+ROWS = [
+    ["Kunden 2027"],
+    [],
+    ["Name", "Firma", "Telefon", "Mobil"],
+    ["Zoë Weiß", "Hafen GmbH", "030 555012", "0171 5550"],
+]
 ZOE = {"name": "Zoë Weiß", "company": "Hafen GmbH", "title": "", "mail": "", "numbers": ["030 555012", "0171 5550"]}
 CARD = "BEGIN:VCARD\r\nVERSION:3.0\r\nFN:Zoë Weiß\r\nORG:Hafen GmbH\r\nTEL:030 555012\r\nTEL;TYPE=CELL:0171 5550\r\nEND:VCARD\r\n"
 
@@ -28,7 +33,9 @@ def workbook() -> bytes:
     file = io.BytesIO()
     with zipfile.ZipFile(file, "w") as archive:
         sheet = f'<office:spreadsheet><table:table table:name="Kunden">{rows}</table:table></office:spreadsheet>'
-        archive.writestr("content.xml", f"<office:document-content><office:body>{sheet}</office:body></office:document-content>")
+        archive.writestr(
+            "content.xml", f"<office:document-content><office:body>{sheet}</office:body></office:document-content>"
+        )
     return file.getvalue()
 
 
@@ -63,7 +70,13 @@ def contacts_as_people_save_them(site: Site) -> None:
         [zoe] = listed(site)
         assert zoe["contact"] == ZOE, zoe
         command(site, "remove", zoe["id"])
-    command(site, "add", "--name", '=1+1; "<x>"', *(f"--number={number}" for number in ("0305550", "+49 69 5550,,77#", "600", "040 555 x12")))
+    command(
+        site,
+        "add",
+        "--name",
+        '=1+1; "<x>"',
+        *(f"--number={number}" for number in ("0305550", "+49 69 5550,,77#", "600", "040 555 x12")),
+    )
     exported = command(site, "export")
     assert "77#" not in exported and '"=' not in exported, exported
     command(site, "export", "--workbook", str(site.folder / "export.xlsx"))
@@ -84,7 +97,9 @@ def contacts_follow_the_dial_plan_and_a_restore(site: Site) -> None:
     imports(site, table(";", "cp1252"))
     site.configure({"dial_plan": {"country_code": "49"}})
     sees_name(anna, "Zoë Weiß")
-    assert "lost a zero" in imports(site, "Kunde;Büro\nZoë Weiß;030 555012\nEve;1711234567\n".encode(), "--columns=name=1,phone=Büro")
+    assert "lost a zero" in imports(
+        site, "Kunde;Büro\nZoë Weiß;030 555012\nEve;1711234567\n".encode(), "--columns=name=1,phone=Büro"
+    )
     assert len(listed(site)) == 1
     command(site, "edit", listed(site)[0]["id"], "--name", "Zoë Roth")
     sees_name(anna, "Zoë Roth")
@@ -108,7 +123,10 @@ def own_names_leave_with_their_person(site: Site) -> None:
     anna = Person("5101")
     anna.page("PUT", "/contact", {"number": f"tel:{CALLER}", "name": "My doctor"})
     assert (found(anna), found(Person("5102"))) == (["My doctor"], [])
-    assert exchange("PUT", f"{PAGE}/api/v1/phone/contact", {"number": f"tel:{CALLER}", "name": "x" * 65}, anna.sign_in)[0] == 409
+    assert (
+        exchange("PUT", f"{PAGE}/api/v1/phone/contact", {"number": f"tel:{CALLER}", "name": "x" * 65}, anna.sign_in)[0]
+        == 409
+    )
     site.remove("5101")
     site.add("Carl", "5101", "5101@contoso.com")
     assert found(Person("5101")) == []
@@ -195,7 +213,10 @@ def contacts_and_week_cost(site: Site) -> None:
     timed("reading them", lambda: anna.page("GET", "/recent"))
     timed("refusing 100,001 contacts", lambda: imports(site, many(100_001), "--dry-run", status=1))
     timed("preview and import of 50,000 contacts", lambda: imports(site, many(50_000)))
-    timed("until a search finds the last one", lambda: until("it is found", lambda: anna.page("GET", "/directory?search=49999")["total"]))
+    timed(
+        "until a search finds the last one",
+        lambda: until("it is found", lambda: anna.page("GET", "/directory?search=49999")["total"]),
+    )
     timed("adding one more", lambda: command(site, "add", "--name", "Sales", "--number", "600"))
 
 

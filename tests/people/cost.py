@@ -49,7 +49,12 @@ def measure_ms(site: Site, provider: OidcProvider, people: int) -> float:
 
     (site.folder / "file.new").write_text(table(people))
     (site.folder / "file.new").replace(site.folder / "file.csv")
-    until("the list is in use", lambda: site.admin("GET", "node")["service"]["users"]["count"] == people, PATIENCE_S, every_s=2)
+    until(
+        "the list is in use",
+        lambda: site.admin("GET", "node")["service"]["users"]["count"] == people,
+        PATIENCE_S,
+        every_s=2,
+    )
     post(site, "invitations")
     idle_s = until_quiet(site)
     began_s = processor_s(site)
@@ -61,14 +66,19 @@ def measure_ms(site: Site, provider: OidcProvider, people: int) -> float:
     time.sleep(QUIET_S)
     each_ms = (answered_s - indexed_s) * 1000 / SIGN_INS
     print(f"{people} people: {each_ms:.0f} ms for a sign-in, and {indexed_s - began_s:.2f} s once for the indexes")
-    print(f"  in {QUIET_S} s without sign-ins: {idle_s:.2f} s before them, {processor_s(site) - answered_s:.2f} s after them", flush=True)
+    print(
+        f"  in {QUIET_S} s without sign-ins: {idle_s:.2f} s before them, {processor_s(site) - answered_s:.2f} s after them",
+        flush=True,
+    )
     for number in range(people - 1 - SIGN_INS, people):
         site.admin("DELETE", f"people/p{number}@contoso.com/access")
     return each_ms
 
 
 def table(people: int) -> str:
-    rows = (f"p{n}@contoso.com,tel:{200_000 + n},{200_000 + n},Person {n},person{n}@contoso.com\n" for n in range(people))
+    rows = (
+        f"p{n}@contoso.com,tel:{200_000 + n},{200_000 + n},Person {n},person{n}@contoso.com\n" for n in range(people)
+    )
     return "sip,line,device,name,mail\n" + "".join(rows)
 
 

@@ -34,7 +34,14 @@ class Domain(Lab):
         return self.site.admin("GET", "node")["service"]["users"]
 
     def change_account(self, *arguments: str) -> None:
-        command = ["chroot", str(self.folder.parent), "samba-tool", "user", *arguments, f"--configfile=/{self.folder.name}/smb.conf"]
+        command = [
+            "chroot",
+            str(self.folder.parent),
+            "samba-tool",
+            "user",
+            *arguments,
+            f"--configfile=/{self.folder.name}/smb.conf",
+        ]
         subprocess.run(command, check=True, stdout=subprocess.DEVNULL)
 
     def change_user(self, *arguments: str) -> None:
@@ -81,7 +88,15 @@ def changes_in_the_domain(site: Site) -> None:
         domain.change_user("delete", "bulm")
         assert not domain.is_listed("bulm")
         again.has_no_access()
-        domain.change_user("add", "bulm", PASSWORD, "--userou=OU=People", "--telephone-number=5102", "--given-name=Bert", "--surname=Ulm")
+        domain.change_user(
+            "add",
+            "bulm",
+            PASSWORD,
+            "--userou=OU=People",
+            "--telephone-number=5102",
+            "--given-name=Bert",
+            "--surname=Ulm",
+        )
         namesake = Person("bulm", PASSWORD)
         namesake.is_at("5102")
         assert (namesake.page()["recent"], favourites(namesake)) == ([], [])
@@ -94,7 +109,11 @@ def call_backs_follow_an_account_outside_the_user_list(site: Site) -> None:
 
     with closing(Domain(site)) as domain:
         for name, device in [("left", "5107"), ("right", "5108")]:
-            site.admin("POST", "users", {"user": f"sip:{name}@contoso.test", "line": f"tel:+1425555{device};ext={device}", "device": device})
+            site.admin(
+                "POST",
+                "users",
+                {"user": f"sip:{name}@contoso.test", "line": f"tel:+1425555{device};ext={device}", "device": device},
+            )
         domain.change_account("add", "left", PASSWORD)
         mover = Person("left", PASSWORD)
         mover.misses_call(site, "5107", FIRST)

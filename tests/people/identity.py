@@ -40,14 +40,19 @@ def rename(site: Site) -> None:
     site.add("Adam Miller", "5103", ADDRESS)
     anna.dials_from(site, "5101")
     assert anna.callers() == ["+15035550101"]
-    until("the favourite follows her", lambda: [one["name"] for one in bert.page("GET", "/people")["favourites"]] == ["Anna Berg"])
+    until(
+        "the favourite follows her",
+        lambda: [one["name"] for one in bert.page("GET", "/people")["favourites"]] == ["Anna Berg"],
+    )
     site.remove("5101")
     assert bert.page("GET", "/people")["favourites"] == []
 
 
 def changes_in_the_users_file(site: Site) -> None:
     def table(*rows: tuple[str, str, str]) -> str:
-        return "sip,line,device,name\n" + "".join(f"{user},tel:{device},{device},{name}\n" for user, device, name in rows)
+        return "sip,line,device,name\n" + "".join(
+            f"{user},tel:{device},{device},{name}\n" for user, device, name in rows
+        )
 
     site.use_table("file", table((ADDRESS, "5101", "Anna"), ("b@contoso.com", "5102", "Bert")))
     for name, user in [("anna", ADDRESS), ("bert", "b@contoso.com")]:
@@ -60,7 +65,10 @@ def changes_in_the_users_file(site: Site) -> None:
     anna.has_no_access()
     site.answer(same="Anna")
     accounts = [("anna", "sip:aberg@contoso.com")]
-    until("only Anna's account stays", lambda: [(one["name"], one["user"]) for one in site.admin("GET", "accounts")] == accounts)
+    until(
+        "only Anna's account stays",
+        lambda: [(one["name"], one["user"]) for one in site.admin("GET", "accounts")] == accounts,
+    )
     anna.dials_from(site, "5101")
     assert anna.callers() == ["+15035550101"]
     bert.has_no_access()
@@ -69,13 +77,23 @@ def changes_in_the_users_file(site: Site) -> None:
 def corrected_import(site: Site) -> None:
     site.import_users("Name,Extension\nAna Berg,5102\nCarl Roth,5103\nDora Lang,5105\n")
     for device in ("5102", "5103", "5105"):
-        site.admin("POST", "accounts", {"name": device, "role": "user", "password": PASSWORD, "user": site.entry(device)["user"]})
+        site.admin(
+            "POST",
+            "accounts",
+            {"name": device, "role": "user", "password": PASSWORD, "user": site.entry(device)["user"]},
+        )
     corrected = "Name,Extension\nAnna Berg,5102\nCarl Roth,5104\nEmil Kurz,5105\n"
-    [dora] = [one["id"] for one in site.import_users(corrected, "replace=true&dry_run=true")["questions"] if "Dora" in one["before"]]
+    [dora] = [
+        one["id"]
+        for one in site.import_users(corrected, "replace=true&dry_run=true")["questions"]
+        if "Dora" in one["before"]
+    ]
     answered = f"replace=true&successor={dora}&same=similar_name,new_phone"
     preview = site.import_users(corrected, f"{answered}&dry_run=true")
     assert (preview["new"], preview["changed"], preview["removed"]) == (1, 2, 1), preview
-    assert any("lose their person" in problem["says"] and problem["says"].endswith(": 5105") for problem in preview["problems"])
+    assert any(
+        "lose their person" in problem["says"] and problem["says"].endswith(": 5105") for problem in preview["problems"]
+    )
     site.import_users(corrected, answered)
     [anna] = [change for change in preview["changes"] if change["name"] == "Anna Berg"]
     assert anna["person"] == site.admin("GET", f"people/{site.entry('5102')['user']}/access")["id"]
@@ -96,7 +114,9 @@ def invisible_marks(site: Site) -> None:
 
 
 def mail_address_of_a_team(site: Site) -> None:
-    site.use_table("contacts_file", "name,phone,mail\nCarl,+15035550201,team@contoso.com\nDora,+15035550202,team@contoso.com\n")
+    site.use_table(
+        "contacts_file", "name,phone,mail\nCarl,+15035550201,team@contoso.com\nDora,+15035550202,team@contoso.com\n"
+    )
     site.add("Anna", "5101")
     anna = Person("5101")
     for caller in ("+15035550201", "+15035550202"):
@@ -143,7 +163,9 @@ def invitations(site: Site) -> None:
 
     site.remove("5102")
     site.add("Bert", "5102", password="")
-    assert [accept(device) for device in ("5101", "5102", "5103")] == [409, 409, 200], "used, of a removed person, and valid"
+    assert [accept(device) for device in ("5101", "5102", "5103")] == [409, 409, 200], (
+        "used, of a removed person, and valid"
+    )
     assert [one["device"] for one in site.admin("POST", "invitations", {})["invitations"]] == ["5102"]
     [rows["5103"]] = site.admin("POST", "invitations", {"user": site.entry("5103")["user"]})["invitations"]
     site.admin("DELETE", "accounts/5103")

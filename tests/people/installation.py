@@ -111,7 +111,9 @@ class Site(Processes):
         return accepted(method, f"{ADMIN}/api/v1/{path}", body, self.token)
 
     def configure(self, sections: dict[str, Any]) -> None:
-        self.admin("POST", "settings", {"base": self.admin("GET", "settings")["version"], "sections": sections, "force": True})
+        self.admin(
+            "POST", "settings", {"base": self.admin("GET", "settings")["version"], "sections": sections, "force": True}
+        )
         self.until_settled()
 
     def until_settled(self) -> None:
@@ -156,14 +158,20 @@ class Person:
     def __init__(self, account: str, password: str = PASSWORD, sign_in: str = "") -> None:
         """`sign_in`: the token of a sign-in through the provider."""
         self.account, self.password = account, password
-        self.sign_in = sign_in or accepted("POST", f"{PAGE}/api/v1/phone/sign-in", {"name": account, "password": password})["token"]
+        self.sign_in = (
+            sign_in
+            or accepted("POST", f"{PAGE}/api/v1/phone/sign-in", {"name": account, "password": password})["token"]
+        )
         self.token = self.page("POST", "/tokens", {"name": self.sign_in[-8:], "scope": "dial"})["token"]
 
     def page(self, method: str = "GET", path: str = "", body: object = None) -> Any:
         return accepted(method, f"{PAGE}/api/v1/phone{path}", body, self.sign_in)
 
     def is_at(self, device: str) -> None:
-        until(f"{self.account} controls {device}", lambda: (view := self.page())["status"] == "ready" and view["device"] == device)
+        until(
+            f"{self.account} controls {device}",
+            lambda: (view := self.page())["status"] == "ready" and view["device"] == device,
+        )
 
     def callers(self) -> list[str]:
         return [call["number"].removeprefix("tel:") for call in self.page()["recent"] if not call["is_outgoing"]]
@@ -182,7 +190,10 @@ class Person:
         site.phone_system(op="hangup", device=device)
 
     def loses_access(self) -> None:
-        until(f"{self.account} is signed out", lambda: exchange("GET", f"{PAGE}/api/v1/phone", None, self.sign_in)[0] == 401)
+        until(
+            f"{self.account} is signed out",
+            lambda: exchange("GET", f"{PAGE}/api/v1/phone", None, self.sign_in)[0] == 401,
+        )
         self.has_no_access()
 
     def has_no_access(self) -> None:

@@ -15,7 +15,10 @@ def search(browser: Browser, query: str) -> None:
 
 
 def until_focused(browser: Browser, selector: str) -> None:
-    until(f"{selector} has the focus", lambda: browser.run("return document.activeElement.matches(arguments[0])", selector))
+    until(
+        f"{selector} has the focus",
+        lambda: browser.run("return document.activeElement.matches(arguments[0])", selector),
+    )
 
 
 def help_search(site: Site) -> None:

@@ -70,7 +70,9 @@ class Company(Lab):
         command = ["chroot", str(root), "python3", "-c", EDITOR, f"/{name}"]
         self.editor = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
         self.provider = OidcProvider(site, PAGES)
-        self.store(Colleague("lobby", "domain", "5110", "lobby@contoso.test", "lobby@contoso.test", "lobby@contoso.test"))
+        self.store(
+            Colleague("lobby", "domain", "5110", "lobby@contoso.test", "lobby@contoso.test", "lobby@contoso.test")
+        )
         site.configure(settings(self.provider, preset, roles_claim="roles"))
         (site.folder / "reader").write_text(PASSWORD)
         (site.folder / "file.csv").write_text(self.table())
@@ -89,17 +91,29 @@ class Company(Lab):
         return str(self.editor.stdout.readline().strip())
 
     def store(self, one: Colleague) -> None:
-        attributes = {"userPrincipalName": one.log_on, "mail": one.mail, "userAccountControl": "66048" if one.is_enabled else "66050"}
+        attributes = {
+            "userPrincipalName": one.log_on,
+            "mail": one.mail,
+            "userAccountControl": "66048" if one.is_enabled else "66050",
+        }
         attributes |= {"displayName": f"{one.account} {one.surname}", "msRTCSIP-PrimaryUserAddress": f"sip:{one.sip}"}
         if one.source == "domain":
-            attributes |= {"msRTCSIP-UserEnabled": "TRUE", "msRTCSIP-OptionFlags": "272", "msRTCSIP-Line": f"tel:+1425555{one.phone};ext={one.phone}"}
+            attributes |= {
+                "msRTCSIP-UserEnabled": "TRUE",
+                "msRTCSIP-OptionFlags": "272",
+                "msRTCSIP-Line": f"tel:+1425555{one.phone};ext={one.phone}",
+            }
         if one.source != "file":
             one.sid = self.edit(one.account, attributes)
         sid = {"onprem_sid": one.sid} if self.sends_sid and one.sid else {}
         self.provider.set_account(one.account, upn=one.log_on, email=one.mail, roles=["lyncpin-operator"], **sid)
 
     def table(self) -> str:
-        rows = [f"sip:{one.sip},tel:{one.phone},{one.phone},{one.account} {one.surname},{one.mail}\n" for one in self.present if one.source != "domain"]
+        rows = [
+            f"sip:{one.sip},tel:{one.phone},{one.phone},{one.account} {one.surname},{one.mail}\n"
+            for one in self.present
+            if one.source != "domain"
+        ]
         return "sip,line,device,name,mail\nsip:hall@contoso.test,tel:5111,5111,Hall,\n" + "".join(rows)
 
     def publish(self, *changed: Colleague) -> None:
@@ -107,11 +121,17 @@ class Company(Lab):
         for one in changed:
             self.store(one)
         self.site.save_users_file(self.table())
-        wanted = {(f"sip:{one.sip}", one.phone, one.mail) for one in self.present if one.is_enabled or one.source != "domain"}
+        wanted = {
+            (f"sip:{one.sip}", one.phone, one.mail) for one in self.present if one.is_enabled or one.source != "domain"
+        }
 
         def is_in_use() -> bool:
             self.answer()
-            listed = {(one["user"], one["device"], one["mail"]) for one in self.site.admin("GET", "users")["users"] if one["device"] < "5110"}
+            listed = {
+                (one["user"], one["device"], one["mail"])
+                for one in self.site.admin("GET", "users")["users"]
+                if one["device"] < "5110"
+            }
             return listed == wanted and self.site.admin("GET", "node")["service"]["users"]["count"] == len(wanted) + 2
 
         until(f"the node has {wanted}", is_in_use)
@@ -133,7 +153,9 @@ class Company(Lab):
 
 def namesakes() -> tuple[Colleague, Colleague]:
     """Adam's log-on name is Anna's SIP address."""
-    return Colleague("anna", "domain", "5101", POOL[1], POOL[2], POOL[0]), Colleague("adam", "domain", "5102", POOL[0], POOL[3], POOL[4])
+    return Colleague("anna", "domain", "5101", POOL[1], POOL[2], POOL[0]), Colleague(
+        "adam", "domain", "5102", POOL[0], POOL[3], POOL[4]
+    )
 
 
 def log_on_name_of_a_colleague(site: Site) -> None:
@@ -158,7 +180,10 @@ def disabled_domain_account(site: Site) -> None:
         carl.is_enabled = True
         company.publish(carl)
         person.sign_in = at_phone(company.provider, "carl", "5103").sign_in
-        until("the token works again", lambda: accepted("POST", f"{PAGE}/api/v1/phone/dial", {"number": "5199"}, person.token))
+        until(
+            "the token works again",
+            lambda: accepted("POST", f"{PAGE}/api/v1/phone/dial", {"number": "5199"}, person.token),
+        )
 
 
 def domain_account_returns_after_eight_days(site: Site) -> None:
@@ -180,7 +205,9 @@ def domain_account_returns_after_eight_days(site: Site) -> None:
 
 def imported_mail_addresses(site: Site) -> None:
     provider = OidcProvider(site, PAGES)
-    site.import_users("Name,Extension,E-Mail\nAnna Berg,5101,Anna@contoso.com\nBert Ulm,5102,bert@contoso.com\nBert's desk,5103,bert@contoso.com\n")
+    site.import_users(
+        "Name,Extension,E-Mail\nAnna Berg,5101,Anna@contoso.com\nBert Ulm,5102,bert@contoso.com\nBert's desk,5103,bert@contoso.com\n"
+    )
     site.configure(settings(provider))
     at_phone(provider, "anna", "5101")
     is_refused(site, provider, "bert", "not_certain")
@@ -217,17 +244,34 @@ class RandomCompany(Company):
         """Each kind of name is unique by itself. Only the mail address identifies a person without a domain account."""
 
         def free(*kinds: str) -> list[str]:
-            return [name for name in POOL if all(getattr(other, kind) != name for other in self.present if other is not one for kind in kinds)]
+            return [
+                name
+                for name in POOL
+                if all(getattr(other, kind) != name for other in self.present if other is not one for kind in kinds)
+            ]
 
         one.log_on, one.mail, one.sip = (self.random.choice(free(kind)) for kind in ("log_on", "mail", "sip"))
         if one.source == "file":
             one.log_on = one.mail = self.random.choice(free("log_on", "mail") or [f"{one.account}@contoso.test"])
 
     def step(self) -> None:
-        change = self.random.choice(["hire", "rename", "disable", "dismiss"] if len(self.present) == 3 else ["hire"] if len(self.present) < 3 else ["rename", "dismiss"])
+        change = self.random.choice(
+            ["hire", "rename", "disable", "dismiss"]
+            if len(self.present) == 3
+            else ["hire"]
+            if len(self.present) < 3
+            else ["rename", "dismiss"]
+        )
         if change == "hire":
             phone = self.random.choice(sorted({"5101", "5102", "5103", "5104"} - {one.phone for one in self.present}))
-            one = Colleague(f"p{len(self.present) + len(self.left)}", self.random.choice(["domain", "domain", "both", "file"]), phone, "", "", "")
+            one = Colleague(
+                f"p{len(self.present) + len(self.left)}",
+                self.random.choice(["domain", "domain", "both", "file"]),
+                phone,
+                "",
+                "",
+                "",
+            )
             one.surname = f"s{self.random.random()}"
             self.draw_names(one)
             self.changed = (one.account, one.sip)
@@ -254,7 +298,11 @@ class RandomCompany(Company):
     def check(self) -> None:
         """Leavers try first, before the rightful person is bound."""
         for one in self.left + self.random.sample(self.present, len(self.present)):
-            until(f"{one} gets the own phone, or none if disabled or dismissed", partial(self.gets_own_phone, one), every_s=1)
+            until(
+                f"{one} gets the own phone, or none if disabled or dismissed",
+                partial(self.gets_own_phone, one),
+                every_s=1,
+            )
 
     def gets_own_phone(self, one: Colleague) -> bool:
         """False: the last change of this person is not in use yet. Any other wrong answer fails at once."""

@@ -19,7 +19,11 @@ def call_backs(person: Person) -> list[str]:
 
 
 def monitoring_clients(site: Site, device: str) -> list[str]:
-    return [one["client"] for one in site.admin("GET", "sessions")["sessions"] if one["device"] == device and one["monitors"]]
+    return [
+        one["client"]
+        for one in site.admin("GET", "sessions")["sessions"]
+        if one["device"] == device and one["monitors"]
+    ]
 
 
 def misses_call_unseen(site: Site, device: str, caller: str, while_ringing: Callable[[], None] | None = None) -> None:
@@ -130,13 +134,17 @@ def many_newcomers_and_a_leaver_whose_row_stays(site: Site) -> None:
     people[0].is_at("5101")
     assert "lee1" not in users(site, "list")
     users(site, "answer", "--successor", "shared_phone")
-    site.admin("POST", "accounts", {"name": "again", "role": "user", "password": PASSWORD, "user": "sip:kim1@contoso.com"})
+    site.admin(
+        "POST", "accounts", {"name": "again", "role": "user", "password": PASSWORD, "user": "sip:kim1@contoso.com"}
+    )
     assert "in_doubt" in str(exchange("POST", f"{PAGE}/api/v1/phone/sign-in", {"name": "again", "password": PASSWORD}))
 
 
 def many_shared_phones_hold_an_import_back(site: Site) -> None:
     def table(name: str) -> str:
-        return "sip,line,device,name\n" + "".join(f"{name}{n}@contoso.com,tel:510{n},510{n},{name}{n}\n" for n in (1, 2, 3))
+        return "sip,line,device,name\n" + "".join(
+            f"{name}{n}@contoso.com,tel:510{n},510{n},{name}{n}\n" for n in (1, 2, 3)
+        )
 
     site.import_users(table("kim"))
     people = [with_account(site, f"kim{n}", f"510{n}") for n in (1, 2, 3)]
@@ -218,7 +226,9 @@ def front_desk_by_mail_address(site: Site) -> None:
         return text in str(site.admin("GET", "health")["problems"])
 
     def name_front_desk(*names: str) -> None:
-        site.configure({"phone_page": site.admin("GET", "settings")["sections"]["phone_page"] | {"callers_shown_to": names}})
+        site.configure(
+            {"phone_page": site.admin("GET", "settings")["sections"]["phone_page"] | {"callers_shown_to": names}}
+        )
 
     site.import_users(HEADER + ANNA + BERT)
     site.import_users("Name,Extension,Department\nCarl Roth,5103,Sales\n")
@@ -248,13 +258,24 @@ def api_with_mail_addresses(site: Site) -> None:
     assert "unknown_user" in str(exchange("POST", dial, {"number": "5102", "user": "team@contoso.com"}, crm))
     assert exchange("POST", dial, {"number": "5103", "user": "bert@contoso.com"}, anna.token)[0] == 403
     assert site.admin("POST", "invitations", {"user": "bert@contoso.com"})["invitations"][0]["device"] == "5102"
-    plan = site.admin("POST", "acceptance", {"phones": ["anna@contoso.com", "bert@contoso.com", "5103"], "dry_run": True})
+    plan = site.admin(
+        "POST", "acceptance", {"phones": ["anna@contoso.com", "bert@contoso.com", "5103"], "dry_run": True}
+    )
     assert "the phones 5101" in plan["says"], plan
     site.admin("DELETE", "people/anna@contoso.com/access")
     anna.has_no_access()
 
 
-CASES: list[Callable[[Site], None]] = [colleague_at_the_desk_of_a_leaver, card_with_a_phone_in_use, calls_while_a_row_waits]
+CASES: list[Callable[[Site], None]] = [
+    colleague_at_the_desk_of_a_leaver,
+    card_with_a_phone_in_use,
+    calls_while_a_row_waits,
+]
 CASES += [calls_at_a_new_phone_and_during_the_answer, many_newcomers_and_a_leaver_whose_row_stays]
 CASES += [many_shared_phones_hold_an_import_back, shared_phones_in_an_import, restore_with_open_questions]
-CASES += [restore_after_a_wrong_answer, restore_of_a_leaver_at_a_phone_in_use, front_desk_by_mail_address, api_with_mail_addresses]
+CASES += [
+    restore_after_a_wrong_answer,
+    restore_of_a_leaver_at_a_phone_in_use,
+    front_desk_by_mail_address,
+    api_with_mail_addresses,
+]

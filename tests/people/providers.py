@@ -18,7 +18,11 @@ CLIENT = "lyncpin"
 # A provider refuses it unless it is form-encoded.
 SECRET = "a+secret%with/signs"
 # Mallory has been given Anna's mail address.
-ACCOUNTS = {"anna": ("anna@contoso.com", "lyncpin-operator"), "mallory": ("anna@contoso.com", ""), "bert": ("bert@contoso.com", "")}
+ACCOUNTS = {
+    "anna": ("anna@contoso.com", "lyncpin-operator"),
+    "mallory": ("anna@contoso.com", ""),
+    "bert": ("bert@contoso.com", ""),
+}
 
 # The claims are only at the UserInfo endpoint, as the standard has it, and come from the file `accounts`. As at AD FS, `role` needs the
 # response mode `form_post`. If the file `forgery` exists, its members replace those of the ID token's header and claims, and the token is
@@ -63,10 +67,21 @@ class OidcProvider:
         client = {"client_id": CLIENT, "client_secret": self.secret, "redirect_uris": pages}
         self.accounts, self.forgery, self.haste = (site.folder / name for name in ("accounts", "forgery", "haste"))
         if not self.accounts.exists():
-            self.accounts.write_text(json.dumps({name: {"email": mail, "roles": [role]} for name, (mail, role) in ACCOUNTS.items()}))
+            self.accounts.write_text(
+                json.dumps({name: {"email": mail, "roles": [role]} for name, (mail, role) in ACCOUNTS.items()})
+            )
         files = {file.name: str(file) for file in (self.accounts, self.forgery, self.haste)}
         settings = json.dumps({"issuer": self.issuer, "client": client} | files)
-        site.spawn("provider", "env", "--chdir=/var/tmp/lyncpin-oidc-provider", "node", "--input-type=module", "--eval", OIDC_PROVIDER, settings)
+        site.spawn(
+            "provider",
+            "env",
+            "--chdir=/var/tmp/lyncpin-oidc-provider",
+            "node",
+            "--input-type=module",
+            "--eval",
+            OIDC_PROVIDER,
+            settings,
+        )
         until("the provider starts", lambda: accepted("GET", f"{self.issuer}/.well-known/openid-configuration"))
 
     def sign_in(self, browser: Browser, account: str) -> None:
@@ -94,21 +109,54 @@ class Glewlwyd:
 
     def __init__(self, site: Site, pages: list[str]) -> None:
         site.spawn("provider", "glewlwyd", f"--config-file={self.configure(site.folder)}")
-        self.opener = urllib.request.build_opener(urllib.request.ProxyHandler({}), urllib.request.HTTPCookieProcessor(http.cookiejar.CookieJar()))
+        self.opener = urllib.request.build_opener(
+            urllib.request.ProxyHandler({}), urllib.request.HTTPCookieProcessor(http.cookiejar.CookieJar())
+        )
         until("the provider starts", lambda: self.post("auth/", {"username": "admin", "password": "password"}))
         key = subprocess.check_output(["openssl", "genrsa", "2048"], text=True, stderr=subprocess.DEVNULL)
         public = subprocess.check_output(["openssl", "rsa", "-pubout"], input=key, text=True, stderr=subprocess.DEVNULL)
-        signing = {"iss": self.issuer, "jwt-type": "rsa-pss", "jwt-key-size": "256", "key": key, "cert": public, "jwks-show": True}
+        signing = {
+            "iss": self.issuer,
+            "jwt-type": "rsa-pss",
+            "jwt-key-size": "256",
+            "key": key,
+            "cert": public,
+            "jwks-show": True,
+        }
         flow = {"auth-type-code-enabled": True, "pkce-allowed": True, "pkce-required": True, "secret-type": "pairwise"}
         times = {"access-token-duration": 3600, "refresh-token-duration": 3600, "code-duration": 600}
-        roles = {"name": "roles", "user-property": "name", "type": "string", "mandatory": True, "on-demand": False, "scope": []}
+        roles = {
+            "name": "roles",
+            "user-property": "name",
+            "type": "string",
+            "mandatory": True,
+            "on-demand": False,
+            "scope": [],
+        }
         claims = {"email-claim": "mandatory", "claims": [roles]}
-        self.post("mod/plugin/", {"module": "oidc", "name": "oidc", "display_name": "OIDC", "parameters": signing | flow | times | claims})
+        self.post(
+            "mod/plugin/",
+            {"module": "oidc", "name": "oidc", "display_name": "OIDC", "parameters": signing | flow | times | claims},
+        )
         self.post("scope/", {"name": "profile", "password_required": True})
         methods = {"authorization_type": ["code"], "token_endpoint_auth_method": ["client_secret_basic"]}
-        self.post("client/", {"client_id": CLIENT, "confidential": True, "password": self.secret, "redirect_uri": pages, "enabled": True} | methods)
+        self.post(
+            "client/",
+            {"client_id": CLIENT, "confidential": True, "password": self.secret, "redirect_uri": pages, "enabled": True}
+            | methods,
+        )
         for name, (mail, role) in ACCOUNTS.items():
-            self.post("user/", {"username": name, "name": role, "email": mail, "password": PASSWORD, "scope": ["openid", "profile"], "enabled": True})
+            self.post(
+                "user/",
+                {
+                    "username": name,
+                    "name": role,
+                    "email": mail,
+                    "password": PASSWORD,
+                    "scope": ["openid", "profile"],
+                    "enabled": True,
+                },
+            )
 
     def configure(self, folder: Path) -> Path:
         """Debian's own configuration, with a new database."""
@@ -117,16 +165,25 @@ class Glewlwyd:
         pages = folder / "webapp"
         pages.mkdir()
         installed = [file for file in Path("/usr/share/glewlwyd/webapp").iterdir() if file.name != "config.json"]
-        subprocess.run(["cp", "--recursive", "--dereference", *installed, "/usr/share/glewlwyd/templates/config.json", pages], check=True)
+        subprocess.run(
+            ["cp", "--recursive", "--dereference", *installed, "/usr/share/glewlwyd/templates/config.json", pages],
+            check=True,
+        )
         own = ("external_url", "log_mode", "@include", "static_files_path")
-        lines = [line for line in Path("/usr/share/glewlwyd/templates/glewlwyd-debian.conf.properties").read_text().splitlines() if not line.startswith(own)]
+        lines = [
+            line
+            for line in Path("/usr/share/glewlwyd/templates/glewlwyd-debian.conf.properties").read_text().splitlines()
+            if not line.startswith(own)
+        ]
         lines += [f'external_url="{self.origin}"', 'log_mode="console"', f'static_files_path="{pages}/"']
         lines += [f'database={{ type="sqlite3" path="{folder}/glewlwyd.db" }}']
         (folder / "glewlwyd.conf").write_text("\n".join(lines) + "\n")
         return folder / "glewlwyd.conf"
 
     def post(self, path: str, body: object) -> bool:
-        request = urllib.request.Request(f"{self.origin}/api/{path}", json.dumps(body).encode(), {"content-type": "application/json"})
+        request = urllib.request.Request(
+            f"{self.origin}/api/{path}", json.dumps(body).encode(), {"content-type": "application/json"}
+        )
         with self.opener.open(request):
             return True
 

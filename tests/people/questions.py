@@ -21,14 +21,19 @@ CALLER = "+15035550101"
 
 
 def with_account(site: Site, account: str, device: str) -> Person:
-    site.admin("POST", "accounts", {"name": account, "role": "user", "password": PASSWORD, "user": site.entry(device)["user"]})
+    site.admin(
+        "POST", "accounts", {"name": account, "role": "user", "password": PASSWORD, "user": site.entry(device)["user"]}
+    )
     return Person(account)
 
 
 def reads_why(person: Person) -> None:
     person.has_no_access()
     credentials = {"name": person.account, "password": PASSWORD}
-    for answer in exchange("GET", f"{PAGE}/api/v1/phone", None, person.sign_in), exchange("POST", f"{PAGE}/api/v1/phone/sign-in", credentials):
+    for answer in (
+        exchange("GET", f"{PAGE}/api/v1/phone", None, person.sign_in),
+        exchange("POST", f"{PAGE}/api/v1/phone/sign-in", credentials),
+    ):
         assert "in_doubt" in str(answer), answer
 
 
@@ -72,18 +77,28 @@ def waiting_rows_after_a_failover(site: Site) -> None:
     site.kill("node1")
 
     def at_node2(method: str, path: str, body: object = None) -> Any:
-        return accepted(method, f"http://127.0.0.2:8481/api/v1/{path}", body, (site.folder / "node2/admin-token").read_text().strip())
+        return accepted(
+            method,
+            f"http://127.0.0.2:8481/api/v1/{path}",
+            body,
+            (site.folder / "node2/admin-token").read_text().strip(),
+        )
 
     def names() -> list[str]:
         return sorted(user["name"] for user in at_node2("GET", "users")["users"])
 
-    until("the other node leads", lambda: (voter := at_node2("GET", "node")["voter"])["may_act"] and voter["leader"] == voter["id"])
+    until(
+        "the other node leads",
+        lambda: (voter := at_node2("GET", "node")["voter"])["may_act"] and voter["leader"] == voter["id"],
+    )
     until("the other node asks", lambda: at_node2("GET", "questions")["questions_count"] == 2)
     assert names() == ["Anna Berg", "Bert Ulm"]
     until("it accepts the answer", lambda: at_node2("POST", "questions", {"same": "similar_name"}))
     assert names() == ["Anna Roth", "Bert Alm"]
     accounts = at_node2("GET", "accounts")
-    assert [one["name"] for one in accounts] == ["anna", "bert"] and accounts[0]["user"] == "sip:roth@contoso.com", accounts
+    assert [one["name"] for one in accounts] == ["anna", "bert"] and accounts[0]["user"] == "sip:roth@contoso.com", (
+        accounts
+    )
 
 
 def account_just_before_a_new_file(site: Site) -> None:
@@ -129,7 +144,9 @@ def addresses_after_an_import(site: Site) -> None:
     site.import_users(table, "columns=sip=E-Mail")
     assert site.entry("5101")["user"].endswith("anna@contoso.test")
     with closing(Company(site, "adfs")) as company:
-        company.hire(Colleague("anna", "domain", "5101", "am@contoso.test", "anna@contoso.test", "amiller@contoso.test"))
+        company.hire(
+            Colleague("anna", "domain", "5101", "am@contoso.test", "anna@contoso.test", "amiller@contoso.test")
+        )
         for person in Person("am@contoso.test", DOMAIN_PASSWORD), anna:
             person.is_at("5101")
             assert (person.callers(), favourites(person)) == own
@@ -167,12 +184,17 @@ def one_person_with_three_phones(site: Site) -> None:
     site.admin("POST", "people", {"name": "Anna Berg", "device": "5103", "mail": "anna@contoso.com"})
     assert len({site.entry(device)["user"] for device in ("5101", "5102", "5103")}) == 1
     anna = Person("anna", sign_in=sign_on(provider, "anna")[1]["token"])
-    until("she can choose", lambda: [phone["choice"]["device"] for phone in anna.page("GET", "/appearances")] == ["5101", "5102", "5103"])
+    until(
+        "she can choose",
+        lambda: [phone["choice"]["device"] for phone in anna.page("GET", "/appearances")] == ["5101", "5102", "5103"],
+    )
 
 
 def missing_row_and_corrected_preset(site: Site) -> None:
     provider = OidcProvider(site, PAGES)
-    provider.forgery.write_text(json.dumps({"claims": {"tid": "contoso", "oid": "1", "preferred_username": "anna@contoso.com"}}))
+    provider.forgery.write_text(
+        json.dumps({"claims": {"tid": "contoso", "oid": "1", "preferred_username": "anna@contoso.com"}})
+    )
     bert = "sip,line,device\nbert@contoso.com,tel:5102,5102\n"
     site.use_table("file", both := f"{bert}anna@contoso.com,tel:5101,5101\n")
     site.configure(settings(provider))
@@ -223,7 +245,9 @@ def upgrade_without_a_question(site: Site) -> None:
     site.use_table("file", "sip,line,device,name\nd@contoso.com,tel:5104,5104,Dora\ne@contoso.com,tel:5105,5105,\n")
     table = "Name,Extension,E-Mail\nAnna Berg,5101,anna@contoso.com\nBert,5102,bert@contoso.com\nBert,5103,bert@contoso.com\n,5106,\n"
     site.import_users(table)
-    people = {f"510{n}": with_account(site, f"u{n}", f"510{n}") for n in range(2, 7)} | {"5101": at_phone(provider, "anna", "5101")}
+    people = {f"510{n}": with_account(site, f"u{n}", f"510{n}") for n in range(2, 7)} | {
+        "5101": at_phone(provider, "anna", "5101")
+    }
     for device, person in people.items():
         person.misses_call(site, device, f"+1503555{device}")
     before = [site.admin("GET", path) for path in ("users", "accounts")]

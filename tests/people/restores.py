@@ -7,7 +7,11 @@ from collections.abc import Callable
 from installation import SETTINGS, Person, Site
 from rig import PASSWORD, until
 
-RECEIVER = {"name": "crm", "url": "http://127.0.0.1:9/", "password_file": {"text": "whsec_bHluY3Bpbi10ZXN0LXZlY3Rvci0zMi1ieXRlcy1rZXk="}}
+RECEIVER = {
+    "name": "crm",
+    "url": "http://127.0.0.1:9/",
+    "password_file": {"text": "whsec_bHluY3Bpbi10ZXN0LXZlY3Rvci0zMi1ieXRlcy1rZXk="},
+}
 MORE = {"dial_plan": {"country_code": "1"}, "webhooks": {"receivers": [RECEIVER]}}
 
 
@@ -66,20 +70,33 @@ def restore_of_people(site: Site) -> None:
     site.remove("5102")
     site.add("Bea", "5103", "b@contoso.com", password=PASSWORD)
     site.restore("--also-removed")
-    until("only Anna and Bea have accounts", lambda: [account["name"] for account in site.admin("GET", "accounts")] == ["5101", "5103"])
+    until(
+        "only Anna and Bea have accounts",
+        lambda: [account["name"] for account in site.admin("GET", "accounts")] == ["5101", "5103"],
+    )
     bert.has_no_access()
 
 
 def restore_beside_successors(site: Site) -> None:
     """Before the restore, the new site has given Ida's phone and Jo's address to others, and has entered Kim again."""
-    for name, device, user in [("Ida", "5101", "i@contoso.com"), ("Jo", "5102", "j@contoso.com"), ("Kim", "5103", "k@contoso.com")]:
+    for name, device, user in [
+        ("Ida", "5101", "i@contoso.com"),
+        ("Jo", "5102", "j@contoso.com"),
+        ("Kim", "5103", "k@contoso.com"),
+    ]:
         site.add(name, device, user)
     ida, jo = Person("5101"), Person("5102")
     site.lose_machine()
-    for name, device, user in [("Nina", "5101", "n@contoso.com"), ("Jim", "5104", "j@contoso.com"), ("Kim", "5105", "k@contoso.com")]:
+    for name, device, user in [
+        ("Nina", "5101", "n@contoso.com"),
+        ("Jim", "5104", "j@contoso.com"),
+        ("Kim", "5105", "k@contoso.com"),
+    ]:
         site.add(name, device, user, password="")
     restored = site.restore()
-    assert restored.returncode == 1 and "2 accounts (5101, 5102): the person was not restored" in restored.stdout, restored
+    assert restored.returncode == 1 and "2 accounts (5101, 5102): the person was not restored" in restored.stdout, (
+        restored
+    )
     site.add("Ivan", "5106", "i@contoso.com", password="")
     assert [account["name"] for account in site.admin("GET", "accounts")] == ["5103"]
     Person("5103").is_at("5105")

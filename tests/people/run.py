@@ -26,7 +26,13 @@ from changes import random_changes, random_changes_of_the_file
 from installation import Site
 from suite import chosen, run_cases
 
-CASES: list[Callable[[Site], None]] = [*identity.CASES, *domain.CASES, *restores.CASES, random_changes, random_changes_of_the_file]
+CASES: list[Callable[[Site], None]] = [
+    *identity.CASES,
+    *domain.CASES,
+    *restores.CASES,
+    random_changes,
+    random_changes_of_the_file,
+]
 CASES += [*single_sign_on.CASES, *access.CASES, *names.CASES, *sign_ins.CASES, *questions.CASES, *contacts.CASES]
 CASES += missed_calls.CASES
 CASES += [*phones.CASES, *answers.CASES, *caller_forms.CASES, manual.help_search]

@@ -34,7 +34,9 @@ def status_of_sign_in(name: str, password: str = PASSWORD, api: str = f"{PAGE}/a
 
 
 def add(site: Site, name: str, device: str, **more: str) -> None:
-    site.admin("POST", "people", {"name": name, "device": device, "mail": f"{name}@contoso.com", "password": PASSWORD} | more)
+    site.admin(
+        "POST", "people", {"name": name, "device": device, "mail": f"{name}@contoso.com", "password": PASSWORD} | more
+    )
 
 
 def open_page(name: str) -> Browser:
@@ -71,7 +73,9 @@ def mail_address_as_name(site: Site) -> None:
     assert status_of_sign_in("anna@contoso.com") == 401, "her former mail address"
 
     other = "another long password"
-    site.admin("POST", "accounts", {"name": "boss", "role": "operator", "password": other, "user": site.entry("5107")["user"]})
+    site.admin(
+        "POST", "accounts", {"name": "boss", "role": "operator", "password": other, "user": site.entry("5107")["user"]}
+    )
     assert [status_of_sign_in("aberg@contoso.com", one, f"{ADMIN}/api/v1") for one in (other, PASSWORD)] == [200, 401]
     assert status_of_sign_in("aberg@contoso.com") == 200
 
@@ -105,7 +109,9 @@ def tokens_from_before_single_sign_on(site: Site) -> None:
     anna = Person("5101")
     site.configure(settings(provider, passwords=False))
     anna.dials_from(site, "5101")
-    assert exchange("PUT", f"{PAGE}/api/v1/phone/renewal", {}, anna.sign_in)[0] == 409, "only the provider renews it now"
+    assert exchange("PUT", f"{PAGE}/api/v1/phone/renewal", {}, anna.sign_in)[0] == 409, (
+        "only the provider renews it now"
+    )
     site.skip_days(40)
     anna.has_no_access()
     anna.sign_in = at_phone(provider, "anna", "5101").sign_in
@@ -177,7 +183,10 @@ def page_of_a_person_in_doubt(site: Site) -> None:
     browser.sees("#phone-sign-in-problem", "An administrator must confirm")
     anna.has_no_access()
     until("the verdict asks", lambda: "same person" in str(site.admin("GET", "health")))
-    assert "in_doubt" in exchange("POST", f"{PAGE}/api/v1/phone/sign-in", {"name": "anna@contoso.com", "password": PASSWORD})[1]
+    assert (
+        "in_doubt"
+        in exchange("POST", f"{PAGE}/api/v1/phone/sign-in", {"name": "anna@contoso.com", "password": PASSWORD})[1]
+    )
     site.answer(same="Anna")
     browser.sees("#own-name", "Anna Roth")
     anna.dials_from(site, "5101")
@@ -246,20 +255,27 @@ def entra_checks_the_secret_last(site: Site) -> None:
             self.wfile.write(json.dumps(body).encode())
 
         def do_GET(self) -> None:
-            self.answer(200, discovery | {"issuer": issuer, "token_endpoint": "http://127.0.0.1:4002/tenant/oauth2/v2.0/token"})
+            self.answer(
+                200, discovery | {"issuer": issuer, "token_endpoint": "http://127.0.0.1:4002/tenant/oauth2/v2.0/token"}
+            )
 
         def do_POST(self) -> None:
             form = dict(parse_qsl(self.rfile.read(int(self.headers["content-length"])).decode()))
             if form["grant_type"] != "client_credentials":
                 self.answer(400, {"error": "invalid_grant", "error_description": "AADSTS9002313: Invalid request."})
             elif (form["client_id"], form["client_secret"]) != (CLIENT, provider.secret):
-                self.answer(401, {"error": "invalid_client", "error_description": "AADSTS7000215: Invalid client secret provided."})
+                self.answer(
+                    401,
+                    {"error": "invalid_client", "error_description": "AADSTS7000215: Invalid client secret provided."},
+                )
             else:
                 self.answer(200, {"token_type": "Bearer", "expires_in": 3599, "access_token": "any"})
 
     def trouble(secret: str) -> Any:
         sections = settings(provider, "entra", issuer=issuer, password_file={"text": secret})
-        return site.admin("POST", "settings/test-sign-on", {"base": site.admin("GET", "settings")["version"], "sections": sections})["trouble"]
+        return site.admin(
+            "POST", "settings/test-sign-on", {"base": site.admin("GET", "settings")["version"], "sections": sections}
+        )["trouble"]
 
     with HTTPServer(("127.0.0.1", 4002), Entra) as server:
         threading.Thread(target=server.serve_forever, daemon=True).start()

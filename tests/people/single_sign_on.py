@@ -19,7 +19,15 @@ PAGES = [f"{ADMIN}/", f"{PAGE}/", BALANCER, ELSEWHERE]
 
 
 def settings(provider: Provider, preset: str = "other", **more: object) -> dict[str, Any]:
-    return {"sign_on": {"provider": preset, "issuer": provider.issuer, "client_id": CLIENT, "password_file": {"text": provider.secret}} | more}
+    return {
+        "sign_on": {
+            "provider": preset,
+            "issuer": provider.issuer,
+            "client_id": CLIENT,
+            "password_file": {"text": provider.secret},
+        }
+        | more
+    }
 
 
 def signed_in(provider: Provider, account: str, page: str = f"{PAGE}/") -> Browser:
@@ -34,7 +42,9 @@ def sign_on(provider: OidcProvider, account: str, route: str = f"{PAGE}/api/v1/p
     """Without a browser. Returns the status and the answer."""
     begun: dict[str, str] = {}
     until("the node reaches the provider", lambda: begun.update(accepted("POST", route, {"page": ELSEWHERE})) is None)
-    return exchange("PUT", route, {"page": ELSEWHERE, "secret": begun["secret"]} | provider.answer(begun["url"], account))
+    return exchange(
+        "PUT", route, {"page": ELSEWHERE, "secret": begun["secret"]} | provider.answer(begun["url"], account)
+    )
 
 
 def at_phone(provider: OidcProvider, account: str, device: str) -> Person:
@@ -56,10 +66,16 @@ def is_operator(token: str) -> bool:
     return exchange("GET", f"{ADMIN}/api/v1/me", None, token)[0] == 200
 
 
-def is_refused(site: Site, provider: OidcProvider, account: str, reason: str, route: str = f"{PAGE}/api/v1/phone/sign-on") -> None:
+def is_refused(
+    site: Site, provider: OidcProvider, account: str, reason: str, route: str = f"{PAGE}/api/v1/phone/sign-on"
+) -> None:
     status, answer = sign_on(provider, account, route)
     listed = site.admin("GET", "refusals")[:1]
-    assert status != 200 and [(one["reason"], bool(one["remedy"])) for one in listed] == [(reason, True)], (account, answer, listed)
+    assert status != 200 and [(one["reason"], bool(one["remedy"])) for one in listed] == [(reason, True)], (
+        account,
+        answer,
+        listed,
+    )
 
 
 def both_pages(site: Site, provider: Provider) -> Browser:
@@ -89,7 +105,9 @@ def with_oidc_provider(site: Site) -> None:
     signed_in(provider, "anna", f"{ADMIN}/").sees("#me-name", "anna@contoso.com, operator")
     signed_in(provider, "bert", f"{ADMIN}/").sees("#sign-in-problem", "none of the roles")
     site.kill("provider")
-    until("the verdict names the outage", lambda: "single sign-on fails" in str(site.admin("GET", "health")["problems"]))
+    until(
+        "the verdict names the outage", lambda: "single sign-on fails" in str(site.admin("GET", "health")["problems"])
+    )
     anna.open(f"{PAGE}/phone")
     anna.sees("#own-name", "Anna")
 
@@ -164,7 +182,10 @@ def through_a_takeover(site: Site) -> None:
     browser.sees("body", "Sign-in")
     site.kill("node1")
     token = (site.folder / "node2/admin-token").read_text().strip()
-    until("the other node serves", lambda: accepted("GET", "http://127.0.0.2:8481/api/v1/node", None, token)["service"]["last_takeover"])
+    until(
+        "the other node serves",
+        lambda: accepted("GET", "http://127.0.0.2:8481/api/v1/node", None, token)["service"]["last_takeover"],
+    )
     provider.sign_in(browser, "anna")
     browser.sees("#own-name", "Anna")
 
@@ -191,4 +212,10 @@ def at_a_shared_desk(site: Site) -> None:
         browser.run("document.getElementById('phone-sign-out').click()")
 
 
-CASES: list[Callable[[Site], None]] = [with_oidc_provider, with_glewlwyd, refused_codes, through_a_takeover, at_a_shared_desk]
+CASES: list[Callable[[Site], None]] = [
+    with_oidc_provider,
+    with_glewlwyd,
+    refused_codes,
+    through_a_takeover,
+    at_a_shared_desk,
+]

@@ -11,9 +11,24 @@ from questions import with_account
 from rig import PROGRAM, NotYet, accepted, until
 
 IMPORT = "Name,Extension,E-Mail\n"
-ACCOUNTS = {"anna": "5101", "bert": "5102", "dora": "5103", "emil": "5104", "mia": "5105", "gus": "5107", "hans": "5109"}
+ACCOUNTS = {
+    "anna": "5101",
+    "bert": "5102",
+    "dora": "5103",
+    "emil": "5104",
+    "mia": "5105",
+    "gus": "5107",
+    "hans": "5109",
+}
 # The earlier name in each question, and its true answer.
-ANSWERS = {"Ana Berg": "same", "Bert Ulm": "successor", "Dora Lang": "same", "Emil Roth": "successor", "Müller": "colleague", "Gus Holm": "same"}
+ANSWERS = {
+    "Ana Berg": "same",
+    "Bert Ulm": "successor",
+    "Dora Lang": "same",
+    "Emil Roth": "successor",
+    "Müller": "colleague",
+    "Gus Holm": "same",
+}
 DURING_DOUBT = "+15035550100"
 NODES = {"node1": ADMIN, "node2": ADMIN.replace("127.0.0.1", "127.0.0.2")}
 
@@ -25,7 +40,11 @@ def newer() -> Path:
 def users_file(dora: str, emil: str, hans: str, more: str = "") -> str:
     rows = [("d", "5103", dora), ("e", "5104", emil), ("g", "5107", "Gus Holm"), ("h", "5109", hans)]
     rows += [(f"room{n}", f"511{n}", f"Room {n}") for n in range(4)]
-    return "sip,line,device,name\n" + "".join(f"{user}@contoso.com,tel:{phone},{phone},{name}\n" for user, phone, name in rows) + more
+    return (
+        "sip,line,device,name\n"
+        + "".join(f"{user}@contoso.com,tel:{phone},{phone},{name}\n" for user, phone, name in rows)
+        + more
+    )
 
 
 def enrol(site: Site) -> dict[str, Person]:
@@ -43,7 +62,9 @@ def enrol(site: Site) -> dict[str, Person]:
 
 
 def raise_questions(site: Site) -> None:
-    site.import_users(f"{IMPORT}Ana Berg,5101,anna@contoso.com\nCarl Kern,5102,carl@contoso.com\nMüller,5105,\n", "replace=true")
+    site.import_users(
+        f"{IMPORT}Ana Berg,5101,anna@contoso.com\nCarl Kern,5102,carl@contoso.com\nMüller,5105,\n", "replace=true"
+    )
     site.import_users(f"{IMPORT}Anna Berg,5101,anna@contoso.com\nMüller,5106,\n")
     site.save_users_file(users_file("Dora Kurz", "Finn Wolf", "Hans Neu", "g@contoso.com,tel:5108,5108,G. Holm\n"))
     all_are_asked(site)
@@ -87,12 +108,17 @@ def answer(site: Site, names: list[str], node: str = "node1") -> None:
 
 def is_settled(site: Site, people: dict[str, Person], has_older_node: bool = False) -> None:
     until("no question is open", lambda: not open_questions(site, "node1"))
-    listed = sorted((one["device"], one["name"]) for one in site.admin("GET", "users")["users"] if one["device"] < "5110")
+    listed = sorted(
+        (one["device"], one["name"]) for one in site.admin("GET", "users")["users"] if one["device"] < "5110"
+    )
     names = ["Anna Berg", "Carl Kern", "Dora Kurz", "Finn Wolf", "Müller", "Müller", "Gus Holm", "G. Holm", "Hans Neu"]
     assert listed == [(f"510{n}", name) for n, name in enumerate(names, 1)], listed
     leavers_are_closed(people)
     staying = {"anna": [], "dora": [DURING_DOUBT], "mia": [], "hans": ["+15035550109"]}
-    until("only the leavers' accounts end", lambda: {one["name"] for one in site.admin("GET", "accounts")} == {*staying, "gus"})
+    until(
+        "only the leavers' accounts end",
+        lambda: {one["name"] for one in site.admin("GET", "accounts")} == {*staying, "gus"},
+    )
     until("Gus has both phones", lambda: len(people["gus"].page("GET", "/appearances")) == 2)
     for name, later_calls in staying.items():
         people[name].dials_from(site, ACCOUNTS[name])
@@ -166,4 +192,9 @@ def questions_in_a_mixed_pair(site: Site) -> None:
     assert not open_questions(site, "node2")
 
 
-CASES = [upgrade_with_open_questions, rollback_with_older_questions, rollback_with_waiting_rows, questions_in_a_mixed_pair]
+CASES = [
+    upgrade_with_open_questions,
+    rollback_with_older_questions,
+    rollback_with_waiting_rows,
+    questions_in_a_mixed_pair,
+]

@@ -10,7 +10,13 @@ CRM = "http://localhost:8081/livez"
 MARKUP = "<img src=x> & {number}"
 # Grace uses the page, at the front desk.
 GRACE, ZOE, KENJI, MARKED, WITHOUT_REMOTE_CONTROL = "5101", "5102", "5103", "5104", "5105"
-NAMES = {GRACE: "Grace Hopper", ZOE: "Zoë Weiß", KENJI: "Kenji Sato", MARKED: MARKUP, WITHOUT_REMOTE_CONTROL: "Olive Stone"}
+NAMES = {
+    GRACE: "Grace Hopper",
+    ZOE: "Zoë Weiß",
+    KENJI: "Kenji Sato",
+    MARKED: MARKUP,
+    WITHOUT_REMOTE_CONTROL: "Olive Stone",
+}
 # This phone is plugged in, but has no person yet.
 SPARE = "5106"
 # A voice menu, whose lost callers go to the front desk.
@@ -73,12 +79,19 @@ class Office(Asterisk):
     def add_person(self, phone: str) -> None:
         self.ask(f"phone {phone} {'plain' if phone == WITHOUT_REMOTE_CONTROL else ''}")
         account = {"password": PASSWORD} if phone in (GRACE, WITHOUT_REMOTE_CONTROL) else {}
-        person = {"name": NAMES[phone], "device": phone, "user": "grace@contoso.com" if phone == GRACE else ""} | account
+        person = {
+            "name": NAMES[phone],
+            "device": phone,
+            "user": "grace@contoso.com" if phone == GRACE else "",
+        } | account
         until(f"{phone} is added", lambda: accepted("POST", f"{ADMIN}/api/v1/people", person))
 
     def list_users(self, *users: tuple[str, str]) -> None:
         """Further users, each with a phone and a name. Twenty of them are a department."""
-        rows = "".join(f"sip:user{phone}@contoso.com,tel:+4989123{phone};ext={phone},{phone},{name},Team {int(phone) // 20}\n" for phone, name in users)
+        rows = "".join(
+            f"sip:user{phone}@contoso.com,tel:+4989123{phone};ext={phone},{phone},{name},Team {int(phone) // 20}\n"
+            for phone, name in users
+        )
         self.users_file.with_suffix(".new").write_text(f"sip,line,device,name,department\n{rows}")
         self.users_file.with_suffix(".new").replace(self.users_file)
 
@@ -92,4 +105,6 @@ class Office(Asterisk):
     def stores(self, family: str, value: str | None) -> None:
         """Waits for a setting of Grace's phone in Asterisk's database."""
         line = f"Value: {value}" if value else "not found"
-        until(f"Asterisk has {value} under {family}", lambda: line in str(self.ask(f"cli database get {family} {GRACE}")))
+        until(
+            f"Asterisk has {value} under {family}", lambda: line in str(self.ask(f"cli database get {family} {GRACE}"))
+        )

@@ -54,7 +54,9 @@ class Page(Browser):
 
     def __init__(self) -> None:
         # Apps can be installed only over the pipe. A kiosk has no toolbar, which would take much processor time.
-        super().__init__("localhost", "127.0.0.1", "chromium", "--remote-debugging-pipe", "--kiosk", "--window-size=1366,760")
+        super().__init__(
+            "localhost", "127.0.0.1", "chromium", "--remote-debugging-pipe", "--kiosk", "--window-size=1366,760"
+        )
         self.first_tab = ask(f"{self.session}/window")
 
     def has(self, expression: str, wanted: object = True) -> None:
@@ -78,7 +80,10 @@ class Page(Browser):
         self.has(f"[...document.querySelectorAll({selector!r})].filter({IS_COVERED}).map((one) => one.innerText)", [])
 
     def places(self, selector: str) -> Any:
-        return self.run("return [...document.querySelectorAll(arguments[0])].map((one) => one.getBoundingClientRect().toJSON())", selector)
+        return self.run(
+            "return [...document.querySelectorAll(arguments[0])].map((one) => one.getBoundingClientRect().toJSON())",
+            selector,
+        )
 
     def middle_of(self, selector: str) -> dict[str, float]:
         self.has_in_sight(selector)
@@ -93,7 +98,9 @@ class Page(Browser):
             self.devtools("Input.dispatchMouseEvent", type=kind, button="left", clickCount=1, **point)
 
     def tap_at(self, point: dict[str, float]) -> None:
-        self.devtools("Input.dispatchTouchEvent", type="touchStart", touchPoints=[point], timestamp=(now := time.time()))
+        self.devtools(
+            "Input.dispatchTouchEvent", type="touchStart", touchPoints=[point], timestamp=(now := time.time())
+        )
         self.devtools("Input.dispatchTouchEvent", type="touchEnd", touchPoints=[], timestamp=now)
 
     def scroll_to_top(self) -> None:
@@ -128,9 +135,13 @@ class Page(Browser):
         """A desk has a light screen and only a keyboard. A phone has a dark screen and a pointer."""
         self.is_at_desk = is_at_desk
         width, height, scheme = (*LAPTOP, "light") if is_at_desk else (390, LAPTOP[1], "dark")
-        self.devtools("Emulation.setDeviceMetricsOverride", width=width, height=height, deviceScaleFactor=1, mobile=not is_at_desk)
+        self.devtools(
+            "Emulation.setDeviceMetricsOverride", width=width, height=height, deviceScaleFactor=1, mobile=not is_at_desk
+        )
         media = {"prefers-color-scheme": scheme, "prefers-reduced-motion": "reduce"}
-        self.devtools("Emulation.setEmulatedMedia", features=[{"name": name, "value": value} for name, value in media.items()])
+        self.devtools(
+            "Emulation.setEmulatedMedia", features=[{"name": name, "value": value} for name, value in media.items()]
+        )
 
     def press(self, *chords: str) -> None:
         actions = [{"type": kind, "value": key} for chord in chords for kind in ("keyDown", "keyUp") for key in chord]
@@ -160,7 +171,10 @@ class Page(Browser):
         self.use(selector, key)
         if self.is_at_desk:
             self.shows("#which-dialog")
-            self.has("[...document.querySelectorAll('#which-calls button')].map((one) => one.lastChild.textContent)", list(choices))
+            self.has(
+                "[...document.querySelectorAll('#which-calls button')].map((one) => one.lastChild.textContent)",
+                list(choices),
+            )
             self.check("which-call")
             self.press(str(len(choices)))
 
@@ -210,7 +224,11 @@ class Page(Browser):
         """Waits for a tab or worker."""
 
         def found() -> list[str]:
-            return [one["targetId"] for one in self.devtools("Target.getTargets")["targetInfos"] if one["url"].endswith(address_end)]
+            return [
+                one["targetId"]
+                for one in self.devtools("Target.getTargets")["targetInfos"]
+                if one["url"].endswith(address_end)
+            ]
 
         until(f"{address_end} is open", found)
         return found()[0]
@@ -226,7 +244,10 @@ class Firefox(Page):
     def __init__(self) -> None:
         preferences = {"permissions.default.desktop-notification": 1, "alerts.useSystemBackend": False}
         options = {"binary": shutil.which("firefox-esr"), "args": ["-headless"], "prefs": preferences}
-        self.session = "/session/" + ask("/session", {"capabilities": {"alwaysMatch": {"moz:firefoxOptions": options}}})["sessionId"]
+        self.session = (
+            "/session/"
+            + ask("/session", {"capabilities": {"alwaysMatch": {"moz:firefoxOptions": options}}})["sessionId"]
+        )
 
     def run(self, script: str, *arguments: object) -> Any:
         return super().run(f"return (async function () {{ {script}\n}}).apply(window, arguments)", *arguments)

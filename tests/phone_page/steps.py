@@ -351,7 +351,9 @@ class Steps:
         rows = [self.miss(number) for number in ("+4915112345670", "0405550", "02215550", "01725550")]
         page.scroll_to_top()
         page.has_in_sight(f"{CALL_BACK} button")
-        assert max(place["bottom"] for place in page.places(CALL_BACK)) <= LAPTOP[1], "four whole call-backs are in sight"
+        assert max(place["bottom"] for place in page.places(CALL_BACK)) <= LAPTOP[1], (
+            "four whole call-backs are in sight"
+        )
         page.check("morning-idle")
 
         done = f"{rows[2]} [data-do=done]"
@@ -450,7 +452,9 @@ class Steps:
         self.give_up_in_the_menu("Cem Herbst")
         page.shows("#all-done-title", "(2)")
         page.use("#all-done-yes")
-        page.has(f"[...document.querySelectorAll('{CALL_BACK} b')].map((one) => one.innerText)", ["0309990", "Cem Herbst"])
+        page.has(
+            f"[...document.querySelectorAll('{CALL_BACK} b')].map((one) => one.innerText)", ["0309990", "Cem Herbst"]
+        )
         page.check("all-done")
 
     def search_follows_the_phones(self) -> None:
@@ -490,7 +494,9 @@ class Steps:
         page.use("[data-state=talking] [data-do=end]", ALT + "x")
         page.shows("[data-state=held]:last-child", "Ben Winter")
         page.check("hour-held")
-        page.use_and_choose("#calls > :last-child [data-do=transfer]", ALT + "t", "Transfer, Zoë Weiß", "Transfer, Ben Winter")
+        page.use_and_choose(
+            "#calls > :last-child [data-do=transfer]", ALT + "t", "Transfer, Zoë Weiß", "Transfer, Ben Winter"
+        )
         page.shows("#number-title", "Ben Winter")
         page.paste("sato", ENTER)
         office.picks_up(KENJI)
@@ -512,7 +518,10 @@ class Steps:
         office.ask(f"cli database put DND {SPARE} YES")
         office.list_users((SPARE, "Quinn Quiet"), ("5999", "Nora Nowhere"))
         page.shows("#colleagues", f"{SPARE} · do not disturb")
-        until("her phone is refused", lambda: "does not exist" in str(exchange("GET", f"{ADMIN}/api/v1/sessions?like=5999")))
+        until(
+            "her phone is refused",
+            lambda: "does not exist" in str(exchange("GET", f"{ADMIN}/api/v1/sessions?like=5999")),
+        )
         # The page has a later state than that.
         office.ask(f"{KENJI} dial {ZOE}")
         page.shows("#ringing", "Zoë")
@@ -526,10 +535,16 @@ class Steps:
         office.list_users(*((str(6000 + n), f"Aaron Adler {n:03}") for n in range(500)))
         page.shows("#colleagues", "Aaron Adler 499")
         page.lacks("[data-moving]")
-        in_sight = page.run(f"return [...document.querySelectorAll('#colleagues .person')].filter((one) => !({IS_COVERED})(one)).length")
+        in_sight = page.run(
+            f"return [...document.querySelectorAll('#colleagues .person')].filter((one) => !({IS_COVERED})(one)).length"
+        )
         assert in_sight >= 24 or not page.is_at_desk, in_sight
-        olive = exchange("POST", f"{PAGE}/api/v1/phone/sign-in", {"name": WITHOUT_REMOTE_CONTROL, "password": PASSWORD})[1]["token"]
-        assert len(exchange("GET", f"{PAGE}/api/v1/phone/people", token=olive)[1]["colleagues"]) == 4, "only those of her department"
+        olive = exchange(
+            "POST", f"{PAGE}/api/v1/phone/sign-in", {"name": WITHOUT_REMOTE_CONTROL, "password": PASSWORD}
+        )[1]["token"]
+        assert len(exchange("GET", f"{PAGE}/api/v1/phone/people", token=olive)[1]["colleagues"]) == 4, (
+            "only those of her department"
+        )
         if not page.is_at_desk:
             page.scroll_to_top()
             page.point_at(page.middle_of("#colleagues > :nth-child(2) .person"))
@@ -537,11 +552,15 @@ class Steps:
         ben = office.customer_dials("Ben Winter", MARKED)
         page.shows("#ringing", "Ben Winter")
         anna = office.customer_dials("Anna Sommer", f"*1{ZOE}")
-        page.has("[...document.querySelectorAll('#ringing b')].map((one) => one.innerText)", ["Ben Winter", "Anna Sommer"])
+        page.has(
+            "[...document.querySelectorAll('#ringing b')].map((one) => one.innerText)", ["Ben Winter", "Anna Sommer"]
+        )
         first, second = page.places("#ringing li")
         assert first["top"] < second["top"], "the question numbers the calls from the top"
         after = page.places("#colleagues li")
-        assert all(abs(now["y"] - then["y"]) < 1 and now["x"] == then["x"] for now, then in zip(after, before, strict=True)), (before[0], after[0])
+        assert all(
+            abs(now["y"] - then["y"]) < 1 and now["x"] == then["x"] for now, then in zip(after, before, strict=True)
+        ), (before[0], after[0])
         page.check("five-hundred")
         choices = f"Pick up, Ben Winter · Ringing: {MARKUP}", "Pick up, Anna Sommer · Ringing: Kenji Sato, Zoë Weiß"
         page.use_and_choose("#ringing > :last-child button", ALT + "u", *choices)
@@ -557,7 +576,9 @@ class Steps:
     def lost_phone_system(self) -> None:
         self.office.ask("kill")
         self.page.has("document.getElementById('own-status').dataset.status", "out_of_service")
-        self.page.has("(await import('/page/phone_language.js')).t('problem_system_unreachable') === document.getElementById('own-status').innerText")
+        self.page.has(
+            "(await import('/page/phone_language.js')).t('problem_system_unreachable') === document.getElementById('own-status').innerText"
+        )
 
     def pickup_parking_and_mailbox(self) -> None:
         office, page = self.office, self.page
@@ -587,7 +608,10 @@ class Steps:
         page.lacks("#parked li")
         page.use(f"#colleagues .person[data-number$='{KENJI}']")
         page.use("[value=do_to_mailbox]")
-        until("Anna is in Kenji's mailbox", lambda: CUSTOMERS["Anna Sommer"] in str(office.ask(f"cli database get VOICEMAIL {KENJI}")))
+        until(
+            "Anna is in Kenji's mailbox",
+            lambda: CUSTOMERS["Anna Sommer"] in str(office.ask(f"cli database get VOICEMAIL {KENJI}")),
+        )
         self.hang_up(anna)
         page.choose_list("recent")
         page.use("#mailbox")
@@ -625,7 +649,9 @@ class Steps:
         self.hang_up(GRACE)
         page.use("#recent-filter")
         page.paste("hafen")
-        page.has("[...document.querySelectorAll('#recent-calls .person b')].map((name) => name.innerText)", ["Hafen GmbH"])
+        page.has(
+            "[...document.querySelectorAll('#recent-calls .person b')].map((name) => name.innerText)", ["Hafen GmbH"]
+        )
         page.press(*BACKSPACE * len("hafen"))
 
     def lost_connection(self) -> None:
@@ -683,7 +709,9 @@ class Steps:
         page.run("location.hash = arguments[0]", f"dial={quote('tel:030%20555-0')}")
         page.shows("#link-number", "0305550")
         page.shows("#link-call[aria-disabled=false]:focus")
-        page.devtools("Input.dispatchKeyEvent", type="keyDown", key="Enter", text="\r", windowsVirtualKeyCode=13, autoRepeat=True)
+        page.devtools(
+            "Input.dispatchKeyEvent", type="keyDown", key="Enter", text="\r", windowsVirtualKeyCode=13, autoRepeat=True
+        )
         page.check("link")
         assert office.ask("dialled") == before
         page.use("#link-call[aria-disabled=false]")
@@ -716,7 +744,10 @@ class Steps:
         page.press(ESCAPE)
 
     def hears(self, phone: str, keys: str) -> None:
-        until(f"{phone} has got {keys}", lambda: [call["digits"] for call in self.office.ask(f"{phone} state")["calls"]] == [keys])
+        until(
+            f"{phone} has got {keys}",
+            lambda: [call["digits"] for call in self.office.ask(f"{phone} state")["calls"]] == [keys],
+        )
 
     def pasted_numbers(self) -> None:
         office, page = self.office, self.page
@@ -772,23 +803,39 @@ class Steps:
         page.shows(NEWEST_CALL, "+49 69 5552")
         # A program calls a menu of Asterisk itself.
         page_token = page.run("return (await import('/page/phone_api.js')).token()")
-        token = exchange("POST", f"{ADMIN}/api/v1/tokens", {"name": f"pin {page.is_at_desk}", "scope": "dial"})[1]["token"]
+        token = exchange("POST", f"{ADMIN}/api/v1/tokens", {"name": f"pin {page.is_at_desk}", "scope": "dial"})[1][
+            "token"
+        ]
         user = exchange("GET", f"{PAGE}/api/v1/phone", token=page_token)[1]["user"]
         office.ask(f"cli database del PIN {GRACE}")
-        assert exchange("POST", f"{PAGE}/api/v1/phone/dial", {"number": f"Tel. 66 {GRACE},9731", "user": user}, token)[0] == 200
+        assert (
+            exchange("POST", f"{PAGE}/api/v1/phone/dial", {"number": f"Tel. 66 {GRACE},9731", "user": user}, token)[0]
+            == 200
+        )
         office.stores("PIN", "9731")
         self.hang_up(GRACE)
         schemas = exchange("GET", f"{ADMIN}/api/openapi.json")[1]["components"]["schemas"]
         reading = exchange("POST", f"{PAGE}/api/v1/phone/number", {"text": "+49 69 5550,,820445#"}, page_token)[1]
-        assert [set(reading), set(reading["target"])] == [set(schemas[name]["required"]) for name in ("ReadingView", "TargetView")]
+        assert [set(reading), set(reading["target"])] == [
+            set(schemas[name]["required"]) for name in ("ReadingView", "TargetView")
+        ]
         for command in ({"do": "forward"}, {"do": "add_favourite"}):
-            status, refusal = exchange("POST", f"{PAGE}/api/v1/phone/command", command | {"number": "+49695550,,820445#"}, page_token)
+            status, refusal = exchange(
+                "POST", f"{PAGE}/api/v1/phone/command", command | {"number": "+49695550,,820445#"}, page_token
+            )
             assert (status, "invalid_number" in refusal) == (409, True), refusal
-        kept = [exchange("GET", f"{PAGE}/api/v1/phone", token=page_token), Path(tempfile.gettempdir(), "voter1.log").read_text()]
+        kept = [
+            exchange("GET", f"{PAGE}/api/v1/phone", token=page_token),
+            Path(tempfile.gettempdir(), "voter1.log").read_text(),
+        ]
         assert all("820445#" not in str(one) for one in kept) and "49695552" in str(kept[0])
 
     def companies_of_callers(self) -> None:
-        for number, title, about in [("02215550", "Acme", "02215550"), ("01725550", "Eve Lang", "Acme"), ("02115550", "Ida Berg", "Werft AG")]:
+        for number, title, about in [
+            ("02215550", "Acme", "02215550"),
+            ("01725550", "Eve Lang", "Acme"),
+            ("02115550", "Ida Berg", "Werft AG"),
+        ]:
             self.office.ask(f"outside:{number} dial {GRACE}")
             self.page.use("[data-do=answer]", ALT + "a")
             self.page.shows("#calls h2", title)
@@ -811,10 +858,18 @@ class Steps:
             page.has(f"document.querySelector('#link-dialog[open]')?.innerText.split('\\n').includes({text!r})")
             page.press(ESCAPE)
         for link in ("sip:nobody@contoso.com", "5102\u202e0090", "1" * 65, "%", ""):
-            page.run("document.getElementById('phone-outcome').replaceChildren(); location.hash = arguments[0]", f"dial={quote(link)}")
+            page.run(
+                "document.getElementById('phone-outcome').replaceChildren(); location.hash = arguments[0]",
+                f"dial={quote(link)}",
+            )
             page.shows("#phone-outcome", "no valid phone number")
         page.run("document.getElementById('phone-outcome').replaceChildren()")
-        for number, text in {"tel:+49301234567": "+49 30 1234567", "+12065550111": "+1 206 555 0111", "tel:+1;ext=5102": "5102", "+1": "+1"}.items():
+        for number, text in {
+            "tel:+49301234567": "+49 30 1234567",
+            "+12065550111": "+1 206 555 0111",
+            "tel:+1;ext=5102": "5102",
+            "+1": "+1",
+        }.items():
             self.page.has(f"(await import('/page/phone_people.js')).plain_number('{number}')", text)
 
     def several_tabs(self) -> None:
@@ -858,7 +913,9 @@ class Steps:
         page.use("#take-links")
         page.shows("#take-links-says", "confirm")
         page.open(CRM)
-        page.run("document.body.append(Object.assign(document.createElement('a'), { href: 'tel:+49-30-5550', text: 'call' }))")
+        page.run(
+            "document.body.append(Object.assign(document.createElement('a'), { href: 'tel:+49-30-5550', text: 'call' }))"
+        )
         page.click("a")
         page.shows("#link-number", "+49 30 5550")
         page.press(ESCAPE)
@@ -889,7 +946,9 @@ class Steps:
 
     def no_text_is_missing(self) -> None:
         texts = self.page.run("return (await import('/page/phone_language.js')).LANGUAGES")
-        forms = [{key: sorted(re.findall(r"\{\w+\}", text)) for key, text in one.items() if text} for one in texts.values()]
+        forms = [
+            {key: sorted(re.findall(r"\{\w+\}", text)) for key, text in one.items() if text} for one in texts.values()
+        ]
         assert forms == [forms[0]] * 3, "each language has every text, with the same placeholders"
 
     def languages(self) -> None:
@@ -953,7 +1012,13 @@ COSTLY = [Steps.lost_connection, Steps.several_tabs, Steps.app, Steps.phone_with
 # These change the office permanently.
 LAST = [Steps.five_hundred_colleagues, Steps.lost_phone_system]
 ALL = DAILY + CHEAP + COSTLY + LAST
-BASIC = [Steps.hold_and_keypad, Steps.transfer_now, Steps.ask_first, Steps.receptionists_hour, Steps.second_call_takes_no_shortcut]
+BASIC = [
+    Steps.hold_and_keypad,
+    Steps.transfer_now,
+    Steps.ask_first,
+    Steps.receptionists_hour,
+    Steps.second_call_takes_no_shortcut,
+]
 
 
 def main() -> None:

@@ -45,9 +45,13 @@ def readme_test_command() -> list[str]:
     return next(line for line in Path("README.md").read_text().splitlines() if line.startswith("cargo test ")).split()
 
 
-def rust_tests(subject: str, targets: Sequence[str], filters: Sequence[str] = (), part: str = "", load: float = 1) -> Job:
+def rust_tests(
+    subject: str, targets: Sequence[str], filters: Sequence[str] = (), part: str = "", load: float = 1
+) -> Job:
     command = [*readme_test_command(), *CARGO_OPTIONS, *TEST_OPTIONS, *targets, "--", *HARNESS_OPTIONS, *filters]
-    return Job(subject, command, part, after=READY, needs="rust", load=load, is_isolated=True, environment=TEST_ENVIRONMENT)
+    return Job(
+        subject, command, part, after=READY, needs="rust", load=load, is_isolated=True, environment=TEST_ENVIRONMENT
+    )
 
 
 def module_tests(program: str) -> Iterator[Job]:
@@ -80,7 +84,9 @@ def small_test_programs() -> Iterator[Job]:
 def suite(subject: str, part: str = "", script: str = "run.py", is_usual: bool = True) -> Job:
     command = [sys.executable, "-B", f"tests/{subject}/{script}"]
     environment = SUITE_PATH | {"ROUND": part or "all"}
-    return Job(subject, command, part, READY, needs=subject, is_isolated=True, is_usual=is_usual, environment=environment)
+    return Job(
+        subject, command, part, READY, needs=subject, is_isolated=True, is_usual=is_usual, environment=environment
+    )
 
 
 def phone_page() -> list[Job]:
@@ -98,7 +104,15 @@ def trunk() -> Iterator[Job]:
         case, kind = line.split()
         is_usual = IS_LONG or kind == "usual"
         yield Job(
-            "trunk", [*script, case], case, READY, "trunk", prepared_load=0.25, is_isolated=True, is_usual=is_usual, environment=SUITE_PATH
+            "trunk",
+            [*script, case],
+            case,
+            READY,
+            "trunk",
+            prepared_load=0.25,
+            is_isolated=True,
+            is_usual=is_usual,
+            environment=SUITE_PATH,
         )
 
 
@@ -119,7 +133,9 @@ def table() -> list[Job]:
         Job("sipp", ["tests/sipp/run.sh", "100", "3", "3"], after=READY, needs="sipp", load=ALONE, is_isolated=True),
         Job("types", [".ci/types.sh"], after=BUILT, load=IDLE),
         Job("openapi", [".ci/openapi.sh"], after=BUILT, load=IDLE),
-        Job("chaos", ["target/ci/chaos", "sim", "--seeds", "24", "--no-corpus", "--twice", "2"], "sim", BUILT, load=IDLE),
+        Job(
+            "chaos", ["target/ci/chaos", "sim", "--seeds", "24", "--no-corpus", "--twice", "2"], "sim", BUILT, load=IDLE
+        ),
         # The build above has planted bugs, OpenSSL and the simulator's runtime. A user's own build has none of these.
         Job("shipped", [".ci/build", "cargo", "check", "--no-default-features", "--locked"], after=BUILT, load=IDLE),
         # The calls of a day are shorter than the delays of a saturated node.

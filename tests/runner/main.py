@@ -32,7 +32,9 @@ def select(jobs: list[Job], subject: str, words: list[str]) -> list[Job]:
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser("tests/run", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser = argparse.ArgumentParser(
+        "tests/run", description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
+    )
     parser.add_argument("--list", action="store_true", help="only print the names of the jobs")
     parser.add_argument("--keep", action="store_true", help="keep each job's files, as a failure does")
     parser.add_argument("subject", help="the first word of a job's name, or `all`")

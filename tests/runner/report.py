@@ -72,6 +72,8 @@ def print_summary(results: Sequence[Result], processor_s: float) -> None:
         for reason in [] if result.has_passed else reasons(result):
             print(f"{'':<12}{reason[:SUMMARY_LINE_CHARS_MAX]}")
     wall_s = max(result.ended_s for result in results)
-    print(f"\nThe run took {clock(wall_s).strip()} minutes, and {clock(processor_s).strip()} of the machine's processor time.")
+    print(
+        f"\nThe run took {clock(wall_s).strip()} minutes, and {clock(processor_s).strip()} of the machine's processor time."
+    )
     passed, failed, skipped = (sum(column) for column in zip(*(result.counts() for result in results), strict=True))
     print(f"{passed} passed, {failed} failed, {skipped} skipped")

@@ -45,7 +45,12 @@ class Running:
         with self.log.open("w") as log:
             output = None if settings.is_output_live else log
             self.process = subprocess.Popen(
-                [*priority, *isolation, *job.command], stdin=subprocess.DEVNULL, stdout=output, stderr=output, env=environment, process_group=0
+                [*priority, *isolation, *job.command],
+                stdin=subprocess.DEVNULL,
+                stdout=output,
+                stderr=output,
+                env=environment,
+                process_group=0,
             )
 
     def load(self) -> float:
@@ -71,12 +76,16 @@ class Running:
         output = self.log.read_text(errors="replace")
         # A misspelt filter selects no test.
         has_run_none = {passed for passed, *_ in RESULT_LINE.findall(output)} == {"0"}
-        outcome = Outcome.PASSED if status == 0 and not has_run_none else Outcome.TIMED_OUT if is_late else Outcome.FAILED
+        outcome = (
+            Outcome.PASSED if status == 0 and not has_run_none else Outcome.TIMED_OUT if is_late else Outcome.FAILED
+        )
         is_kept = status != 0 or self.settings.keeps_folders
         if not is_kept:
             shutil.rmtree(self.folder, ignore_errors=True)
         processor_s = usage.ru_utime + usage.ru_stime
-        return Result(self.job, outcome, now - run_began, now - self.began, processor_s, output, self.folder if is_kept else None)
+        return Result(
+            self.job, outcome, now - run_began, now - self.began, processor_s, output, self.folder if is_kept else None
+        )
 
 
 def next_to_start(waiting: Sequence[Job], running: Sequence[Running], capacity: float) -> Job | None:

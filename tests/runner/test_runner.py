@@ -16,7 +16,9 @@ def shell(subject: str, script: str, **members: Any) -> Job:
 
 
 def run(*jobs: Job, timeout_s: float = 600) -> dict[str, Result]:
-    return {result.job.name: result for result in schedule.run(jobs, schedule.Settings(capacity=2, timeout_s=timeout_s))}
+    return {
+        result.job.name: result for result in schedule.run(jobs, schedule.Settings(capacity=2, timeout_s=timeout_s))
+    }
 
 
 def outcomes(results: dict[str, Result]) -> dict[str, Outcome]:
@@ -35,7 +37,12 @@ class Runner(unittest.TestCase):
             Job("missing", ["no-such-program"]),
             shell("format", "true"),
         )
-        failed = {"build": Outcome.FAILED, "unit": Outcome.NOT_RUN, "report": Outcome.NOT_RUN, "missing": Outcome.FAILED}
+        failed = {
+            "build": Outcome.FAILED,
+            "unit": Outcome.NOT_RUN,
+            "report": Outcome.NOT_RUN,
+            "missing": Outcome.FAILED,
+        }
         self.assertEqual(outcomes(results), failed | {"format": Outcome.PASSED})
 
     def test_a_failure_in_namespaces_is_reported(self) -> None:
@@ -51,13 +58,17 @@ class Runner(unittest.TestCase):
 
     def test_a_job_that_runs_alone_keeps_its_place_and_has_no_neighbour(self) -> None:
         order = self.folder / "order"
-        jobs = [(name, f"echo {name} >>{order}; sleep 0.3; echo {name} >>{order}") for name in ["first", "alone", "last"]]
+        jobs = [
+            (name, f"echo {name} >>{order}; sleep 0.3; echo {name} >>{order}") for name in ["first", "alone", "last"]
+        ]
         run(*(shell(name, script, load=ALONE if name == "alone" else 1) for name, script in jobs))
         self.assertEqual(order.read_text().split(), ["first", "first", "alone", "alone", "last", "last"])
 
     def test_a_prepared_job_makes_room(self) -> None:
         marker = self.folder / "marker"
-        waits = shell("waits", f"touch $TMPDIR/prepared; until [ -e {marker} ]; do sleep 0.05; done", load=2, prepared_load=1)
+        waits = shell(
+            "waits", f"touch $TMPDIR/prepared; until [ -e {marker} ]; do sleep 0.05; done", load=2, prepared_load=1
+        )
         self.assertEqual(set(outcomes(run(waits, shell("ends it", f"touch {marker}"))).values()), {Outcome.PASSED})
 
     def test_a_failed_job_counts_as_a_failure_whatever_it_prints(self) -> None:
@@ -77,7 +88,11 @@ class Runner(unittest.TestCase):
             self.assertEqual(sum(is_run_by(job, test) for job in module_tests("pair")), 1, test)
 
     def test_words_name_parts_or_else_are_arguments(self) -> None:
-        jobs = [Job("systems", ["run"], "cisco"), Job("systems", ["run"], "avaya", is_usual=False), Job("calls", ["run"])]
+        jobs = [
+            Job("systems", ["run"], "cisco"),
+            Job("systems", ["run"], "avaya", is_usual=False),
+            Job("calls", ["run"]),
+        ]
         for words, expected in [(["kill"], [("cisco", ["run", "kill"])]), (["avaya"], [("avaya", ["run"])])]:
             self.assertEqual([(job.part, job.command) for job in select(jobs, "systems", words)], expected)
 

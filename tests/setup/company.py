@@ -48,7 +48,9 @@ class Company:
         os.kill(self.pid(machine), signal.SIGKILL)
         # Its network namespace outlives it, and would still answer for its addresses.
         namespace = subprocess.run(["ip", "netns", "identify"], check=True, stdout=subprocess.PIPE, text=True).stdout
-        subprocess.run(["ip", "-n", namespace.strip().replace("site", "hub"), "link", "set", machine, "down"], check=True)
+        subprocess.run(
+            ["ip", "-n", namespace.strip().replace("site", "hub"), "link", "set", machine, "down"], check=True
+        )
 
     def pid(self, machine: str) -> int:
         return int((self.work / f"{machine}.pid").read_text())

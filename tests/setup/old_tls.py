@@ -74,7 +74,9 @@ def answer_to(windows: str, folder: Path, port: int) -> bytes:
     line += " -cert pool.pem -key pool.key -CAfile ca.pem -verify_return_error -verify_hostname phone.contoso.test"
     with (
         (folder / "request").open() as request,
-        subprocess.Popen(line.split(), cwd=folder, stdin=request, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as client,
+        subprocess.Popen(
+            line.split(), cwd=folder, stdin=request, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL
+        ) as client,
     ):
         assert client.stdout
         answer = client.stdout.readline()
@@ -89,7 +91,10 @@ def served_front_ends(program: Path, folder: Path, keys: str) -> list[str]:
         (folder / "request").write_bytes(REQUEST)
         (folder / "lyncpin.toml").write_text(CONFIG.format(port=port, pbx_port=silent_pbx.getsockname()[1], keys=keys))
         command = [str(program), "serve", "--until-input-ends", "--config", "lyncpin.toml"]
-        with (folder / "log").open("w") as log, subprocess.Popen(command, cwd=folder, stdin=subprocess.PIPE, stderr=log) as node:
+        with (
+            (folder / "log").open("w") as log,
+            subprocess.Popen(command, cwd=folder, stdin=subprocess.PIPE, stderr=log) as node,
+        ):
             deadline = time.monotonic() + 60
             while not answer_to("2016", folder, port).startswith(b"SIP/2.0 200"):
                 assert node.poll() is None and time.monotonic() < deadline, (folder / "log").read_text()

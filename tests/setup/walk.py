@@ -53,7 +53,12 @@ class Walk:
         self.bert.click(f"//*[@id='calls']//button[contains(., '{label}')]")
 
     def connect_the_phone_system(self) -> None:
-        for key, value in {"host": "pbx.contoso.test", "user": "lyncpin", "password_file": "lab", "test-phone": "5102"}.items():
+        for key, value in {
+            "host": "pbx.contoso.test",
+            "user": "lyncpin",
+            "password_file": "lab",
+            "test-phone": "5102",
+        }.items():
             self.admin.type(f"#guide-cti-0-{key}", value)
         self.admin.click("#guide-cti-0-test")
         self.admin.sees("#guide-cti-0-test-result [data-level=ok]", "5102")
@@ -64,7 +69,9 @@ class Walk:
         self.admin.click("#guide-from-directory")
         self.admin.click(f"{form}-lync")
         fields = {"servers": "dc1.contoso.test", "user": "reader@contoso.test", "password_file": DOMAIN_PASSWORD}
-        for key, value in (fields | {"line": "telephoneNumber", "authorities": str(self.company.domain_authority)}).items():
+        for key, value in (
+            fields | {"line": "telephoneNumber", "authorities": str(self.company.domain_authority)}
+        ).items():
             self.admin.type(f"{form}-{key}", value)
         self.admin.sees(f"{form}-form", "ca.pem")
         self.admin.click(f"{form}-test")
@@ -183,10 +190,15 @@ class Walk:
         for machine in ("w", node):
             self.company.operate(machine, "apt-get purge --yes lyncpin")
             self.company.operate(machine, INSTALL)
-        output = self.company.operate(node, "lyncpin init --restore /root/lyncpin.backup --key /root/lyncpin-files.tar.gz")
+        output = self.company.operate(
+            node, "lyncpin init --restore /root/lyncpin.backup --key /root/lyncpin-files.tar.gz"
+        )
         print(output, self.company.operate("w", re.findall(r"lyncpin join \S+", output)[1]))
         assert f"https://{NAME}/" in output and f"https://{PAIR_ADDRESS}:8480/" in output
-        until("Asterisk accepts the password", lambda: '"links_up": 1' in self.company.operate(node, "lyncpin ctl --json status"))
+        until(
+            "Asterisk accepts the password",
+            lambda: '"links_up": 1' in self.company.operate(node, "lyncpin ctl --json status"),
+        )
 
     def kill_the_holder(self) -> None:
         """Both pages stay open, and neither signs in again."""
@@ -222,7 +234,9 @@ def main() -> None:
         ):
             step()
             print(f"{time.monotonic() - began:4.0f} s  done: {step.__name__.replace('_', ' ')}", flush=True)
-        print(f"{company.commands} commands on the three machines, no edited file, {time.monotonic() - began:.0f} s in all")
+        print(
+            f"{company.commands} commands on the three machines, no edited file, {time.monotonic() - began:.0f} s in all"
+        )
         if company.commands > COMMANDS_MAX:
             raise SystemExit(f"more than {COMMANDS_MAX} commands")
 

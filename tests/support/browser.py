@@ -19,7 +19,9 @@ EXCERPT_MAX = 3000
 
 def ask(path: str, body: object = None, method: str | None = None) -> Any:
     data = None if body is None else json.dumps(body).encode()
-    request = urllib.request.Request(f"http://127.0.0.1:{DRIVER_PORT}{path}", data, {"content-type": "application/json"}, method=method)
+    request = urllib.request.Request(
+        f"http://127.0.0.1:{DRIVER_PORT}{path}", data, {"content-type": "application/json"}, method=method
+    )
     try:
         with DIRECT.open(request, timeout=PATIENCE) as response:
             return json.load(response)["value"]
@@ -27,7 +29,9 @@ def ask(path: str, body: object = None, method: str | None = None) -> Any:
         raise NotYet(json.load(error)["value"]["message"]) from error
 
 
-def start_driver(home: Path, authority: Path | None = None, driver: tuple[str, str] = ("chromedriver", "--silent")) -> None:
+def start_driver(
+    home: Path, authority: Path | None = None, driver: tuple[str, str] = ("chromedriver", "--silent")
+) -> None:
     """Its browsers trust this authority, as after a group policy."""
     if authority:
         trusted = home / ".pki/nssdb"
@@ -46,7 +50,10 @@ class Browser:
         # Without a graphics card, the animation of a ringing call keeps a processor busy.
         arguments += ["--force-prefers-reduced-motion", f"--host-resolver-rules=MAP {name} {address}", *flags]
         options = {"binary": shutil.which(program), "args": arguments}
-        self.session = "/session/" + ask("/session", {"capabilities": {"alwaysMatch": {"goog:chromeOptions": options}}})["sessionId"]
+        self.session = (
+            "/session/"
+            + ask("/session", {"capabilities": {"alwaysMatch": {"goog:chromeOptions": options}}})["sessionId"]
+        )
 
     def close(self) -> None:
         ask(self.session, method="DELETE")
@@ -67,14 +74,20 @@ class Browser:
         return ask(f"{self.session}/element/{element}/{action}", body)
 
     def click(self, selector: str) -> None:
-        until(f"{selector} can be clicked", lambda: self.act(selector, "enabled") and self.act(selector, "click", {}) is None)
+        until(
+            f"{selector} can be clicked",
+            lambda: self.act(selector, "enabled") and self.act(selector, "click", {}) is None,
+        )
 
     def type(self, selector: str, text: str) -> None:
         until(f"{selector} takes text", lambda: self.act(selector, "value", {"text": text}) is None)
 
     def excerpt(self) -> str:
         """For the message of a wait. WebDriver's own way to read a long page stops it until its requests time out."""
-        return "The page shows: " + " | ".join(filter(None, self.run("return document.body.innerText").splitlines()))[:EXCERPT_MAX]
+        return (
+            "The page shows: "
+            + " | ".join(filter(None, self.run("return document.body.innerText").splitlines()))[:EXCERPT_MAX]
+        )
 
     def sees(self, selector: str, words: str) -> str:
         """Waits until the element shows these words. Returns all of its text."""

@@ -26,7 +26,9 @@ class Crm:
                 # A node repeats an event if it has stopped before it stored the answer.
                 if not is_down and self.headers["webhook-id"] not in crm.forgotten:
                     crm.authorization = self.headers.get("authorization", "")
-                    crm.by_id.setdefault(self.headers["webhook-id"], body["data"] | {"type": body["type"].removeprefix("call.")})
+                    crm.by_id.setdefault(
+                        self.headers["webhook-id"], body["data"] | {"type": body["type"].removeprefix("call.")}
+                    )
                 self.send_response(503 if is_down else 200)
                 self.end_headers()
 
@@ -40,7 +42,9 @@ class Crm:
 
         def all_have_ended() -> bool:
             begun = self.events("ringing")
-            return all(self.events("ended", id=call["id"]) and self.events("completed", key=call["key"]) for call in begun)
+            return all(
+                self.events("ended", id=call["id"]) and self.events("completed", key=call["key"]) for call in begun
+            )
 
         until("the CRM has the end of each call", all_have_ended)
         self.forgotten |= self.by_id.keys()

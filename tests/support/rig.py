@@ -14,7 +14,9 @@ from pathlib import Path
 from typing import Any
 
 TESTS = Path(__file__).resolve().parents[1]
-PROGRAM = Path(os.environ.get("LYNCPIN") or TESTS.parent / "target" / os.environ.get("LYNCPIN_PROFILE", "release") / "lyncpin").resolve()
+PROGRAM = Path(
+    os.environ.get("LYNCPIN") or TESTS.parent / "target" / os.environ.get("LYNCPIN_PROFILE", "release") / "lyncpin"
+).resolve()
 PATIENCE = float(os.environ.get("LYNCPIN_PATIENCE_S", "90"))
 PASSWORD = "correct horse battery"
 NODES, WITNESS = (1, 2), 3
@@ -69,7 +71,9 @@ def control(port: int, op: str, **members: object) -> Any:
         return json.loads(lines.readline())
 
 
-def voter_tables(voter: int, addresses: dict[int, str], node: str = "", cluster: str = "", has_tls: bool = False) -> str:
+def voter_tables(
+    voter: int, addresses: dict[int, str], node: str = "", cluster: str = "", has_tls: bool = False
+) -> str:
     """`[node]` and `[cluster]`, each with these further keys. A single node has no `addresses`. `lyncpin certs` makes the files for TLS."""
     text = f'[node]\nid = {voter}\ndata_dir = "data{voter}"\n{node}\n'
     if cluster:
@@ -93,7 +97,9 @@ class Processes:
             self.running[name] = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=log, stderr=log)
         return self.running[name]
 
-    def start_voter(self, voter: int, configuration: str, *options: str, program: Path = PROGRAM) -> subprocess.Popen[bytes]:
+    def start_voter(
+        self, voter: int, configuration: str, *options: str, program: Path = PROGRAM
+    ) -> subprocess.Popen[bytes]:
         """Its name is `voter1`, `voter2` or `voter3`."""
         file = self.folder / f"voter{voter}.toml"
         file.write_text(configuration)
@@ -113,7 +119,9 @@ class Lab:
     """A script that answers each line with a line, and ends with its input."""
 
     def __init__(self, script: str, *arguments: str) -> None:
-        self.process = subprocess.Popen([TESTS / script, *arguments], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
+        self.process = subprocess.Popen(
+            [TESTS / script, *arguments], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True
+        )
 
     def read(self) -> str:
         assert self.process.stdout
@@ -143,7 +151,10 @@ class Asterisk(Lab):
 
     def phone_is(self, phone: str, *states: str) -> None:
         """Waits for these calls at the phone itself, oldest first."""
-        until(f"the calls of {phone} are {states}", lambda: tuple(call["state"] for call in self.ask(f"{phone} state")["calls"]) == states)
+        until(
+            f"the calls of {phone} are {states}",
+            lambda: tuple(call["state"] for call in self.ask(f"{phone} state")["calls"]) == states,
+        )
 
     def picks_up(self, phone: str) -> None:
         self.phone_is(phone, "ringing")

@@ -27,6 +27,9 @@ def run_cases(names: Sequence[str], run: Callable[[str], object], share_a_site: 
         print(f"test {name} ... {result} <{time.monotonic() - began:.3f}s>", flush=True)
         if failed and share_a_site:
             break
-    print(f"test result: {'FAILED' if failed else 'ok'}. {passed} passed; {failed} failed; {len(names) - passed - failed} ignored", flush=True)
+    print(
+        f"test result: {'FAILED' if failed else 'ok'}. {passed} passed; {failed} failed; {len(names) - passed - failed} ignored",
+        flush=True,
+    )
     if failed:
         raise SystemExit(1)

@@ -127,7 +127,11 @@ def consult_and_connect(office: Office, user: User, number: str) -> str:
     calls = consults(office, user, B)
     for held, active in [(calls["held"], calls["active"]), (calls["active"], calls["held"])]:
         user.do("swap", held=held, active=active)
-        until("the calls are swapped", partial(lambda view: user.view() == view, {held: "talking", active: "held"}), every_s=EVERY_S)
+        until(
+            "the calls are swapped",
+            partial(lambda view: user.view() == view, {held: "talking", active: "held"}),
+            every_s=EVERY_S,
+        )
     user.do("reconnect", **calls)
     shows(office.lync[B])
     user.do("connect", **consults(office, user, C))
@@ -152,7 +156,11 @@ def conference(office: Office, user: User, number: str) -> str:
 
 def has_settings(user: User, is_forwarded: bool, is_do_not_disturb: bool) -> None:
     expected = is_forwarded, is_do_not_disturb
-    until(f"forwarding and do not disturb of {user.user} are {expected}", lambda: user.settings() == expected, every_s=EVERY_S)
+    until(
+        f"forwarding and do not disturb of {user.user} are {expected}",
+        lambda: user.settings() == expected,
+        every_s=EVERY_S,
+    )
 
 
 def forward_and_do_not_disturb(office: Office, user: User) -> None:
@@ -260,7 +268,10 @@ def called_numbers(office: Office) -> None:
         system.ask("dial", device=A, to="030555012")
         page_has(office, number=number)
         system.ask("hangup", device=A)
-        until(f"{number} is a recent call", lambda: (number, can_redial) in [(row["number"], row["can_redial"]) for row in page.ask()["recent"]])
+        until(
+            f"{number} is a recent call",
+            lambda: (number, can_redial) in [(row["number"], row["can_redial"]) for row in page.ask()["recent"]],
+        )
 
     uncertain = "tel:030555012;phone-context=uncertain.invalid"
     office.save({"dial_plan": {**DIAL_PLAN, "outside_line": "0"}})
@@ -313,9 +324,14 @@ def first_call(office: Office, phone: str = A) -> None:
 def link_tests(office: Office) -> None:
     """Test the link, Test a phone and First call, while the link is up."""
     unsaved = {"change": office.change({"cti": [office.link]}), "link": "pbx", "phone": A}
-    for result in (office.admin("POST", "settings/test-link", unsaved), office.admin("POST", "links/pbx/test", {"phone": A})):
+    for result in (
+        office.admin("POST", "settings/test-link", unsaved),
+        office.admin("POST", "links/pbx/test", {"phone": A}),
+    ):
         [phone] = result["phones"]
-        assert not result["trouble"] and all(function["works"] in ("yes", "offered") for function in phone["functions"]), result
+        assert not result["trouble"] and all(
+            function["works"] in ("yes", "offered") for function in phone["functions"]
+        ), result
     first_call(office)
 
 
@@ -340,7 +356,12 @@ def exceptions(office: Office) -> None:
     def list_phones() -> None:
         assert set(PHONES) <= {phone["device"] for phone in office.admin("GET", "links/pbx/extensions")}
 
-    functions: dict[str, Callable[[], None]] = {FORWARD_IF_BUSY: forward_if_busy, LAMP: partial(user.do, "lamp"), ADD: add, LIST: list_phones}
+    functions: dict[str, Callable[[], None]] = {
+        FORWARD_IF_BUSY: forward_if_busy,
+        LAMP: partial(user.do, "lamp"),
+        ADD: add,
+        LIST: list_phones,
+    }
     refused = tuple(name for name, function in functions.items() if is_refused(function))
     assert refused == office.system.cannot, refused
     overview = (TESTS.parent / "docs/phone-systems/overview.md").read_text()
@@ -379,7 +400,12 @@ def changes_nothing(office: Office, disturbance: Callable[[], None]) -> None:
     for hang_up in hang_ups:
         hang_up()
     # The watch of B may have no monitor yet.
-    for phone, number, results in [(A, held, "answered"), (B, ringing, "missed unknown"), (E, dialled, "answered"), (F, late, "missed")]:
+    for phone, number, results in [
+        (A, held, "answered"),
+        (B, ringing, "missed unknown"),
+        (E, dialled, "answered"),
+        (F, late, "missed"),
+    ]:
         is_reported(office, phone, number, results)
 
 
@@ -429,7 +455,10 @@ def limits(office: Office) -> None:
     system.has_habits(connections_max=len(NODES))
     office.until_whole()
     office.change_link({"standby_monitors": False, "recovery_window": 32}, calls={"watch": False})
-    until("each phone has one monitor", lambda: office.page.ask() and office.gather() and system.ask("stats")["monitors"] == len(PHONES))
+    until(
+        "each phone has one monitor",
+        lambda: office.page.ask() and office.gather() and system.ask("stats")["monitors"] == len(PHONES),
+    )
     node, other = f"voter{front_end.node}", office.gather()
     users = [office.lync[phone] for phone in PHONES if phone != A]
     for user in users:
@@ -445,7 +474,10 @@ def limits(office: Office) -> None:
         answers(user)
         assert not user.was_out_of_service, user.user
     office.until_whole()
-    for service, words in {"SnapshotDevice": "pbx: the phone system refuses snapshots", "MonitorStart": "is refused by pbx"}.items():
+    for service, words in {
+        "SnapshotDevice": "pbx: the phone system refuses snapshots",
+        "MonitorStart": "is refused by pbx",
+    }.items():
         system.has_habits(forbidden=[service])
         front_end.node = sum(NODES) - front_end.node
         office.gather()

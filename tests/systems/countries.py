@@ -74,13 +74,19 @@ IN_MUNICH = ("30555012", Party("+498930555012", "08930555012"))
 IN_LONDON = ("79460123", Party("+442079460123", "02079460123"))
 COUNTRIES = {
     "germany": Country("49", "89", "0", "00", "112", BERLIN, "030 555012", "030555012", (IN_MUNICH,), "116117"),
-    "germany_without_outside_line": Country("49", "89", "", "00", "110", BERLIN, "030 / 55 50 12", "+4930555012", (), "116117"),
-    "britain": Country("44", "20", "9", "00", "999", MANCHESTER, "0161 496 0123", "441614960123", (IN_LONDON,), "116123"),
+    "germany_without_outside_line": Country(
+        "49", "89", "", "00", "110", BERLIN, "030 / 55 50 12", "+4930555012", (), "116117"
+    ),
+    "britain": Country(
+        "44", "20", "9", "00", "999", MANCHESTER, "0161 496 0123", "441614960123", (IN_LONDON,), "116123"
+    ),
     "france": Country("33", "", "0", "00", "15", MARSEILLE, "04 65 71 01 23", "0465710123"),
     "italy": Country("39", "", "0", "00", "113", ROME, "06 5550 1234", "0655501234"),
     "australia": Country("61", "2", "0", "0011", "000", MELBOURNE, "(03) 7010 1234", "0370101234"),
     "japan": Country("81", "3", "0", "010", "119", OSAKA, "06-6555-0123", "0665550123"),
-    "united_states": Country("1", "425", "9", "011", "911", SEATTLE, "(206) 555-0123", "2065550123", (("2065550123", SEATTLE),)),
+    "united_states": Country(
+        "1", "425", "9", "011", "911", SEATTLE, "(206) 555-0123", "2065550123", (("2065550123", SEATTLE),)
+    ),
 }
 
 
@@ -108,11 +114,17 @@ class Desk:
 
     def move_to(self, country: Country, **settings: str) -> None:
         """`settings` change the dial plan of Lyncpin, but not the route of Asterisk."""
-        route = ROUTE.format(outside_line=country.outside_line, length=len(country.outside_line), emergency=country.emergency)
+        route = ROUTE.format(
+            outside_line=country.outside_line, length=len(country.outside_line), emergency=country.emergency
+        )
         self.routes.write_text(self.usual_routes.replace("[outside]\n", route))
         self.lab.ask("cli dialplan reload")
         (self.office.services.folder / "contacts.csv").write_text(f"name,phone\n{CUSTOMER},{country.written}\n")
-        keys = {"country_code": country.country_code, "area_code": country.area_code, "outside_line": country.outside_line} | settings
+        keys = {
+            "country_code": country.country_code,
+            "area_code": country.area_code,
+            "outside_line": country.outside_line,
+        } | settings
         self.office.save({"dial_plan": {key: value for key, value in keys.items() if value}})
         self.office.until_idle()
         becomes("the contact", self.numbers_of_customer, [[f"tel:{country.customer.number}"]])
@@ -128,13 +140,17 @@ class Desk:
 
     def numbers_in_lync(self, role: str) -> set[str]:
         """Of the devices with this role, in all events of the call."""
-        devices = [device for event in self.lync.documents for device in event.iterfind(f"{role}/deviceIdentifier", {"": CSTA})]
+        devices = [
+            device for event in self.lync.documents for device in event.iterfind(f"{role}/deviceIdentifier", {"": CSTA})
+        ]
         return {bare(device.text or "") for device in devices}
 
     def follows(self, party: Party, begin: Callable[[], object], caller: str) -> dict[str, Any]:
         """Page, Lync and CRM all show this party, until the caller hangs up. Returns the recent call."""
         is_missed, crm = caller != A, self.office.crm
-        state, role, result = ("incoming", "callingDevice", "missed") if is_missed else ("talking", "calledDevice", "answered")
+        state, role, result = (
+            ("incoming", "callingDevice", "missed") if is_missed else ("talking", "calledDevice", "answered")
+        )
         earlier = {event["id"] for event in crm.events("ringing")}
         self.lync.documents.clear()
         begin()
@@ -145,12 +161,21 @@ class Desk:
         becomes(f"the {role} in Lync", partial(self.numbers_in_lync, role), {party.number})
 
         def in_crm() -> list[dict[str, Any]]:
-            return [event for kind in ("ringing", "ended") for event in crm.events(kind, A) if event["id"] not in earlier]
+            return [
+                event for kind in ("ringing", "ended") for event in crm.events(kind, A) if event["id"] not in earlier
+            ]
 
         def in_list() -> list[tuple[object, ...]]:
-            return [(bare(row["number"]), row["name"], row["result"], row["is_pending"], row["can_redial"]) for row in self.recent(call)]
+            return [
+                (bare(row["number"]), row["name"], row["result"], row["is_pending"], row["can_redial"])
+                for row in self.recent(call)
+            ]
 
-        becomes("the call in the CRM", lambda: [(event["number"], event["name"] or "") for event in in_crm()], [(party.number, party.name)] * 2)
+        becomes(
+            "the call in the CRM",
+            lambda: [(event["number"], event["name"] or "") for event in in_crm()],
+            [(party.number, party.name)] * 2,
+        )
         call = in_crm()[-1]["id"]
         becomes("the recent call", in_list, [(party.number, party.name, result, is_missed, True)])
         return self.recent(call)[0]
@@ -180,7 +205,11 @@ class Desk:
     def calls_back(self, party: Party, reported: str) -> dict[str, Any]:
         missed = self.misses(party, reported)
         returned = self.calls(party, missed["number"])
-        becomes("whether the missed call is pending", lambda: [row["is_pending"] for row in self.recent(missed["id"])], [False])
+        becomes(
+            "whether the missed call is pending",
+            lambda: [row["is_pending"] for row in self.recent(missed["id"])],
+            [False],
+        )
         return returned
 
     def dials_and_repeats(self, party: Party, outside_line: str, digits: str) -> None:
@@ -215,10 +244,18 @@ class Desk:
         shows(colleague)
         office.services.kill("voter1", SIGTERM)
         self.lab.ask(f"{A} dial 701")
-        until("both talk", lambda: list(Counter(channel["bridge"] for channel in self.lab.ask("channels") if channel["bridge"]).values()) == [2])
+        until(
+            "both talk",
+            lambda: (
+                list(Counter(channel["bridge"] for channel in self.lab.ask("channels") if channel["bridge"]).values())
+                == [2]
+            ),
+        )
         office.until_whole()
         # A single node keeps no dialog.
-        office.lync = {phone: Client(office.front_end, former.user, former.line) for phone, former in office.lync.items()}
+        office.lync = {
+            phone: Client(office.front_end, former.user, former.line) for phone, former in office.lync.items()
+        }
         self.lync = office.lync[A]
         becomes("the call on the page", self.calls_on_page, [(party.number, party.name, "talking")])
         self.ends_call_with(party, earlier)
@@ -242,8 +279,15 @@ def steps(desk: Desk, country: Country) -> list[Callable[[], object]]:
         lambda: desk.calls(customer, desk.calls_back(customer, country.reported)["number"]),
         partial(desk.calls, customer, country.written),
         partial(desk.calls_back, Party(f"+{ZURICH}", abroad), abroad),
-        *(partial(desk.dials_and_repeats, party, line, digits) for digits, party in [(customer.digits, customer), *country.short, *unchanged]),
-        *(partial(desk.gets_from_colleague, party, line, digits, is_consulted) for digits, party in country.short for is_consulted in (False, True)),
+        *(
+            partial(desk.dials_and_repeats, party, line, digits)
+            for digits, party in [(customer.digits, customer), *country.short, *unchanged]
+        ),
+        *(
+            partial(desk.gets_from_colleague, party, line, digits, is_consulted)
+            for digits, party in country.short
+            for is_consulted in (False, True)
+        ),
         partial(desk.calls, Party(country.emergency, country.emergency), country.emergency),
     ]
 

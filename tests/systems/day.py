@@ -116,7 +116,9 @@ class Day:
             record = self.phones.record()
             for customer in meant.keys() | record.keys():
                 if record.get(customer) != meant.get(customer):
-                    raise NotYet(f"{customer} ({told.get(customer)}) is {record.get(customer)} instead of {meant.get(customer)}")
+                    raise NotYet(
+                        f"{customer} ({told.get(customer)}) is {record.get(customer)} instead of {meant.get(customer)}"
+                    )
             return True
 
         until("the phone system has recorded each story", is_recorded)

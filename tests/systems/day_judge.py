@@ -41,10 +41,19 @@ class Judge:
         for customer, call in self.calls.items():
             for fault in self.call_faults(customer, call):
                 yield f"{self.named(customer)}: {fault}"
-        split = {event["key"] for customer, call in self.calls.items() if call.is_split for event in self.crm.events("ended", number=customer)}
+        split = {
+            event["key"]
+            for customer, call in self.calls.items()
+            if call.is_split
+            for event in self.crm.events("ended", number=customer)
+        }
         for event in self.crm.events("completed", joined=None):
             # At Asterisk, a code or a cancelled consultation on the page is a call of its own.
-            if event["number"] not in self.calls and event["key"] not in split and not event["pbx_id"].startswith("lyncpin-"):
+            if (
+                event["number"] not in self.calls
+                and event["key"] not in split
+                and not event["pbx_id"].startswith("lyncpin-")
+            ):
                 yield f"the CRM has a further call: {event}"
         for event in self.crm.events("ended", result="missed"):
             if event["number"] not in self.calls:
@@ -56,7 +65,11 @@ class Judge:
             completed = sorted(completed, key=lambda event: event["started_at"])[:1]
         if len(completed) != 1:
             yield f"{len(completed)} times call.completed"
-        wanted = {"result": "answered", "answered_by": e164(call.talked[0])} if call.talked else {"result": "missed", "answered_by": None}
+        wanted = (
+            {"result": "answered", "answered_by": e164(call.talked[0])}
+            if call.talked
+            else {"result": "missed", "answered_by": None}
+        )
         for event in completed[:1]:
             if (seen := {name: event[name] for name in wanted}) != wanted:
                 yield f"call.completed has {seen} instead of {wanted}"
@@ -80,7 +93,11 @@ class Judge:
             yield f"{phone} has {results}, and the call was missed at {sorted(call.missed_at())}"
         elif ("answered" in results) != (phone in call.talked):
             yield f"{phone} has {results}, and {call.talked} have talked"
-        elif bool(results) != (phone in call.phones | {call.dialled}) or set(results) - {"answered", "answered_elsewhere", "missed"}:
+        elif bool(results) != (phone in call.phones | {call.dialled}) or set(results) - {
+            "answered",
+            "answered_elsewhere",
+            "missed",
+        }:
             yield f"{phone} has {results}, and the call was at {sorted(call.phones)}"
         for part in parts:
             if part["result"] == "answered_elsewhere" and part["answered_by"] not in map(e164, call.talked[:1]):

@@ -337,7 +337,10 @@ class SimulatedPhones(DoublePhones):
 
     def calls(self) -> dict[str, dict[str, str]]:
         names = {"alerting": "ringing", "hold": "held", "connected": "up"}
-        return {call["call"]: {one["party"]: names[one["state"].lower()] for one in call["parties"]} for call in self.ask("calls")["calls"]}
+        return {
+            call["call"]: {one["party"]: names[one["state"].lower()] for one in call["parties"]}
+            for call in self.ask("calls")["calls"]
+        }
 
 
 class CiscoPhones(DoublePhones):

@@ -176,7 +176,10 @@ class Team:
         self.clients[self.one].do("connect", **self.client_consults(self.other))
         self.change_places()
         if isinstance(phones := self.phones, AsteriskPhones):
-            until(f"the customer rings at {self.one}", lambda: self.customer[3:] in str(phones.lab.ask(f"{self.one} state")))
+            until(
+                f"the customer rings at {self.one}",
+                lambda: self.customer[3:] in str(phones.lab.ask(f"{self.one} state")),
+            )
         self.rings(self.one)
 
     def client_conference(self) -> None:
@@ -244,7 +247,9 @@ def stories(phones: Phones, random: Random, has_clients: bool) -> list[Story]:
         ringing_transfers += [[Team.client_blind_transfer], [Team.client_transfer_ringing]]
         conferences.append([Team.client_conference])
     if has_clients and is_asterisk:
-        handovers.append([Team.client_pause, Team.client_tries_mobile, Team.client_transfer_beside_waiting_call, Team.answer])
+        handovers.append(
+            [Team.client_pause, Team.client_tries_mobile, Team.client_transfer_beside_waiting_call, Team.answer]
+        )
     handovers += [[*transfer, Team.answer] for transfer in ringing_transfers]
 
     endings: list[Story] = [[Team.customer_leaves], [Team.hang_up]]

@@ -42,7 +42,9 @@ class Person:
     def __init__(self, desk: Desk) -> None:
         self.desk, self.lab, self.browser = desk, desk.lab, Browser("localhost", "127.0.0.1")
         self.dialled: Counter[str] = Counter()
-        self.browser.devtools("Emulation.setDeviceMetricsOverride", width=390, height=760, deviceScaleFactor=1, mobile=True)
+        self.browser.devtools(
+            "Emulation.setDeviceMetricsOverride", width=390, height=760, deviceScaleFactor=1, mobile=True
+        )
         self.browser.open(PAGE)
         self.browser.type("#phone-account", A)
         self.browser.type("#phone-password", PASSWORD + ENTER)
@@ -59,7 +61,9 @@ class Person:
     def enters(self, text: str, field: str = "dial-text") -> None:
         """Submits the text in the same task that inserts it, so that no preview comes first on a busy machine."""
         self.browser.click(f"#{field}")
-        self.browser.run("document.execCommand('insertText', false, arguments[0]); document.activeElement.form.requestSubmit()", text)
+        self.browser.run(
+            "document.execCommand('insertText', false, arguments[0]); document.activeElement.form.requestSubmit()", text
+        )
 
     @contextmanager
     def without_previews(self) -> Iterator[None]:
@@ -71,7 +75,10 @@ class Person:
         return dict(Counter(self.lab.ask("dialled")) - self.dialled)
 
     def is_asked(self, *words: str) -> None:
-        until("the page asks or dials", lambda: self.new_calls() or self.browser.run("return document.getElementById('readings-dialog')?.open"))
+        until(
+            "the page asks or dials",
+            lambda: self.new_calls() or self.browser.run("return document.getElementById('readings-dialog')?.open"),
+        )
         assert not self.new_calls(), f"the provider has got {self.new_calls()} before a choice"
         for word in words:
             self.browser.sees("#readings-dialog", word)
@@ -90,12 +97,17 @@ class Person:
 
     def clicks_newest_call(self, digits: str, is_pending: bool) -> None:
         def is_listed() -> bool:
-            return any(digits in call["number"] and call["is_pending"] == is_pending for call in self.desk.page.ask()["recent"][:1])
+            return any(
+                digits in call["number"] and call["is_pending"] == is_pending
+                for call in self.desk.page.ask()["recent"][:1]
+            )
 
         until(f"the newest call has {digits}", is_listed)
         call = self.desk.page.ask()["recent"][0]
         self.browser.click("#show-recent")
-        self.browser.click(f"#recent-part li[data-key='{call['number' if call['is_pending'] else 'id']}'] button.person")
+        self.browser.click(
+            f"#recent-part li[data-key='{call['number' if call['is_pending'] else 'id']}'] button.person"
+        )
 
     def screenshot(self, name: str) -> None:
         if folder := os.environ.get("LYNCPIN_SCREENSHOTS"):
@@ -140,7 +152,11 @@ def slow_previews(person: Person) -> None:
 
 
 def countries_are_named(person: Person) -> None:
-    for language, countries in {"de": ("Schweiz", "Deutschland"), "ja": ("スイス", "ドイツ"), "en": ("Switzerland", "Germany")}.items():
+    for language, countries in {
+        "de": ("Schweiz", "Deutschland"),
+        "ja": ("スイス", "ドイツ"),
+        "en": ("Switzerland", "Germany"),
+    }.items():
         person.speaks(language)
         person.enters("0041445550123")
         person.is_asked(*countries)
@@ -233,7 +249,17 @@ def redial(person: Person) -> None:
     person.has_called("12065550123")
 
 
-IN_MUNICH = [enter_at_once, enter_after_the_preview, slow_previews, countries_are_named, blind_transfer, forwarding, favourite, links, uncertain_caller]
+IN_MUNICH = [
+    enter_at_once,
+    enter_after_the_preview,
+    slow_previews,
+    countries_are_named,
+    blind_transfer,
+    forwarding,
+    favourite,
+    links,
+    uncertain_caller,
+]
 # The last ones change the settings.
 CASES = {case.__name__: case for case in [*IN_MUNICH, programs, redial]}
 

@@ -64,12 +64,20 @@ def acceptance(office: Office) -> None:
     view = accepts(office)
     system.allow_all()
     assert named(view, "fails", "not_tried") == refused and not view["has_passed"], view
-    assert named(view, "not_offered") == {ADD} & set(system.cannot) | ({"decline calls"} if isinstance(system, Avaya) else set()), view
+    assert named(view, "not_offered") == {ADD} & set(system.cannot) | (
+        {"decline calls"} if isinstance(system, Avaya) else set()
+    ), view
     assert view["numbers"][0] == f"{B} sees {C} as {office.lync[C].line}", view
-    counted = [row for row in office.admin("GET", "services", node=1 + office.front_end.node % 2) if row["service"] == "GenerateDigits"]
+    counted = [
+        row
+        for row in office.admin("GET", "services", node=1 + office.front_end.node % 2)
+        if row["service"] == "GenerateDigits"
+    ]
     assert any(row["refused"] and row["last_refusal"]["remedy"] for row in counted), counted
     if isinstance(system, Genesys):
-        assert any("PureConnect reports for phone" in log.read_text() for log in office.services.folder.glob("voter*.log"))
+        assert any(
+            "PureConnect reports for phone" in log.read_text() for log in office.services.folder.glob("voter*.log")
+        )
     until("the settings are restored", lambda: office.lync[B].settings() == (False, False))
 
 
@@ -89,7 +97,9 @@ def acceptance_finds_empty_snapshots(office: Office) -> None:
 
 
 def acceptance_spares_other_calls(office: Office) -> None:
-    unasked = subprocess.run(link(office, "test", B, C, D), check=False, capture_output=True, text=True, stdin=subprocess.DEVNULL)
+    unasked = subprocess.run(
+        link(office, "test", B, C, D), check=False, capture_output=True, text=True, stdin=subprocess.DEVNULL
+    )
     assert unasked.returncode == 1 and "will ring" in unasked.stdout and not office.system.has_calls(), unasked
     office.admin("POST", "acceptance", {"phones": [B, C, D]})
     until("the test has begun its calls", lambda: office.admin("GET", "acceptance")["steps"], every_s=0.02)
@@ -106,7 +116,11 @@ def acceptance_outlasts_its_node(office: Office) -> None:
     system, node = office.system, office.front_end.node
     assert isinstance(system, Csta)
     office.admin("POST", "acceptance", {"phones": [B, C, D]})
-    until("only the settings are left", lambda: "conference" in named(office.admin("GET", "acceptance"), "works"), every_s=0.02)
+    until(
+        "only the settings are left",
+        lambda: "conference" in named(office.admin("GET", "acceptance"), "works"),
+        every_s=0.02,
+    )
     system.ask("delay", link=system.server, ms=1000)
     until("the phone is forwarded", lambda: office.lync[B].settings()[0], every_s=0.02)
     office.services.kill(f"voter{node}")
@@ -125,7 +139,10 @@ def recorded(office: Office, file: Path) -> Iterator[None]:
             begun = "ReportLibraryEvents" if isinstance(office.system, Cisco) and is_first else "begun"
             until("it records", lambda: begun in file.read_text())
             yield
-            until("the call's end is recorded", lambda: "ConnectionClearedEvent" in file.read_text().partition("<ClearConnection ")[2])
+            until(
+                "the call's end is recorded",
+                lambda: "ConnectionClearedEvent" in file.read_text().partition("<ClearConnection ")[2],
+            )
         finally:
             command.terminate()
 
@@ -152,7 +169,9 @@ def recorded_call(office: Office, file: Path) -> Iterator[Callable[[], None]]:
     assert {entry["kind"] for entry in entries} >= {"from_pbx", "to_pbx", "from_client", "to_client"}
     text = "\n".join(entry["text"] for entry in entries)
     words = "|".join([PIN, *PHONES, "lab", "Outside", PASSWORD])
-    found = re.findall(rf".{{0,40}}(?:\b(?:{words})\b|{caller[3:]}|89123|Person|Phone \d|SEP0|contoso|secret|Digit: \d)", text)
+    found = re.findall(
+        rf".{{0,40}}(?:\b(?:{words})\b|{caller[3:]}|89123|Person|Phone \d|SEP0|contoso|secret|Digit: \d)", text
+    )
     assert not found, found
     assert ("CallCtlTermConnHeldEv" in text) == isinstance(system, Cisco)
 
@@ -160,7 +179,9 @@ def recorded_call(office: Office, file: Path) -> Iterator[Callable[[], None]]:
 def unreadable_in(file: Path) -> list[str]:
     """The reasons that a replay gives. It must also show the call."""
     replayed = subprocess.run([PROGRAM, "link", "replay", file], check=False, capture_output=True, text=True)
-    assert all(f": {event} " in replayed.stdout for event in ("Delivered", "Established", "ConnectionCleared")), replayed
+    assert all(f": {event} " in replayed.stdout for event in ("Delivered", "Established", "ConnectionCleared")), (
+        replayed
+    )
     reasons = re.findall(r"^UNREADABLE line \d+: (.*)", replayed.stdout, re.MULTILINE)
     assert replayed.returncode == bool(reasons), replayed
     return reasons
@@ -309,7 +330,10 @@ def pickup_and_hunt_at_cisco(office: Office) -> None:
     shows(office.lync[B], "incoming")
     system.ask("connect", system.ask("create"), f"SEP00000000{A}", f"{A};", "7100")
     office.crm.gets("ended", B, number=caller, result="answered_elsewhere")
-    until("the page shows the caller", lambda: [(call["number"], call["others"]) for call in page.ask()["calls"]] == [(f"tel:{caller}", 1)])
+    until(
+        "the page shows the caller",
+        lambda: [(call["number"], call["others"]) for call in page.ask()["calls"]] == [(f"tel:{caller}", 1)],
+    )
     hangs_up(page)
     office.crm.gets("ended", A, number=caller, result="answered")
     assert "7100" not in [call["number"][-4:] for call in office.crm.events("ended")]

@@ -17,7 +17,10 @@ TWO_CALLS = "<heldCall>{held}</heldCall><activeCall>{active}</activeCall>"
 FORWARDING = "<device>{line}</device><forwardingType>{kind}</forwardingType><activateForward>{is_on}</activateForward>"
 # By the commands of the phone page, if it has one.
 SERVICES = {
-    "call": ("MakeCall", "<callingDevice>{line}</callingDevice><calledDirectoryNumber>{number}</calledDirectoryNumber>"),
+    "call": (
+        "MakeCall",
+        "<callingDevice>{line}</callingDevice><calledDirectoryNumber>{number}</calledDirectoryNumber>",
+    ),
     "answer": ("AnswerCall", "<callToBeAnswered>{call}</callToBeAnswered>"),
     "hold": ("HoldCall", "<callToBeHeld>{call}</callToBeHeld>"),
     "resume": ("RetrieveCall", "<callToBeRetrieved>{call}</callToBeRetrieved>"),
@@ -30,7 +33,10 @@ SERVICES = {
     "swap": ("AlternateCall", TWO_CALLS),
     "reconnect": ("ReconnectCall", "<activeCall>{active}</activeCall><heldCall>{held}</heldCall>"),
     "add": ("SingleStepConferenceCall", "<activeCall>{call}</activeCall><deviceToJoin>{number}</deviceToJoin>"),
-    "digits": ("GenerateDigits", "<connectionToSendDigits>{call}</connectionToSendDigits><charactersToSend>{digits}</charactersToSend>"),
+    "digits": (
+        "GenerateDigits",
+        "<connectionToSendDigits>{call}</connectionToSendDigits><charactersToSend>{digits}</charactersToSend>",
+    ),
     "forward": ("SetForwarding", FORWARDING + "<forwardDN>{number}</forwardDN>"),
     "end_forwarding": ("SetForwarding", FORWARDING),
     "do_not_disturb": ("SetDoNotDisturb", "<device>{line}</device><doNotDisturbOn>{is_on}</doNotDisturbOn>"),
@@ -79,7 +85,9 @@ class FrontEnd:
                 if not message.first.startswith("SIP/2.0"):
                     if client := self.clients.get(message.get("call-id")):
                         client.received(message)
-                    same = [header for header in message.headers if header[0] in ("via", "from", "to", "call-id", "cseq")]
+                    same = [
+                        header for header in message.headers if header[0] in ("via", "from", "to", "call-id", "cseq")
+                    ]
                     flow.sendall(Message(f"SIP/2.0 {self.answer_to_events}", same).bytes())
                 elif not message.first.startswith("SIP/2.0 1"):
                     self.responses[branch_of(message)] = message
@@ -204,7 +212,9 @@ class Client:
         if local == "null":
             calls.pop(call, None)
         elif local:
-            calls[call] = "failed" if name == "FailedEvent" else STATES.get(local, "talking" if is_talking else "ringing")
+            calls[call] = (
+                "failed" if name == "FailedEvent" else STATES.get(local, "talking" if is_talking else "ringing")
+            )
         self.calls = calls
 
     def parties(self) -> set[str]:

@@ -100,7 +100,12 @@ class Page:
         self.token = self.ask("/sign-in", {"name": user, "password": PASSWORD})["token"]
 
     def ask(self, path: str = "", body: object = None) -> Any:
-        return served("POST" if body else "GET", f"http://127.0.0.1:808{self.node or self.front_end.node}/api/v1/phone{path}", body, self.token)
+        return served(
+            "POST" if body else "GET",
+            f"http://127.0.0.1:808{self.node or self.front_end.node}/api/v1/phone{path}",
+            body,
+            self.token,
+        )
 
     def do(self, command: str, **members: str | bool | None) -> None:
         self.ask("/command", {"do": command} | members)
@@ -132,7 +137,12 @@ def shows(client: Client | Page, *states: str) -> list[str]:
 
 class Office:
     def __init__(
-        self, folder: Path, system: type[System], is_pair: bool = True, link: Mapping[str, object] = {}, with_password: Collection[str] = (A,)
+        self,
+        folder: Path,
+        system: type[System],
+        is_pair: bool = True,
+        link: Mapping[str, object] = {},
+        with_password: Collection[str] = (A,),
     ) -> None:
         """A single node applies settings at once, because it waits for no other. `link` adds keys to those of the guide."""
         self.nodes = NODES if is_pair else NODES[:1]
@@ -148,18 +158,36 @@ class Office:
             self.start(voter)
         self.link = {"name": "pbx", **self.system.link, **link}
         calls = {"watch": True, "list": "full", **self.system.calls}
-        self.save({"cti": [self.link], "calls": calls, "dial_plan": {**DIAL_PLAN, **self.system.dial_plan}, "webhooks": {"receivers": [RECEIVER]}})
+        self.save(
+            {
+                "cti": [self.link],
+                "calls": calls,
+                "dial_plan": {**DIAL_PLAN, **self.system.dial_plan},
+                "webhooks": {"receivers": [RECEIVER]},
+            }
+        )
         for phone in PHONES:
             person = {"name": f"Person {phone}", "device": phone, "user": f"sip:{phone}@contoso.com"}
             self.admin("POST", "people", person | ({"password": PASSWORD} if phone in with_password else {}))
-        self.lync = {user["device"]: Client(self.front_end, user["user"], user["line"]) for user in self.admin("GET", "users")["users"]}
+        self.lync = {
+            user["device"]: Client(self.front_end, user["user"], user["line"])
+            for user in self.admin("GET", "users")["users"]
+        }
         self.page = Page(self.front_end, A)
 
     def start(self, voter: int) -> None:
         """Each machine has its own folder `run`, as it has its own /run."""
         folder = self.services.folder
-        text = voter_tables(voter, self.addresses, "stored_settings = true", 'name = "office"\npace = "wan"', has_tls=bool(self.addresses))
-        text += f'[admin]\nlisten = ["tcp://127.0.0.1:848{voter}"]\n' + ("" if voter == WITNESS else NODE.format(voter=voter))
+        text = voter_tables(
+            voter,
+            self.addresses,
+            "stored_settings = true",
+            'name = "office"\npace = "wan"',
+            has_tls=bool(self.addresses),
+        )
+        text += f'[admin]\nlisten = ["tcp://127.0.0.1:848{voter}"]\n' + (
+            "" if voter == WITNESS else NODE.format(voter=voter)
+        )
         file = folder / f"voter{voter}.toml"
         file.write_text(text)
         machine = ["unshare", "--mount", "sh", "-c", f'mount --bind {folder}/run{voter} {folder}/run && exec "$@"', "-"]
@@ -174,7 +202,10 @@ class Office:
     def save(self, sections: dict[str, Any]) -> None:
         version = self.admin("POST", "settings", self.change(sections))["version"]
         in_use = [version] * len(self.nodes)
-        until("each node uses the settings", lambda: [node["version"] for node in self.admin("GET", "settings")["nodes"]] == in_use)
+        until(
+            "each node uses the settings",
+            lambda: [node["version"] for node in self.admin("GET", "settings")["nodes"]] == in_use,
+        )
         self.until_whole()
 
     def change_link(self, keys: dict[str, object], **sections: object) -> None:

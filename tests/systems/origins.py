@@ -90,7 +90,10 @@ def parked_party(desk: Desk) -> None:
     desk.lab.ask(f"{A} dial 0{ZURICH.digits}")
     desk.office.crm.gets("answered", A, number=ZURICH.number)
     desk.lab.ask(f"{A} transfer 700")
-    until("the page lists the parked party", lambda: ZURICH.number in str(desk.page.ask("/people")["front_desk"]["parked"]))
+    until(
+        "the page lists the parked party",
+        lambda: ZURICH.number in str(desk.page.ask("/people")["front_desk"]["parked"]),
+    )
     desk.lab.ask(f"outside:{ZURICH.digits} hangup")
 
 
@@ -102,7 +105,10 @@ def gives_up_in_queue(desk: Desk) -> None:
     desk.lab.ask(f"cli queue pause member PJSIP/{A} queue 600")
 
     def is_owed(party: Party) -> bool:
-        return any(row["is_pending"] and (bare(row["number"]), row["name"]) == (party.number, party.name) for row in desk.page.ask()["recent"])
+        return any(
+            row["is_pending"] and (bare(row["number"]), row["name"]) == (party.number, party.name)
+            for row in desk.page.ask()["recent"]
+        )
 
     def count_waiting() -> int:
         return sum(len(queue["callers"]) for queue in desk.page.ask("/people")["front_desk"]["queues"])
@@ -116,12 +122,16 @@ def gives_up_in_queue(desk: Desk) -> None:
         becomes("the length of the queue", count_waiting, 0)
 
 
-CASES = {case.__name__: case for case in [blind_transfer, operator_panel, second_endpoint, parked_party, gives_up_in_queue]}
+CASES = {
+    case.__name__: case for case in [blind_transfer, operator_panel, second_endpoint, parked_party, gives_up_in_queue]
+}
 
 
 def main() -> None:
     names = chosen(list(CASES), CASES)
-    office = Office(Path(tempfile.gettempdir()), RealAsterisk, is_pair=False, link={"park_number": "700", "queues": ["600"]})
+    office = Office(
+        Path(tempfile.gettempdir()), RealAsterisk, is_pair=False, link={"park_number": "700", "queues": ["600"]}
+    )
     desk = Desk(office)
     desk.usual_routes = desk.usual_routes.replace("[from-trunk]\n", INBOUND)
     desk.move_to(COUNTRIES["germany"])

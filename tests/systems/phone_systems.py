@@ -13,7 +13,12 @@ from rig import NODES, PROGRAM, TESTS, Asterisk, Processes, control, until
 PHONES = A, B, C, D, E, F = "5101", "5102", "5103", "5104", "5105", "5106"
 SLOW_MS = 30
 # What some systems cannot do, in the words of the table in docs/phone-systems/overview.md.
-FORWARD_IF_BUSY, LAMP, ADD, LIST = "forward on busy or no answer", "show the message lamp", "add a party without consulting", "list its phones"
+FORWARD_IF_BUSY, LAMP, ADD, LIST = (
+    "forward on busy or no answer",
+    "show the message lamp",
+    "add a party without consulting",
+    "list its phones",
+)
 HangUp = Callable[[], object]
 
 
@@ -68,7 +73,11 @@ class RealAsterisk(System):
         self.lab = Asterisk(len(PHONES))
         self.lab.ask(f"phones {A} {len(PHONES)}")
         # The lab's own connection has the usual port.
-        self.link = {"address": f"ami://lyncpin@{self.lab.host}:5040", "password_file": {"text": "lab"}, "astdb": "freepbx"}
+        self.link = {
+            "address": f"ami://lyncpin@{self.lab.host}:5040",
+            "password_file": {"text": "lab"},
+            "astdb": "freepbx",
+        }
 
     def ring(self, phone: str, caller: str | None) -> HangUp:
         person = f"outside:{(caller or '+49309990').replace('+49', '0')}"
@@ -80,7 +89,9 @@ class RealAsterisk(System):
         return bool(self.lab.ask("channels"))
 
     def close_links(self) -> None:
-        closed = subprocess.run(["ss", "--kill", "--tcp", "dport = :5040"], check=True, capture_output=True, text=True).stdout
+        closed = subprocess.run(
+            ["ss", "--kill", "--tcp", "dport = :5040"], check=True, capture_output=True, text=True
+        ).stdout
         assert "ESTAB" in closed, "this kernel cannot close the sockets of other processes"
 
     def forbid_two(self) -> set[str]:
@@ -112,15 +123,36 @@ class Cisco(System):
         jars, folder = TESTS.parent / "target/cisco", processes.folder
         java = ["java", "-XX:-UsePerfData", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"]
         phones = [f"SEP00000000{phone}={phone}" for phone in PHONES]
-        self.cucm = subprocess.Popen([*java, "-cp", jars / "cucm-double.jar", "lyncpin.cucm.Cucm", *phones], stdout=subprocess.PIPE)
+        self.cucm = subprocess.Popen(
+            [*java, "-cp", jars / "cucm-double.jar", "lyncpin.cucm.Cucm", *phones], stdout=subprocess.PIPE
+        )
         assert self.cucm.stdout
         self.port = int(self.cucm.stdout.readline())
         (folder / "password").write_text("secret\n")
         for node in NODES:
             file = folder / f"cm{node}.conf"
-            keys = {"ctimanager": "cucm1", "user": "lyncpin", "password_file": "password", "jtapi_jar": jars / "cucm-double.jar"}
-            file.write_text("".join(f'{key} = "{value}"\n' for key, value in (keys | {"socket": folder / f"run{node}/cm1.sock"}).items()))
-            processes.spawn(file.stem, "env", "-C", folder, *java, f"-Dcucm.port={self.port}", "-jar", jars / "lyncpin-cisco.jar", file)
+            keys = {
+                "ctimanager": "cucm1",
+                "user": "lyncpin",
+                "password_file": "password",
+                "jtapi_jar": jars / "cucm-double.jar",
+            }
+            file.write_text(
+                "".join(
+                    f'{key} = "{value}"\n' for key, value in (keys | {"socket": folder / f"run{node}/cm1.sock"}).items()
+                )
+            )
+            processes.spawn(
+                file.stem,
+                "env",
+                "-C",
+                folder,
+                *java,
+                f"-Dcucm.port={self.port}",
+                "-jar",
+                jars / "lyncpin-cisco.jar",
+                file,
+            )
         until("the connectors listen", lambda: all((folder / f"run{node}/cm1.sock").exists() for node in NODES))
         self.link = {"address": f"csta+unix://{folder}/run/cm1.sock", "request_timeout_ms": 15000}
 
@@ -133,7 +165,9 @@ class Cisco(System):
 
     def ring(self, phone: str, caller: str | None, name: str = "") -> HangUp:
         number = caller.replace("+49", "90") if caller else "Unknown"
-        return partial(self.ask, "disconnect", self.ask("call-from-outside", number, caller or "", phone, name), f"{number};")
+        return partial(
+            self.ask, "disconnect", self.ask("call-from-outside", number, caller or "", phone, name), f"{number};"
+        )
 
     def has_calls(self) -> bool:
         return bool(self.ask("calls"))
@@ -219,7 +253,11 @@ class Csta(Simulated):
 
 class Avaya(Simulated):
     guide, cannot = "avaya.md", (LIST,)
-    link: Mapping[str, object] = {"address": "dmcc://lyncpin@127.0.0.1:8800", "password_file": {"text": "secret"}, "switch_name": "CM1"}
+    link: Mapping[str, object] = {
+        "address": "dmcc://lyncpin@127.0.0.1:8800",
+        "password_file": {"text": "secret"},
+        "switch_name": "CM1",
+    }
 
     def has_habits(self, **habits: object) -> Any:
         return super().has_habits(names_trunks=True, has_types_of_numbers=True, **habits)
@@ -249,4 +287,10 @@ class Genesys(Simulated):
         self.relay.replacements.clear()
 
 
-SYSTEMS: dict[str, type[System]] = {"asterisk": RealAsterisk, "cisco": Cisco, "avaya": Avaya, "genesys": Genesys, "csta": Csta}
+SYSTEMS: dict[str, type[System]] = {
+    "asterisk": RealAsterisk,
+    "cisco": Cisco,
+    "avaya": Avaya,
+    "genesys": Genesys,
+    "csta": Csta,
+}

@@ -47,7 +47,17 @@ CASES: dict[str, Callable[[Office], None]] = {
     "unparked_at_cisco": first_site.unparked_at_cisco,
     "lost_end": first_site.lost_end,
 }
-BASIC = ["link_tests", "exceptions", "from_lync", "parties", "caller_test", "acceptance", "recording", "unreadable_event", "kill"]
+BASIC = [
+    "link_tests",
+    "exceptions",
+    "from_lync",
+    "parties",
+    "caller_test",
+    "acceptance",
+    "recording",
+    "unreadable_event",
+    "kill",
+]
 # After the change of the link, the nodes have standby monitors.
 LONG = [*BASIC, "from_the_page", "freeze", "stop", "link_loss", "link_change", "kill", "freeze", "stop", "limits"]
 # These come first, and only at one system.
@@ -63,7 +73,13 @@ OWN = {
         "system_statuses",
     ],
     "avaya": ["uncertain_result", "one_monitor", "held_call_at_avaya", "refused_events", "system_statuses"],
-    "cisco": ["uncertain_result", "pickup_and_hunt_at_cisco", "parked_at_cisco", "unparked_at_cisco", "tests_need_no_login_at_cisco"],
+    "cisco": [
+        "uncertain_result",
+        "pickup_and_hunt_at_cisco",
+        "parked_at_cisco",
+        "unparked_at_cisco",
+        "tests_need_no_login_at_cisco",
+    ],
     "genesys": ["transferred_numbers", "uncertain_result"],
 }
 OWN_LONG = {"asterisk": ["lost_end"], "csta": ["lost_end", "acceptance_outlasts_its_node"]}

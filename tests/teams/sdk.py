@@ -42,7 +42,12 @@ def sign_in(credential: object) -> Any:
     origin = ORIGIN.replace("http:", "https:")
     authority = f"{origin}/{SETTINGS['tenant']}"
     application = msal.ConfidentialClientApplication(
-        SETTINGS["client_id"], credential, authority, http_client=Loopback(), instance_discovery=False, azure_region=False
+        SETTINGS["client_id"],
+        credential,
+        authority,
+        http_client=Loopback(),
+        instance_discovery=False,
+        azure_region=False,
     )
     return application.acquire_token_for_client([f"{origin}/.default"])
 

@@ -112,7 +112,9 @@ async def continues_or_ends(site: Site, call: Ends) -> None:
         require(await within(PATIENCE, lambda: call.is_up() or call.has_ended()), f"the pick-up has a result: {call}")
         require(call.is_up(), "a call that rings on can be answered")
         call.lync.hang_up()
-    has_ended = await within(PATIENCE, lambda: not call.phone.calls and all(dialog.state == "ended" for dialog in dialogs))
+    has_ended = await within(
+        PATIENCE, lambda: not call.phone.calls and all(dialog.state == "ended" for dialog in dialogs)
+    )
     require(has_ended, f"it ends on both sides: {call}")
 
 
@@ -208,7 +210,9 @@ async def restarts(site: Site) -> None:
             require(call.is_up(), f"the call continues: {call}")
             await call.phone_hangs_up()
 
-    await site.checks(phones_hang_up_after_lost_connections=phones_hang_up_after(partial(asyncio.to_thread, reset_connections, 1)))
+    await site.checks(
+        phones_hang_up_after_lost_connections=phones_hang_up_after(partial(asyncio.to_thread, reset_connections, 1))
+    )
     await site.checks(phones_hang_up_after_a_planned_stop=phones_hang_up_after(partial(site.pair.stop, 1)))
 
 
@@ -222,7 +226,9 @@ async def password(site: Site) -> None:
     phone = site.new_phone()
 
     async def is_refusal_named() -> bool:
-        return "pbx1 refuses the gateway's calls: it answers 401" in str((await site.pair.status(1))["node"]["troubles"])
+        return "pbx1 refuses the gateway's calls: it answers 401" in str(
+            (await site.pair.status(1))["node"]["troubles"]
+        )
 
     async def is_refused() -> bool:
         call = site.lync.dial(next(site.users), whole(int(phone.name)), 1)
@@ -275,7 +281,9 @@ async def without_update(site: Site) -> None:
         call = site.lync.dial(next(site.users), whole(int(phone.account)), node)
         await until("baresip rings", lambda: any(seen["state"] == "ringing" for seen in phone.calls.values()))
         await phone.do("answer", [])
-        await until("the call is up", lambda: call.state == "up" and all(seen["state"] == "up" for seen in phone.calls.values()))
+        await until(
+            "the call is up", lambda: call.state == "up" and all(seen["state"] == "up" for seen in phone.calls.values())
+        )
         await call.request("OPTIONS")
         return call
 
@@ -333,7 +341,9 @@ async def handed_over(links: dict[int, str], site: Site) -> None:
     async def by_drain() -> None:
         call = await site.lync_calls(1)
         is_done, output = await site.pair.ctl(1, "drain")
-        require(is_done != has_users_to_keep, f"the drain {'is refused' if has_users_to_keep else 'succeeds'}: {output}")
+        require(
+            is_done != has_users_to_keep, f"the drain {'is refused' if has_users_to_keep else 'succeeds'}: {output}"
+        )
         await site.pair.until_calls(2, range(1, 2))
         await held_then_ended_by_lync(call)
         await site.pair.ctl(1, "undrain")
@@ -370,7 +380,9 @@ async def without_quorum(serves_alone: bool, site: Site) -> None:
         await until("the emergency call is refused", lambda: call.state == "ended")
         require(call.status == 503, f"Lync can try another gateway, but it got {call.status}")
 
-    await site.checks(**{"emergency_call_passes": passes()} if serves_alone else {"emergency_call_gets_503": is_refused()})
+    await site.checks(
+        **{"emergency_call_passes": passes()} if serves_alone else {"emergency_call_gets_503": is_refused()}
+    )
 
 
 CASES: dict[str, Callable[[Site], Coroutine[Any, Any, None]]] = {

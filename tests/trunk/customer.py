@@ -85,7 +85,9 @@ class Site:
         self.names, self.pair = network.NameServer(), Pair(folder)
         network.build(folder)
         self.pair.create_certificates()
-        self.lync = MediationServer(self.names, self.pair.certificate(LYNC_NAME), folder / "contoso-ca.pem", folder / "lync.log")
+        self.lync = MediationServer(
+            self.names, self.pair.certificate(LYNC_NAME), folder / "contoso-ca.pem", folder / "lync.log"
+        )
         self.phones: Wire
         self.extensions, self.users = iter(EXTENSIONS), itertools.count(7001)
         self.has_failed, self.began = False, time.monotonic()
@@ -100,7 +102,9 @@ class Site:
         async def attempt() -> Ends | None:
             call = self.lync.dial(user, whole(int(phone.name)), node, name)
             await until("Lync's call rings or is refused", lambda: call.status > 100)
-            await until("the phone shows the same", lambda: states(phone) == ([] if call.state == "ended" else ["ringing"]))
+            await until(
+                "the phone shows the same", lambda: states(phone) == ([] if call.state == "ended" else ["ringing"])
+            )
             return Ends(call, phone) if phone.calls else None
 
         return await redialled("Lync's call rings at the phone", attempt)

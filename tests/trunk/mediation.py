@@ -149,7 +149,9 @@ class Call:
         """Gives up a placed call that rings (RFC 3261 §9.1)."""
         assert self.flow
         cancel = self.message("CANCEL", 1, self.branch, [])
-        cancel.headers = [(name, value.partition(";tag=")[0] if name == "To" else value) for name, value in cancel.headers]
+        cancel.headers = [
+            (name, value.partition(";tag=")[0] if name == "To" else value) for name, value in cancel.headers
+        ]
         self.flow.send(cancel)
 
     def hang_up(self) -> None:
@@ -164,10 +166,14 @@ class Call:
     async def connect_to(self, other: "Call") -> None:
         """An attended transfer: the parties of both calls are connected, and Lync leaves."""
         refer_to = f"<sip:{GATEWAY}?Replaces={quote(other.replaces(), safe='')}>"
-        status = await self.request("REFER", more=[("Refer-To", refer_to), ("Referred-By", self.local.partition(";tag=")[0])])
+        status = await self.request(
+            "REFER", more=[("Refer-To", refer_to), ("Referred-By", self.local.partition(";tag=")[0])]
+        )
         if status != 202:
             raise Failed(f"Lync's REFER got {status}")
-        await until("the transfer has a result", lambda: self.transfer and not self.transfer[-1].startswith("SIP/2.0 1"))
+        await until(
+            "the transfer has a result", lambda: self.transfer and not self.transfer[-1].startswith("SIP/2.0 1")
+        )
         if not self.transfer[-1].startswith("SIP/2.0 200"):
             raise Failed(f"the transfer ended with {self.transfer[-1]}")
         self.hang_up()
@@ -181,7 +187,9 @@ def own_headers(body: str) -> Headers:
 def response_to(request: Message, status: str, to: str = "", body: str = "") -> Message:
     copied = [(name, value) for name, value in request.headers if name in ("via", "from", "call-id", "cseq")]
     to = to or request.get("to")
-    return Message(f"SIP/2.0 {status}", [*copied, ("To", to if tag_of(to) else f"{to};tag=med01"), *own_headers(body)], body)
+    return Message(
+        f"SIP/2.0 {status}", [*copied, ("To", to if tag_of(to) else f"{to};tag=med01"), *own_headers(body)], body
+    )
 
 
 class MediationServer:
@@ -228,7 +236,9 @@ class MediationServer:
         for node in sorted(nodes, key=lambda node: node != preferred):
             async with self.connecting[node]:
                 if node not in self.flows or self.flows[node].writer.is_closing():
-                    opening = asyncio.open_connection(ADDRESSES[node], TLS_PORT, ssl=self.client, server_hostname=host, local_addr=(LYNC, 0))
+                    opening = asyncio.open_connection(
+                        ADDRESSES[node], TLS_PORT, ssl=self.client, server_hostname=host, local_addr=(LYNC, 0)
+                    )
                     try:
                         self.flows[node] = self.serve(*await asyncio.wait_for(opening, CONNECT_TIMEOUT))
                     except OSError as why:
@@ -309,8 +319,14 @@ class MediationServer:
             if repeated.flow.writer.is_closing():
                 repeated.flow = flow
             return repeated.flow.send(repeated.response)
-        user, local, target = number_of(request.first), f"{request.get('to')};tag={token()}", target_of(request.get("contact"))
-        call = Call(self, "ringing", user, request.get("call-id"), local, request.get("from"), target, flow.node, request, flow)
+        user, local, target = (
+            number_of(request.first),
+            f"{request.get('to')};tag={token()}",
+            target_of(request.get("contact")),
+        )
+        call = Call(
+            self, "ringing", user, request.get("call-id"), local, request.get("from"), target, flow.node, request, flow
+        )
         self.calls.append(call)
         if user in self.busy:
             call.state = "ended"

@@ -52,7 +52,9 @@ def plug_in(voter: int) -> None:
 
 
 def has_pair_address(node: int, interface: str = "eth0") -> bool:
-    listing = subprocess.run(["ip", "-n", f"voter{node}", "address", "show", interface], check=True, capture_output=True, text=True)
+    listing = subprocess.run(
+        ["ip", "-n", f"voter{node}", "address", "show", interface], check=True, capture_output=True, text=True
+    )
     return f" {PAIR_ADDRESS}/" in listing.stdout
 
 

@@ -45,16 +45,24 @@ class Pair:
 
     def create_certificates(self) -> None:
         names = [f"--client={name}" for name in [LYNC_NAME, *map(network.own_name, NODES)]]
-        subprocess.run([PROGRAM, "certs", "--dir", self.folder, "--fqdn", GATEWAY, *names], check=True, capture_output=True)
+        subprocess.run(
+            [PROGRAM, "certs", "--dir", self.folder, "--fqdn", GATEWAY, *names], check=True, capture_output=True
+        )
         for made, named in {"sip.pem": "gw.pem", "sip.key": "gw.key", "sip-ca.pem": "contoso-ca.pem"}.items():
             (self.folder / made).rename(self.folder / named)
 
     def configuration(self, voter: int, settings: Settings) -> str:
         addresses = {other: f"{address}:7400" for other, address in VOTERS.items()}
-        text = voter_tables(voter, addresses, settings.node, f'name = "contoso"\npace = "wan"\n{settings.cluster}', has_tls=True)
+        text = voter_tables(
+            voter, addresses, settings.node, f'name = "contoso"\npace = "wan"\n{settings.cluster}', has_tls=True
+        )
         if voter == WITNESS:
             return text
-        tables = "".join(guide.blocks("toml", "With files")).replace("[trunk]\n", f"[trunk]\n{settings.trunk}\n").replace("/etc/lyncpin/", "")
+        tables = (
+            "".join(guide.blocks("toml", "With files"))
+            .replace("[trunk]\n", f"[trunk]\n{settings.trunk}\n")
+            .replace("/etc/lyncpin/", "")
+        )
         tables = tables.replace('name = "pbx1"\n', f'name = "pbx1"\n{settings.phone_system}\n')
         if settings.has_name_for_each_node:
             name = network.own_name(voter)

@@ -42,7 +42,12 @@ async def calls_survive(site: Site, fail: Callable[[Pair, int], None]) -> None:
     await until("one node has the address", lambda: len(holders()) == 1)
     [lost] = holders()
     other = 3 - lost
-    calls = [await site.phone_calls(), await site.phone_calls(), await site.lync_calls(HOLDER), await site.lync_calls(HOLDER)]
+    calls = [
+        await site.phone_calls(),
+        await site.phone_calls(),
+        await site.lync_calls(HOLDER),
+        await site.lync_calls(HOLDER),
+    ]
     await asyncio.gather(*(call.settled() for call in calls))
     before = resignations(site.pair, lost)
     fail(site.pair, lost)
@@ -138,7 +143,9 @@ async def drain_without_a_move_is_refused(site: Site) -> None:
     await until("one node has the address", lambda: len(holders()) == 1)
     [holder] = holders()
     network.run(f"pkill -TERM --full keep-address.*keeper{3 - holder}")
-    await until("the other keepalived ends", lambda: not (site.pair.folder / f"keeper{3 - holder}/keepalived.pid").exists())
+    await until(
+        "the other keepalived ends", lambda: not (site.pair.folder / f"keeper{3 - holder}/keepalived.pid").exists()
+    )
     is_done, output = await site.pair.ctl(holder, "drain")
     require(not is_done and "does not take the virtual IP" in output, f"it is refused: {output}")
     await new_calls_arrive(site, HOLDER)

@@ -55,7 +55,9 @@ async def asterisk(stack: AsyncExitStack, folder: Path, change: Callable[[str], 
     trunk, routes = guide.blocks("ini", "4. ")
     (node.folder / "etc/pjsip.conf").write_text(PHONES + change(trunk))
     (node.folder / "etc/extensions.conf").write_text(DIAL_PLAN + routes)
-    modules_folder = next(path for folder in ["usr/lib", "usr/lib/*"] for path in root.glob(f"{folder}/asterisk/modules"))
+    modules_folder = next(
+        path for folder in ["usr/lib", "usr/lib/*"] for path in root.glob(f"{folder}/asterisk/modules")
+    )
     modules = [file.name for pattern in MODULES.split() for file in modules_folder.glob(pattern)]
     (node.folder / "etc/modules.conf").write_text("[modules]\n" + "".join(f"load = {name}\n" for name in modules))
     log = folder / "asterisk.log"
@@ -89,7 +91,17 @@ async def baresip(folder: Path) -> Softphone:
 
 async def kamailio(folder: Path) -> Wire:
     """Kamailio with `kamailio.cfg`. Returns its phones."""
-    command = ["kamailio", "-DD", "-E", "-m", "16", "-Y", str(folder), "-f", str(Path(__file__).with_name("kamailio.cfg"))]
+    command = [
+        "kamailio",
+        "-DD",
+        "-E",
+        "-m",
+        "16",
+        "-Y",
+        str(folder),
+        "-f",
+        str(Path(__file__).with_name("kamailio.cfg")),
+    ]
     with (folder / "kamailio.log").open("a") as log:
         await asyncio.create_subprocess_exec(*command, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
 

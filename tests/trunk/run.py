@@ -22,7 +22,21 @@ CASES = pair_address.CASES | standby.CASES | sites.CASES | cases.CASES | interru
 # Only the long run has these variants of `unplugged` and `killed`. Other cases also freeze a node and cut it off.
 LONG = ["frozen", "cut_off"]
 # These cases wait 30 s or more for the timers of SIP. They start first, and the short ones run meanwhile.
-SLOW = ["sites", "pair_address", "standby", "without_update", "unplugged", "killed", "frozen", "cut_off", "old_connection", "lost_200", "lost_ack", "woken", "changes_of_mode"]
+SLOW = [
+    "sites",
+    "pair_address",
+    "standby",
+    "without_update",
+    "unplugged",
+    "killed",
+    "frozen",
+    "cut_off",
+    "old_connection",
+    "lost_200",
+    "lost_ack",
+    "woken",
+    "changes_of_mode",
+]
 CASE_TIMEOUT = 600.0
 
 

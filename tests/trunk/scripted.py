@@ -110,7 +110,9 @@ class Scripted:
         await self.phones.listen()
         (self.site.folder / "node.toml").write_text(configuration)
         with self.log.open("a") as log:
-            await asyncio.create_subprocess_exec(*self.command("serve"), stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+            await asyncio.create_subprocess_exec(
+                *self.command("serve"), stdin=subprocess.DEVNULL, stdout=log, stderr=log
+            )
         await self.phones.next("OPTIONS")
 
     def command(self, *arguments: str) -> list[str]:
@@ -143,7 +145,10 @@ class Scripted:
         self.site.names.names["mixed.contoso.com"] = [server.address for server in servers]
         await self.answered_call("+14255550202", "<sip:mixed.contoso.com;transport=tcp>")
         await until("the ACK arrives", lambda: any(server.find("ACK") for server in servers))
-        require([bool(server.received) for server in servers] == [False, True, False], "only the listed address is contacted")
+        require(
+            [bool(server.received) for server in servers] == [False, True, False],
+            "only the listed address is contacted",
+        )
 
     async def port_of_contact_counts(self) -> None:
         number, other_port = "+14255550203", await Server(PHONES, 5080).listen()
@@ -204,14 +209,18 @@ async def pool(site: Site) -> None:
         flow.write(invite.bytes())
         received, from_gateway = await scripted.phones.next("INVITE", number)
         from_gateway.write(response_to(received, "503 Service Unavailable").bytes())
-        await until("the call goes on", lambda: second.find("INVITE", number) or scripted.lync.find("SIP/2.0 503", number))
+        await until(
+            "the call goes on", lambda: second.find("INVITE", number) or scripted.lync.find("SIP/2.0 503", number)
+        )
         require(bool(second.find("INVITE", number)), "the other server gets the call")
         return invite
 
     async def second_responds(number: str, status: str) -> None:
         received, from_gateway = await second.next("INVITE", number)
         response = response_to(received, status)
-        response.headers = [(name, "<sip:pool.contoso.com>" if name == "Contact" else value) for name, value in response.headers]
+        response.headers = [
+            (name, "<sip:pool.contoso.com>" if name == "Contact" else value) for name, value in response.headers
+        ]
         from_gateway.write(response.bytes())
 
     async def dialog_stays_at_its_server() -> None:
@@ -235,7 +244,10 @@ async def pool(site: Site) -> None:
         await refused_by_first(number)
         await second_responds(number, "503 Service Unavailable")
         await scripted.lync.next("SIP/2.0 503", number)
-        require([len(server.find("INVITE", number)) for server in (scripted.phones, second)] == [1, 1], "no server is asked twice")
+        require(
+            [len(server.find("INVITE", number)) for server in (scripted.phones, second)] == [1, 1],
+            "no server is asked twice",
+        )
 
     await site.checks(
         dialog_stays_at_its_server=dialog_stays_at_its_server(),
@@ -268,7 +280,9 @@ async def woken(site: Site) -> None:
 async def set_up_without_quorum(site: Site) -> None:
     """The phone system responds to emergency calls just after their node has lost its quorum."""
     standby = f'[[trunk.peers]]\nname = "pbx2"\naddress = "tcp://{PHONE_SYSTEM}:5070"\npriority = 90\n'
-    await site.pair.start(Settings(cluster='without_quorum = "serve_alone"', links=dict.fromkeys(NODES, standby + SIMULATED_LINK)))
+    await site.pair.start(
+        Settings(cluster='without_quorum = "serve_alone"', links=dict.fromkeys(NODES, standby + SIMULATED_LINK))
+    )
     first, second = await Server(PHONE_SYSTEM).listen(), await Server(PHONE_SYSTEM, 5070).listen()
 
     async def in_set_up(extension: int) -> tuple[Call, Message, asyncio.StreamWriter]:

@@ -37,7 +37,9 @@ def listed(voter: int, *command: str) -> str:
 def post(url: str, body: dict[str, str], token: str = "") -> Any:
     """Sends it from node 1."""
     headers = ["-H", "lyncpin-operator: test", *(["-H", f"Authorization: Bearer {token}"] if token else [])]
-    return json.loads(listed(1, "curl", "--silent", "--insecure", "--noproxy", "*", "--json", json.dumps(body), *headers, url))
+    return json.loads(
+        listed(1, "curl", "--silent", "--insecure", "--noproxy", "*", "--json", json.dumps(body), *headers, url)
+    )
 
 
 async def send_requests() -> None:
@@ -46,7 +48,9 @@ async def send_requests() -> None:
     request = f"INFO sip:b@contoso.com SIP/2.0\r\n{head}\r\nMax-Forwards: 70\r\nCSeq: 1 INFO\r\nContent-Length: 0\r\n\r\n".encode()
     while True:
         with suppress(OSError):
-            reader, writer = await asyncio.wait_for(asyncio.open_connection(PAIR_ADDRESS, 5065, local_addr=(DESK, 0)), 1)
+            reader, writer = await asyncio.wait_for(
+                asyncio.open_connection(PAIR_ADDRESS, 5065, local_addr=(DESK, 0)), 1
+            )
             with closing(writer):
                 writer.write(request)
                 while await asyncio.wait_for(reader.read(4096), 2):
@@ -70,7 +74,9 @@ class Sites(Machines):
         async def follow() -> None:
             while True:
                 with suppress(OSError):
-                    reader, writer = await asyncio.wait_for(asyncio.open_connection(PAIR_ADDRESS, port, ssl=trust, local_addr=(DESK, 0)), 2.5)
+                    reader, writer = await asyncio.wait_for(
+                        asyncio.open_connection(PAIR_ADDRESS, port, ssl=trust, local_addr=(DESK, 0)), 2.5
+                    )
                     with closing(writer):
                         writer.write(request.encode())
                         while line := await asyncio.wait_for(reader.readline(), 5):
@@ -97,7 +103,9 @@ class Sites(Machines):
         return outputs[-1]
 
     async def until_well(self, text: str) -> None:
-        await self.until_verdict(3, f"all is well, and {text}", lambda verdict: verdict["level"] == "ok" and text in verdict["says"])
+        await self.until_verdict(
+            3, f"all is well, and {text}", lambda verdict: verdict["level"] == "ok" and text in verdict["says"]
+        )
 
     async def a_new_pair_is_untested(self) -> None:
         network.run(f"ip address add {DESK}/24 dev switch")
@@ -112,7 +120,10 @@ class Sites(Machines):
         await self.until_well(UNTESTED)
 
     async def a_rehearsal_without_clients_proves_nothing(self) -> None:
-        require("not tested: the phone page\nnot tested: the admin page" in await self.rehearse(), "it names what it has not tested")
+        require(
+            "not tested: the phone page\nnot tested: the admin page" in await self.rehearse(),
+            "it names what it has not tested",
+        )
         await self.until_well(UNTESTED)
 
     async def a_standby_without_a_route_to_the_office_fails(self) -> None:
@@ -120,7 +131,10 @@ class Sites(Machines):
             output = await self.rehearse()
         require("node2 failed" in output and f"from {DESK} to {PAIR_ADDRESS}:8480" in output, "it names the page")
         require(network.has_pair_address(1), "the address is back")
-        require("no client has tested the way that failed" in await self.rehearse(), "a failover test without the page does not end that")
+        require(
+            "no client has tested the way that failed" in await self.rehearse(),
+            "a failover test without the page does not end that",
+        )
 
     async def the_admin_page_proves_nothing_about_the_phone_page(self) -> None:
         network.run(f"ip -n voter2 route add default via {ROUTER}")
@@ -128,13 +142,20 @@ class Sites(Machines):
         async with self.admin_page():
             output = await self.rehearse()
         network.run("ip netns exec voter2 nft flush ruleset")
-        require("has passed" in output and re.findall("not tested: (.*)", output) == ["the phone page"], "it names the other page")
+        require(
+            "has passed" in output and re.findall("not tested: (.*)", output) == ["the phone page"],
+            "it names the other page",
+        )
         await self.until_well(f"{UNTESTED} for the phone page:")
 
     async def a_phone_page_that_follows_completes_the_proof(self) -> None:
         password = "a-long-secret-4711"
-        post("http://127.0.0.1:8480/api/v1/people", {"name": "Anna", "device": "5101", "password": password}, self.token)
-        token = post(f"https://{PAIR_ADDRESS}:8443/api/v1/phone/sign-in", {"name": "5101", "password": password})["token"]
+        post(
+            "http://127.0.0.1:8480/api/v1/people", {"name": "Anna", "device": "5101", "password": password}, self.token
+        )
+        token = post(f"https://{PAIR_ADDRESS}:8443/api/v1/phone/sign-in", {"name": "5101", "password": password})[
+            "token"
+        ]
         async with self.page(8443, "/api/v1/phone/events", token):
             output = await self.rehearse()
         require("has passed" in output and "not tested" not in output, "it passes")
@@ -142,7 +163,9 @@ class Sites(Machines):
 
     async def busy_front_ends_must_reach_the_standby(self) -> None:
         settings = self.folder / "settings.txt"
-        settings.write_text((await self.ctl(1, "config", "show"))[1].replace("[sip]\n", f'[sip]\ntrusted_peers = ["{DESK}"]\n'))
+        settings.write_text(
+            (await self.ctl(1, "config", "show"))[1].replace("[sip]\n", f'[sip]\ntrusted_peers = ["{DESK}"]\n')
+        )
         require(*await self.ctl(1, "config", "apply", str(settings)))
         await self.until_well(f"{UNTESTED} for requests from Lync and connections to Lync:")
         standby = 2 if network.has_pair_address(1) else 1
@@ -160,7 +183,9 @@ class Sites(Machines):
         network.run(f"ip address add {PAIR_ADDRESS}/32 dev switch")
         network.drop(2, "inet", 'iifname != "lo" tcp dport 8480')
         try:
-            await self.until_verdict(3, "the machine is named", lambda verdict: "02:4c:50:00:00:00 also has" in str(verdict["problems"]))
+            await self.until_verdict(
+                3, "the machine is named", lambda verdict: "02:4c:50:00:00:00 also has" in str(verdict["problems"])
+            )
             await self.until_problem(3, "port_closed/node1", "warn")
         finally:
             network.run(f"ip address delete {PAIR_ADDRESS}/32 dev switch")
@@ -169,12 +194,20 @@ class Sites(Machines):
 
     async def the_connections_of_a_lost_line_are_closed(self) -> None:
         network.unplug(3)
-        await until("none is left", lambda: not any(listed(node, "ss", "-Htn", "state", "established", "dst", VOTERS[3]) for node in NODES))
+        await until(
+            "none is left",
+            lambda: not any(listed(node, "ss", "-Htn", "state", "established", "dst", VOTERS[3]) for node in NODES),
+        )
 
     async def the_witness_catches_up_over_two_megabits(self) -> None:
-        rows = "".join(f"sip:{os.urandom(16).hex()}@contoso.com,tel:+14255{number},{number}\n" for number in range(100_000, 105_000))
+        rows = "".join(
+            f"sip:{os.urandom(16).hex()}@contoso.com,tel:+14255{number},{number}\n"
+            for number in range(100_000, 105_000)
+        )
         (self.folder / "many.csv").write_text(f"sip,line,device\n{rows}")
-        is_done, output = await self.pair.command(1, "users", "import", f"{self.folder}/many.csv", "--config", str(self.config(1)))
+        is_done, output = await self.pair.command(
+            1, "users", "import", f"{self.folder}/many.csv", "--config", str(self.config(1))
+        )
         require(is_done, f"the import works without the witness: {output}")
         network.run("tc qdisc add dev cable3 root tbf rate 2mbit burst 16k latency 100ms")
         network.plug_in(3)
@@ -186,7 +219,9 @@ class Sites(Machines):
         require(ctypes.CDLL(None).ptrace(PTRACE_ATTACH, thread, 0, 0) == 0, "one thread is stopped")
         await until("the node exits", lambda: os.waitpid(thread, WAIT_FOR_THREADS | os.WNOHANG)[1] == 1 << 8)
         require("a thread hangs" in (self.folder / "voter1.log").read_text(), "its log has the reason")
-        await self.until_verdict(2, "the other one serves", lambda verdict: "node2 has taken over" in str(verdict["problems"]))
+        await self.until_verdict(
+            2, "the other one serves", lambda verdict: "node2 has taken over" in str(verdict["problems"])
+        )
 
     async def a_new_agent_removes_the_address_of_a_killed_keepalived(self) -> None:
         await until("node 2 has the address", lambda: network.has_pair_address(2))

@@ -17,7 +17,17 @@ from waiting import require, until, until_reported
 OTHER_NETWORK = "198.51.100"
 PROMISE = "the loss of any one machine"
 PHONE_SYSTEM = '[lab]\nembedded_pbx = true\n[[cti]]\nname = "lab"\naddress = "csta://127.0.0.1:8800"\n'
-INIT = ["init", "--address", NODES[1], "--pair-address", PAIR_ADDRESS, "--allow", "192.0.2.0/24", "--allow", f"{OTHER_NETWORK}.0/24"]
+INIT = [
+    "init",
+    "--address",
+    NODES[1],
+    "--pair-address",
+    PAIR_ADDRESS,
+    "--allow",
+    "192.0.2.0/24",
+    "--allow",
+    f"{OTHER_NETWORK}.0/24",
+]
 TRIAL_INIT = ["init", "--pair-address", PAIR_ADDRESS, "--allow", "192.0.2.0/24", "--no-start", "--dir"]
 
 
@@ -40,7 +50,9 @@ class Machines:
         config = self.config(voter)
         text = config.read_text().replace("[node]\n", '[node]\naddress_socket = "keeper/socket"\n')
         config.write_text(text.replace('pace = "default"', 'pace = "wan"') + (PHONE_SYSTEM if voter in NODES else ""))
-        self.pair.processes[voter] = await self.pair.spawn(voter, "serve" if voter in NODES else "witness", "--config", str(config))
+        self.pair.processes[voter] = await self.pair.spawn(
+            voter, "serve" if voter in NODES else "witness", "--config", str(config)
+        )
         await self.until_verdict(voter, "the machine answers", bool)
 
     async def start_agent(self, node: int) -> None:
@@ -59,7 +71,9 @@ class Machines:
 
     async def until_problem(self, voter: int, name: str, level: str) -> None:
         def is_shown(verdict: dict[str, Any]) -> bool:
-            return PROMISE not in verdict["says"] and (name, level) in [(one["id"], one["level"]) for one in verdict["problems"]]
+            return PROMISE not in verdict["says"] and (name, level) in [
+                (one["id"], one["level"]) for one in verdict["problems"]
+            ]
 
         await self.until_verdict(voter, f"{name} has the level {level}, and nothing is promised", is_shown)
 
@@ -71,7 +85,9 @@ class Machines:
 
         def processes() -> set[int]:
             with suppress(FileNotFoundError, ValueError):
-                return {int((self.folder / f"m{node}/keeper/{name}.pid").read_text()) for name in ("keepalived", "vrrp")}
+                return {
+                    int((self.folder / f"m{node}/keeper/{name}.pid").read_text()) for name in ("keepalived", "vrrp")
+                }
             return set()
 
         frozen = processes()
@@ -89,7 +105,11 @@ class Machines:
         require(is_done, f"a free address is accepted: {output}")
 
     async def init_chooses_the_card_of_the_address(self) -> None:
-        for command in ["link add name mgmt up type bridge", "address add 10.9.0.2/24 dev mgmt", "route add default via 10.9.0.1"]:
+        for command in [
+            "link add name mgmt up type bridge",
+            "address add 10.9.0.2/24 dev mgmt",
+            "route add default via 10.9.0.1",
+        ]:
             network.run(f"ip -n voter1 {command}")
         is_done, output = await self.pair.command(1, *TRIAL_INIT, f"{self.folder}/managed")
         require(is_done, f"the card in the address's network is chosen: {output}")
@@ -100,13 +120,18 @@ class Machines:
         await self.start_agent(1)
         _, welcome = (True, refusal) if was_done else await self.set_up(1, *INIT)
         self.joins = [["join", token] for token in re.findall(r"lyncpin join (\S+)", welcome)]
-        require(not was_done and "lyncpin-address.service does not answer" in refusal, f"it fails without its agent: {refusal}")
+        require(
+            not was_done and "lyncpin-address.service does not answer" in refusal,
+            f"it fails without its agent: {refusal}",
+        )
         require(network.has_pair_address(1) and len(self.joins) == 2, f"it succeeds with the address: {welcome}")
 
     async def a_node_in_another_network_is_refused(self) -> None:
         network.run(f"ip -n voter2 address add {OTHER_NETWORK}.2/24 dev eth0")
         network.run(f"ip -n voter1 route add {OTHER_NETWORK}.0/24 dev eth0")
-        is_done, output = await self.pair.command(2, *self.joins[0], "--address", f"{OTHER_NETWORK}.2", "--no-start", "--dir", f"{self.folder}/far")
+        is_done, output = await self.pair.command(
+            2, *self.joins[0], "--address", f"{OTHER_NETWORK}.2", "--no-start", "--dir", f"{self.folder}/far"
+        )
         if is_done:
             self.joins[0][1] = re.findall(r"lyncpin join (\S+)", (await self.ctl(1, "join-token", "node"))[1])[0]
         require(not is_done and "is in another network" in output, f"the join is refused: {output}")
@@ -122,7 +147,10 @@ class Machines:
     async def the_address_returns_from_a_standby_that_fails_its_rehearsal(self) -> None:
         network.drop(2, "inet", f"ip daddr {PAIR_ADDRESS} tcp dport 8443")
         is_done, output = await self.ctl(1, "rehearse")
-        require(not is_done and "node2 failed the failover test" in output and "does not lead to the pair" in output, f"it fails: {output}")
+        require(
+            not is_done and "node2 failed the failover test" in output and "does not lead to the pair" in output,
+            f"it fails: {output}",
+        )
         require(network.has_pair_address(1), "the address is back")
         await self.until_problem(3, "rehearsal/node2", "warn")
 
@@ -142,7 +170,9 @@ class Machines:
         """First at the standby, and then at each node while it has the address."""
         for node in (2, 1, 2):
             await self.freeze_keepalived(node)
-        await until("only node 1 has the address", lambda: network.has_pair_address(1) and not network.has_pair_address(2))
+        await until(
+            "only node 1 has the address", lambda: network.has_pair_address(1) and not network.has_pair_address(2)
+        )
         await self.until_promise()
 
     async def a_full_disk_is_reported(self) -> None:
