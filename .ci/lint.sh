@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Checks the format and the lints of everything that is not Rust: the pages, Python, and shell scripts. New files are checked
-# before they are added to git, too. Prints findings only. With --fix, it first formats the pages' scripts and styles.
+# before they are added to git, too. Prints findings only. With --fix, it first formats JavaScript, CSS and Python.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 tools=$(.ci/lint_tools.sh)
@@ -17,6 +17,9 @@ mapfile -t files < <(git grep --untracked --files-with-matches '' -- '*.js' '*.m
 mapfile -t files < <(git grep --untracked --files-with-matches '' -- '*.py')
 # By default ruff takes each folder of src for a Python package, and sorts the imports with these names apart.
 "$tools/bin/ruff" check --config 'src = []' --quiet --output-format concise --no-cache "${files[@]}" || failed=1
+format=("$tools/bin/ruff" format --line-length 120 --quiet --no-cache "${files[@]}")
+if [ "${1:-}" = --fix ]; then "${format[@]}"; fi
+"${format[@]}" --check || failed=1
 
 mapfile -t files < <(git grep --untracked --line-number -I -E '^#!.*sh$' | sed -n 's/:1:.*//p')
 # SC2329: many functions are called by a name in an argument.
