@@ -279,6 +279,7 @@ impl From<Refused> for TlsRefused {
 
 const RETRY: Backoff = Backoff { first_ms: 10, ceiling_ms: 1_000 };
 
+/// The task that accepts a listener's connections, and limits their concurrent handshakes.
 struct Acceptor {
     gate: Arc<Gate>,
     listener: TcpListener,
@@ -294,6 +295,7 @@ struct Acceptor {
     spares: Vec<OwnedFd>,
 }
 
+/// A handshake in progress. It may be aborted to make room for a newer connection.
 struct Waiting {
     id: Id,
     via: SocketAddr,
@@ -301,6 +303,7 @@ struct Waiting {
     abort: AbortHandle,
 }
 
+/// The result of one connection's handshake.
 struct Outcome {
     via: SocketAddr,
     result: Result<Accepted, TlsRefused>,

@@ -13,7 +13,7 @@ pub(super) const KEY: &str = RecordType::StoreMark.prefix();
 /// Restored backups that are remembered.
 const RESTORED_MAX: usize = 64;
 
-/// The record that holds a store's id, and a hash of each backup that was restored in it.
+/// The record that holds a store's id, its nodes, and hashes of the latest backups restored in it.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 struct StoreMark {
     /// Random.

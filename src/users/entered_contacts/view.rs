@@ -11,7 +11,7 @@ use super::ContactRefused;
 use crate::contacts::ListedContact;
 use crate::files::{NUMBERS_MAX, visible, without_pin};
 
-/// The fields of a contact that an administrator can edit.
+/// The fields of a contact that an operator can edit.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct ContactFields {

@@ -38,6 +38,7 @@ pub struct Flows {
     all_bytes: Arc<AtomicUsize>,
 }
 
+/// The open flows by id, with indexes of those to next hops and of those through a load balancer.
 #[derive(Debug, Default)]
 struct Table {
     flows: HashMap<FlowId, FlowHandle>,

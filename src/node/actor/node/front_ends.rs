@@ -14,6 +14,7 @@ const REPORT_AFTER: Duration = Duration::from_secs(3);
 /// Sessions that test one front end. A single one may belong to a client that has gone.
 const TESTERS_MAX: usize = 8;
 
+/// This node's observations of the Lync front ends: their requests, and whether events reach them.
 #[derive(Default)]
 pub struct FrontEnds {
     /// The INFO requests that have arrived over the network. Health checks and the phone page send none there.
@@ -23,6 +24,7 @@ pub struct FrontEnds {
     tests: Mutex<HashMap<NextHop, EventTest>>,
 }
 
+/// The progress of a test of whether one front end accepts this node's requests.
 #[derive(Clone, Copy, Default)]
 pub struct EventTest {
     /// The sessions that have sent a request.

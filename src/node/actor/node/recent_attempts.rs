@@ -27,6 +27,7 @@ pub enum Attempt {
     PageSignIn,
 }
 
+/// This node's recent failures, for each kind of attempt.
 #[derive(Default)]
 pub struct RecentAttempts(Mutex<BTreeMap<Attempt, Attempts>>);
 

@@ -15,7 +15,7 @@ const RETAINED_MAX: usize = 256;
 /// Limit for a text that a client has sent.
 const TEXT_BYTES_MAX: usize = 256;
 
-/// One refused INVITE: its user, the requested line, and the reason.
+/// One refused sign-in, from Lync or at the phone page: its user, the requested line, and the reason.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RefusedSignIn {
     pub at: Moment,

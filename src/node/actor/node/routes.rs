@@ -31,6 +31,7 @@ pub struct Routes {
     pub(in crate::actor) switchover: tokio::sync::Mutex<()>,
 }
 
+/// The router and the indexes of the running sessions, which share one lock.
 #[derive(Default)]
 pub(in crate::actor) struct Table {
     pub router: routing::Router<SessionHandle>,
@@ -40,6 +41,7 @@ pub(in crate::actor) struct Table {
     systems: HashMap<SessionId, Box<str>>,
 }
 
+/// The current session of one client endpoint, and the time of its sign-in.
 struct Endpoint {
     session: SessionId,
     began: Moment,

@@ -25,6 +25,7 @@ const STATES: [(&str, UserState); 3] = [
 ];
 const FLAGS: [(&str, bool); 4] = [("true", true), ("false", false), ("1", true), ("0", false)];
 
+/// A value of `scope`: a rule applies either by user type or to listed users.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum ScopeName {
     Global,
@@ -75,6 +76,7 @@ pub fn read(text: &str) -> Result<(Rules, Vec<Problem>), Vec<Problem>> {
     }
 }
 
+/// Reads the rules, and collects each problem with its line number.
 struct Reader<'t> {
     text: &'t str,
     line_starts: Vec<usize>,

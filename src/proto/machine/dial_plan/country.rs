@@ -12,6 +12,7 @@ static TABLE: LazyLock<Vec<Line>> = LazyLock::new(|| {
     lines.map(|(code, columns)| Line { code, columns, country: OnceLock::new() }).collect()
 });
 
+/// One country code's line in the table. Its columns are parsed on first use.
 struct Line {
     code: &'static str,
     columns: &'static str,
@@ -52,6 +53,7 @@ pub(super) enum Fit {
 #[derive(Debug)]
 struct Ranges(Vec<Range>);
 
+/// The numbers of certain lengths whose leading digits are from `first` to `last`, inclusive.
 #[derive(Debug)]
 struct Range {
     first: &'static str,

@@ -111,6 +111,7 @@ pub struct Translated {
     pub by: By,
 }
 
+/// The rule or setting that has translated a number, if any.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum By {
     Unchanged,
