@@ -177,6 +177,7 @@ impl Yielding {
                 yielding.decisions.insert(record.holder.id.clone(), decision);
             }
         }
+        yielding.hold_back_other_phones(context, entered_count);
         for mut question in comparison.questions.into_values() {
             for (address, _) in &question.candidates {
                 question.rows.hidden.extend(others[address].iter().map(|row| (row.source, address.clone())));
@@ -185,6 +186,22 @@ impl Yielding {
             yielding.questions.push(question);
         }
         yielding
+    }
+
+    /// If a source gives many people another phone, it probably reads the wrong column, so their access stays open.
+    fn hold_back_other_phones(&mut self, context: &Context, people_count: usize) {
+        let mut closing = Vec::new();
+        for question in &mut self.questions {
+            if question.closes() && !context.asked.contains_key(&question.address) {
+                closing.push(question);
+            }
+        }
+        let extent = Extent { people_count, changed_count: closing.len() };
+        if extent.holds_back(closing.len()) {
+            for question in closing {
+                question.is_held_back = true;
+            }
+        }
     }
 
     /// Handles the entries of a person who has these rows in another source. Returns whether they change.

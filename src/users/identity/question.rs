@@ -72,7 +72,7 @@ impl Question {
         match self.kind {
             Kind::MailDomain => false,
             // A directory may have room for only one of the person's phones.
-            Kind::OtherPhone => !self.candidates.iter().any(|(_, rows)| self.before.shares_phone(rows)),
+            Kind::OtherPhone if self.candidates.iter().any(|(_, rows)| self.before.shares_phone(rows)) => false,
             _ => !self.is_held_back,
         }
     }

@@ -296,6 +296,25 @@ async fn a_stranger_at_the_address_of_another_source_never_opens_that_person() {
 }
 
 #[tokio::test]
+async fn a_second_source_with_other_phones_for_most_people_closes_no_page() {
+    for (changed_count, phones) in [(1, &[][..]), (3, &["5101"])] {
+        let mut entries = "Name,Extension,E-Mail\n".to_owned();
+        let mut accounts = DOMAIN.to_owned();
+        for (id, name) in [(1, "anna"), (2, "bert"), (3, "carl")] {
+            let phone = if id <= changed_count { 6100 + id } else { 5100 + id };
+            entries.push_str(&format!("{name},510{id},{name}@x.test\n"));
+            accounts.push_str(&format!("{name}@x.test,tel:{phone},{phone},{name},{name}@x.test,{id}\n"));
+        }
+        let people = imported(&entries).await;
+        people.read_domain(&accounts).await;
+        assert_eq!(people.asked().await, changed_count);
+        assert_eq!(people.phones_of("anna"), phones, "{changed_count} changed");
+        people.answer(&all("same")).await.unwrap();
+        assert_eq!(people.phones_of("anna"), ["6101"]);
+    }
+}
+
+#[tokio::test]
 async fn a_domain_account_with_an_exception_can_be_renamed_without_a_question() {
     let people = People::in_memory().await;
     let domain = |name| format!("{DOMAIN}ann@x.test,tel:5101,5101,{name},ann@x.test,1\n");
