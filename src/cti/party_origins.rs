@@ -1,4 +1,7 @@
-//! How a driver states a party's origin, if its PBX shows that only when the call begins.
+//! Remembers whether an outside party has called or was dialled, if the PBX shows that only when the call begins.
+//!
+//! The dial plan needs this *origin*: in Munich, `030555012` is Berlin as a caller, but a local number if it was dialled.
+//! A *mark* adds it to the device id, as in `030555012;phone-context=caller.invalid`.
 //!
 //! | message | its outside party |
 //! |---|---|

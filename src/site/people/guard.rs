@@ -1,14 +1,15 @@
 //! Guards each phone against a leaver whose entry has stayed in the list.
 //!
 //! If a phone gains a person while another one with access to the phone page keeps it, the earlier person's access is
-//! closed. The guard reads the merged list and the waiting rows, so it does not matter which source has changed them.
+//! closed, also in Lync. An administrator gets a *question*: do they share the phone, or has the earlier person left?
 //! Meanwhile the phone is watched, and its calls are credited to both people.
+//! The guard reads the merged list and the waiting rows, so it does not matter which source has changed them.
 //!
 //! | the question ends because | the earlier person |
 //! |---|---|
 //! | they share the phone, or the newcomer leaves it | has access again, and gets the calls of that time |
 //! | the earlier person loses the phone | never sees those calls |
-//! | the earlier person has left, but a source still has the row | ends, and that row opens no page |
+//! | the earlier person has left, but a source still has the row | is removed, and that row opens no page |
 //!
 //! If many phones gain a person at once, their rows wait outside the list, so the guard closes no page.
 
@@ -94,6 +95,7 @@ struct Outdated;
 
 impl GuardedPhone {
     fn update(&mut self, others: BTreeSet<PersonId>, now_ms: u64) {
+        // A team's phone accepts further people without a question.
         if self.sharers.len() >= SHARERS_MAX {
             self.sharers.clone_from(&others);
         }

@@ -10,8 +10,10 @@
 //! | are disabled, and have the person's address with another name | `Doubtful` |
 //! | have another domain account, or another employee id and name | `Absent` |
 //! | resemble a person who has something to inherit | `Doubtful` |
-//! | have the address, or most facts, of a person who has nothing to inherit | `Replaced` |
+//! | have the address, or most facts, of a person who has nothing to inherit | `Replaced`; `Same` if only the mail domain or the phone is new |
 //! | anything else | `Absent` |
+//!
+//! The *address* is the SIP address. *Likeness* counts how many of name, mail address and phone agree.
 //!
 //! Rows that fit two people equally well prove neither. If many people are doubtful, the change is held back.
 

@@ -4,6 +4,7 @@
 //! A sign-in is relayed if this node accepts no more users, or if another node has a better link to the user's phone
 //! system. The client gets its 200 only after the commit. The record's claims decide between competing sign-ins: a copy
 //! of the INVITE goes to the session that was committed first, and another user of a claimed phone is refused.
+//! A *claim* is a name that the store grants only to one holder, here that of the dialog or of the phone.
 
 use std::sync::Arc;
 
@@ -216,7 +217,8 @@ pub(in crate::actor) fn take_sign_in(node: &Arc<Node>, flow: &FlowHandle, text: 
     relay::PeerReply::Taken
 }
 
-/// Continues a sign-in with the result of its commit: starts the session, or else refuses or redirects the INVITE.
+/// Continues a sign-in with the result of its commit: starts the session, refuses the INVITE, or passes it to the
+/// session that a copy of it has started.
 fn arrived(
     node: &Arc<Node>,
     flow: &FlowHandle,
@@ -297,6 +299,7 @@ fn refused(node: &Node, refusal: Option<Refusal>, user: &str, invite: &Message) 
     let agent = invite.headers.get("User-Agent").unwrap_or_default();
     node.refusals.add(node.clock.now(), user, name, invite);
     node.record_refusal(user, name, invite);
+    // Clients retry by themselves, so repeated refusals suggest a fault only while this node has no session.
     let repeats = if node.routes.sessions_count() == 0 { Repeats::Count } else { Repeats::Ignore };
     if !is_own_client(agent) {
         node.refusals.attempts.failed(Attempt::LyncSignIn, &cut(user), name, repeats, node.clock.now());

@@ -9,6 +9,9 @@
 //! | failed or late, but the store then has the intended record | execute the effects |
 //! | lost with the leader a moment ago, and the record is unchanged | commit again |
 //! | any other | stop, and route the request again |
+//!
+//! A step that has nothing to record writes nothing, for example a client's *question* such as GetDoNotDisturb. It needs
+//! only the lease, unless the machine asks for a confirmation that this node still owns the session.
 
 mod answers;
 mod call_log;
@@ -75,6 +78,7 @@ pub struct SessionActor {
     last_flows: LastFlows,
     answers: Answers,
     link: Option<Arc<LinkMail>>,
+    /// The link's table of phones, which queues the services that may wait.
     table: Option<Arc<TableMail>>,
     timer: Option<(Moment, SpawnHandle)>,
     /// Duration of the last commit that sent a request. Timers are this much later: the wait for the client's answer
@@ -430,6 +434,7 @@ impl SessionActor {
         ctx.stop();
     }
 
+    /// If the link is up again before this session has recovered, delays the report of the outage to the client.
     fn check_link(&mut self) {
         if self.node.links.by_name(&self.session.link).is_some_and(|entry| entry.is_up()) {
             let rules = self.node.rules.load();

@@ -1,19 +1,23 @@
 //! Reads the digits that a PBX reports. Their origin and the site's settings choose the form, and no other is tried.
 //!
-//! | origin | setting | Berlin and Zurich, at a site in Munich with the outside line 0 |
+//! | origin | setting | a party in Berlin and one in Zurich, at a site in Munich with the outside line 0 |
 //! |---|---|---|
 //! | any, with a type of number | | `30555012`, national |
 //! | dialled | | `0030555012`, `00041445550123` |
 //! | dialled | `outside_line_is_optional` | also without the outside line, unless the digits are valid with it |
+//! | called | | as dialled with an optional outside line |
 //! | caller | `caller_numbers = "national"` | `030555012`, `0041445550123` |
 //! | caller | `"with_outside_line"` | `0030555012`, `00041445550123` |
 //! | caller | `"without_plus"` | `4930555012`, `41445550123` |
 //! | caller | `"without_national_prefix"` | `30555012`, `0041445550123` |
 //! | caller | `"unknown"` | each of these four forms in which the digits are valid |
-//! | written | | the national form if the digits are valid in it, and otherwise as for `"unknown"` |
+//! | unknown | | as a caller |
+//! | written, renamed | | the national form if the digits are valid in it, and otherwise as for `"unknown"` |
 //!
-//! A caller needs exactly one reading, or `certainty.rs` marks it as uncertain. Under `"unknown"`, these coincidences are
-//! no usual readings. For a live caller, all but the first remain rivals until `rivals.rs` rules them out:
+//! A *reading* is a number that the digits may mean. It is *valid* if numbers with its first digits have its length.
+//!
+//! A caller needs exactly one reading, or `certainty.rs` marks it as uncertain. Under `"unknown"`, these coincidences do
+//! not count. For a live caller, all but the first remain rivals until `rivals.rs` rules them out:
 //!
 //! | digits | are not |
 //! |---|---|

@@ -1,5 +1,7 @@
 //! A live caller whose usual reading has a rival is certain only if the link's recent callers decide between the two.
 //!
+//! The *usual* reading is the only one that `reading.rs` keeps. A *rival* is a valid one that it drops as a coincidence.
+//!
 //! In New York, `6467891234` is a national number, and also New Zealand without a plus. If the site states no form:
 //!
 //! | recent callers | are valid | `6467891234` is |
@@ -86,6 +88,7 @@ impl Site<'_> {
 }
 
 impl Contest {
+    /// Whether a recent caller fits a usual form but not the rival one, and no caller does the opposite.
     fn rules_out(&self, rival: CallerNumbers, evidence: &CallerEvidence) -> bool {
         let mut is_usual_shown = false;
         for forms in evidence {

@@ -1,6 +1,9 @@
 //! Applies the links' reports to the journals. All that one ledger changes must be committed together, and only if the
 //! journals that it has read are still the same.
 //!
+//! A *leg* is one link's view of a call at one phone. A *part* combines all links' views of it, and has the *entry* for
+//! that phone's recent calls. A *key* is Lyncpin's own id of the whole call, because a PBX changes and reuses its ids.
+//!
 //! | the journal of | has |
 //! |---|---|
 //! | an id of the phone system | the keys of the stored calls that have had this id |
@@ -53,6 +56,7 @@ impl<'a> Ledger<'a> {
         self.drafts
     }
 
+    /// Applies a report to its call. If the leg has gained the id of another stored call, the two may be joined.
     pub fn report(&mut self, report: &LegReport) {
         let mut calls = Vec::new();
         for id in &report.leg.ids {
@@ -74,6 +78,7 @@ impl<'a> Ledger<'a> {
         self.store(call, &written, report.at);
     }
 
+    /// Decides a call again after time has passed, or removes it if it is closed and has expired.
     pub fn check(&mut self, check: &Check) {
         let Some(mut call) = self.call(&check.key) else { return };
         if call.closed_at.is_some() && call.deadline().is_some_and(|at| at <= check.at) {
@@ -116,6 +121,9 @@ impl<'a> Ledger<'a> {
     }
 
     /// Returns the leg's call, with the report applied. `calls`: those with one of its ids, oldest first.
+    ///
+    /// The report goes to the part that has this leg, or else another link's view of it. Otherwise it begins a part, in
+    /// a known call or a new one. `None`: there is nothing to record.
     fn enter(&mut self, report: &LegReport, calls: &[MonitoredCall]) -> Option<MonitoredCall> {
         let searches: [fn(&Part, &LegReport) -> bool; 2] = [Part::has_leg, Part::is_seen_by];
         for is_its in searches {
@@ -167,7 +175,8 @@ impl<'a> Ledger<'a> {
         true
     }
 
-    /// Makes one call of two. The other one is completed, and its running parts change their key.
+    /// Makes one call of two. The outside caller's continues, or else the older one. The other is completed, and its
+    /// running parts change their key.
     fn join(&mut self, one: MonitoredCall, other: MonitoredCall, now: Moment) -> MonitoredCall {
         let (mut call, joined) = if one.rank() < other.rank() { (one, other) } else { (other, one) };
         if self.call(&joined.key).is_some() {
@@ -218,6 +227,7 @@ impl<'a> Ledger<'a> {
         draft.journal.monitored = Some(Box::new(call));
     }
 
+    /// Writes `call.completed` once. `joined`: the key of the call that continues this one, or empty.
     fn complete(&mut self, call: &MonitoredCall, joined: &str, now: Moment) {
         if !call.is_completed
             && let Some(entry) = call.completion(joined, now)

@@ -8,16 +8,25 @@ use crate::actor::messages::Synchronise;
 /// Why a request is needed, the most urgent reason first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Priority {
-    /// A command needs this monitor, so it is requested at once.
+    /// A command needs this monitor, so it is requested at once. So is a stop for which the other node waits.
     Command,
+    /// The phone has calls, or a snapshot must show whether it has. Stray and replaced monitors are also stopped here.
     Calls,
+    /// A new session waits for its monitor.
     SignIn,
+    /// An existing session without calls needs its monitor again, as after a failover or a lost link.
     Unmonitored,
+    /// A session is about to move to this node.
     Switchover,
+    /// A monitor has no subscriber left.
     Stop,
+    /// A session needs do-not-disturb or forwarding, or a monitored phone's calls are checked again.
     Settings,
+    /// A phone of the other node gets a standby monitor.
     Standby,
+    /// The settings of such a phone are read in advance.
     StandbySettings,
+    /// A probe checks that an idle phone's monitor still exists.
     Audit,
 }
 
@@ -33,6 +42,7 @@ impl Priority {
 pub enum Job {
     /// The request that this phone needs when its turn comes.
     Phone(Arc<str>),
+    /// A session's request for its phone's calls or settings.
     Question(Box<Synchronise>),
     /// The cross-reference id of a monitor that belongs to no phone of the table.
     Stop(Arc<str>),

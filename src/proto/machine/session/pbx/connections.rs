@@ -12,7 +12,8 @@
 //! | a row of a transfer or conference | its party before, or else the row's endpoint |
 //! | a party leaves | none afterwards |
 //!
-//! All texts here are translated for the client already.
+//! All texts here are translated for the client already. `line` is the session's own phone, and an *address* is a device
+//! id that can be called, unlike that of a trunk.
 
 use std::collections::BTreeMap;
 
