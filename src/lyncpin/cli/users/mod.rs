@@ -62,7 +62,7 @@ pub(crate) enum Action {
     },
     /// Add a user.
     Add(Add),
-    /// Remove a user that was added by hand.
+    /// Remove a user that was added by hand or imported.
     Remove {
         /// The SIP address or mail address, or the id if the user has several entries.
         who: String,
