@@ -138,8 +138,8 @@ impl Pbx {
             control: Some(self.control),
             devices: vec![DeviceRange { first: self.first_extension.to_string(), count: self.phones as usize }],
             sessions: if self.without_sessions { Sessions::None } else { Sessions::Needed },
-            // A takeover starts a monitor and takes a snapshot for each phone.
-            history_entries_max: usual.history_entries_max.max(4 * self.phones as usize),
+            // A takeover makes four requests for each phone. The drill's own load and the probes of monitors add more.
+            history_entries_max: usual.history_entries_max.max(16 * self.phones as usize),
             ..usual
         };
         runtime()?.block_on(async {
