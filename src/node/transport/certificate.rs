@@ -59,41 +59,46 @@ impl CertificateFacts {
         if !rest.is_empty() {
             return None;
         }
-        let broken = |extension: &x509_parser::extensions::X509Extension<'_>| {
-            matches!(extension.parsed_extension(), ParsedExtension::ParseError { .. })
-        };
-        if certificate.extensions().iter().any(broken) {
-            return None;
+        for extension in certificate.extensions() {
+            if matches!(extension.parsed_extension(), ParsedExtension::ParseError { .. }) {
+                return None;
+            }
         }
-        let usage = certificate.extended_key_usage().ok()?.map(|extension| extension.value);
-        let purposes = Purposes {
-            is_present: usage.is_some(),
-            any: usage.is_some_and(|usage| usage.any),
-            client_auth: usage.is_some_and(|usage| usage.client_auth),
-            server_auth: usage.is_some_and(|usage| usage.server_auth),
+
+        let purposes = match certificate.extended_key_usage().ok()? {
+            Some(extension) => {
+                let usage = extension.value;
+                Purposes {
+                    is_present: true,
+                    any: usage.any,
+                    client_auth: usage.client_auth,
+                    server_auth: usage.server_auth,
+                }
+            }
+            None => Purposes::default(),
         };
-        let mut names: Vec<String> = match certificate.subject_alternative_name().ok()? {
-            Some(alternative) => alternative
-                .value
-                .general_names
-                .iter()
-                .filter_map(|name| if let GeneralName::DNSName(name) = name { Some(*name) } else { None })
-                .filter(|name| is_name(name))
-                .map(str::to_ascii_lowercase)
-                .collect(),
-            None => certificate
-                .subject()
-                .iter_common_name()
-                .last()
-                .and_then(|name| name.as_str().ok())
-                .filter(|name| is_name(name))
-                .map(str::to_ascii_lowercase)
-                .into_iter()
-                .collect(),
-        };
-        names.dedup();
+        let names = names_in(&certificate)?;
         Some(Self { names, not_after_unix_s: certificate.validity().not_after.timestamp(), purposes })
     }
+}
+
+/// See [`CertificateFacts::names`]. `None`: the subjectAltName is invalid.
+fn names_in(certificate: &X509Certificate<'_>) -> Option<Vec<String>> {
+    let mut names = Vec::new();
+    if let Some(alternative) = certificate.subject_alternative_name().ok()? {
+        for name in &alternative.value.general_names {
+            if let GeneralName::DNSName(name) = name {
+                names.push(name.to_ascii_lowercase());
+            }
+        }
+    } else if let Some(common_name) = certificate.subject().iter_common_name().last()
+        && let Ok(name) = common_name.as_str()
+    {
+        names.push(name.to_ascii_lowercase());
+    }
+    names.retain(|name| is_name(name));
+    names.dedup();
+    Some(names)
 }
 
 fn is_name(text: &str) -> bool {

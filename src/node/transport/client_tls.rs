@@ -162,20 +162,22 @@ pub(super) fn read_pem(path: &Path) -> Result<Vec<u8>, TlsError> {
 }
 
 fn client_config(pem: &ClientPem, options: &ClientTlsOptions) -> Result<ClientConfig, TlsError> {
-    let verifier = ServerVerifier::new(certificates(&pem.authorities, &options.authorities)?, Vec::new());
-    let builder =
-        verifier.ok_or_else(|| TlsError::BadCertificate { path: options.authorities.clone() })?.into_builder()?;
+    let authorities = certificates(&pem.authorities, &options.authorities)?;
+    let Some(verifier) = ServerVerifier::new(authorities, Vec::new()) else {
+        return Err(TlsError::BadCertificate { path: options.authorities.clone() });
+    };
+    let builder = verifier.into_builder()?;
+
     let mut config = match (&pem.own, &options.own) {
         (Some((certificate, key)), Some((certificate_path, key_path))) => {
             FileForm::of_key(key).map_err(|form| TlsError::Form { path: key_path.clone(), form })?;
             let key = PrivateKeyDer::from_pem_slice(key)
                 .map_err(|source| TlsError::Pem { path: key_path.clone(), source })?;
-            builder.with_client_auth_cert(certificates(certificate, certificate_path)?, key).map_err(|error| {
-                match error {
-                    rustls::Error::InconsistentKeys(_) => TlsError::KeyMismatch,
-                    other => TlsError::Rustls(other),
-                }
-            })?
+            match builder.with_client_auth_cert(certificates(certificate, certificate_path)?, key) {
+                Ok(config) => config,
+                Err(rustls::Error::InconsistentKeys(_)) => return Err(TlsError::KeyMismatch),
+                Err(other) => return Err(TlsError::Rustls(other)),
+            }
         }
         _ => builder.with_no_client_auth(),
     };
@@ -234,24 +236,26 @@ impl ServerCertVerifier for ServerVerifier {
         if self.trusted.iter().any(|trusted| trusted.as_ref() == end_entity.as_ref()) {
             // The administrator has configured this very certificate, so its names do not matter.
             let is_expired = facts()?.not_after_unix_s < i64::try_from(now.as_secs()).unwrap_or(i64::MAX);
-            return if is_expired {
-                Err(CertificateError::Expired.into())
-            } else {
-                Ok(ServerCertVerified::assertion())
-            };
-        }
-        let judged = standard.verify_server_cert(end_entity, intermediates, server_name, ocsp_response, now);
-        match judged {
-            // The name is checked last: chain, dates and purpose are valid.
-            Err(rustls::Error::InvalidCertificate(
-                CertificateError::NotValidForName | CertificateError::NotValidForNameContext { .. },
-            )) if !self.trusted.is_empty()
-                && facts()?.names.iter().any(|name| name.eq_ignore_ascii_case(&server_name.to_str())) =>
-            {
-                Ok(ServerCertVerified::assertion())
+            if is_expired {
+                return Err(CertificateError::Expired.into());
             }
-            judged => judged,
+            return Ok(ServerCertVerified::assertion());
         }
+
+        let judged = standard.verify_server_cert(end_entity, intermediates, server_name, ocsp_response, now);
+        // rustls checks the name last. So after this error, the chain, the dates and the purpose are valid.
+        let is_only_name_wrong = matches!(
+            judged,
+            Err(rustls::Error::InvalidCertificate(
+                CertificateError::NotValidForName | CertificateError::NotValidForNameContext { .. }
+            ))
+        );
+        if !is_only_name_wrong || self.trusted.is_empty() {
+            return judged;
+        }
+        // Unlike rustls, these names include the common name of a certificate without a subjectAltName.
+        let has_name = facts()?.names.iter().any(|name| name.eq_ignore_ascii_case(&server_name.to_str()));
+        if has_name { Ok(ServerCertVerified::assertion()) } else { judged }
     }
 
     fn verify_tls12_signature(

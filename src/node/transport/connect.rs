@@ -14,6 +14,7 @@ use tokio::time::{Instant, timeout};
 use super::stream::tune;
 use super::{Gate, Stream, TlsClient, TlsEngine};
 
+/// The time limits and socket options of outgoing connections.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ConnectOptions {
     /// Time-out for all connection attempts and the TLS handshake together, after the name lookup. Default: 5 s.
@@ -94,20 +95,24 @@ impl Connector {
         };
         let addresses = dns::lookup(host, port).await?;
         let deadline = Instant::now() + Duration::from_millis(self.options.timeout_ms);
-        self.first_of(host, &choose(addresses), engine, deadline).await.map(|stream| self.guarded(stream))
+        let stream = self.first_of(host, &choose(addresses), engine, deadline).await?;
+        Ok(self.guarded(stream))
     }
 
     /// Connects to the Unix socket of a program on this machine. The error names the usual cause.
     pub async fn connect_local(&self, socket: &Path) -> io::Result<UnixStream> {
         let connecting = timeout(Duration::from_millis(self.options.timeout_ms), UnixStream::connect(socket));
-        connecting.await.unwrap_or_else(|_| Err(timed_out())).map_err(|error| {
-            let reason = match error.kind() {
-                io::ErrorKind::NotFound | io::ErrorKind::ConnectionRefused => "no program listens at",
-                io::ErrorKind::PermissionDenied => "this process may not use the socket",
-                _ => "cannot use the socket",
-            };
-            io::Error::new(error.kind(), format!("{reason} {}: {error}", socket.display()))
-        })
+        let error = match connecting.await {
+            Ok(Ok(stream)) => return Ok(stream),
+            Ok(Err(error)) => error,
+            Err(_) => timed_out(),
+        };
+        let reason = match error.kind() {
+            io::ErrorKind::NotFound | io::ErrorKind::ConnectionRefused => "no program listens at",
+            io::ErrorKind::PermissionDenied => "this process may not use the socket",
+            _ => "cannot use the socket",
+        };
+        Err(io::Error::new(error.kind(), format!("{reason} {}: {error}", socket.display())))
     }
 
     async fn first_of(

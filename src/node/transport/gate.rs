@@ -84,6 +84,13 @@ impl Gate {
         Self { is_exempt: Some(Arc::new(is_exempt)), ..self }
     }
 
+    fn needs_lease(&self, bytes: &[u8]) -> bool {
+        match &self.is_exempt {
+            Some(is_exempt) => !is_exempt(bytes),
+            None => true,
+        }
+    }
+
     /// Waits for the lease, before a message that does not leave through a [`Stream`](super::Stream) of its own.
     pub async fn pass_within(self, hold_max: Duration) -> Result<(), Withheld> {
         let mut guard = Guard { hold_max, ..Guard::new(self) };
@@ -115,7 +122,9 @@ impl Guard {
         bytes: &[u8],
         write: impl FnOnce(&mut Context<'_>) -> Poll<io::Result<T>>,
     ) -> Poll<io::Result<T>> {
-        self.has_unsent = self.has_unsent || !self.gate.is_exempt.as_ref().is_some_and(|is_exempt| is_exempt(bytes));
+        if !self.has_unsent {
+            self.has_unsent = self.gate.needs_lease(bytes);
+        }
         self.poll_send(context, write)
     }
 
@@ -138,12 +147,14 @@ impl Guard {
         if !self.has_unsent {
             return send(context);
         }
+
         let checked = Instant::now();
         ready!(self.poll_lease(context))?;
         let sent = send(context);
         if checked.elapsed() >= INTERRUPTED && (self.gate.lease)() != LeaseState::Valid {
             tracing::warn!("this node stood still during a write, and its lease expired; the connection is closed");
-            return Poll::Ready(Err((*self.failed.insert(Withheld::Interrupted)).into()));
+            self.failed = Some(Withheld::Interrupted);
+            return Poll::Ready(Err(Withheld::Interrupted.into()));
         }
         sent
     }

@@ -56,10 +56,11 @@ impl KeptEngine {
         copies: Option<Copies>,
         make: impl Fn(TlsFiles) -> Result<Arc<dyn TlsEngine>, TlsError> + Send + Sync + 'static,
     ) -> Result<Self, TlsError> {
-        let (made, make) = (make(files.clone()), Box::new(make));
+        let made = make(files.clone());
+        let make = Box::new(make);
         let kept = Self { files, make, copies, engine: ArcSwapOption::empty(), last_error: ArcSwapOption::empty() };
         match (made, &kept.copies) {
-            (Ok(engine), _) => kept.takes(engine),
+            (Ok(engine), _) => kept.install(engine),
             (Err(error), Some(copies)) if copies.last_good.has_started() => {
                 let copied = TlsFiles {
                     certificate: copies.path("certificate"),
@@ -76,7 +77,7 @@ impl KeptEngine {
         Ok(kept)
     }
 
-    fn takes(&self, engine: Arc<dyn TlsEngine>) {
+    fn install(&self, engine: Arc<dyn TlsEngine>) {
         self.engine.store(Some(Arc::new(InUse { engine, is_of_files: true })));
         self.copy();
     }
@@ -103,19 +104,23 @@ impl KeptEngine {
 
     fn read_again(&self) -> Result<Reloaded, TlsError> {
         let in_use = self.engine.load_full();
-        if let Some(in_use) = in_use.as_ref().filter(|in_use| in_use.is_of_files) {
+        if let Some(in_use) = &in_use
+            && in_use.is_of_files
+        {
             let reloaded = in_use.engine.reload()?;
             if reloaded == Reloaded::Changed {
                 self.copy();
             }
             return Ok(reloaded);
         }
+
+        // The copies are in use, or no certificate is. An expired one is accepted only in place of none.
         let engine = (self.make)(self.files.clone())?;
         let not_after_unix_s = engine.certificate().not_after_unix_s;
         if in_use.is_some() && seconds_until(not_after_unix_s) < 0 {
             return Err(TlsError::Expired { not_after_unix_s });
         }
-        self.takes(engine);
+        self.install(engine);
         Ok(Reloaded::Changed)
     }
 }
@@ -165,7 +170,8 @@ impl TlsEngine for KeptEngine {
 
 /// An error with its causes.
 pub fn chain(error: &dyn Error) -> String {
-    let (mut text, mut source) = (error.to_string(), error.source());
+    let mut text = error.to_string();
+    let mut source = error.source();
     while let Some(cause) = source {
         text = format!("{text}: {cause}");
         source = cause.source();

@@ -130,10 +130,10 @@ impl Listener {
         let counters = Arc::new(Counters::new());
         let slots = Slots::new(options.connections_max, options.connections_per_peer_max);
         let (ready_in, ready) = mpsc::channel(options.accepted_queue_max.max(1));
-        let gate = Gate { options, tls, counters: Arc::clone(&counters), slots: Arc::clone(&slots) };
+        let admission = Admission { options, tls, counters: Arc::clone(&counters), slots: Arc::clone(&slots) };
         let accepting = spawn_task(
             Acceptor {
-                gate: Arc::new(gate),
+                admission: Arc::new(admission),
                 listener,
                 handshakes: JoinSet::new(),
                 waiting: VecDeque::new(),
@@ -199,15 +199,15 @@ fn listen(options: &ListenOptions, may_be_absent: bool) -> io::Result<TcpListene
     TcpListener::from_std(socket.into())
 }
 
-/// The data that every handshake needs.
-struct Gate {
+/// Decides which peers may connect. All handshakes of a listener share it.
+struct Admission {
     options: ListenOptions,
     tls: Option<Arc<dyn TlsEngine>>,
     counters: Arc<Counters>,
     slots: Arc<Slots>,
 }
 
-impl Gate {
+impl Admission {
     fn is_balancer(&self, address: IpAddr) -> bool {
         self.options.balancers.iter().any(|balancer| balancer.to_canonical() == address)
     }
@@ -222,7 +222,12 @@ impl Gate {
 
     /// Checks PROXY header, allow-list and TLS of one connection. `slot` is `None` if a load balancer will
     /// announce the client's address.
-    async fn let_in(&self, mut socket: TcpStream, via: SocketAddr, slot: Option<Slot>) -> Result<Accepted, TlsRefused> {
+    async fn handshake(
+        &self,
+        mut socket: TcpStream,
+        via: SocketAddr,
+        slot: Option<Slot>,
+    ) -> Result<Accepted, TlsRefused> {
         let (address, slot) = match slot {
             Some(slot) => (via, slot),
             None => {
@@ -244,14 +249,16 @@ impl Gate {
 
     fn refuse(&self, peer: SocketAddr, refused: &TlsRefused) {
         let reason = refused.reason;
-        if self.counters.count(reason) {
-            match reason {
-                Refused::ClosedEarly => tracing::debug!(%peer, reason = reason.name(), "connection refused"),
-                _ => match &refused.detail {
-                    Some(detail) => tracing::warn!(%peer, reason = reason.name(), %detail, "connection refused"),
-                    None => tracing::warn!(%peer, reason = reason.name(), "connection refused"),
-                },
-            }
+        let is_log_due = self.counters.count(reason);
+        if !is_log_due {
+            return;
+        }
+        if reason == Refused::ClosedEarly {
+            tracing::debug!(%peer, reason = reason.name(), "connection refused");
+        } else if let Some(detail) = &refused.detail {
+            tracing::warn!(%peer, reason = reason.name(), %detail, "connection refused");
+        } else {
+            tracing::warn!(%peer, reason = reason.name(), "connection refused");
         }
     }
 }
@@ -281,7 +288,7 @@ const RETRY: Backoff = Backoff { first_ms: 10, ceiling_ms: 1_000 };
 
 /// The task that accepts a listener's connections, and limits their concurrent handshakes.
 struct Acceptor {
-    gate: Arc<Gate>,
+    admission: Arc<Admission>,
     listener: TcpListener,
     handshakes: JoinSet<Outcome>,
     /// Handshakes in progress, oldest first.
@@ -343,9 +350,8 @@ impl Acceptor {
 
     /// When accepting may continue. `None`: now.
     fn opens_at(&self) -> Option<Instant> {
-        let grace = Duration::from_millis(self.gate.options.handshake_grace_ms);
-        let full = self.waiting.len() >= self.gate.options.handshakes_pending_max.max(1);
-        if !full {
+        let grace = Duration::from_millis(self.admission.options.handshake_grace_ms);
+        if !self.is_full() {
             return self.retry;
         }
         let displaceable = self.waiting.front().map(|oldest| oldest.since + grace);
@@ -363,7 +369,7 @@ impl Acceptor {
         if self.spares.pop().is_some() {
             return;
         }
-        self.gate.counters.count_accept_failed();
+        self.admission.counters.count_accept_failed();
         if self.failures == 0 {
             tracing::error!(%error, "accept failed; raise the limit of open files");
         }
@@ -372,7 +378,7 @@ impl Acceptor {
     }
 
     fn keep_spares(&mut self) {
-        while self.spares.len() < self.gate.options.spare_descriptors
+        while self.spares.len() < self.admission.options.spare_descriptors
             && let Ok(spare) = descriptors::spare()
         {
             self.spares.push(spare);
@@ -382,17 +388,19 @@ impl Acceptor {
     /// Decides here everything that needs no waiting, so that a refused peer costs no task.
     fn begin(&mut self, socket: TcpStream, via: SocketAddr) -> Option<Accepted> {
         let via = SocketAddr::new(via.ip().to_canonical(), via.port());
-        if self.gate.options.spare_descriptors == 0 && descriptors::is_of_reserve(&socket) {
+        if self.admission.options.spare_descriptors == 0 && descriptors::is_of_reserve(&socket) {
             descriptors::turned_away();
             self.turn_away(&socket, via, Refused::NoDescriptor);
             return None;
         }
         // Err: the peer has already closed the socket. The next read reports that.
-        let _ = tune(&socket, self.gate.options.keepalive_s);
-        let slot = if self.gate.is_balancer(via.ip()) {
+        let _ = tune(&socket, self.admission.options.keepalive_s);
+
+        // A load balancer's client is checked when the PROXY header has named it.
+        let slot = if self.admission.is_balancer(via.ip()) {
             None
         } else {
-            match self.gate.admit(via.ip()) {
+            match self.admission.admit(via.ip()) {
                 Ok(slot) => Some(slot),
                 Err(reason) => {
                     self.turn_away(&socket, via, reason);
@@ -400,51 +408,67 @@ impl Acceptor {
                 }
             }
         };
-        if self.gate.tls.is_none()
+
+        // Plain TCP without a PROXY header needs no handshake.
+        if self.admission.tls.is_none()
             && let Some(slot) = slot
         {
             let peer = Peer { address: via, via, names: Vec::new(), secure: false };
-            let stream = Stream::unproven(socket, Arc::clone(&self.gate.counters)).holding(slot);
+            let stream = Stream::unproven(socket, Arc::clone(&self.admission.counters)).holding(slot);
             return Some(Accepted { stream, peer });
         }
-        if self.waiting.len() >= self.gate.options.handshakes_pending_max.max(1)
-            && let Some(oldest) = self.waiting.pop_front()
-        {
-            oldest.abort.abort();
-            self.gate.refuse(oldest.via, &Refused::HandshakeDisplaced.into());
-        }
-        let gate = Arc::clone(&self.gate);
-        let deadline = Duration::from_millis(gate.options.handshake_timeout_ms);
-        let abort = self.handshakes.spawn(async move {
-            let result = timeout(deadline, gate.let_in(socket, via, slot)).await;
-            Outcome { via, result: result.unwrap_or_else(|_| Err(Refused::HandshakeTimedOut.into())) }
-        });
-        self.waiting.push_back(Waiting { id: abort.id(), via, since: Instant::now(), abort });
+        self.spawn_handshake(socket, via, slot);
         None
     }
 
+    fn is_full(&self) -> bool {
+        self.waiting.len() >= self.admission.options.handshakes_pending_max.max(1)
+    }
+
+    /// Runs a handshake within its time limit. If too many are in progress, it displaces the oldest one.
+    fn spawn_handshake(&mut self, socket: TcpStream, via: SocketAddr, slot: Option<Slot>) {
+        if self.is_full()
+            && let Some(oldest) = self.waiting.pop_front()
+        {
+            oldest.abort.abort();
+            self.admission.refuse(oldest.via, &Refused::HandshakeDisplaced.into());
+        }
+
+        let admission = Arc::clone(&self.admission);
+        let deadline = Duration::from_millis(admission.options.handshake_timeout_ms);
+        let abort = self.handshakes.spawn(async move {
+            let result = timeout(deadline, admission.handshake(socket, via, slot)).await;
+            Outcome { via, result: result.unwrap_or_else(|_| Err(Refused::HandshakeTimedOut.into())) }
+        });
+        self.waiting.push_back(Waiting { id: abort.id(), via, since: Instant::now(), abort });
+    }
+
     fn turn_away(&self, socket: &TcpStream, via: SocketAddr, reason: Refused) {
-        if reason != Refused::PeerNotTrusted || *PORT_TESTER.lock() != Some(via.ip()) {
-            self.gate.refuse(via, &reason.into());
+        let is_port_test = reason == Refused::PeerNotTrusted && *PORT_TESTER.lock() == Some(via.ip());
+        if !is_port_test {
+            self.admission.refuse(via, &reason.into());
         }
         // A reset instead of a normal close: a flood of refused peers must not leave TIME_WAIT sockets here.
         let _ = SockRef::from(socket).set_linger(Some(Duration::ZERO));
     }
 
     fn settle(&mut self, done: Result<(Id, Outcome), JoinError>) -> Option<Accepted> {
-        let id = done.as_ref().map_or_else(JoinError::id, |(id, _)| *id);
+        let id = match &done {
+            Ok((id, _)) => *id,
+            Err(error) => error.id(),
+        };
         let place = self.waiting.iter().position(|waiting| waiting.id == id);
         // A displaced handshake has already been removed and counted, even if it ended at that very moment.
         let waiting = self.waiting.remove(place?)?;
         match done {
             Ok((_, Outcome { result: Ok(accepted), .. })) => Some(accepted),
             Ok((_, Outcome { via, result: Err(refused) })) => {
-                self.gate.refuse(via, &refused);
+                self.admission.refuse(via, &refused);
                 None
             }
             Err(panic) => {
                 tracing::error!(peer = %waiting.via, error = %panic, "a handshake panicked; please report it");
-                self.gate.refuse(waiting.via, &Refused::HandshakeFailed.into());
+                self.admission.refuse(waiting.via, &Refused::HandshakeFailed.into());
                 None
             }
         }
@@ -452,7 +476,7 @@ impl Acceptor {
 
     async fn deliver(&self, accepted: Accepted) -> Result<(), mpsc::error::SendError<Accepted>> {
         self.ready.send(accepted).await?;
-        self.gate.counters.count_accepted();
+        self.admission.counters.count_accepted();
         Ok(())
     }
 }

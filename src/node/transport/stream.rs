@@ -27,6 +27,7 @@ pub struct Stream {
     _slot: Option<Slot>,
 }
 
+/// The transport below a [`Stream`].
 #[derive(Debug)]
 enum Io {
     Tcp(TcpStream),
@@ -39,6 +40,7 @@ enum Io {
     Memory(Box<DuplexStream>),
 }
 
+/// The search for a PROXY header in a stream's first bytes, and the counters for its refusal.
 #[derive(Debug)]
 struct Unproven {
     first: FirstBytes,
@@ -47,34 +49,34 @@ struct Unproven {
 
 impl From<DuplexStream> for Stream {
     fn from(end: DuplexStream) -> Self {
-        Self::of(Io::Memory(Box::new(end)))
+        Self::new(Io::Memory(Box::new(end)))
     }
 }
 
 impl Stream {
-    fn of(io: Io) -> Self {
+    fn new(io: Io) -> Self {
         Self { io, guard: None, _slot: None }
     }
 
     pub(super) fn tcp(socket: TcpStream) -> Self {
-        Self::of(Io::Tcp(socket))
+        Self::new(Io::Tcp(socket))
     }
 
     pub(super) fn unproven(socket: TcpStream, counters: Arc<Counters>) -> Self {
-        Self::of(Io::Unproven(socket, Box::new(Unproven { first: FirstBytes::default(), counters })))
+        Self::new(Io::Unproven(socket, Box::new(Unproven { first: FirstBytes::default(), counters })))
     }
 
     pub(super) fn tls(tls: impl Into<tokio_rustls::TlsStream<TcpStream>>) -> Self {
-        Self::of(Io::Tls(Box::new(tls.into())))
+        Self::new(Io::Tls(Box::new(tls.into())))
     }
 
     #[cfg(feature = "legacy-tls")]
     pub(super) fn legacy(tls: super::legacy::LegacyStream) -> Self {
-        Self::of(Io::Legacy(Box::new(tls)))
+        Self::new(Io::Legacy(Box::new(tls)))
     }
 
     pub(crate) fn local(socket: UnixStream) -> Self {
-        Self::of(Io::Local(socket))
+        Self::new(Io::Local(socket))
     }
 
     /// From now on bytes leave only through this gate. Flush after writing: until then all bytes need the lease.

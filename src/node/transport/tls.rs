@@ -10,10 +10,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use arc_swap::ArcSwap;
-use lyncpin_proto::config::{files, pem};
 use parking_lot::Mutex;
 use tokio::net::TcpStream;
 
+use super::client_tls::read_pem;
 use super::{CertificateFacts, ClientPurpose, FileForm, NamePattern, Refused, RustlsEngine, Stream};
 use crate::clock::seconds_until;
 use crate::runtime::spawn_blocking;
@@ -240,14 +240,10 @@ pub(super) struct Pem {
 
 impl Pem {
     fn read(files: &TlsFiles) -> Result<Self, TlsError> {
-        let read = |path: &Path| {
-            let bytes = files::read(path).map_err(|source| TlsError::Read { path: path.to_owned(), source })?;
-            Ok::<_, TlsError>(pem(bytes))
-        };
         Ok(Self {
-            certificate: read(&files.certificate)?,
-            key: read(&files.key)?,
-            authorities: read(&files.authorities)?,
+            certificate: read_pem(&files.certificate)?,
+            key: read_pem(&files.key)?,
+            authorities: read_pem(&files.authorities)?,
         })
     }
 

@@ -105,12 +105,11 @@ pub struct Flow<S> {
     head_timer: Option<Pin<Box<Sleep>>>,
     write_timer: Option<Pin<Box<Sleep>>>,
     /// Requests in a row that belong to no session.
-    strange: usize,
+    out_of_dialog_count: usize,
     pause: Option<Pin<Box<Sleep>>>,
     throttle: Throttle,
     is_throttled: bool,
-    /// The log says already that this peer reads slowly.
-    was_behind: bool,
+    has_logged_slow_peer: bool,
 }
 
 /// Whether this is a request outside a dialog that does not begin one, such as OPTIONS.
@@ -144,11 +143,11 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Flow<S> {
             ending: None,
             head_timer: None,
             write_timer: None,
-            strange: 0,
+            out_of_dialog_count: 0,
             pause: None,
             throttle: Throttle::default(),
             is_throttled: false,
-            was_behind: false,
+            has_logged_slow_peer: false,
         }
     }
 
@@ -182,12 +181,14 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Flow<S> {
             self.ending = Some(end);
             self.outgoing.close();
         }
+
         if self.outgoing.is_cut() {
             return Poll::Ready(Closed::TooSlow);
         }
         if let Poll::Ready(end) = self.poll_write(cx, on_event) {
             return Poll::Ready(self.ending.take().unwrap_or(end));
         }
+        // A broken connection does not wait for its last write.
         if let Some(broken) = self.ending.take_if(|end| matches!(end, Closed::Broken(_))) {
             return Poll::Ready(broken);
         }
@@ -195,6 +196,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Flow<S> {
         if self.is_throttled && self.poll_throttle(cx).is_ready() {
             cx.waker().wake_by_ref();
         }
+
         if let Some(timer) = &mut self.head_timer
             && timer.as_mut().poll(cx).is_ready()
         {
@@ -214,6 +216,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Flow<S> {
             ready!(delay.as_mut().poll(cx));
             self.pause = None;
         }
+
         let mut left = MESSAGES_IN_A_ROW_MAX;
         loop {
             ready!(self.poll_throttle(cx));
@@ -222,13 +225,14 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Flow<S> {
                 return Poll::Ready(end);
             }
             if left == 0 {
-                if self.strange >= MESSAGES_IN_A_ROW_MAX {
+                if self.out_of_dialog_count >= MESSAGES_IN_A_ROW_MAX {
                     self.pause = Some(Box::pin(sleep(Duration::from_millis(STRANGER_DELAY_MS))));
                 }
                 // Unlike a wake-up, this lets tasks run that other threads have woken: sessions after a commit.
                 let _ = std::pin::pin!(tokio::task::yield_now()).poll(cx);
                 return Poll::Pending;
             }
+
             self.watch_head();
             let framer = &mut self.framer;
             let read = poll_read_with(&mut self.stream, cx, |bytes| {
@@ -247,7 +251,8 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Flow<S> {
     /// Ready: the flow may read.
     fn poll_throttle(&mut self, cx: &mut Context<'_>) -> Poll<()> {
         let backlog = self.outgoing.backlog();
-        if backlog.bytes > WAITING_BYTES_MAX && !std::mem::replace(&mut self.was_behind, true) {
+        if backlog.bytes > WAITING_BYTES_MAX && !self.has_logged_slow_peer {
+            self.has_logged_slow_peer = true;
             warn!(
                 peer = self.peer.map(tracing::field::display),
                 "this peer reads slowly; its requests are read more slowly, too"
@@ -270,7 +275,8 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Flow<S> {
                 Ok(None) => return Ok(()),
                 Ok(Some(Frame::Message(message))) => {
                     self.head_timer = None;
-                    self.strange = if is_out_of_dialog_query(&message) { self.strange + 1 } else { 0 };
+                    self.out_of_dialog_count =
+                        if is_out_of_dialog_query(&message) { self.out_of_dialog_count + 1 } else { 0 };
                     self.throttle.received(&message);
                     on_event(Event::Received(message));
                 }
@@ -314,21 +320,9 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Flow<S> {
     fn poll_write(&mut self, cx: &mut Context<'_>, on_event: &mut impl FnMut(Event<'_>)) -> Poll<Closed> {
         self.outgoing.wake_on_change(cx);
         loop {
-            let mut is_last = false;
-            while self.writing.len() < WRITE_BYTES_MAX {
-                match self.outgoing.poll_next(cx) {
-                    Poll::Ready(Some(message)) => {
-                        on_event(Event::Sending(&message));
-                        self.writing.extend_from_slice(&message);
-                    }
-                    Poll::Ready(None) => {
-                        is_last = true;
-                        break;
-                    }
-                    Poll::Pending => break,
-                }
-            }
+            let is_last = self.fill_write_buffer(cx, on_event);
             if self.writing.is_empty() {
+                // An idle flow keeps no buffer.
                 self.writing = BytesMut::new();
                 if self.needs_flush {
                     match Pin::new(&mut self.stream).poll_flush(cx) {
@@ -340,6 +334,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Flow<S> {
                 self.write_timer = None;
                 return if is_last { Poll::Ready(Closed::ByUs) } else { Poll::Pending };
             }
+
             match Pin::new(&mut self.stream).poll_write(cx, &self.writing) {
                 Poll::Ready(Ok(0)) => return Poll::Ready(Closed::Broken(io::ErrorKind::WriteZero.into())),
                 Poll::Ready(Err(error)) => return Poll::Ready(error.into()),
@@ -354,6 +349,22 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Flow<S> {
         }
     }
 
+    /// Takes queued messages until there are enough for one write. True: the queue is closed and empty.
+    fn fill_write_buffer(&mut self, cx: &mut Context<'_>, on_event: &mut impl FnMut(Event<'_>)) -> bool {
+        while self.writing.len() < WRITE_BYTES_MAX {
+            match self.outgoing.poll_next(cx) {
+                Poll::Ready(Some(message)) => {
+                    on_event(Event::Sending(&message));
+                    self.writing.extend_from_slice(&message);
+                }
+                Poll::Ready(None) => return true,
+                Poll::Pending => break,
+            }
+        }
+        false
+    }
+
+    /// The peer accepts no more bytes now. Starts the write time-out, unless it is running.
     fn blocked<T>(&mut self) -> Poll<T> {
         if self.has_timeouts {
             self.write_timer.get_or_insert_with(|| Box::pin(sleep(Duration::from_millis(WRITE_TIMEOUT_MS))));

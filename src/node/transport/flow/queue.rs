@@ -43,6 +43,7 @@ pub(crate) struct Backlog {
     pub has_reserve: bool,
 }
 
+/// The part of an [`Outgoing`] that its lock protects.
 #[derive(Debug, Default)]
 struct Queue {
     messages: VecDeque<Bytes>,
@@ -51,6 +52,10 @@ struct Queue {
     is_closed: bool,
     /// Closed because the peer reads too slowly. The messages still queued are dropped.
     is_cut: bool,
+}
+
+fn is_final_response(message: &[u8]) -> bool {
+    message.starts_with(b"SIP/2.0 ") && !message.starts_with(b"SIP/2.0 1")
 }
 
 impl Drop for Outgoing {
@@ -85,7 +90,10 @@ impl Outgoing {
         let bytes = message.len() + ENTRY_BYTES;
         let all_bytes = self.all_bytes.fetch_add(bytes, Ordering::Relaxed) + bytes;
         queue.bytes += bytes;
-        queue.answers += u64::from(message.starts_with(b"SIP/2.0 ") && !message.starts_with(b"SIP/2.0 1"));
+        if is_final_response(&message) {
+            queue.answers += 1;
+        }
+
         if queue.bytes > FLOW_BYTES_MAX || (queue.bytes > WAITING_BYTES_MAX && all_bytes > ALL_BYTES_MAX) {
             self.all_bytes.fetch_sub(queue.bytes, Ordering::Relaxed);
             *queue = Queue { is_closed: true, is_cut: true, ..Queue::default() };

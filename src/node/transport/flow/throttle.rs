@@ -23,6 +23,7 @@ use super::queue::{Backlog, WAITING_BYTES_MAX};
 pub(super) const UNANSWERED_MAX: u64 = 4_096;
 pub(super) const STALL: Duration = Duration::from_secs(1);
 
+/// The progress of one flow's peer, by which both rules decide.
 #[derive(Default)]
 pub(super) struct Throttle {
     /// Requests that were read and need an answer. Comparable with [`Backlog::answers`].
@@ -40,14 +41,19 @@ struct Stall(Option<(u64, Pin<Box<Sleep>>)>);
 
 impl Stall {
     fn poll(&mut self, cx: &mut Context<'_>, count: u64) -> Poll<()> {
+        // Each change of the counter starts a new timer.
         self.0.take_if(|(seen, _)| *seen != count);
-        self.0.get_or_insert_with(|| (count, Box::pin(sleep(STALL)))).1.as_mut().poll(cx)
+        let (_, timer) = self.0.get_or_insert_with(|| (count, Box::pin(sleep(STALL))));
+        timer.as_mut().poll(cx)
     }
 }
 
 impl Throttle {
     pub fn received(&mut self, message: &Message) {
-        self.requests += u64::from(!matches!(message.method(), None | Some("ACK" | "BENOTIFY")));
+        let needs_answer = !matches!(message.method(), None | Some("ACK" | "BENOTIFY"));
+        if needs_answer {
+            self.requests += 1;
+        }
     }
 
     pub fn written(&mut self, bytes: usize) {
@@ -62,13 +68,15 @@ impl Throttle {
         } else if self.behind.poll(cx, self.written_bytes).is_pending() || !backlog.has_reserve {
             return Poll::Pending;
         }
+
         if self.requests - backlog.answers >= UNANSWERED_MAX {
             // Otherwise requests without an answer would add up over the days, and leave a busy flow no room.
             let counted = self.counted_since.get_or_insert_with(Instant::now).elapsed();
             if counted < Duration::from_millis(TIMER_F_MS) {
                 ready!(self.ahead.poll(cx, backlog.answers));
             }
-            (self.requests, self.counted_since) = (backlog.answers, None);
+            self.requests = backlog.answers;
+            self.counted_since = None;
         }
         self.ahead = Stall::default();
         Poll::Ready(())
