@@ -42,11 +42,10 @@ impl PeerHandler for PeerReceiver {
             }
             if peer_message.starts_with(call_service::BEGIN) {
                 let trunk = node.trunk().ok_or("this node has no trunk")?;
-                return if node.is_member(&from) {
-                    trunk.answer(peer_message).await.map_err(|error| error.to_string())
-                } else {
-                    Err("the sender was fenced".into())
-                };
+                if !node.is_member(&from) {
+                    return Err("the sender was fenced".into());
+                }
+                return trunk.answer(peer_message).await.map_err(|error| error.to_string());
             }
             let (peer_message, text) = PeerMessage::read(&peer_message)?;
             let answer = execute(&node, from, peer_message, text).await;
@@ -124,6 +123,7 @@ async fn take_with_flows(node: &Arc<Node>, from: &str, offers: &[Offer], flows: 
     reply
 }
 
+/// Accepts a relayed SIP message if this node owns its session, or has the INVITE that it cancels.
 fn take(node: &Arc<Node>, from: String, flow: u64, peer: SocketAddr, secure: bool, text: &Bytes) -> PeerReply {
     let Ok(mut message) = Message::parse(text) else { return PeerReply::NotMine };
     deadline::from_other_node(&mut message, node.clock.now());
@@ -132,6 +132,7 @@ fn take(node: &Arc<Node>, from: String, flow: u64, peer: SocketAddr, secure: boo
         let has_invite = sign_in::cancel_here(node, &local_flow, message);
         return if has_invite { PeerReply::Taken } else { PeerReply::NotMine };
     }
+
     let Some(id) = node.routes.session_of(&message) else { return PeerReply::NotMine };
     if node.records.owner_of(&record::key(&id)) != Some(node.records.incarnation()) {
         return PeerReply::NotMine;
@@ -161,21 +162,24 @@ pub(super) fn remote_flow(
     let handle = node.flows.open(None, peer, secure);
     flows.insert((from.clone(), flow), handle.clone());
     drop(flows);
-    let (node, carried) = (node.clone(), handle.clone());
-    tasks::spawn("flow of another node", async move {
-        let encode = |bytes: &Bytes| {
-            node.tap.sent(|| carried.ends(), bytes);
-            PeerMessage::Outgoing { flow }.with(bytes)
-        };
-        has_panicked("flow of another node", relay::forward_queue(&node, &from, &carried, encode).map(drop)).await;
-        if carried.outgoing.is_cut() {
-            tracing::warn!(peer = %carried.peer, node = from, "messages dropped: the node with this connection is too slow");
-        }
-        node.far_flows.lock().remove(&(from, flow));
-        if node.flows.closed(carried.id) {
-            // The message that the other node did not accept is lost.
-            router::flow_closed(&node, carried.id, true);
-        }
-    });
+    tasks::spawn("flow of another node", run_remote_flow(node.clone(), from, flow, handle.clone()));
     Some(handle)
+}
+
+/// Sends the messages of `handle` to the node `from`, which has their connection as `flow`. Then closes the handle.
+async fn run_remote_flow(node: Arc<Node>, from: String, flow: u64, handle: FlowHandle) {
+    let encode = |bytes: &Bytes| {
+        node.tap.sent(|| handle.ends(), bytes);
+        PeerMessage::Outgoing { flow }.with(bytes)
+    };
+    has_panicked("flow of another node", relay::forward_queue(&node, &from, &handle, encode).map(drop)).await;
+    if handle.outgoing.is_cut() {
+        tracing::warn!(peer = %handle.peer, node = from, "messages dropped: the node with this connection is too slow");
+    }
+
+    node.far_flows.lock().remove(&(from, flow));
+    if node.flows.closed(handle.id) {
+        // The message that the other node did not accept is lost.
+        router::flow_closed(&node, handle.id, true);
+    }
 }

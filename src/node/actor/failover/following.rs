@@ -66,12 +66,17 @@ pub(super) struct SessionPhone<'a> {
 impl<'a> SessionPhone<'a> {
     /// `Err`: there is no link to ask, and this is the state.
     pub fn find(node: &'a Node, session: &SessionId) -> Result<Self, Following> {
-        let record = node.records.store().read(&record::key(session));
-        let outline = record.and_then(|record| part_of::<Session, Outline>(&record).ok());
-        let outline = outline.filter(Outline::needs_monitor).ok_or(Following::Followed)?;
-        let other_link = node.links.replacement(&outline.link, &outline.appearance);
+        // A session that has ended, cannot be read or has no monitor must not hold up a switchover.
+        let Some(record) = node.records.store().read(&record::key(session)) else { return Err(Following::Followed) };
+        let Ok(outline) = part_of::<Session, Outline>(&record) else { return Err(Following::Followed) };
+        if !outline.needs_monitor() {
+            return Err(Following::Followed);
+        }
+
+        let replacement = node.links.replacement(&outline.link, &outline.appearance);
+        let Some(link) = replacement.or(node.links.by_name(&outline.link)) else { return Err(Following::Pending) };
         Ok(Self {
-            link: other_link.or(node.links.by_name(&outline.link)).ok_or(Following::Pending)?,
+            link,
             device: node.rules.load().device_id(&outline.appearance),
             is_refused: outline.monitor_refusal.is_some_and(|failure| !failure.means_busy()),
         })
@@ -166,6 +171,7 @@ async fn prepare(node: &Node, sessions: &[SessionId]) -> Vec<Following> {
     if let Some(last) = last {
         let _ = timeout(ANSWER_DELAY_MAX, last.settled.recv()).await;
     }
+
     let mut states = Vec::new();
     for preparation in preparations {
         states.push(async move {

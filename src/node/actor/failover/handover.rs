@@ -47,7 +47,8 @@ async fn poll_reports(node: &Node, reported: &Notify) -> Infallible {
         let requested_at = node.clock.now();
         let is_needed = decide(node, |handover| handover.needs_reports(requested_at)) == Some(true);
         let reports = if is_needed { reports::of_others(node).await } else { Vec::new() };
-        for system in decide(node, |handover| handover.set_reports(requested_at, reports)).unwrap_or_default() {
+        let to_retry = decide(node, |handover| handover.set_reports(requested_at, reports));
+        for system in to_retry.unwrap_or_default() {
             for link in node.links.of_system(&system) {
                 link.check_soon(LinkCheck::Retry);
             }
@@ -79,7 +80,8 @@ fn current_successor(node: &Node, system: &System) -> Option<String> {
 
 async fn hand_over(node: &Arc<Node>, system: &System) {
     let sessions = || node.routes.ids_of(system.as_deref());
-    let (Some(peers), Some(successor)) = (&node.peers, current_successor(node, system)) else { return };
+    let Some(successor) = current_successor(node, system) else { return };
+    let Some(peers) = &node.peers else { return };
     if sessions().is_empty() {
         return;
     }
@@ -88,11 +90,15 @@ async fn hand_over(node: &Arc<Node>, system: &System) {
         heir = successor,
         "no CTI link reaches this phone system: its sessions are handed over"
     );
+
+    // No command may reach the phone system after its session has moved.
     join_all(node.links.of_system(system).map(|link| link.check(LinkCheck::CloseIfSilent))).await;
     let is_wanted = || current_successor(node, system).as_ref() == Some(&successor);
     let mut switchover = Switchover::new(node, &successor);
     let are_all_accepted = switchover.move_at_once(sessions, &is_wanted).await;
-    let (node, from) = (node.clone(), peers.own_name());
+
+    let node = node.clone();
+    let from = peers.own_name();
     // The result waits for the monitors. The sessions of another phone system must not.
     tasks::spawn("result of a handover", async move {
         let all = switchover.finish().await;

@@ -120,6 +120,7 @@ impl Offers {
             // Err: there is no quorum, so this node's copy is all that is known.
             let _ = records.store().catch_up().await;
         }
+
         let tally = self.tally.lock();
         let mut all = HandedOver { moved: tally.moved, stayed: 0, pause_max: tally.pause_max };
         for (session, stopped_at) in &tally.kept {
@@ -160,12 +161,14 @@ impl Offers {
         let node = &self.node;
         let (switching_over, version, flow) = stop(node, &id, is_wanted).await?;
         let since = Instant::now();
+
         let (caller, answer) = oneshot::channel();
         // Err: the switchover was dropped, and `answer` reports that.
         let _ = offers.send((Offer { session: id.clone(), version }, flow, caller)).await;
         let taken = answer.await.unwrap_or_else(|error| Err(error.into()));
         let has_moved = self.has_moved(&id, &taken).await;
         switching_over.ends();
+
         let kept_since = self.tally.lock().kept.remove(&id);
         if has_moved {
             // If this offer has failed, an earlier one was taken late.
@@ -175,12 +178,17 @@ impl Offers {
             node.counters.count(self.family.switchover_counters(), "given");
             return Some(Paused { session: id, since });
         }
+
+        // This node still owns the record, so the session starts here again.
         node.counters.count(self.family.switchover_counters(), "kept");
         if self.family == Family::Sessions {
             node.routes.write().router.keep_flow(&id, flow);
         }
         router::start(node, &id);
-        let reason = taken.map_or_else(|error| error, OfferError::NotTaken);
+        let reason = match taken {
+            Ok(answer) => OfferError::NotTaken(answer),
+            Err(error) => error,
+        };
         warn!(%reason, "the other node did not accept a session or call; it stays here");
         self.note_pause(since.elapsed());
         self.tally.lock().kept.insert(id, since);
@@ -188,7 +196,8 @@ impl Offers {
     }
 
     async fn has_moved(&self, id: &SessionId, taken: &Result<Taking, OfferError>) -> bool {
-        let (key, records) = (record::key(id), &self.node.records);
+        let key = record::key(id);
+        let records = &self.node.records;
         let is_gone = || records.owner_of(&key) != Some(records.incarnation());
         if matches!(taken, Ok(Taking::Taken)) && self.node.routes.until(NEW_OWNER_TIMEOUT, is_gone).await {
             return true;
@@ -217,7 +226,8 @@ enum OfferError {
 /// Offers the sessions that have stopped. Those that stop meanwhile form the next group.
 async fn offer_in_groups(node: &Arc<Node>, successor: &str, family: Family, mut offered: mpsc::Receiver<Offered>) {
     // Calls are offered singly, as every version with a trunk expects them.
-    let (mut group, mut has_groups) = (Vec::new(), family == Family::Sessions);
+    let mut has_groups = family == Family::Sessions;
+    let mut group = Vec::new();
     while offered.recv_many(&mut group, IN_FLIGHT_MAX).await > 0 {
         let (offers, flows, callers): (Vec<Offer>, Vec<FlowId>, Vec<_>) = group.drain(..).collect();
         let mut answers = Vec::new();
@@ -230,15 +240,23 @@ async fn offer_in_groups(node: &Arc<Node>, successor: &str, family: Family, mut 
             }
         }
         if answers.is_empty() {
-            let one =
-                |Offer { session, version }| send_to_successor(node, successor, PeerMessage::Take { session, version });
-            answers = join_all(offers.into_iter().map(one)).await;
+            answers = offer_singly(node, successor, offers).await;
         }
+
         for (caller, answer) in callers.into_iter().zip(answers) {
             // Err: the switchover was dropped.
             let _ = caller.send(answer.map_err(OfferError::Relay));
         }
     }
+}
+
+/// Sends one message for each offer, all at once. Returns the answers in the order of the offers.
+async fn offer_singly(node: &Arc<Node>, successor: &str, offers: Vec<Offer>) -> Vec<Result<Taking, RelayError>> {
+    let mut sending = Vec::new();
+    for Offer { session, version } in offers {
+        sending.push(send_to_successor(node, successor, PeerMessage::Take { session, version }));
+    }
+    join_all(sending).await
 }
 
 async fn offer_all(
@@ -247,8 +265,11 @@ async fn offer_all(
     offers: &[Offer],
     flows: Vec<FlowId>,
 ) -> Result<Taking, RelayError> {
-    let kept = offers.iter().zip(flows).filter_map(|(offer, flow)| KeptFlow::of(node, &offer.session, flow, successor));
-    let kept = serde_json::to_vec(&Vec::from_iter(kept)).map_err(|_| RelayError::Encode)?;
+    let mut kept: Vec<KeptFlow> = Vec::new();
+    for (offer, flow) in offers.iter().zip(flows) {
+        kept.extend(KeptFlow::of(node, &offer.session, flow, successor));
+    }
+    let kept = serde_json::to_vec(&kept).map_err(|_| RelayError::Encode)?;
     let message = PeerMessage::TakeAll { offers: offers.to_vec() }.with(&kept);
     relay::send(node, successor, message.ok_or(RelayError::Encode)?).await
 }

@@ -39,7 +39,7 @@ pub(super) fn follow<'a>(
 pub(super) async fn follow_other_node(node: &Arc<Node>, summaries: &SharedSummaries) -> Infallible {
     loop {
         tokio::time::sleep(RENEWAL).await;
-        let is_allowed = node.links.iter().any(|link| link.table().is_some_and(|mail| mail.has_standby_monitors));
+        let is_allowed = node.links.iter().any(|link| link.has_standby_monitors());
         if !is_allowed || node.is_draining() {
             continue;
         }

@@ -36,17 +36,17 @@ use crate::actor::router::relay::{PeerMessage, send_to_successor};
 /// A move has stalled if the successor has followed no further phone for this long.
 pub(super) const STALLED_AFTER: Duration = Duration::from_secs(15);
 /// Phones that the successor prepares at a time.
-const WINDOW: usize = 64;
+const PREPARING_MAX: usize = 64;
 /// After this time, a phone no longer holds the next ones back. Some phone systems never answer for an unknown phone.
 const OVERDUE_AFTER: Duration = Duration::from_secs(2);
 /// The most phones in one question, including the overdue ones.
 const ASKED_MAX: usize = 1_024;
 /// Phones that are without a monitor at a time, if only one node can have it.
 const UNMONITORED_MAX: usize = 16;
-/// If the successor has been refused this many working phones, and granted none, its account lacks the rights.
-const LOST_MAX: usize = 16;
+/// If the PBX refuses the successor this many working phones and grants none, its CTI account lacks the rights.
+const REFUSED_MAX: usize = 16;
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
-/// Pause after a question that has brought nothing.
+/// The pause after a question that has let no session move.
 const RETRY_DELAY: Duration = Duration::from_millis(100);
 /// A successor before 0.7.0 gets groups of this size while it needs longer than [`OLDER_QUICK`] to prepare one.
 const OLDER_GROUP: usize = 8;
@@ -67,8 +67,9 @@ impl HandedOver {
     pub fn record(self, node: &Node, from: String, to: &str) {
         let Self { moved, stayed, pause_max: gap } = self;
         if moved + stayed > 0 {
-            let (at, from, to) = (node.clock.now(), Some(from), to.to_owned());
-            node.record_takeover(Takeover { at, is_planned: true, from, to, moved, stayed, gap });
+            let at = node.clock.now();
+            let to = to.to_owned();
+            node.record_takeover(Takeover { at, is_planned: true, from: Some(from), to, moved, stayed, gap });
         }
     }
 }
@@ -109,14 +110,16 @@ pub struct Switchover {
     successor: String,
     offers: Arc<Offers>,
     started_at: Instant,
+    /// The time of the last progress, from which [`STALLED_AFTER`] counts.
     progress_at: Instant,
     /// The smallest backlog of the successor's own phones since it has last followed one of this move.
     backlog_min: usize,
     /// Sessions that have moved, and whose phones the successor does not follow yet.
     unfollowed: Vec<Paused>,
+    /// The successor has reported a phone of this move as followed.
     has_followed_any: bool,
     /// Sessions whose phones were refused after their move, too.
-    lost: usize,
+    refused_after_move: usize,
     obstacle: Option<Obstacle>,
 }
 
@@ -131,11 +134,19 @@ impl Remaining {
     /// Fills the window, and returns the sessions of the next question.
     fn next_question(&mut self) -> Vec<SessionId> {
         let awaited = self.asked.values().filter(|asked_at| asked_at.elapsed() < OVERDUE_AFTER).count();
-        for _ in 0..(WINDOW - awaited).min(ASKED_MAX - self.asked.len()) {
+        let room = (PREPARING_MAX - awaited).min(ASKED_MAX - self.asked.len());
+        for _ in 0..room {
             let Some(session) = self.unasked.pop_first() else { break };
             self.asked.insert(session, Instant::now());
         }
         self.asked.keys().cloned().collect()
+    }
+
+    /// Queues a session for its offer to the successor.
+    async fn pass_on(&mut self, session: SessionId, ready: &mpsc::Sender<SessionId>) {
+        self.remove(&session);
+        // Err: never, the receiver lasts for the whole round.
+        let _ = ready.send(session).await;
     }
 
     /// False: the session was passed on before.
@@ -160,7 +171,7 @@ impl Switchover {
             backlog_min: usize::MAX,
             unfollowed: Vec::new(),
             has_followed_any: false,
-            lost: 0,
+            refused_after_move: 0,
             obstacle: None,
         }
     }
@@ -172,15 +183,19 @@ impl Switchover {
 
     /// One round over all sessions of this node, by the rules above.
     pub async fn move_when_followed(&mut self, is_wanted: &impl Fn() -> bool) {
-        let (node, offers) = (self.node.clone(), self.offers.clone());
+        let node = self.node.clone();
+        let offers = self.offers.clone();
         let _only_one = node.routes.switchover.lock().await;
         self.note_progress();
         let mut remaining = Remaining { unasked: node.routes.ids().into_iter().collect(), asked: BTreeMap::new() };
-        let (ready, mut to_offer) = mpsc::channel(WINDOW);
+
+        // Both run side by side, so the successor prepares the next phones while the ready sessions move.
+        let (ready, mut to_offer) = mpsc::channel(PREPARING_MAX);
         let (chosen, _) = tokio::join!(
             self.choose(&mut remaining, ready, is_wanted),
             offers.give(stream::poll_fn(move |cx| to_offer.poll_recv(cx)), is_wanted)
         );
+
         self.obstacle = chosen.err();
         if let Some(reason) = self.obstacle {
             warn!(heir = self.successor, stayed = remaining.count(), %reason, "the other node is not ready for some sessions");
@@ -208,8 +223,10 @@ impl Switchover {
         for paused in &unfollowed {
             self.offers.note_pause(paused.since.elapsed());
         }
+
         let mut all = self.offers.result().await;
         if self.obstacle.is_some() {
+            // The offers do not count the sessions that were never offered.
             all.stayed = all.stayed.max(self.node.routes.sessions_count());
         }
         if all != HandedOver::default() {
@@ -236,28 +253,24 @@ impl Switchover {
             let count_before = remaining.count();
             let question = Question { follow: remaining.next_question(), have_moved: false };
             let states = match following::ask(&self.node, &self.successor, &question).await {
-                Ok(answer) => self.read(answer).ok_or(Obstacle::NoRoom)?,
+                Ok(Answer { phones, unmonitored }) => {
+                    self.note_backlog(unmonitored);
+                    phones.ok_or(Obstacle::NoRoom)?
+                }
                 Err(error) if error.is_unknown_request() => {
                     self.choose_for_older_version(remaining, ready, is_wanted).await;
                     return Ok(());
                 }
                 Err(_) if self.is_stalled() || !self.node.is_member(&self.successor) => return Err(Obstacle::NoAnswer),
+                // The question is repeated after a pause.
                 Err(_) => Vec::new(),
             };
-            let mut refused = Vec::new();
-            for (session, there) in question.follow.into_iter().zip(states) {
-                if there == Following::Followed || !self.is_followed_here(&session).await {
-                    self.has_followed_any |= there == Following::Followed;
-                    remaining.remove(&session);
-                    // Err: never, the receiver outlives this function.
-                    let _ = ready.send(session).await;
-                } else if there == Following::Refused {
-                    refused.push(session);
-                }
+
+            let refused = self.pass_on_ready(question.follow, states, remaining, &ready).await;
+            for group in refused.chunks(UNMONITORED_MAX) {
+                self.break_before_make(group, remaining, is_wanted).await?;
             }
-            for some in refused.chunks(UNMONITORED_MAX) {
-                self.break_before_make(some, remaining, is_wanted).await?;
-            }
+
             if remaining.count() < count_before {
                 self.note_progress();
             } else if self.is_stalled() || self.must_take_users_back().await {
@@ -267,6 +280,30 @@ impl Switchover {
             }
         }
         Ok(())
+    }
+
+    /// Passes on the sessions that can move without hiding a call. Returns those whose phones the PBX has refused to the
+    /// successor. `states`: the successor's answer for each session.
+    async fn pass_on_ready(
+        &mut self,
+        sessions: Vec<SessionId>,
+        states: Vec<Following>,
+        remaining: &mut Remaining,
+        ready: &mpsc::Sender<SessionId>,
+    ) -> Vec<SessionId> {
+        let mut refused = Vec::new();
+        for (session, at_successor) in sessions.into_iter().zip(states) {
+            if at_successor == Following::Followed {
+                self.has_followed_any = true;
+                remaining.pass_on(session, ready).await;
+            } else if !self.is_followed_here(&session).await {
+                // Neither node follows the phone, so the session loses nothing by moving.
+                remaining.pass_on(session, ready).await;
+            } else if at_successor == Following::Refused {
+                refused.push(session);
+            }
+        }
+        refused
     }
 
     /// A version before 0.7.0 confirms no phone, and takes its snapshots after the move. But its answer waits for the
@@ -285,10 +322,9 @@ impl Switchover {
             let _ =
                 send_to_successor(&self.node, &self.successor, PeerMessage::Prepare { sessions: group.clone() }).await;
             size = if asked_at.elapsed() < OLDER_QUICK { IN_FLIGHT_MAX } else { OLDER_GROUP };
+
             for session in group {
-                remaining.remove(&session);
-                // Err: never, the receiver outlives this function.
-                let _ = ready.send(session).await;
+                remaining.pass_on(session, &ready).await;
             }
         }
     }
@@ -300,9 +336,10 @@ impl Switchover {
         remaining: &mut Remaining,
         is_wanted: &impl Fn() -> bool,
     ) -> Result<(), Obstacle> {
-        if self.lost >= LOST_MAX && !self.has_followed_any {
+        if self.refused_after_move >= REFUSED_MAX && !self.has_followed_any {
             return Err(Obstacle::Refused);
         }
+
         let mut group = Vec::new();
         for session in sessions {
             group.push(session.clone());
@@ -311,10 +348,11 @@ impl Switchover {
             }
         }
         group.retain(|session| remaining.remove(session));
+
         let mut moved = self.offers.give(stream::iter(group), is_wanted).await;
         self.await_phones(&mut moved, OVERDUE_AFTER).await;
         if moved.len() >= UNMONITORED_MAX {
-            // These are no exceptions: the phone system is that slow, or has no monitors left.
+            // The PBX is slow or has no monitors left, so no further phone may give up its monitor yet.
             self.await_phones(&mut moved, Duration::MAX).await;
         }
         let is_stalled = moved.len() >= UNMONITORED_MAX;
@@ -326,31 +364,43 @@ impl Switchover {
     async fn await_phones(&mut self, moved: &mut Vec<Paused>, time_max: Duration) {
         let started_at = Instant::now();
         while !moved.is_empty() && started_at.elapsed() < time_max && self.node.is_member(&self.successor) {
-            let follow = moved.iter().take(WINDOW).map(|paused| paused.session.clone()).collect();
+            let follow = moved.iter().take(PREPARING_MAX).map(|paused| paused.session.clone()).collect();
             let question = Question { follow, have_moved: true };
             let states = match following::ask(&self.node, &self.successor, &question).await {
-                Ok(answer) => self.read(answer).unwrap_or_default(),
+                Ok(Answer { phones, unmonitored }) => {
+                    self.note_backlog(unmonitored);
+                    phones.unwrap_or_default()
+                }
+                // A version before 0.7.0 confirms no phone, so there is nothing to wait for.
                 Err(error) if error.is_unknown_request() => return moved.clear(),
                 Err(_) => Vec::new(),
             };
+
             let count_before = moved.len();
-            let answered = Vec::from_iter(moved.drain(..states.len().min(count_before)));
-            for (paused, state) in answered.into_iter().zip(states) {
-                match state {
-                    Following::Pending => moved.push(paused),
-                    Following::Refused => self.lost += 1,
-                    Following::Followed => {
-                        self.has_followed_any = true;
-                        self.offers.note_pause(paused.since.elapsed());
-                    }
-                }
-            }
+            self.remove_settled(moved, states);
             if moved.len() < count_before {
                 self.note_progress();
             } else if self.is_stalled() {
                 return;
             } else {
                 sleep(POLL_INTERVAL).await;
+            }
+        }
+    }
+
+    /// Applies the successor's `states` to the first sessions of `moved`. A pending session goes to the end of the
+    /// list, so that the next question covers the others.
+    fn remove_settled(&mut self, moved: &mut Vec<Paused>, states: Vec<Following>) {
+        let answered_count = states.len().min(moved.len());
+        let answered: Vec<Paused> = moved.drain(..answered_count).collect();
+        for (paused, state) in answered.into_iter().zip(states) {
+            match state {
+                Following::Pending => moved.push(paused),
+                Following::Refused => self.refused_after_move += 1,
+                Following::Followed => {
+                    self.has_followed_any = true;
+                    self.offers.note_pause(paused.since.elapsed());
+                }
             }
         }
     }
@@ -368,12 +418,11 @@ impl Switchover {
     }
 
     /// The successor serves its own users first, so a shrinking backlog there is progress, too.
-    fn read(&mut self, answer: Answer) -> Option<Vec<Following>> {
-        if (1..self.backlog_min).contains(&answer.unmonitored) {
-            self.backlog_min = answer.unmonitored;
+    fn note_backlog(&mut self, backlog: usize) {
+        if backlog > 0 && backlog < self.backlog_min {
+            self.backlog_min = backlog;
             self.progress_at = Instant::now();
         }
-        answer.phones
     }
 
     fn note_progress(&mut self) {
@@ -395,12 +444,12 @@ mod tests {
         let unasked = (0..2 * ASKED_MAX).map(|n| SessionId::new(format!("{n:05}"))).collect();
         let mut remaining = Remaining { unasked, asked: BTreeMap::new() };
         let first = remaining.next_question();
-        assert_eq!((first.len(), &remaining.next_question()), (WINDOW, &first));
+        assert_eq!((first.len(), &remaining.next_question()), (PREPARING_MAX, &first));
         assert!(remaining.remove(&first[0]) && !remaining.remove(&first[0]));
-        assert_eq!(remaining.next_question().len(), WINDOW);
+        assert_eq!(remaining.next_question().len(), PREPARING_MAX);
         for round in 2..20 {
             tokio::time::advance(OVERDUE_AFTER).await;
-            assert_eq!(remaining.next_question().len(), ASKED_MAX.min(round * WINDOW));
+            assert_eq!(remaining.next_question().len(), ASKED_MAX.min(round * PREPARING_MAX));
         }
     }
 }

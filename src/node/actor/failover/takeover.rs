@@ -86,9 +86,11 @@ async fn take_over_always(node: &Arc<Node>, peers: &dyn Peers, summaries: &Share
             biased;
             Some(()) = served.next() => {}
             () = node.takeovers.requested() => {
-                let lost = node.takeovers.take_lost();
+                let lost_nodes = node.takeovers.take_lost();
                 let unserved: Arc<[SessionId]> = take_over_with(node, summaries.clone()).await.into();
-                served.extend(lost.into_iter().map(|lost| record_when_served(node, peers, lost, unserved.clone())));
+                for lost in lost_nodes {
+                    served.push(record_when_served(node, peers, lost, unserved.clone()));
+                }
             }
         }
     }
@@ -107,6 +109,7 @@ async fn take_over_with(node: &Arc<Node>, summaries: SharedSummaries) -> Vec<Ses
         never = start_woken(node) => match never {},
         started = start_in_turn(node, summaries) => started,
     };
+
     let took = started_at.elapsed();
     let sessions = unserved.iter().filter(|id| id.call().is_none()).count();
     if sessions > 0 {
@@ -131,20 +134,11 @@ async fn start_woken(node: &Arc<Node>) -> Infallible {
 /// Returns the sessions that it has started.
 async fn start_in_turn(node: &Arc<Node>, summaries: SharedSummaries) -> Vec<SessionId> {
     // On another thread, because this one also serves requests of users.
-    let looking = node.clone();
-    let Unserved { urgent, phones, last } = runtime::run_blocking(move || {
-        let calls = looking.trunk().map(|trunk| trunk.record_reader());
-        let is_served = |id: &SessionId| looking.routes_of(id).is_served(id);
-        let summaries = &mut summaries.lock();
-        unserved(&looking.records, summaries, calls, is_served, |id, outline| outline.phone(&looking, id))
-    })
-    .await;
+    let scanning = node.clone();
+    let Unserved { urgent, phones, last } = runtime::run_blocking(move || find_unserved(&scanning, &summaries)).await;
+
     let starting = async {
-        let links = node.links.iter().enumerate().map(|(at, link)| {
-            let has_standby_monitors = link.table().is_some_and(|mail| mail.has_standby_monitors);
-            start_when_followed(node, phones.iter().filter(|phone| phone.link == at).collect(), has_standby_monitors)
-        });
-        join(start_all(node, &urgent), join_all(links)).await;
+        join(start_all(node, &urgent), start_by_link(node, &phones)).await;
         start_all(node, &last).await;
     };
     tokio::select! {
@@ -155,7 +149,23 @@ async fn start_in_turn(node: &Arc<Node>, summaries: SharedSummaries) -> Vec<Sess
     urgent.into_iter().chain(phones.into_iter().map(|phone| phone.session)).chain(last).collect()
 }
 
-/// `phones`: those of one link. A slow phone system must not delay the sessions of another one.
+fn find_unserved(node: &Node, summaries: &SharedSummaries) -> Unserved {
+    let calls = node.trunk().map(|trunk| trunk.record_reader());
+    let is_served = |id: &SessionId| node.routes_of(id).is_served(id);
+    unserved(&node.records, &mut summaries.lock(), calls, is_served, |id, outline| outline.phone(node, id))
+}
+
+/// Works on all links side by side, because a slow phone system must not delay the sessions of another one.
+async fn start_by_link(node: &Arc<Node>, phones: &[Phone]) {
+    let mut starting = Vec::new();
+    for (at, link) in node.links.iter().enumerate() {
+        let of_link = phones.iter().filter(|phone| phone.link == at).collect();
+        starting.push(start_when_followed(node, of_link, link.has_standby_monitors()));
+    }
+    join_all(starting).await;
+}
+
+/// Starts the sessions of one link when it follows their phones, or after [`FOLLOW_TIMEOUT`].
 async fn start_when_followed(node: &Arc<Node>, phones: Vec<&Phone>, has_standby_monitors: bool) {
     let pages_until = Instant::now() + PAGES_FIRST;
     let (pending, mut answered) = tokio::sync::mpsc::channel(1);
@@ -167,6 +177,7 @@ async fn start_when_followed(node: &Arc<Node>, phones: Vec<&Phone>, has_standby_
     start_all(node, &Vec::from_iter(phones.iter().map(|phone| phone.session.clone()))).await;
 }
 
+/// Renews the subscriptions of the sessions that have not started yet.
 async fn keep_following(node: &Arc<Node>, phones: &[Phone]) -> Infallible {
     tokio::time::sleep(standby::RENEWAL).await;
     let mut phones = phones.to_vec();
@@ -263,6 +274,7 @@ fn unserved(
         if is_served(&id) {
             continue;
         }
+
         let summary = if id.call().is_none() {
             summaries.take(&stored, |outline| phone_of(&id, outline))
         } else {
@@ -285,6 +297,7 @@ fn unserved(
             }
         }
     }
+
     unserved.phones.sort_by_key(|phone| phone.call.is_none());
     young.append(&mut unserved.urgent);
     Unserved { urgent: young, ..unserved }
@@ -292,11 +305,9 @@ fn unserved(
 
 /// Waits until each of these sessions runs here, or belongs to another node.
 async fn until_served(node: &Node, ids: &[SessionId], within: Duration) {
-    let this_node = node.records.incarnation();
     let started_at = Instant::now();
     for id in ids {
-        let is_served_or_gone =
-            || node.routes_of(id).session(id).is_some() || node.records.owner_of(&record::key(id)) != Some(this_node);
+        let is_served_or_gone = || node.routes_of(id).session(id).is_some() || !is_own(node, id);
         if !node.routes.until(within.saturating_sub(started_at.elapsed()), is_served_or_gone).await {
             return;
         }
@@ -312,12 +323,14 @@ async fn follow_cluster(node: &Arc<Node>, peers: &dyn Peers, mut notices: Watch)
     if !is_member() {
         return Stopped::Fenced;
     }
+
     // A fenced node is no longer a member when the notice arrives, so names are kept here.
     let mut names: BTreeMap<Incarnation, Arc<str>> =
         store.members().into_iter().map(|member| (member.incarnation, member.node)).collect();
     for flow in node.far_flows.keep_only(|name| names.values().any(|member| **member == *name), &node.flows) {
         router::flow_closed(node, flow, true);
     }
+
     let mut lease_check = tokio::time::interval(Duration::from_millis(LEASE_CHECK_MS));
     let mut had_lease = None;
     loop {
@@ -335,6 +348,7 @@ async fn follow_cluster(node: &Arc<Node>, peers: &dyn Peers, mut notices: Watch)
             }
             watched = notices.next() => watched,
         };
+
         match watched {
             None => return Stopped::StoreClosed,
             Some(Watched::Notice(notice)) if notice.ends(this_node, &name) => return Stopped::Fenced,
@@ -351,17 +365,7 @@ async fn follow_cluster(node: &Arc<Node>, peers: &dyn Peers, mut notices: Watch)
                 router::moved_all(node);
                 take_over_soon(node);
             }
-            Some(Watched::Notice(Notice::Taken { key, .. } | Notice::Deleted { key, .. })) => {
-                if let Some(id) = record::id_of(&key) {
-                    // A node that rejoins removes the records of the sessions that its own supersede.
-                    if let Some(session) = node.routes.session(&id)
-                        && node.records.owner_of(&key).is_none()
-                    {
-                        session.notify(SessionNotice::End(Retire::Superseded));
-                    }
-                    router::moved(node, &id);
-                }
-            }
+            Some(Watched::Notice(Notice::Taken { key, .. } | Notice::Deleted { key, .. })) => record_moved(node, &key),
             Some(Watched::Notice(Notice::Joined { node, incarnation, .. })) => {
                 names.retain(|_, name| *name != node);
                 names.insert(incarnation, node);
@@ -371,10 +375,24 @@ async fn follow_cluster(node: &Arc<Node>, peers: &dyn Peers, mut notices: Watch)
     }
 }
 
+/// The record with this key has a new owner, or was deleted.
+fn record_moved(node: &Arc<Node>, key: &str) {
+    let Some(id) = record::id_of(key) else { return };
+    // A node that rejoins removes the records of the sessions that its own supersede.
+    if let Some(session) = node.routes.session(&id)
+        && node.records.owner_of(key).is_none()
+    {
+        session.notify(SessionNotice::End(Retire::Superseded));
+    }
+    router::moved(node, &id);
+}
+
 /// This node is the successor of a fenced one.
 fn inherit(node: &Node, lost: Lost) {
-    for flow in lost.name.iter().flat_map(|name| node.far_flows.lost(name, &node.flows)) {
-        router::flow_closed(node, flow, true);
+    if let Some(name) = &lost.name {
+        for flow in node.far_flows.lost(name, &node.flows) {
+            router::flow_closed(node, flow, true);
+        }
     }
     if lost.moved > 0 {
         node.counters.count("takeover", "begun");
@@ -394,6 +412,8 @@ fn check_lease(node: &Node, had_lease: &mut Option<bool>) {
     for link in node.links.iter().filter_map(|entry| entry.mail()) {
         link.lease.do_send(if has_lease { Lease::Found } else { Lease::Over });
     }
+
+    // A lease at the first check is the normal start, and no change to report.
     if has_lease && before.is_none() {
         return;
     }

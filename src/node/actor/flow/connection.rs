@@ -42,6 +42,19 @@ fn mark_outside_client(invite: &mut Message) {
     }
 }
 
+/// Counts a received message, and passes it to the router.
+fn receive(node: &Arc<Node>, handle: &FlowHandle, is_socket: bool, mut message: Box<Message>) {
+    let counter = if message.method().is_some() { &node.counters.requests } else { &node.counters.responses };
+    counter.fetch_add(1, Ordering::Relaxed);
+    if handle.local.is_some() && message.method() == Some("INFO") {
+        node.hops.front_ends.requests.fetch_add(1, Ordering::Relaxed);
+    }
+    if is_socket && message.method() == Some("INVITE") {
+        mark_outside_client(&mut message);
+    }
+    router::receive(node, handle.id, message);
+}
+
 pub(super) async fn run_connection(node: Arc<Node>, stream: Stream, handle: FlowHandle) {
     /// Notifies the sessions that this flow has closed, even after a panic.
     struct CloseGuard<'a>(&'a Arc<Node>, FlowId);
@@ -50,27 +63,20 @@ pub(super) async fn run_connection(node: Arc<Node>, stream: Stream, handle: Flow
             relay::flow_closed(self.0, self.1, true);
         }
     }
+
     debug!(peer = %handle.peer, flow = handle.id.0, "flow opened");
-    let carried = CloseGuard(&node, handle.id);
+    let close_guard = CloseGuard(&node, handle.id);
     // The handle of a connection that was opened ahead has no local address, even if it is a socket.
     let is_socket = stream.local_address().is_some();
     let mut stream = Patient::new(stream.behind(node.sip_gate()), KERNEL_TIMEOUT);
-    let end = flow::run(&mut stream, &handle, node.flow_options, &node.tap, |mut message| {
-        let counter = if message.method().is_some() { &node.counters.requests } else { &node.counters.responses };
-        counter.fetch_add(1, Ordering::Relaxed);
-        if handle.local.is_some() && message.method() == Some("INFO") {
-            node.hops.front_ends.requests.fetch_add(1, Ordering::Relaxed);
-        }
-        if is_socket && message.method() == Some("INVITE") {
-            mark_outside_client(&mut message);
-        }
-        router::receive(&node, handle.id, message);
-    })
-    .await;
+    let on_message = |message| receive(&node, &handle, is_socket, message);
+    let end = flow::run(&mut stream, &handle, node.flow_options, &node.tap, on_message).await;
+
     // The kernel counts from the full window, and the flow only from the full buffer. At a busy node that is seconds later.
     let end = if stream.has_timed_out() && stream.is_slow() { FlowEnd::WriteTimeout } else { end };
     relay::flow_closed(&node, handle.id, end.is_broken());
-    drop(carried);
+    drop(close_guard);
+
     let peer = handle.peer;
     match end {
         FlowEnd::TooSlow => {

@@ -20,13 +20,14 @@ use crate::actor::node::hops::{DeliveryStatus, Wanted};
 use crate::actor::router::relay;
 use crate::actor::tasks::{self, has_panicked};
 use crate::runtime::spawn_local;
+use crate::transport::Stream;
 
 /// Time-out for opening a connection when there is another hop to try. A front end may write the port of the
 /// lost connection into its Via, and its firewall may drop packets to that port.
 const NEXT_AFTER_MS: u64 = 1_000;
 
-/// Registers a flow that was opened to this hop.
-fn leads(node: &Node, hop: NextHop, flow: FlowId) {
+/// Registers a flow that was opened to this hop, and notifies the sessions that could not reach it.
+fn register_flow(node: &Node, hop: NextHop, flow: FlowId) {
     if !node.flows.leads_to(flow, hop.clone()) {
         return;
     }
@@ -44,6 +45,7 @@ pub fn send(node: &Arc<Node>, hop: NextHop, wanted: Wanted) -> Option<FlowId> {
     {
         return Some(flow);
     }
+
     let has_next = wanted.has_next;
     match node.hops.wait(&hop, wanted) {
         Ok(true) => {
@@ -55,6 +57,7 @@ pub fn send(node: &Arc<Node>, hop: NextHop, wanted: Wanted) -> Option<FlowId> {
                 }
             });
         }
+        // The connection is already being opened for an earlier message.
         Ok(false) => {}
         Err(wanted) => {
             tasks::spawn("event over another node", send_elsewhere(node.clone(), hop, vec![wanted]));
@@ -65,15 +68,7 @@ pub fn send(node: &Arc<Node>, hop: NextHop, wanted: Wanted) -> Option<FlowId> {
 
 /// Opens a connection for all waiting messages, then runs it until it closes.
 async fn open(node: Arc<Node>, hop: NextHop, has_next: bool) {
-    let opened = if hop.host.is_empty() {
-        Err(std::io::Error::other("the dialog names no host"))
-    } else if has_next {
-        let opening = tokio::time::timeout(Duration::from_millis(NEXT_AFTER_MS), (node.connect)(hop.clone()));
-        opening.await.unwrap_or_else(|_| Err(std::io::ErrorKind::TimedOut.into()))
-    } else {
-        (node.connect)(hop.clone()).await
-    };
-    match opened {
+    match connect(&node, &hop, has_next).await {
         Ok(stream) => {
             let nowhere = SocketAddr::new(IpAddr::V4(Ipv4Addr::UNSPECIFIED), hop.port);
             let peer = stream.remote_address().unwrap_or(nowhere);
@@ -83,7 +78,7 @@ async fn open(node: Arc<Node>, hop: NextHop, has_next: bool) {
                 // Ignores the mailbox's bound: sent once per message.
                 inbox.do_send(DeliveryStatus::Sent { cseq, message, flow: handle.id });
             }
-            leads(&node, hop, handle.id);
+            register_flow(&node, hop, handle.id);
             connection::run_connection(node, stream, handle).await;
         }
         Err(error) => {
@@ -99,11 +94,25 @@ async fn open(node: Arc<Node>, hop: NextHop, has_next: bool) {
     }
 }
 
+async fn connect(node: &Node, hop: &NextHop, has_next: bool) -> std::io::Result<Stream> {
+    if hop.host.is_empty() {
+        return Err(std::io::Error::other("the dialog names no host"));
+    }
+    let connecting = (node.connect)(hop.clone());
+    if !has_next {
+        return connecting.await;
+    }
+    match tokio::time::timeout(Duration::from_millis(NEXT_AFTER_MS), connecting).await {
+        Ok(result) => result,
+        Err(_) => Err(std::io::ErrorKind::TimedOut.into()),
+    }
+}
+
 /// Opens a connection to a hop before it is needed, and runs it until it closes. The other nodes can then send over it.
 pub async fn open_ahead(node: &Arc<Node>, hop: NextHop) -> std::io::Result<()> {
     let stream = (node.connect)(hop.clone()).await?;
     let handle = node.flows.open(None, SocketAddr::new(IpAddr::V4(Ipv4Addr::UNSPECIFIED), hop.port), hop.secure);
-    leads(node, hop, handle.id);
+    register_flow(node, hop, handle.id);
     connection::run_connection(node.clone(), stream, handle).await;
     Ok(())
 }

@@ -19,12 +19,14 @@ const READ_BYTES_MAX: usize = 16 * 1024;
 /// Messages combined into one write.
 const BATCH_MAX: usize = 64;
 
+/// Connection → link: the connection of this generation is open.
 #[derive(Message)]
 #[rtype(result = "()")]
 pub(super) struct Opened {
     pub(super) generation: u64,
 }
 
+/// Connection → link: the bytes of one read, which need not be whole messages.
 #[derive(Message)]
 #[rtype(result = "()")]
 pub(super) struct Arrived {
@@ -32,6 +34,7 @@ pub(super) struct Arrived {
     pub(super) bytes: Vec<u8>,
 }
 
+/// Connection → link: the connection has closed, or could not be opened.
 #[derive(Message)]
 #[rtype(result = "()")]
 pub(super) struct Ended {
@@ -49,8 +52,8 @@ pub(super) struct Connection {
 impl Connection {
     /// Must be called on the link's own arbiter or local set.
     pub(super) fn open(generation: u64, connecting: Connecting, link: WeakAddr<LinkActor>) -> Self {
-        let (writes, sentences) = mpsc::channel(WRITES_MAX);
-        let task = spawn_local(run_connection(generation, connecting, sentences, link));
+        let (writes, messages) = mpsc::channel(WRITES_MAX);
+        let task = spawn_local(run_connection(generation, connecting, messages, link));
         Self { generation, writes, task }
     }
 
@@ -69,7 +72,7 @@ impl Drop for Connection {
 async fn run_connection(
     generation: u64,
     connecting: Connecting,
-    sentences: mpsc::Receiver<Vec<u8>>,
+    messages: mpsc::Receiver<Vec<u8>>,
     link: WeakAddr<LinkActor>,
 ) {
     let failure = match connecting.await {
@@ -84,7 +87,7 @@ async fn run_connection(
             // Writing comes first: a PBX that floods must not delay it.
             tokio::select! {
                 biased;
-                failure = write(writing, sentences) => failure,
+                failure = write(writing, messages) => failure,
                 failure = read(generation, reading, &link) => failure,
             }
         }
@@ -114,22 +117,22 @@ async fn read(generation: u64, mut stream: ReadHalf<BoxedStream>, link: &WeakAdd
     }
 }
 
-async fn write(mut stream: WriteHalf<BoxedStream>, mut sentences: mpsc::Receiver<Vec<u8>>) -> Trouble {
+async fn write(mut stream: WriteHalf<BoxedStream>, mut messages: mpsc::Receiver<Vec<u8>>) -> Trouble {
     let mut batch = Vec::with_capacity(BATCH_MAX);
     loop {
-        if sentences.recv_many(&mut batch, BATCH_MAX).await == 0 {
+        if messages.recv_many(&mut batch, BATCH_MAX).await == 0 {
             // The link has dropped the connection.
             return Trouble::ClosedByPbx;
         }
         let bytes = if batch.len() == 1 { batch.pop().unwrap_or_default() } else { batch.concat() };
         batch.clear();
-        if let Err(error) = async {
-            stream.write_all(&bytes).await?;
-            stream.flush().await
-        }
-        .await
-        {
+        if let Err(error) = write_and_flush(&mut stream, &bytes).await {
             return Trouble::Broken(error.kind());
         }
     }
+}
+
+async fn write_and_flush(stream: &mut WriteHalf<BoxedStream>, bytes: &[u8]) -> std::io::Result<()> {
+    stream.write_all(bytes).await?;
+    stream.flush().await
 }

@@ -120,8 +120,10 @@ impl cti::Connector for LinkConnector {
 
 /// The password of a link. Empty if its phone system requires none.
 pub fn link_password(link: &Cti) -> Result<Secret, SecretError> {
-    let password = link.password().map(|source| source.load()).transpose()?;
-    Ok(password.unwrap_or_else(|| Secret::new("")))
+    match link.password() {
+        Some(source) => source.load(),
+        None => Ok(Secret::new("")),
+    }
 }
 
 #[cfg(test)]

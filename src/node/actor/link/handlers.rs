@@ -10,7 +10,7 @@ use lyncpin_proto::id::SessionId;
 use lyncpin_proto::machine::link::{Input, LinkState, Ticket, Trouble};
 
 use super::LinkActor;
-use super::connection::{Arrived, Connection, Ended, Opened};
+use super::connection::{Arrived, Ended, Opened};
 use super::phones::Occasion;
 use crate::actor::messages::{
     AskCentre, Bind, Follow, FromLink, HasCalls, Hurry, Invoke, IsFollowed, Lease, PHONE_TEST, Phone, Prepare, Purpose,
@@ -87,6 +87,7 @@ impl Handler<Unbind> for LinkActor {
     type Result = ();
 
     fn handle(&mut self, Unbind { session }: Unbind, ctx: &mut Self::Context) {
+        // The session's requests stay open, but their results are no longer delivered.
         for pending in self.asks.values_mut() {
             if pending.session.as_ref() == Some(&session) {
                 pending.ask = None;
@@ -218,8 +219,10 @@ impl Handler<Follow> for LinkActor {
             return;
         }
         if self.machine.state() != LinkState::Up {
+            // Dropping the sender ends the caller's wait for this link.
             pending = None;
         }
+
         let features = self.in_pair.as_ref().and_then(|entry| entry.features());
         self.phones.set_features(features.as_deref());
         let now = self.clock.now();
@@ -232,24 +235,39 @@ impl Handler<Follow> for LinkActor {
     }
 }
 
-/// A service that the PBX has not answered may still be on its way there. If it arrived after the other node
-/// has taken over, the PBX would execute a command that no node expects. So the connection is closed, and the
-/// kernel discards its unsent bytes.
 impl Handler<Lease> for LinkActor {
     type Result = ();
 
     fn handle(&mut self, lease: Lease, ctx: &mut Self::Context) {
-        if matches!(lease, Lease::Found) {
-            if self.machine.last_trouble() == Some(&Trouble::CutOff) && self.machine.next_try().is_some() {
-                // The PBX itself works, as far as is known here.
-                self.step(Input::Start, ctx);
-            }
-            return self.after_step(ctx);
+        match lease {
+            Lease::Found => self.on_lease_found(ctx),
+            Lease::Over => self.on_lease_lost(ctx),
         }
+    }
+}
+
+impl LinkActor {
+    fn on_lease_found(&mut self, ctx: &mut Context<Self>) {
+        if self.machine.last_trouble() == Some(&Trouble::CutOff) && self.machine.next_try().is_some() {
+            // This node has closed the connection itself, so the PBX needs no back-off.
+            self.step(Input::Start, ctx);
+        }
+        self.after_step(ctx);
+    }
+
+    /// A service that the PBX has not answered may still be on its way there. If it arrived after the other node
+    /// has taken over, the PBX would execute a command that no node expects. So the connection is closed, and the
+    /// kernel discards its unsent bytes.
+    fn on_lease_lost(&self, ctx: &mut Context<Self>) {
         let generation = self.machine.generation();
-        // A standby's requests are harmless, and it is about to need its monitors.
-        let of_sessions = self.asks.iter().filter(|(_, pending)| pending.session.is_some());
-        let open: Vec<Ticket> = of_sessions.map(|(ticket, _)| *ticket).collect();
+        let mut open: Vec<Ticket> = Vec::new();
+        for (ticket, pending) in &self.asks {
+            // A standby's requests are harmless, and it is about to need its monitors.
+            if pending.session.is_some() {
+                open.push(*ticket);
+            }
+        }
+
         ctx.run_later(Duration::from_millis(LAST_ANSWERS_MS), move |link, ctx| {
             if (link.may_act)() {
                 return;
@@ -271,7 +289,7 @@ impl Handler<AskCentre> for LinkActor {
             return;
         }
         let mut outputs = self.driver.ask_centre(ask, self.clock.now());
-        if self.connection.as_ref().and_then(Connection::room).is_none() {
+        if !self.can_write() {
             outputs.retain(|output| matches!(output, Output::Centre(_)));
         }
         self.driven(Ok(outputs), ctx);

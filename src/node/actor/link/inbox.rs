@@ -21,6 +21,7 @@ pub(super) struct Inbox {
     missed: bool,
 }
 
+/// The messages that wait for room in the mailbox, oldest first.
 #[derive(Debug, Default)]
 struct Backlog {
     messages: VecDeque<FromLink>,
@@ -105,7 +106,7 @@ impl Inbox {
                 self.missed = true;
                 return;
             }
-            // After either the session takes a snapshot anyway.
+            // After a `Down` or an `Up`, the session takes a snapshot in any case, and needs no `Missed`.
             FromLink::Down => {
                 self.missed = false;
                 self.forget(|message| matches!(message, FromLink::Up { .. } | FromLink::Down));

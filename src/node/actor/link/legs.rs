@@ -101,6 +101,7 @@ impl Legs {
             return;
         }
         self.sweep_at = now.after_ms(SWEEP_MS);
+
         let mut released = Vec::new();
         for (device, tracker) in &mut self.trackers {
             if phones.monitored_since(device).is_none() {
@@ -122,6 +123,7 @@ impl Legs {
         if legs.is_empty() {
             return;
         }
+
         let of_phone = self.report_of_phone(device, phones, now);
         for mut leg in legs {
             let in_phone_book = (self.node.name_of)(&leg.party.number);
@@ -158,15 +160,16 @@ impl Legs {
         // A contact centre's phones are only watched if the site allows that separately.
         let is_watched =
             self.node.call_feed.watches_all && (!self.is_contact_centre || sessions.iter().any(SessionId::is_watch));
-        let (phone, users) = match owners(&self.node, numbers, device, is_watched).or_else(|| self.page_user(&sessions))
-        {
-            Some(owners) => owners,
+        let (phone, users) = if let Some(owners) = owners(&self.node, numbers, device, is_watched) {
+            owners
+        } else if let Some(page_user) = self.page_user(&sessions) {
+            page_user
+        } else {
             // Its user may have been removed during a call, whose end must still be reported.
-            None => (
-                Appearance { system: self.link.system.clone(), ..Appearance::new("", numbers.shown(device), device) },
-                Vec::new(),
-            ),
+            let unlisted = Appearance::new("", numbers.shown(device), device);
+            (Appearance { system: self.link.system.clone(), ..unlisted }, Vec::new())
         };
+
         LegReport {
             observer: *self.observer,
             system: self.link.system.clone(),

@@ -9,6 +9,7 @@ const ROUND_MS: u64 = 1_000;
 /// Sessions that are due together, as after a takeover, are spread over this many rounds.
 const ROUNDS_MAX: usize = 55;
 
+/// The time of the next snapshot, for each session that is in a call.
 #[derive(Debug, Default)]
 pub(super) struct LongCalls {
     due_at: HashMap<SessionId, Moment>,
@@ -38,9 +39,18 @@ impl LongCalls {
             return Vec::new();
         }
         self.next_round = now.after_ms(ROUND_MS);
-        let due = self.in_order.iter().take_while(|(at, _)| *at <= now).take(self.in_order.len().div_ceil(ROUNDS_MAX));
-        let due = Vec::from_iter(due.map(|(_, session)| session.clone()));
-        due.iter().for_each(|session| self.note(session, true, now));
+
+        let round_max = self.in_order.len().div_ceil(ROUNDS_MAX);
+        let mut due = Vec::new();
+        for (at, session) in self.in_order.iter().take(round_max) {
+            if now < *at {
+                break;
+            }
+            due.push(session.clone());
+        }
+        for session in &due {
+            self.note(session, true, now);
+        }
         due
     }
 }

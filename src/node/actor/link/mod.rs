@@ -77,6 +77,7 @@ pub struct LinkActor {
     password: Option<Secret>,
     machine: Link,
     clock: Clock,
+    /// The state of the random generator for back-offs.
     chance: u64,
     connection: Option<Connection>,
     sessions: Sessions,
@@ -86,10 +87,12 @@ pub struct LinkActor {
     pace: Pace,
     unmonitored_phones: Arc<AtomicUsize>,
     long_calls: LongCalls,
+    /// The requests that have no result yet.
     asks: BTreeMap<Ticket, Pending>,
     last_request_id: u64,
     /// MonitorStarts that have timed out, oldest first. The phone system may still grant them.
     late_monitors: VecDeque<Ticket>,
+    /// The sessions whose mailboxes were full. Their messages are tried again after [`FLUSH_MS`].
     stuck: BTreeSet<SessionId>,
     flush_armed: bool,
     wake: Option<(Moment, SpawnHandle)>,
@@ -267,11 +270,11 @@ impl LinkActor {
 
     /// If a request cannot be written, no answer follows. The machine's deadlines handle that.
     fn send_own(&mut self, request: LinkRequest, now: Moment) -> Vec<Input> {
-        if self.connection.as_ref().and_then(Connection::room).is_none() {
+        if !self.can_write() {
             return Vec::new();
         }
         match self.driver.send_own(request, now) {
-            Ok(outputs) => outputs.into_iter().filter_map(|output| self.handle_output(output)).collect(),
+            Ok(outputs) => self.handle_outputs(outputs),
             Err(error) => {
                 tracing::warn!(link = %self.config.name, say = ?request, unsayable = %error, "request of the link not sent");
                 Vec::new()
@@ -312,6 +315,8 @@ impl LinkActor {
             }
             _ => tracing::warn!(link = %self.config.name, trouble = %failure, "link down"),
         }
+
+        // If the link has not been up since the last interruption, the table and the sessions have nothing to lose.
         if !std::mem::take(&mut self.has_served) {
             return;
         }

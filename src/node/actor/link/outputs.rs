@@ -43,26 +43,35 @@ impl LinkActor {
         for news in self.driver.take_call_news() {
             (self.on_calls)(news);
         }
-        match outputs {
-            Ok(outputs) => {
-                for output in outputs {
-                    if let Some(input) = self.handle_output(output) {
-                        self.decide(input, ctx);
-                    }
-                }
-            }
+
+        let outputs = match outputs {
+            Ok(outputs) => outputs,
             Err(broken) => {
                 tracing::warn!(link = %self.config.name, %broken, "the PBX cannot be understood");
                 let generation = self.machine.generation();
-                self.decide(Input::Closed { generation, trouble: Trouble::ProtocolViolated }, ctx);
+                return self.decide(Input::Closed { generation, trouble: Trouble::ProtocolViolated }, ctx);
+            }
+        };
+        for output in outputs {
+            if let Some(input) = self.handle_output(output) {
+                self.decide(input, ctx);
             }
         }
     }
 
+    /// Handles the driver's outputs for a request. Returns the inputs for the machine.
+    pub(super) fn handle_outputs(&mut self, outputs: Vec<Output>) -> Vec<Input> {
+        let mut inputs = Vec::new();
+        for output in outputs {
+            inputs.extend(self.handle_output(output));
+        }
+        inputs
+    }
+
     /// Writes bytes at once. Returns the input for the machine, if there is one.
-    pub(super) fn handle_output(&mut self, output: Output) -> Option<Input> {
+    fn handle_output(&mut self, output: Output) -> Option<Input> {
         let generation = self.machine.generation();
-        let is_written = match output {
+        match output {
             Output::Received(received) => {
                 match &received {
                     Received::Unreadable { what, ticket } => {
@@ -76,22 +85,21 @@ impl LinkActor {
                 }
                 return Some(Input::Received { generation, received });
             }
-            Output::Write(bytes) => self.write(bytes),
-            Output::WriteFor { ticket, bytes } => !self.may_serve(ticket) || self.write(bytes),
-            Output::WriteToAct(bytes) => !self.may_command() || self.write(bytes),
-            Output::Phones { phones, is_all } => {
-                (self.on_phones)(phones, is_all);
-                return None;
+            // Without the lease, a command is dropped.
+            Output::WriteFor { ticket, .. } if !self.may_serve(ticket) => {}
+            Output::WriteToAct(_) if !self.may_command() => {}
+            Output::Write(bytes) | Output::WriteFor { bytes, .. } | Output::WriteToAct(bytes) => {
+                let is_written = self.write(bytes);
+                if !is_written {
+                    return Some(Input::Closed { generation, trouble: Trouble::PbxNotReading });
+                }
             }
+            Output::Phones { phones, is_all } => (self.on_phones)(phones, is_all),
             Output::Advise(advice) => {
                 tracing::warn!(link = %self.config.name, "{advice}");
                 self.advice = Some(advice);
-                return None;
             }
-            Output::Centre(news) => {
-                (self.on_centre)(news);
-                return None;
-            }
+            Output::Centre(news) => (self.on_centre)(news),
             Output::EventUnreadable { xref, what } => {
                 self.not_understood(&what.why);
                 match xref {
@@ -100,8 +108,8 @@ impl LinkActor {
                 }
                 return Some(Input::Received { generation, received: Received::Unreadable { ticket: None, what } });
             }
-        };
-        (!is_written).then_some(Input::Closed { generation, trouble: Trouble::PbxNotReading })
+        }
+        None
     }
 
     /// Services of sessions are sent to the phone system only while this node may act. The link's own services
@@ -120,6 +128,12 @@ impl LinkActor {
         may_act
     }
 
+    /// Whether there is a connection, and its queue has room for a message.
+    pub(super) fn can_write(&self) -> bool {
+        self.connection.as_ref().and_then(Connection::room).is_some()
+    }
+
+    /// Queues bytes for the PBX. False: there is no connection, or its queue is full.
     pub(super) fn write(&self, bytes: Vec<u8>) -> bool {
         let room = self.connection.as_ref().and_then(Connection::room);
         let Some(room) = room else { return false };

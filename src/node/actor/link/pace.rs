@@ -39,7 +39,7 @@ const YIELD_MS: u64 = 400;
 /// The largest window grows by this much for each millisecond of base delay.
 const REQUESTS_PER_MS: u64 = 4;
 
-/// See above.
+/// The two windows of one link, and the base delays by which both are judged.
 #[derive(Debug)]
 pub struct Pace {
     /// By the name of the service. They outlast a connection, because the next one may never see an empty queue.
@@ -116,18 +116,22 @@ impl Pace {
         while window.next_overdue().is_some_and(|at| at <= now) {
             window.open.pop_first();
         }
+
         let reserve = if priority == Priority::Command { RESERVE_FOR_COMMANDS } else { 0 };
         if window.open.len() as u64 >= window.size + reserve {
             window.round.was_full = true;
             return window.next_overdue();
         }
+
         // Stops never pause, because the other node may wait for their licences.
+        let must_yield = priority > Priority::Stop && window.congested_since.is_some();
         let pause_ends = window.used_at.after_ms(YIELD_MS);
-        (priority > Priority::Stop && window.congested_since.is_some() && now < pause_ends).then_some(pause_ends)
+        if must_yield && now < pause_ends { Some(pause_ends) } else { None }
     }
 
     pub fn sent(&mut self, ticket: Ticket, priority: Priority, service: &'static str, now: Moment) -> Sent {
-        let (base_ms, size_max) = (self.base_ms.get(service).copied().unwrap_or(0), self.size_max);
+        let base_ms = self.base_ms.get(service).copied().unwrap_or(0);
+        let size_max = self.size_max;
         let window = self.window(priority);
         if window.open.is_empty() && now.ms_from(window.used_at) > IDLE_MS {
             *window = Window::new(window.tuning, size_max);
@@ -144,15 +148,19 @@ impl Pace {
         if !is_done {
             return;
         }
+
         let delay_ms = now.ms_from(sent.at);
         let base_ms = delay_ms.min(self.base_ms.get(sent.service).copied().unwrap_or(delay_ms));
         self.base_ms.insert(sent.service, base_ms);
+
         let size_max = if self.is_limited { self.size_max } else { self.size_max + REQUESTS_PER_MS * base_ms };
         let window = self.window(sent.priority);
         window.used_at = now;
         if let Some(queued_ms) = window.measure(sent.ticket, delay_ms - base_ms) {
             window.resize(base_ms, queued_ms, size_max, now);
         }
+
+        // Lasting congestion means that the base delays have grown, so they are measured again.
         if window.congested_since.is_some_and(|since| now.ms_from(since) >= window.tuning.rebase_after_ms) {
             window.congested_since = None;
             self.base_ms.clear();
@@ -196,6 +204,8 @@ impl Window {
         if queued_ms <= self.tuning.target_ms {
             self.congested_since = None;
         }
+
+        // A request from before this round was sent with the window's previous size.
         if ticket < self.round.first? {
             return None;
         }
@@ -209,6 +219,7 @@ impl Window {
 
     fn resize(&mut self, base_ms: u64, queued_ms: u64, size_max: u64, now: Moment) {
         let Tuning { target_ms, size_min, .. } = *self.tuning;
+        // Only a window that has held requests back needs to grow.
         let was_full = std::mem::take(&mut self.round).was_full;
         let mut size = if was_full { 2 * self.size } else { self.size };
         if queued_ms > target_ms / 4 {

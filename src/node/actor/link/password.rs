@@ -27,8 +27,12 @@ impl LinkActor {
     /// read, the former one stays in use.
     pub(super) fn renew_password(&mut self) -> bool {
         let Some(in_use) = &mut self.password else { return false };
-        let read = self.config.password().and_then(|source| source.load().ok());
-        let Some(new) = read.filter(|read| read != in_use) else { return false };
+        let Some(source) = self.config.password() else { return false };
+        let Ok(new) = source.load() else { return false };
+        if new == *in_use {
+            return false;
+        }
+
         tracing::info!(link = %self.config.name, "the password has changed; the link uses the new one");
         if cti::driver_has_password(&self.config) {
             self.driver = cti::driver(&self.config, &new);
@@ -40,12 +44,15 @@ impl LinkActor {
     /// Why the link is down. During a rest, also until when.
     pub(super) fn last_error(&self) -> Option<String> {
         let error = self.machine.last_trouble()?;
-        Some(self.rest().map_or_else(|| error.to_string(), |rest| format!("{error}; {rest}")))
+        match self.rest() {
+            Some(rest) => Some(format!("{error}; {rest}")),
+            None => Some(error.to_string()),
+        }
     }
 
-    /// `None` also for a link that only runs for one check.
+    /// Describes the pause after a refused password. `None`: there is none, or the link only runs for one check.
     fn rest(&self) -> Option<String> {
-        let until = self.machine.rests_until().filter(|_| self.password.is_some())?;
+        let (Some(until), Some(_)) = (self.machine.rests_until(), &self.password) else { return None };
         Some(format!(
             "the link rests until {} UTC, so that its account is not locked; \
              a changed password_file or `lyncpin ctl reload` ends the rest",
@@ -66,9 +73,10 @@ impl LinkActor {
             if link.machine.generation() != generation || link.machine.rests_until().is_none() {
                 return;
             }
-            match link.renew_password() {
-                true => link.step(Input::Start, ctx),
-                false => Self::watch_password(generation, ctx),
+            if link.renew_password() {
+                link.step(Input::Start, ctx);
+            } else {
+                Self::watch_password(generation, ctx);
             }
         });
     }

@@ -26,22 +26,33 @@ const REASON_TIMEOUT: Duration = Duration::from_millis(200);
 impl LinkActor {
     /// Runs this link as `entry` of a node. `start` starts the actor. The sessions of a former actor bind to this one.
     pub fn start_in(mut self, node: &Arc<Node>, entry: Arc<LinkEntry>, start: impl FnOnce(Self) -> Addr<Self>) {
-        let may_act = {
-            let node = node.clone();
-            Arc::new(move || node.may_act())
+        self.attach_calls(node, &entry);
+        self.attach_centre(node, &entry);
+        self.attach_node(node, &entry);
+        let is_ambiguous = {
+            let (node, entry) = (node.clone(), entry.clone());
+            Arc::new(move |device: &str| node.rules.load().numbers(&entry.name).depends_on_origin(device))
         };
-        let on_unreadable = {
-            let node = node.clone();
-            Arc::new(move || node.counters.count("cti", "unreadable"))
+        self.driver = with_origins(self.driver, is_ambiguous);
+        entry.set_features_by_phone(self.config.has_features_by_phone());
+
+        let has_standby_monitors = self.config.has_standby_monitors();
+        let leave_after = match self.config.leave_after_s {
+            0 => None,
+            seconds => Some(Duration::from_secs(seconds.into())),
         };
-        let on_centre = {
-            let (node, system) = (node.clone(), entry.system.as_deref().map(Arc::from));
-            Arc::new(move |news| node.centre.put(system.clone(), news))
-        };
-        let on_faults = {
-            let (centre_state, name) = (node.centre.clone(), entry.name.clone());
-            Box::new(move |faults| centre_state.set_faults(&name, faults))
-        };
+        let state = self.watch_state();
+        register(node, &entry, start(self), has_standby_monitors);
+
+        let node = node.clone();
+        spawn_local(async move {
+            has_panicked("state of a link", follow(&node, &entry, state, leave_after)).await;
+            entry.set_up(false);
+        });
+    }
+
+    /// Passes the link's calls to the journals, and its callers to the check of the dial plan.
+    fn attach_calls(&mut self, node: &Arc<Node>, entry: &Arc<LinkEntry>) {
         if node.call_feed.is_recording() {
             if self.config.has_whole_calls() {
                 self.driver.follow_all_calls();
@@ -50,60 +61,76 @@ impl LinkActor {
             }
         }
         entry.recent_callers.publish(node, &entry.name);
-        self.on_caller = Box::new({
-            let node = node.clone();
-            let entry = entry.clone();
-            move |caller: Party<'_>| entry.recent_callers.note(&node, &entry.name, caller)
-        });
-        self.on_calls = Box::new({
-            let node = node.clone();
-            let entry = entry.clone();
-            move |news| super::whole_calls::deliver(&node, &entry, news)
-        });
-        let is_ambiguous = {
+        self.on_caller = {
             let (node, entry) = (node.clone(), entry.clone());
-            Arc::new(move |device: &str| node.rules.load().numbers(&entry.name).depends_on_origin(device))
+            Box::new(move |caller: Party<'_>| entry.recent_callers.note(&node, &entry.name, caller))
         };
-        self.driver = with_origins(self.driver, is_ambiguous);
+        self.on_calls = {
+            let (node, entry) = (node.clone(), entry.clone());
+            Box::new(move |news| super::whole_calls::deliver(&node, &entry, news))
+        };
+    }
+
+    /// Publishes a contact centre's reports and statuses, and the link's faults.
+    fn attach_centre(&mut self, node: &Node, entry: &LinkEntry) {
+        let system: Option<Arc<str>> = entry.system.as_deref().map(Arc::from);
+        self.on_centre = {
+            let (centre, system) = (node.centre.clone(), system.clone());
+            Arc::new(move |news| centre.put(system.clone(), news))
+        };
+        self.on_status_ids = {
+            let centre = node.centre.clone();
+            Box::new(move |ids| centre.put_statuses(system.clone(), ids))
+        };
+        self.on_faults = {
+            let (centre, name) = (node.centre.clone(), entry.name.clone());
+            Box::new(move |faults| centre.set_faults(&name, faults))
+        };
+    }
+
+    /// Gives the link the node's clock, traces, counters and lease, and its part in a failover.
+    fn attach_node(&mut self, node: &Arc<Node>, entry: &Arc<LinkEntry>) {
+        self.clock = node.clock;
+        self.tap = node.tap.clone();
+        self.times_up = entry.times_up();
+        self.unmonitored_phones = entry.unmonitored_phones.clone();
+        self.in_pair = if node.peers.is_some() { Some(entry.clone()) } else { None };
+        self.may_act = {
+            let node = node.clone();
+            Arc::new(move || node.may_act())
+        };
+        self.on_unreadable = {
+            let node = node.clone();
+            Arc::new(move || node.counters.count("cti", "unreadable"))
+        };
         self.wake_session = Box::new({
             let node = node.clone();
             move |session| node.takeovers.wake(session)
         });
-        self.unmonitored_phones = entry.unmonitored_phones.clone();
-        let has_standby_monitors = self.config.has_standby_monitors();
-        entry.set_features_by_phone(self.config.has_features_by_phone());
-        let leave_after = Some(Duration::from_secs(self.config.leave_after_s.into())).filter(|after| !after.is_zero());
-        let link = Self { clock: node.clock, in_pair: node.peers.is_some().then(|| entry.clone()), on_faults, ..self };
-        let link = link.counting(entry.times_up()).tapped(node.tap.clone());
-        let link = link.while_it_may(may_act).on_unreadable(on_unreadable).on_centre(on_centre);
-        let (centre_state, system) = (node.centre.clone(), entry.system.as_deref().map(Arc::from));
-        let link = Self { on_status_ids: Box::new(move |ids| centre_state.put_statuses(system.clone(), ids)), ..link };
-        let state = link.watch_state();
-        let addr = start(link);
-        let link_handle = Arc::new(Self::mail(&addr));
-        // The table is registered before the link, because a session that finds the new link must find its table.
-        entry.register_table(TableMail {
-            follow: addr.clone().recipient(),
-            synchronise: addr.clone().recipient(),
-            hurry: addr.clone().recipient(),
-            is_followed: addr.clone().recipient(),
-            release: addr.clone().recipient(),
-            has_standby_monitors,
-        });
-        entry.register(link_handle.clone());
-        entry.register_checks(addr.recipient());
-        if node.centre.is_read {
-            // Ignores the mailbox's bound: sent once per run of the link.
-            link_handle.centre.do_send(AskCentre(CentreAsk::Follow));
-        }
-        FeatureProbe::new(entry.clone(), link_handle).start();
-        node.routes.bind_again(&entry.name);
-        let node = node.clone();
-        spawn_local(async move {
-            has_panicked("state of a link", follow(&node, &entry, state, leave_after)).await;
-            entry.set_up(false);
-        });
     }
+}
+
+/// Enters a started actor in the registry, and makes the link's sessions bind to it.
+fn register(node: &Node, entry: &Arc<LinkEntry>, addr: Addr<LinkActor>, has_standby_monitors: bool) {
+    let link_handle = Arc::new(LinkActor::mail(&addr));
+    // The table is registered before the link, because a session that finds the new link must find its table.
+    entry.register_table(TableMail {
+        follow: addr.clone().recipient(),
+        synchronise: addr.clone().recipient(),
+        hurry: addr.clone().recipient(),
+        is_followed: addr.clone().recipient(),
+        release: addr.clone().recipient(),
+        has_standby_monitors,
+    });
+    entry.register(link_handle.clone());
+    entry.register_checks(addr.recipient());
+
+    if node.centre.is_read {
+        // Ignores the mailbox's bound: sent once per run of the link.
+        link_handle.centre.do_send(AskCentre(CentreAsk::Follow));
+    }
+    FeatureProbe::new(entry.clone(), link_handle).start();
+    node.routes.bind_again(&entry.name);
 }
 
 /// Publishes whether the link is up. Each time that it has been down for `leave_after`, its sessions move to
@@ -121,6 +148,7 @@ async fn follow(node: &Node, entry: &LinkEntry, mut state: watch::Receiver<LinkS
             let cause = if is_up { None } else { reason(entry).await };
             node.record_link(&entry.name, is_up, cause);
         }
+
         let is_down_too_long = async {
             match given_up_at {
                 Some(at) if !is_up => sleep_until(at).await,
@@ -142,5 +170,6 @@ async fn follow(node: &Node, entry: &LinkEntry, mut state: watch::Receiver<LinkS
 /// Why the link is down. `None`: the cause is unknown.
 async fn reason(entry: &LinkEntry) -> Option<String> {
     let link_handle = entry.mail()?;
-    timeout(REASON_TIMEOUT, link_handle.status.send(AskStatus)).await.ok()?.ok()?.last_error
+    let Ok(Ok(status)) = timeout(REASON_TIMEOUT, link_handle.status.send(AskStatus)).await else { return None };
+    status.last_error
 }

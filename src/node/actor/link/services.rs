@@ -8,7 +8,7 @@ use lyncpin_proto::machine::link::{Input, LinkState, ServiceKind, Ticket};
 
 use super::pace::Sent;
 use super::phones::{Priority, Receipt, Request};
-use super::{Connection, FLUSH_MS, LinkActor, trace};
+use super::{FLUSH_MS, LinkActor, trace};
 use crate::actor::messages::FromLink;
 
 /// Timed-out MonitorStarts whose answers are still read. Each keeps one of a CSTA connection's 9,998 invoke ids.
@@ -65,6 +65,7 @@ impl LinkActor {
         if let Some(legs) = &mut self.legs {
             legs.asked(ticket, &service, session.as_ref(), &self.phones);
         }
+
         let kind = ServiceKind::of(&service);
         let paced = priority.map(|priority| self.pace.sent(ticket, priority, service.name(), self.clock.now()));
         self.asks.insert(ticket, Pending { service: Some(service), session, ask, receipt, paced, subject });
@@ -84,33 +85,35 @@ impl LinkActor {
                 return Some(until);
             }
             // Without the lease, these phones may be the other node's by now.
-            if !(self.may_act)() || self.connection.as_ref().and_then(Connection::room).is_none() {
+            if !(self.may_act)() || !self.can_write() {
                 return Some(now.after_ms(FLUSH_MS));
             }
+
             let Some(request) = self.phones.next_request(now) else { continue };
             // Only a session's own question may be dropped. The table needs a result for each of its requests.
             let has_left = request.session.as_ref().is_some_and(|session| !self.sessions.is_bound(session));
-            if !has_left || request.ask.is_none() {
-                self.ask(request, Some(priority), self.config.request_timeout_ms, ctx);
+            if has_left && request.ask.is_some() {
+                continue;
             }
+            self.ask(request, Some(priority), self.config.request_timeout_ms, ctx);
         }
         None
     }
 
     pub(super) fn send(&mut self, ticket: Ticket, now: Moment) -> Vec<Input> {
         let service = self.asks.get_mut(&ticket).and_then(|pending| pending.service.take());
-        let has_room = self.connection.as_ref().and_then(Connection::room).is_some();
         let service = match service {
-            Some(service) if has_room && self.may_serve(ticket) => service,
+            Some(service) if self.can_write() && self.may_serve(ticket) => service,
             _ => return vec![Input::NotTaken { ticket }],
         };
+
         match self.driver.send(ticket, &service, now) {
             Ok(outputs) => {
                 if let Some(Pending { session: Some(session), .. }) = self.asks.get(&ticket) {
                     (self.on_sent)(ticket, session);
                     trace::sent(&self.tap, &self.config.name, session, service);
                 }
-                outputs.into_iter().filter_map(|output| self.handle_output(output)).collect()
+                self.handle_outputs(outputs)
             }
             Err(error) => {
                 tracing::warn!(link = %self.config.name, unsayable = %error, "service not sent");
@@ -157,6 +160,7 @@ impl LinkActor {
             trace::received(&self.tap, &self.config.name, session, &result);
             self.judge(session, pending.subject, &result, now);
         }
+
         self.execute_notices();
         if let Some(legs) = &mut self.legs {
             legs.answered(ticket, result.as_ref().ok(), &self.phones, now);

@@ -19,6 +19,7 @@ impl LinkActor {
         if let Some(legs) = &mut self.legs {
             legs.release_unmonitored(&self.phones, self.clock.now());
         }
+
         self.publish_contact(ctx);
         self.unmonitored_phones.store(self.unmonitored(), Ordering::Relaxed);
         let state = self.machine.state();
@@ -35,6 +36,7 @@ impl LinkActor {
                 self.deliver(&session, FromLink::Missed);
             }
         }
+
         self.end_faults(|_, ends_at| ends_at <= now);
         self.phones.tick(now);
         self.step(Input::Tick, ctx);
@@ -83,14 +85,18 @@ impl LinkActor {
             return;
         }
         self.flush_armed = true;
-        ctx.run_later(Duration::from_millis(FLUSH_MS), |link, ctx| {
-            link.flush_armed = false;
-            let Self { stuck, sessions, .. } = link;
-            stuck
-                .retain(|session| sessions.of_mut(session).is_some_and(|bound| bound.inbox.flush() == Delivery::Stuck));
-            link.notify_some();
-            link.arm_flush(ctx);
+        ctx.run_later(Duration::from_millis(FLUSH_MS), Self::flush);
+    }
+
+    /// Retries the sessions whose mailboxes were full, and notifies the next ones that must synchronise.
+    fn flush(&mut self, ctx: &mut Context<Self>) {
+        self.flush_armed = false;
+        self.stuck.retain(|session| match self.sessions.of_mut(session) {
+            Some(bound) => bound.inbox.flush() == Delivery::Stuck,
+            None => false,
         });
+        self.notify_some();
+        self.arm_flush(ctx);
     }
 
     /// xorshift64. Only spreads reconnections.

@@ -52,7 +52,8 @@ pub(super) fn deliver(node: &Node, link: &LinkEntry, news: CallNews) {
 /// The driver cannot decide this, because phones and trunks are the same kind of endpoint at Asterisk. An endpoint is a
 /// phone if its name or its caller ID is in the user list, or if it is named after an extension.
 fn calling_phone<'c>(call: &'c WholeCall, numbers: Numbers<'_>) -> Option<&'c str> {
-    let (endpoint, extension) = (call.origin.as_str(), call.origin_extension.as_str());
+    let endpoint = call.origin.as_str();
+    let extension = call.origin_extension.as_str();
     if endpoint.is_empty() {
         return None;
     }
@@ -89,15 +90,14 @@ pub(super) fn owners(
     let kept = kept_phones.iter().find(|phone| is_meant(phone));
     for entry in numbers.directory.entries_of_device(device, numbers.system) {
         for phone in own_phones(numbers.directory, entry.sip, choice(&node.records, entry.sip).as_ref()) {
-            if is_meant(&phone) {
-                let users = credited_users(node, &phone, is_watched || kept.is_some());
-                if users.is_empty() {
-                    return None;
-                }
-                return Some((phone, users));
+            if !is_meant(&phone) {
+                continue;
             }
+            let users = credited_users(node, &phone, is_watched || kept.is_some());
+            return if users.is_empty() { None } else { Some((phone, users)) };
         }
     }
+
     // A leaver and a placeholder may both keep the calls of a phone that the list lacks.
     let users = kept_phones.iter().filter(|phone| is_meant(phone)).map(|phone| phone.sip.clone()).collect();
     Some((kept?.clone(), users))
@@ -143,6 +143,7 @@ impl Entries<'_> {
                 users.extend(owners);
             }
         }
+
         let joined = if self.call.joined.is_empty() { String::new() } else { self.hash("key", &self.call.joined) };
         let is_recorded = self.node.call_feed.watches_all || !users.is_empty();
         let call_back = if self.call.end.is_none() && is_recorded {
@@ -163,13 +164,8 @@ impl Entries<'_> {
         if !call.joined.is_empty() || !self.node.call_feed.has_page {
             return None;
         }
-        let mut missed: Vec<&Part> = Vec::new();
-        for part in parts {
-            let is_missed = part.end.as_ref().is_some_and(|end| end.result == CallResult::Missed);
-            if is_missed && self.is_phone(&part.device) {
-                missed.push(part);
-            }
-        }
+
+        let missed: Vec<&Part> = parts.filter(|part| self.is_missed_at_phone(part)).collect();
         let is_customer_lost = self.is_lost(end) && self.is_from_customer();
         let caller = match missed.first() {
             Some(part) => &part.other,
@@ -185,8 +181,14 @@ impl Entries<'_> {
         if is_customer_lost {
             phones.extend(call.unanswered_at.iter().filter(|device| self.is_phone(device)));
         }
+
         let end = End { at: end.at, result: CallResult::Missed, failure: None };
         self.propose(self.entry(caller, 0, Some(&end)), caller, &phones, call.is_abandoned)
+    }
+
+    fn is_missed_at_phone(&self, part: &Part) -> bool {
+        let Some(end) = &part.end else { return false };
+        end.result == CallResult::Missed && self.is_phone(&part.device)
     }
 
     /// Whether the call was not answered, was abandoned, or was transferred to phones that did not answer.
@@ -213,6 +215,7 @@ impl Entries<'_> {
                 phones.insert(device);
             }
         }
+
         let mut entry = self.entry(caller, 0, None);
         entry.result = Some(CallResult::Unknown);
         entry.is_estimated = true;
@@ -233,9 +236,15 @@ impl Entries<'_> {
     ) -> Option<CallBack> {
         let call = self.call;
         let has_queue = self.link.front_desk.load().queues.iter().any(|queue| queue.name == call.group);
+        let mut users = Vec::new();
+        for device in phones {
+            if let Some((_, owners)) = self.owners(device) {
+                users.extend(owners);
+            }
+        }
         self.node.call_feed.propose_call_back(LostCall {
             call: PhoneCall { started_ms: call.started_at.0, ..entry },
-            users: phones.iter().filter_map(|device| self.owners(device)).flat_map(|(_, users)| users).collect(),
+            users,
             system: self.link.system.clone(),
             is_in_queue: is_waiting && has_queue,
             is_external: !is_colleague(&caller.number, self.numbers),
@@ -263,6 +272,7 @@ impl Entries<'_> {
             (_, Some(end)) => (end.at, CallResult::Missed, ""),
             _ => return Vec::new(),
         };
+
         let mut parts = Vec::new();
         for line in self.intended_lines(change) {
             let Some(device) = self.numbers.directory.device_of_number(&line, self.numbers.system) else { continue };

@@ -48,8 +48,11 @@ struct Table {
 
 impl Table {
     fn accepted(&self) -> impl Iterator<Item = &FlowHandle> {
-        let is_outbound = |id: &FlowId| self.hops.values().any(|hop_flow| hop_flow == id);
-        self.flows.values().filter(move |handle| handle.local.is_some() && !is_outbound(&handle.id))
+        self.flows.values().filter(|handle| handle.local.is_some() && !self.is_outbound(handle.id))
+    }
+
+    fn is_outbound(&self, id: FlowId) -> bool {
+        self.hops.values().any(|flow| *flow == id)
     }
 }
 
@@ -154,7 +157,7 @@ impl Flows {
     /// The flows that this node has not opened itself.
     pub(crate) fn incoming(&self) -> BTreeSet<FlowId> {
         let table = self.lock();
-        table.flows.keys().copied().filter(|id| !table.hops.values().any(|outbound| outbound == id)).collect()
+        table.flows.keys().copied().filter(|id| !table.is_outbound(*id)).collect()
     }
 
     /// The connections that a load balancer has passed on with the PROXY protocol.

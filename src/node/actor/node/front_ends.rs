@@ -47,9 +47,15 @@ impl FrontEnds {
     /// The host and port of each front end whose events wait, and the number of its sessions with such events.
     pub fn unreached(&self) -> Vec<((String, u16), usize)> {
         let unreached = self.unreached.lock();
-        let lasts = |since: &Weak<Instant>| since.upgrade().is_some_and(|since| since.elapsed() > REPORT_AFTER);
-        let lasting = unreached.iter().filter(|(_, since)| lasts(since));
-        lasting.map(|(front_end, since)| (front_end.clone(), since.strong_count())).collect()
+        let mut lasting = Vec::new();
+        for (front_end, since) in unreached.iter() {
+            // The upgraded reference is dropped here, so that it does not count as a session.
+            let has_lasted = since.upgrade().is_some_and(|since| since.elapsed() > REPORT_AFTER);
+            if has_lasted {
+                lasting.push((front_end.clone(), since.strong_count()));
+            }
+        }
+        lasting
     }
 
     /// The next sessions of these front ends that move to this node send a keep-alive at once.
@@ -63,7 +69,10 @@ impl FrontEnds {
         if tests.is_empty() {
             return false;
         }
-        let Some(test) = tests.get_mut(&hop()).filter(|test| test.testers < TESTERS_MAX) else { return false };
+        let Some(test) = tests.get_mut(&hop()) else { return false };
+        if test.testers >= TESTERS_MAX {
+            return false;
+        }
         test.testers += 1;
         true
     }

@@ -96,6 +96,10 @@ impl LinkEntry {
         self.table.load_full()
     }
 
+    pub(crate) fn has_standby_monitors(&self) -> bool {
+        self.table().is_some_and(|table| table.has_standby_monitors)
+    }
+
     /// Returns when the link has handled the check, or has no actor.
     pub(crate) async fn check(&self, check: LinkCheck) {
         if let Some(checks) = self.checks.load_full() {
@@ -190,7 +194,8 @@ struct System {
 impl Links {
     /// Up to eight links, each a name with its phone system. A site with only a trunk has none.
     pub fn new(links: impl IntoIterator<Item = (String, Option<String>)>) -> Result<Self, LinkCountRefused> {
-        let (mut entries, mut grouped) = (Vec::new(), BTreeMap::<_, Vec<_>>::new());
+        let mut entries = Vec::new();
+        let mut grouped = BTreeMap::<_, Vec<_>>::new();
         for (name, system) in links {
             let entry = Arc::new(LinkEntry {
                 name,
@@ -212,14 +217,16 @@ impl Links {
             entries.push(entry.clone());
             grouped.entry(system).or_default().push(entry);
         }
+        // The limit also applies to the links of all phone systems together.
         if !entries.is_empty() {
             Selection::new(entries.len())?;
         }
-        let system = |(name, entries): (_, Vec<_>)| {
+
+        let mut systems = Vec::new();
+        for (name, entries) in grouped {
             let selection = Mutex::new(Selection::new(entries.len())?);
-            Ok(System { name, entries, selection })
-        };
-        let systems = grouped.into_iter().map(system).collect::<Result<_, _>>()?;
+            systems.push(System { name, entries, selection });
+        }
         Ok(Self { entries, systems, in_use: Mutex::default(), handover: Mutex::default() })
     }
 
@@ -280,10 +287,14 @@ impl Links {
 
     /// A session uses this link while it keeps the result. `None`: its phone system has no other link.
     pub(crate) fn note_use(&self, phone: &Appearance, link: &str) -> Option<Arc<str>> {
-        self.of_system(&phone.system).nth(1)?;
+        if self.of_system(&phone.system).count() < 2 {
+            return None;
+        }
         let mut in_use = self.in_use.lock();
-        let shared = in_use.get(&phone.phone_hash()).and_then(Weak::upgrade).filter(|name| **name == *link);
-        let name = shared.unwrap_or_else(|| link.into());
+        let name: Arc<str> = match in_use.get(&phone.phone_hash()).and_then(Weak::upgrade) {
+            Some(shared) if *shared == *link => shared,
+            _ => link.into(),
+        };
         in_use.insert(phone.phone_hash(), Arc::downgrade(&name));
         Some(name)
     }

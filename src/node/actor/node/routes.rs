@@ -203,8 +203,8 @@ impl Routes {
     /// The session controls another phone. A later sign-in at its endpoint must still replace it.
     pub fn phone_changed(&self, session: &Session, previous: &Appearance) {
         self.write().set_system(session);
-        let endpoints = [&previous.device, &session.appearance.device].map(|device| endpoint_of(session, device));
-        let [Some(before), Some(now)] = endpoints else { return };
+        let Some(before) = endpoint_of(session, &previous.device) else { return };
+        let Some(now) = endpoint_key(session) else { return };
         let mut table = self.write();
         if table.endpoints.get(before.as_str()).is_some_and(|held| held.session == session.id)
             && let Some(endpoint) = table.endpoints.remove(before.as_str())
@@ -238,7 +238,10 @@ impl Routes {
     /// The session at this endpoint that `by` replaces. It began at the same time or earlier.
     pub fn older_at_endpoint(&self, endpoint: &str, by: &SessionId, started_at: Moment) -> Option<SessionHandle> {
         let table = self.read();
-        let held = table.endpoints.get(endpoint).filter(|held| held.session != *by && held.began <= started_at)?;
+        let held = table.endpoints.get(endpoint)?;
+        if held.session == *by || held.began > started_at {
+            return None;
+        }
         table.router.running().get(&held.session).cloned()
     }
 
@@ -303,13 +306,17 @@ impl Table {
     /// Assigns the endpoint to the session. Returns the session that must end for it, which can be the new one.
     fn take_endpoint(&mut self, session: &Session, handle: SessionHandle, is_new: bool) -> Option<SessionHandle> {
         let endpoint = endpoint_key(session)?;
-        let other = self.endpoints.get(endpoint.as_str()).filter(|held| held.session != session.id);
-        let other = other.and_then(|held| Some((held, self.router.running().get(&held.session)?.clone())));
         let claimant = Endpoint { session: session.id.clone(), began: session.began, has_begun_here: is_new };
-        let older = match other {
-            Some((held, _)) if held.is_later_than(&claimant) => return Some(handle),
-            other => other.map(|(_, older)| older),
-        };
+        let mut older = None;
+        if let Some(held) = self.endpoints.get(endpoint.as_str())
+            && held.session != session.id
+            && let Some(holder) = self.router.running().get(&held.session)
+        {
+            if held.is_later_than(&claimant) {
+                return Some(handle);
+            }
+            older = Some(holder.clone());
+        }
         self.endpoints.insert(endpoint.into(), claimant);
         older
     }

@@ -27,6 +27,7 @@ pub use self::resume::resume;
 use crate::actor::messages::SessionNotice;
 use crate::actor::node::Node;
 use crate::actor::node::call_service::Family;
+use crate::actor::node::routes::Routes;
 use crate::actor::node::session_handle::{NotTaken, SessionHandle};
 use crate::actor::record;
 use crate::actor::tasks::{self, has_panicked};
@@ -76,6 +77,7 @@ pub fn receive(node: &Arc<Node>, flow: FlowId, mut message: Box<Message>) {
         // Without these headers an answer cannot be matched to the request.
         return;
     }
+
     outage::mark_arrival(&mut message, node.clock.now());
     let sequence = node.routes.next_sequence();
     // Without a quorum, another node may already have executed a first copy of this request. So it is queued: a
@@ -83,6 +85,8 @@ pub fn receive(node: &Arc<Node>, flow: FlowId, mut message: Box<Message>) {
     if is_request && !node.may_act() {
         return returned(node, sequence, flow, message);
     }
+
+    // The usual message goes straight to its running session, and needs only the read lock.
     let direct = node.routes.read().router.direct(&message).cloned();
     let Some(session) = direct else { return returned(node, sequence, flow, message) };
     match session.deliver(node, sequence, flow, message, returned) {
@@ -148,6 +152,7 @@ pub fn start(node: &Arc<Node>, id: &SessionId) {
         }
         return;
     }
+
     let Some(sessions) = node.sessions.get() else { return };
     // Err: the session is already starting, or the node is full. The session's next request tries again.
     if let Err(problem) = sessions.start(id.clone()) {
@@ -233,8 +238,8 @@ fn report(
 
 /// One task retries all queued messages and ends when there are none.
 fn tick_until_idle(node: &Arc<Node>, family: Family) {
-    let is_idle = move |node: &Node| node.routes_in(family).read().router.is_idle();
-    if is_idle(node) || node.routes_in(family).is_ticking.swap(true, Ordering::AcqRel) {
+    let routes = node.routes_in(family);
+    if is_idle(routes) || routes.is_ticking.swap(true, Ordering::AcqRel) {
         return;
     }
     let node = node.clone();
@@ -248,15 +253,21 @@ fn tick_until_idle(node: &Arc<Node>, family: Family) {
                 execute(&node, family, effects);
             })
             .await;
-            if is_idle(&node) {
-                routes.is_ticking.store(false, Ordering::Release);
-                // A message may have been queued between the two lines above.
-                if is_idle(&node) || routes.is_ticking.swap(true, Ordering::AcqRel) {
-                    return;
-                }
+            if !is_idle(routes) {
+                continue;
+            }
+
+            routes.is_ticking.store(false, Ordering::Release);
+            // A message may have been queued since the check. Then this task continues, unless another one has started.
+            if is_idle(routes) || routes.is_ticking.swap(true, Ordering::AcqRel) {
+                return;
             }
         }
     });
+}
+
+fn is_idle(routes: &Routes) -> bool {
+    routes.read().router.is_idle()
 }
 
 /// Handles a request that belongs to no dialog here. If its connection has closed meanwhile, no answer is
@@ -266,6 +277,7 @@ fn out_of_dialog(node: &Arc<Node>, flow: FlowId, request: Box<Message>) {
         return refuse(node, flow, &request, NotRouted::Later(TryLater::NoQuorum));
     }
     let Some(flow) = node.flows.handle(flow) else { return };
+
     let is_red = node.is_red.load(Ordering::Relaxed) || node.links.are_awaited(node.clock.now());
     let state = NodeState { is_red, serves: &|_| false };
     match outside(&node.rules.load(), flow.id, &request, state) {

@@ -179,13 +179,17 @@ pub async fn bring_sign_in(node: &Arc<Node>, to: &str, flow: FlowId, invite: &Me
         return false;
     };
     node.counters.count("relay", "sign_in");
+
     let answered = node.far_flows.await_sign_in(flow, invite);
-    let is_served = matches!(send(node, to, bytes).await, Ok(PeerReply::Taken))
-        && tokio::select! {
+    let is_served = match send(node, to, bytes).await {
+        Ok(PeerReply::Taken) => tokio::select! {
             biased;
             _ = tokio::time::timeout(SIGN_IN_TIMEOUT, answered) => true,
+            // A client whose connection has closed needs no answer.
             () = node.fenced(to) => node.flows.if_open(flow) == FlowId::GONE,
-        };
+        },
+        _ => false,
+    };
     node.far_flows.forget_sign_in(flow, invite);
     is_served
 }

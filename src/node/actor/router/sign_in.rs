@@ -45,18 +45,19 @@ pub(super) fn arrive(node: &Arc<Node>, flow: &FlowHandle, invite: Box<Message>, 
 /// `may_relay`: whether a node with a better link to the user's phone system gets the sign-in. It is relayed for
 /// this reason only once.
 fn sign_in(node: &Arc<Node>, flow: &FlowHandle, invite: Box<Message>, open: OpenRequest, may_relay: bool) {
-    let cx_rules = node.rules.load();
-    let cx = Context { rules: &cx_rules, now: node.clock.now() };
+    let rules = node.rules.load();
+    let cx = Context { rules: &rules, now: node.clock.now() };
     if node.takes_no_more_users() {
         if node.peers.is_some() {
-            return bring_elsewhere(node, flow, invite, open);
+            return relay_to_any_node(node, flow, invite, open);
         }
-        return refuse_input(node, flow, &open);
+        return refuse_no_more_users(node, flow, &open);
     }
     let Some(id) = fresh_id() else {
         flow.outgoing.push(TryLater::NotCommitted.response(cx.rules, &open).to_bytes());
         return;
     };
+
     let link_of = |system: Option<&str>| node.links.pick(system).map(|entry| entry.name.clone());
     let choice_of = |user: &str| allowed_choice(node, user);
     match sign_in_as_chosen(cx, id, flow.id, &invite, &open, choice_of, link_of) {
@@ -68,18 +69,19 @@ fn sign_in(node: &Arc<Node>, flow: &FlowHandle, invite: Box<Message>, open: Open
             refuse_phone(node, flow, &session, (&open, &invite), Refusal::LineNotAllowed, barred_phones::REASON);
         }
         SignIn::Welcome { mut session, effects } => {
+            // If the phone has a monitor at a link already, the new session shares it.
             if let Some(link) = node.links.of_phone(&session.appearance) {
                 session.link.clone_from(&link.name);
             }
             if may_relay && let Some(other) = node_with_better_link(node, &session) {
-                return bring_to_link(node, other, flow, invite, open);
+                return relay_to_better_link(node, other, flow, invite, open);
             }
             commit_and_start(node, flow, session, effects, (open, invite));
         }
     }
 }
 
-/// Commits the record of an accepted sign-in, and passes the result to [`arrived`]. A task waits for a slow commit.
+/// Commits the record of an accepted sign-in, and then calls [`finish_sign_in`]. A task waits for a slow commit.
 fn commit_and_start(
     node: &Arc<Node>,
     flow: &FlowHandle,
@@ -91,27 +93,35 @@ fn commit_and_start(
     node.routes.sign_ins(|sign_ins| sign_ins.begin(session.id.clone(), invite_key(&invite)));
     let commit = node.records.commit(&key, 0, record::claims(&session), &*session);
     let commit = match commit.now() {
-        Ok(done) => return arrived(node, flow, &session, effects, (&open, invite), done),
+        Ok(done) => return finish_sign_in(node, flow, &session, effects, (&open, invite), done),
         Err(pending) => pending,
     };
     let (node, flow) = (node.clone(), flow.clone());
     tasks::spawn("sign-in", async move {
         let signing_in = async {
-            let mut done = commit.await;
-            // After an unsettled failure, the record may exist nevertheless.
-            if done.as_ref().is_err_and(|error| !error.is_definite()) {
-                let expected = Expected::written(&session);
-                if let Some(version) = resolve::is_committed(node.clone(), session.id.clone(), expected).await {
-                    done = Ok(version);
-                }
-            }
-            arrived(&node, &flow, &session, effects, (&open, invite), done);
+            let done = settle_commit(&node, &session, commit.await).await;
+            finish_sign_in(&node, &flow, &session, effects, (&open, invite), done);
         };
         if has_panicked("sign-in", signing_in).await {
             // If the session exists, a retransmitted INVITE finds it.
             node.routes.sign_ins(|sign_ins| sign_ins.remove(&session.id));
         }
     });
+}
+
+/// After an unsettled failure, the record may exist nevertheless. Then the commit counts as successful.
+async fn settle_commit(
+    node: &Arc<Node>,
+    session: &Session,
+    done: Result<u64, CommitRefused>,
+) -> Result<u64, CommitRefused> {
+    match done {
+        Err(error) if !error.is_definite() => {
+            let expected = Expected::written(session);
+            resolve::is_committed(node.clone(), session.id.clone(), expected).await.ok_or(error)
+        }
+        settled => settled,
+    }
 }
 
 fn node_with_better_link(node: &Node, session: &Session) -> Option<String> {
@@ -122,7 +132,7 @@ fn node_with_better_link(node: &Node, session: &Session) -> Option<String> {
 
 /// If the other node does not accept the sign-in, the session begins here and is handed over later. If both commit
 /// it, the claim on its dialog refuses the second one.
-fn bring_to_link(node: &Arc<Node>, other: String, flow: &FlowHandle, invite: Box<Message>, open: OpenRequest) {
+fn relay_to_better_link(node: &Arc<Node>, other: String, flow: &FlowHandle, invite: Box<Message>, open: OpenRequest) {
     let (node, flow) = (node.clone(), flow.clone());
     tasks::spawn("sign-in at the node with a link", async move {
         if !relay::bring_sign_in(&node, &other, flow.id, &invite).await {
@@ -132,7 +142,7 @@ fn bring_to_link(node: &Arc<Node>, other: String, flow: &FlowHandle, invite: Box
 }
 
 /// This node accepts no more users. Another node signs the user in, and the front end keeps its connection.
-fn bring_elsewhere(node: &Arc<Node>, flow: &FlowHandle, invite: Box<Message>, open: OpenRequest) {
+fn relay_to_any_node(node: &Arc<Node>, flow: &FlowHandle, invite: Box<Message>, open: OpenRequest) {
     let (node, flow) = (node.clone(), flow.clone());
     tasks::spawn("sign-in at the other node", async move {
         if let Some(peers) = node.peers.clone() {
@@ -142,11 +152,11 @@ fn bring_elsewhere(node: &Arc<Node>, flow: &FlowHandle, invite: Box<Message>, op
                 }
             }
         }
-        refuse_input(&node, &flow, &open);
+        refuse_no_more_users(&node, &flow, &open);
     });
 }
 
-fn refuse_input(node: &Node, flow: &FlowHandle, open: &OpenRequest) {
+fn refuse_no_more_users(node: &Node, flow: &FlowHandle, open: &OpenRequest) {
     node.counters.count("sign_in_refused", if node.is_draining() { "draining" } else { "full" });
     flow.outgoing.push(TryLater::NoMoreUsers.response(&node.rules.load(), open).to_bytes());
 }
@@ -156,6 +166,7 @@ pub(super) fn cancel(node: &Arc<Node>, flow: &FlowHandle, request: Box<Message>,
     if cancel_here(node, flow, (*request).clone()) {
         return;
     }
+
     let unknown = open.response_481(&node.rules.load()).to_bytes();
     let Some(peers) = node.peers.clone() else {
         flow.outgoing.push(unknown);
@@ -219,7 +230,7 @@ pub(in crate::actor) fn take_sign_in(node: &Arc<Node>, flow: &FlowHandle, text: 
 
 /// Continues a sign-in with the result of its commit: starts the session, refuses the INVITE, or passes it to the
 /// session that a copy of it has started.
-fn arrived(
+fn finish_sign_in(
     node: &Arc<Node>,
     flow: &FlowHandle,
     session: &Session,

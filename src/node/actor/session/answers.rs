@@ -27,8 +27,8 @@ const UNDELIVERED_MAX: usize = 4;
 /// Answers that the client may not have received.
 #[derive(Default)]
 pub(super) struct Answers {
-    /// The last one, with its time and its flow.
-    recent: Option<(Moment, FlowId, Bytes)>,
+    /// The last one that was sent.
+    recent: Option<SentAnswer>,
     /// Answers for which a connection is being opened.
     in_flight: VecDeque<Rerouted>,
     /// Answers that no connection accepted. They are sent over the dialog's next connection.
@@ -42,7 +42,7 @@ pub(super) struct Answers {
 impl Answers {
     /// When to call [`Self::forget_old`].
     pub(super) fn deadline(&self) -> Option<Moment> {
-        self.recent.as_ref().map(|(since, ..)| since.after_ms(RECENT_MS))
+        self.recent.as_ref().map(|recent| recent.sent_at.after_ms(RECENT_MS))
     }
 
     pub(super) fn forget_old(&mut self, now: Moment) {
@@ -50,6 +50,13 @@ impl Answers {
             self.recent = None;
         }
     }
+}
+
+/// An answer that a flow has accepted. It is sent again if that flow breaks within [`RECENT_MS`].
+struct SentAnswer {
+    bytes: Bytes,
+    flow: FlowId,
+    sent_at: Moment,
 }
 
 /// An answer whose request's connection has closed, and for which another one is being opened.
@@ -61,8 +68,8 @@ struct Rerouted {
 
 /// Whether both answer the same request of a dialog with the same status.
 fn is_copy(bytes: &Bytes, answer: &Message) -> bool {
-    let key = |message: &Message| (message.headers.cseq().ok(), message.status());
-    Message::parse(bytes).is_ok_and(|other| key(&other) == key(answer))
+    let Ok(other) = Message::parse(bytes) else { return false };
+    other.headers.cseq().ok() == answer.headers.cseq().ok() && other.status() == answer.status()
 }
 
 impl SessionActor {
@@ -79,15 +86,17 @@ impl SessionActor {
         // The record names a flow of the former owner, also if this node had relayed the request.
         let awaiting = routes.read().router.flow_awaiting(&self.session.id, message);
         let flow = match awaiting {
-            Some(awaiting) if flows.if_open(flow) == FlowId::GONE => awaiting,
+            Some(awaiting) if !self.is_open(flow) => awaiting,
             _ => flow,
         };
+
         let mut is_elsewhere = false;
         for (other, copy) in others {
             if routes.may_answer(self.now(), *other, copy) && flows.send(*other, copy.to_bytes()) {
                 is_elsewhere = true;
             }
         }
+
         if !routes.may_answer(self.now(), flow, message) {
             return;
         }
@@ -110,20 +119,28 @@ impl SessionActor {
 
     /// Whether another copy of the request has just been answered, over a connection that is still open.
     fn is_answered(&self, answer: &Message) -> bool {
-        let is_open = |flow| self.node.flows.if_open(flow) != FlowId::GONE;
-        self.answers.recent.as_ref().is_some_and(|(_, flow, recent)| is_open(*flow) && is_copy(recent, answer))
+        let Some(recent) = &self.answers.recent else { return false };
+        self.is_open(recent.flow) && is_copy(&recent.bytes, answer)
+    }
+
+    fn is_open(&self, flow: FlowId) -> bool {
+        self.node.flows.if_open(flow) != FlowId::GONE
     }
 
     /// The request's connection has closed, or belonged to the session's former owner. Tries the dialog's last
     /// connection, then one to the sender, then one along the route.
     fn answer_elsewhere(&mut self, answer: Bytes, ctx: &mut Context<Self>) {
-        let last = [self.last_flows.received(), self.last_flows.sent()];
-        if let Some(flow) = last.into_iter().find(|flow| self.node.flows.send(*flow, answer.clone())) {
-            return self.answered_over(flow, answer);
+        for flow in [self.last_flows.received(), self.last_flows.sent()] {
+            if self.node.flows.send(flow, answer.clone()) {
+                return self.answered_over(flow, answer);
+            }
         }
-        let hops =
-            Message::parse(&answer).map(|message| self.session.hops_of_answer(&self.node.rules.load(), &message));
-        self.answers.in_flight.push_back(Rerouted { answer, hops: hops.unwrap_or_default().into() });
+
+        let hops = match Message::parse(&answer) {
+            Ok(message) => self.session.hops_of_answer(&self.node.rules.load(), &message),
+            Err(_) => Vec::new(),
+        };
+        self.answers.in_flight.push_back(Rerouted { answer, hops: hops.into() });
         self.try_next_hop(self.answers.in_flight.len() - 1, ctx);
     }
 
@@ -143,6 +160,8 @@ impl SessionActor {
             }
             return;
         }
+
+        // No hop is left, so the answer waits for the dialog's next connection.
         self.answers.in_flight.remove(at);
         if self.answers.undelivered.len() >= UNDELIVERED_MAX {
             self.answers.undelivered.pop_front();
@@ -161,13 +180,13 @@ impl SessionActor {
     fn answered_over(&mut self, flow: FlowId, answer: Bytes) {
         self.note_sent(flow);
         if answer.len() <= RECENT_BYTES_MAX {
-            self.answers.recent = Some((self.now(), flow, answer));
+            self.answers.recent = Some(SentAnswer { bytes: answer, flow, sent_at: self.now() });
         }
     }
 
     /// The next messages use the same connection, unless events are in progress on another one.
     fn note_sent(&self, flow: FlowId) {
-        if !self.session.is_in_series() || self.node.flows.if_open(self.last_flows.sent()) == FlowId::GONE {
+        if !self.session.is_in_series() || !self.is_open(self.last_flows.sent()) {
             self.last_flows.set_sent(flow);
         }
     }
@@ -195,6 +214,7 @@ impl SessionActor {
         self.node.counters.count("sip_sent", "requests");
         self.answers.has_client_moved = false;
         let bytes = message.to_bytes();
+
         let flows = [self.last_flows.sent(), self.last_flows.received()];
         for flow in flows {
             if self.node.flows.send(flow, bytes.clone()) {
@@ -224,6 +244,7 @@ impl SessionActor {
 
     /// Handles the result of a message that needed a connection, or a change of a connection.
     pub(super) fn on_delivery(&mut self, status: DeliveryStatus, ctx: &mut Context<Self>) {
+        // Only our requests are reported with a CSeq. The other messages are answers.
         match status {
             DeliveryStatus::Sent { cseq: Some(_), flow, .. } => self.last_flows.set_requested(flow),
             DeliveryStatus::Undelivered { cseq: Some(cseq), .. } => self.step(Input::Undeliverable { cseq }, ctx),
@@ -248,11 +269,9 @@ impl SessionActor {
     /// A flow has closed. If it broke, the last answer over it may be lost.
     pub(super) fn flow_closed(&mut self, flow: FlowId, is_broken: bool, ctx: &mut Context<Self>) {
         let now = self.now();
-        let is_lost = |(since, over, _): &mut (Moment, FlowId, Bytes)| {
-            is_broken && *over == flow && since.after_ms(RECENT_MS) > now
-        };
-        if let Some((_, _, answer)) = self.answers.recent.take_if(is_lost) {
-            self.answer_elsewhere(answer, ctx);
+        let may_be_lost = |recent: &mut SentAnswer| recent.flow == flow && now < recent.sent_at.after_ms(RECENT_MS);
+        if is_broken && let Some(lost) = self.answers.recent.take_if(may_be_lost) {
+            self.answer_elsewhere(lost.bytes, ctx);
         }
         if self.last_flows.requested() == flow && self.session.has_unanswered() {
             self.step(Input::FlowLost, ctx);
@@ -263,8 +282,7 @@ impl SessionActor {
     /// connection, the event's connection counts as lost.
     pub(super) fn has_left_flow(&mut self, now: Moment) -> bool {
         let received_on = self.last_flows.received();
-        let has_moved =
-            received_on != self.last_flows.requested() && self.node.flows.if_open(received_on) != FlowId::GONE;
+        let has_moved = received_on != self.last_flows.requested() && self.is_open(received_on);
         let is_lost = (has_moved || self.answers.has_client_moved) && self.session.is_event_overdue(now);
         if is_lost {
             self.last_flows.set_sent(received_on);

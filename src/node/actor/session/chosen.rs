@@ -6,7 +6,6 @@ use lyncpin_proto::machine::input::Input;
 use tracing::info;
 
 use super::SessionActor;
-use crate::actor::messages::Unbind;
 use crate::actor::personal_phone;
 use crate::trace::masked;
 
@@ -48,10 +47,7 @@ impl SessionActor {
         self.node.tap.meets(&self.session.id, sip, device);
         self.node.routes.phone_changed(&self.session, previous);
         if self.session.link != former_link {
-            if let Some(link) = &self.link {
-                // Ignores the mailbox's bound: sent once per choice.
-                link.unbind.do_send(Unbind { session: self.session.id.clone() });
-            }
+            self.unbind();
             self.bind(ctx);
         }
     }

@@ -2,13 +2,12 @@
 
 use actix::{ActorContext, Context, Handler, ResponseFuture};
 use lyncpin_proto::machine::input::{FlowId, Input};
-use lyncpin_proto::machine::session::Asked;
 use tokio::sync::oneshot;
 use tracing::info;
 
 use super::SessionActor;
 use super::mail::Mail;
-use crate::actor::messages::{FromLink, Hurry, SessionNotice, StopForSwitchover, StopOutcome, Unbind};
+use crate::actor::messages::{FromLink, Hurry, SessionNotice, StopForSwitchover, StopOutcome};
 use crate::actor::node::hops::DeliveryStatus;
 use crate::actor::node::session_handle::Inbound;
 use crate::actor::router;
@@ -37,10 +36,7 @@ impl SessionActor {
     fn leave_link(&mut self, ctx: &mut Context<Self>) {
         let Some(other) = self.node.links.replacement(&self.session.link, &self.session.appearance) else { return };
         info!(session = %self.session.id, was = %self.session.link, link = %other.name, "the session moves to another link of its phone system");
-        if let Some(link) = &self.link {
-            // Ignores the mailbox's bound: sent once per session.
-            link.unbind.do_send(Unbind { session: self.session.id.clone() });
-        }
+        self.unbind();
         // The record gets the new name when that link starts the monitor.
         self.session.move_to(other.name.clone());
         self.bind(ctx);
@@ -60,11 +56,13 @@ impl SessionActor {
         let Some(mut message) = inbound.message.take() else { return };
         self.node.takeovers.outages.lock().expire(&mut message);
         let is_request = message.method().is_some();
+
         // If the message has waited for a restart of this session, its flow may have closed meanwhile.
         let mut flow = inbound.flow;
         if flow != self.last_flows.received() {
             flow = self.node.flows.if_open(flow);
         }
+
         if !self.session.dialog.owns(&message) {
             if is_request {
                 router::answer_481(&self.node, flow, &message);
@@ -75,7 +73,8 @@ impl SessionActor {
             // Requests only: an answer may arrive over a connection that the dialog no longer uses.
             self.received_over(flow);
         }
-        let next_attempt = self.session.dialog.is_given_up_by(&message).then(|| message.clone());
+
+        let next_attempt = if self.session.dialog.is_given_up_by(&message) { Some(message.clone()) } else { None };
         let input = if is_request { Input::Request { flow, message } } else { Input::Response { message } };
         self.check_link();
         self.step(input, ctx);
@@ -119,17 +118,13 @@ impl Handler<StopForSwitchover> for SessionActor {
 
 impl SessionActor {
     pub(super) fn stop_for_switchover(&mut self, at_once: bool, ctx: &mut Context<Self>) -> StopOutcome {
-        let awaits_outcome = |pending: &Asked| !pending.is_unsettled;
-        if !at_once && self.session.asked.iter().any(awaits_outcome) {
+        let awaits_outcome = self.session.asked.iter().any(|pending| !pending.is_unsettled);
+        if awaits_outcome && !at_once {
             return StopOutcome::Busy;
         }
         self.is_over = true;
         self.node.routes.leave(&self.session);
-        if let Some(link) = &self.link {
-            // Ignores the mailbox's bound: sent once per session. The PBX's monitor must not outlive the
-            // session here.
-            link.unbind.do_send(Unbind { session: self.session.id.clone() });
-        }
+        self.unbind();
         ctx.stop();
         StopOutcome::At { version: self.version }
     }

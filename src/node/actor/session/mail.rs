@@ -53,7 +53,8 @@ impl SessionActor {
     pub(super) fn work_after_mailbox(&mut self, ctx: &mut Context<Self>) {
         if self.mail.len() >= READ_AHEAD_MAX {
             self.work(ctx);
-        } else if !std::mem::replace(&mut self.is_work_spawned, true) {
+        } else if !self.is_work_spawned {
+            self.is_work_spawned = true;
             ctx.spawn(fut::wrap_future::<_, Self>(std::future::ready(())).map(|(), this, ctx| {
                 this.is_work_spawned = false;
                 this.work(ctx);
@@ -72,16 +73,24 @@ impl SessionActor {
                 self.handle_mail(mail, ctx);
             } else {
                 // A queue that was used once would keep its memory, 800 bytes per session.
-                (self.inputs, self.mail) = (VecDeque::new(), VecDeque::new());
+                self.inputs = VecDeque::new();
+                self.mail = VecDeque::new();
                 self.supervised.child.end_input();
                 return self.arm(ctx);
             }
         }
     }
 
+    /// An open batch is committed before any input that cannot join it, or when it is due and no mail waits.
     fn must_commit(&self) -> bool {
         let Some(due) = self.batch.due() else { return false };
-        !self.inputs.is_empty() || self.mail.front().map_or_else(|| due <= self.now(), |next| !next.may_join_batch())
+        if !self.inputs.is_empty() {
+            return true;
+        }
+        match self.mail.front() {
+            Some(next) => !next.may_join_batch(),
+            None => due <= self.now(),
+        }
     }
 
     fn handle_mail(&mut self, mail: Mail, ctx: &mut Context<Self>) {
@@ -128,15 +137,16 @@ impl SessionActor {
             None => {}
         }
         let delay = Duration::from_millis(deadline.ms_from(self.now()).clamp(1, TIMER_MAX_MS));
-        let handle = ctx.run_later(delay, |this, ctx| {
-            this.timer = None;
-            let now = this.now();
-            this.answers.forget_old(now);
-            if this.deadline() <= now {
-                this.mail.push_back(Mail::Timer(now));
-            }
-            this.work(ctx);
-        });
-        self.timer = Some((deadline, handle));
+        self.timer = Some((deadline, ctx.run_later(delay, Self::on_timer)));
+    }
+
+    fn on_timer(&mut self, ctx: &mut Context<Self>) {
+        self.timer = None;
+        let now = self.now();
+        self.answers.forget_old(now);
+        if self.deadline() <= now {
+            self.mail.push_back(Mail::Timer(now));
+        }
+        self.work(ctx);
     }
 }

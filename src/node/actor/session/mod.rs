@@ -96,7 +96,7 @@ pub struct SessionActor {
     /// message.
     is_committing: bool,
     /// The request of the last step, until its effects are executed. If its commit fails, the request is routed again.
-    at_work: Option<(FlowId, Box<sip::Message>)>,
+    current_request: Option<(FlowId, Box<sip::Message>)>,
     /// Routed again if this actor exits.
     open_questions: OpenQuestions,
     /// Effects to execute before the first input: the 200 after a sign-in, or the result of `resume` after a
@@ -122,7 +122,7 @@ impl Drop for SessionActor {
         self.node.calls.replace(&mut self.calls, std::iter::empty());
         // If a record is being written, it shows whether the request was handled. A question is in no record.
         let is_in_no_record = !self.session.is_to_be_recorded() || self.session.is_to_be_confirmed();
-        let confirming = self.at_work.take_if(|_| self.is_committing && is_in_no_record);
+        let confirming = if self.is_committing && is_in_no_record { self.current_request.take() } else { None };
         for (flow, request) in self.open_questions.take().chain(confirming) {
             router::returned(&self.node, self.node.routes.next_sequence(), flow, request);
         }
@@ -156,7 +156,7 @@ impl SessionActor {
             is_work_spawned: false,
             batch: Batch::default(),
             is_committing: false,
-            at_work: None,
+            current_request: None,
             open_questions: OpenQuestions::default(),
             first,
             supervised,
@@ -184,16 +184,18 @@ impl SessionActor {
 
     /// Adds a step to the batch, and commits that if no further step may follow.
     fn step(&mut self, input: Input, ctx: &mut Context<Self>) {
-        let print = input.fingerprint();
-        if self.supervised.parked.contains(&print) {
+        let fingerprint = input.fingerprint();
+        if self.supervised.parked.contains(&fingerprint) {
             return self.refuse_input(&input);
         }
-        self.supervised.child.begin_input(print);
-        self.at_work = match &input {
+
+        self.supervised.child.begin_input(fingerprint);
+        self.current_request = match &input {
             Input::Request { flow, message } => Some((*flow, message.clone())),
             _ => None,
         };
         self.count(&input);
+
         let is_timeout = matches!(input, Input::Tick | Input::Settled { result: Err(_), .. });
         let is_silent = is_timeout && self.is_link_silent();
         self.session.set_link_silent(is_silent);
@@ -231,29 +233,35 @@ impl SessionActor {
         if self.session.needs_lease_only() && self.node.may_act() {
             return self.execute_all(self.version, batch, ctx);
         }
+
         let commit = record::write(&self.node.records, &self.session, self.version, &batch.effects);
         if mutant(Mutant::AnswerBeforeCommit) {
             for effect in batch.effects.drain(..) {
                 self.execute(effect, ctx);
             }
         }
-        match commit.now() {
-            Ok(done) => self.committed(done, batch, ctx),
-            Err(commit) => {
-                self.is_committing = true;
-                let started_at = self.now();
-                ctx.wait(commit.into_actor(self).map(move |done, this, ctx| {
-                    this.commit_ms = this.now().ms_from(started_at);
-                    if batch.effects.iter().any(|effect| matches!(effect, Effect::Send { .. })) {
-                        this.send_delay_ms = this.commit_ms.min(SEND_DELAY_MAX_MS);
-                    }
-                    this.committed(done, batch, ctx);
-                    this.go_on(ctx);
-                }));
-            }
+        let commit = match commit.now() {
+            Ok(done) => return self.committed(done, batch, ctx),
+            Err(pending) => pending,
+        };
+
+        self.is_committing = true;
+        let started_at = self.now();
+        ctx.wait(commit.into_actor(self).map(move |done, this, ctx| {
+            this.note_commit_time(started_at, &batch);
+            this.committed(done, batch, ctx);
+            this.continue_after_commit(ctx);
+        }));
+    }
+
+    fn note_commit_time(&mut self, started_at: Moment, batch: &Batch) {
+        self.commit_ms = self.now().ms_from(started_at);
+        if batch.effects.iter().any(|effect| matches!(effect, Effect::Send { .. })) {
+            self.send_delay_ms = self.commit_ms.min(SEND_DELAY_MAX_MS);
         }
     }
 
+    /// Acts on the result of a commit, by the table at the top of this file.
     fn committed(&mut self, done: Result<u64, CommitRefused>, batch: Batch, ctx: &mut Context<Self>) {
         let has_lost_leader = matches!(done, Err(CommitRefused::Failed(CommitError::Lost)));
         let reason = match done {
@@ -262,6 +270,8 @@ impl SessionActor {
             Ok(_) => "the lease has run out".to_owned(),
             Err(refused) => refused.to_string(),
         };
+
+        // The commit may have been applied nevertheless, so the stored record decides.
         let expected = self.expected_record(&batch);
         self.is_committing = true;
         let repeat_until = self.now().after_ms(REPEAT_COMMIT_WITHIN_MS);
@@ -276,7 +286,7 @@ impl SessionActor {
                 }
                 None => this.stop_here(&reason, ctx),
             }
-            this.go_on(ctx);
+            this.continue_after_commit(ctx);
         }));
     }
 
@@ -298,7 +308,7 @@ impl SessionActor {
         stored.version == self.version && stored.owner == records.incarnation()
     }
 
-    fn go_on(&mut self, ctx: &mut Context<Self>) {
+    fn continue_after_commit(&mut self, ctx: &mut Context<Self>) {
         if !self.is_committing {
             self.arm(ctx);
             self.work_after_mailbox(ctx);
@@ -308,7 +318,7 @@ impl SessionActor {
     fn execute_all(&mut self, version: u64, mut batch: Batch, ctx: &mut Context<Self>) {
         self.is_committing = false;
         self.version = version;
-        self.open_questions.update(&self.session, self.at_work.take());
+        self.open_questions.update(&self.session, self.current_request.take());
         self.follow_refusal();
         let begun = self.count_calls(&mut batch);
         if begun > 0 {
@@ -327,7 +337,7 @@ impl SessionActor {
         self.node.counters.count("session", "not_committed");
         self.is_over = true;
         self.node.routes.rest(&self.session, self.last_flows.received());
-        router::resume(self.node.clone(), self.session.id.clone(), self.at_work.take());
+        router::resume(self.node.clone(), self.session.id.clone(), self.current_request.take());
         ctx.stop();
     }
 
@@ -390,6 +400,7 @@ impl SessionActor {
             self.hurry_if_user_waits();
             return is_taken;
         }
+
         if now >= deadline {
             return false;
         }
@@ -414,6 +425,14 @@ impl SessionActor {
         }
     }
 
+    /// Leaves the link, so that the PBX's monitor does not outlive the session there.
+    fn unbind(&self) {
+        if let Some(link) = &self.link {
+            // Ignores the mailbox's bound: sent once per binding.
+            link.unbind.do_send(Unbind { session: self.session.id.clone() });
+        }
+    }
+
     fn end(&mut self, reason: EndReason, ctx: &mut Context<Self>) {
         if !self.session.is_watch() {
             info!(session = %self.session.id, user = %self.session.appearance.sip, reason = reason.name(), "session closed");
@@ -426,11 +445,7 @@ impl SessionActor {
         self.is_over = true;
         self.open_questions = OpenQuestions::default();
         self.node.routes.leave(&self.session);
-        if let Some(link) = &self.link {
-            // Ignores the mailbox's bound: sent once per session. The PBX's monitor must not outlive the
-            // session.
-            link.unbind.do_send(Unbind { session: self.session.id.clone() });
-        }
+        self.unbind();
         ctx.stop();
     }
 
@@ -456,6 +471,7 @@ impl Actor for SessionActor {
         for effect in std::mem::take(&mut self.first) {
             self.execute(effect, ctx);
         }
+
         // The phone may have been barred during the sign-in's commit, or during a failover.
         if BarredPhones::load(&self.node).bars(&self.session) {
             self.inputs.push_back(Input::Retire { why: Retire::Closed });

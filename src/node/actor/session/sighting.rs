@@ -32,13 +32,12 @@ impl Sighting {
     }
 
     fn update(&mut self, call: &Call, now: Moment) {
-        let talks = |state: &LocalState| matches!(state, LocalState::Connected | LocalState::Hold);
         // An anonymous caller is not among the parties.
-        let other_talks = !self.is_outgoing || call.parties.values().any(talks);
-        if self.answered.is_none() && talks(&call.local) && other_talks {
+        let other_talks = !self.is_outgoing || call.parties.values().any(is_talking);
+        if self.answered.is_none() && is_talking(&call.local) && other_talks {
             self.answered = Some(now);
         }
-        self.has_had_several |= call.parties.values().filter(|state| talks(state)).count() > 1;
+        self.has_had_several |= call.parties.values().filter(|state| is_talking(state)).count() > 1;
         self.update_party(call);
     }
 
@@ -60,6 +59,10 @@ impl Sighting {
             self.name.clear();
         }
     }
+}
+
+fn is_talking(state: &LocalState) -> bool {
+    matches!(state, LocalState::Connected | LocalState::Hold)
 }
 
 /// The open calls of one session. After a takeover or a restart they are found again in the session's record.

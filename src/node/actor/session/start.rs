@@ -31,6 +31,8 @@ pub fn start(node: &Arc<Node>, id: &SessionId, starter: Starter) {
             return error!(session = %id, reason = %problem, "the session cannot be read");
         }
     };
+
+    // Only the first start finds the result of a sign-in. Every later one resumes the session.
     let accepted = match node.routes.sign_ins(|sign_ins| sign_ins.result(id)) {
         Some(SignInResult::Cancelled(flow)) => {
             sign_in::end_cancelled(node, flow, &loaded.value, loaded.version);
@@ -40,6 +42,7 @@ pub fn start(node: &Arc<Node>, id: &SessionId, starter: Starter) {
         Some(SignInResult::Accepted(accepted)) => Some(accepted),
         None => None,
     };
+
     let parked = starter.parked().clone();
     let mut session = loaded.value;
     let version = loaded.version;
@@ -49,8 +52,10 @@ pub fn start(node: &Arc<Node>, id: &SessionId, starter: Starter) {
         info!(session = %id, was = %session.link, link = %other.name, "the session moves to another link of its phone system");
         session.move_to(other.name.clone());
     }
-    session.is_offered(node.links.by_name(&session.link).and_then(|entry| entry.features()));
-    session.set_features_by_phone(node.links.by_name(&session.link).is_some_and(|entry| entry.has_features_by_phone()));
+    let link = node.links.by_name(&session.link);
+    session.is_offered(link.and_then(|link| link.features()));
+    session.set_features_by_phone(link.is_some_and(|link| link.has_features_by_phone()));
+
     starter.actor(move |ctx, child| {
         let Entered { last_flows, superseded } =
             node.routes.enter(&session, SessionActor::mail(&ctx.address()), accepted.is_some());
@@ -58,6 +63,7 @@ pub fn start(node: &Arc<Node>, id: &SessionId, starter: Starter) {
             // `older` can be this session, if this node inherited it together with its successor.
             older.notify(SessionNotice::End(Retire::Superseded));
         }
+
         let is_resumed = accepted.is_none();
         let first = match accepted {
             Some(accepted) => {

@@ -136,7 +136,7 @@ pub struct Abilities {
     settings: Vec<Part>,
 }
 
-/// See the rules above.
+/// The phones of one link, with their indexes, their timers and the queue of their requests.
 #[derive(Debug, Default)]
 pub struct Phones {
     abilities: Abilities,
@@ -191,8 +191,10 @@ impl Phones {
             call_events: Vec::new(),
             pending: Vec::from_iter(pending),
         };
+
         let is_repeated = subscriber.purpose() == Some(purpose) && expected.pending.is_empty();
         if let Stage::Expected(former) = &mut subscriber.stage {
+            // A standby's renewal must not replace a subscription that is awaited, or that lasts longer.
             if purpose == Purpose::Standby && (former.is_awaited() || former.until > until) {
                 return;
             }
@@ -206,6 +208,7 @@ impl Phones {
         if is_repeated {
             return;
         }
+
         if purpose == Purpose::Standby {
             subscriber.undelivered = Vec::new();
         } else {
@@ -235,7 +238,8 @@ impl Phones {
     ) {
         let is_free = self.abilities.has_monitors_in_driver;
         let phone = self.entry(&device.into());
-        let (is_idle, is_silent) = (phone.picture.calls.is_empty(), phone.trusted_until <= now);
+        let is_idle = phone.picture.calls.is_empty();
+        let is_silent = phone.trusted_until <= now;
         let needs_proof = match occasion {
             Occasion::Recovery => false,
             Occasion::SignIn => is_free || (is_idle && is_silent),
@@ -245,15 +249,20 @@ impl Phones {
         if needs_proof && phone.xref.is_some() {
             phone.trust = Trust::Renewing;
         }
-        phone.needs_check |= occasion == Occasion::PhonePage && is_silent && phone.xref.is_some();
+        if occasion == Occasion::PhonePage && is_silent && phone.xref.is_some() {
+            phone.needs_check = true;
+        }
+
         let device = phone.device.clone();
         let subscriber = phone.subscribe(session);
         subscriber.has_calls = has_calls;
         subscriber.is_new = occasion != Occasion::Recovery;
         subscriber.awaits_first_snapshot = matches!(occasion, Occasion::Recovery | Occasion::PhonePage);
-        if let Stage::Asking(ask) = std::mem::replace(&mut subscriber.stage, Stage::Asking(ask)) {
-            self.answer(session.clone(), ask, Err(LinkFailed::NotSent));
+        if let Stage::Asking(earlier) = std::mem::replace(&mut subscriber.stage, Stage::Asking(ask)) {
+            // The new MonitorStart replaces an earlier one, which still needs its result.
+            self.answer(session.clone(), earlier, Err(LinkFailed::NotSent));
         }
+
         let devices = self.by_session.entry(session.clone()).or_default();
         if !devices.contains(&device) {
             devices.reserve_exact(1);
@@ -299,28 +308,30 @@ impl Phones {
 
     /// Answers a session's question from the picture, or queues it.
     pub fn ask(&mut self, mut question: Synchronise) {
-        let mut priority = Priority::Calls;
-        match Part::read_by(&question.service) {
-            Some((Part::Calls, device)) => {
-                if let Some(phone) = self.all.get_mut(device)
-                    && let Some(subscriber) = phone.subscriber(&question.session)
-                {
-                    let is_first = std::mem::take(&mut subscriber.awaits_first_snapshot);
-                    // A later snapshot checks the events, and so does that of a sign-in. The picture cannot do that.
-                    question.recorded = (is_first && !subscriber.has_calls).then_some(false);
-                    if !is_first && !subscriber.has_calls {
-                        // Sign-ins that already wait go first, because each is refused if its monitor is late.
-                        priority = if subscriber.is_new { Priority::SignIn } else { Priority::Unmonitored };
-                    }
-                }
-            }
-            Some(_) => priority = Priority::Settings,
-            None => {}
-        }
+        let priority = self.prepare_question(&mut question);
         match self.confirm(&question) {
             Some(outcome) => self.answer(question.session, question.ask, Ok(outcome)),
             None => self.queue.push_back(priority, Job::Question(Box::new(question))),
         }
+    }
+
+    /// Returns the priority of a question. For a snapshot, it also decides whether the picture may answer.
+    fn prepare_question(&mut self, question: &mut Synchronise) -> Priority {
+        let device = match Part::read_by(&question.service) {
+            Some((Part::Calls, device)) => device,
+            Some(_) => return Priority::Settings,
+            None => return Priority::Calls,
+        };
+        let Some(subscriber) = self.subscriber(&question.session, device) else { return Priority::Calls };
+
+        let is_first = std::mem::take(&mut subscriber.awaits_first_snapshot);
+        // A later snapshot checks the events, and so does that of a sign-in. The picture cannot do that.
+        question.recorded = if is_first && !subscriber.has_calls { Some(false) } else { None };
+        if is_first || subscriber.has_calls {
+            return Priority::Calls;
+        }
+        // Sign-ins that already wait go first, because each is refused if its monitor is late.
+        if subscriber.is_new { Priority::SignIn } else { Priority::Unmonitored }
     }
 
     /// The request for a session's service that goes to the phone system now. The picture learns from its result.
@@ -395,6 +406,7 @@ impl Phones {
                 }
                 Some(self.pass(question.session, question.ask, question.service, now))
             }
+            // The id belongs to the monitor of a phone by now.
             (_, Job::Stop(xref)) if self.by_xref.contains_key(&xref) => None,
             (_, Job::Stop(xref)) => {
                 let service = Service::MonitorStop { xref: xref.to_string() };
@@ -405,8 +417,14 @@ impl Phones {
 
     fn request_for(&mut self, device: Arc<str>, priority: Priority, now: Moment) -> Option<Request> {
         let phone = self.all.get_mut(&device)?;
-        phone.queued.take_if(|queued| *queued == priority)?;
-        let (service, receipt) = match phone.next_step(&self.abilities)?.1 {
+        if phone.queued != Some(priority) {
+            // The phone's priority has changed since this job was queued.
+            return None;
+        }
+        phone.queued = None;
+
+        let (_, step) = phone.next_step(&self.abilities)?;
+        let (service, receipt) = match step {
             Step::Start => {
                 let object = MonitorObject::Device(device.to_string());
                 (Service::MonitorStart { object, line: None }, Receipt::Start { device })
@@ -477,12 +495,10 @@ impl Phones {
                 self.retry_at(&device, now.after_ms(RETRY_MS));
                 device
             }
-            Receipt::Stop { device, xref } => {
-                if let Some(device) = &device {
-                    self.end_monitor(device);
-                }
+            Receipt::Stop { device: None, xref } => return self.suspect_new_holder(&xref, now),
+            Receipt::Stop { device: Some(device), xref } => {
+                self.end_monitor(&device);
                 self.suspect_new_holder(&xref, now);
-                let Some(device) = device else { return };
                 if is_unknown_monitor(result) {
                     self.audit.monitor_lost(now);
                 }
@@ -534,12 +550,15 @@ impl Phones {
             && let Some(phone) = self.all.get_mut(&other)
         {
             // The id was free, so the other phone's monitor has ended without a message.
-            (phone.xref, phone.trust, phone.picture) = (None, Trust::Trusted, Picture::default());
+            phone.xref = None;
+            phone.trust = Trust::Trusted;
+            phone.picture = Picture::default();
             self.suspect(&other, now);
             self.retry_at(&other, now.after_ms(RETRY_MS));
             self.update(&other, now);
             self.audit.monitor_lost(now);
         }
+
         let phone = self.all.get_mut(device)?;
         if phone.xref.is_none() {
             phone.end_monitor(&mut self.notices);
@@ -547,9 +566,12 @@ impl Phones {
             phone.started_seq = self.seq;
             phone.monitored_since = now;
         }
-        (phone.trust, phone.trusted_until) = (Trust::Trusted, now.after_ms(TRUST_MS));
-        (phone.retry_at, phone.is_served) = (None, None);
+        phone.trust = Trust::Trusted;
+        phone.trusted_until = now.after_ms(TRUST_MS);
+        phone.retry_at = None;
+        phone.is_served = None;
         phone.silent_since = now;
+
         let former = phone.xref.replace(xref.clone())?;
         if former == xref {
             return None;
@@ -577,16 +599,23 @@ impl Phones {
 
     fn read(&mut self, device: &Arc<str>, part: Part, seq: u64, result: &Result<Outcome, LinkFailed>, now: Moment) {
         let Some(phone) = self.all.get_mut(device) else { return };
-        phone.needs_check &= part != Part::Calls;
+        if part == Part::Calls {
+            phone.needs_check = false;
+        }
+        // Events keep an answer current only if their monitor was running at the request.
         if phone.xref.is_none() || seq < phone.started_seq {
             return;
         }
+
         let is_overtaken = seq < phone.event_seq;
         let is_contradicted = !is_overtaken && phone.is_contradicted_by(result);
         phone.picture.read(part, result, is_overtaken);
         for subscriber in &mut phone.subscribers {
-            subscriber.is_new &= part != Part::Calls || !matches!(subscriber.stage, Stage::Served { .. });
+            if part == Part::Calls && matches!(subscriber.stage, Stage::Served { .. }) {
+                subscriber.is_new = false;
+            }
         }
+
         if let Ok(Outcome::SnapshotDevice { calls, .. }) = result {
             for subscriber in &phone.subscribers {
                 if matches!(&subscriber.stage, Stage::Expected(expected) if !expected.is_as_recorded(calls)) {
@@ -680,7 +709,10 @@ impl Phones {
         while self.timers.first().is_some_and(|(at, _)| *at <= now) {
             let Some((at, device)) = self.timers.pop_first() else { break };
             let Some(phone) = self.all.get_mut(&device) else { continue };
-            phone.retry_at.take_if(|retry_at| *retry_at == at);
+            // Timers are not cancelled, so one counts only if the phone still has its time.
+            if phone.retry_at == Some(at) {
+                phone.retry_at = None;
+            }
             if phone.trust == Trust::Suspected(at) {
                 phone.trust = Trust::Renewing;
                 if phone.xref.is_none() {
@@ -689,6 +721,7 @@ impl Phones {
             }
             self.update(&device, now);
         }
+
         if self.sweep_at.is_some_and(|at| at <= now) {
             self.sweep(now);
         }
@@ -704,7 +737,8 @@ impl Phones {
 
     /// Ends the expired subscriptions. One for which a switchover still waits does not expire.
     fn sweep(&mut self, now: Moment) {
-        let (mut expired, mut next) = (Vec::new(), None);
+        let mut expired = Vec::new();
+        let mut next = None;
         for phone in self.all.values() {
             for subscriber in &phone.subscribers {
                 let Some(at) = subscriber.expires_at() else { continue };
@@ -719,6 +753,7 @@ impl Phones {
                 }
             }
         }
+
         self.sweep_at = next.map(|at| now.after_ms(SWEEP_MS).max(at));
         expired.sort_unstable();
         for (device, session) in expired {
@@ -819,15 +854,20 @@ impl Phones {
     fn update_with(&mut self, device: &str, now: Moment, enqueue: fn(&mut Queue, Priority, Job)) {
         let Some(phone) = self.all.get_mut(device) else { return };
         phone.serve(now, &mut self.notices);
+
         self.unmonitored -= usize::from(phone.is_counted);
         phone.is_counted = phone.is_unmonitored(&self.abilities);
         self.unmonitored += usize::from(phone.is_counted);
+
         let priority = phone.next_step(&self.abilities).map(|(priority, _)| priority);
-        if std::mem::replace(&mut phone.queued, priority) != priority
-            && let Some(priority) = priority
-        {
-            enqueue(&mut self.queue, priority, Job::Phone(phone.device.clone()));
+        if phone.queued != priority {
+            // An earlier job stays in the queue, and `request_for` skips it.
+            phone.queued = priority;
+            if let Some(priority) = priority {
+                enqueue(&mut self.queue, priority, Job::Phone(phone.device.clone()));
+            }
         }
+
         if phone.subscribers.is_empty() && phone.xref.is_none() && !phone.has_open_request {
             if let Some(replaced) = phone.replaced.take() {
                 self.stop_stray(replaced);

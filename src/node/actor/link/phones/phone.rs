@@ -94,13 +94,16 @@ impl Phone {
 
     /// A session of this node on whose behalf the phone's requests are sent, preferably one that asks.
     pub fn requester(&self) -> Option<SessionId> {
-        let here = self.subscribers.iter().filter(|subscriber| subscriber.purpose().is_none());
-        let first = here.min_by_key(|subscriber| !matches!(subscriber.stage, Stage::Asking(_)))?;
-        Some(first.session.clone())
-    }
-
-    fn has_monitor(&self) -> bool {
-        self.xref.is_some() && self.trust != Trust::Renewing
+        let mut first = None;
+        for subscriber in &self.subscribers {
+            if matches!(subscriber.stage, Stage::Asking(_)) {
+                return Some(subscriber.session.clone());
+            }
+            if first.is_none() && subscriber.purpose().is_none() {
+                first = Some(&subscriber.session);
+            }
+        }
+        first.cloned()
     }
 
     pub fn is_followed(&self) -> bool {
@@ -112,19 +115,28 @@ impl Phone {
         (!self.is_followed() || is_in_doubt) && self.subscribers.iter().any(Subscriber::relies_on_this_node)
     }
 
+    /// The request that the phone needs now. The first rule that applies decides:
+    ///
+    /// 1. A replaced monitor is stopped, and so is one without subscribers.
+    /// 2. A missing monitor is started, and a distrusted one is renewed.
+    /// 3. The calls are read if they are unknown or must be checked.
+    /// 4. A silent monitor is probed.
+    /// 5. A standby reads the settings in advance.
     pub fn next_step(&self, abilities: &Abilities) -> Option<(Priority, Step)> {
         let is_asked = self.subscribers.iter().any(|subscriber| matches!(subscriber.stage, Stage::Asking(_)));
         if self.has_open_request || (self.retry_at.is_some() && !is_asked) {
             return None;
         }
+
         if self.needs_probe && self.replaced.is_some() {
-            // It uses a licence.
+            // This is urgent, because the replaced monitor uses a licence.
             return Some((Priority::Calls, Step::StopReplaced));
         }
         if self.subscribers.is_empty() {
             let priority = if self.is_released { Priority::Command } else { Priority::Stop };
             return self.xref.is_some().then_some((priority, Step::Stop));
         }
+
         let mut priority = self.subscribers.iter().filter_map(Subscriber::priority).min();
         if self.is_hurried && is_asked {
             priority = Some(Priority::Command);
@@ -137,6 +149,7 @@ impl Phone {
             let step = if abilities.has_monitors_in_driver { Step::Start } else { Step::Stop };
             return Some((priority.unwrap_or(Priority::Calls).min(Priority::SignIn), step));
         }
+
         if !self.is_followed() {
             return Some((priority?, Step::Read(Part::Calls)));
         }
@@ -146,6 +159,7 @@ impl Phone {
         if self.needs_probe && self.trust == Trust::Trusted && self.picture.calls.is_empty() {
             return Some((Priority::Audit, Step::Probe));
         }
+
         if priority != Some(Priority::Standby) {
             return None;
         }
@@ -172,11 +186,12 @@ impl Phone {
 
     /// Advances each subscriber as far as the phone's state allows.
     pub fn serve(&mut self, now: Moment, notices: &mut Vec<Notice>) {
-        let (has_monitor, is_followed) = (self.has_monitor(), self.is_followed());
         let Some(xref) = &self.xref else { return };
-        if !has_monitor {
+        if self.trust == Trust::Renewing {
             return;
         }
+
+        let is_followed = self.is_followed();
         self.is_hurried = false;
         for subscriber in &mut self.subscribers {
             let session = &subscriber.session;
@@ -202,6 +217,7 @@ impl Phone {
                 _ => {}
             }
         }
+
         let is_served = self.subscribers.iter().any(|subscriber| subscriber.purpose().is_none());
         if self.is_served.replace(is_served) != Some(is_served) {
             notices.push(Notice::Served { xref: xref.clone(), is_served });
@@ -228,14 +244,18 @@ impl Phone {
     pub fn report(&mut self, event: &EventBody, now: Moment, notices: &mut Vec<Notice>) {
         self.trusted_until = now.after_ms(TRUST_MS);
         self.silent_since = now;
-        self.needs_probe &= self.replaced.is_some();
+        // The event proves that the monitor runs. Only a replaced one must still be stopped.
+        if self.replaced.is_none() {
+            self.needs_probe = false;
+        }
         if matches!(self.trust, Trust::Suspected(_)) {
             self.trust = Trust::Trusted;
         }
-        // A renewed monitor repeats it.
+        // A renewed monitor repeats that the phone is out of service.
         if self.picture.out_of_service.as_deref() == Some(event) {
             return;
         }
+
         self.picture.apply(&self.device, event);
         for subscriber in &mut self.subscribers {
             match &mut subscriber.stage {
@@ -290,6 +310,7 @@ impl Phone {
                 _ => {}
             }
         }
+
         let is_given_up = is_lasting || (is_for_standby && *result == Err(LinkFailed::TimedOut));
         if is_given_up && is_for_standby && !self.subscribers.is_empty() {
             notices.push(Notice::StandbyRefused(result.clone()));
