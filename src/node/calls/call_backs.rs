@@ -130,6 +130,7 @@ impl CallFeed {
         if owed_by.is_empty() {
             return None;
         }
+
         let accounts = self.domain_accounts(&lost.users);
         let result =
             if lost.call.result == Some(CallResult::Unknown) { CallResult::Unknown } else { CallResult::Missed };
@@ -156,6 +157,7 @@ impl CallFeed {
                 team.extend(person_at(&Address::of(user)).map(Owner::Person));
             }
         }
+
         if lost.is_in_queue {
             team.push(Owner::Queue { system: lost.system.clone(), name: lost.call.group.clone() });
         } else if !is_on_a_page && lost.is_external && self.front_desk.includes(&lost.call) {
@@ -210,6 +212,8 @@ impl CallFeed {
                 pending.push((Reverse(tidy.call.started_ms), stored.key, tidy.call.number, tidy.owed_by));
             }
         }
+
+        // The newest call-backs get the room first.
         pending.sort();
         let mut room = Room::default();
         for stored in self.records.load_partial::<PersonalPhone, PersonalPhone>(personal_phone::PREFIX).flatten() {
@@ -219,6 +223,7 @@ impl CallFeed {
         }
         for (_, key, number, owners) in pending {
             let mut has_room = false;
+            // The call-back counts for each of its owners, so this loop does not stop at the first.
             for owner in owners {
                 has_room |= room.admit(owner, &number);
             }

@@ -24,7 +24,7 @@ use super::{CallEvent, JOURNALS, PhoneCall};
 use crate::clock::Clock;
 use crate::runtime;
 use crate::store::changes::Changed;
-use crate::store::{Records, part_of};
+use crate::store::{Record, Records, part_of};
 
 /// Events that a subscriber may be behind.
 const UNREAD_MAX: usize = 4_096;
@@ -85,12 +85,12 @@ struct JournalSummary {
 
 impl JournalSummary {
     fn user_hashes(&self) -> BTreeSet<u64> {
-        self.open
-            .iter()
-            .flat_map(|open| &open.call.users)
-            .chain(&self.users)
-            .filter_map(|user| user_hash(user))
-            .collect()
+        self.named_users().filter_map(|user| user_hash(user)).collect()
+    }
+
+    /// The users of the open calls, and those that the journal names itself.
+    fn named_users(&self) -> impl Iterator<Item = &String> {
+        self.open.iter().flat_map(|open| &open.call.users).chain(&self.users)
     }
 
     fn talking(&self) -> impl Iterator<Item = &String> {
@@ -123,8 +123,27 @@ impl Index {
     }
 
     fn keys_of(&self, user: Option<u64>) -> &[Arc<str>] {
-        user.and_then(|user| self.users.get(&user)).map_or(&[], Vec::as_slice)
+        let Some(user) = user else { return &[] };
+        self.users.get(&user).map_or(&[], Vec::as_slice)
     }
+
+    fn open_calls_of(&self, user: Option<u64>) -> Vec<&PhoneCall> {
+        let mut calls = Vec::new();
+        for key in self.keys_of(user) {
+            let Some(phone) = self.phones.get(key) else { continue };
+            for OpenCall { call, .. } in &phone.open {
+                if is_call_of(call, user) {
+                    calls.push(call);
+                }
+            }
+        }
+        calls
+    }
+}
+
+/// `user`: the [`user_hash`].
+fn is_call_of(call: &PhoneCall, user: Option<u64>) -> bool {
+    call.users.iter().any(|other| user_hash(other) == user)
 }
 
 impl CallFeed {
@@ -171,10 +190,7 @@ impl CallFeed {
     /// Whether this user has an answered call.
     #[doc(hidden)]
     pub fn is_in_call(&self, user: &str) -> bool {
-        let index = self.index.lock();
-        let user = user_hash(user);
-        let phones = index.keys_of(user).iter().filter_map(|key| index.phones.get(key));
-        phones.flat_map(JournalSummary::talking).any(|other| user_hash(other) == user)
+        self.index.lock().open_calls_of(user_hash(user)).iter().any(|call| call.answered_ms.is_some())
     }
 
     #[doc(hidden)]
@@ -200,11 +216,7 @@ impl CallFeed {
     /// The calls that a user's phones have now.
     #[doc(hidden)]
     pub fn open_of(&self, user: &str) -> Vec<PhoneCall> {
-        let index = self.index.lock();
-        let user = user_hash(user);
-        let phones = index.keys_of(user).iter().filter_map(|key| index.phones.get(key));
-        let calls = phones.flat_map(|phone| &phone.open).map(|open| &open.call);
-        calls.filter(|call| call.users.iter().any(|other| user_hash(other) == user)).cloned().collect()
+        self.index.lock().open_calls_of(user_hash(user)).into_iter().cloned().collect()
     }
 
     /// A user's last ended calls, newest first.
@@ -220,8 +232,12 @@ impl CallFeed {
     pub fn of_last_week(&self, user: &str, phones: &[u64]) -> Vec<PhoneCall> {
         let mut keys = BTreeSet::from_iter(phones.iter().copied().map(journal_key));
         keys.extend(self.index.lock().keys_of(user_hash(user)).iter().cloned());
-        let calls = keys.iter().flat_map(|key| self.ended_calls(key).into_iter().chain(self.earlier_calls(key)));
-        self.last_of(user, calls.collect(), WEEK_CALLS_MAX)
+        let mut calls = Vec::new();
+        for key in &keys {
+            calls.extend(self.ended_calls(key));
+            calls.extend(self.earlier_calls(key));
+        }
+        self.last_of(user, calls, WEEK_CALLS_MAX)
     }
 
     fn ended_calls(&self, key: &str) -> Vec<PhoneCall> {
@@ -232,7 +248,7 @@ impl CallFeed {
     fn last_of(&self, user: &str, mut calls: Vec<PhoneCall>, max: usize) -> Vec<PhoneCall> {
         let user = user_hash(user);
         let now = self.clock.now();
-        calls.retain(|call| call.users.iter().any(|other| user_hash(other) == user));
+        calls.retain(|call| is_call_of(call, user));
         calls.retain_mut(|call| self.privacy.keep(call, now));
         calls.sort_by(|one, other| (other.started_ms, &other.id).cmp(&(one.started_ms, &one.id)));
         calls.dedup_by(|one, other| one.id == other.id);
@@ -267,8 +283,13 @@ impl CallFeed {
     /// The keys of the journals with finished calls that are no longer needed.
     pub(super) fn outdated(&self, now: Moment) -> Vec<Arc<str>> {
         let index = self.index.lock();
-        let is_outdated = |phone: &JournalSummary| phone.finished.iter().any(|call| call.is_outdated(now));
-        index.phones.iter().filter(|(_, phone)| is_outdated(phone)).map(|(key, _)| key.clone()).collect()
+        let mut keys = Vec::new();
+        for (key, phone) in &index.phones {
+            if phone.finished.iter().any(|call| call.is_outdated(now)) {
+                keys.push(key.clone());
+            }
+        }
+        keys
     }
 
     /// Reads the journals that have changed.
@@ -306,6 +327,7 @@ impl CallFeed {
         if stored_version == indexed_version {
             return;
         }
+
         let mut outline = None;
         let mut monitored = None;
         if let Some(record) = &record
@@ -315,22 +337,28 @@ impl CallFeed {
             monitored = summary.monitored.take();
             outline = Some(summary);
         }
+
         self.monitored.note(key, monitored.as_deref());
         let before = self.index.lock().replace(key, outline.clone());
-        let now = outline.unwrap_or_default();
-        if self.events.receiver_count() == 0 {
-            return;
+        if self.events.receiver_count() > 0 {
+            self.publish_changes(&before, outline.unwrap_or_default(), record.as_ref());
         }
+    }
+
+    /// Sends the differences between two versions of a journal to the subscribers. `record`: that of `now`.
+    fn publish_changes(&self, before: &JournalSummary, now: JournalSummary, record: Option<&Record>) {
+        // The recent calls are decoded only if one was added.
         let count = now.ended.saturating_sub(before.ended) as usize;
         let mut ended = Vec::new();
         if count > 0
-            && let Some(record) = &record
+            && let Some(record) = record
             && let Ok(mut journal) = part_of::<Journal, Journal>(record)
         {
             let first_new = journal.recent.len().saturating_sub(count);
             ended = journal.recent.split_off(first_new);
         }
-        for event in events_between(&before, &now, ended, self.clock.now().0) {
+
+        for event in events_between(before, &now, ended, self.clock.now().0) {
             // Err: the last subscriber has just left.
             let _ = self.events.send(Arc::new(event));
         }
@@ -362,6 +390,7 @@ fn events_between(
             None => ended.push(PhoneCall { ended_ms: Some(now_ms), ..gone.clone() }),
         }
     }
+
     for OpenCall { call, .. } in &now.finished {
         if before.finished.iter().any(|known| known.call.id == call.id) {
             continue;
@@ -369,6 +398,7 @@ fn events_between(
         ended.retain(|other| other.id != call.id);
         ended.push(call.clone());
     }
+
     let calls = ended.iter().chain(now.open.iter().map(|open| &open.call));
     calls.flat_map(|call| call.events_since(before.call(&call.id))).collect()
 }

@@ -83,20 +83,32 @@ fn searched_until(system: &Option<String>, links: &Links, up_since: &UpSince, no
     }
     let has_all = links.of_system(system).all(|link| link.unmonitored_phones.load(Ordering::Relaxed) == 0);
     let until = Moment(now.0.saturating_sub(if has_all { SEARCH_MS } else { SLOW_SEARCH_MS }));
-    let was_up = links.of_system(system).filter_map(|link| up_since.get(&link.name)).any(|since| *since <= until);
-    if was_up { until } else { Moment::default() }
+    for link in links.of_system(system) {
+        if let Some(since) = up_since.get(&link.name)
+            && *since <= until
+        {
+            return until;
+        }
+    }
+    Moment::default()
 }
 
 impl CallFeed {
     /// `has_standby`: both nodes monitor each phone. False: the queue is full.
     pub(crate) fn report(&self, report: LegReport, has_standby: bool) -> bool {
         let mut yielding = self.monitored.yielding.lock();
-        // The reports of one leg keep their order.
-        let mut until = yielding.iter().find(|(_, earlier)| earlier.has_leg_of(&report)).map(|(until, _)| *until);
-        if until.is_none() && has_standby && self.records.store().members().len() > 1 {
-            until = report.yields_until().filter(|until| report.at < *until);
-        }
-        let Some(until) = until else { return self.queue_leg(report) };
+        let until = if let Some((until, _)) = yielding.iter().find(|(_, earlier)| earlier.has_leg_of(&report)) {
+            // The reports of one leg keep their order.
+            *until
+        } else if has_standby
+            && self.records.store().members().len() > 1
+            && let Some(until) = report.yields_until()
+            && report.at < until
+        {
+            until
+        } else {
+            return self.queue_leg(report);
+        };
         yielding.push((until, report));
         true
     }
@@ -133,6 +145,8 @@ impl CallFeed {
                     up_since.remove(&link.name);
                 }
             }
+
+            // A due report stays here only if the writer's queue is full.
             self.monitored.yielding.lock().retain(|(until, report)| now < *until || !self.queue_leg(report.clone()));
             self.queue_checks(self.due_checks(links, &up_since, now));
         }
@@ -142,14 +156,14 @@ impl CallFeed {
     fn due_checks(&self, links: &Links, up_since: &UpSince, now: Moment) -> Vec<Check> {
         let this_node = self.records.incarnation();
         let members = self.records.store().members();
-        let is_worker = job::worker(&self.records).is_some_and(|worker| worker.incarnation == this_node);
-        let delay_ms = if is_worker { 0 } else { SECOND_CHOICE_MS };
+        let delay_ms = if job::is_worker(&self.records) { 0 } else { SECOND_CHOICE_MS };
         let is_lost = |observer: &Observer| {
             if observer.node == this_node.0 {
                 return !self.monitored.is_running(*observer);
             }
             members.iter().all(|member| member.incarnation.0 != observer.node)
         };
+
         let mut checks = Vec::new();
         for call in self.monitored.timers.lock().values() {
             let lost = Vec::from_iter(call.observers.iter().copied().filter(is_lost));

@@ -50,8 +50,9 @@ fn is_masked(number: &str) -> bool {
 /// The end of a number, which does not identify its owner. Empty if the party is no number: a phone may be named after its
 /// user.
 pub(crate) fn anonymous(party: &str) -> String {
-    let number = Tel::of_device(party).map(|tel| Tel { phone_context: None, ..tel }.shown());
-    number.map(|number| strictly_masked(number.trim_start_matches("tel:"))).unwrap_or_default()
+    let Ok(tel) = Tel::of_device(party) else { return String::new() };
+    let number = Tel { phone_context: None, ..tel }.shown();
+    strictly_masked(number.trim_start_matches("tel:"))
 }
 
 #[cfg(test)]

@@ -38,9 +38,9 @@ impl CallFeed {
         let mut tidy_at = Moment::default();
         loop {
             sleep(CHECK_EVERY).await;
-            let is_worker =
-                job::worker(&self.records).is_some_and(|worker| worker.incarnation == self.records.incarnation());
+            let is_worker = job::is_worker(&self.records);
             let is_tidying = is_worker && self.clock.now() >= tidy_at;
+
             let feed = self.clone();
             let looking = runtime::run_blocking(move || {
                 let mut updates = upkeep.abandoned(&feed, is_worker.then_some(has_call));
@@ -54,6 +54,7 @@ impl CallFeed {
             });
             let (next, updates) = looking.await;
             upkeep = next;
+
             for some in updates.chunks(AT_ONCE) {
                 self.write(some).await;
             }
@@ -68,13 +69,15 @@ impl CallFeed {
 
     fn untidy_journals(&self) -> Vec<KeyedUpdate> {
         let now = self.clock.now();
-        let is_untidy = |journal: &Journal| {
-            let mut tidy = journal.clone();
+        let mut updates = Vec::new();
+        for stored in self.records.load_partial::<Journal, Journal>(JOURNALS).flatten() {
+            let mut tidy = stored.value.clone();
             tidy.tidy(&|call| self.privacy.keep(call, now));
-            tidy != *journal || (tidy.recent.is_empty() && tidy.monitored.is_none())
-        };
-        let journals = self.records.load_partial::<Journal, Journal>(JOURNALS).flatten();
-        journals.filter(|journal| is_untidy(&journal.value)).map(|journal| (journal.key, Update::Tidy)).collect()
+            if tidy != stored.value || (tidy.recent.is_empty() && tidy.monitored.is_none()) {
+                updates.push((stored.key, Update::Tidy));
+            }
+        }
+        updates
     }
 }
 
@@ -97,6 +100,7 @@ impl Upkeep {
             if !is_gone {
                 continue;
             }
+
             let since = unseen.get(&open.call.id).copied().unwrap_or(now);
             self.unseen.insert(open.call.id.clone(), since);
             if now.ms_from(since) >= ABANDONED_AFTER_MS {

@@ -61,6 +61,23 @@ pub(super) fn journal_key(hash: u64) -> Arc<str> {
     format!("{JOURNALS}{hash:016x}").into()
 }
 
+/// Whether all updates are legs of phones without users, and touch no stored journal. They need no commit.
+fn is_unrecorded(updates: &[KeyedUpdate], drafts: &BTreeMap<Arc<str>, Draft>) -> bool {
+    let has_no_users = updates.iter().all(|(_, update)| matches!(update, Update::Leg(leg) if leg.users.is_empty()));
+    has_no_users && drafts.values().all(|draft| draft.stored.is_none())
+}
+
+/// The keys of the journals that one commit edits. For a leg, only the drafts show these.
+fn affected_journals(updates: &[KeyedUpdate], drafts: &BTreeMap<Arc<str>, Draft>) -> Vec<Arc<str>> {
+    let mut keys: BTreeSet<Arc<str>> = drafts.keys().cloned().collect();
+    for (key, update) in updates {
+        if !matches!(update, Update::Leg(_)) {
+            keys.insert(key.clone());
+        }
+    }
+    keys.into_iter().collect()
+}
+
 /// The updates of journals that wait for the writer, oldest first.
 #[derive(Default)]
 pub struct Queue {
@@ -93,7 +110,10 @@ impl CallFeed {
 
     /// Enters a call that a link reports. `phone`: `None` for a whole call, which has a journal of its own.
     pub(crate) fn merge(&self, phone: Option<&Appearance>, call: OpenCall) -> bool {
-        let journal = phone.map_or_else(|| journal_of_call(&call.call.key), Appearance::phone_hash);
+        let journal = match phone {
+            Some(phone) => phone.phone_hash(),
+            None => journal_of_call(&call.call.key),
+        };
         self.push(journal, Update::Merge(call))
     }
 
@@ -162,17 +182,11 @@ impl CallFeed {
         let mut failures = 0_u32;
         loop {
             let drafts = self.draft(updates);
-            let is_unrecorded = |(_, update): &KeyedUpdate| matches!(update, Update::Leg(leg) if leg.users.is_empty());
-            if updates.iter().all(is_unrecorded) && drafts.values().all(|draft| draft.stored.is_none()) {
+            if is_unrecorded(updates, &drafts) {
                 return Ok(());
             }
-            let mut keys = BTreeSet::from_iter(drafts.keys().cloned());
-            for (key, update) in updates {
-                if !matches!(update, Update::Leg(_)) {
-                    keys.insert(key.clone());
-                }
-            }
-            let keys = Vec::from_iter(keys);
+
+            let keys = affected_journals(updates, &drafts);
             let decide = |key: &str, stored: Option<&Journal>, outbox: &mut Vec<Change>| {
                 let own = updates.iter().filter(|(of, _)| **of == *key);
                 self.decide(key, stored, drafts.get(key), own.map(|(_, update)| update), outbox)
@@ -207,6 +221,7 @@ impl CallFeed {
         ledger.into_drafts().into_iter().map(|(hash, draft)| (journal_key(hash), draft)).collect()
     }
 
+    /// Returns the new content of one journal. Its archived calls, call-back and webhooks are added to `outbox`.
     fn decide<'a>(
         &self,
         key: &str,
@@ -223,6 +238,7 @@ impl CallFeed {
         let now = self.clock.now();
         for update in updates {
             match update {
+                // The draft contains these already.
                 Update::Leg(_) | Update::Check(_) | Update::AnswerInLync { .. } => {}
                 Update::Merge(call) => events.extend(journal.merge(call, now)),
                 Update::Abandoned(open, since) => events.extend(journal.end_abandoned(open, *since)),
@@ -234,12 +250,14 @@ impl CallFeed {
                 }
             }
         }
+
         journal.name_people(stored, |address| self.person_at.get()?(address));
         journal.forget_finished(now);
         if self.has_page {
             outbox.extend(self.archive(key, &mut journal)?);
         }
         journal.tidy(&|call| self.privacy.keep(call, now));
+
         let mut call_back = draft.and_then(|draft| self.call_back_for(draft.verdicts.first()?));
         for event in &mut events {
             call_back = take_call_back(&mut event.call).or(call_back);

@@ -204,19 +204,11 @@ impl CallView {
         }
         match body {
             EventBody::Transferred { primary, secondary, connections, .. } => {
-                let items: Vec<&ConnectionListItem> = connections.iter().collect();
-                self.merge(primary, secondary.as_ref(), &items, local, body, &mut unexpected);
+                self.merge(primary, secondary.as_ref(), connections, local, body, &mut unexpected);
             }
             EventBody::Conferenced { primary, secondary, connections, .. } => {
-                let items: Vec<&ConnectionListItem> = connections.iter().collect();
-                self.merge(
-                    primary,
-                    secondary.as_ref(),
-                    &items,
-                    local.or(Some(LocalState::Connected)),
-                    body,
-                    &mut unexpected,
-                );
+                let local = local.or(Some(LocalState::Connected));
+                self.merge(primary, secondary.as_ref(), connections, local, body, &mut unexpected);
             }
             _ => self.follow(connection, local, body, &mut unexpected),
         }
@@ -315,6 +307,7 @@ impl CallView {
             EventBody::CallInformation { calling: Some(calling), .. } => call.calling = calling.clone(),
             _ => {}
         }
+
         if let Some(local) = local {
             call.local = local;
         }
@@ -346,7 +339,7 @@ impl CallView {
         &mut self,
         primary: &ConnectionId,
         secondary: Option<&ConnectionId>,
-        items: &[&ConnectionListItem],
+        items: &[ConnectionListItem],
         reported: Option<LocalState>,
         body: &EventBody,
         unexpected: &mut Vec<Surprise>,
@@ -354,7 +347,10 @@ impl CallView {
         let Some(at) = self.place(&primary.call, body, unexpected) else { return };
         let mut merged = self.calls.remove(at);
         let mut gone = vec![merged.id.clone()];
-        if let Some(secondary) = secondary.filter(|s| s.call != primary.call && !s.call.is_empty()) {
+        if let Some(secondary) = secondary
+            && secondary.call != primary.call
+            && !secondary.call.is_empty()
+        {
             if let Some(at) = self.calls.iter().position(|c| c.id == secondary.call) {
                 let other = self.calls.remove(at);
                 gone.push(other.id);
@@ -371,18 +367,12 @@ impl CallView {
             }
             return;
         }
-        if let Some(new) = items.iter().find_map(|i| i.new.as_ref()).filter(|n| !n.call.is_empty()) {
+
+        if let Some(new) = items.iter().find_map(|item| item.new.as_ref())
+            && !new.call.is_empty()
+        {
             merged.id = new.call.clone();
-            let others = items.iter().filter_map(|i| {
-                let named = i.new.as_ref().map(|n| n.device.as_str()).filter(|d| !d.is_empty());
-                named.or(i.endpoint.as_ref().and_then(DeviceRef::as_device))
-            });
-            let line = &self.line;
-            let existing = std::mem::take(&mut merged.parties);
-            for device in others.filter(|d| **d != **line) {
-                let state = existing.iter().find(|p| p.device == device).map_or(LocalState::Connected, |p| p.state);
-                merged.set_party(device, state);
-            }
+            merged.replace_parties(items, &self.line);
         }
         for id in gone {
             if id != merged.id {
@@ -409,6 +399,7 @@ impl CallView {
             unexpected.push(Surprise::AfterEnd { call: id.to_owned(), event });
             return None;
         }
+
         // A forwarded phone gets only this one event, for a call that never rang there.
         let passes_by = matches!(body, EventBody::Diverted { cause, .. } if cause == "callForwardImmediate");
         let begins = matches!(
@@ -542,6 +533,23 @@ impl Call {
             *only = Party { device: device.to_owned(), state };
         } else {
             self.parties.push(Party { device: device.to_owned(), state });
+        }
+    }
+
+    /// Takes the parties from the connection list of a transfer or conference. A known party keeps its state.
+    fn replace_parties(&mut self, items: &[ConnectionListItem], line: &str) {
+        let previous = std::mem::take(&mut self.parties);
+        for item in items {
+            let device = match &item.new {
+                Some(new) if !new.device.is_empty() => Some(new.device.as_str()),
+                _ => item.endpoint.as_ref().and_then(DeviceRef::as_device),
+            };
+            if let Some(device) = device
+                && device != line
+            {
+                let known = previous.iter().find(|party| party.device == device);
+                self.set_party(device, known.map_or(LocalState::Connected, |party| party.state));
+            }
         }
     }
 

@@ -113,9 +113,12 @@ impl Default for Query {
 
 impl Query {
     pub fn fits(&self, entry: &Entry) -> bool {
-        let is_like = |text: &String| text.to_lowercase().contains(&self.like);
-        (self.since_ms..=self.until_ms).contains(&entry.at_ms)
-            && (self.kinds.is_empty() || self.kinds.contains(&entry.kind))
-            && (self.like.is_empty() || [&entry.user, &entry.by, &entry.device].into_iter().any(is_like))
+        let is_in_period = (self.since_ms..=self.until_ms).contains(&entry.at_ms);
+        let is_of_kind = self.kinds.is_empty() || self.kinds.contains(&entry.kind);
+        if !is_in_period || !is_of_kind {
+            return false;
+        }
+        let searched = [&entry.user, &entry.by, &entry.device];
+        self.like.is_empty() || searched.iter().any(|text| text.to_lowercase().contains(&self.like))
     }
 }

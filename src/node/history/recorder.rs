@@ -165,7 +165,8 @@ impl History {
 
     /// The present number of sessions. Called every few seconds.
     pub fn sample(&self, sessions: usize) {
-        let (now_ms, mut inner) = (recording_ms(), self.shared.lock());
+        let now_ms = recording_ms();
+        let mut inner = self.shared.lock();
         let from_ms = std::mem::replace(&mut inner.sampled_ms, now_ms);
         // The clock may have been set back, or the machine was suspended.
         if from_ms > 0 && from_ms < now_ms {
@@ -268,7 +269,7 @@ impl Writer {
         self.shared.wake.wait_while_for(&mut self.shared.lock(), is_so, most);
     }
 
-    /// True: more entries wait.
+    /// Writes one batch, and holds no lock while it uses the disk. True: it has succeeded, and more entries wait.
     fn write(&mut self) -> bool {
         let (entries, mut segments) = {
             let mut inner = self.shared.lock();
@@ -276,23 +277,8 @@ impl Writer {
             let entries: Vec<Arc<Entry>> = inner.waiting.iter().take(BATCH_MAX).cloned().collect();
             (entries, inner.segments.clone())
         };
-        let is_due = self.pruned.is_none_or(|at| at.elapsed() >= PRUNE_EVERY);
-        let written = match entries.last() {
-            Some(newest) => {
-                let mut lines = Vec::new();
-                for entry in &entries {
-                    // Err: never, every field can be written.
-                    let _ = serde_json::to_writer(&mut lines, entry);
-                    lines.push(b'\n');
-                }
-                log::append(&self.folder, &mut segments, self.shared.limits, newest.at_ms, &lines)
-            }
-            None if is_due => log::prune(&mut segments, self.shared.limits, recording_ms(), 0),
-            None => Ok(()),
-        };
-        if is_due {
-            self.pruned = Some(Instant::now());
-        }
+        let written = self.append_or_prune(&entries, &mut segments);
+
         let (slots, changed) = {
             let mut inner = self.shared.lock();
             inner.segments = segments;
@@ -311,6 +297,7 @@ impl Writer {
             self.metrics_written_at = Some(Instant::now());
             figures_file::write(&self.folder.join(METRICS_FOLDER), &slots, changed.iter().copied())
         };
+
         let mut inner = self.shared.lock();
         if kept.is_err() {
             inner.figures.changed.extend(changed);
@@ -320,11 +307,14 @@ impl Writer {
         if !entries.is_empty() || !slots.is_empty() || !had_error {
             inner.last_error = written.and(kept).err().map(|cause| cause.to_string());
         }
-        let (failure, lost, has_more) = (inner.last_error.clone(), inner.lost, !inner.waiting.is_empty());
+        let failure = inner.last_error.clone();
+        let lost = inner.lost;
+        let has_more = !inner.waiting.is_empty();
         if failure.is_none() {
             inner.lost = 0;
         }
         drop(inner);
+
         let is_done = failure.is_none();
         match failure {
             Some(cause) if !had_error => {
@@ -334,6 +324,28 @@ impl Writer {
             _ => {}
         }
         is_done && has_more
+    }
+
+    /// Appends these entries to the files. Without entries, it deletes the files that are too old, if that is due.
+    fn append_or_prune(&mut self, entries: &[Arc<Entry>], segments: &mut Vec<Segment>) -> io::Result<()> {
+        let is_due = self.pruned.is_none_or(|at| at.elapsed() >= PRUNE_EVERY);
+        let written = match entries.last() {
+            Some(newest) => {
+                let mut lines = Vec::new();
+                for entry in entries {
+                    // Err: never, every field can be written.
+                    let _ = serde_json::to_writer(&mut lines, entry);
+                    lines.push(b'\n');
+                }
+                log::append(&self.folder, segments, self.shared.limits, newest.at_ms, &lines)
+            }
+            None if is_due => log::prune(segments, self.shared.limits, recording_ms(), 0),
+            None => Ok(()),
+        };
+        if is_due {
+            self.pruned = Some(Instant::now());
+        }
+        written
     }
 }
 

@@ -22,6 +22,11 @@ pub fn worker(records: &Records) -> Option<Member> {
     oldest(records.store().members())
 }
 
+/// Whether this node is the [`worker`].
+pub fn is_worker(records: &Records) -> bool {
+    worker(records).is_some_and(|member| member.incarnation == records.incarnation())
+}
+
 fn oldest(candidates: Vec<Member>) -> Option<Member> {
     candidates.into_iter().min_by_key(|member| member.incarnation)
 }

@@ -66,12 +66,11 @@ impl LoneStore {
                 MemoryStore::new()
             }
         };
-        let (changes, saved) = (AtomicU64::new(0), Mutex::new(0));
         let file = SiteFile {
             path: path.to_owned(),
             memory: memory.clone(),
-            changes,
-            saved,
+            changes: AtomicU64::new(0),
+            saved: Mutex::new(0),
             is_save_planned: AtomicBool::new(false),
             requested: Mutex::new((0, Instant::now())),
         };
@@ -86,6 +85,10 @@ fn read(path: &Path) -> io::Result<MemoryStore> {
         _ => {}
     }
     Ok(MemoryStore::restore(backup::read(&fs::read(path)?)?))
+}
+
+fn is_saved_later(key: &str) -> bool {
+    SAVED_LATER.iter().any(|prefix| key.starts_with(prefix))
 }
 
 impl SiteFile {
@@ -130,10 +133,12 @@ impl SiteFile {
         let mut delay = SAVE_DELAY;
         loop {
             sleep(delay).await;
-            let (started_at, change) = (Instant::now(), self.changes.load(Ordering::SeqCst));
+            let started_at = Instant::now();
+            let change = self.changes.load(Ordering::SeqCst);
             self.clone().save(change).await;
             delay = SAVE_DELAY.max(started_at.elapsed() * SAVE_DELAY_FACTOR);
             self.is_save_planned.store(false, Ordering::SeqCst);
+            // After a change during the save, this task continues, unless another one has started.
             if self.changes.load(Ordering::SeqCst) == change || self.is_save_planned.swap(true, Ordering::SeqCst) {
                 return;
             }
@@ -153,7 +158,7 @@ impl FencedStore for LoneStore {
         let (is_of_site, can_wait) = match &command {
             Command::Batch { changes } => (
                 changes.iter().any(|change| change.key().starts_with(SITE)),
-                changes.iter().all(|change| SAVED_LATER.iter().any(|prefix| change.key().starts_with(prefix))),
+                changes.iter().all(|change| is_saved_later(change.key())),
             ),
             _ => (false, false),
         };

@@ -144,14 +144,15 @@ impl Records {
         claims: Claims,
         value: &T,
     ) -> Option<Commit> {
-        match self.body_of(key, value) {
-            Ok(body) if self.is_known(key, expected, &claims, &body) => None,
-            Ok(body) => {
-                let body = body.into();
-                Some(self.propose(Change::Put { writer: self.0.incarnation, key: key.into(), expected, claims, body }))
-            }
-            Err(error) => Some(Commit(Err(Some(CommitRefused::Unwritable(error))))),
+        let body = match self.body_of(key, value) {
+            Ok(body) => body,
+            Err(error) => return Some(Commit(Err(Some(CommitRefused::Unwritable(error))))),
+        };
+        if self.is_known(key, expected, &claims, &body) {
+            return None;
         }
+        let body = body.into();
+        Some(self.propose(Change::Put { writer: self.0.incarnation, key: key.into(), expected, claims, body }))
     }
 
     fn body_of<T: RecordBody>(&self, key: &str, value: &T) -> Result<Vec<u8>, EnvelopeError> {
@@ -177,7 +178,8 @@ impl Records {
             let refusal = match records.0.store.read(&key) {
                 Some(record) if record.owner != records.incarnation() => Refusal::NotOwner { owner: record.owner },
                 Some(record) if record.version == version => return Ok(Reply::Applied { versions: vec![version] }),
-                other => Refusal::Stale { version: other.map_or(0, |record| record.version) },
+                Some(record) => Refusal::Stale { version: record.version },
+                None => Refusal::Stale { version: 0 },
             };
             Ok(Reply::Refused { change: 0, refusal })
         })))
@@ -185,12 +187,11 @@ impl Records {
 
     /// Whether this node's copy already has exactly this content. Then a quorum has it, too.
     fn is_known(&self, key: &str, expected: u64, claims: &Claims, body: &[u8]) -> bool {
-        self.0.store.read(key).is_some_and(|record| {
-            record.version == expected
-                && record.owner == self.0.incarnation
-                && *record.body == *body
-                && record.claims == *claims
-        })
+        let Some(record) = self.0.store.read(key) else { return false };
+        record.version == expected
+            && record.owner == self.0.incarnation
+            && *record.body == *body
+            && record.claims == *claims
     }
 
     /// Removes a record of this node and its claims.
@@ -206,9 +207,11 @@ impl Records {
 
     /// Takes records like [`Records::take`]: all of these keys and versions, or none.
     pub async fn take_all(&self, records: impl Iterator<Item = (String, u64)>) -> Result<Vec<u64>, CommitRefused> {
-        let take =
-            |(key, expected): (String, u64)| Change::Take { writer: self.0.incarnation, key: key.into(), expected };
-        self.apply(records.map(take).collect()).await
+        let mut changes = Vec::new();
+        for (key, expected) in records {
+            changes.push(Change::Take { writer: self.0.incarnation, key: key.into(), expected });
+        }
+        self.apply(changes).await
     }
 
     /// Fences another incarnation permanently. This one inherits its records. Returns their number.
@@ -258,6 +261,7 @@ impl Records {
         let Record { key, owner, version, claims, body } = record;
         match expand(&body, T::DICTIONARY).and_then(|body| envelope::decode::<T>(T::KIND, T::KEYS, &body)) {
             Ok((value, unknown)) => {
+                // The next commit writes a newer release's fields back.
                 if unknown.is_empty() {
                     self.unknown().remove(&key);
                 } else {

@@ -77,7 +77,7 @@ impl CallFeed {
     pub async fn enforce_budget(self: &Arc<Self>) -> Infallible {
         loop {
             sleep(CHECK_EVERY).await;
-            if job::worker(&self.records).is_none_or(|worker| worker.incarnation != self.records.incarnation()) {
+            if !job::is_worker(&self.records) {
                 continue;
             }
             let feed = self.clone();

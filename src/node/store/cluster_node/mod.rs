@@ -149,6 +149,7 @@ impl ClusterNode {
         let (security, failure) = certificates::at_start(&tls, u64::from(local_voter.id), &copies)?;
         let listen = address(&local_voter.address).await?;
         let threads = Threads::start().map_err(ClusterNodeError::Threads)?;
+
         let voters: BTreeMap<u64, Voter> =
             config.cluster.voter.iter().map(|one| (u64::from(one.id), voter(one))).collect();
         let unlisted = config.unlisted_voters().map_err(StartError::from)?;
@@ -170,6 +171,7 @@ impl ClusterNode {
             runtime: threads.handle.clone(),
             relay: Arc::new(PeerRequests { handlers: handlers.clone(), names, clock: clock.clone() }),
         };
+
         let started = threads.handle.spawn(Node::start_among(options, unlisted)).await;
         let node = started.map_err(|error| ClusterNodeError::Threads(io::Error::other(error)))??;
         let cluster = config.cluster.name.clone();
@@ -192,7 +194,8 @@ impl ClusterNode {
     /// Joins with a new incarnation. Retries until the cluster accepts it: a quorum may still be starting.
     pub async fn join(&self) -> Result<Records, CommitRefused> {
         let store: Arc<dyn FencedStore> = Arc::new(self.0.node.replica().clone());
-        let (name, mut failed) = (self.name(), self.failed());
+        let name = self.name();
+        let mut failed = self.failed();
         loop {
             let joined = tokio::select! {
                 biased;
@@ -252,16 +255,23 @@ impl ClusterNode {
     /// The status of every other voter; `None`: it did not answer.
     pub async fn peer_statuses(&self) -> BTreeMap<u64, Option<Vec<u8>>> {
         let local_id = self.0.node.id();
-        let asking = self.0.node.voters().into_keys().filter(|id| *id != local_id).map(|id| {
-            let (link, runtime) = (self.0.node.links().to(id), &self.0.threads.handle);
-            async move {
-                let Some(link) = link else { return (id, None) };
-                let task = runtime
-                    .spawn(async move { link.ask(Kind::Status, &[], Duration::from_millis(STATUS_TIMEOUT_MS)).await });
-                (id, task.await.ok().and_then(Result::ok).filter(|status| !status.is_empty()))
+        let mut asking = Vec::new();
+        for id in self.0.node.voters().into_keys() {
+            if id != local_id {
+                asking.push(async move { (id, self.peer_status(id).await) });
             }
-        });
+        }
         futures_util::future::join_all(asking).await.into_iter().collect()
+    }
+
+    /// `None`: the voter does not answer, or has no status yet.
+    async fn peer_status(&self, id: u64) -> Option<Vec<u8>> {
+        let link = self.0.node.links().to(id)?;
+        let asking = async move { link.ask(Kind::Status, &[], Duration::from_millis(STATUS_TIMEOUT_MS)).await };
+        match self.0.threads.handle.spawn(asking).await {
+            Ok(Ok(status)) if !status.is_empty() => Some(status),
+            _ => None,
+        }
     }
 
     /// Adds a voter. It replaces the former voter of its node number.
@@ -377,9 +387,14 @@ impl Peers for ClusterNode {
     }
 
     fn other_data_nodes(&self) -> Vec<String> {
-        let (local_id, voters) = (self.0.node.id(), self.0.node.voters());
-        let others = voters.into_iter().filter(|(id, voter)| *id != local_id && voter.role == Role::Data);
-        others.map(|(_, voter)| voter.name).collect()
+        let local_id = self.0.node.id();
+        let mut names = Vec::new();
+        for (id, voter) in self.0.node.voters() {
+            if id != local_id && voter.role == Role::Data {
+                names.push(voter.name);
+            }
+        }
+        names
     }
 
     fn send(&self, to: &str, message: Vec<u8>) -> BoxFuture<'static, Result<Vec<u8>, String>> {
@@ -387,7 +402,8 @@ impl Peers for ClusterNode {
     }
 
     fn last_contact(&self, lost: Incarnation) -> Option<Instant> {
-        self.0.node.lost().filter(|(incarnation, _)| *incarnation == lost).map(|(_, at)| at)
+        let (incarnation, at) = self.0.node.lost()?;
+        if incarnation == lost { Some(at) } else { None }
     }
 }
 
