@@ -58,7 +58,10 @@ pub(super) struct Held {
 /// Reads every chunk. `Err`: the current snapshot is incomplete.
 pub(super) fn verify(disk: &dyn Disk) -> io::Result<Held> {
     let current = Current::read(disk)?;
-    let (mut next, mut chunks, mut stale) = (0, Vec::new(), Vec::new());
+    // The number of the current snapshot's chunks that were found without a gap.
+    let mut next = 0;
+    let mut chunks = Vec::new();
+    let mut stale = Vec::new();
     read_each(disk, CHUNKS, |(number, _, fragments)| {
         let (snapshot, chunk) = ((number >> 32) as u32, number as u32);
         if current.as_ref().is_none_or(|current| current.snapshot != snapshot) {
@@ -122,6 +125,7 @@ impl DiskSnapshots {
             self.write(writes).await?;
         }
         held.retain(|(name, _)| is_chunk_of(*name, previous));
+
         let snapshot = previous.wrapping_add(1);
         let mut chunks = 0;
         for chunk in image.chunks() {
@@ -131,10 +135,13 @@ impl DiskSnapshots {
             self.write(writes).await?;
             chunks += 1;
         }
-        let (mut writes, membership) = (Vec::new(), meta.last_membership.membership().clone());
+
+        let membership = meta.last_membership.membership().clone();
+        let mut writes = Vec::new();
         put(&mut writes, Name::Snapshot, &codec::encode(&Current { snapshot, chunks, meta })?);
         self.write(writes).await?;
         *self.membership.lock() = membership;
+
         // Not awaited: a returning voter serves only after this save. If the removal is interrupted, the next open ends it.
         let job = |writes| Job { writes, acknowledged: None, done: Done::Nothing };
         let removals = removals_of_others(&held, snapshot).into_iter().map(job).collect();
@@ -173,10 +180,9 @@ impl SnapshotStore for DiskSnapshots {
         let disk = self.disk.clone();
         let chunks_sent = self.chunks_sent.clone();
         Box::pin(async move {
-            let current = Current::read(&*disk)?;
-            Ok(current.map(|Current { snapshot, chunks, meta }| {
-                (meta, SnapshotTransfer::Stored(Arc::new(StoredChunks { disk, snapshot, chunks, chunks_sent })))
-            }))
+            let Some(Current { snapshot, chunks, meta }) = Current::read(&*disk)? else { return Ok(None) };
+            let stored = StoredChunks { disk, snapshot, chunks, chunks_sent };
+            Ok(Some((meta, SnapshotTransfer::Stored(Arc::new(stored)))))
         })
     }
 }

@@ -40,12 +40,14 @@ pub(super) async fn keep(node: Node) {
                 node.0.exit_reason.send_replace(Some(error.to_string()));
             }
         }
+
         let log = &node.0.log;
         let records_bytes = node.0.local.replica().records().machine().bytes();
         if log.log_bytes() <= limit.poll(records_bytes, log.snapshots().chunks_sent()) {
             cut = Cut::default();
             continue;
         }
+
         let raft = node.0.local.replica().raft();
         let (applied, snapshot) = {
             let metrics = raft.metrics();
@@ -99,8 +101,13 @@ impl Cut {
     /// The entry up to which to cut now, once the snapshot reaches it. The first cut spares some entries. If they are
     /// so large that the log is still too large, the next cut spares none.
     fn next(&mut self, applied: Option<u64>, snapshot: Option<u64>) -> Option<u64> {
+        // The target stays fixed while its snapshot is taken.
         self.upto = self.upto.or(applied);
-        let upto = self.upto.filter(|upto| snapshot >= Some(*upto))?;
+        let upto = self.upto?;
+        if snapshot? < upto {
+            return None;
+        }
+
         if !self.has_spared && upto >= ENTRIES_SPARED {
             self.has_spared = true;
             return Some(upto - ENTRIES_SPARED);
