@@ -139,6 +139,7 @@ impl CallActor {
         self.supervised.child.begin_input(print);
         #[cfg(test)]
         super::tests::panic_if_planted(&input);
+
         let other = message.as_ref().and_then(|(_, message)| self.trunk.replaced_by(message));
         let other = other.as_ref().filter(|other| other.id() != self.call.id());
         let now = self.trunk.node.clock.now();
@@ -214,17 +215,7 @@ impl CallActor {
                     self.desk_calls.answer(&self.trunk, &answered);
                     (self.trunk.options.answered_in_lync)(answered);
                 }
-                Effect::Note(note) => {
-                    debug!(call = %self.id, ?note, "call");
-                    self.trunk.count(note.name());
-                    match note {
-                        Note::Diagnostics { text, .. } => diagnostics = Some(text),
-                        Note::NotTrusted { peer, status } => {
-                            self.trunk.is_distrusted(peer, status, diagnostics.as_deref())
-                        }
-                        _ => {}
-                    }
-                }
+                Effect::Note(note) => self.note(note, &mut diagnostics),
                 Effect::Ended(reason) => {
                     debug!(call = %self.id, ?reason, "call ended");
                     self.trunk.count(reason.name());
@@ -232,12 +223,24 @@ impl CallActor {
                 }
             }
         }
+
         for parties in self.call.ringing_parties() {
             self.desk_calls.bind(&self.trunk, &parties);
         }
         self.in_flight.update(&self.call);
         self.supervised.child.end_input();
         self.arm(ctx);
+    }
+
+    /// `diagnostics`: the last such text of this step. It explains a refusal that follows.
+    fn note(&self, note: Note, diagnostics: &mut Option<String>) {
+        debug!(call = %self.id, ?note, "call");
+        self.trunk.count(note.name());
+        match note {
+            Note::Diagnostics { text, .. } => *diagnostics = Some(text),
+            Note::NotTrusted { peer, status } => self.trunk.is_distrusted(peer, status, diagnostics.as_deref()),
+            _ => {}
+        }
     }
 
     /// The messages in the mailbox are routed again.
@@ -376,6 +379,7 @@ impl Handler<Inbound> for CallActor {
             // A takeover can reorder the copies of a request. The response belongs to the one that replaced this one.
             return;
         }
+
         if let Some(sender) = self.trunk.side_of(flow) {
             if self.call.side_of(&message).is_some_and(|side| side != sender) {
                 return self.trunk.refuse(flow, &message, 403, None);

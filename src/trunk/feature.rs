@@ -83,29 +83,40 @@ impl Listeners {
         if let Some(inheritance) = self.inheritance {
             trunk.calls.inherit(inheritance);
         }
-        let accept = |mut listener: Listener| {
-            let calls = trunk.calls.clone();
-            let paused = trunk.paused.clone();
-            let mut closing = closing.subscribe();
-            spawn_task(async move {
-                loop {
-                    tokio::select! {
-                        next = listener.accept() => {
-                            let Some(accepted) = next else { return };
-                            spawn_task(calls.clone().accept(accepted));
-                        }
-                        // Err: the gateway was dropped without a stop.
-                        Ok(()) = closing.changed() => break,
-                    }
-                }
-                if let Some(kept) = paused.lock().as_mut() {
-                    return kept.push(listener);
-                }
-                listener.close().await;
-            })
-        };
-        self.listeners.into_iter().map(accept).collect()
+        let mut tasks = Vec::new();
+        for listener in self.listeners {
+            tasks.push(spawn_task(run_listener(
+                listener,
+                trunk.calls.clone(),
+                trunk.paused.clone(),
+                closing.subscribe(),
+            )));
+        }
+        tasks
     }
+}
+
+/// Accepts connections until `closing` changes. During a change of mode, the listener then stays open in `paused`.
+async fn run_listener(
+    mut listener: Listener,
+    calls: Arc<crate::Trunk>,
+    paused: Arc<Mutex<Option<Vec<Listener>>>>,
+    mut closing: watch::Receiver<bool>,
+) {
+    loop {
+        tokio::select! {
+            next = listener.accept() => {
+                let Some(accepted) = next else { return };
+                spawn_task(calls.clone().accept(accepted));
+            }
+            // Err: the gateway was dropped without a stop.
+            Ok(()) = closing.changed() => break,
+        }
+    }
+    if let Some(kept) = paused.lock().as_mut() {
+        return kept.push(listener);
+    }
+    listener.close().await;
 }
 
 impl Feature for Trunk {
@@ -119,23 +130,28 @@ impl Feature for Trunk {
     }
 
     fn alerts(&self) -> Vec<TroubleView> {
-        let down = self.calls.state().peers.into_iter().filter(|peer| !peer.is_up);
-        let alert = |peer: PeerState| TroubleView {
-            what: AlertName::TrunkPeer.into(),
-            says: format!(
-                "{} gets no calls: {}",
-                peer.name,
-                peer.why.unwrap_or_else(|| "it does not answer OPTIONS".to_owned())
-            ),
-            remedy: "see docs/features/trunk.md#if-it-does-not-work; the node retries automatically".to_owned(),
-        };
-        let refusing = self.calls.distrusting_peers().into_iter().map(|(peer, reason)| TroubleView {
-            what: AlertName::TrunkPeer.into(),
-            says: format!("{peer} refuses the gateway's calls: {reason}"),
-            remedy: "enter the gateway there as a trunk, or set the peer's password here; see docs/features/trunk.md"
-                .to_owned(),
-        });
-        down.map(alert).chain(refusing).collect()
+        let mut alerts = Vec::new();
+        for PeerState { name, is_up, why, .. } in self.calls.state().peers {
+            if is_up {
+                continue;
+            }
+            let reason = why.as_deref().unwrap_or("it does not answer OPTIONS");
+            alerts.push(TroubleView {
+                what: AlertName::TrunkPeer.into(),
+                says: format!("{name} gets no calls: {reason}"),
+                remedy: "see docs/features/trunk.md#if-it-does-not-work; the node retries automatically".to_owned(),
+            });
+        }
+        for (peer, reason) in self.calls.distrusting_peers() {
+            let remedy =
+                "enter the gateway there as a trunk, or set the peer's password here; see docs/features/trunk.md";
+            alerts.push(TroubleView {
+                what: AlertName::TrunkPeer.into(),
+                says: format!("{peer} refuses the gateway's calls: {reason}"),
+                remedy: remedy.to_owned(),
+            });
+        }
+        alerts
     }
 }
 

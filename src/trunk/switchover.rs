@@ -29,18 +29,22 @@ pub struct Moved {
 impl Trunk {
     /// Gives all calls to another node.
     pub async fn hand_over(&self, successor: &str) -> Moved {
-        let (node, records) = (&self.node, &self.node.records);
+        let node = &self.node;
         let mut moved = Moved::default();
         for _ in 0..ROUNDS_MAX {
             let before = self.local_calls();
             switchover::hand_over_calls(node, successor).await;
-            let has_moved = |call: &&Loaded<Call>| records.owner_of(&call.key).is_some_and(|owner| owner != call.owner);
-            for call in before.iter().filter(has_moved) {
+            for call in &before {
+                let has_moved = node.records.owner_of(&call.key).is_some_and(|owner| owner != call.owner);
+                if !has_moved {
+                    continue;
+                }
                 moved.moved += 1;
                 if call.value.is_in_set_up() {
                     moved.in_set_up.push(call.key.to_string());
                 }
             }
+
             moved.stayed = self.local_calls().len();
             // Without a drain, new calls keep beginning here.
             if moved.stayed == 0 || !node.is_draining() {
@@ -84,5 +88,6 @@ impl Trunk {
 
 /// Whether this record is a call that a phone may still answer.
 pub fn is_in_set_up(records: &Records, key: &str) -> bool {
-    records.load::<Call>(key).ok().flatten().is_some_and(|loaded| loaded.value.is_in_set_up())
+    let Ok(Some(call)) = records.load::<Call>(key) else { return false };
+    call.value.is_in_set_up()
 }

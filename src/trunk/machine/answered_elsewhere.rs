@@ -1,7 +1,7 @@
 //! A person whose Lync client and desk phone ring for the same call has one call, not two: if it is answered in Lync,
 //! the desk phone has not missed it.
 
-use lyncpin_proto::sip::{Message, NameAddr, Uri};
+use lyncpin_proto::sip::{Message, Uri};
 
 use super::setup::Origin;
 use super::step::Step;
@@ -44,9 +44,13 @@ pub(super) fn answered_in_lync(peer: &str, invite: &Message) -> Effect {
 }
 
 fn parties(peer: &str, invite: &Message) -> AnsweredInLync {
-    let user = |uri: Uri| uri.user_name().to_owned();
-    let called = invite.request_uri().and_then(|uri| Uri::parse(uri).ok()).map(user);
-    let is_known = |from: &NameAddr| !super::identity::is_anonymous(&from.uri);
-    let caller = invite.headers.from().ok().filter(is_known).map(|from| user(from.uri));
-    AnsweredInLync { peer: peer.to_owned(), called: called.unwrap_or_default(), caller: caller.unwrap_or_default() }
+    let called = match invite.request_uri().map(Uri::parse) {
+        Some(Ok(uri)) => uri.user_name().to_owned(),
+        _ => String::new(),
+    };
+    let caller = match invite.headers.from() {
+        Ok(from) if !super::identity::is_anonymous(&from.uri) => from.uri.user_name().to_owned(),
+        _ => String::new(),
+    };
+    AnsweredInLync { peer: peer.to_owned(), called, caller }
 }
