@@ -105,9 +105,7 @@ impl RulesFile {
             copies,
         };
         if file.path.is_some() {
-            let copy = file.copies.as_ref().and_then(|copies| copies.read(COPY).ok());
-            let copy = copy.and_then(|bytes| String::from_utf8(bytes).ok()).and_then(|text| read(&text).ok());
-            if let Some((rules, _)) = copy {
+            if let Some(rules) = file.last_good_rules() {
                 file.rules.store(Arc::new(rules));
             }
             let now = file.file_stamp();
@@ -116,6 +114,13 @@ impl RulesFile {
             file.read(&mut seen, now);
         }
         file
+    }
+
+    fn last_good_rules(&self) -> Option<Rules> {
+        let bytes = self.copies.as_ref()?.read(COPY).ok()?;
+        let text = String::from_utf8(bytes).ok()?;
+        let (rules, _warnings) = read(&text).ok()?;
+        Some(rules)
     }
 
     pub fn current(&self) -> Arc<Rules> {
@@ -151,7 +156,9 @@ impl RulesFile {
                 tracing::info!(file = %path.display(), "the rules of presence are in force");
                 self.rules.store(Arc::new(rules));
                 self.problems.store(Arc::default());
-                if let Some(Err(error)) = self.copies.as_ref().map(|copies| copies.keep(COPY, text.as_bytes())) {
+                if let Some(copies) = &self.copies
+                    && let Err(error) = copies.keep(COPY, text.as_bytes())
+                {
                     tracing::warn!(reason = %error, "no copy of the presence rules can be kept for a start with a faulty file");
                 }
             }

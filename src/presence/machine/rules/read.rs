@@ -83,7 +83,7 @@ struct Reader<'t> {
     problems: Vec<Problem>,
 }
 
-/// Problems of a value that a reader cannot use have been reported when it returns `None`.
+/// A method that returns `None` for an unusable value has reported the problem.
 impl<'t> Reader<'t> {
     fn new(text: &'t str) -> Self {
         let line_starts = std::iter::once(0).chain(text.match_indices('\n').map(|(at, _)| at + 1)).collect();
@@ -108,8 +108,7 @@ impl<'t> Reader<'t> {
 
     fn rules(&mut self, root: Element<'_, '_>) -> Option<Rules> {
         // The file may be the configuration of a whole .NET program. Its other sections are not ours.
-        let profiles = find(root, "profiles");
-        let Some(profiles) = profiles else {
+        let Some(profiles) = find(root, "profiles") else {
             let problem = Problem::fault("missing", "profiles").allowed("the file has no <profiles>");
             self.report(root, problem.remedy("check that it is the file of the presence service"));
             return None;
@@ -150,22 +149,20 @@ impl<'t> Reader<'t> {
 
     /// Reports parts that have no effect: unknown attributes, and unknown or repeated elements.
     fn check_parts(&mut self, element: Element<'_, '_>, allowed: &[&str]) {
-        let is_allowed = |name: &str| allowed.iter().any(|allowed| allowed.eq_ignore_ascii_case(name));
-        let near = |name: &str| {
-            let name = name.to_lowercase();
-            let mut allowed = allowed.iter();
-            allowed.find(|allowed| {
-                name.len() <= 2 * allowed.len()
-                    && strsim::osa_distance(&name, &allowed.to_lowercase()) <= allowed.len() / 4
-            })
-        };
+        self.check_elements(element, allowed);
+        self.check_attributes(element, allowed);
+    }
+
+    fn check_elements(&mut self, element: Element<'_, '_>, allowed: &[&str]) {
         let mut seen = BTreeSet::new();
         for child in element.children() {
             let name = child.name();
             let parent = element.name();
-            let problem = if !is_allowed(name) {
-                let hint = near(name)
-                    .map_or("correct its name, or remove it".to_owned(), |near| format!("did you mean <{near}>?"));
+            let problem = if !is_among(name, allowed) {
+                let hint = match similar_name(name, allowed) {
+                    Some(similar) => format!("did you mean <{similar}>?"),
+                    None => "correct its name, or remove it".to_owned(),
+                };
                 Problem::warning("unknown_element", name)
                     .allowed(format!("it has no effect in <{parent}>"))
                     .remedy(hint)
@@ -177,12 +174,18 @@ impl<'t> Reader<'t> {
             };
             self.report(child, problem);
         }
+    }
+
+    fn check_attributes(&mut self, element: Element<'_, '_>, allowed: &[&str]) {
         let mut seen = BTreeSet::new();
         // Attributes with a prefix, and the namespace, belong to XML itself.
         for name in element.attribute_names().iter().filter(|name| *name != "xmlns" && !name.contains(':')) {
             let key = format!("{}.{name}", element.name());
-            let problem = if !is_allowed(name) {
-                let hint = near(name).map_or("remove it".to_owned(), |near| format!("did you mean {near}?"));
+            let problem = if !is_among(name, allowed) {
+                let hint = match similar_name(name, allowed) {
+                    Some(similar) => format!("did you mean {similar}?"),
+                    None => "remove it".to_owned(),
+                };
                 Problem::warning("unknown_attribute", key).allowed("it has no effect").remedy(hint)
             } else if !seen.insert(name.to_ascii_lowercase()) {
                 Problem::warning("attribute_twice", key)
@@ -224,9 +227,13 @@ impl<'t> Reader<'t> {
     }
 
     fn users(&mut self, element: Element<'_, '_>) -> Vec<String> {
-        let list = child(element, "users").map(|users| self.children(users, "user")).unwrap_or_default();
-        let names = list.into_iter().filter_map(|user| self.item(user, &USER));
-        let users: Vec<String> = names.map(|name| name.trim_start_matches("sip:").to_owned()).collect();
+        let mut users = Vec::new();
+        if let Some(list) = child(element, "users") {
+            for user in self.children(list, "user") {
+                let Some(name) = self.item(user, &USER) else { continue };
+                users.push(name.trim_start_matches("sip:").to_owned());
+            }
+        }
         if users.is_empty() {
             let problem = Problem::warning("no_users", "users").allowed("a custom profile applies to its <users> only");
             self.report(element, problem.remedy("name them, or remove the profile"));
@@ -247,9 +254,12 @@ impl<'t> Reader<'t> {
             None => Some(false),
         };
         let mut conditions = Vec::new();
-        for one in child(element, "conditions").map(|all| self.children(all, "condition")).unwrap_or_default() {
-            conditions.extend(self.condition(one));
+        if let Some(list) = child(element, "conditions") {
+            for one in self.children(list, "condition") {
+                conditions.extend(self.condition(one));
+            }
         }
+
         let map = self.child(element, "presenceMap")?;
         let mut mappings = Vec::new();
         for one in self.children(map, "presenceMapping") {
@@ -292,8 +302,11 @@ impl<'t> Reader<'t> {
     /// The one value of a list's item: under one of these names, or as its text.
     fn item(&mut self, element: Element<'_, '_>, names: &[&str]) -> Option<String> {
         self.check_parts(element, names);
-        let text = || Some(element.token().into_owned()).filter(|text| !text.is_empty());
-        names.iter().find_map(|name| value(element, name)).or_else(text)
+        if let Some(named) = names.iter().find_map(|name| value(element, name)) {
+            return Some(named);
+        }
+        let text = element.token().into_owned();
+        if text.is_empty() { None } else { Some(text) }
     }
 
     /// `to_lync` and `to_centre`: whether the configuration allows that direction.
@@ -301,30 +314,33 @@ impl<'t> Reader<'t> {
         self.check_parts(element, &MAPPING);
         let status = self.required(element, "icStatus");
         let direction = self.choice(element, "direction", &DIRECTIONS);
-        let mut availability = |name: &'static str| {
-            let allowed = format!("an integer from 0 to {AVAILABILITY_MAX}");
-            self.number(element, name, &allowed, |text| {
-                text.parse::<u32>().ok().filter(|number| *number <= AVAILABILITY_MAX)
-            })
-        };
-        let reported = availability("lyncPresenceFromIc");
-        let start = availability("lyncPresenceToIcStart");
-        let end = availability("lyncPresenceToIcEnd");
+        let reported = self.availability(element, "lyncPresenceFromIc");
+        let start = self.availability(element, "lyncPresenceToIcStart");
+        let end = self.availability(element, "lyncPresenceToIcEnd");
+
+        // All values were read before the first return, so that each fault is reported.
         let status = status?;
         let (maps_to_lync, maps_to_centre) = direction?;
         let reported = reported?;
         let start = start?;
         let end = end?;
-        let needed = [
-            ("lyncPresenceFromIc", maps_to_lync && reported.is_none()),
-            ("lyncPresenceToIcStart", maps_to_centre && start.is_none()),
-            ("lyncPresenceToIcEnd", maps_to_centre && end.is_none()),
-        ];
-        for (name, _) in needed.iter().filter(|(_, is_missing)| *is_missing) {
-            self.missing(element, name);
+        if maps_to_lync && reported.is_none() {
+            self.missing(element, "lyncPresenceFromIc");
         }
-        let range = if maps_to_centre { start.zip(end).map(|(start, end)| start..=end) } else { None };
-        if let Some(range) = range.as_ref().filter(|range| range.is_empty()) {
+        if maps_to_centre && start.is_none() {
+            self.missing(element, "lyncPresenceToIcStart");
+        }
+        if maps_to_centre && end.is_none() {
+            self.missing(element, "lyncPresenceToIcEnd");
+        }
+
+        let range = match (start, end) {
+            (Some(start), Some(end)) if maps_to_centre => Some(start..=end),
+            _ => None,
+        };
+        if let Some(range) = &range
+            && range.is_empty()
+        {
             let problem = Problem::fault("range", "lyncPresenceToIcEnd").value(range.end().to_string());
             let problem = problem.allowed(format!("the range begins at {}", range.start()));
             self.report(element, problem.remedy("write a number that is not below it"));
@@ -334,6 +350,15 @@ impl<'t> Reader<'t> {
             status,
             to_lync: if maps_to_lync && to_lync { reported } else { None },
             to_centre: if to_centre { range } else { None },
+        })
+    }
+
+    /// `Some(None)`: it is not given.
+    fn availability(&mut self, element: Element<'_, '_>, name: &'static str) -> Option<Option<u32>> {
+        let allowed = format!("an integer from 0 to {AVAILABILITY_MAX}");
+        self.number(element, name, &allowed, |text| match text.parse::<u32>() {
+            Ok(number) if number <= AVAILABILITY_MAX => Some(number),
+            _ => None,
         })
     }
 
@@ -393,6 +418,22 @@ impl<'t> Reader<'t> {
         let problem = Problem::fault("form", format!("{}.{name}", element.name())).value(format!("{text:?}"));
         self.report(element, problem.allowed(format!("allowed is {allowed}")).remedy("write such a value"));
     }
+}
+
+fn is_among(name: &str, allowed: &[&str]) -> bool {
+    allowed.iter().any(|candidate| candidate.eq_ignore_ascii_case(name))
+}
+
+/// The first allowed name of which `name` may be a misspelling: at most one edit for each four letters.
+fn similar_name<'a>(name: &str, allowed: &[&'a str]) -> Option<&'a str> {
+    let name = name.to_lowercase();
+    for &candidate in allowed {
+        let edits_max = candidate.len() / 4;
+        if name.len() <= 2 * candidate.len() && strsim::osa_distance(&name, &candidate.to_lowercase()) <= edits_max {
+            return Some(candidate);
+        }
+    }
+    None
 }
 
 /// A value that is written as an attribute or as a child element. `None`: missing or empty.
