@@ -78,7 +78,10 @@ impl Ledger {
 
     /// Takes the record if it is newer, and replaces it if it is older.
     pub async fn sync(&mut self, records: &Records, has_quorum: bool) {
-        let stored = records.load::<Reported>(KEY).ok().flatten().map(|loaded| loaded.value).unwrap_or_default();
+        let stored = match records.load::<Reported>(KEY) {
+            Ok(Some(loaded)) => loaded.value,
+            Ok(None) | Err(_) => Reported::default(),
+        };
         if stored.last_ms() >= self.reported.last_ms() {
             self.reported = stored;
         } else if has_quorum {

@@ -70,9 +70,11 @@ impl Watches {
         self.unsettled.retain(|phone, unsettled_at| {
             let wanted = self.wanted.get(phone);
             let sessions = self.monitors.get(phone).map_or(&[][..], Vec::as_slice);
-            match (wanted, sessions.iter().find(|(session, _)| session.is_watch())) {
-                (_, Some((watch, watched))) if wanted != Some(watched) || sessions.len() > 1 => {
-                    if wanted != Some(watched) || now.ms_from(*unsettled_at) >= OVERLAP_MS {
+            let watch = sessions.iter().find(|(session, _)| session.is_watch());
+            match (wanted, watch) {
+                (_, Some((watch, watched))) if wanted != Some(watched) => steps.push(Step::End(watch.clone())),
+                (_, Some((watch, _))) if sessions.len() > 1 => {
+                    if now.ms_from(*unsettled_at) >= OVERLAP_MS {
                         steps.push(Step::End(watch.clone()));
                     }
                 }
@@ -82,6 +84,7 @@ impl Watches {
                         steps.push(Step::Begin(wanted.clone()));
                     }
                 }
+                // The phone is settled, and leaves the list.
                 _ => return false,
             }
             true

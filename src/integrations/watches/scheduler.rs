@@ -98,20 +98,20 @@ impl WatchScheduler {
     pub async fn run(node: Arc<Node>, alerts: Arc<Alerts>, scope: WatchScope) {
         // Both sessions and the phones that people choose.
         let mut changes = node.records.follow("");
-        let (in_doubt, kept, watches, is_page, choices) = Default::default();
         let scheduler = Self {
             node,
             alerts,
             scope,
-            in_doubt,
-            kept,
-            watches,
-            is_page,
+            in_doubt: Arc::default(),
+            kept: Arc::default(),
+            watches: Watches::default(),
+            is_page: HashMap::new(),
             users: None,
             users_read_at: Moment(0),
-            choices,
+            choices: HashMap::new(),
         };
         let mut scheduler = scheduler.run_blocking(Self::read_sessions).await;
+
         let mut rounds = interval(ROUND);
         rounds.set_missed_tick_behavior(MissedTickBehavior::Delay);
         loop {
@@ -181,6 +181,7 @@ impl WatchScheduler {
         {
             self.users = None;
         }
+
         let Some(id) = key.strip_prefix(record::PREFIX).map(SessionId::new) else { return };
         let phone = match self.node.records.store().read(key) {
             Some(_) if self.is_page.get(&id) == Some(&false) => return,
@@ -220,6 +221,7 @@ impl WatchScheduler {
             names.iter().flat_map(|user| own_phones(&users, user, self.choices.get(&personal_phone::key(user))));
         // Those with kept calls come first, so that a new user does not restart a watch during a call.
         let phones = self.kept.iter().cloned().chain(phones);
+
         let mut wanted = Phones::new();
         // Half of `sessions_max` is reserved for clients.
         let max = self.node.sessions_max / 2;
@@ -231,6 +233,7 @@ impl WatchScheduler {
                 left_out += 1;
             }
         }
+
         let alert = (left_out > 0).then(|| TroubleView {
             what: AlertName::PhonesUnwatched.into(),
             says: format!("only {max} of {} phones are watched", max + left_out),
@@ -244,13 +247,12 @@ impl WatchScheduler {
 
     async fn act(&mut self) {
         let node = self.node.clone();
-        let is_oldest =
-            job::worker(&node.records).is_some_and(|worker| worker.incarnation == node.records.incarnation());
-        let delay_ms = if is_oldest { 0 } else { SECOND_CHOICE_MS };
+        let delay_ms = if job::is_worker(&node.records) { 0 } else { SECOND_CHOICE_MS };
         let since = Moment(node.clock.now().0.saturating_sub(delay_ms));
         let room = node.sessions_max.saturating_sub(node.routes.sessions_count()).min(AT_ONCE);
-        let mut beginning = Vec::new();
         let room = if node.may_act() && !node.takes_no_more_users() { room } else { 0 };
+
+        let mut beginning = Vec::new();
         for step in self.watches.steps(room, since, node.clock.now()) {
             match step {
                 Step::Begin(phone) => beginning.push(begin(&node, phone)),
