@@ -100,13 +100,11 @@ pub async fn request_one<T: DeserializeOwned>(
         answer = pair.send_within(to, message, time_max) => answer,
         () = until_stalled(pair, to) => Err(format!("{to} has not answered in time")),
     };
-    let answer = answer.map_err(|error| {
-        if is_unknown_request(&error) {
-            RequestError::Unsupported { node: to.to_owned() }
-        } else {
-            RequestError::Failed(error.into())
-        }
-    })?;
+    let answer = match answer {
+        Ok(answer) => answer,
+        Err(error) if is_unknown_request(&error) => return Err(RequestError::Unsupported { node: to.to_owned() }),
+        Err(error) => return Err(RequestError::Failed(error.into())),
+    };
     serde_json::from_slice(&answer).map_err(|source| RequestError::Malformed { node: to.to_owned(), source })
 }
 

@@ -366,10 +366,13 @@ pub fn counted(scrape: &Scrape, group: &str, label: &'static str, predefined: &[
     if scrape.node.service.is_none() {
         return Vec::new();
     }
-    let of_group = scrape.counters.iter().filter(|(found, _, _)| *found == group);
-    let others = of_group.map(|(_, name, _)| *name).filter(|name| !predefined.contains(name));
-    let names = predefined.iter().copied().chain(others);
-    names.map(|name| Sample::labelled(label, name, value(scrape, group, name))).collect()
+    let mut names = predefined.to_vec();
+    for (of_group, name, _) in &scrape.counters {
+        if *of_group == group && !predefined.contains(name) {
+            names.push(*name);
+        }
+    }
+    names.into_iter().map(|name| Sample::labelled(label, name, value(scrape, group, name))).collect()
 }
 
 /// The value of one counter. 0 before it first counts.

@@ -19,7 +19,7 @@ use lyncpin_node::transport::{
     ClientCertificates, Copies, KeptEngine, ListenOptions, Listener, PreferredCertificate, RustlsEngine, TlsEngine,
     TlsError, TlsFiles, TlsOptions,
 };
-use lyncpin_proto::config::{Admin, LastGood, Secret, SecretError, SecretSource, files};
+use lyncpin_proto::config::{Admin, LastGood, Secret, SecretError, files};
 use tokio::sync::{oneshot, watch};
 use tracing::{error, info};
 
@@ -109,14 +109,7 @@ impl AdminServer {
         copies: Option<LastGood>,
     ) -> Result<Self, StartError> {
         let has_started = copies.as_ref().is_some_and(LastGood::has_started);
-        let load = |source: &SecretSource| -> Result<Authenticator, StartError> {
-            Authenticator::new(Some(source.load()?)).map_err(invalid_hash)
-        };
-        let authenticator = match config.secret().map(|source| (load(&source), source)) {
-            Some((Err(_), source)) if has_started => Authenticator::awaiting(source),
-            Some((authenticator, _)) => authenticator?,
-            None => Authenticator::new(None).map_err(invalid_hash)?,
-        };
+        let authenticator = load_authenticator(config, has_started)?;
         let mut run_id = [0; 8];
         getrandom::fill(&mut run_id).map_err(|reason| StartError::Thread(io::Error::other(reason.to_string())))?;
         let journal = Arc::new(Journal::new(u64::from_le_bytes(run_id)));
@@ -124,6 +117,7 @@ impl AdminServer {
         let certificate = engine(config, copies, "admin", slot.page_certificate.clone())?;
         let reporter = Reporter::new(slot.clone(), journal.clone());
         let state = Arc::new(AdminState::new(api, slot.clone(), authenticator, journal.clone(), certificate.clone()));
+
         let (closing, closed) = watch::channel(false);
         let (pair_address, wanted) = watch::channel(None);
         let (publish, receiver) = oneshot::channel();
@@ -143,6 +137,7 @@ impl AdminServer {
                 };
                 let addresses = listeners.iter().map(Listener::address).collect();
                 let _ = publish.send(Ok(addresses));
+
                 let reporting = spawn_task(report(reporter, journal, closed.clone()));
                 let app = routes::router(state);
                 if let Some(engine) = certificate {
@@ -161,6 +156,7 @@ impl AdminServer {
                 reporting.abort();
             });
         };
+
         let thread = std::thread::Builder::new().name("admin".into()).spawn(serve).map_err(StartError::Thread)?;
         let addresses = receiver.await.map_err(|_| StartError::Thread(io::ErrorKind::BrokenPipe.into()))??;
         Ok(Self {
@@ -199,6 +195,19 @@ impl Drop for AdminServer {
         // Not joined: the thread ends with its connections, and an open event stream must not delay the shutdown.
         drop(self.thread.take());
     }
+}
+
+/// An unusable token stops only a node's first start. After that, the node starts and waits for the token.
+fn load_authenticator(config: &Admin, has_started: bool) -> Result<Authenticator, StartError> {
+    let Some(source) = config.secret() else { return Authenticator::new(None).map_err(invalid_hash) };
+    let loaded = match source.load() {
+        Ok(secret) => Authenticator::new(Some(secret)).map_err(invalid_hash),
+        Err(error) => Err(StartError::Secret(error)),
+    };
+    if loaded.is_err() && has_started {
+        return Ok(Authenticator::awaiting(source));
+    }
+    loaded
 }
 
 fn invalid_hash(error: TokenError) -> StartError {

@@ -84,6 +84,7 @@ impl<'a> Site<'a> {
         problems.extend(steps::findings(self));
         problems.extend(way_in::findings(self));
         problems.extend(self.troubles());
+
         reasons::blame_clocks(&mut problems);
         reasons::explain(self, &mut problems);
         reasons::name_the_witness(self, &mut problems);
@@ -91,6 +92,7 @@ impl<'a> Site<'a> {
         if mutant(Mutant::VerdictAlwaysWell) {
             problems.clear();
         }
+
         problems.sort_by_key(|problem| Reverse(problem.level));
         let sessions = self.services().map(|(_, service)| service.sessions).sum();
         Verdict {
@@ -116,6 +118,11 @@ impl<'a> Site<'a> {
         self.services().any(|(_, service)| is_so(service))
     }
 
+    /// The reports of the machines that answer, including the witness.
+    fn reports(self) -> impl Iterator<Item = &'a NodeView> {
+        self.0.nodes.iter().filter_map(|node| node.says.as_ref())
+    }
+
     fn is_single(self) -> bool {
         self.0.nodes.len() == 1
     }
@@ -132,8 +139,7 @@ impl<'a> Site<'a> {
     /// The problems that the nodes have worded themselves.
     fn troubles(self) -> Vec<Finding> {
         let mut found = Vec::new();
-        for node in &self.0.nodes {
-            let Some(report) = &node.says else { continue };
+        for report in self.reports() {
             for trouble in &report.troubles {
                 // `reverts` and `budget_sentence` report these.
                 if Revert::in_trouble(trouble).is_some() || trouble.what == AlertName::CallListsShortened {
@@ -150,7 +156,7 @@ impl<'a> Site<'a> {
 
     /// Shortened lists of past calls are no problem, so they only add a sentence to the summary.
     fn budget_sentence(self) -> String {
-        let mut troubles = self.0.nodes.iter().flat_map(|node| &node.says).flat_map(|node| &node.troubles);
+        let mut troubles = self.reports().flat_map(|node| &node.troubles);
         match troubles.find(|trouble| trouble.what == AlertName::CallListsShortened) {
             Some(trouble) => format!(" {}.", trouble.says),
             None => String::new(),
@@ -172,6 +178,7 @@ impl<'a> Site<'a> {
                 None => "Users cannot sign in.".to_owned(),
             };
         }
+
         let busy = self.nodes_where(|service| service.sessions > 0);
         let serving = if busy.is_empty() { ready } else { busy };
         let serve = if serving.len() == 1 { "serves" } else { "serve" };
@@ -191,7 +198,7 @@ impl<'a> Site<'a> {
             || !way_in::findings(self).is_empty()
         {
             "After a takeover, some users could not telephone.".to_owned()
-        } else if self.0.nodes.iter().flat_map(|node| &node.says).any(|node| has_trouble(node, AlertName::DiskFull)) {
+        } else if self.reports().any(|node| has_trouble(node, AlertName::DiskFull)) {
             "A machine with a full disk may fail when it is needed.".to_owned()
         } else {
             way_in::promise(self)

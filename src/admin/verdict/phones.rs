@@ -191,17 +191,21 @@ fn unmonitored_phones(site: Site<'_>) -> Vec<Finding> {
 }
 
 fn refused_phones(site: Site<'_>) -> Vec<Finding> {
-    let reports = || site.services().map(|(_, service)| &service.refused_phones);
-    let finding = |RefusedPhoneView { user, link, problem }: &RefusedPhoneView| {
-        let message = format!("{} cannot telephone: {problem}", user.trim_start_matches("sip:"));
-        let remedy = "correct the user's phone, or set it up in the phone system. A Lync user then signs in again";
-        Finding::new(Warn, format!("phone_refused/{link}"), message, remedy)
-    };
-    let mut found: Vec<Finding> = reports().flat_map(|report| &report.named).map(finding).collect();
+    let mut found = Vec::new();
+    let mut more = 0;
+    for (_, service) in site.services() {
+        let refused = &service.refused_phones;
+        for RefusedPhoneView { user, link, problem } in &refused.named {
+            let message = format!("{} cannot telephone: {problem}", user.trim_start_matches("sip:"));
+            let remedy = "correct the user's phone, or set it up in the phone system. A Lync user then signs in again";
+            found.push(Finding::new(Warn, format!("phone_refused/{link}"), message, remedy));
+        }
+        more += refused.count.saturating_sub(refused.named.len());
+    }
+
     // A user may have a session at each node.
     found.sort_by(|one, other| one.says.cmp(&other.says));
     found.dedup();
-    let more: usize = reports().map(|report| report.count.saturating_sub(report.named.len())).sum();
     if more > 0 {
         let message = format!("the phones of another {} are refused", counted(more, "user"));
         found.push(Finding::new(Warn, "phones_refused", message, "the list of sessions shows each of them"));

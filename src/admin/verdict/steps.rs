@@ -37,23 +37,16 @@ pub(super) fn findings(site: Site<'_>) -> Vec<Finding> {
     if mutant(Mutant::UserStepsIgnored) {
         return Vec::new();
     }
-    let serves = |node: &&NodeView| {
-        let may_act = node.voter.as_ref().is_none_or(|voter| voter.may_act);
-        let service = node.service.as_ref();
-        service.is_some_and(|service| service.is_ready || service.serves_alone || (service.is_draining && may_act))
-    };
-    let nodes: Vec<&NodeView> = site.0.nodes.iter().filter_map(|node| node.says.as_ref()).filter(serves).collect();
-    let witnesses = site.0.nodes.iter().filter(|node| node.role != "data" && !nodes.is_empty());
+    let nodes: Vec<&NodeView> = site.reports().filter(|node| could_serve(node)).collect();
+    if nodes.is_empty() {
+        return Vec::new();
+    }
+    let witnesses = site.0.nodes.iter().filter(|node| node.role != "data");
     let witnesses: Vec<&NodeView> = witnesses.filter_map(|node| node.says.as_ref()).collect();
+
     let mut found = Vec::new();
     for (what, level_at_all) in STEPS {
-        let fails = |node: &NodeView| has_trouble(node, what);
-        // A node without users has no calls that could fail.
-        let is_untried =
-            |node: &NodeView| what == AlertName::CallsFail && node.service.iter().all(|own| own.sessions == 0);
-        let fails_at_all = nodes.iter().all(|node| fails(node) || is_untried(node))
-            || (what == AlertName::WayIn && is_unreached_from_outside(&nodes, &witnesses));
-        let level = if fails_at_all { level_at_all } else { Warn };
+        let level = if fails_everywhere(what, &nodes, &witnesses) { level_at_all } else { Warn };
         for node in nodes.iter().chain(&witnesses) {
             for TroubleView { says, remedy, .. } in node.troubles.iter().filter(|trouble| trouble.what == what) {
                 let finding = Finding::new(level, format!("{}/{}", what.as_str(), node.name), says, remedy);
@@ -64,12 +57,45 @@ pub(super) fn findings(site: Site<'_>) -> Vec<Finding> {
     found
 }
 
+/// Whether the node serves, or would if its drain ended.
+fn could_serve(node: &NodeView) -> bool {
+    let Some(service) = &node.service else { return false };
+    let may_act = node.voter.as_ref().is_none_or(|voter| voter.may_act);
+    service.is_ready || service.serves_alone || (service.is_draining && may_act)
+}
+
+/// Whether no node shows that this step works.
+fn fails_everywhere(step: AlertName, nodes: &[&NodeView], witnesses: &[&NodeView]) -> bool {
+    if step == AlertName::WayIn && is_unreached_from_outside(nodes, witnesses) {
+        return true;
+    }
+    for node in nodes {
+        // A node without users has no calls that could fail.
+        let is_untried = step == AlertName::CallsFail && node.service.iter().all(|service| service.sessions == 0);
+        if !has_trouble(node, step) && !is_untried {
+            return false;
+        }
+    }
+    true
+}
+
 /// The node with the virtual IP reaches its own page also behind a closed firewall, so only the other machines count.
 /// The failure of the other node alone may be its own fault, unless it finds a closed port.
 fn is_unreached_from_outside(nodes: &[&NodeView], witnesses: &[&NodeView]) -> bool {
-    let held_for_ms = |node: &NodeView| node.service.as_ref()?.way_in.as_ref()?.held_for_ms;
-    let others = || nodes.iter().filter(|node| held_for_ms(node).is_none());
-    let is_confirmed = witnesses.iter().any(|witness| has_trouble(witness, AlertName::WayIn))
-        || others().any(|node| has_trouble(node, AlertName::PortClosed));
-    is_confirmed && others().all(|node| has_trouble(node, AlertName::WayIn))
+    let mut is_confirmed = witnesses.iter().any(|witness| has_trouble(witness, AlertName::WayIn));
+    for node in nodes {
+        if holds_virtual_ip(node) {
+            continue;
+        }
+        if !has_trouble(node, AlertName::WayIn) {
+            return false;
+        }
+        is_confirmed |= has_trouble(node, AlertName::PortClosed);
+    }
+    is_confirmed
+}
+
+fn holds_virtual_ip(node: &NodeView) -> bool {
+    let Some(service) = &node.service else { return false };
+    service.way_in.as_ref().is_some_and(|way_in| way_in.held_for_ms.is_some())
 }

@@ -68,6 +68,7 @@ pub fn judge(cluster: &ClusterView, name: &str) -> Stop {
     if site.is_single() {
         return Stop::OfOnlyMachine;
     }
+
     let mut obstacles = against_quorum(site, machine);
     if let Some(report) = &machine.says {
         obstacles.extend(against_users(site, report));
@@ -118,9 +119,14 @@ pub(super) fn is_drained(service: &ServiceView) -> bool {
 /// The obstacles of rule 1.
 fn against_quorum(site: Site<'_>, machine: &SeenNode) -> Vec<String> {
     let mut obstacles = Vec::new();
-    for other in site.0.nodes.iter().filter(|other| other.name != machine.name) {
-        obstacles.extend(absence(other).map(|absence| format!("{} {absence}", other.name)));
+    for other in &site.0.nodes {
+        if other.name != machine.name
+            && let Some(absence) = absence(other)
+        {
+            obstacles.push(format!("{} {absence}", other.name));
+        }
     }
+
     let mut is_out_already = false;
     for trouble in &site.0.troubles {
         let of_store =
@@ -132,12 +138,14 @@ fn against_quorum(site: Site<'_>, machine: &SeenNode) -> Vec<String> {
             obstacles.push(trouble.says.clone());
         }
     }
+
     // Any obstacle so far is the better explanation of a missing spare.
     if obstacles.is_empty() && machine.says.is_some() && !is_out_already && !machines::has_spare(site) {
         let cause = if site.0.nodes.len() == 2 { "there are only two machines" } else { "a machine has not caught up" };
         obstacles.push(format!("{cause}, so a stop {}", site.next_loss()));
     }
-    for report in site.0.nodes.iter().flat_map(|any| &any.says) {
+
+    for report in site.reports() {
         obstacles.extend(troubles_among(report, &ENDANGERS_QUORUM));
         obstacles.extend(expired_certificate(report, "cluster"));
     }
@@ -166,13 +174,16 @@ fn against_users(site: Site<'_>, node: &NodeView) -> Vec<String> {
     if others.is_empty() {
         return vec!["there is no other node that serves users".to_owned()];
     }
+
     // Each node tests the ports of the other one.
     let mut obstacles = troubles_among(node, &[AlertName::PortClosed]);
     for other in others {
-        if let (Some(successor), None) = (&other.says, absence(other)) {
-            obstacles.extend(shortcomings(successor, node));
-            let id = format!("not_balanced/{}", other.name);
-            obstacles.extend(way_in::findings(site).into_iter().find(|found| found.id == id).map(|found| found.says));
+        // `against_quorum` reports an absent node.
+        let (Some(successor), None) = (&other.says, absence(other)) else { continue };
+        obstacles.extend(shortcomings(successor, node));
+        let id = format!("not_balanced/{}", other.name);
+        if let Some(not_balanced) = way_in::findings(site).into_iter().find(|found| found.id == id) {
+            obstacles.push(not_balanced.says);
         }
     }
     obstacles
@@ -196,6 +207,8 @@ fn shortcomings(successor: &NodeView, node: &NodeView) -> Vec<String> {
             found.push(format!("{name} does not reach {peer} on the trunk"));
         }
     }
+
+    // A problem that both nodes have does not get worse by the move.
     for alert in WORSE_SERVICE {
         if !has_trouble(node, alert) {
             found.extend(troubles_among(successor, &[alert]));

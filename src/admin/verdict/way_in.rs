@@ -21,8 +21,15 @@ fn ways(site: Site<'_>) -> impl Iterator<Item = (&str, &WayInView)> {
 
 /// The nodes that have had the virtual IP for at least this time, each with the address.
 fn holders(site: Site<'_>, for_ms: u64) -> Vec<(&str, &str)> {
-    let holding = ways(site).filter(|(_, way)| way.held_for_ms >= Some(for_ms));
-    holding.filter_map(|(name, way)| Some((name, way.address.as_deref()?))).collect()
+    let mut holders = Vec::new();
+    for (name, way) in ways(site) {
+        if let (Some(address), Some(held_for_ms)) = (&way.address, way.held_for_ms)
+            && held_for_ms >= for_ms
+        {
+            holders.push((name, address.as_str()));
+        }
+    }
+    holders
 }
 
 /// The summary's sentence about the node that has the virtual IP.
@@ -67,6 +74,17 @@ fn balancer_interval_ms(way: &WayInView) -> Option<u64> {
     Some(interval_ms)
 }
 
+/// The nodes that get no health checks, although a balancer checks another node regularly.
+fn unchecked_nodes(site: Site<'_>) -> Vec<&str> {
+    let mut nodes: Vec<_> = ways(site).filter(|(_, way)| way.address.is_none()).collect();
+    let Some(interval_ms) = nodes.iter().filter_map(|(_, way)| balancer_interval_ms(way)).max() else {
+        return Vec::new();
+    };
+    let silence_ms = UNCHECKED_MS_MAX.max(interval_ms * MISSED_CHECKS_MAX);
+    nodes.retain(|(_, way)| way.unchecked_for_ms > silence_ms);
+    nodes.into_iter().map(|(name, _)| name).collect()
+}
+
 pub(super) fn findings(site: Site<'_>) -> Vec<Finding> {
     let mut found = Vec::new();
     if let [(one, address), (other, same)] = holders(site, MOVE_MS_MAX)[..]
@@ -77,14 +95,10 @@ pub(super) fn findings(site: Site<'_>) -> Vec<Finding> {
             "unless a node reports why it cannot take the address, let VRRP (IP protocol 112) pass between them";
         found.push(Finding::new(Warn, "address_twice", says, remedy));
     }
-    let with_balancer = || ways(site).filter(|(_, way)| way.address.is_none());
-    if let Some(interval_ms) = with_balancer().filter_map(|(_, way)| balancer_interval_ms(way)).max() {
-        let silence_ms = UNCHECKED_MS_MAX.max(interval_ms * MISSED_CHECKS_MAX);
-        for (name, _) in with_balancer().filter(|(_, way)| way.unchecked_for_ms > silence_ms) {
-            let says = format!("the balancer checks the other node, but not {name}, so it would lead no user there");
-            let remedy = "give the balancer the present configuration: `lyncpin ctl balancer` prints it";
-            found.push(Finding::new(Warn, format!("not_balanced/{name}"), says, remedy));
-        }
+    for name in unchecked_nodes(site) {
+        let says = format!("the balancer checks the other node, but not {name}, so it would lead no user there");
+        let remedy = "give the balancer the present configuration: `lyncpin ctl balancer` prints it";
+        found.push(Finding::new(Warn, format!("not_balanced/{name}"), says, remedy));
     }
     found
 }
