@@ -9,7 +9,7 @@ use lyncpin_node::clock::now_ms;
 use lyncpin_node::runtime::run_blocking;
 use lyncpin_proto::machine::api_token::{ApiToken, TokenScope};
 use lyncpin_proto::machine::person_id::Address;
-use lyncpin_proto::machine::personal_phone::{PersonalPhone, PhoneAccount, PhoneSignIn};
+use lyncpin_proto::machine::personal_phone::{PersonalPhone, PhoneAccount};
 use lyncpin_proto::text::plural::counted;
 use serde::Serialize;
 use utoipa::ToSchema;
@@ -82,7 +82,7 @@ struct PersonTokenView {
     created_ms: u64,
 }
 
-/// Ends all sign-ins of the accounts that have such a one, also under a former name. Returns how many have ended.
+/// Ends all sign-ins of each account that has a matching one, also under a former name. Returns how many have ended.
 pub(crate) async fn end_admin_sign_ins(
     accounts: &dyn AccountStore,
     is_meant: impl Fn(&SignIn) -> bool,
@@ -90,8 +90,13 @@ pub(crate) async fn end_admin_sign_ins(
     let book = accounts.load()?;
     let all: Vec<&SignIn> = book.sign_ins(now_ms()).map(|(sign_in, _)| sign_in).collect();
     let meant: Vec<&SignIn> = all.iter().copied().filter(|sign_in| is_meant(sign_in)).collect();
-    let ending = all.into_iter().filter(|sign_in| meant.iter().any(|other| other.has_same_account(sign_in)));
-    let ids: Vec<String> = ending.map(|sign_in| sign_in.id.clone()).collect();
+    let mut ids = Vec::new();
+    for sign_in in all {
+        if meant.iter().any(|other| other.has_same_account(sign_in)) {
+            ids.push(sign_in.id.clone());
+        }
+    }
+
     let ended = ids.len();
     if ended > 0 {
         let end = move |book: &mut AccountBook| ids.iter().try_for_each(|id| book.end_sign_in(id));
@@ -117,14 +122,17 @@ impl People {
         let (register, list) = (self.register.clone(), self.list.clone());
         let mut phone_page: Vec<PhoneAccessView> = run_blocking(move || {
             let names = list.phone_book();
-            let view = |(address, phone): (Address, PersonalPhone)| {
+            let mut views = Vec::new();
+            for (address, phone) in phone_records(&register) {
                 let user = address.sip();
                 let sign_ins = phone.sign_ins(now_ms()).count();
                 let tokens = phone.tokens.all.iter().filter(|token| !has_ended(&book, &user, token)).count();
-                let name = names.name_of(&user).unwrap_or_default().to_owned();
-                (sign_ins + tokens > 0).then_some(PhoneAccessView { user, name, sign_ins, tokens })
-            };
-            phone_records(&register).filter_map(view).collect()
+                if sign_ins + tokens > 0 {
+                    let name = names.name_of(&user).unwrap_or_default().to_owned();
+                    views.push(PhoneAccessView { user, name, sign_ins, tokens });
+                }
+            }
+            views
         })
         .await;
         let phone_page_count = phone_page.len();
@@ -139,14 +147,20 @@ impl People {
         let Holder { marks, subject, binding, .. } = self.register.address_record(address).holder;
         let domains = [marks.domain, self.record_at(address)?.domain_holder().map(str::to_owned)];
         let names = [Some(address.as_str().to_owned()), binding.map(|binding| binding.name)];
-        Ok(move |sign_in: &SignIn| match (sign_in.domain_account(), &sign_in.provided) {
-            (_, Some(provided)) if subject.as_ref() == Some(&provided.subject) => true,
-            (Some(id), _) => domains.iter().flatten().any(|own| own == id) || self.list_has(address, id),
-            (None, Some(_)) => names.iter().flatten().any(|name| sign_in.name.to_lowercase() == format!("sso:{name}")),
-            (None, None) => {
-                let user = book.account(&sign_in.name).and_then(|account| account.user.as_deref());
-                user.map(Address::of).as_ref() == Some(address)
+        Ok(move |sign_in: &SignIn| {
+            if let Some(provided) = &sign_in.provided
+                && subject.as_ref() == Some(&provided.subject)
+            {
+                return true;
             }
+            if let Some(id) = sign_in.domain_account() {
+                return domains.iter().flatten().any(|own| own == id) || self.list_has(address, id);
+            }
+            if sign_in.provided.is_some() {
+                return names.iter().flatten().any(|name| sign_in.name.to_lowercase() == format!("sso:{name}"));
+            }
+            let Some(account) = book.account(&sign_in.name) else { return false };
+            account.user.as_deref().map(Address::of).as_ref() == Some(address)
         })
     }
 
@@ -158,28 +172,38 @@ impl People {
         let AddressRecord { holder, barred_subjects, .. } = self.register.address_record(address);
         let phone = self.record_at(address)?;
         let book = self.accounts.load()?;
-        let of_phone_page = |sign_in: &PhoneSignIn| {
+        let is_own = self.is_own_sign_in(address)?;
+
+        let mut sign_ins = Vec::new();
+        for sign_in in phone.sign_ins(now_ms()) {
             let account = match &sign_in.account {
                 PhoneAccount::Local { name, .. } => format!("account {name}"),
                 PhoneAccount::Domain(_) => "domain account".to_owned(),
                 PhoneAccount::Provider => "single sign-on".to_owned(),
             };
-            PersonSignInView { account, began_ms: sign_in.began_ms }
-        };
-        let is_own = self.is_own_sign_in(address)?;
-        let of_admin_page = book.sign_ins(now_ms()).filter(|(sign_in, _)| is_own(sign_in)).map(|(sign_in, role)| {
-            let account = format!("{} as {role} of the admin page", sign_in.name);
-            PersonSignInView { account, began_ms: sign_in.began_ms }
-        });
-        let token = |token: &ApiToken| PersonTokenView {
-            name: token.name.clone(),
-            scope: token.scope,
-            created_ms: token.created_ms,
-        };
+            sign_ins.push(PersonSignInView { account, began_ms: sign_in.began_ms });
+        }
+        for (sign_in, role) in book.sign_ins(now_ms()) {
+            if is_own(sign_in) {
+                let account = format!("{} as {role} of the admin page", sign_in.name);
+                sign_ins.push(PersonSignInView { account, began_ms: sign_in.began_ms });
+            }
+        }
+
+        let mut tokens = Vec::new();
+        for token in &phone.tokens.all {
+            if !has_ended(&book, address.as_str(), token) {
+                tokens.push(PersonTokenView {
+                    name: token.name.clone(),
+                    scope: token.scope,
+                    created_ms: token.created_ms,
+                });
+            }
+        }
         Ok(AccessView {
             id: holder.id.to_string(),
-            sign_ins: phone.sign_ins(now_ms()).map(of_phone_page).chain(of_admin_page).collect(),
-            tokens: phone.tokens.all.iter().filter(|one| !has_ended(&book, address.as_str(), one)).map(token).collect(),
+            sign_ins,
+            tokens,
             is_invited: self.invitation_at(address).is_some(),
             is_bound: holder.subject.is_some() || !barred_subjects.is_empty(),
         })

@@ -21,6 +21,7 @@ use super::listing::Listing;
 use super::machine::{AWAY_MS_MAX, AddressRecord, State};
 use super::moves::{Decision, Draft};
 use super::older;
+use super::questions::candidate_addresses;
 use super::review::Context;
 
 /// Updates the draft, and returns the open questions and the rows that were read.
@@ -37,19 +38,7 @@ pub(super) fn follow(
         let similar = Resemblances::new(people.iter().map(|person| person.description.clone()).enumerate());
         listing = listing.with_similar_rows(list, mask, &draft.records, &similar);
     }
-    let addresses: BTreeSet<&Address> = people.iter().map(|person| &person.address).collect();
-    // After a start, any row may be new if the list has changed in the meantime.
-    let has_changed = people.iter().any(|person| person.without_row == WithoutRow::Leaves && !person.is_asked);
-    let mut rows = Vec::new();
-    for (address, listed) in listing.rows.iter().filter(|(address, _)| !settled.contains(*address)) {
-        rows.push(Rows {
-            address: address.clone(),
-            description: listed.description.clone(),
-            has_domain_account: listed.marks.domain.is_some(),
-            are_established: !addresses.contains(address) && !context.is_new(address).unwrap_or(has_changed),
-            ..Rows::default()
-        });
-    }
+    let rows = unsettled_rows(&listing, &people, &settled, context);
     let listed_count = draft.records.values().filter(|record| record.holder.state == State::Listed).count();
     let extent = Extent { people_count: listed_count.max(context.file.people_count), ..context.file };
     let mut comparison = compare(&people, &rows, extent);
@@ -73,9 +62,37 @@ pub(super) fn follow(
     for (from, to) in moves {
         draft.move_person(&from, to);
     }
+
     let questions = Vec::from_iter(comparison.questions.into_values());
-    let waiting: BTreeSet<&Address> =
-        questions.iter().flat_map(|one| &one.candidates).map(|(address, _)| address).collect();
+    note_listed_rows(&listing, &questions, draft);
+    older::drop_lapsed_candidates(&mut draft.records);
+    (questions, listing)
+}
+
+/// The sources' side of the comparison.
+fn unsettled_rows(listing: &Listing, people: &[Person], settled: &BTreeSet<Address>, context: &Context) -> Vec<Rows> {
+    let addresses: BTreeSet<&Address> = people.iter().map(|person| &person.address).collect();
+    // After a start, any row may be new if the list has changed in the meantime.
+    let has_changed = people.iter().any(|person| person.without_row == WithoutRow::Leaves && !person.is_asked);
+    let mut rows = Vec::new();
+    for (address, listed) in &listing.rows {
+        if settled.contains(address) {
+            continue;
+        }
+        rows.push(Rows {
+            address: address.clone(),
+            description: listed.description.clone(),
+            has_domain_account: listed.marks.domain.is_some(),
+            are_established: !addresses.contains(address) && !context.is_new(address).unwrap_or(has_changed),
+            ..Rows::default()
+        });
+    }
+    rows
+}
+
+/// Stores the rows at each address of the register with its holder, unless they wait for an answer.
+fn note_listed_rows(listing: &Listing, questions: &[Question], draft: &mut Draft) {
+    let waiting: BTreeSet<&Address> = candidate_addresses(questions).collect();
     let masked: BTreeSet<&Address> =
         questions.iter().flat_map(|one| &one.rows.hidden).map(|(_, address)| address).collect();
     for (address, listed) in &listing.rows {
@@ -91,8 +108,6 @@ pub(super) fn follow(
             holder.is_contested = listed.may_be_several_people();
         }
     }
-    older::drop_lapsed_candidates(&mut draft.records);
-    (questions, listing)
 }
 
 /// The register's side of the comparison.
@@ -103,7 +118,7 @@ struct Changes {
     settled: BTreeSet<Address>,
 }
 
-/// Also ends the people who have certainly left.
+/// Finds the people whose rows have changed. Also ends those who have certainly left.
 fn find_changes(
     listing: &Listing,
     context: &Context,
@@ -111,7 +126,8 @@ fn find_changes(
     draft: &mut Draft,
 ) -> Changes {
     let mut changes = Changes::default();
-    let (mut ended, mut confirmed) = (Vec::new(), Vec::new());
+    let mut ended = Vec::new();
+    let mut confirmed = Vec::new();
     for record in draft.records.values().filter(|record| record.holder.state != State::Vacant) {
         let AddressRecord { address, holder, .. } = record;
         let here = listing.rows.get(address);
@@ -121,6 +137,7 @@ fn find_changes(
             ended.push(address.clone());
             continue;
         }
+
         let mut identified_at = listing.identify(record, &draft.records).cloned();
         let mut answer = None;
         match decisions.get(&holder.id) {
@@ -131,6 +148,7 @@ fn find_changes(
             Some(Decision::IsNoneOf(_)) => answer = Some(Answer::Colleague),
             _ => {}
         }
+
         let stays = match (here, &identified_at, &holder.description) {
             (None, ..) => false,
             (Some(_), Some(other), _) => other == address,
@@ -144,6 +162,7 @@ fn find_changes(
             }
             continue;
         }
+
         let was_listed = holder.state != State::Away || is_asked;
         changes.people.push(Person {
             address: address.clone(),
@@ -180,6 +199,7 @@ fn let_rows_wait(question: &mut Question, listing: &Listing, draft: &mut Draft) 
             question.rows.hidden.push((Source::ActiveDirectory, other.clone()));
         }
     }
+
     let here = listing.rows.get(&address);
     let is_displaced = here.is_some() && question.candidates.iter().all(|(other, _)| *other != address);
     // An entered row cannot be masked, and an account that is added for it must not become this person's.

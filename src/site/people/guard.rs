@@ -32,6 +32,7 @@ use super::People;
 use super::kept_calls::KeptCalls;
 use super::machine::{AddressRecord, Holder, State};
 use super::register::Register;
+use super::review::account_addresses;
 use super::waiting_phones::Claims;
 
 /// The most periods that are kept for one person. The oldest one is dropped first.
@@ -186,9 +187,13 @@ impl PhoneGuard {
     }
 
     pub(super) fn shares(&self, hash: u64, person: &PersonId) -> bool {
-        self.phones
-            .iter()
-            .any(|phone| phone.hash == hash && (phone.sharers.len() >= SHARERS_MAX || phone.sharers.contains(person)))
+        for phone in &self.phones {
+            let is_team_phone = phone.sharers.len() >= SHARERS_MAX;
+            if phone.hash == hash && (is_team_phone || phone.sharers.contains(person)) {
+                return true;
+            }
+        }
+        false
     }
 
     fn newcomers(&self) -> BTreeSet<&PersonId> {
@@ -239,8 +244,7 @@ struct Changes {
 
 impl Changes {
     fn find(register: &Register, list: &Directory, book: &AccountBook, feed: &CallFeed, now_ms: u64) -> Self {
-        let users = book.accounts().iter().flat_map(|account| &account.user);
-        let with_account: BTreeSet<Address> = users.map(|user| Address::of(user)).collect();
+        let with_account: BTreeSet<Address> = account_addresses(book).collect();
         let mut changes = Self { claims: Claims::read(register), ..Self::default() };
         for AddressRecord { address, holder, .. } in register.all() {
             if !matches!(holder.state, State::Listed | State::Away) {
@@ -251,6 +255,7 @@ impl Changes {
                 || holder.subject.is_some()
                 || holder.invitation.is_some()
                 || register.0.store().read(&personal_phone::key(address.as_str())).is_some();
+
             let mut guard = holder.guard.clone();
             guard.passed.retain(|calls| !feed.has_expired(calls.stay.until_ms));
             guard.withheld.retain(|calls| !feed.has_expired(calls.until_ms));

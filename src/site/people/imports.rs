@@ -52,20 +52,24 @@ impl Stakeholders for People {
     }
 }
 
-/// The same facts, for another thread.
-struct Detached<'d>(&'d UserList, Register, Stakes);
+/// The facts of [`Stakeholders`], for use on another thread.
+struct Detached<'d> {
+    list: &'d UserList,
+    register: Register,
+    stakes: Stakes,
+}
 
 impl Stakeholders for Detached<'_> {
     fn stake(&self, address: &Address) -> Stake {
-        self.2.get(&self.1.address_record(address))
+        self.stakes.get(&self.register.address_record(address))
     }
 
     fn with_access(&self) -> Arc<BTreeSet<Address>> {
-        self.2.0.clone()
+        self.stakes.0.clone()
     }
 
     fn employee_ids(&self) -> BTreeMap<Address, String> {
-        employee_ids(self.0)
+        employee_ids(self.list)
     }
 }
 
@@ -160,7 +164,8 @@ impl People {
         &self,
         mut answered: Vec<(Question, Answer)>,
     ) -> Result<Option<String>, NotDone> {
-        let (mut applied, mut about_phones) = (None, Vec::new());
+        let mut applied = None;
+        let mut about_phones = Vec::new();
         if answered.iter().any(|(question, _)| question.is_held_back)
             && let Some(plan) = self.plan_held_import(answered.clone()).await?
         {
@@ -203,7 +208,7 @@ impl People {
         let (list, register, stakes) = (self.list.clone(), self.register.clone(), self.stakes());
         let book = self.accounts.load()?;
         let planning = run_blocking(move || {
-            let people = Detached(&list, register, stakes);
+            let people = Detached { list: &list, register, stakes };
             let present = PresentList {
                 visit: &|visit| {
                     for entry in list.entries() {
@@ -222,17 +227,22 @@ impl People {
     /// Leavers lose their entries and their access before any row is written, so an interruption grants nothing.
     async fn write_plan(&self, mut plan: Plan, outdated: &[Question]) -> Result<(), NotDone> {
         let identities = std::mem::take(&mut plan.identities);
-        let (mut leavers, mut others) = (BTreeMap::new(), BTreeMap::new());
+        let mut leavers = BTreeMap::new();
+        let mut others = BTreeMap::new();
         for (address, answer) in identities.decisions {
             let holder = self.register.address_record(&address).holder;
+            if holder.state == State::Vacant {
+                continue;
+            }
             match answer {
-                _ if holder.state == State::Vacant => None,
                 Answer::Successor => leavers.insert(holder.id, Decision::HasLeft),
                 Answer::Same(to) => others.insert(holder.id, Decision::IsAt(to)),
                 Answer::Colleague => others.insert(holder.id, Decision::IsNoneOf(Vec::new())),
             };
         }
-        let (mut removals, mut moves) = (Vec::new(), Vec::new());
+
+        let mut removals = Vec::new();
+        let mut moves = Vec::new();
         let moving: BTreeSet<Address> = identities.moves.keys().cloned().collect();
         for mut entry in self.entries_at(moving).await.into_values().flatten() {
             if let Some(sip) = &identities.moves[&entry.address()] {
@@ -242,6 +252,7 @@ impl People {
                 removals.push((entry.user.id, None));
             }
         }
+
         source_rows::revise(&self.list, removals).await.map_err(not_done)?;
         self.carry_out(leavers).await?;
         // A new entry may get the id of a removed one, and must not count as its edit.

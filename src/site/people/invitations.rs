@@ -17,6 +17,7 @@ use utoipa::ToSchema;
 
 use super::People;
 use super::machine::{AddressRecord, Invitation};
+use super::review::account_addresses;
 
 const TOKEN_PREFIX: &str = "lyncpin-invitation-";
 const VALID_MS: u64 = 7 * 24 * 3_600_000;
@@ -85,8 +86,7 @@ impl People {
         let book = self.accounts.load()?;
         let list = self.list.clone();
         Ok(run_blocking(move || {
-            let mut have_account: BTreeSet<Address> =
-                book.accounts().iter().flat_map(|one| &one.user).map(|user| Address::of(user)).collect();
+            let mut have_account: BTreeSet<Address> = account_addresses(&book).collect();
             let mut invited = BTreeMap::new();
             for entry in list.entries() {
                 let address = Address::of(&entry.user.appearance.sip);
@@ -97,7 +97,9 @@ impl People {
                     invited.entry(address).or_insert(entry.user);
                 }
             }
-            invited.retain(|address, _| only.is_some() || !have_account.contains(address));
+            if only.is_none() {
+                invited.retain(|address, _| !have_account.contains(address));
+            }
             invited
         })
         .await)
@@ -107,20 +109,30 @@ impl People {
     pub(super) fn invitation_at(&self, address: &Address) -> Option<Invitation> {
         let invitation = self.register.address_record(address).holder.invitation?;
         let book = self.accounts.load().ok()?;
-        (now_ms() < invitation.expires_ms && invitation.password == password_mark(&book, address)).then_some(invitation)
+        if now_ms() >= invitation.expires_ms || invitation.password != password_mark(&book, address) {
+            return None;
+        }
+        Some(invitation)
     }
 
     /// The address of the person whom this token invites now.
     pub fn invitee(&self, token: &str) -> Result<Address, PhoneError> {
+        let Some(user) = user_of_token(TOKEN_PREFIX, token) else {
+            return Err(PhoneProblem::InvitationInvalid.refused());
+        };
         let id = hashed_token(token);
-        let is_invited = |address: &Address| self.invitation_at(address).is_some_and(|invitation| invitation.id == id);
-        let found = user_of_token(TOKEN_PREFIX, token)
-            .and_then(|user| self.register.places(&Address::of(&user)).find(is_invited));
-        let address = found.ok_or_else(|| PhoneProblem::InvitationInvalid.refused())?;
-        if self.register.address_record(&address).holder.is_closed() {
-            return Err(PhoneProblem::InDoubt.refused());
+        // The person may have moved since the token was issued.
+        for address in self.register.places(&Address::of(&user)) {
+            let Some(invitation) = self.invitation_at(&address) else { continue };
+            if invitation.id != id {
+                continue;
+            }
+            if self.register.address_record(&address).holder.is_closed() {
+                return Err(PhoneProblem::InDoubt.refused());
+            }
+            return Ok(address);
         }
-        Ok(address)
+        Err(PhoneProblem::InvitationInvalid.refused())
     }
 
     /// Uses an invitation up, and gives the person's account this hash of a password. Returns the account's name.
@@ -132,16 +144,22 @@ impl People {
         let address = self.invitee(token)?;
         let device =
             self.list.in_use().directory.appearances_of(address.as_str()).next().map(|entry| entry.device.to_owned());
-        let device = device.ok_or_else(|| PhoneProblem::NoPhone.refused())?;
+        let Some(device) = device else { return Err(PhoneProblem::NoPhone.refused()) };
+
         let id = hashed_token(token);
         let use_up = |address_record: &mut AddressRecord| {
             let used = address_record.holder.invitation.take_if(|invitation| invitation.id == id);
-            used.map(drop).ok_or_else(|| PhoneProblem::InvitationInvalid.refused())
+            if used.is_none() {
+                return Err(PhoneProblem::InvitationInvalid.refused());
+            }
+            Ok(())
         };
-        self.register.edit(std::slice::from_ref(&address), use_up).await.map_err(|error| match error {
-            EditError::Rejected(refusal) => refusal,
-            error => NotDone::failed(error).into(),
-        })?;
+        match self.register.edit(std::slice::from_ref(&address), use_up).await {
+            Ok(()) => {}
+            Err(EditError::Rejected(refusal)) => return Err(refusal),
+            Err(error) => return Err(NotDone::failed(error).into()),
+        }
+
         let user = address.clone();
         let set_password = move |book: &mut AccountBook| match own_account(book, &user) {
             Some(name) => book.change(&name, None, Some(password.clone()), false),
@@ -157,20 +175,33 @@ impl People {
 
 /// An invitation never sets the password of an account that may use the admin page.
 fn own_account(book: &AccountBook, address: &Address) -> Option<String> {
-    let is_own = |account: &&Account| {
-        account.role == Role::User && account.user.as_deref().map(Address::of).as_ref() == Some(address)
-    };
-    book.accounts().iter().find(is_own).map(|account| account.name.clone())
+    for account in book.accounts() {
+        let Some(user) = &account.user else { continue };
+        if account.role == Role::User && Address::of(user) == *address {
+            return Some(account.name.clone());
+        }
+    }
+    None
 }
 
+/// Identifies the person's present password. An invitation ends when this value changes.
 fn password_mark(book: &AccountBook, address: &Address) -> Option<String> {
-    Some(hashed_token(&book.account(&own_account(book, address)?)?.password))
+    let name = own_account(book, address)?;
+    let account = book.account(&name)?;
+    Some(hashed_token(&account.password))
 }
 
-/// The person's address, or else the extension.
+/// The name of a new account: the person's address, or else the extension. If it is taken, a number is appended.
 fn free_name(book: &AccountBook, address: &Address, device: &str) -> String {
-    let of_address = account_name(address.as_str()).ok().filter(|name| !is_generated(name));
-    let wanted = of_address.or_else(|| account_name(device).ok()).unwrap_or_else(|| "phone".to_owned());
-    let numbered = (2..=u32::MAX).map(|n| format!("{wanted}-{n}"));
-    [wanted.clone()].into_iter().chain(numbered).find(|name| book.account(name).is_none()).unwrap_or_default()
+    let wanted = match account_name(address.as_str()) {
+        Ok(name) if !is_generated(&name) => name,
+        _ => account_name(device).unwrap_or_else(|_| "phone".to_owned()),
+    };
+    let mut name = wanted.clone();
+    let mut suffix = 1_u32;
+    while book.account(&name).is_some() {
+        suffix += 1;
+        name = format!("{wanted}-{suffix}");
+    }
+    name
 }

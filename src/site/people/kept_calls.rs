@@ -28,7 +28,7 @@ use serde::{Deserialize, Serialize};
 
 use super::People;
 use super::guard::people_at;
-use super::machine::{AddressRecord, State, Stay};
+use super::machine::{AddressPeriod, AddressRecord, State};
 use super::register::Register;
 use super::waiting_phones::{WaitingPhones, placeholder, waiting_phones};
 
@@ -47,7 +47,7 @@ const BATCH: usize = 64;
 pub struct KeptCalls {
     pub person: PersonId,
     /// It ends at `u64::MAX` while the person has the phone.
-    pub stay: Stay,
+    pub stay: AddressPeriod,
     phone: Appearance,
     /// The lines of the person's other phones.
     other_lines: Vec<String>,
@@ -124,8 +124,9 @@ impl Situation {
             }
             all_kept.extend(record.kept_calls);
         }
-        let room = (self.list.len() + EXTRA_PLACEHOLDERS_MAX)
-            .saturating_sub(all_kept.iter().filter(|kept| kept.is_of_placeholder() && kept.is_watched).count());
+
+        let placeholders_count = all_kept.iter().filter(|kept| kept.is_of_placeholder() && kept.is_watched).count();
+        let room = (self.list.len() + EXTRA_PLACEHOLDERS_MAX).saturating_sub(placeholders_count);
         let new = waiting.values().filter_map(|(phone, since_ms)| self.new_placeholder(phone, *since_ms));
         steps.extend(new.take(room).map(Step::Keep));
         for kept in all_kept {
@@ -143,12 +144,14 @@ impl Situation {
         if kept_calls.iter().any(|kept| kept.stay.until_ms == u64::MAX) {
             return None;
         }
-        let from_ms =
-            kept_calls.iter().find(|kept| kept.heirs.is_empty()).map_or(from_ms, |earlier| earlier.stay.from_ms);
+        let from_ms = match kept_calls.iter().find(|kept| kept.heirs.is_empty()) {
+            Some(earlier) => earlier.stay.from_ms,
+            None => from_ms,
+        };
         Some(KeptCalls {
             person: holder.id,
             phone: Appearance { sip: address.sip(), ..phone.clone() },
-            stay: Stay { address, from_ms, until_ms: u64::MAX },
+            stay: AddressPeriod { address, from_ms, until_ms: u64::MAX },
             other_lines: Vec::new(),
             is_watched: true,
             heirs: Vec::new(),
@@ -165,12 +168,17 @@ impl Situation {
         let in_use = own_phones(&self.list, user, choice(&self.register.0, user).as_ref());
         let mut missing = Vec::new();
         for phone in &phones {
-            let is_other = |other: &&Appearance| other.phone_hash() != phone.phone_hash() && other.line != phone.line;
+            let mut other_lines = Vec::new();
+            for other in &phones {
+                if other.phone_hash() != phone.phone_hash() && other.line != phone.line {
+                    other_lines.push(other.line.clone());
+                }
+            }
             let kept = KeptCalls {
                 person: record.holder.id.clone(),
-                stay: Stay { address: record.address.clone(), from_ms: self.now_ms, until_ms: u64::MAX },
+                stay: AddressPeriod { address: record.address.clone(), from_ms: self.now_ms, until_ms: u64::MAX },
                 phone: phone.clone(),
-                other_lines: phones.iter().filter(is_other).map(|other| other.line.clone()).collect(),
+                other_lines,
                 is_watched: record.holder.is_closed() && in_use.contains(phone),
                 heirs: Vec::new(),
             };
@@ -194,11 +202,15 @@ impl Situation {
             if !is_asked {
                 return Some(Step::Drop(kept));
             }
-            let has_returned = kept.stay.until_ms != u64::MAX;
+            if kept.stay.until_ms == u64::MAX {
+                return None;
+            }
+            // The person has got the phone back.
             kept.stay.until_ms = u64::MAX;
             kept.heirs.clear();
-            return has_returned.then_some(Step::Keep(kept));
+            return Some(Step::Keep(kept));
         }
+
         let has_just_lost_it = kept.stay.until_ms == u64::MAX;
         kept.stay.until_ms = kept.stay.until_ms.min(self.now_ms);
         let mut heirs = people_at(&self.list, &kept.phone);
@@ -206,7 +218,9 @@ impl Situation {
         if !heirs.is_empty() {
             return Some(Step::Pass(kept, heirs));
         }
-        if (!own_phones.is_empty() && !has_waiting_row) || self.now_ms - kept.stay.until_ms > WEEK_MS {
+        let has_moved_on = !own_phones.is_empty() && !has_waiting_row;
+        let has_expired = self.now_ms - kept.stay.until_ms > WEEK_MS;
+        if has_moved_on || has_expired {
             return Some(Step::Drop(kept));
         }
         // A leaver is removed before the successor is added.

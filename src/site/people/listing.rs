@@ -38,11 +38,19 @@ impl Listing {
         if records.is_empty() {
             return Self::default();
         }
-        let marks = records.values().map(|record| &record.holder.marks);
-        let ids: BTreeSet<&String> = marks.flat_map(|marks| marks.entries.iter().chain(&marks.domain)).collect();
-        let with_ids = source_rows::entered(list).chain(source_rows::read_from(list, Source::ActiveDirectory));
-        let identified = with_ids.filter(|row| ids.contains(&row.user.id)).map(|row| row.address());
-        Self::at(list, mask, records, &identified.collect())
+        let mut ids: BTreeSet<&String> = BTreeSet::new();
+        for record in records.values() {
+            ids.extend(&record.holder.marks.entries);
+            ids.extend(&record.holder.marks.domain);
+        }
+        // Rows of the users file have no lasting ids.
+        let mut identified = BTreeSet::new();
+        for row in source_rows::entered(list).chain(source_rows::read_from(list, Source::ActiveDirectory)) {
+            if ids.contains(&row.user.id) {
+                identified.insert(row.address());
+            }
+        }
+        Self::at(list, mask, records, &identified)
     }
 
     /// Adds the addresses whose rows share a fact with one of these people.
@@ -53,9 +61,13 @@ impl Listing {
         records: &AddressRecords,
         people: &Resemblances,
     ) -> Self {
-        let similar = source_rows::all(list).filter(|row| !people.find(&row.description()).is_empty());
-        let further: BTreeSet<Address> =
-            similar.map(|row| row.address()).filter(|one| !records.contains_key(one)).collect();
+        let mut further = BTreeSet::new();
+        for row in source_rows::all(list) {
+            let is_similar = !people.find(&row.description()).is_empty();
+            if is_similar && !records.contains_key(&row.address()) {
+                further.insert(row.address());
+            }
+        }
         if !further.is_empty() {
             for (address, rows) in Self::at(list, mask, &AddressRecords::new(), &further).rows {
                 self.rows.entry(address).or_insert(rows);
@@ -77,7 +89,8 @@ impl Listing {
             let SourceRow { source, user, .. } = row;
             let rows = listing.rows.entry(address.clone()).or_default();
             rows.description.add(&description);
-            rows.each.push(((source != Source::File).then(|| user.id.clone()), description));
+            let id = if source == Source::File { None } else { Some(user.id.clone()) };
+            rows.each.push((id, description));
             match source {
                 Source::Entered => {
                     rows.marks.entries.push(user.id.clone());
@@ -86,8 +99,9 @@ impl Listing {
                 Source::ActiveDirectory => _ = accounts.insert(user.id, address),
                 Source::File => {
                     let row = FileRow { name: user.person.name.clone(), device: user.appearance.device.clone() };
-                    let both = rows.marks.in_file.take().into_iter().chain([row]);
-                    rows.marks.in_file = both.min_by(|one, other| one.device.cmp(&other.device));
+                    if rows.marks.in_file.as_ref().is_none_or(|first| row.device < first.device) {
+                        rows.marks.in_file = Some(row);
+                    }
                     // Both nodes must store the same order, although one reads the file and the other the store.
                     let place = rows.in_file.partition_point(|other| other.id < user.id);
                     rows.in_file.insert(place, user);
@@ -103,11 +117,18 @@ impl Listing {
     /// While two people swap their addresses, both accounts have the same one. Then its holder keeps it, and the other
     /// person stays at the former address, so that neither counts as having left.
     fn place_accounts(&mut self, accounts: &BTreeMap<String, Address>, address_records: &AddressRecords) {
-        let holders = address_records
-            .iter()
-            .filter_map(|(address, address_record)| Some((address_record.holder.marks.domain.as_ref()?, address)));
-        let (staying, moving): (Vec<_>, Vec<_>) =
-            holders.filter(|(id, _)| accounts.contains_key(*id)).partition(|(id, address)| accounts[*id] == **address);
+        let mut staying = Vec::new();
+        let mut moving = Vec::new();
+        for (address, record) in address_records {
+            let Some(id) = &record.holder.marks.domain else { continue };
+            let Some(listed_at) = accounts.get(id) else { continue };
+            if listed_at == address {
+                staying.push((id, address));
+            } else {
+                moving.push((id, address));
+            }
+        }
+
         // Every node must choose the same one of several.
         for (id, address) in staying.into_iter().chain(accounts).chain(moving) {
             if self.domain_at(address).is_none() && !self.by_domain.contains_key(id) {
@@ -131,14 +152,17 @@ impl Listing {
         let here = self.rows.get(address);
         if holder.is_contested {
             // It is not known whose accounts and calls these are, so none of the people inherits them.
-            let Some((before, here)) = holder.description.as_ref().zip(here) else { return true };
+            let (Some(before), Some(here)) = (&holder.description, here) else { return true };
             let now = &here.description;
             return !before.has_names_and_mails_of(now) || !now.has_names_and_mails_of(before);
         }
+        // Another domain account has replaced the holder's.
+        if self.lacks_account_of(holder) && self.domain_at(address).is_some() {
+            return true;
+        }
         let Marks { domain, in_file, .. } = &holder.marks;
         let is_unknown = holder.description.is_none() && in_file.is_none() && domain.is_none();
-        (self.lacks_account_of(holder) && self.domain_at(address).is_some())
-            || (holder.state == State::Away && is_unknown && here.is_some())
+        holder.state == State::Away && is_unknown && here.is_some()
     }
 
     /// The address that has the holder's domain account or edited entry, unless it also has another person's row.
@@ -150,8 +174,13 @@ impl Listing {
         if holder.description.is_some() && rows.has_stranger(holder) {
             return None;
         }
-        let is_occupied = found != address && records.get(found).is_some_and(|other| rows.has_row_of(&other.holder));
-        (!is_occupied).then_some(found)
+        if found != address
+            && let Some(other) = records.get(found)
+            && rows.has_row_of(&other.holder)
+        {
+            return None;
+        }
+        Some(found)
     }
 
     /// An entry identifies only a listed person, because a later one may get its id.
@@ -160,9 +189,16 @@ impl Listing {
             return None;
         }
         let mut addresses = holder.marks.entries.iter().filter_map(|id| self.by_entry.get(id));
-        let own = addresses.clone().find(|other| *other == address);
-        let has_other_source = self.rows.get(address).is_some_and(|here| here.marks.entries.len() < here.each.len());
-        if own.is_some() || has_other_source { own } else { addresses.next() }
+        if let Some(own) = addresses.clone().find(|other| *other == address) {
+            return Some(own);
+        }
+        // If another source still has a row here, the person does not move with an entry.
+        if let Some(here) = self.rows.get(address)
+            && here.marks.entries.len() < here.each.len()
+        {
+            return None;
+        }
+        addresses.next()
     }
 }
 
@@ -177,11 +213,14 @@ impl ListedRows {
         if !self.may_be_several_people() {
             return false;
         }
-        let is_own =
-            |id: &String| marks.domain.as_ref() == Some(id) || (*state == State::Listed && marks.entries.contains(id));
         let mut known = description.clone().unwrap_or_default();
-        for (_, row) in self.each.iter().filter(|(id, _)| id.as_ref().is_some_and(is_own)) {
-            known.add(row);
+        for (id, row) in &self.each {
+            let Some(id) = id else { continue };
+            let is_own_account = marks.domain.as_ref() == Some(id);
+            let is_own_entry = *state == State::Listed && marks.entries.contains(id);
+            if is_own_account || is_own_entry {
+                known.add(row);
+            }
         }
         !known.has_names_and_mails_of(&self.description)
     }
@@ -194,9 +233,10 @@ impl ListedRows {
 
     /// Whether one of the rows is the unchanged row of a listed person without a domain account.
     fn has_row_of(&self, holder: &Holder) -> bool {
-        let (State::Listed, None, Some(before)) = (holder.state, &holder.marks.domain, &holder.description) else {
+        if holder.state != State::Listed || holder.marks.domain.is_some() {
             return false;
-        };
+        }
+        let Some(before) = &holder.description else { return false };
         self.each.iter().any(|(_, row)| before.is_repeated_by(row))
     }
 }

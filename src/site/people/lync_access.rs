@@ -127,7 +127,10 @@ impl LyncAccess {
     async fn reviewed_list(&self) -> Option<Arc<Directory>> {
         let reviewed = self.people.reviewed.lock().await.list.upgrade()?;
         let is_in_use = Arc::ptr_eq(&reviewed.directory, &self.node.rules.load().directory);
-        (is_in_use && self.people.list.is_whole()).then(|| reviewed.directory.clone())
+        if !is_in_use || !self.people.list.is_whole() {
+            return None;
+        }
+        Some(reviewed.directory.clone())
     }
 }
 
@@ -187,7 +190,9 @@ fn sessions_to_end(records: &Records, barred: &BarredPhones, list: Option<&Direc
             }
         }
     }
-    if lost_count < HELD_BACK_MIN || lost_count * 2 <= sessions_count {
+
+    let is_list_plausible = lost_count < HELD_BACK_MIN || lost_count * 2 <= sessions_count;
+    if is_list_plausible {
         ending.append(&mut losing);
     } else if !losing.is_empty() {
         warn!(sessions = losing.len(), "the user list changes the phones of most sessions, so they stay signed in");

@@ -49,7 +49,7 @@ pub struct Holder {
     pub left_ms: Option<u64>,
     /// Oldest first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub former: Vec<Stay>,
+    pub former: Vec<AddressPeriod>,
     /// The hash of the person's account at the provider of single sign-on.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub subject: Option<String>,
@@ -89,6 +89,8 @@ pub struct Holder {
     pub is_contested: bool,
 }
 
+/// A holder's relation to the user list.
+///
 /// ```text
 ///  Unchecked ──┐            ┌── the list lacks the person ─▶ Away ── proof, or "same person" ──▶ Listed
 ///  Restored ───┼─▶ Listed ──┤                                 └── "successor", or a week without a question ──▶ a new id
@@ -108,7 +110,7 @@ pub enum State {
     Away,
 }
 
-/// By what the sources of the list identify the person at an address.
+/// The ids by which the sources of the list identify the person at an address.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Marks {
@@ -132,7 +134,7 @@ pub struct FileRow {
 
 /// The time in which a person had a former address.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Stay {
+pub struct AddressPeriod {
     pub address: Address,
     pub from_ms: u64,
     pub until_ms: u64,
@@ -194,18 +196,18 @@ impl Holder {
     }
 
     /// All addresses with their times, the present one last.
-    pub fn stays(&self, present: &Address) -> impl Iterator<Item = Stay> {
-        let present = Stay { address: present.clone(), from_ms: self.since_ms, until_ms: u64::MAX };
+    pub fn stays(&self, present: &Address) -> impl Iterator<Item = AddressPeriod> {
+        let present = AddressPeriod { address: present.clone(), from_ms: self.since_ms, until_ms: u64::MAX };
         self.former.iter().cloned().chain([present])
     }
 
-    /// The stays whose journals may have this person's calls, including inherited ones.
-    pub fn stays_with_calls(&self, present: &Address) -> impl Iterator<Item = Stay> {
+    /// The periods whose journals may have this person's calls, including inherited ones.
+    pub fn stays_with_calls(&self, present: &Address) -> impl Iterator<Item = AddressPeriod> {
         self.stays(present).chain(self.guard.passed.iter().map(|passed| passed.stay.clone()))
     }
 
-    /// Whether a call at the address of this stay is this person's. Only its time shows that if it names no person.
-    pub fn has_made(&self, call: &PhoneCall, stay: &Stay) -> bool {
+    /// Whether a call at this period's address is this person's. If the call names no person, its time decides.
+    pub fn has_made(&self, call: &PhoneCall, stay: &AddressPeriod) -> bool {
         if self.guard.withholds(call.started_ms, &Vec::from_iter(&call.people)) {
             return false;
         }

@@ -247,7 +247,10 @@ impl People {
                 break;
             }
             let is_compared = self.serves_alone || self.compare(&mut decisions).await?;
-            if is_compared && (inputs.differs_at_most_in_callers(&reviewed) || self.review_access(&inputs).await?) {
+            if !is_compared {
+                continue;
+            }
+            if inputs.differs_at_most_in_callers(&reviewed) || self.review_access(&inputs).await? {
                 *reviewed = inputs;
                 break;
             }

@@ -7,11 +7,11 @@ use lyncpin_proto::machine::person_id::{Address, PersonId};
 use lyncpin_proto::machine::transaction::fingerprint;
 
 use super::listing::ListedRows;
-use super::machine::{AddressRecord, Holder, Marks, State, Stay};
+use super::machine::{AddressPeriod, AddressRecord, Holder, Marks, State};
 use super::older;
 use super::review::{AddressRecords, add_vacant};
 
-/// Former addresses, aliases or colleagues of one person. Of more, the oldest after the first are dropped.
+/// The most former addresses, aliases or colleagues of one person. Beyond it, the second oldest is dropped.
 const REMEMBERED_MAX: usize = 16;
 
 /// A fact about a person that the list does not show. Carrying it out again changes nothing.
@@ -40,9 +40,18 @@ pub(super) struct Draft {
 
 /// The present address of a person. `None`: the person was removed.
 pub(super) fn address_of(records: &AddressRecords, person: &PersonId) -> Option<Address> {
-    let moved = records.get(&person.first_address)?.moved.iter().map(|(_, to)| to);
-    let has_person = |address: &&Address| records.get(*address).is_some_and(|record| record.holder.has_id(person));
-    [&person.first_address].into_iter().chain(moved).find(has_person).cloned()
+    let first = records.get(&person.first_address)?;
+    if first.holder.has_id(person) {
+        return Some(person.first_address.clone());
+    }
+    for (_, address) in &first.moved {
+        if let Some(record) = records.get(address)
+            && record.holder.has_id(person)
+        {
+            return Some(address.clone());
+        }
+    }
+    None
 }
 
 fn remember<T: PartialEq>(list: &mut Vec<T>, one: T) {
@@ -95,7 +104,9 @@ impl Draft {
                 let holder = self.holder(&address);
                 holder.candidates.clear();
                 // The week of a missing person begins again.
-                holder.left_ms = holder.left_ms.and(Some(now_ms));
+                if holder.left_ms.is_some() {
+                    holder.left_ms = Some(now_ms);
+                }
             }
             (Some(address), Decision::HasLostEntry) => {
                 let Holder { state, marks, .. } = self.holder(&address);
@@ -127,7 +138,8 @@ impl Draft {
         let now_ms = self.now_ms;
         let mut holder = add_vacant(&mut self.records, from).vacate(now_ms);
         if *from != parking_address(&holder.id) {
-            remember(&mut holder.former, Stay { address: from.clone(), from_ms: holder.since_ms, until_ms: now_ms });
+            let period = AddressPeriod { address: from.clone(), from_ms: holder.since_ms, until_ms: now_ms };
+            remember(&mut holder.former, period);
         }
         holder.since_ms = now_ms;
         // A call or a sign-in may have reached the new address before this review.
@@ -156,8 +168,11 @@ impl Draft {
     /// Removes a person, and bars the account of single sign-on from the person's addresses.
     pub fn end(&mut self, last: &Address) {
         let holder = add_vacant(&mut self.records, last).vacate(self.now_ms);
-        let (Some((subject, binding)), false) = (holder.bar(last), holder.is_contested) else { return };
-        for Stay { address, .. } in holder.stays(last) {
+        if holder.is_contested {
+            return;
+        }
+        let Some((subject, binding)) = holder.bar(last) else { return };
+        for AddressPeriod { address, .. } in holder.stays(last) {
             add_vacant(&mut self.records, &address).add_bar(&subject, Some(binding.clone()));
             self.linked.push((address, last.clone()));
         }

@@ -14,6 +14,7 @@ use lyncpin_users::source_rows::{self, SourceRow};
 use lyncpin_users::waiting::Mask;
 
 use super::moves::Draft;
+use super::questions::candidate_addresses;
 use super::review::{AddressRecords, Context};
 
 /// Adds the waiting rows to the `questions`. A person who already has one gets no second one.
@@ -31,12 +32,13 @@ pub(super) fn hold_back(
         return;
     }
     let mut rows: BTreeMap<Address, Vec<SourceRow>> =
-        held.iter().flat_map(|one| &one.candidates).map(|(address, _)| (address.clone(), Vec::new())).collect();
+        candidate_addresses(&held).map(|address| (address.clone(), Vec::new())).collect();
     for row in source_rows::all(list) {
         if let Some(own) = rows.get_mut(&row.address()) {
             own.push(row);
         }
     }
+
     let mut all: BTreeMap<Address, Question> = questions.drain(..).map(|one| (one.address.clone(), one)).collect();
     for question in held {
         let keeper = &question.address;
@@ -77,6 +79,7 @@ fn held_questions(list: &UserList, context: &Context, draft: &Draft, others: &[Q
         row.resolve_system(list);
         newcomers.add(row.source, &row.user);
     }
+
     let is_new = |phone: u64, keeper: &Address, other: &Address| {
         // These rows cannot be masked.
         if newcomers.source_of(other) == Some(Source::Entered) || closes.contains_key(other) {
@@ -92,9 +95,10 @@ fn held_questions(list: &UserList, context: &Context, draft: &Draft, others: &[Q
         let is_sharer = own.guard.shares(phone, &person.id) && !waits(context, keeper, other);
         !is_sharer && !person.has_left() && !own.colleagues.contains(&person.id)
     };
-    let first =
+
+    let not_yet_waiting =
         newcomers.questions(|phone, keeper, other| is_new(phone, keeper, other) && !waits(context, keeper, other));
-    let are_many = newcomers.holds_back(first.len());
+    let are_many = newcomers.holds_back(not_yet_waiting.len());
     newcomers
         .questions(|phone, keeper, other| is_new(phone, keeper, other) && (are_many || waits(context, keeper, other)))
 }

@@ -18,23 +18,30 @@ use super::review::{AddressRecords, add_vacant};
 
 /// The facts that any version has noted about a person.
 pub(super) fn describe(holder: &Holder) -> Description {
-    holder.description.clone().unwrap_or_else(|| Description {
-        address: holder.former.last().map(|stay| stay.address.clone()),
-        names: holder.marks.in_file.iter().map(|row| row.name.clone()).filter(|name| !name.is_empty()).collect(),
-        phones: holder.marks.in_file.iter().map(|row| row.device.to_lowercase()).collect(),
-        ..Description::default()
-    })
+    if let Some(description) = &holder.description {
+        return description.clone();
+    }
+    let address = holder.former.last().map(|stay| stay.address.clone());
+    let mut description = Description { address, ..Description::default() };
+    if let Some(row) = &holder.marks.in_file {
+        if !row.name.is_empty() {
+            description.names.push(row.name.clone());
+        }
+        description.phones.push(row.device.to_lowercase());
+    }
+    description
 }
 
 /// Whether a holder without a description has the rows with these marks. Version 0.5 has read one column of a name.
 pub(super) fn has_rows(holder: &Holder, marks: &Marks) -> bool {
-    match (&holder.marks.in_file, &marks.in_file) {
-        (Some(before), Some(now)) if before.device == now.device => {
-            before.name.split_whitespace().all(|word| now.name.split_whitespace().any(|other| other == word))
-        }
-        (Some(before), Some(now)) => !before.name.is_empty() && before.name == now.name,
-        _ => holder.state != State::Away,
+    let (Some(before), Some(now)) = (&holder.marks.in_file, &marks.in_file) else {
+        return holder.state != State::Away;
+    };
+    if before.device != now.device {
+        return !before.name.is_empty() && before.name == now.name;
     }
+    let words: Vec<&str> = now.name.split_whitespace().collect();
+    before.name.split_whitespace().all(|word| words.contains(&word))
 }
 
 /// The question that version 0.6 has asked about this holder.

@@ -36,13 +36,18 @@ struct ListChanges;
 )]
 struct StillHeldBack;
 
+/// The addresses of the candidates in these questions.
+pub(super) fn candidate_addresses(questions: &[Question]) -> impl Iterator<Item = &Address> {
+    questions.iter().flat_map(|question| &question.candidates).map(|(address, _)| address)
+}
+
 /// The questions about waiting rows, and those that the register itself has. A person has one at a time.
 fn all_questions(register: &Register) -> Vec<Question> {
     let mut questions = waiting::questions(&register.0);
     let records: AddressRecords = register.all().map(|record| (record.address.clone(), record)).collect();
     questions.extend(records.values().filter_map(|record| older::question(&records, record)));
-    let candidates: BTreeSet<Address> =
-        questions.iter().flat_map(|one| &one.candidates).map(|(address, _)| address.clone()).collect();
+
+    let candidates: BTreeSet<Address> = candidate_addresses(&questions).cloned().collect();
     for AddressRecord { address, holder, .. } in records.values().filter(|record| record.holder.awaits_answer()) {
         // The question about a missing person also settles the mixed rows of a candidate.
         if holder.is_contested && !candidates.contains(address) {
@@ -57,6 +62,7 @@ fn all_questions(register: &Register) -> Vec<Question> {
             questions.push(Question { is_listed: true, ..question });
         }
     }
+
     // A question that closes a page must not hide behind one about a change that is held back.
     questions.sort_by_key(|question| question.kind == Kind::SharedPhone && question.is_held_back);
     let mut asked = BTreeSet::new();
@@ -65,6 +71,7 @@ fn all_questions(register: &Register) -> Vec<Question> {
     questions
 }
 
+/// Records of the register, by their keys in the store.
 type RecordsByKey = BTreeMap<Arc<str>, AddressRecord>;
 
 /// Adds a record to those of the people in doubt, and to those with watched phones, if it is one of them.
@@ -91,7 +98,10 @@ impl People {
         if last.held_back.is_none() && last.waiting_count > closed {
             parts.push(format!("the new rows of {} wait for an answer", counted(last.waiting_count, "user")));
         }
-        (!parts.is_empty()).then(|| TroubleView {
+        if parts.is_empty() {
+            return None;
+        }
+        Some(TroubleView {
             what: AlertName::PeopleInDoubt.into(),
             says: parts.join("; "),
             remedy: "answer \"same person, or successor?\" under Users, or run `lyncpin users questions`".to_owned(),
@@ -143,11 +153,13 @@ impl People {
 
     /// The address of a person in doubt who had this mail address, which is in lower case.
     pub(crate) fn in_doubt_with_mail(&self, mail: &str) -> Option<Address> {
-        let had_it = |record: &&AddressRecord| {
-            let mut mails = record.holder.description.iter().flat_map(|one| &one.mails);
-            record.holder.is_in_doubt() && mails.any(|own| own == mail)
-        };
-        self.in_doubt.lock().values().find(had_it).map(|record| record.address.clone())
+        for AddressRecord { address, holder, .. } in self.in_doubt.lock().values() {
+            let Some(description) = &holder.description else { continue };
+            if holder.is_in_doubt() && description.mails.iter().any(|own| own == mail) {
+                return Some(address.clone());
+            }
+        }
+        None
     }
 
     pub(super) async fn open_questions(&self) -> Result<Vec<Question>, NotDone> {
@@ -182,6 +194,7 @@ impl People {
         if !answers.undo.is_empty() {
             return self.undo(&answers.undo).await;
         }
+
         let (answers, register) = (answers.clone(), self.register.clone());
         let (answered, questions) = run_blocking(move || {
             let questions = all_questions(&register);
@@ -189,6 +202,8 @@ impl People {
         })
         .await;
         let answered = answered.map_err(NotDone::refused)?;
+
+        // The answers about an import's shared phones come last, because the guard asks only after the import.
         let (of_imports, others): (Vec<_>, Vec<_>) = answered.iter().cloned().partition(|(one, _)| one.is_of_import());
         let (about_phones, about_people): (Vec<_>, Vec<_>) =
             answered.iter().cloned().partition(|(one, _)| one.is_of_import() && one.kind == Kind::SharedPhone);
@@ -203,6 +218,7 @@ impl People {
             return Err(NotDone::refused(StillHeldBack));
         }
         self.answer_shared_phones(about_phones).await?;
+
         let count = format!("answered {} of {}", answered.len(), counted(questions.len(), "question"));
         let mut parts = vec![if answered.is_empty() { count } else { format!("{count} ({})", summary(&answered)) }];
         parts.extend(applied);
@@ -244,7 +260,8 @@ impl People {
         self.admit_sharers(&answered).await?;
         let addresses: BTreeSet<Address> = answered.iter().map(|(question, _)| question.address.clone()).collect();
         let mut entries = self.entries_at(addresses).await;
-        let (mut revisions, mut decisions) = (Vec::new(), BTreeMap::new());
+        let mut revisions = Vec::new();
+        let mut decisions = BTreeMap::new();
         for (Question { address, candidates, is_listed, kind, .. }, answer) in answered {
             let holder = self.register.address_record(&address).holder;
             for entry in entries.remove(&address).unwrap_or_default() {
@@ -295,11 +312,16 @@ impl People {
         removal: impl Future<Output = Result<T, NotDone>>,
     ) -> Result<T, NotDone> {
         self.review().await?;
-        let holder = self.list.address_of_entry(id).map(|address| self.register.address_record(&address).holder);
-        let decision =
-            holder.filter(|holder| holder.state != State::Vacant).map(|one| (one.id, Decision::HasLostEntry));
+        let mut decisions = BTreeMap::new();
+        if let Some(address) = self.list.address_of_entry(id) {
+            let holder = self.register.address_record(&address).holder;
+            if holder.state != State::Vacant {
+                decisions.insert(holder.id, Decision::HasLostEntry);
+            }
+        }
+
         let removed = self.around(removal).await?;
-        if let Err(error) = self.carry_out(BTreeMap::from_iter(decision)).await {
+        if let Err(error) = self.carry_out(decisions).await {
             warn!(reason = %error, "the removed person has no access, but the account ends only after a week");
         }
         Ok(removed)

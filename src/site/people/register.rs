@@ -29,8 +29,10 @@ pub struct Register(pub Records);
 
 impl Register {
     pub fn address_record(&self, address: &Address) -> AddressRecord {
-        let stored = self.0.load::<AddressRecord>(&key(address)).ok().flatten();
-        stored.map_or_else(|| AddressRecord::first(address.clone(), State::Vacant), |stored| stored.value)
+        match self.0.load::<AddressRecord>(&key(address)) {
+            Ok(Some(stored)) => stored.value,
+            Ok(None) | Err(_) => AddressRecord::first(address.clone(), State::Vacant),
+        }
     }
 
     /// Reads every record.
@@ -63,9 +65,12 @@ impl Register {
 
     /// The record that is stored at this address, or an empty one if it belongs to a former holder.
     pub fn own_record(&self, address: &Address, stored: PersonalPhone) -> PersonalPhone {
-        let is_foreign =
-            stored.person.as_ref().is_some_and(|person| !self.address_record(address).holder.has_id(person));
-        if is_foreign { stored.left_behind() } else { stored }
+        if let Some(person) = &stored.person
+            && !self.address_record(address).holder.has_id(person)
+        {
+            return stored.left_behind();
+        }
+        stored
     }
 
     /// Changes the address records of listed addresses, all or none.
@@ -75,11 +80,14 @@ impl Register {
         change: impl Fn(&mut AddressRecord) -> Result<(), E>,
     ) -> Result<(), EditError<E>> {
         let keys: Vec<Arc<str>> = addresses.iter().map(key).collect();
-        let decide = |key: &str, stored: Option<&AddressRecord>| {
+        let decide = |key: &str, stored: Option<&AddressRecord>| -> Result<Edit<AddressRecord>, E> {
             let Some(at) = keys.iter().position(|other| **other == *key) else { return Ok(Edit::Keep) };
-            let mut address_record =
-                stored.cloned().unwrap_or_else(|| AddressRecord::first(addresses[at].clone(), State::Unchecked));
-            change(&mut address_record).map(|()| Edit::Put(address_record))
+            let mut record = match stored {
+                Some(stored) => stored.clone(),
+                None => AddressRecord::first(addresses[at].clone(), State::Unchecked),
+            };
+            change(&mut record)?;
+            Ok(Edit::Put(record))
         };
         self.0.edit_all(&keys, decide).await
     }

@@ -26,6 +26,7 @@ use super::following::follow;
 use super::machine::{AddressRecord, State};
 use super::moves::{Decision, Draft};
 use super::newcomers;
+use super::questions::candidate_addresses;
 use super::register::{Register, key};
 use super::yielding::Yielding;
 
@@ -42,8 +43,9 @@ struct Outdated;
 
 /// The addresses at which a person has something to lose.
 struct Survey {
-    /// With the address records that have no record yet.
+    /// Includes the records that are not stored yet.
     address_records: AddressRecords,
+    /// The addresses whose records are stored.
     stored: BTreeSet<Address>,
     stakes: Stakes,
 }
@@ -132,11 +134,12 @@ fn next_step(
     let mut context = Context {
         claimed: last.claimed,
         stakes: survey.stakes.clone(),
-        candidates: asked.iter().flat_map(|one| &one.candidates).map(|(address, _)| address.clone()).collect(),
+        candidates: candidate_addresses(&asked).cloned().collect(),
         asked: asked.into_iter().map(|question| (question.address.clone(), question)).collect(),
         file: Extent { people_count: last.columns.people_count(), changed_count: last.columns.replaced_in(&columns) },
         last_list: last.list,
     };
+
     let mut draft = Draft { records: survey.address_records.clone(), linked: Vec::new(), now_ms };
     for (person, decision) in decisions {
         draft.prepare(person, decision);
@@ -148,17 +151,9 @@ fn next_step(
     if !yielding.revisions.is_empty() {
         return Step::Revise(yielding);
     }
+
     let (mut questions, listing) = follow(list, &Mask::new(&yielding.questions), &context, decisions, &mut draft);
-    // A person has one question at a time.
-    let is_contested = |address: &Address| draft.records.get(address).is_some_and(|record| record.holder.is_contested);
-    questions.extend(yielding.questions.into_iter().filter(|question| !is_contested(&question.address)));
-    questions.sort_by(|one, other| one.address.cmp(&other.address));
-    questions.dedup_by(|one, other| one.address == other.address);
-    for question in &mut questions {
-        let former = context.asked.get(&question.address);
-        question.is_held_back |= former.is_some_and(|former| former.is_held_back && former.kind == question.kind);
-        question.continue_from(former, now_ms);
-    }
+    merge_questions(&mut questions, yielding.questions, &context, &draft);
     newcomers::hold_back(list, &context, &survey.address_records, &draft, &mut questions);
     for question in questions.iter_mut().filter(|question| question.kind == Kind::SharedPhone) {
         question.continue_from(context.asked.get(&question.address), now_ms);
@@ -166,21 +161,7 @@ fn next_step(
     of_imports.retain(|question| question.kind == Kind::SharedPhone || awaits_import(&draft, question));
     questions.extend(of_imports);
 
-    let mut closed: BTreeMap<&Address, u64> = BTreeMap::new();
-    for question in &questions {
-        if question.closes() {
-            closed.insert(&question.address, question.since_ms);
-        }
-        if matches!(question.kind, Kind::SharedPhone | Kind::Disabled) {
-            continue;
-        }
-        // A candidate may be in the list. Its phone is watched, but it collects no data that would need a merge.
-        for (address, _) in &question.candidates {
-            if draft.records.get(address).is_some_and(|record| record.holder.state == State::Unchecked) {
-                closed.insert(address, question.since_ms);
-            }
-        }
-    }
+    let closed = closed_pages(&questions, &draft);
     let barred = closed_in_lync(&questions, &context.stakes);
     let mut leavers = Vec::new();
     for AddressRecord { address, holder, .. } in draft.records.values_mut() {
@@ -199,6 +180,50 @@ fn next_step(
     Step::Store(Outcome { draft, stored_questions, questions, leavers, columns: Arc::new(columns) })
 }
 
+/// Adds the questions about entries that yield. Each person keeps one question, which continues the stored one.
+fn merge_questions(questions: &mut Vec<Question>, about_entries: Vec<Question>, context: &Context, draft: &Draft) {
+    for question in about_entries {
+        let is_contested = draft.records.get(&question.address).is_some_and(|record| record.holder.is_contested);
+        if !is_contested {
+            questions.push(question);
+        }
+    }
+    // The sort is stable, so a person's first question stays.
+    questions.sort_by(|one, other| one.address.cmp(&other.address));
+    questions.dedup_by(|one, other| one.address == other.address);
+
+    for question in questions {
+        let former = context.asked.get(&question.address);
+        if let Some(former) = former
+            && former.is_held_back
+            && former.kind == question.kind
+        {
+            question.is_held_back = true;
+        }
+        question.continue_from(former, draft.now_ms);
+    }
+}
+
+/// The people to whom these questions close the phone page, and since when.
+fn closed_pages<'q>(questions: &'q [Question], draft: &Draft) -> BTreeMap<&'q Address, u64> {
+    let mut closed = BTreeMap::new();
+    for question in questions {
+        if question.closes() {
+            closed.insert(&question.address, question.since_ms);
+        }
+        if matches!(question.kind, Kind::SharedPhone | Kind::Disabled) {
+            continue;
+        }
+        // A candidate may be in the list. Its phone is watched, but it collects no data that would need a merge.
+        for (address, _) in &question.candidates {
+            if draft.records.get(address).is_some_and(|record| record.holder.state == State::Unchecked) {
+                closed.insert(address, question.since_ms);
+            }
+        }
+    }
+    closed
+}
+
 /// The people who lose call control in Lync together with their page. A candidate keeps it, because it is no leaver.
 fn closed_in_lync(questions: &[Question], stakes: &Stakes) -> BTreeSet<Address> {
     let mut closed = BTreeSet::new();
@@ -215,11 +240,21 @@ fn closed_in_lync(questions: &[Question], stakes: &Stakes) -> BTreeSet<Address> 
 /// False: an administrator has removed the person of an import's question, or has entered the waiting row by hand.
 fn awaits_import(draft: &Draft, question: &Question) -> bool {
     let Some(AddressRecord { holder, .. }) = draft.records.get(&question.address) else { return true };
-    let is_entered = question.candidates.iter().any(|(_, rows)| {
-        holder.description.as_ref().is_some_and(|own| own.agrees_with(rows)) && !question.before.agrees_with(rows)
-    });
-    holder.state == State::Restored
-        || (holder.state == State::Listed && !holder.marks.entries.is_empty() && !is_entered)
+    if holder.state == State::Restored {
+        return true;
+    }
+    if holder.state != State::Listed || holder.marks.entries.is_empty() {
+        return false;
+    }
+    let Some(own) = &holder.description else { return true };
+    let is_entered =
+        question.candidates.iter().any(|(_, rows)| own.agrees_with(rows) && !question.before.agrees_with(rows));
+    !is_entered
+}
+
+/// The addresses of the users whom the gateway's own accounts name.
+pub(super) fn account_addresses(book: &AccountBook) -> impl Iterator<Item = Address> {
+    book.accounts().iter().filter_map(|account| account.user.as_deref()).map(Address::of)
 }
 
 pub(super) fn phone_records(register: &Register) -> impl Iterator<Item = (Address, PersonalPhone)> {
@@ -232,35 +267,38 @@ pub(super) fn add_vacant<'r>(address_records: &'r mut AddressRecords, address: &
     address_records.entry(address.clone()).or_insert_with(|| AddressRecord::first(address.clone(), State::Vacant))
 }
 
+/// Adds the entry for an address that is in use, but has none. `domain`: the objectGUID of its holder, if known.
+fn add_unchecked(address_records: &mut AddressRecords, address: Address, domain: Option<&str>) {
+    address_records.entry(address.clone()).or_insert_with(|| {
+        let mut record = AddressRecord::first(address, State::Unchecked);
+        record.holder.marks.domain = domain.map(str::to_owned);
+        record
+    });
+}
+
 impl Survey {
     fn new(register: &Register, book: &AccountBook, callers: &[String]) -> Self {
         let mut address_records: AddressRecords =
             register.all().map(|address_record| (address_record.address.clone(), address_record)).collect();
         let stored = address_records.keys().cloned().collect();
-        let mut add = |address: Address, state, domain: Option<&str>| {
-            address_records.entry(address.clone()).or_insert_with(|| {
-                let mut address_record = AddressRecord::first(address, state);
-                address_record.holder.marks.domain = domain.map(str::to_owned);
-                address_record
-            });
-        };
-        let mut named: Vec<Address> =
-            book.accounts().iter().flat_map(|one| &one.user).map(|user| Address::of(user)).collect();
+
+        let mut named: Vec<Address> = account_addresses(book).collect();
         let mut with_access: BTreeSet<Address> = named.iter().cloned().collect();
         for (address, phone) in phone_records(register) {
             if phone != phone.clone().left_behind() {
                 with_access.insert(address.clone());
             }
-            add(address, State::Unchecked, phone.domain_holder());
+            add_unchecked(&mut address_records, address, phone.domain_holder());
             named.extend(phone.favourite_addresses().map(|(_, address)| address));
         }
         for user in callers {
-            add(Address::of(user), State::Unchecked, None);
+            add_unchecked(&mut address_records, Address::of(user), None);
         }
         // An account may be added before its person.
         for address in named {
-            add(address, State::Vacant, None);
+            add_vacant(&mut address_records, &address);
         }
+
         for AddressRecord { address, holder, .. } in address_records.values() {
             if holder.subject.is_some() || holder.invitation.is_some() || !holder.names_in_settings.is_empty() {
                 with_access.insert(address.clone());
@@ -270,14 +308,20 @@ impl Survey {
     }
 }
 
+/// The address that represents a group of linked ones (union-find).
+fn root<'a>(parents: &'a BTreeMap<Address, Address>, mut address: &'a Address) -> Address {
+    while let Some(parent) = parents.get(address) {
+        address = parent;
+    }
+    address.clone()
+}
+
 /// Divides the changed addresses into commits, and keeps linked ones together.
 fn commits(changed: impl Iterator<Item = Address>, linked: Vec<(Address, Address)>) -> Vec<Vec<Address>> {
     let mut parents: BTreeMap<Address, Address> = BTreeMap::new();
-    let root = |parents: &BTreeMap<Address, Address>, address: &Address| {
-        std::iter::successors(Some(address), |one| parents.get(*one)).last().unwrap_or(address).clone()
-    };
     for (one, other) in linked {
-        let [one, other] = [one, other].map(|address| root(&parents, &address));
+        let one = root(&parents, &one);
+        let other = root(&parents, &other);
         if one != other {
             parents.insert(one, other);
         }
@@ -286,6 +330,7 @@ fn commits(changed: impl Iterator<Item = Address>, linked: Vec<(Address, Address
     for address in changed {
         groups.entry(root(&parents, &address)).or_default().push(address);
     }
+
     let mut commits: Vec<Vec<Address>> = Vec::new();
     for group in groups.into_values() {
         match commits.last_mut() {
@@ -328,18 +373,21 @@ impl People {
                 return Ok(false);
             }
         };
+
         let Outcome { draft, stored_questions, questions, leavers, columns } = outcome;
         let stakes = survey.stakes.clone();
         // New rows are masked before the register changes, and released only afterwards.
-        let has_changed = waiting::add_questions(&self.list, &stored_questions, &questions).await.map_err(not_done)?;
+        let has_added = waiting::add_questions(&self.list, &stored_questions, &questions).await.map_err(not_done)?;
         if !self.store_draft(survey, draft, leavers).await? {
             return Ok(false);
         }
         decisions.clear();
-        if waiting::remove_questions(&self.list, &stored_questions, &questions).await.map_err(not_done)? || has_changed
-        {
+        let has_removed =
+            waiting::remove_questions(&self.list, &stored_questions, &questions).await.map_err(not_done)?;
+        if has_added || has_removed {
             self.list.rebuild().await;
         }
+
         *self.last_review.lock() = LastReview {
             stakes,
             waiting_count: questions.len(),
@@ -358,7 +406,10 @@ impl People {
         let registration = self.registration.clone();
         let (survey, next) = run_blocking(move || {
             for AddressRecord { address, holder, .. } in next.values_mut() {
-                if let (Some(registration), Some(_), None) = (&registration, &holder.subject, &holder.binding) {
+                if let Some(registration) = &registration
+                    && holder.subject.is_some()
+                    && holder.binding.is_none()
+                {
                     holder.binding = Some(Binding::of_older(address, registration));
                 }
             }
@@ -366,8 +417,11 @@ impl People {
             (survey, next)
         })
         .await;
-        self.name_people(&survey.address_records, &next).await?;
+
+        self.name_people_in_accounts(&survey.address_records).await?;
+        self.name_people_in_records(&survey.address_records, &next).await?;
         self.end_sign_ins_and_tokens(&leavers, |_| true).await?;
+
         for addresses in commits(next.keys().cloned(), linked) {
             let by_key: BTreeMap<Arc<str>, Address> = addresses.into_iter().map(|one| (key(&one), one)).collect();
             let decide = |key: &str, stored: Option<&AddressRecord>| {
@@ -381,39 +435,56 @@ impl People {
                 Err(error) => return Err(NotDone::failed(error)),
             }
         }
+
         self.move_accounts().await?;
         self.move_records().await?;
         Ok(true)
     }
 
-    /// Gives accounts the ids of their people. Records get them if a holder is about to leave.
-    async fn name_people(&self, before: &AddressRecords, next: &AddressRecords) -> Result<(), NotDone> {
+    /// Gives each account that names no person the id of the holder of its address.
+    async fn name_people_in_accounts(&self, before: &AddressRecords) -> Result<(), NotDone> {
         let book = self.accounts.load()?;
-        let unnamed = book.accounts().iter().filter(|account| book.person_of(&account.name).is_none());
-        let named = unnamed.filter_map(|account| {
-            let holder = &before.get(&Address::of(account.user.as_ref()?))?.holder;
-            matches!(holder.state, State::Listed | State::Unchecked).then(|| (account.clone(), holder.id.clone()))
-        });
-        self.change_accounts(named.collect(), |book, (account, person)| {
+        let mut named = Vec::new();
+        for account in book.accounts() {
+            if book.person_of(&account.name).is_none()
+                && let Some(user) = &account.user
+                && let Some(record) = before.get(&Address::of(user))
+                && matches!(record.holder.state, State::Listed | State::Unchecked)
+            {
+                named.push((account.clone(), record.holder.id.clone()));
+            }
+        }
+        self.change_accounts(named, |book, (account, person)| {
             if book.account(&account.name).is_some_and(|present| present.user == account.user) {
                 book.name_person(&account.name, person.clone());
             }
         })
-        .await?;
+        .await
+    }
 
-        let is_leaving = |(address, address_record): &(&Address, &AddressRecord)| {
-            before[*address].holder.state != State::Vacant && before[*address].holder.id != address_record.holder.id
-        };
-        let leaving: BTreeSet<Address> = next.iter().filter(is_leaving).map(|(address, _)| address.clone()).collect();
+    /// Gives the phone page's records the ids of their people, if their holder or a favourite is about to leave.
+    async fn name_people_in_records(&self, before: &AddressRecords, next: &AddressRecords) -> Result<(), NotDone> {
+        let mut leaving: BTreeSet<Address> = BTreeSet::new();
+        for (address, record) in next {
+            let former = &before[address].holder;
+            if former.state != State::Vacant && former.id != record.holder.id {
+                leaving.insert(address.clone());
+            }
+        }
         if leaving.is_empty() {
             return Ok(());
         }
+
         let register = self.register.clone();
         let concerned = run_blocking(move || {
-            let is_concerned = |(address, phone): &(Address, PersonalPhone)| {
-                leaving.contains(address) || phone.favourite_addresses().any(|(_, other)| leaving.contains(&other))
-            };
-            phone_records(&register).filter(is_concerned).map(|(address, _)| address).collect::<Vec<_>>()
+            let mut concerned: Vec<Address> = Vec::new();
+            for (address, phone) in phone_records(&register) {
+                if leaving.contains(&address) || phone.favourite_addresses().any(|(_, other)| leaving.contains(&other))
+                {
+                    concerned.push(address);
+                }
+            }
+            concerned
         });
         let person_at = |address: &Address| before.get(address).map(|address_record| address_record.holder.id.clone());
         self.change_records(&concerned.await, |address, phone| phone.name_people(address, person_at)).await
@@ -423,17 +494,22 @@ impl People {
         let register = self.register.clone();
         let book = self.accounts.load()?;
         let moves = run_blocking(move || {
-            let moves = book.accounts().iter().filter_map(|account| {
-                let person = book.person_of(&account.name)?;
+            let mut moves: Vec<(String, PersonId, Option<Address>)> = Vec::new();
+            for account in book.accounts() {
+                let Some(person) = book.person_of(&account.name) else { continue };
                 let address = register.address_of(person);
-                let has_moved = address != account.user.as_deref().map(Address::of);
-                has_moved.then(|| (account.name.clone(), person.clone(), address))
-            });
-            moves.collect::<Vec<(String, PersonId, Option<Address>)>>()
+                if address != account.user.as_deref().map(Address::of) {
+                    moves.push((account.name.clone(), person.clone(), address));
+                }
+            }
+            moves
         })
         .await;
-        for (account, ..) in moves.iter().filter(|(.., address)| address.is_none()) {
-            info!(account, "the person of this account was removed, so it no longer signs in to the phone page");
+
+        for (account, _, address) in &moves {
+            if address.is_none() {
+                info!(account, "the person of this account was removed, so it no longer signs in to the phone page");
+            }
         }
         self.change_accounts(moves, |book, (name, person, address)| book.follow_person(name, person, address.as_ref()))
             .await
@@ -451,8 +527,12 @@ impl People {
                 if current != phone {
                     outdated.push(address.clone());
                 }
-                let home = phone.person.as_ref().and_then(|person| register.address_of(person));
-                arrivals.extend(home.filter(|home| *home != address).map(|home| (home, phone)));
+                if let Some(person) = &phone.person
+                    && let Some(home) = register.address_of(person)
+                    && home != address
+                {
+                    arrivals.insert(home, phone);
+                }
             }
             (arrivals, outdated)
         })

@@ -171,10 +171,11 @@ async fn invite(State(state): Shared, JsonBody(InvitationRequest { user }): Json
         Ok(invitations) => invitations,
         Err(error) => return answer(Err(error)),
     };
-    let row = |one: &InvitationView| {
-        [&one.name, &one.mail, &one.device, &one.link].map(|text| csv_cell(text)).join(",") + "\r\n"
-    };
-    let csv = "\u{feff}name,mail,phone,link\r\n".to_owned() + &invitations.iter().map(row).collect::<String>();
+    let mut csv = "\u{feff}name,mail,phone,link\r\n".to_owned();
+    for InvitationView { name, mail, device, link, .. } in &invitations {
+        csv.push_str(&[name, mail, device, link].map(|text| csv_cell(text)).join(","));
+        csv.push_str("\r\n");
+    }
     let detail = match invitations.as_slice() {
         [one] => one.user.clone(),
         all => counted(all.len(), "link"),

@@ -140,12 +140,14 @@ impl People {
     pub(super) async fn undo(&self, id: &str) -> Result<Done, NotDone> {
         let (records, prefix) = (self.register.0.clone(), format!("{PREFIX}{id}/"));
         let loading = run_blocking(move || records.load_all::<Answered>(&prefix).flatten().collect::<Vec<_>>());
-        let (mut keys, mut saved) = (BTreeMap::new(), Vec::new());
+        let mut keys = BTreeMap::new();
+        let mut saved = Vec::new();
         for stored in loading.await {
             keys.insert(stored.key, None);
             saved.push(stored.value);
         }
         let Some(first) = saved.first() else { return Err(NotDone::refused(UndoError::Unknown { id: id.into() })) };
+
         let mut decisions = BTreeMap::new();
         let mut vacated = BTreeSet::new();
         let mut questions = Vec::new();
@@ -166,8 +168,11 @@ impl People {
             }
         }
         self.check_undo(&saved, &decisions)?;
-        let mut revisions =
-            Vec::from_iter(self.entries_at(vacated).await.into_values().flatten().map(|one| (one.user.id, None)));
+
+        let mut revisions = Vec::new();
+        for entry in self.entries_at(vacated).await.into_values().flatten() {
+            revisions.push((entry.user.id, None));
+        }
         for entry in saved.iter().flat_map(|one| &one.entries) {
             revisions.push((entry.user.id.clone(), Some(entry.clone())));
         }
@@ -180,6 +185,7 @@ impl People {
             }
             self.decide(decisions).await?;
         }
+
         for one in &saved {
             self.return_access(one).await?;
         }

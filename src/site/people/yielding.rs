@@ -76,18 +76,46 @@ fn similar_rows(list: &UserList) -> (RowsByAddress, RowsByAddress) {
 }
 
 fn listed_holder<'d>(draft: &'d Draft, address: &Address) -> Option<&'d Holder> {
-    draft.records.get(address).map(|record| &record.holder).filter(|holder| holder.state == State::Listed)
+    let holder = &draft.records.get(address)?.holder;
+    (holder.state == State::Listed).then_some(holder)
+}
+
+fn is_same_line(one: &str, other: &str) -> bool {
+    if one == other {
+        return true;
+    }
+    let (Ok(one), Ok(other)) = (Tel::parse(one), Tel::parse(other)) else { return false };
+    one.is_same_line(&other)
 }
 
 /// Whether these rows give the same phone and line as an entry.
 fn has_phone_of(rows: &[SourceRow], entry: &SourceRow) -> bool {
     let own = &entry.user.appearance;
-    rows.iter().map(|row| &row.user.appearance).any(|other| {
-        let lines = Tel::parse(&own.line).ok().zip(Tel::parse(&other.line).ok());
-        let has_line = own.line == other.line || lines.is_some_and(|(own, other)| own.is_same_line(&other));
+    for row in rows {
+        let other = &row.user.appearance;
         // The line of a person without Lync is only derived from the phone.
-        own.phone_hash() == other.phone_hash() && (has_line || is_generated(&own.sip))
-    })
+        if own.phone_hash() == other.phone_hash() && (is_same_line(&own.line, &other.line) || is_generated(&own.sip)) {
+            return true;
+        }
+    }
+    false
+}
+
+/// Gives an entry the address, line, name and mail address of its person's rows, which `now` describes.
+fn moved_to(mut entry: SourceRow, rows: &[SourceRow], now: &Description) -> SourceRow {
+    let appearance = &mut entry.user.appearance;
+    appearance.sip.clone_from(&rows[0].user.appearance.sip);
+    if let Some(row) = rows.iter().find(|row| row.user.appearance.phone_hash() == appearance.phone_hash()) {
+        appearance.line.clone_from(&row.user.appearance.line);
+    }
+    if let Some(name) = now.names.first() {
+        entry.user.person.name.clone_from(name);
+    }
+    if let Some(mail) = now.mails.first() {
+        entry.user.person.mail.clone_from(mail);
+    }
+    entry.is_exception = Some(false);
+    entry
 }
 
 /// The person of these entries. `None`: they do not yield. `here`: the rows of other sources at the same address.
@@ -110,6 +138,7 @@ fn yielding_person(
     if holder.is_some_and(|holder| holder.description.is_none() || !holder.candidates.is_empty()) {
         return None;
     }
+
     let mut person = Person {
         address: address.clone(),
         description: describe(entries),
@@ -120,6 +149,7 @@ fn yielding_person(
         ..Person::default()
     };
     let Some(rows) = here else { return Some(person) };
+
     let mut both = describe(rows);
     both.add(&person.description);
     let is_other_phone_asked = asked.is_some_and(|question| question.kind == Kind::OtherPhone);
@@ -149,7 +179,7 @@ impl Yielding {
         let mut rows = Vec::new();
         for (address, of_address) in &others {
             let is_compared = people.binary_search_by(|person| person.address.cmp(address)).is_ok();
-            // The rows of a known person neither wait nor take in another person.
+            // The rows of a known person neither wait nor match another person.
             let is_known = listed_holder(draft, address).is_some() || context.claimed.contains(address);
             if is_compared || (!is_known && !entered.contains_key(address)) {
                 let are_established = context.is_new(address) != Some(true);
@@ -161,6 +191,7 @@ impl Yielding {
                 });
             }
         }
+
         let entered_count = list.in_use().counts.get(&Source::Entered).copied().unwrap_or_default();
         let comparison = compare(&people, &rows, Extent { people_count: entered_count, changed_count: 0 });
         let mut yielding = Self::default();
@@ -178,6 +209,7 @@ impl Yielding {
             }
         }
         yielding.hold_back_other_phones(context, entered_count);
+
         for mut question in comparison.questions.into_values() {
             for (address, _) in &question.candidates {
                 question.rows.hidden.extend(others[address].iter().map(|row| (row.source, address.clone())));
@@ -226,20 +258,8 @@ impl Yielding {
             }
             return false;
         }
-        for mut entry in entries.iter().cloned() {
-            let appearance = &mut entry.user.appearance;
-            appearance.sip.clone_from(&rows[0].user.appearance.sip);
-            if let Some(row) = rows.iter().find(|row| row.user.appearance.phone_hash() == appearance.phone_hash()) {
-                appearance.line.clone_from(&row.user.appearance.line);
-            }
-            for (field, newer) in [(&mut entry.user.person.name, &now.names), (&mut entry.user.person.mail, &now.mails)]
-            {
-                if let Some(newer) = newer.first() {
-                    field.clone_from(newer);
-                }
-            }
-            entry.is_exception = Some(false);
-            self.revisions.push((entry.user.id.clone(), Some(entry)));
+        for entry in entries {
+            self.revisions.push((entry.user.id.clone(), Some(moved_to(entry.clone(), rows, now))));
         }
         true
     }
