@@ -13,7 +13,7 @@ use lyncpin_node::client::{CallView, RccUser, Reply, SignInError};
 use lyncpin_node::clock::now_ms;
 use lyncpin_proto::csta::{Features, MonitorObject, Outcome, Service};
 use lyncpin_proto::machine::directory::Appearance;
-use lyncpin_proto::machine::personal_phone::Choice;
+use lyncpin_proto::machine::personal_phone::{Choice, PersonalPhone};
 use parking_lot::Mutex;
 use tokio::sync::{Notify, OnceCell, watch};
 use tokio::time::{Instant, sleep, sleep_until, timeout};
@@ -105,8 +105,32 @@ impl PhoneClient {
         })
     }
 
-    fn state<T>(&self, with: impl FnOnce(&mut State) -> T) -> T {
-        with(&mut self.state.lock())
+    /// The phone that the session controls.
+    fn controlled(&self) -> Option<Appearance> {
+        self.state.lock().controlled.clone()
+    }
+
+    fn has_session(&self) -> bool {
+        self.state.lock().session.is_some()
+    }
+
+    /// The session, if it is signed in and controls the phone that the person has now.
+    fn usable_session(&self) -> Option<RccUser> {
+        let session = self.state.lock().session.clone()?;
+        (session.is_signed_in() && self.is_on_own_phone()).then_some(session)
+    }
+
+    /// The session whose phone the PBX refuses to monitor, and that phone.
+    fn refused_session(&self) -> Option<(RccUser, Appearance)> {
+        let state = self.state.lock();
+        Some((state.refused.clone()?, state.controlled.clone()?))
+    }
+
+    /// Removes the session, whether it is monitored or refused.
+    fn take_session(&self) -> Option<RccUser> {
+        let mut state = self.state.lock();
+        let refused = state.refused.take();
+        state.session.take().or(refused)
     }
 
     pub fn watch(&self) -> watch::Receiver<Arc<PhoneView>> {
@@ -139,14 +163,14 @@ impl PhoneClient {
 
     /// A program with a valid token needs the phone.
     pub fn lend_to_program(&self) {
-        self.state(|state| state.lent_until = Some(Instant::now() + LENT_FOR));
+        self.state.lock().lent_until = Some(Instant::now() + LENT_FOR);
         self.check_phone();
     }
 
     /// The person's phone ([`PhonePage::own_phone`]), while the person is signed in or a program dials. The first page
     /// may be faster than its sign-in's record.
     fn phone_to_control(&self, phones: &PhonePage) -> Result<Appearance, (PhoneStatus, Option<PhoneProblem>)> {
-        let is_lent = self.state(|state| state.lent_until > Some(Instant::now()));
+        let is_lent = self.state.lock().lent_until > Some(Instant::now());
         if (is_lent && !phones.is_in_doubt(&self.user)) || phones.is_signed_in(&self.user, &phones.record(&self.user)) {
             phones.own_phone(&self.user)
         } else {
@@ -158,23 +182,27 @@ impl PhoneClient {
     fn is_on_own_phone(&self) -> bool {
         let Some(phones) = self.phones.upgrade() else { return false };
         let Ok(own) = self.phone_to_control(&phones) else { return false };
-        let Some(controlled) = self.state(|state| state.controlled.clone()) else { return false };
+        let Some(controlled) = self.controlled() else { return false };
         if own == controlled {
             return true;
         }
+
         // A session follows a choice by itself, but not a change of the list of users.
         let user_list = phones.node.rules.load().directory.clone();
-        let is_choice = user_list.entry_of(&self.user, &Choice::of(&controlled)).is_some()
-            && phones.record(&self.user).chosen == Some(Choice::of(&own))
-            && self.state(|state| state.chosen != Some(Choice::of(&own)));
-        if is_choice {
-            self.state(|state| {
-                state.chosen = Some(Choice::of(&own));
-                state.controlled = Some(own);
-            });
-            self.refresh.notify_one();
+        let choice = Some(Choice::of(&own));
+        let is_new_choice = user_list.entry_of(&self.user, &Choice::of(&controlled)).is_some()
+            && phones.record(&self.user).chosen == choice
+            && self.state.lock().chosen != choice;
+        if !is_new_choice {
+            return false;
         }
-        is_choice
+        {
+            let mut state = self.state.lock();
+            state.chosen = choice;
+            state.controlled = Some(own);
+        }
+        self.refresh.notify_one();
+        true
     }
 
     /// Runs until it is dropped.
@@ -187,7 +215,7 @@ impl PhoneClient {
                 () = self.stay_signed_in() => return,
                 () = home.until_here(false) => self.end().await,
             }
-            self.state(|state| state.status = PhoneStatus::Connecting);
+            self.state.lock().status = PhoneStatus::Connecting;
         }
     }
 
@@ -224,7 +252,8 @@ impl PhoneClient {
                 Err((status, problem)) => self.set_status(status, problem.map(PhoneProblem::failed)),
             }
             drop(phones);
-            if let Some((session, phone)) = self.state(|state| state.refused.clone().zip(state.controlled.clone())) {
+
+            if let Some((session, phone)) = self.refused_session() {
                 self.wait_while_refused(&session, &phone).await;
                 self.end().await;
             }
@@ -241,21 +270,22 @@ impl PhoneClient {
         let chosen = phones.record(&self.user).chosen;
         let signed_in = session.sign_in().await;
         if matches!(signed_in, Err(SignInError::Refused { service: "MonitorStart", .. })) {
-            self.state(|state| {
-                state.refused = Some(session.clone());
-                state.controlled = Some(appearance.clone());
-            });
+            let mut state = self.state.lock();
+            state.refused = Some(session.clone());
+            state.controlled = Some(appearance.clone());
         }
         let signed_in = signed_in?;
-        self.state(|state| {
+        {
+            let mut state = self.state.lock();
             state.features = signed_in.features;
             state.phone_features = None;
             state.controlled = Some(appearance.clone());
             state.chosen = chosen;
-        });
+        }
+
         let learning_calls = async {
             until_present_calls_in_view(&session).await;
-            self.state(|state| state.session = Some(session.clone()));
+            self.state.lock().session = Some(session.clone());
         };
         tokio::join!(learning_calls, self.read_settings(&session));
         self.set_status(PhoneStatus::Ready, None);
@@ -291,9 +321,11 @@ impl PhoneClient {
 
     /// Returns when the session no longer exists, or must end.
     async fn until_outdated(&self) {
-        while self.state(|state| state.session.is_some()) && self.is_on_own_phone() {
+        while self.has_session() && self.is_on_own_phone() {
             self.show();
-            if let Some((phones, phone)) = self.phones.upgrade().zip(self.state(|state| state.controlled.clone())) {
+            if let Some(phones) = self.phones.upgrade()
+                && let Some(phone) = self.controlled()
+            {
                 // Err: there is no quorum. The next change tries again.
                 let _ = shared_phone::begin_shift(&phones, &phone).await;
             }
@@ -303,32 +335,32 @@ impl PhoneClient {
 
     /// A request of this session was answered 481.
     pub fn sign_in_again(&self, denied: &RccUser) {
-        self.state(|state| state.session.take_if(|session| session.call_id() == denied.call_id()));
+        self.state.lock().session.take_if(|session| session.call_id() == denied.call_id());
         self.nudge.notify_one();
     }
 
     /// The place for the result of an order. Copies of one order get the same place.
     pub fn result_of(&self, id: Option<&str>) -> SharedResult {
         let Some(id) = id else { return SharedResult::default() };
-        self.state(|State { results, .. }| {
-            if let Some((_, result)) = results.iter().find(|(existing, _)| existing == id) {
-                return result.clone();
-            }
-            let result = SharedResult::default();
-            results.push_front((id.to_owned(), result.clone()));
-            results.truncate(RESULTS_MAX);
-            result
-        })
+        let mut state = self.state.lock();
+        if let Some((_, result)) = state.results.iter().find(|(existing, _)| existing == id) {
+            return result.clone();
+        }
+        let result = SharedResult::default();
+        state.results.push_front((id.to_owned(), result.clone()));
+        state.results.truncate(RESULTS_MAX);
+        result
     }
 
     fn set_status(&self, status: PhoneStatus, problem: Option<PhoneError>) {
-        self.state(|state| {
+        {
+            let mut state = self.state.lock();
             state.status = status;
             state.problem = problem;
             if status != PhoneStatus::Ready {
                 state.session = None;
             }
-        });
+        }
         self.show();
     }
 
@@ -344,35 +376,31 @@ impl PhoneClient {
     }
 
     pub fn can(&self, leaf: &str) -> bool {
-        self.state(|state| state.can(leaf))
+        self.state.lock().can(leaf)
     }
 
     /// The signed-in session. Right after a takeover or a change of the person's entry, a command waits for it.
     pub async fn session(&self, time_max: Duration) -> Result<RccUser, OrderError> {
         self.touch();
-        let present = || {
-            let session = self.state(|state| state.session.clone());
-            session.filter(|session| session.is_signed_in() && self.is_on_own_phone())
-        };
         let mut changes = self.published.subscribe();
         let waiting = async {
             loop {
-                if let Some(session) = present() {
+                if let Some(session) = self.usable_session() {
                     return Some(session);
                 }
                 changes.changed().await.ok()?;
             }
         };
-        let session = timeout(time_max, waiting).await.ok().flatten();
-        session.ok_or_else(|| {
-            let problem = self.state(|state| state.problem.clone());
-            problem.map_or(OrderError::Late, OrderError::Problem)
-        })
+        if let Ok(Some(session)) = timeout(time_max, waiting).await {
+            return Ok(session);
+        }
+        let problem = self.state.lock().problem.clone();
+        Err(problem.map_or(OrderError::Late, OrderError::Problem))
     }
 
     /// Ends the session, which frees the phone for others.
     pub async fn end(&self) {
-        if let Some(session) = self.state(|state| state.session.take().or(state.refused.take())) {
+        if let Some(session) = self.take_session() {
             // Err: the session ends by itself.
             let _ = session.sign_out().await;
         }
@@ -393,7 +421,8 @@ impl PhoneClient {
             if is_due && session.refresh().await.is_err() {
                 return;
             }
-            if !session.invoke(monitor.clone()).await.is_ok_and(|reply| reply.refusal().is_some()) {
+            let Ok(reply) = session.invoke(monitor.clone()).await else { return };
+            if reply.refusal().is_none() {
                 return;
             }
         }
@@ -409,10 +438,10 @@ impl PhoneClient {
             OptionFuture::from(self.can("getMessageWaitingIndicator").then(|| session.message_waiting())),
         );
         if let Some(phones) = self.phones.upgrade()
-            && let Some(phone) = self.state(|state| state.controlled.clone())
+            && let Some(phone) = self.controlled()
             && let Some(features) = phones.features_of(&phone).await
         {
-            self.state(|state| state.phone_features = Some(features));
+            self.state.lock().phone_features = Some(features);
         }
     }
 
@@ -440,21 +469,22 @@ impl PhoneClient {
     /// Notes what must outlast a change of the session's view.
     fn note_changes(&self, before: &CallView, now: &CallView) {
         if now.last_failed != before.last_failed {
-            self.state(|state| state.failure_until = Some(Instant::now() + FAILURE_SHOWN_FOR));
+            self.state.lock().failure_until = Some(Instant::now() + FAILURE_SHOWN_FOR);
         }
-        // It may be another model now.
+        // The phone may have been replaced by another model.
         if now.is_in_service && !before.is_in_service {
             self.poll.notify_one();
         }
     }
 
     async fn until_failure_is_old(&self) {
-        let Some(until) = self.state(|state| state.failure_until) else { return std::future::pending().await };
+        let until = self.state.lock().failure_until;
+        let Some(until) = until else { return std::future::pending().await };
         sleep_until(until).await;
-        self.state(|state| state.failure_until = None);
+        self.state.lock().failure_until = None;
     }
 
-    /// Sends the present state to the pages, if it is another one. Has no effect while the view is a copy.
+    /// Sends the present state to the pages, if it has changed. Has no effect while the view is a copy.
     pub fn show(&self) {
         if self.phones.upgrade().is_some_and(|phones| phones.home.is_here()) {
             self.show_own();
@@ -486,30 +516,41 @@ impl PhoneClient {
             can,
             ..phones.stored_view(&self.user, &record)
         };
-        if let Some(session) = &state.session {
-            let seen = session.view();
-            state.started_at.retain(|id, _| seen.call(id).is_some());
-            for call in seen.calls() {
-                let since_ms = *state.started_at.entry(call.id.clone()).or_insert_with(now_ms);
-                view.calls.push(phones.call_view(&self.user, call, session.number_dialled(&call.id), since_ms));
-            }
-            phones.add_call_facts(&self.user, &record, &mut view.calls);
-            let failed = if state.failure_until.is_some() { seen.last_failed } else { None };
-            view.failed = failed.map(|call| phones.failed_view(&self.user, &call, session.number_dialled(&call.id)));
-            [view.forwarded_to, view.forwarded_if_busy, view.forwarded_if_no_answer] = seen.forwarded_to;
-            view.is_do_not_disturb = seen.do_not_disturb;
-            view.has_voicemail = seen.message_waiting;
-            if !seen.is_in_service {
-                view.status = PhoneStatus::OutOfService;
-                let has_link = |phone: &Appearance| phones.node.links.of_system(&phone.system).any(|link| link.is_up());
-                if !state.controlled.as_ref().is_some_and(has_link) {
-                    view.problem = Some(PhoneProblem::SystemUnreachable.failed().to_string());
-                    view.problem_code = Some(PhoneProblem::SystemUnreachable);
-                }
-            }
-        }
+        self.add_session_view(&phones, state, &record, &mut view);
         if self.publish(view) {
             phones.mirror.changed(key(&self.user));
+        }
+    }
+
+    /// Adds the phone's calls and settings to the view, if there is a session.
+    fn add_session_view(&self, phones: &PhonePage, state: &mut State, record: &PersonalPhone, view: &mut PhoneView) {
+        let Some(session) = &state.session else { return };
+        let seen = session.view();
+
+        state.started_at.retain(|id, _| seen.call(id).is_some());
+        for call in seen.calls() {
+            let since_ms = *state.started_at.entry(call.id.clone()).or_insert_with(now_ms);
+            view.calls.push(phones.call_view(&self.user, call, session.number_dialled(&call.id), since_ms));
+        }
+        phones.add_call_facts(&self.user, record, &mut view.calls);
+        let failed = if state.failure_until.is_some() { seen.last_failed } else { None };
+        view.failed = failed.map(|call| phones.failed_view(&self.user, &call, session.number_dialled(&call.id)));
+
+        [view.forwarded_to, view.forwarded_if_busy, view.forwarded_if_no_answer] = seen.forwarded_to;
+        view.is_do_not_disturb = seen.do_not_disturb;
+        view.has_voicemail = seen.message_waiting;
+        if seen.is_in_service {
+            return;
+        }
+
+        view.status = PhoneStatus::OutOfService;
+        let has_link = match &state.controlled {
+            Some(phone) => phones.node.links.of_system(&phone.system).any(|link| link.is_up()),
+            None => false,
+        };
+        if !has_link {
+            view.problem = Some(PhoneProblem::SystemUnreachable.failed().to_string());
+            view.problem_code = Some(PhoneProblem::SystemUnreachable);
         }
     }
 }

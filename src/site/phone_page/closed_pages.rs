@@ -25,7 +25,7 @@ const START_DELAY: Duration = Duration::from_millis(5);
 const ACCOUNTS_DELAY_FACTOR: u32 = 20;
 /// The limit of that pause for each thousand people. Without it, one slow commit would keep a disabled account signed in.
 const ACCOUNTS_DELAY_MAX: Duration = Duration::from_secs(10);
-/// Interval between two looks for another list of users, or other accounts.
+/// Interval between two checks whether the user list or the accounts have changed.
 const RIGHTS_EVERY: Duration = Duration::from_millis(250);
 const EXPIRE_KEYS_EVERY: Duration = Duration::from_secs(3_600);
 
@@ -103,18 +103,16 @@ impl PhonePage {
             // home node still checks their accounts.
             let is_oldest = self.users.reads_active_directory();
             let records = if is_oldest || is_home { self.all_records().await } else { Vec::new() };
-            let signed_in = records.iter().filter(|(user, phone)| is_oldest && self.is_signed_in(user, phone));
-            let signed_in: BTreeMap<String, &str> = signed_in.map(|(user, _)| (key(user), user.as_str())).collect();
-            for user in signed_in.values() {
-                if !self.clients().contains_key(&key(user)) {
-                    sleep(START_DELAY).await;
-                }
-                if let Err(error) = self.client(user) {
-                    warn!(reason = %error, "missed calls of some people are not noticed");
-                    break;
+
+            let mut signed_in: BTreeMap<String, &str> = BTreeMap::new();
+            for (user, phone) in &records {
+                if is_oldest && self.is_signed_in(user, phone) {
+                    signed_in.insert(key(user), user.as_str());
                 }
             }
+            self.start_needed(&signed_in).await;
             self.end_unused(&signed_in).await;
+
             if is_home && next_expiry <= Instant::now() {
                 self.expire_keys().await;
                 next_expiry = Instant::now() + EXPIRE_KEYS_EVERY;
@@ -139,16 +137,24 @@ impl PhonePage {
         reading.await.unwrap_or_default()
     }
 
+    /// Starts the missing clients, one at a time. `needed`: the users, by the keys of their records.
+    async fn start_needed(&self, needed: &BTreeMap<String, &str>) {
+        for (key, user) in needed {
+            if !self.clients().contains_key(key) {
+                sleep(START_DELAY).await;
+            }
+            if let Err(error) = self.client(user) {
+                warn!(reason = %error, "missed calls of some people are not noticed");
+                break;
+            }
+        }
+    }
+
+    /// Ends the other clients if no page has used them for [`LINGER`].
     async fn end_unused(&self, needed: &BTreeMap<String, &str>) {
-        let unused: Vec<_> = {
-            let mut clients = self.clients();
-            let is_unused = |key: &String| !needed.contains_key(key);
-            let keys: Vec<String> = clients.keys().filter(|key| is_unused(key)).cloned().collect();
-            let idle = keys.into_iter().filter(|key| clients.get(key).is_some_and(|one| one.client.idle() > LINGER));
-            let idle: Vec<String> = idle.collect();
-            idle.iter().filter_map(|key| clients.remove(key)).collect()
-        };
-        for running in unused {
+        let unused: Vec<_> =
+            self.clients().extract_if(|key, one| !needed.contains_key(key) && one.client.idle() > LINGER).collect();
+        for (_, running) in unused {
             running.task.abort();
             running.client.end().await;
         }

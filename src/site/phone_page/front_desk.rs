@@ -51,17 +51,20 @@ impl PhonePage {
     /// The commands that depend on the phone's system and on the site's codes.
     pub(super) fn commands_of_system(&self, phone: &Appearance, can: impl Fn(&str) -> bool) -> Vec<String> {
         let Some(link) = self.link_of(phone) else { return Vec::new() };
-        let commands =
-            [("pick_up", &link.pickup_code, "makeCall"), ("to_mailbox", &link.mailbox_code, "singleStepTransfer")];
+        let mut commands = Vec::new();
+        if link.pickup_code.is_some() && can("makeCall") {
+            commands.push("pick_up".to_owned());
+        }
+        if link.mailbox_code.is_some() && can("singleStepTransfer") {
+            commands.push("to_mailbox".to_owned());
+        }
+        if can("clearConnection") && can_decline(link) {
+            commands.push("decline".to_owned());
+        }
         commands
-            .into_iter()
-            .filter(|(_, code, leaf)| code.is_some() && can(leaf))
-            .map(|(name, ..)| name.to_owned())
-            .chain((can("clearConnection") && can_decline(link)).then(|| "decline".to_owned()))
-            .collect()
     }
 
-    /// A colleague's extension behind one of the site's codes.
+    /// One of the site's feature codes, followed by a colleague's extension.
     pub(super) fn with_code(
         &self,
         user: &str,
@@ -83,13 +86,14 @@ impl PhonePage {
 
     /// Whether a pickup at this colleague's number would get this call.
     pub(super) fn is_ringing_at(&self, user: &str, colleague: &str, call: &str) -> bool {
-        let Some(link) = self.own_phone(user).ok().and_then(|phone| self.link_of(&phone)) else { return false };
+        let Ok(phone) = self.own_phone(user) else { return false };
+        let Some(link) = self.link_of(&phone) else { return false };
         let rules = self.node.rules.load();
         let numbers = rules.numbers(&link.name);
         let Some(extension) = extension(&numbers, colleague) else { return false };
         let device = numbers.directory.device_of_number(&numbers.shown(&extension), numbers.system);
-        let mut people =
-            device.into_iter().flat_map(|device| numbers.directory.entries_of_device(device, numbers.system));
+        let Some(device) = device else { return false };
+        let mut people = numbers.directory.entries_of_device(device, numbers.system);
         people.any(|entry| self.ringing_at(entry.sip, user).0.as_deref() == Some(call))
     }
 
@@ -115,11 +119,17 @@ impl PhonePage {
         for system in self.systems.keys() {
             let Some(link) = self.node.links.of_system(system).min_by_key(|link| !link.is_up()) else { continue };
             for Queue { name, members, .. } in &link.front_desk.load().queues {
-                let devices = members.iter().filter_map(|one| users.device_of_number(&one.phone, system.as_deref()));
-                let entries = devices.flat_map(|device| users.entries_of_device(device, system.as_deref()));
-                let mut keys = BTreeSet::from_iter(entries.map(|entry| key(entry.sip)));
+                let mut keys: BTreeSet<String> = BTreeSet::new();
+                for member in members {
+                    let Some(device) = users.device_of_number(&member.phone, system.as_deref()) else { continue };
+                    keys.extend(users.entries_of_device(device, system.as_deref()).map(|entry| key(entry.sip)));
+                }
+                // A person without a record does not use the page.
                 keys.retain(|key| self.node.records.store().read(key).is_some());
-                for key in if keys.is_empty() { BTreeSet::clone(&self.people.rights.front_desk()) } else { keys } {
+                if keys.is_empty() {
+                    keys = BTreeSet::clone(&self.people.rights.front_desk());
+                }
+                for key in keys {
                     let queue = Owner::Queue { system: system.clone(), name: name.clone() };
                     queues.entry(key).or_default().push(queue);
                 }
@@ -152,6 +162,7 @@ impl PhonePage {
             let name = if listed.is_empty() { party.name.clone() } else { listed };
             WaitingCallerView { number, name, since_ms: since.0 }
         };
+
         if link.park_number.is_some() {
             // Two parking lots may have the same space. Only a phone that has had the caller is known to reach its lot.
             let is_unique = |space: &String| desk.parked.iter().filter(|(other, _)| other == space).count() == 1;
@@ -161,6 +172,7 @@ impl PhonePage {
                 }
             }
         }
+
         let is_own = |member: &str| numbers.directory.device_of_number(member, numbers.system) == Some(&phone.device);
         for queue in &desk.queues {
             let member = queue.members.iter().find(|member| is_own(&member.phone));

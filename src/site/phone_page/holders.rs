@@ -41,6 +41,33 @@ fn accounts_of(phone: &PersonalPhone) -> impl Iterator<Item = &str> {
     holders_of(phone).chain(set_aside).chain(provided_account(phone))
 }
 
+/// Whether a record names no account as its holder, and no domain account has access to it.
+fn is_unheld(phone: &PersonalPhone) -> bool {
+    phone.domain_holder().is_none() && phone.local_holders().count() == 0 && holders_of(phone).count() == 0
+}
+
+/// Whether the review of the domain accounts ends this sign-in.
+fn has_ended(sign_in: &PhoneSignIn, phone: &PersonalPhone, review: &Review) -> bool {
+    match &sign_in.account {
+        PhoneAccount::Domain(id) => !review.keeps(id, sign_in.began_ms, sign_in.password_set_ms),
+        PhoneAccount::Provider => {
+            provided_account(phone).is_some_and(|id| !review.keeps_provided(id, sign_in.password_set_ms))
+        }
+        // Each request compares it with its account.
+        PhoneAccount::Local { .. } => false,
+    }
+}
+
+fn set_suspended(phone: &mut PersonalPhone, token: &ApiToken, is_suspended: bool) {
+    for stored in &mut phone.tokens.all {
+        if stored.id == token.id
+            && let Some(holder) = &mut stored.holder
+        {
+            holder.is_suspended = is_suspended;
+        }
+    }
+}
+
 impl PhonePage {
     /// The address at which this account has a phone, whether it signs in with its password or through the provider.
     pub(super) fn user_of(&self, person: &Person) -> Option<String> {
@@ -78,6 +105,7 @@ impl PhonePage {
             Some(domain) => domain.review(Check::PhoneAccounts, &ids, &[], is_anybody_signed_in).await,
             None => Review::without_domain(),
         };
+
         for (user, phone) in records {
             if self.is_in_doubt(user) {
                 continue;
@@ -156,16 +184,17 @@ impl PhonePage {
     /// Names the holders of a record that an older version has written. [`Self::follow_accounts`] does so for domain
     /// accounts that are signed in.
     async fn adopt(&self, user: &str, phone: &PersonalPhone) -> Result<(), PhoneError> {
-        let is_unheld = |phone: &PersonalPhone| {
-            phone.domain_holder().is_none() && phone.local_holders().count() == 0 && holders_of(phone).count() == 0
-        };
         if !is_unheld(phone) || (!phone.has_belongings() && phone.sign_ins(now_ms()).count() == 0) {
             return Ok(());
         }
         let person = self.listed_account(user.to_owned()).await;
         let book = self.accounts.load()?;
-        let local = book.accounts().iter().filter(|account| account.user.as_deref().map(key) == Some(key(user)));
-        let local: Vec<&str> = local.map(|account| account.name.as_str()).collect();
+        let mut local: Vec<&str> = Vec::new();
+        for account in book.accounts() {
+            if account.user.as_deref().map(key) == Some(key(user)) {
+                local.push(&account.name);
+            }
+        }
         if person.is_none() && local.is_empty() {
             return Ok(());
         }
@@ -193,32 +222,21 @@ impl PhonePage {
                 }
                 None => continue,
             };
+            // Only an answer from Active Directory resumes a token.
             if is_suspended != holder.is_suspended && (is_suspended || review.is_answered()) {
-                let change = |phone: &mut PersonalPhone| {
-                    for stored in &mut phone.tokens.all {
-                        if stored.id == token.id
-                            && let Some(holder) = &mut stored.holder
-                        {
-                            holder.is_suspended = is_suspended;
-                        }
-                    }
-                };
-                self.change_record(user, change).await?;
+                self.change_record(user, |phone| set_suspended(phone, token, is_suspended)).await?;
             }
         }
         Ok(())
     }
 
     async fn end_sign_ins(&self, user: &str, phone: &PersonalPhone, review: &Review) -> Result<(), PhoneError> {
-        let has_ended = |sign_in: &&PhoneSignIn| match &sign_in.account {
-            PhoneAccount::Domain(id) => !review.keeps(id, sign_in.began_ms, sign_in.password_set_ms),
-            PhoneAccount::Provider => {
-                provided_account(phone).is_some_and(|id| !review.keeps_provided(id, sign_in.password_set_ms))
+        let mut ended: Vec<&String> = Vec::new();
+        for sign_in in phone.sign_ins(now_ms()) {
+            if has_ended(sign_in, phone, review) {
+                ended.push(&sign_in.id);
             }
-            // Each request compares it with its account.
-            PhoneAccount::Local { .. } => false,
-        };
-        let ended: Vec<&String> = phone.sign_ins(now_ms()).filter(has_ended).map(|sign_in| &sign_in.id).collect();
+        }
         if ended.is_empty() {
             return Ok(());
         }

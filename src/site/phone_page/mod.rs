@@ -184,14 +184,16 @@ async fn edit<T>(
 where
     T: RecordBody + Clone + Default + PartialEq,
 {
-    let edit = |stored: Option<&T>| {
+    let edit = |stored: Option<&T>| -> Result<Edit<T>, PhoneError> {
         let mut value = stored.cloned().unwrap_or_default();
-        change(&mut value).map(|()| if value == T::default() { Edit::Remove } else { Edit::Put(value) })
+        change(&mut value)?;
+        Ok(if value == T::default() { Edit::Remove } else { Edit::Put(value) })
     };
-    node.records.edit(key, edit).await.map_err(|error| match error {
-        EditError::Rejected(refusal) => refusal,
-        error => not_stored(error),
-    })
+    match node.records.edit(key, edit).await {
+        Ok(()) => Ok(()),
+        Err(EditError::Rejected(refusal)) => Err(refusal),
+        Err(error) => Err(not_stored(error)),
+    }
 }
 
 impl PhonePage {
@@ -259,6 +261,7 @@ impl PhonePage {
         if !self.home.is_here() {
             self.mirror.request(key.clone());
         }
+
         let itself = self.itself.clone();
         let weak_client = Arc::downgrade(&client);
         spawn_task(async move {
@@ -266,7 +269,9 @@ impl PhonePage {
             let _ = run.await;
             let Some(phones) = itself.upgrade() else { return };
             let mut clients = phones.clients();
-            if clients.get(&key).is_some_and(|running| std::ptr::eq(Arc::as_ptr(&running.client), weak_client.as_ptr()))
+            // A newer client may have replaced this one.
+            if let Some(running) = clients.get(&key)
+                && std::ptr::eq(Arc::as_ptr(&running.client), weak_client.as_ptr())
             {
                 clients.remove(&key);
             }
@@ -295,12 +300,17 @@ impl PhonePage {
     /// Whether this record of `user` has a valid sign-in, or a token whose call events need the client.
     fn is_signed_in(&self, user: &str, phone: &PersonalPhone) -> bool {
         let Ok(book) = self.accounts.load() else { return false };
-        let mut readers =
-            phone.tokens.all.iter().filter(|token| token.scope == TokenScope::Events && !self.watches_all);
         let standing = PersonStanding { backend: self, book: &book, user, phone };
-        phone.sign_ins(now_ms()).any(|sign_in| standing.check_sign_in(sign_in).is_ok())
-            || (readers.any(|token| standing.check_token(token).is_ok())
-                && !shared_phone::has_yielded(self, user, phone))
+        if phone.sign_ins(now_ms()).any(|sign_in| standing.check_sign_in(sign_in).is_ok()) {
+            return true;
+        }
+        // If all phones are watched, call events need no client.
+        if self.watches_all {
+            return false;
+        }
+        let mut readers = phone.tokens.all.iter().filter(|token| token.scope == TokenScope::Events);
+        let reads_events = readers.any(|token| standing.check_token(token).is_ok());
+        reads_events && !shared_phone::has_yielded(self, user, phone)
     }
 
     async fn change_record(&self, user: &str, change: impl Fn(&mut PersonalPhone) + Sync) -> Result<(), PhoneError> {
@@ -368,7 +378,7 @@ impl PhonePage {
         problem.failed_with(device)
     }
 
-    /// Callers are shown by name. If the list of users is the same, this costs nothing.
+    /// Updates the phone book, which names callers. This costs nothing if the user list is unchanged.
     async fn learn_names(&self) {
         let users = self.users.clone();
         // Err: it has panicked. The former names stay in use.

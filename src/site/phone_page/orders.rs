@@ -42,7 +42,12 @@ impl PhonePage {
         }
         // This client sends no deadline and no copies. So this node does both, as the page would.
         let deadline = self.home.earliest_arrival(self.node.clock.now()).after_ms(SEND_TIMEOUT_MS);
-        order.id = order.id.or_else(|| getrandom::u64().ok().map(|bits| format!("{bits:016x}")));
+        if order.id.is_none()
+            && let Ok(bits) = getrandom::u64()
+        {
+            order.id = Some(format!("{bits:016x}"));
+        }
+        // After a failover, a copy would send its digits again.
         let may_repeat =
             order.id.is_some() && !matches!(order.action, PhoneAction::Command(PhoneCommand::Digits { .. }));
         let mut failure = OrderError::Late;
@@ -81,9 +86,12 @@ impl PhonePage {
     pub(super) async fn order_here(&self, user: &str, order: PhoneOrder) -> Result<Done, OrderError> {
         let PhoneOrder { action, id, deadline } = order;
         let now = self.node.clock.now();
-        let deadline =
-            deadline.filter(|time| time.clock == self.home.clock && time.at > now).ok_or(OrderError::Late)?;
+        let Some(deadline) = deadline else { return Err(OrderError::Late) };
+        if deadline.clock != self.home.clock || deadline.at <= now {
+            return Err(OrderError::Late);
+        }
         let deadline = deadline.at.min(now.after_ms(SEND_TIMEOUT_MS));
+
         let client = self.client(user)?;
         let carrying_out = async || match action {
             PhoneAction::Choose(choice) => Ok(self.choose_phone(user.to_owned(), choice).await?),
@@ -116,26 +124,23 @@ impl PhonePage {
             phone.marks.seen_ms = now_ms();
         };
         match command {
-            PhoneCommand::SeeMissed => self.change_record(user, see).await,
-            PhoneCommand::ClearRecent => self.change_record(user, |phone| phone.clear_recent(now_ms())).await,
+            PhoneCommand::SeeMissed => self.change_record(user, see).await?,
+            PhoneCommand::ClearRecent => self.change_record(user, |phone| phone.clear_recent(now_ms())).await?,
             PhoneCommand::AddFavourite { number } => {
                 let favourite = self.names.to_sip(number).await;
-                self.add_favourite(user, checked(&favourite)?).await
+                self.add_favourite(user, checked(&favourite)?).await?;
             }
             PhoneCommand::RemoveFavourite { number } => {
                 let sip = self.names.to_sip(number).await;
                 self.change_record(user, |phone| phone.favourites.retain(|one| one != number.trim() && *one != sip))
-                    .await
+                    .await?;
             }
-            PhoneCommand::Refresh => {
-                client.refresh.notify_one();
-                Ok(())
-            }
+            PhoneCommand::Refresh => client.refresh.notify_one(),
             _ => {
                 let (command, pin) = self.read_command(user, command, Source::Program).await?;
                 return self.execute_at_phone(client, &self.as_dialled(user, &command)?, pin, id, deadline).await;
             }
-        }?;
+        }
         Ok(None)
     }
 
@@ -159,6 +164,7 @@ impl PhonePage {
             if let Some(id) = unrecorded_call.take() {
                 self.record_call(&client.user, id).await?;
             }
+
             let sending = timeout(left(ANSWER_LATE_MS), send(client, &session, command));
             match sending.await.unwrap_or(Ok(Err(Unanswered::TimedOut)))? {
                 Err(Unanswered::Sip { status: 481, is_repeat: false, .. }) => client.sign_in_again(&session),
@@ -186,7 +192,10 @@ impl PhonePage {
     /// name the state that they want, so a copy does no harm. Digits are never sent again.
     async fn record_call(&self, user: &str, id: &str) -> Result<(), PhoneError> {
         let begin = |phone: &mut PersonalPhone| {
-            phone.begin_dialling(id).then_some(()).ok_or_else(|| PhoneProblem::MaybeDialled.failed())
+            if !phone.begin_dialling(id) {
+                return Err(PhoneProblem::MaybeDialled.failed());
+            }
+            Ok(())
         };
         self.edit_record(user, &begin).await
     }
@@ -194,9 +203,11 @@ impl PhonePage {
 
 /// The result of a command, for the person.
 fn outcome(reply: Result<Reply, Unanswered>) -> Result<(), PhoneError> {
-    let reply = reply.map_err(|error| {
-        if error.is_definite() { PhoneProblem::TryAgain.failed() } else { PhoneProblem::NoResponse.failed() }
-    })?;
+    let reply = match reply {
+        Ok(reply) => reply,
+        Err(error) if error.is_definite() => return Err(PhoneProblem::TryAgain.failed()),
+        Err(_) => return Err(PhoneProblem::NoResponse.failed()),
+    };
     let Some(failure) = reply.refusal() else { return Ok(()) };
     let problem = match failure.value().unwrap_or_default() {
         reason if reason.contains("Called") || reason.contains("estination") => PhoneProblem::InvalidNumber,

@@ -65,8 +65,10 @@ pub fn answer(phones: Option<Arc<PhonePage>>, message: &[u8]) -> BoxFuture<'stat
     };
     // In a task of its own: a command must not stop half-way, and no client may run on the threads of the consensus.
     let answering = phones.runtime.clone().spawn(async move {
+        if !phones.home.is_here() {
+            return encoded::<()>(Err(PeerError::NotNow));
+        }
         match phone_page {
-            _ if !phones.home.is_here() => encoded::<()>(Err(PeerError::NotNow)),
             Request::Changes { since, may_wait } => encoded(phones.changes(since, may_wait).await),
             Request::Views { users } => encoded(Ok(phones.views(&users))),
             Request::Order { user, order, knows_codes } => {

@@ -91,6 +91,8 @@ impl Lists {
             row.name = record.contacts.get(&row.id).cloned().unwrap_or(row.name);
             self.view.favourites.push(row);
         }
+
+        // The front desk sees all departments, and other people only their own.
         let left_out = [&self.users[..], &[user_hash(user)]].concat();
         let is_front_desk = self.is_front_desk;
         let near = book.users_from(&department).take_while(|one| is_front_desk || one.person.department == department);
@@ -102,7 +104,7 @@ impl Lists {
         self.view.has_more = !self.further.is_empty();
     }
 
-    /// Lists the further colleagues whose phones ring. Returns whether they are others than before.
+    /// Lists the further colleagues whose phones ring. Returns whether that list has changed.
     fn follow_ringing(&mut self, phones: &PhonePage, user: &str, book: &PhoneBook) -> bool {
         let ringing = phones.states.ringing_among(&self.further);
         if ringing == self.ringing {
@@ -131,17 +133,24 @@ impl Lists {
         let front_desk = phone.map(|phone| phones.front_desk_of(user, &phone)).unwrap_or_default();
         has_changed |= self.view.front_desk != front_desk;
         self.view.front_desk = front_desk;
+        has_changed |= self.update_states(phones, user);
+        has_changed.then(|| self.view.clone())
+    }
+
+    /// Updates each row's state and ringing call. Returns whether one has changed.
+    fn update_states(&mut self, phones: &PhonePage, user: &str) -> bool {
+        let mut has_changed = false;
         let rows = self.view.favourites.iter_mut().chain(&mut self.view.colleagues);
         for ((row, hash), (sip, sees_caller)) in rows.zip(&self.users).zip(&self.addresses) {
             let state = phones.states.state_of(*hash);
             let (call, caller) = if state == PhoneState::Ringing { phones.ringing_at(sip, user) } else { (None, None) };
             let caller = if *sees_caller { caller } else { None };
-            has_changed |= (&row.ringing_call, &row.caller) != (&call, &caller);
+            has_changed |= row.state != state || row.ringing_call != call || row.caller != caller;
+            row.state = state;
             row.ringing_call = call;
             row.caller = caller;
-            has_changed |= std::mem::replace(&mut row.state, state) != state;
         }
-        has_changed.then(|| self.view.clone())
+        has_changed
     }
 }
 
@@ -190,7 +199,7 @@ impl PhonePage {
         let add = |phone: &mut PersonalPhone| {
             phone.add_favourite(favourite);
             let is_added = phone.favourites.iter().any(|one| one == favourite);
-            is_added.then_some(()).ok_or_else(|| PhoneProblem::TooManyFavourites.refused())
+            if is_added { Ok(()) } else { Err(PhoneProblem::TooManyFavourites.refused()) }
         };
         self.edit_record(user, &add).await?;
         self.people.request_review();

@@ -44,7 +44,7 @@ impl Row {
             self.call.number = call_back.call.number;
             self.call.name = call_back.call.name;
         }
-        // Done names the calls until this row's time, and the clocks of two nodes may differ.
+        // "Done" settles the calls up to this row's time, and the clocks of two nodes may differ.
         self.call.started_ms = self.call.started_ms.max(call_back.call.started_ms);
         let is_settled_by_only_owner =
             call_back.settler.is_some_and(|person| call_back.owed_by == [Owner::Person(person)]);
@@ -61,10 +61,17 @@ fn may_be_missed(call: &PhoneCall) -> bool {
 
 /// A number that is uncertain, or that an older version may have invented, stays in the list, but is not dialled.
 fn can_redial(call: &PhoneCall, plan: &DialPlan, is_colleague: impl Fn(&Tel) -> bool) -> bool {
+    if is_uncertain(&call.number) {
+        return false;
+    }
+    let Ok(tel) = Tel::parse(&call.number) else { return false };
     let origin = if call.is_outgoing { Origin::Called } else { Origin::Caller };
-    !is_uncertain(&call.number)
-        && Tel::parse(&call.number)
-            .is_ok_and(|tel| call.has_origin || !plan.may_be_invented(&tel, origin) || is_colleague(&tel))
+    call.has_origin || !plan.may_be_invented(&tel, origin) || is_colleague(&tel)
+}
+
+/// A line in the form in which the page shows it.
+fn shown_line(line: &str) -> Option<String> {
+    Some(Tel::parse(line).ok()?.shown())
 }
 
 impl PhonePage {
@@ -73,9 +80,11 @@ impl PhonePage {
     pub(super) fn recent_view(&self, user: &str, record: &PersonalPhone) -> (Vec<RecentCallView>, Vec<MissedCallView>) {
         let just_now_ms = self.node.clock.now().0.saturating_sub(CORRECTION_MS);
         let rows = self.rows_from(user, record, |address| self.node.call_feed.recent(address));
-        let (mut recent, mut missed) = (Vec::new(), Vec::new());
+        let mut recent = Vec::new();
+        let mut missed = Vec::new();
         for row in rows {
-            if recent.len() >= RECENT_MAX && !row.is_pending && row.settled_ms < Some(just_now_ms) {
+            let is_just_settled = row.settled_ms >= Some(just_now_ms);
+            if recent.len() >= RECENT_MAX && !row.is_pending && !is_just_settled {
                 continue;
             }
             let is_lost = row.is_pending || row.is_settled || row.call.number.is_empty();
@@ -95,7 +104,7 @@ impl PhonePage {
         (recent, missed)
     }
 
-    /// Those and the other calls of the last week. Call it on a thread that may block.
+    /// The calls of the last week, with the call-backs. Call it on a thread that may block.
     pub(super) fn week_view(&self, user: &str) -> Vec<RecentCallView> {
         let users = self.node.rules.load().directory.clone();
         let phones = Vec::from_iter(users.appearances_of(user).map(|entry| Appearance::from(entry).phone_hash()));
@@ -160,6 +169,7 @@ impl PhonePage {
         };
         let colleague = self.name_of(&call.answered_by);
         let answered_by = if colleague.is_empty() { call.answered_by.clone() } else { colleague };
+
         let rules = self.node.rules.load();
         let is_colleague =
             |tel: &Tel| self.systems.keys().any(|system| rules.directory.device_of(tel, system.as_deref()).is_some());
@@ -172,6 +182,7 @@ impl PhonePage {
             None => String::new(),
         };
         let name = if current_name.is_empty() { call.name.clone() } else { current_name };
+
         let is_missed_without_number = may_be_missed(&call) && call.number.is_empty() && !is_settled;
         RecentCallView {
             is_outgoing: call.is_outgoing,
@@ -214,23 +225,31 @@ impl PhonePage {
         has_readings.then(|| call.number.clone())
     }
 
+    /// The listed line that has this called number. A provider sends the number of a line without its `;ext=`.
+    fn called_line(&self, called: &str) -> Option<String> {
+        let rules = self.node.rules.load();
+        for system in self.systems.keys() {
+            if let Some(device) = rules.directory.device_of_number(called, system.as_deref())
+                && let Some(line) = rules.directory.line_of_device(device, system.as_deref())
+            {
+                return shown_line(line);
+            }
+        }
+        None
+    }
+
     /// The number and the group through which an incoming call arrived. `None`: the caller dialled this line directly.
     pub(super) fn route_of(&self, call: &PhoneCall) -> Option<CallRouteView> {
         if call.is_outgoing {
             return None;
         }
-        let rules = self.node.rules.load();
-        // A provider sends the number of a line without its `;ext=`.
-        let line = self.systems.keys().map(Option::as_deref).find_map(|system| {
-            rules.directory.line_of_device(rules.directory.device_of_number(&call.called, system)?, system)
-        });
-        let shown = |line: &str| Tel::parse(line).ok().map(|line| line.shown());
-        let called = line.and_then(shown).unwrap_or_else(|| call.called.clone());
+        let called = self.called_line(&call.called).unwrap_or_else(|| call.called.clone());
         let is_direct =
-            called.is_empty() || shown(&call.line).is_some_and(|line| line == called || line == call.called);
+            called.is_empty() || shown_line(&call.line).is_some_and(|line| line == called || line == call.called);
         if is_direct && call.group.is_empty() && call.label.is_empty() {
             return None;
         }
+
         let mut group = self.name_of_group(&call.group);
         // The dial plan may ring a group at the outside number itself.
         if is_same_number(&format!("tel:{group}"), &call.called) {
@@ -251,8 +270,13 @@ impl PhonePage {
     /// The name of the contact with a queue's or group's number, or else that number.
     pub(super) fn name_of_group(&self, group: &str) -> String {
         let rules = self.node.rules.load();
-        let mut names = self.systems.values().map(|link| self.name_of(&rules.numbers(&link.name).shown(group)));
-        names.find(|name| !name.is_empty()).unwrap_or_else(|| group.to_owned())
+        for link in self.systems.values() {
+            let name = self.name_of(&rules.numbers(&link.name).shown(group));
+            if !name.is_empty() {
+                return name;
+            }
+        }
+        group.to_owned()
     }
 }
 

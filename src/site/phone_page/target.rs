@@ -114,9 +114,15 @@ fn number_in(command: &mut PhoneCommand) -> Option<&mut String> {
 impl PhonePage {
     /// The link whose dial plan applies to this person's calls.
     pub(super) fn link_name(&self, user: &str) -> Option<&str> {
-        let of_first_phone =
-            || Some(self.node.rules.load().directory.appearances_of(user).next()?.system.map(str::to_owned));
-        let system = self.own_phone(user).ok().map(|phone| phone.system).or_else(of_first_phone)?;
+        let system = match self.own_phone(user) {
+            Ok(phone) => phone.system,
+            // If the person controls no phone now, the first entry decides.
+            Err(_) => {
+                let rules = self.node.rules.load();
+                let first = rules.directory.appearances_of(user).next()?;
+                first.system.map(str::to_owned)
+            }
+        };
         Some(&self.systems.get(&system)?.name)
     }
 
@@ -169,7 +175,10 @@ impl PhonePage {
     pub(super) fn reading_view(&self, user: &str, text: &str, source: Source) -> ReadingView {
         let rules = self.node.rules.load();
         let numbers = self.link_name(user).map(|link| rules.numbers(link));
-        let written = checked(text).map_err(|_| ReadError::NoNumber).and_then(|text| read(numbers, text));
+        let written = match checked(text) {
+            Ok(text) => read(numbers, text),
+            Err(_) => Err(ReadError::NoNumber),
+        };
         let mut view = ReadingView {
             target: None,
             choices: Vec::new(),

@@ -35,13 +35,21 @@ pub(super) fn commands(can: impl Fn(&str) -> bool) -> Vec<String> {
 
 /// The number of the other party. Empty: not known.
 fn other_party(call: &Call) -> &str {
-    let mut parties = call.parties.iter().map(|party| party.device.as_str());
+    if let Some(party) = call.parties.iter().find(|party| is_address(party.device.as_str())) {
+        return party.device.as_str();
+    }
     // A transfer outdates the calling and the called device, until the next event names them.
     let last = call.events.iter().rfind(|event| ["TransferedEvent", "EstablishedEvent"].contains(*event));
-    let is_outdated = last == Some(&"TransferedEvent");
+    if last == Some(&"TransferedEvent") {
+        return "";
+    }
     let named = if call.is_outgoing { &call.called } else { &call.calling };
-    let named = named.as_device().filter(|named| !is_outdated && is_address(named));
-    parties.find(|party| is_address(party)).or(named).unwrap_or_default()
+    named.as_device().filter(|named| is_address(named)).unwrap_or_default()
+}
+
+/// Whether this entry of a journal is about the call with this id. Only whole calls have legs.
+fn is_entry_of(entry: &PhoneCall, id: &str) -> bool {
+    entry.leg == id || (entry.leg.is_empty() && entry.has_client_id(id))
 }
 
 impl PhonePage {
@@ -97,10 +105,7 @@ impl PhonePage {
             if let Some(name) = record.contacts.get(&call.number) {
                 call.name.clone_from(name);
             }
-            // Only whole calls have legs.
-            let is_it =
-                |entry: &&PhoneCall| entry.leg == call.id || (entry.leg.is_empty() && entry.has_client_id(&call.id));
-            let Some(entry) = in_journal.iter().find(is_it) else { continue };
+            let Some(entry) = in_journal.iter().find(|entry| is_entry_of(entry, &call.id)) else { continue };
             if call.name.is_empty() && entry.number == call.number {
                 call.name.clone_from(&entry.name);
                 call.crm_url = self.crm_link(user, &call.number, &call.name);

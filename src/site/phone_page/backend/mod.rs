@@ -39,14 +39,15 @@ const PROBED_MAX: usize = 16;
 
 impl PhonePage {
     pub(super) async fn choose_phone(&self, user: String, choice: Choice) -> Result<Done, PhoneError> {
-        let not_yours = || PhoneProblem::NotYourPhone.refused();
         let user_list = self.node.rules.load().directory.clone();
-        let appearance = user_list.entry_of(&user, &choice).ok_or_else(not_yours)?;
+        let Some(appearance) = user_list.entry_of(&user, &choice) else {
+            return Err(PhoneProblem::NotYourPhone.refused());
+        };
         let entry = appearance.without_phone();
         let phone = split_phone(&appearance.device).1;
         let listing = match (self.listing(&entry).await, phone) {
             (None, Some(_)) => return Err(PhoneProblem::SystemUnreachable.failed()),
-            (Some(listing), Some(phone)) if !listing.has(phone) => return Err(not_yours()),
+            (Some(listing), Some(phone)) if !listing.has(phone) => return Err(PhoneProblem::NotYourPhone.refused()),
             (listing, _) => listing.unwrap_or_default(),
         };
         // The default is stored without its name. It stays the default after a swap, and has one claim.
@@ -106,11 +107,13 @@ impl PhoneBackend for PhonePage {
     }
 
     fn is_confirmed(&self, provided: Option<&Provided>) -> bool {
-        self.sign_on.as_ref().is_some_and(|sign_on| provided.is_none_or(|provided| sign_on.confirms(provided)))
+        let Some(sign_on) = &self.sign_on else { return false };
+        provided.is_none_or(|provided| sign_on.confirms(provided))
     }
 
     fn trusts_password(&self, checked_ms: u64) -> bool {
-        self.sign_on.as_ref().is_none_or(|one| one.settings().accepts_passwords() || one.is_recent(checked_ms))
+        let Some(sign_on) = &self.sign_on else { return true };
+        sign_on.settings().accepts_passwords() || sign_on.is_recent(checked_ms)
     }
 
     fn is_in_doubt(&self, user: &str) -> bool {
@@ -149,8 +152,16 @@ impl PhoneBackend for PhonePage {
             let present = self.own_phone(&user).ok();
             let listings = join_all(licensed.iter().map(|entry| self.listing(entry))).await;
             let listings: Vec<Listing> = listings.into_iter().map(Option::unwrap_or_default).collect();
-            let unlisted = licensed.iter().zip(&listings).filter(|(_, listing)| listing.0.is_empty());
-            let registered = self.registered(unlisted.map(|(entry, _)| entry.clone()).collect()).await;
+
+            // A listing shows whether its phones are registered. The other entries need a probe.
+            let mut unlisted = Vec::new();
+            for (entry, listing) in licensed.iter().zip(&listings) {
+                if listing.0.is_empty() {
+                    unlisted.push(entry.clone());
+                }
+            }
+            let registered = self.registered(unlisted).await;
+
             let mut views = Vec::new();
             for (entry, listing) in licensed.iter().zip(&listings) {
                 let present = present.as_ref().filter(|present| Choice::of(present).is(entry.borrowed()));
@@ -255,18 +266,21 @@ impl PhonePage {
         let user = user.to_owned();
         let wanted = appearance.clone();
         let looking = spawn_blocking(move || {
-            let is_same_phone = |other: &Appearance| {
-                (&other.device, &other.partition, &other.system) == (&wanted.device, &wanted.partition, &wanted.system)
-                    || (!listing.0.is_empty() && listing.is_same_phone(&wanted, other))
-            };
-            let sessions = records.load_partial::<Session, Controlled>(record::PREFIX).filter_map(Result::ok);
-            let rivals = sessions.filter(|session| {
-                let controlled = &session.value.appearance;
-                !session.key.starts_with(record::WATCHES)
-                    && is_same_phone(controlled)
-                    && Address::of(&controlled.sip) != Address::of(&user)
-            });
-            rivals.map(|session| session.key).collect()
+            let mut rivals = Vec::new();
+            for session in records.load_partial::<Session, Controlled>(record::PREFIX).flatten() {
+                if session.key.starts_with(record::WATCHES) {
+                    continue;
+                }
+                let other = &session.value.appearance;
+                let is_same_device = other.device == wanted.device
+                    && other.partition == wanted.partition
+                    && other.system == wanted.system;
+                let is_same_phone = is_same_device || (!listing.0.is_empty() && listing.is_same_phone(&wanted, other));
+                if is_same_phone && Address::of(&other.sip) != Address::of(&user) {
+                    rivals.push(session.key);
+                }
+            }
+            rivals
         });
         // Err: it has panicked. The sign-in checks it again.
         looking.await.unwrap_or_default()
@@ -281,7 +295,9 @@ impl PhonePage {
         let mut found = BTreeMap::new();
         for (system, devices) in of_systems {
             let registered = self.probe(system.as_deref(), devices).await.unwrap_or_default();
-            found.extend(registered.into_iter().map(|(device, is)| ((system.clone(), device), is)));
+            for (device, is_registered) in registered {
+                found.insert((system.clone(), device), is_registered);
+            }
         }
         found
     }
@@ -306,7 +322,9 @@ impl PhonePage {
 
     /// `None`: all phones of its system have the same features, or the system does not answer now.
     pub(super) async fn features_of(&self, phone: &Appearance) -> Option<Features> {
-        self.systems.get(&phone.system).filter(|link| link.has_features_by_phone())?;
+        if !self.systems.get(&phone.system)?.has_features_by_phone() {
+            return None;
+        }
         let line = Some(self.node.rules.load().device_id(phone));
         match ask_about(&self.node, &self.threads, phone, Service::GetCstaFeatures { line }).await? {
             Outcome::GetCstaFeatures { features } => Some(features),

@@ -41,7 +41,8 @@ impl PhonePage {
             if self.record(user).domain_holder() == Some(account.as_str()) {
                 continue;
             }
-            let Some(present) = review.person(account).and_then(|person| self.user_of(person)) else { continue };
+            let Some(person) = review.person(account) else { continue };
+            let Some(present) = self.user_of(person) else { continue };
             let to = self.people.register.person_at(&Address::of(&present));
             if to == from || self.is_in_doubt(&present) {
                 continue;

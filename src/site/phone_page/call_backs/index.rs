@@ -8,7 +8,7 @@ use lyncpin_node::store::Records;
 use lyncpin_proto::machine::call_back::{CallBack, Owner, Shortlist};
 use lyncpin_proto::machine::personal_phone::MISSED_MAX;
 
-/// Whether a call-back is open, its [last time](CallBack::last_ms), and the key of its record.
+/// Whether a call-back is pending, its [last time](CallBack::last_ms), and the key of its record.
 type Place = (bool, u64, Arc<str>);
 
 /// Finds call-backs by their owners and by their callers.
@@ -51,19 +51,20 @@ impl CallBackIndex {
         concerned
     }
 
-    /// The newest open and settled ones of each owner, each once.
+    /// The newest pending and settled call-backs of each owner, without duplicates.
     pub fn newest_of(&self, owners: &[Owner]) -> Vec<Arc<CallBack>> {
-        let first_open: Place = (true, 0, "".into());
+        // All settled call-backs sort before this place.
+        let first_pending: Place = (true, 0, "".into());
         let mut keys = BTreeSet::new();
         for owner in owners {
             let Some(places) = self.by_owner.get(owner) else { continue };
-            let mut open = Shortlist::default();
-            for (.., key) in places.range(&first_open..).rev() {
-                if open.admit(&self.by_key[key].call.number) {
+            let mut pending = Shortlist::default();
+            for (.., key) in places.range(&first_pending..).rev() {
+                if pending.admit(&self.by_key[key].call.number) {
                     keys.insert(key);
                 }
             }
-            for (.., key) in places.range(..&first_open).rev().take(MISSED_MAX) {
+            for (.., key) in places.range(..&first_pending).rev().take(MISSED_MAX) {
                 keys.insert(key);
             }
         }

@@ -164,9 +164,10 @@ impl PhonePage {
 
     fn keys_of_people(&self, owner: &Owner) -> Vec<String> {
         match owner {
-            Owner::Person(person) => {
-                self.people.register.address_of(person).iter().map(|one| key(one.as_str())).collect()
-            }
+            Owner::Person(person) => match self.people.register.address_of(person) {
+                Some(address) => vec![key(address.as_str())],
+                None => Vec::new(),
+            },
             Owner::Queue { .. } => {
                 let members = self.queue_members.lock();
                 members.iter().filter(|(_, queues)| queues.contains(owner)).map(|(key, _)| key.clone()).collect()
@@ -180,8 +181,10 @@ impl PhonePage {
         loop {
             let now = self.queues_by_member();
             let before = std::mem::replace(&mut *self.queue_members.lock(), now.clone());
-            for key in now.keys().chain(before.keys()).filter(|key| now.get(*key) != before.get(*key)) {
-                self.changed(Some(key));
+            for key in now.keys().chain(before.keys()) {
+                if now.get(key) != before.get(key) {
+                    self.changed(Some(key));
+                }
             }
             polls::pause(MEMBERS_EVERY).await;
         }

@@ -48,9 +48,17 @@ impl Conversations {
 
     /// Those that may be with the caller of this call, and that began after its end.
     fn after(&self, lost: &PhoneCall) -> Vec<PhoneCall> {
-        let may_be_caller = |call: &PhoneCall| call.number == lost.number || is_uncertain(&lost.number);
-        let later = self.0.iter().filter(|call| may_be_caller(call) && conversation_ms(call) > Some(lost.last_ms()));
-        later.cloned().collect()
+        let mut later = Vec::new();
+        for call in &self.0 {
+            let may_be_caller = call.number == lost.number || is_uncertain(&lost.number);
+            if may_be_caller
+                && let Some(began_ms) = conversation_ms(call)
+                && began_ms > lost.last_ms()
+            {
+                later.push(call.clone());
+            }
+        }
+        later
     }
 }
 
@@ -90,6 +98,7 @@ impl PhonePage {
         if answered.is_empty() {
             return;
         }
+
         let settlement = match call.users.first() {
             Some(user) if call.answered_ms.is_some() => self.settlement_by(user, at_ms),
             // The page shows the name that belongs to this line.
@@ -126,8 +135,8 @@ impl PhonePage {
             || call.users.iter().any(|user| self.teams_of(user).owe(call_back))
     }
 
-    /// Those of this number, of uncertain callers with this reading, and of the numbers that only its contact has. A
-    /// switchboard may have been another caller.
+    /// The call-backs of this number, of uncertain callers with this reading, and of its contact's other numbers. A
+    /// number that contacts share, such as a switchboard's, is left out, because it may have been another caller.
     fn call_backs_of_contact(&self, number: &str) -> Vec<Arc<CallBack>> {
         let book = self.users.phone_book_at_hand();
         let contact = book.contact_of(number);

@@ -79,6 +79,7 @@ async fn dial(
         return problem(StatusCode::BAD_REQUEST, format!("Idempotency-Key must have 1 to {KEY_BYTES_MAX} bytes"));
     }
     let key = key.map(|key| DialKey { id: fingerprint(key), request: fingerprint(&[number.as_bytes(), key].concat()) });
+
     let user = match user {
         Some(user) => Some(to_sip(&*state.backend(), &user).await),
         None => None,
@@ -95,12 +96,14 @@ async fn dial(
         (None, Some(named)) => phone_user(&named).unwrap_or_default(),
         (None, None) => None,
     };
-    let Some(user) = user.filter(|user| state.backend().phone().is_ok_and(|backend| backend.has_phone(user))) else {
-        return answer(Err(PhoneProblem::UnknownUser.refused()));
+    let user = match user {
+        Some(user) if state.backend().phone().is_ok_and(|backend| backend.has_phone(&user)) => user,
+        _ => return answer(Err(PhoneProblem::UnknownUser.refused())),
     };
     if state.backend().phone().is_ok_and(|backend| backend.is_in_doubt(&user)) {
         return answer(Err(PhoneProblem::InDoubt.refused()));
     }
+
     info!(target: AUDIT, user, token = bearer.id(), "audit: a program requested a call");
     let dialled = |Done { done, pbx_id, .. }| Json(DialledView { done, pbx_id }).into_response();
     order_with(state, user, &headers, PhoneAction::Dial { number, key }, dialled).await

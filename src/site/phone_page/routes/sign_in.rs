@@ -10,7 +10,6 @@ use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use axum::{Extension, Json};
 use lyncpin_admin::Failure;
-use lyncpin_admin::PhoneError;
 use lyncpin_admin::auth::guesses::{Guesser, Page, locked_out};
 use lyncpin_admin::auth::identity::Proof;
 use lyncpin_admin::auth::password::Verdict;
@@ -27,6 +26,7 @@ use lyncpin_admin::view::Done;
 use lyncpin_admin::view::phone::PhoneSignedInView;
 use lyncpin_admin::view::phone_problem::PhoneProblem;
 use lyncpin_admin::view::role::Role;
+use lyncpin_admin::{PhoneBackend, PhoneError};
 use lyncpin_node::clock::now_ms;
 use lyncpin_node::logging::AUDIT;
 use lyncpin_proto::config::Secret;
@@ -81,27 +81,11 @@ impl PhoneState {
         }
         let Some((verdict, account)) = check_local(&self.slot, by, (&typed, &password), backend.has_domain()).await?
         else {
-            let find = backend.find_domain_account(typed.clone());
-            let check = async {
-                let checked = backend.check_domain_account(typed.clone(), Secret::new(password)).await;
-                checked
-                    .unwrap_or_else(|| Err(DomainRefusal { reason: "there is no such account".into(), is_down: false }))
-            };
-            return Ok(match self.slot.guesses.check_domain(by, &typed, find, check).await {
-                Some((found, Ok((id, user)))) => {
-                    let password_set_ms = found.and_then(|found| found.password_set_ms);
-                    Checked::Right(Verified {
-                        user,
-                        account: PhoneAccount::Domain(id),
-                        password_set_ms,
-                        provided: None,
-                    })
-                }
-                Some((_, Err(DomainRefusal { reason, is_down }))) => Checked::Wrong { reason, is_down },
-                None => Checked::LockedOut,
-            });
+            return Ok(self.check_domain(backend, by, typed, password).await);
         };
-        Ok(match (verdict, account.and_then(|account| Some((account.user.clone()?, local_account(&account))))) {
+
+        let with_user = account.and_then(|account| Some((account.user.clone()?, local_account(&account))));
+        Ok(match (verdict, with_user) {
             (Verdict::Granted, Some((user, account))) => {
                 Checked::Right(Verified { user, account, password_set_ms: None, provided: None })
             }
@@ -117,6 +101,23 @@ impl PhoneState {
         })
     }
 
+    /// Checks the credentials against Active Directory, unless the lock-out forbids another guess.
+    async fn check_domain(&self, backend: &dyn PhoneBackend, by: Guesser, typed: String, password: String) -> Checked {
+        let find = backend.find_domain_account(typed.clone());
+        let check = async {
+            let checked = backend.check_domain_account(typed.clone(), Secret::new(password)).await;
+            checked.unwrap_or_else(|| Err(DomainRefusal { reason: "there is no such account".into(), is_down: false }))
+        };
+        match self.slot.guesses.check_domain(by, &typed, find, check).await {
+            Some((found, Ok((id, user)))) => {
+                let password_set_ms = found.and_then(|found| found.password_set_ms);
+                Checked::Right(Verified { user, account: PhoneAccount::Domain(id), password_set_ms, provided: None })
+            }
+            Some((_, Err(DomainRefusal { reason, is_down }))) => Checked::Wrong { reason, is_down },
+            None => Checked::LockedOut,
+        }
+    }
+
     /// `None`: this person has no phone.
     async fn begin(&self, verified: Verified) -> Result<Option<PhoneSignedInView>, PhoneError> {
         let node = self.backend();
@@ -130,15 +131,17 @@ impl PhoneState {
             backend.note_refusal(&user, PageRefusal::NoPhone);
             return Ok(None);
         }
+
         let people = node.feature::<People>().ok();
         let holder = people.as_ref().map(|people| people.register.address_record(&Address::of(&user)).holder);
-        let names_other = |name: &str| {
-            book.person_of(name).is_some_and(|person| holder.as_ref().is_none_or(|one| !one.has_id(person)))
-        };
-        let person = match &account {
-            PhoneAccount::Local { name, .. }
-                if names_other(name) || !is_with_its_person(backend, &user, &backend.load(&user)?, name) =>
-            {
+        let mut person = None;
+        if let PhoneAccount::Local { name, .. } = &account {
+            let names_other = match (book.person_of(name), &holder) {
+                (Some(named), Some(holder)) => !holder.has_id(named),
+                (Some(_), None) => true,
+                (None, _) => false,
+            };
+            if names_other || !is_with_its_person(backend, &user, &backend.load(&user)?, name) {
                 warn!(
                     user,
                     account = name,
@@ -147,9 +150,9 @@ impl PhoneState {
                 backend.note_refusal(&user, PageRefusal::AddressMoved);
                 return Ok(None);
             }
-            PhoneAccount::Local { .. } => backend.listed_account(user.clone()).await,
-            PhoneAccount::Domain(_) | PhoneAccount::Provider => None,
-        };
+            person = backend.listed_account(user.clone()).await;
+        }
+
         let (token, id) = new_token(&user).ok_or_else(|| NotDone::failed(Failure::NoRandomness))?;
         let mut sign_in = PhoneSignIn::new(id, account, now_ms());
         sign_in.password_set_ms = password_set_ms;
@@ -161,6 +164,7 @@ impl PhoneState {
             begin(phone, &book, &address, sign_in.clone(), person.as_deref());
         };
         self.change(user.clone(), Box::new(change)).await?;
+
         // A review reads the whole list. It has nothing to note about a person whose phone it guards already.
         if let Some(people) = people
             && !holder.is_some_and(|holder| holder.is_guarded())

@@ -59,6 +59,13 @@ async fn note_visitor(
     response
 }
 
+fn log_reload(outcome: Result<(), TlsError>) {
+    match outcome {
+        Ok(()) => info!("the certificate of the phone page was reloaded"),
+        Err(reason) => error!("the new certificate of the phone page is rejected, the old one stays in use: {reason}"),
+    }
+}
+
 /// Replaces the listeners of the phone page. Returns when all are bound.
 pub async fn serve_phone_page(
     server: &mut AdminServer,
@@ -74,6 +81,7 @@ pub async fn serve_phone_page(
     if !config.is_on() {
         return Ok(());
     }
+
     let state = PhoneState::new(server.slot.clone());
     let app = Router::new().route("/livez", get(livez)).route("/readyz", get(readyz));
     let app = app.with_state(state.clone());
@@ -81,17 +89,13 @@ pub async fn serve_phone_page(
     let app = other_nodes::permit(app.merge(page::phone_routes(server.api)).merge(api), &config.nodes);
     let redirect = redirect::from_config(config);
     let config = config.listeners();
-    let reloaded = |outcome: Result<(), TlsError>| match outcome {
-        Ok(()) => info!("the certificate of the phone page was reloaded"),
-        Err(reason) => {
-            error!("the new certificate of the phone page is rejected, the old one stays in use: {reason}")
-        }
-    };
+
     let certificate = engine(&config, copies, "phone_page", server.slot.page_certificate.clone())?;
     *server.slot.phone_certificate.lock() = certificate.as_ref().map(Arc::downgrade).unwrap_or_default();
     let health = PageHealth::new();
     let reported = health.clone();
     *server.slot.page_troubles.lock() = Some(Arc::new(move || reported.trouble().into_iter().collect()));
+
     let closed = server.closing.subscribe();
     let (reply, receiver) = oneshot::channel();
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(StartError::Thread)?;
@@ -125,7 +129,9 @@ pub async fn serve_phone_page(
             let check = PageCheck { state, certificate: certificate.clone(), listeners: addresses, trusted_peers };
             // Both end with the runtime.
             spawn_task(check.run(health));
-            certificate.map(|engine| spawn_task(lyncpin_node::transport::watch(engine, RELOAD_EVERY, reloaded)));
+            if let Some(engine) = certificate {
+                spawn_task(lyncpin_node::transport::watch(engine, RELOAD_EVERY, log_reload));
+            }
             let serving = |listener| serve(listener, app.clone(), config.connections_max, closed.clone());
             tokio::select! {
                 _ = futures_util::future::join_all(listeners.into_iter().map(serving)) => {}
