@@ -27,6 +27,34 @@ struct Saved {
     objection: Option<Skip>,
 }
 
+/// Applies the module's rule to one account of the backup's `book`.
+fn judge(account: &Account, book: &AccountBook, people: &SavedPeople, is_removed: bool) -> Saved {
+    let named = book.person_of(&account.name).cloned();
+    let mut saved = Saved { account: account.clone(), person: None, objection: is_removed.then_some(Skip::Removed) };
+    let Some(user) = &account.user else { return Saved { person: named, ..saved } };
+    let address = Address::of(user);
+    let person = named.unwrap_or_else(|| people.person_at(&address));
+
+    let is_left_out = people.is_left_out(&address);
+    let reason = match people.address_of(&person) {
+        Some(present) if present != address || !is_left_out => return Saved { person: Some(person), ..saved },
+        None if !is_left_out => match people.returned_person(&address) {
+            // The next review gives the account the person's new id.
+            Ok(_) => return saved,
+            Err(reason) => reason,
+        },
+        _ => Skip::NoPerson,
+    };
+
+    if account.role == Role::User {
+        saved.objection.get_or_insert(reason);
+    } else {
+        // An account of the admin page returns without its phone.
+        saved.account.user = None;
+    }
+    saved
+}
+
 /// The account of a removed person comes back only with that person.
 pub(super) async fn restore(
     accounts: &SiteAccounts,
@@ -34,34 +62,16 @@ pub(super) async fn restore(
     people: &SavedPeople,
     is_removed: impl Fn(&str) -> bool,
 ) -> Result<Tally, NotDone> {
-    let judge = |account: &Account| {
-        let address = account.user.as_deref().map(Address::of);
-        let person = book.person_of(&account.name).cloned().or_else(|| Some(people.person_at(address.as_ref()?)));
-        let objection = is_removed(&right_of(account)).then_some(Skip::Removed);
-        let mut saved = Saved { account: account.clone(), person, objection };
-        let (Some(address), Some(person)) = (address, &saved.person) else { return saved };
-        let without_person = match people.address_of(person) {
-            Some(present) if present != address || !people.is_left_out(&address) => return saved,
-            None if !people.is_left_out(&address) => match people.returned_person(&address) {
-                Ok(_) => return Saved { person: None, ..saved },
-                Err(reason) => reason,
-            },
-            _ => Skip::NoPerson,
-        };
-        if account.role == Role::User {
-            saved.objection.get_or_insert(without_person);
-        } else {
-            // An account of the admin page returns without its phone.
-            saved.account.user = None;
-        }
-        Saved { person: None, ..saved }
-    };
-    let mut saved: Vec<Saved> = book.accounts().iter().map(judge).collect();
+    let mut saved = Vec::new();
+    for account in book.accounts() {
+        saved.push(judge(account, book, people, is_removed(&right_of(account))));
+    }
     if saved.len() > BATCH {
         saved.sort_by_cached_key(|saved| further_key(&saved.account.name));
     }
     let bindings = book.bindings.iter().filter(|one| !is_removed(&binding::right_of(&one.subject)));
     restore_bindings(accounts, bindings.cloned().collect()).await.map_err(interrupted)?;
+
     let mut tally = Tally::default();
     while !saved.is_empty() {
         let some: Vec<Saved> = saved.drain(..saved.len().min(BATCH)).collect();

@@ -27,30 +27,9 @@ pub(super) async fn restore(
     for some in saved.chunks(BATCH) {
         let mut phones: BTreeMap<Arc<str>, PersonalPhone> = BTreeMap::new();
         for record in some {
-            match part_of::<PersonalPhone, PersonalPhone>(record) {
-                Ok(mut phone) => {
-                    let address = Address::of(record.key.trim_start_matches(PREFIX));
-                    phone.name_people(&address, |address| Some(people.person_at(address)));
-                    match phone.person.as_ref().and_then(|person| people.address_of(person)) {
-                        Some(present) if present != address || !people.is_left_out(&address) => {
-                            phones.insert(key(present.as_str()).into(), phone);
-                        }
-                        _ if !phone.has_belongings() => {}
-                        Some(_) => tally.skip(Skip::NoPerson, address.as_str()),
-                        None => match people.returned_person(&address) {
-                            Ok(person) => {
-                                phone.person = Some(person);
-                                // The removal has revoked them.
-                                phone.tokens.all.clear();
-                                phones.insert(key(address.as_str()).into(), phone);
-                            }
-                            Err(reason) => tally.skip(reason, address.as_str()),
-                        },
-                    }
-                }
-                Err(_) => tally.skip(Skip::Unreadable, record.key.trim_start_matches(PREFIX)),
-            }
+            phones.extend(with_present_key(record, people, &mut tally));
         }
+
         let keys: Vec<Arc<str>> = phones.keys().cloned().collect();
         // The change may be repeated. Its last outcome counts.
         let mut skipped: BTreeMap<String, Option<Skip>> = BTreeMap::new();
@@ -60,8 +39,12 @@ pub(super) async fn restore(
             Ok(merged.map_or(Edit::Keep, Edit::Put))
         };
         records.edit_all(&keys, decide).await?;
-        // The others are restored for the accounts that they name, and are not counted.
-        for (key, skip) in skipped.into_iter().filter(|(key, _)| phones[key.as_str()].has_belongings()) {
+
+        for (key, skip) in skipped {
+            // A record without belongings is restored only for the accounts that it names, so it is not counted.
+            if !phones[key.as_str()].has_belongings() {
+                continue;
+            }
             match skip {
                 Some(reason) => tally.skip(reason, key.trim_start_matches(PREFIX)),
                 None => tally.restored += 1,
@@ -69,6 +52,45 @@ pub(super) async fn restore(
         }
     }
     Ok(tally)
+}
+
+/// A saved record, with the key of its person's present address. `None`: it is skipped.
+fn with_present_key(record: &Record, people: &SavedPeople, tally: &mut Tally) -> Option<(Arc<str>, PersonalPhone)> {
+    let user = record.key.trim_start_matches(PREFIX);
+    let Ok(mut phone) = part_of::<PersonalPhone, PersonalPhone>(record) else {
+        tally.skip(Skip::Unreadable, user);
+        return None;
+    };
+    let address = Address::of(user);
+    phone.name_people(&address, |address| Some(people.person_at(address)));
+
+    let present = phone.person.as_ref().and_then(|person| people.address_of(person));
+    if let Some(present) = &present
+        && (*present != address || !people.is_left_out(&address))
+    {
+        return Some((key(present.as_str()).into(), phone));
+    }
+    if !phone.has_belongings() {
+        return None;
+    }
+    if present.is_some() {
+        tally.skip(Skip::NoPerson, address.as_str());
+        return None;
+    }
+
+    // The person has been removed since the backup.
+    match people.returned_person(&address) {
+        Ok(person) => {
+            phone.person = Some(person);
+            // The removal has revoked them.
+            phone.tokens.all.clear();
+            Some((key(address.as_str()).into(), phone))
+        }
+        Err(reason) => {
+            tally.skip(reason, address.as_str());
+            None
+        }
+    }
 }
 
 /// The person may have signed in to the page again, and has a record without a choice then.
@@ -97,9 +119,10 @@ fn merged(
     }
     phone.provided = phone.provided.or_else(|| saved.provided.clone());
     tokens::merge(&mut phone.tokens, &saved.tokens, is_revoked, Tally::default());
-    match (phone != *present, saved.chosen.is_none() || phone.chosen == saved.chosen) {
-        (true, _) => Ok(phone),
-        (false, true) => Err(Skip::Present),
-        (false, false) => Err(Skip::Changed),
+
+    if phone != *present {
+        return Ok(phone);
     }
+    let has_other_choice = saved.chosen.is_some() && phone.chosen != saved.chosen;
+    Err(if has_other_choice { Skip::Changed } else { Skip::Present })
 }

@@ -88,7 +88,9 @@ impl Contents {
         let mut contents = Self::default();
         while let Some(part) = file.try_next().await.map_err(ReadError::Upload)? {
             reader.push(&part).map_err(ReadError::Damaged)?;
-            reader.take_records().into_iter().try_for_each(|record| contents.add(record))?;
+            for record in reader.take_records() {
+                contents.add(record)?;
+            }
         }
         reader.finish().map_err(ReadError::Damaged)?;
         Ok(contents)
@@ -102,7 +104,10 @@ impl Contents {
             tokens::KEY | READ_TOKENS_KEY => self.tokens.push(record),
             store_mark::KEY => self.mark = Some(record),
             key if key.starts_with(versions::PREFIX) => {
-                self.settings = self.settings.take().filter(|newer| *newer.key > *key).or(Some(record));
+                let has_newer = self.settings.as_ref().is_some_and(|other| *other.key > *key);
+                if !has_newer {
+                    self.settings = Some(record);
+                }
             }
             key if key.starts_with(accounts::records::KEY) => self.accounts.push(record),
             key if key.starts_with(register::PREFIX) => self.people.push(record),

@@ -145,8 +145,10 @@ async fn if_they_fit(
             size.add_user(&user.appearance, &user.person);
             written += usize::from(is_saved);
         }
-        size.too_large(written, 0, voters.as_deref())
-            .map_or(Ok(saved), |problem| Err(NotDone::refused(RestoreRefusal::TooLarge(Box::new(problem)))))
+        match size.too_large(written, 0, voters.as_deref()) {
+            Some(problem) => Err(NotDone::refused(RestoreRefusal::TooLarge(Box::new(problem)))),
+            None => Ok(saved),
+        }
     });
     checking.await.map_err(interrupted)?
 }
@@ -191,8 +193,8 @@ impl Backups {
         if self.node.serves_alone {
             return Err(NotDone::refused(RestoreRefusal::ServesAlone));
         }
-        let busy = |_| NotDone::refused(RestoreRefusal::Busy);
-        let _only_one = self.restoring.try_lock().map_err(busy)?;
+        let Ok(_only_one) = self.restoring.try_lock() else { return Err(NotDone::refused(RestoreRefusal::Busy)) };
+
         let contents = Contents::read(file).await.map_err(unreadable)?;
         let records = &self.node.records;
         records.store().catch_up().await.map_err(interrupted)?;
@@ -210,10 +212,13 @@ impl Backups {
         };
 
         let mut others = contents.others;
-        let book = Parts::read(&contents.accounts).map(|parts| parts.joined()).unwrap_or_else(|error| {
-            others.skip(Skip::Unreadable, &error.key);
-            AccountBook::default()
-        });
+        let book = match Parts::read(&contents.accounts) {
+            Ok(parts) => parts.joined(),
+            Err(error) => {
+                others.skip(Skip::Unreadable, &error.key);
+                AccountBook::default()
+            }
+        };
         let of_records = contents.choices.iter().map(|record| record.key.trim_start_matches(personal_phone::PREFIX));
         let returning = {
             let (list, saved, is_removed) = (self.users.list.clone(), saved_users.clone(), is_removed.clone());

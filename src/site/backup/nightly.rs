@@ -57,16 +57,17 @@ impl NightlyBackups {
     /// `None`: they are turned off. `has_files`: false for the demo and for tests.
     pub fn from_config(config: &Config, has_files: bool) -> Option<Arc<Self>> {
         let settings = &config.backup;
-        (has_files && settings.files_max > 0).then(|| {
-            Arc::new(Self {
-                folder: settings.folder.clone().unwrap_or_else(|| config.node.data_dir.join(FOLDER)),
-                prefix: format!("{}-", Cluster::voter_name(config.node.id)),
-                files_max: settings.files_max,
-                hour_utc: settings.hour_utc.into(),
-                began_ms: wall_ms(),
-                state: Mutex::default(),
-            })
-        })
+        if !has_files || settings.files_max == 0 {
+            return None;
+        }
+        Some(Arc::new(Self {
+            folder: settings.folder.clone().unwrap_or_else(|| config.node.data_dir.join(FOLDER)),
+            prefix: format!("{}-", Cluster::voter_name(config.node.id)),
+            files_max: settings.files_max,
+            hour_utc: settings.hour_utc.into(),
+            began_ms: wall_ms(),
+            state: Mutex::default(),
+        }))
     }
 
     pub fn view(&self) -> BackupView {
@@ -159,12 +160,20 @@ impl NightlyBackups {
             file.sync_all()?;
             fs::rename(&partial, &path)
         });
-        // Err: it was not created.
-        written.inspect_err(|_| drop(fs::remove_file(&partial)))?;
+        if let Err(error) = written {
+            // Err: it was not created.
+            let _ = fs::remove_file(&partial);
+            return Err(error);
+        }
         File::open(&self.folder)?.sync_all()?;
+
         let older = self.list()?.into_iter().rev().filter(|(_, other)| *other != path);
-        older.skip(self.files_max - 1).try_for_each(|(_, other)| fs::remove_file(other))?;
-        self.list().map(|_| path)
+        for (_, other) in older.skip(self.files_max - 1) {
+            fs::remove_file(other)?;
+        }
+        // This updates the view.
+        self.list()?;
+        Ok(path)
     }
 }
 

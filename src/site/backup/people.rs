@@ -36,10 +36,12 @@ impl SavedPeople {
         returning: BTreeMap<Address, bool>,
         also_removed: bool,
     ) -> Self {
-        let mut address_records: BTreeMap<Arc<str>, AddressRecord> = saved
-            .iter()
-            .filter_map(|record| Some((record.key.clone(), part_of::<AddressRecord, AddressRecord>(record).ok()?)))
-            .collect();
+        let mut address_records: BTreeMap<Arc<str>, AddressRecord> = BTreeMap::new();
+        for record in saved {
+            if let Ok(address_record) = part_of::<AddressRecord, AddressRecord>(record) {
+                address_records.insert(record.key.clone(), address_record);
+            }
+        }
         for address in named {
             address_records.entry(key(&address)).or_insert_with(|| AddressRecord::first(address, State::Restored));
         }
@@ -94,25 +96,31 @@ impl SavedPeople {
     }
 
     /// Removals and renames at this site stay. An invitation is not restored, because it may have been used since.
+    fn decide(&self, saved: &AddressRecord, present: Option<&AddressRecord>) -> Edit<AddressRecord> {
+        if self.is_left_out(&saved.address) {
+            return Edit::Keep;
+        }
+        if let Some(present) = present {
+            // The address has had a removal or a rename at this site.
+            if !present.is_first() {
+                return if self.returns_to(&present.address) { rebound(present, saved) } else { Edit::Keep };
+            }
+            if saved.is_first() && !lacks_binding(present, saved) {
+                return Edit::Keep;
+            }
+        }
+
+        let mut restored = saved.clone();
+        restored.holder.invitation = None;
+        if matches!(restored.holder.state, State::Listed | State::Unchecked) {
+            restored.holder.state = State::Restored;
+        }
+        Edit::Put(restored)
+    }
+
     pub async fn restore(&self) -> Result<(), EditError<Infallible>> {
         let decide = |key: &str, present: Option<&AddressRecord>| {
-            let mut address_record = self.address_records[key].clone();
-            match present {
-                _ if self.is_left_out(&address_record.address) => return Ok(Edit::Keep),
-                Some(present) if !present.is_first() && self.returns_to(&present.address) => {
-                    return Ok(rebound(present, &address_record));
-                }
-                Some(present) if !present.is_first() => return Ok(Edit::Keep),
-                Some(present) if address_record.is_first() && !lacks_binding(present, &address_record) => {
-                    return Ok(Edit::Keep);
-                }
-                _ => {}
-            }
-            address_record.holder.invitation = None;
-            if matches!(address_record.holder.state, State::Listed | State::Unchecked) {
-                address_record.holder.state = State::Restored;
-            }
-            Ok(Edit::Put(address_record))
+            Ok::<_, Infallible>(self.decide(&self.address_records[key], present))
         };
         for some in Vec::from_iter(self.address_records.keys().cloned()).chunks(BATCH) {
             self.register.0.edit_all(some, decide).await?;

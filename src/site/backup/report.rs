@@ -7,6 +7,8 @@ use lyncpin_proto::text::plural::counted;
 use super::settings;
 
 const SECTION: &str = "section";
+/// The summary names this many types, from the first one on, even if nothing of them was restored.
+const ALWAYS_NAMED: usize = 4;
 
 /// The restored and the skipped items of each type.
 pub(super) struct Report {
@@ -38,8 +40,13 @@ impl Report {
             ("records", "token", &self.tokens),
             ("records", "record", &self.others),
         ];
-        let named = parts[..4].iter().chain(parts[4..].iter().filter(|(.., tally)| tally.restored > 0));
-        let restored: Vec<String> = named.map(|(_, thing, tally)| counted(tally.restored, thing)).collect();
+        let mut restored = Vec::new();
+        for (at, (_, thing, tally)) in parts.iter().enumerate() {
+            if at < ALWAYS_NAMED || tally.restored > 0 {
+                restored.push(counted(tally.restored, thing));
+            }
+        }
+
         let mut skipped = Vec::new();
         for (what, thing, tally) in parts {
             for (error, (count, names)) in &tally.skipped {

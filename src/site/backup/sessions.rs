@@ -74,22 +74,31 @@ pub(super) async fn restore(node: &Arc<Node>, saved: Dialogs, mark: Option<Recor
 /// The users of the sessions that are here and not in the backup, as the holders of their claims on stations.
 fn signed_in_since(node: &Node, saved: &[Record]) -> HashSet<Arc<str>> {
     let saved: HashSet<&str> = saved.iter().map(|record| &*record.key).collect();
-    let present = node.records.store().scan(record::PREFIX);
-    let new = present.iter().filter(|record| !saved.contains(&*record.key));
-    new.flat_map(|record| record.claims.iter().map(|claim| claim.holder.clone())).collect()
+    let mut users = HashSet::new();
+    for present in node.records.store().scan(record::PREFIX) {
+        if !saved.contains(&*present.key) {
+            users.extend(present.claims.iter().map(|claim| claim.holder.clone()));
+        }
+    }
+    users
 }
 
 fn objection(node: &Node, session: &Session, have_ended: bool, signed_in: &HashSet<Arc<str>>) -> Option<Skip> {
     let user = &session.appearance.sip;
-    let phone = Choice::of(&session.appearance);
-    let objections = [
-        (node.records.owner_of(&record::key(&session.id)).is_some(), Skip::Present),
-        (signed_in.contains(&*user.to_ascii_lowercase()), Skip::SignedIn),
-        // The phone page's session would hold the phone for a person who is no longer signed in.
-        (have_ended || session.client_name() == "phone_page", Skip::Ended),
-        (node.rules.load().directory.entry_of(user, &phone).is_none(), Skip::NoRight),
-    ];
-    objections.into_iter().find(|(applies, _)| *applies).map(|(_, reason)| reason)
+    if node.records.owner_of(&record::key(&session.id)).is_some() {
+        return Some(Skip::Present);
+    }
+    if signed_in.contains(&*user.to_ascii_lowercase()) {
+        return Some(Skip::SignedIn);
+    }
+    // The phone page's session would hold the phone for a person who is no longer signed in.
+    if have_ended || session.client_name() == "phone_page" {
+        return Some(Skip::Ended);
+    }
+    if node.rules.load().directory.entry_of(user, &Choice::of(&session.appearance)).is_none() {
+        return Some(Skip::NoRight);
+    }
+    None
 }
 
 /// In the form that the feature level of this pair allows.

@@ -52,6 +52,7 @@ pub(super) async fn restore(
         restored.versions.skip(Skip::Present, &name);
         return Ok(restored);
     }
+
     let version = Version { at_ms: now_ms(), is_rollback: false, restored_from_ms: Some(saved.at_ms), ..saved.clone() };
     let whole = Version { number: present.number + 1, comment: format!("{name} of a backup"), ..version.clone() };
     let draft = Version { number: whole.number, comment: format!("restored {name} from a backup"), ..version };
@@ -60,9 +61,12 @@ pub(super) async fn restore(
     for key in &secrets {
         restored.secrets.skip(Skip::NoKey, key);
     }
-    for section in kept.into_iter().filter(|section| present.sections.get(*section) != saved.sections.get(*section)) {
-        restored.sections.skip(Skip::Changed, section);
+    for section in kept {
+        if present.sections.get(section) != saved.sections.get(section) {
+            restored.sections.skip(Skip::Changed, section);
+        }
     }
+
     let is_changed = next.sections != present.sections;
     restored.versions.restored = usize::from(is_changed);
     let existing = stored.iter().rfind(|version| version.sections == saved.sections);
@@ -70,8 +74,10 @@ pub(super) async fn restore(
     let new = if existing.is_none() && next.sections != saved.sections {
         next.number += 1;
         vec![whole, next]
+    } else if is_changed {
+        vec![next]
     } else {
-        Vec::from_iter(is_changed.then_some(next))
+        Vec::new()
     };
     if !versions::append_all(records, &new).await? {
         return Err(NotDone::failed(RestoreRefusal::SettingsChanged));
@@ -81,20 +87,28 @@ pub(super) async fn restore(
 
 /// The sections that were changed here by anything else than `lyncpin init`, or an earlier restore of the same settings.
 fn own_sections(stored: &[Version], saved_ms: u64) -> BTreeSet<&'static str> {
-    let is_own = |name: &&str| {
-        let is_changed = |pair: &[Version]| {
-            pair[1].restored_from_ms != Some(saved_ms) && pair[0].sections.get(*name) != pair[1].sections.get(*name)
-        };
-        // `init` writes the first version, without a phone system.
-        let was_set_up = |first: &Version| {
-            first.number > 1
-                || (first.sections.contains_key("cti")
-                    && first.sections.contains_key(*name)
-                    && first.restored_from_ms != Some(saved_ms))
-        };
-        stored.first().is_some_and(was_set_up) || stored.windows(2).any(is_changed)
-    };
-    SECTIONS.into_iter().filter(is_own).collect()
+    SECTIONS.into_iter().filter(|name| is_own_section(name, stored, saved_ms)).collect()
+}
+
+fn is_own_section(name: &str, stored: &[Version], saved_ms: u64) -> bool {
+    let Some(first) = stored.first() else { return false };
+    // The earliest versions are no longer stored, so any section may have been changed.
+    if first.number > 1 {
+        return true;
+    }
+    // `init` writes the first version, without a phone system.
+    if first.sections.contains_key("cti")
+        && first.sections.contains_key(name)
+        && first.restored_from_ms != Some(saved_ms)
+    {
+        return true;
+    }
+    for (before, version) in stored.iter().zip(&stored[1..]) {
+        if version.restored_from_ms != Some(saved_ms) && before.sections.get(name) != version.sections.get(name) {
+            return true;
+        }
+    }
+    false
 }
 
 /// The saved version with the `kept` sections of the present one, and the keys of the secrets that it has lost. A saved

@@ -69,6 +69,11 @@ async fn update(records: &Records, apply: impl Fn(&mut StoreMark) + Send + Sync)
 /// Whether this store has had the sessions of a backup. `saved`: its mark; older versions wrote none.
 pub(super) fn has_had(records: &Records, saved: Option<&Record>, backup: u64) -> bool {
     let Ok(Some(stored)) = records.load::<StoreMark>(KEY) else { return false };
-    let saved = saved.and_then(|record| part_of::<StoreMark, StoreMark>(record).ok());
-    saved.is_some_and(|saved| saved.id == stored.value.id) || stored.value.restored.contains(&backup)
+    if let Some(record) = saved
+        && let Ok(mark) = part_of::<StoreMark, StoreMark>(record)
+        && mark.id == stored.value.id
+    {
+        return true;
+    }
+    stored.value.restored.contains(&backup)
 }
