@@ -49,7 +49,7 @@ use self::name_test::NameTest;
 use self::port_test::{PortTest, UserPort};
 use self::protocol::{AgentLink, ORDER_INTERVAL, Order, Placement, Rank, Request};
 
-/// A seat for each node that has the address.
+/// A registration for each node that has the virtual IP.
 const HOLDERS: Roster<{ RecordType::AddressSeat as u8 }> = Roster { prefix: RecordType::AddressSeat.prefix() };
 /// The other node needs less than a second to take the address.
 const RELEASE_TIMEOUT: Duration = Duration::from_secs(3);
@@ -111,7 +111,9 @@ impl Drop for Yielded<'_> {
 impl Feature for PairAddress {
     fn children(self: Arc<Self>) -> Vec<ChildSpec> {
         let mut children = vec![ChildSpec::task("name test", self.name_test.clone(), NameTest::run)];
-        children.extend(self.port_test.clone().map(|test| ChildSpec::task("port test", test, PortTest::run)));
+        if let Some(test) = &self.port_test {
+            children.push(ChildSpec::task("port test", test.clone(), PortTest::run));
+        }
         if let Some(address) = self.address {
             children.push(ChildSpec::task("holders of the address", self.clone(), Self::follow_holders));
             children.push(ChildSpec::task("second holder", self.clone(), move |this| this.find_second_holder(address)));
@@ -122,18 +124,26 @@ impl Feature for PairAddress {
     }
 
     fn alerts(&self) -> Vec<TroubleView> {
-        let own = self.problem.lock().as_ref().map(|problem| TroubleView {
-            what: AlertName::PairAddress.into(),
-            says: format!("it cannot take the virtual IP: {problem}"),
-            remedy: "see docs/install/address.md#if-it-fails".to_owned(),
-        });
-        let closed_ports = self.port_test.iter().flat_map(|test| test.alerts());
-        let second_holder = self.second_holder.lock().clone().map(|says| TroubleView {
-            what: AlertName::AddressInUse.into(),
-            says,
-            remedy: "give that machine another address, and exclude this one from DHCP".to_owned(),
-        });
-        own.into_iter().chain(second_holder).chain(self.name_test.alert()).chain(closed_ports).collect()
+        let mut alerts = Vec::new();
+        if let Some(problem) = &*self.problem.lock() {
+            alerts.push(TroubleView {
+                what: AlertName::PairAddress.into(),
+                says: format!("it cannot take the virtual IP: {problem}"),
+                remedy: "see docs/install/address.md#if-it-fails".to_owned(),
+            });
+        }
+        if let Some(says) = self.second_holder.lock().clone() {
+            alerts.push(TroubleView {
+                what: AlertName::AddressInUse.into(),
+                says,
+                remedy: "give that machine another address, and exclude this one from DHCP".to_owned(),
+            });
+        }
+        alerts.extend(self.name_test.alert());
+        if let Some(test) = &self.port_test {
+            alerts.extend(test.alerts());
+        }
+        alerts
     }
 
     fn describe(&self, service: &mut ServiceView) {

@@ -52,7 +52,7 @@ pub(super) struct Keepalived {
     /// Since when it is in its fault state, or when that was last returned.
     fault_at: Option<Instant>,
     steps: u64,
-    /// How often its VRRP process had woken at the last look.
+    /// How often its VRRP process had woken at the last check.
     wake_ups: Option<u64>,
 }
 
@@ -79,7 +79,8 @@ impl Keepalived {
             command.arg(option).arg(folder.join(name));
         }
         let child = command.env("TMPDIR", folder).stdout(Stdio::null()).spawn()?;
-        let (folder, loaded_at) = (folder.to_owned(), Instant::now());
+        let folder = folder.to_owned();
+        let loaded_at = Instant::now();
         Ok(Self { child, folder, instance, rank, loaded_at, states, fault_at: None, steps: 0, wake_ups: None })
     }
 

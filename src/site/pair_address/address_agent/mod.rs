@@ -89,11 +89,14 @@ async fn accept(listener: UnixListener, shared: &Arc<Shared>) -> io::Error {
 
 /// The end of a connection shows at once that the node's gateway has ended, or its whole process.
 async fn answer(mut link: AgentLink, shared: Arc<Shared>) {
-    let (mut ordered_at, mut expects_heartbeat) = (None, false);
+    let mut ordered_at = None;
+    let mut expects_heartbeat = false;
     while let Ok(request) = link.read().await {
         let problem = match request {
             Request::Hold(order) => {
-                *shared.latest.lock() = Some((order, *ordered_at.insert(Instant::now())));
+                let now = Instant::now();
+                ordered_at = Some(now);
+                *shared.latest.lock() = Some((order, now));
                 shared.problem.lock().clone()
             }
             Request::Heartbeat { lost_after_ms } => {
@@ -109,10 +112,14 @@ async fn answer(mut link: AgentLink, shared: Arc<Shared>) {
             break;
         }
     }
+
     if expects_heartbeat {
         *shared.lost_in.lock() = Some(Duration::ZERO);
     }
-    if let Some((order, _)) = shared.latest.lock().as_mut().filter(|(_, at)| Some(*at) == ordered_at) {
+    // A later order from another connection stays in force.
+    if let Some((order, at)) = shared.latest.lock().as_mut()
+        && Some(*at) == ordered_at
+    {
         order.rank = Rank::Absent;
     }
 }
@@ -157,7 +164,11 @@ impl Agent {
             let is_lost = self.shared.count_step();
             let latest = *self.shared.latest.lock();
             let order = latest.and_then(|(order, at)| in_force(order, at.elapsed()));
-            if let Err(error) = self.step(order).and_then(|()| if is_lost { self.hand_over() } else { Ok(()) }) {
+            let mut result = self.step(order);
+            if is_lost && result.is_ok() {
+                result = self.hand_over();
+            }
+            if let Err(error) = result {
                 self.running = None;
                 self.failed = order.map(|order| (order.placement, Instant::now()));
                 self.report(Some(error.to_string()));
@@ -170,10 +181,18 @@ impl Agent {
     }
 
     fn step(&mut self, order: Option<Order>) -> Result<(), AddressError> {
-        let place = |placement: Placement| (placement.address, placement.own);
-        self.running
-            .take_if(|running| order.map(|order| place(order.placement)) != Some(place(running.instance().placement)));
-        let Some(Order { placement, rank, is_quiet }) = order else { return Ok(()) };
+        let Some(Order { placement, rank, is_quiet }) = order else {
+            self.running = None;
+            return Ok(());
+        };
+        // Another virtual IP or own address restarts keepalived. Other changes only reload it.
+        if let Some(running) = &self.running {
+            let present = running.instance().placement;
+            if present.address != placement.address || present.own != placement.own {
+                self.running = None;
+            }
+        }
+
         if rank == Rank::Ready {
             self.ready_at = Some(Instant::now());
         }
@@ -187,6 +206,7 @@ impl Agent {
             let is_stuck = running.has_lasting_fault() && network::has_carrier(placement.own)?;
             return if is_stuck { Err(AddressError::Fault(running.instance().interface.clone())) } else { Ok(()) };
         }
+
         if self.failed.is_some_and(|(failed, at)| failed == placement && at.elapsed() < RETRY_DELAY) {
             return Ok(());
         }
@@ -207,7 +227,9 @@ impl Agent {
 
     fn report(&self, problem: Option<String>) {
         let former = std::mem::replace(&mut *self.shared.problem.lock(), problem.clone());
-        if let Some(problem) = problem.filter(|problem| Some(problem) != former.as_ref()) {
+        if problem != former
+            && let Some(problem) = problem
+        {
             error!("this machine cannot take the virtual IP: {problem}");
         }
     }
@@ -222,8 +244,11 @@ impl Agent {
         {
             warn!(reason = %error, "connections to {address} were not reset; their clients notice the move later");
         }
-        let address = self.running.as_ref().map(|running| running.instance().placement.address);
-        self.held = self.held.or(address.filter(|address| is_own_address(*address)));
+        let Some(running) = &self.running else { return };
+        let address = running.instance().placement.address;
+        if is_own_address(address) {
+            self.held.get_or_insert(address);
+        }
     }
 }
 

@@ -72,6 +72,16 @@ struct Interface {
     addr_info: Vec<Assigned>,
 }
 
+impl Interface {
+    fn has_address(&self, address: IpAddr) -> bool {
+        self.addr_info.iter().any(|assigned| assigned.local == address)
+    }
+
+    fn has_flag(&self, flag: &str) -> bool {
+        self.flags.iter().any(|own| own == flag)
+    }
+}
+
 /// One address of an interface, in the JSON of `ip address`.
 #[derive(Deserialize)]
 struct Assigned {
@@ -140,10 +150,12 @@ fn second_holder(placement: Placement) -> Result<Option<String>, AddressError> {
     std::thread::sleep(PROBE_TIME);
     let mac = known_mac(address, interface)?;
     run("ip", &format!("neighbour delete {address} dev {interface}"))?;
+
+    let Some(mac) = mac else { return Ok(None) };
     // A switch may answer in this machine's name.
-    let Some(mac) = mac.filter(|mac| interfaces.iter().all(|own| own.address.as_ref() != Some(mac))) else {
+    if interfaces.iter().any(|own| own.address.as_ref() == Some(&mac)) {
         return Ok(None);
-    };
+    }
     // A peer that is silent now may have answered before.
     let is_foreign = match peer {
         Some(peer) => known_mac(peer, interface)?.is_some_and(|of_peer| of_peer != mac),
@@ -155,8 +167,7 @@ fn second_holder(placement: Placement) -> Result<Option<String>, AddressError> {
 /// Whether the interface with the node's address is up and connected.
 pub(super) fn has_carrier(own: IpAddr) -> Result<bool, AddressError> {
     let interfaces: Vec<Interface> = read("address show")?;
-    let mut with_own = interfaces.iter().filter(|interface| interface.addr_info.iter().any(|one| one.local == own));
-    Ok(with_own.any(|interface| interface.flags.iter().any(|flag| flag == "LOWER_UP")))
+    Ok(interfaces.iter().any(|interface| interface.has_address(own) && interface.has_flag("LOWER_UP")))
 }
 
 /// Whether the machine `peer` accepts or refuses a connection from the local address `source`.
@@ -200,8 +211,10 @@ pub(super) fn prepare(placement: Placement) -> Result<String, AddressError> {
     };
     // keepalived removes an address that an earlier process has left.
     if !is_assigned && let Some(mac) = mac_of(address, own, &interface)? {
-        let peer = peer.filter(|peer| peer.is_ipv4() == own.is_ipv4());
-        let of_peer = peer.map(|peer| mac_of(peer, own, &interface)).transpose()?.flatten();
+        let of_peer = match peer {
+            Some(peer) if peer.is_ipv4() == own.is_ipv4() => mac_of(peer, own, &interface)?,
+            _ => None,
+        };
         if of_peer.as_ref() != Some(&mac) {
             return Err(AddressError::InUse { address, mac });
         }
@@ -215,7 +228,7 @@ fn survey(placement: Placement) -> Result<(String, bool), AddressError> {
     let interface = interface_for(placement, &interfaces)?.to_owned();
     // Not `--version`: in 2.3 it fails without a file in /etc, which keepalived does not need to run.
     run(keepalived::PROGRAM, "--help")?;
-    Ok((interface, interfaces.iter().flat_map(|one| &one.addr_info).any(|one| one.local == placement.address)))
+    Ok((interface, interfaces.iter().any(|one| one.has_address(placement.address))))
 }
 
 /// The interface that has this address, and the length of the address's prefix.
@@ -239,10 +252,10 @@ fn interface_for(Placement { address, own, peer }: Placement, interfaces: &[Inte
         return Err(AddressError::OfNode(address));
     }
     let (interface, prefix) = interface_with(own, interfaces).ok_or(AddressError::NoInterface(own))?;
-    let has_flag = |flag: &str| interface.flags.iter().any(|one| one == flag);
-    if !has_flag("BROADCAST") || has_flag("NOARP") {
+    if !interface.has_flag("BROADCAST") || interface.has_flag("NOARP") {
         return Err(AddressError::NoEthernet(interface.ifname.clone()));
     }
+
     let (own_bits, width) = bits(own);
     let host_mask = u128::MAX.checked_shr(128 - width + prefix).unwrap_or(0);
     let is_near = |other: IpAddr| other.is_ipv4() == own.is_ipv4() && (bits(other).0 ^ own_bits) & !host_mask == 0;

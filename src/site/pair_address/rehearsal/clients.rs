@@ -95,7 +95,11 @@ pub(super) async fn reach_front_ends(node: &Arc<Node>) -> Result<usize, NotDone>
 
 async fn connect(node: &Node, hop: NextHop) -> io::Result<()> {
     let mut stream = (node.connect)(hop).await?;
-    timeout(REJECTION_TIME, stream.read_u8()).await.map_or(Ok(()), |read| read.map(drop))
+    match timeout(REJECTION_TIME, stream.read_u8()).await {
+        Ok(Err(error)) => Err(error),
+        // A front end that stays silent has accepted the connection.
+        Ok(Ok(_)) | Err(_) => Ok(()),
+    }
 }
 
 fn front_ends(node: &Node) -> Vec<NextHop> {

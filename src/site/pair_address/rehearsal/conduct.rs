@@ -62,6 +62,7 @@ impl Rehearsal {
         for node in [standby, serving] {
             self.ask::<()>(node, RehearsalStep::ReachFrontEnds, node).await?;
         }
+
         let has_address = self.way_in.address.is_some();
         let is_lync_busy = has_address && self.is_lync_busy_at(serving).await?;
         let before = self.clients_at(serving).await?;
@@ -69,6 +70,8 @@ impl Rehearsal {
         let there = self.serve_at_standby(serving, standby, &mut missing, is_lync_busy).await;
         let back = self.ask::<u64>(standby, RehearsalStep::MoveUsers { is_return: true }, serving).await;
         let waited_ms = there?.max(back?);
+
+        // A missing page that returns now was open all the time, so it could not reach the standby.
         let mut closed = missing.clone();
         self.await_pages(serving, &mut closed, RETURN_PATIENCE).await;
         if let Some(Page { client, listener, .. }) = missing.difference(&closed).next() {
@@ -79,6 +82,7 @@ impl Rehearsal {
             let blocked_ways = missing.difference(&closed).filter_map(|page| self.ways.taken_by(page)).collect();
             return Err(Failure { blocked_ways, ..Failure::new(standby, cause) });
         }
+
         let results = self.stored().ways;
         for node in [standby, serving] {
             // Without an address, a failover test leads no client to that node.
@@ -97,9 +101,10 @@ impl Rehearsal {
         for _ in 0..BUSY_SECONDS {
             sleep(Duration::from_secs(1)).await;
             let now = self.clients_at(node).await?.lync_requests;
-            if std::mem::replace(&mut before, now) == now {
+            if now == before {
                 return Ok(false);
             }
+            before = now;
         }
         Ok(true)
     }
@@ -119,22 +124,25 @@ impl Rehearsal {
         let until = Instant::now() + PATIENCE;
         loop {
             let clients = self.clients_at(standby).await?;
-            let unreached = (is_lync_busy && clients.lync_requests == requests).then(|| {
+            let failure = if is_lync_busy && clients.lync_requests == requests {
                 let cause = "Lync was busy, but no request reached it; check its firewall and routes".to_owned();
                 Failure { blocked_ways: vec![Way::FromLync], ..Failure::new(standby, cause) }
-            });
-            let unanswered = clients.front_ends.iter().find_map(failure_of).map(|cause| Failure::new(standby, cause));
-            match unreached.or(unanswered) {
-                None => return Ok(moved_ms.max(followed.as_millis() as u64)),
-                Some(failure) if Instant::now() > until => return Err(failure),
-                Some(_) => sleep(POLL_INTERVAL).await,
+            } else if let Some(cause) = clients.front_ends.iter().find_map(failure_of) {
+                Failure::new(standby, cause)
+            } else {
+                return Ok(moved_ms.max(followed.as_millis() as u64));
+            };
+            if Instant::now() > until {
+                return Err(failure);
             }
+            sleep(POLL_INTERVAL).await;
         }
     }
 
     /// Removes the pages that arrive at this node, while further ones do. Returns the time until the last one.
     async fn await_pages(&self, node: &str, missing: &mut BTreeSet<Page>, patience: Duration) -> Duration {
-        let (started_at, mut waited) = (Instant::now(), Duration::ZERO);
+        let started_at = Instant::now();
+        let mut waited = Duration::ZERO;
         while !missing.is_empty() && started_at.elapsed() < waited + patience {
             sleep(POLL_INTERVAL).await;
             // Err: the node has failed, which the move reports.

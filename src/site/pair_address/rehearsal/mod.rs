@@ -132,7 +132,7 @@ pub struct Rehearsal {
     way_in: Arc<PairAddress>,
     name: String,
     ways: Ways,
-    /// [`Clients::lync_requests`] at the last look.
+    /// [`Clients::lync_requests`] at the last check.
     lync_requests: AtomicU64,
     /// Since Monday, in UTC.
     weekly_hour: Option<u32>,
@@ -158,12 +158,15 @@ impl Feature for Rehearsal {
     }
 
     fn alerts(&self) -> Vec<TroubleView> {
-        let own = self.stored().failure.filter(|failure| failure.node == self.name);
-        Vec::from_iter(own.map(|Failure { cause, .. }| TroubleView {
+        let Some(Failure { node, cause, .. }) = self.stored().failure else { return Vec::new() };
+        if node != self.name {
+            return Vec::new();
+        }
+        vec![TroubleView {
             what: AlertName::Rehearsal.into(),
             says: format!("it failed the last failover test: {cause}"),
             remedy: "fix that, and run `lyncpin ctl rehearse` again".to_owned(),
-        }))
+        }]
     }
 }
 
@@ -203,7 +206,8 @@ impl Rehearsal {
             return Err(NotDone::refused(RehearsalRefusal::Running));
         }
         let roles = roles(&self.cluster().await).map_err(NotDone::refused)?;
-        let (records, began_at_ms) = (&self.way_in.node.records, self.now_ms());
+        let records = &self.way_in.node.records;
+        let began_at_ms = self.now_ms();
         let claim = |stored: Option<&Stored>| {
             let stored = stored.cloned().unwrap_or_default();
             if self.is_running(&stored) || stored.began_at_ms >= unless_since_ms {
@@ -225,8 +229,9 @@ impl Rehearsal {
                 () = self.begun.notified() => {}
                 () = sleep(POLL_INTERVAL) => {}
             }
-            let due_ms = self.weekly_hour.and_then(|hour| start_of(hour, self.now_ms()));
-            if let Some(due_ms) = due_ms.filter(|due_ms| self.stored().began_at_ms < *due_ms)
+            if let Some(hour) = self.weekly_hour
+                && let Some(due_ms) = start_of(hour, self.now_ms())
+                && self.stored().began_at_ms < due_ms
                 && let Err(reason) = self.begin(due_ms).await
             {
                 debug!(%reason, "the weekly failover test does not begin");
@@ -264,7 +269,10 @@ impl Rehearsal {
             stored.running_at = None;
             stored.failure = result.clone().err();
             match &result {
-                Ok(waited_ms) => (stored.passed_at_ms, stored.waited_ms) = (Some(now_ms), *waited_ms),
+                Ok(waited_ms) => {
+                    stored.passed_at_ms = Some(now_ms);
+                    stored.waited_ms = *waited_ms;
+                }
                 Err(failure) => {
                     stored.ways.forget_successes(&failure.node);
                     for way in &failure.blocked_ways {
@@ -336,8 +344,9 @@ impl Rehearsal {
     /// milliseconds, or why that node does not serve them. On the way back, they move even if a test fails.
     async fn move_users(&self, is_return: bool) -> Result<u64, NotDone> {
         let way_in = &self.way_in;
-        let backend = way_in.backend.upgrade().ok_or_else(|| NotDone::failed(MoveFailure::Stopped))?;
+        let Some(backend) = way_in.backend.upgrade() else { return Err(NotDone::failed(MoveFailure::Stopped)) };
         let before = self.cluster().await;
+
         let started_at = Instant::now();
         let yielded = way_in.yield_address().await;
         let test_name = || async {
@@ -346,15 +355,17 @@ impl Rehearsal {
             if yielded.has_moved() { failure } else { Some("it does not take the virtual IP".to_owned()) }
         };
         let reached = until_passed(test_name).await.map_err(NotDone::failed);
-        let address_ms = way_in.address.map_or(0, |_| started_at.elapsed().as_millis() as u64);
+        let address_ms = if way_in.address.is_some() { started_at.elapsed().as_millis() as u64 } else { 0 };
         if !is_return && let Err(error) = reached {
             return Err(error);
         }
+
         let done = backend.execute(AdminCommand::Switchover).await?;
         reached?;
         if done.stayed > 0 {
             return Err(NotDone::failed(MoveFailure::SessionsStayed { count: done.stayed }));
         }
+
         if !is_return {
             sleep(SETTLE_TIME).await;
             let now = self.cluster().await;
@@ -363,7 +374,11 @@ impl Rehearsal {
             }
             let test_all = || async {
                 let (name, ports, now) = tokio::join!(test_name(), way_in.closed_port(), self.cluster());
-                name.or(ports).or_else(|| (!promises_survival(&now)).then(|| new_problem(&before, &now)))
+                let failure = name.or(ports);
+                if failure.is_none() && !promises_survival(&now) {
+                    return Some(new_problem(&before, &now));
+                }
+                failure
             };
             until_passed(test_all).await.map_err(NotDone::failed)?;
         }
@@ -431,18 +446,19 @@ fn verdict(cluster: &ClusterView) -> Verdict {
 fn roles(cluster: &ClusterView) -> Result<Roles, RehearsalRefusal> {
     let mut nodes = Vec::from_iter(services(cluster));
     nodes.sort_by_key(|(_, _, service)| (service.way_in.as_ref().and_then(|way| way.held_for_ms), service.sessions));
-    match nodes[..] {
-        [(_, one, _), (_, other, _)] if one != other => Err(RehearsalRefusal::Versions),
-        [(standby, ..), (serving, ..)] if promises_survival(cluster) => match &cluster.ready_for_switchover.reasons[..]
-        {
-            [] => Ok(Roles { serving: serving.clone(), standby: standby.clone() }),
-            [reason, ..] => Err(RehearsalRefusal::NoPromise { reason: reason.clone() }),
-        },
-        _ => {
-            let Verdict { problems, says, .. } = verdict(cluster);
-            Err(RehearsalRefusal::NoPromise { reason: problems.first().map_or(says, ToString::to_string) })
+    if let [(standby, standby_version, _), (serving, serving_version, _)] = nodes[..] {
+        if standby_version != serving_version {
+            return Err(RehearsalRefusal::Versions);
+        }
+        if promises_survival(cluster) {
+            return match cluster.ready_for_switchover.reasons.first() {
+                Some(reason) => Err(RehearsalRefusal::NoPromise { reason: reason.clone() }),
+                None => Ok(Roles { serving: serving.clone(), standby: standby.clone() }),
+            };
         }
     }
+    let Verdict { problems, says, .. } = verdict(cluster);
+    Err(RehearsalRefusal::NoPromise { reason: problems.first().map_or(says, ToString::to_string) })
 }
 
 fn refused_phones(cluster: &ClusterView) -> usize {
@@ -450,7 +466,8 @@ fn refused_phones(cluster: &ClusterView) -> usize {
 }
 
 fn new_problem(before: &ClusterView, now: &ClusterView) -> String {
-    let (known, Verdict { problems, says, .. }) = (verdict(before).problems, verdict(now));
+    let known = verdict(before).problems;
+    let Verdict { problems, says, .. } = verdict(now);
     problems.iter().find(|problem| !known.contains(problem)).map_or(says, ToString::to_string)
 }
 

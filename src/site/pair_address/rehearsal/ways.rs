@@ -194,11 +194,20 @@ impl Ways {
 
 /// The admin page's listeners with TLS also answer at the virtual IP, and behind the balancer of `lyncpin ctl balancer`.
 fn shared_admin_listeners(config: &Config) -> Vec<ListenAddress> {
-    let is_shared = |listener: &&ListenAddress| match config.pair_address.ip {
-        Some(_) => !listener.is_loopback(),
-        None => PairFolder::of(config).is_some(),
-    };
-    config.admin.listen.iter().filter(|listener| listener.security.is_secure()).filter(is_shared).cloned().collect()
+    let mut shared = Vec::new();
+    for listener in &config.admin.listen {
+        if !listener.security.is_secure() {
+            continue;
+        }
+        let is_shared = match config.pair_address.ip {
+            Some(_) => !listener.is_loopback(),
+            None => PairFolder::of(config).is_some(),
+        };
+        if is_shared {
+            shared.push(listener.clone());
+        }
+    }
+    shared
 }
 
 #[cfg(test)]
