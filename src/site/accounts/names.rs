@@ -90,6 +90,7 @@ impl Names {
         if places.is_empty() {
             return None;
         }
+
         let mail = typed.trim().to_lowercase();
         let listed = self.person((&mail, None), false).await.ok().map(|(address, _)| address);
         let accounts_at = |address: Address| equal_range(places, address.as_str(), |(address, _)| address.as_str());
@@ -128,9 +129,12 @@ pub(crate) async fn to_sip(node: &dyn Backend, text: &str) -> String {
 }
 
 fn account_places(book: &AccountBook) -> AccountPlaces {
-    let accounts = book.accounts().iter().enumerate();
-    let mut places: AccountPlaces =
-        accounts.filter_map(|(at, one)| Some((Address::of(one.user.as_ref()?), at))).collect();
+    let mut places = AccountPlaces::new();
+    for (at, account) in book.accounts().iter().enumerate() {
+        if let Some(user) = &account.user {
+            places.push((Address::of(user), at));
+        }
+    }
     places.sort_unstable();
     places
 }
@@ -172,7 +176,7 @@ impl ListedNames {
         let mut is_doubtful = false;
         for (address, own_mail) in with_mail.chain(with_address) {
             let fit = if own_mail == name { Fit::Mail } else { Fit::Address };
-            let agrees = own_mail.is_empty() || mail.map_or(fit == Fit::Mail, |mail| mail == own_mail);
+            let agrees = own_mail.is_empty() || own_mail == mail.unwrap_or(name);
             if agrees || (is_address && fit == Fit::Address) {
                 fitting.entry(address.clone()).or_insert(fit);
             } else {

@@ -150,7 +150,8 @@ impl PageCertificate {
         if facts.purposes.is_present && !facts.purposes.server_auth {
             return Err(NotDone::refused(CertificateRefusal::NotForServers));
         }
-        let keys = self.keys.clone().ok_or_else(|| NotDone::refused(CertificateRefusal::NoDataDir))?;
+
+        let Some(keys) = self.keys.clone() else { return Err(NotDone::refused(CertificateRefusal::NoDataDir)) };
         let key = run_blocking(move || keys.seal(key_pem.into_bytes())).await;
         let key = key.map_err(|error| NotDone::failed(CertificateRefusal::NotSealed(error)))?;
         self.store(Edit::Put(Stored { chain: certificate.chain_pem(), key })).await?;
@@ -178,8 +179,10 @@ impl PageCertificate {
         let key = self.keys.as_ref().and_then(|keys| keys.open(&saved.key));
         let certificate = key.map(|key| ServerCertificate::from_pem(saved.chain.as_bytes(), &key));
         let mut tally = Tally::default();
+        if self.records.store().read(KEY).is_some() {
+            return Ok(tally);
+        }
         match certificate {
-            _ if self.records.store().read(KEY).is_some() => {}
             None => tally.skip(Skip::NoKey, "of the pages"),
             Some(Ok(certificate)) if seconds_until(certificate.facts.not_after_unix_s) > 0 => {
                 self.store(Edit::Put(saved)).await?;
@@ -198,8 +201,12 @@ impl PageCertificate {
 
     /// The pair's name may have changed since the installation.
     fn other_name(&self) -> Option<TroubleView> {
-        let certificate = self.shown.current().filter(|shown| !shown.covers(self.pair_name.as_str()))?;
-        let (names, pair_name) = (certificate.facts.names.join(", "), &self.pair_name);
+        let certificate = self.shown.current()?;
+        let pair_name = &self.pair_name;
+        if certificate.covers(pair_name.as_str()) {
+            return None;
+        }
+        let names = certificate.facts.names.join(", ");
         Some(TroubleView {
             what: AlertName::PageCertificate.into(),
             says: format!("the pages' certificate is for {names}, but the pair's name is {pair_name}"),

@@ -265,8 +265,9 @@ impl NotDone {
         };
         let cause = format!("the phone system refuses: {failure}");
         let value = failure.value().unwrap_or_default();
-        let specific = Refusal::named(value).and_then(|refusal| refusal.advice().split_once("; "));
-        if let Some((cause, hint)) = specific {
+        if let Some(refusal) = Refusal::named(value)
+            && let Some((cause, hint)) = refusal.advice().split_once("; ")
+        {
             return Trouble::new(cause, hint);
         }
         let hint = match value {

@@ -115,8 +115,9 @@ async fn check_over(
         }
         let mut functions = functions(&mut conversation, phone, offered.as_ref()).await;
         findings.add_phone_findings(&mut functions);
-        if let Some(caller) =
-            ring_from.filter(|caller| caller != phone && functions.iter().all(|one| one.is_possible()))
+        if let Some(caller) = ring_from
+            && caller != phone.as_str()
+            && functions.iter().all(|one| one.is_possible())
         {
             trial::run(&mut conversation, caller, phone, &mut functions).await;
         }
@@ -168,8 +169,9 @@ impl LinkTests {
         &self,
         converse: impl FnOnce() -> F + Send + 'static,
     ) -> Result<T, admin::NotDone> {
-        let busy = |_| admin::NotDone::refused(TestRefusal::Busy);
-        let permit = self.permit.clone().try_acquire_owned().map_err(busy)?;
+        let Ok(permit) = self.permit.clone().try_acquire_owned() else {
+            return Err(admin::NotDone::refused(TestRefusal::Busy));
+        };
         let (reply, receiver) = oneshot::channel();
         // On a thread of its own: the threads of the users have other work.
         let test = move || {

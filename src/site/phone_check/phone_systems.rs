@@ -128,9 +128,11 @@ async fn list_queues(link: Cti) -> Result<Vec<String>, Trouble> {
     .await?;
     let queues = timeout(Duration::from_millis(link.request_timeout_ms), listed.recv()).await;
     conversation.end().await;
-    queues.ok().flatten().ok_or_else(|| {
-        Trouble::new(format!("{} has not listed its queues in time", link.name), "try again, or enter their names")
-    })
+    let Ok(Some(queues)) = queues else {
+        let cause = format!("{} has not listed its queues in time", link.name);
+        return Err(Trouble::new(cause, "try again, or enter their names"));
+    };
+    Ok(queues)
 }
 
 async fn place_call(link: Cti, running: Option<Arc<LinkMail>>, phone: String, called: String) -> Result<(), Trouble> {
@@ -140,7 +142,8 @@ async fn place_call(link: Cti, running: Option<Arc<LinkMail>>, phone: String, ca
         match conversation.monitor(&phone).await {
             // The other node has the only monitor.
             Err(conversation::NotDone::Refused(failure)) if failure == Failure::object_monitor_limit_exceeded() => {}
-            monitored => monitored.map(drop).map_err(|error| error.trouble(&phone))?,
+            Err(error) => return Err(error.trouble(&phone)),
+            Ok(_) => {}
         }
         let calling = phone.clone();
         let auto_originate = Some("doNotPrompt".to_owned());

@@ -41,17 +41,25 @@ impl Settings {
     }
 
     async fn address_fault(&self, old: &Config, new: &Config) -> Option<Problem> {
-        let address = new.pair_address.ip.filter(|address| Some(*address) != old.pair_address.ip)?;
+        let address = new.pair_address.ip?;
+        if old.pair_address.ip == Some(address) {
+            return None;
+        }
         let reason = self.pair_address.as_ref()?.examine(address).await.err()?;
         Some(fault("pair_address.ip", reason.to_string()))
     }
 
     async fn links_fault(&self, old: &Config, new: &Config, links_up: &[String]) -> Result<Option<Problem>, NotDone> {
-        let stays = |link: &Cti| new.cti.iter().any(|next| has_same_login(link, next));
-        let one_stays = old.cti.iter().any(|link| links_up.contains(&link.name) && stays(link));
-        if links_up.is_empty() || one_stays || old.cti == new.cti {
+        if links_up.is_empty() || old.cti == new.cti {
             return Ok(None);
         }
+        for link in &old.cti {
+            if links_up.contains(&link.name) && new.cti.iter().any(|next| has_same_login(link, next)) {
+                return Ok(None);
+            }
+        }
+
+        // No working link stays as it is, so one of the new links must be able to log in.
         let tests = self.phone_check.link_tests.with_links_of(new);
         let mut reason = "no phone system would be connected".to_owned();
         for link in &new.cti {
@@ -75,7 +83,9 @@ impl Settings {
                 continue;
             }
             let trouble = tests.run(&link.name, None).await?.trouble;
-            if let Some(trouble) = trouble.filter(|trouble| trouble.remedy == CONTEXT_REMEDY) {
+            if let Some(trouble) = trouble
+                && trouble.remedy == CONTEXT_REMEDY
+            {
                 return Ok(Some(fault(&format!("cti[{n}].dial_context"), trouble.cause)));
             }
         }
@@ -83,11 +93,10 @@ impl Settings {
     }
 
     async fn directory_fault(&self, old: &Config, next: &Arc<Merged>) -> Result<Option<Problem>, NotDone> {
-        let head = self.users.head(Source::ActiveDirectory).filter(|head| head.trouble.is_none());
+        let Some(head) = self.users.head(Source::ActiveDirectory) else { return Ok(None) };
         let old = &old.active_directory;
         let new = &next.config().active_directory;
-        let Some(head) = head else { return Ok(None) };
-        if !old.is_used() || old == new {
+        if head.trouble.is_some() || !old.is_used() || old == new {
             return Ok(None);
         }
         let result = directory_test::run(next.clone()).await?;
@@ -98,7 +107,10 @@ impl Settings {
         } else {
             return Ok(None);
         };
-        Ok(Some(fault(key, result.trouble.map_or(reason.to_owned(), |trouble| format!("{reason}: {}", trouble.cause)))))
+        Ok(Some(match result.trouble {
+            Some(trouble) => fault(key, format!("{reason}: {}", trouble.cause)),
+            None => fault(key, reason),
+        }))
     }
 }
 
@@ -124,13 +136,13 @@ fn key_excluding_front_ends(old: &Sip, new: &Sip, connected: &[IpAddr]) -> Optio
     if connected.is_empty() {
         return None;
     }
-    let is_trusted = |address: &IpAddr| new.trusted_peers.iter().any(|network| network.contains(*address));
+    let is_any_trusted = connected.iter().any(|address| trusts(&new.trusted_peers, *address));
     let is_new_balancer = |address: &IpAddr| new.balancers.contains(address) && !old.balancers.contains(address);
     let is_mutual = new.listen.iter().any(|address| address.security == Security::Mtls);
     let accepts_any_name = new.peer_names.iter().any(PeerName::matches_any_name);
     let excludes = [
         ("sip.listen", no_listener_stays(&old.listen, &new.listen)),
-        ("sip.trusted_peers", old.trusted_peers != new.trusted_peers && !connected.iter().any(is_trusted)),
+        ("sip.trusted_peers", old.trusted_peers != new.trusted_peers && !is_any_trusted),
         ("sip.balancers", none_stays(&old.balancers, &new.balancers) || connected.iter().all(is_new_balancer)),
         ("sip.peer_names", is_mutual && !accepts_any_name && none_stays(&old.peer_names, &new.peer_names)),
         ("sip.tls.ca", is_mutual && none_stays(&authorities(old), &authorities(new))),
@@ -150,20 +162,27 @@ fn phone_page_fault(old: &PhonePage, new: &PhonePage, visitors: &BTreeSet<IpAddr
     if no_listener_stays(&old.listen, &new.listen) {
         return Some(fault("phone_page.listen", COULD_LOSE));
     }
-    let trusts = |page: &PhonePage, address: IpAddr| page.trusted_peers.iter().any(|network| network.contains(address));
-    let served = visitors.iter().copied().filter(|address| trusts(old, *address));
-    let (kept, lost): (Vec<IpAddr>, Vec<IpAddr>) = served.partition(|address| trusts(new, *address));
+
+    let served = visitors.iter().copied().filter(|address| trusts(&old.trusted_peers, *address));
+    let (kept, lost): (Vec<IpAddr>, Vec<IpAddr>) = served.partition(|address| trusts(&new.trusted_peers, *address));
     if let Some(example) = lost.first()
         && lost.len() >= kept.len()
     {
         return Some(fault(KEY, format!("people who use the phone page would lose it, such as those at {example}")));
     }
-    let overlap =
-        |one: &PhonePage, other| one.trusted_peers.iter().any(|Network { address, .. }| trusts(other, *address));
-    if old.trusted_peers.is_empty() || overlap(old, new) || overlap(new, old) {
+    if old.trusted_peers.is_empty() || overlap(&old.trusted_peers, &new.trusted_peers) {
         return None;
     }
     Some(fault(KEY, COULD_LOSE))
+}
+
+fn trusts(networks: &[Network], address: IpAddr) -> bool {
+    networks.iter().any(|network| network.contains(address))
+}
+
+/// Whether the two lists have an address in common.
+fn overlap(old: &[Network], new: &[Network]) -> bool {
+    old.iter().any(|network| trusts(new, network.address)) || new.iter().any(|network| trusts(old, network.address))
 }
 
 fn no_listener_stays(old: &[ListenAddress], new: &[ListenAddress]) -> bool {
@@ -176,8 +195,9 @@ fn none_stays<T: PartialEq>(old: &[T], new: &[T]) -> bool {
 }
 
 fn authorities(sip: &Sip) -> Vec<Vec<u8>> {
-    let file =
-        sip.tls.ca.as_ref().and_then(|path| files::read(path).ok()).map(lyncpin_proto::config::pem).unwrap_or_default();
+    let Some(path) = &sip.tls.ca else { return Vec::new() };
+    let Ok(bytes) = files::read(path) else { return Vec::new() };
+    let file = lyncpin_proto::config::pem(bytes);
     x509_parser::pem::Pem::iter_from_buffer(&file).map_while(Result::ok).map(|pem| pem.contents).collect()
 }
 

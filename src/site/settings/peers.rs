@@ -113,16 +113,20 @@ impl Settings {
             let mut differences = Vec::new();
             for (node, answer) in self.settings_of_peers(settings).await {
                 let local = self.settings_report(settings).await;
-                rollout.observe(answer.iter().filter_map(|report| report.sessions_to_move).sum());
-                if !answer.as_ref().is_ok_and(|report| report.version != local.version) {
+                let Ok(report) = answer else {
+                    rollout = Countdown::begin();
+                    continue;
+                };
+                rollout.observe(report.sessions_to_move.unwrap_or(0));
+                if report.version == local.version {
                     rollout = Countdown::begin();
                 } else if rollout.stalled_for() < ROLLOUT_MAX {
+                    // The nodes differ on purpose while a rollout makes progress.
                     continue;
                 }
-                let keys = answer.iter().flat_map(|report| changes(&local.values, &report.values));
-                let view =
-                    |KeyChange { key, from, to }| DifferenceView { node: node.clone(), key, here: from, there: to };
-                differences.extend(keys.map(view));
+                for KeyChange { key, from, to } in changes(&local.values, &report.values) {
+                    differences.push(DifferenceView { node: node.clone(), key, here: from, there: to });
+                }
             }
             let intended = settings.in_use().config().node.may_differ.clone();
             differences.retain(|difference| !intended.iter().any(|key| is_within(&difference.key, key)));

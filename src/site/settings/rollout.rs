@@ -50,6 +50,7 @@ impl Settings {
             if ready_since.elapsed() > BALANCER_DELAY {
                 turn::pass_on(records, &self.name).await;
             }
+
             let in_use = settings.in_use();
             let file = settings.file.lock().clone();
             let Some(record) = versions::newest_record(records) else {
@@ -62,6 +63,7 @@ impl Settings {
             if key_in_use.as_ref() == Some(&record.key) && Arc::ptr_eq(&file, &in_use.file) {
                 continue;
             }
+
             let Some(next) = self.usable(settings, file, versions::decode(&record)).await else {
                 sleep(RETRY_DELAY).await;
                 continue;
@@ -90,7 +92,10 @@ impl Settings {
     ) -> Option<Arc<Merged>> {
         let version = version?;
         let failure = settings.failure.lock().clone();
-        if let Some(failure) = failure.filter(|failure| failure.is_final && failure.version == version.number) {
+        if let Some(failure) = failure
+            && failure.is_final
+            && failure.version == version.number
+        {
             self.roll_back(&settings.in_use().version, &version, &failure.reason).await;
             return None;
         }
@@ -134,9 +139,10 @@ impl Settings {
             let file = in_use.file.clone();
             let Ok(modified) = spawn_blocking(move || files::stamp(&file.path).ok()).await else { continue };
             let stamp = Some((modified, in_use.version.number));
-            if std::mem::replace(&mut compared, stamp) == stamp {
+            if compared == stamp {
                 continue;
             }
+            compared = stamp;
             let Ok(change) = spawn_blocking(move || FileChange::since(&in_use)).await else { continue };
             settings.is_file_changed.store(matches!(change, FileChange::NeedsRestart), Ordering::Relaxed);
             if let FileChange::Adopted(file) = change {

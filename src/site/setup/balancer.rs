@@ -87,9 +87,10 @@ impl<'a> Balancer<'a> {
 
     fn admin_page(&self) -> String {
         let frontend = self.frontend("admin_page", self.admin_port, &self.config.admin.trusted_peers);
-        let prefer =
-            |node: &&Machine| format!("    use-server node{0} if {{ srv_is_up(ready/node{0}) }}\n", node.number);
-        let preferences: String = self.nodes.iter().map(prefer).collect();
+        let mut preferences = String::new();
+        for node in &self.nodes {
+            preferences += &format!("    use-server node{0} if {{ srv_is_up(ready/node{0}) }}\n", node.number);
+        }
         let servers = self.servers(self.admin_port, |_| String::new());
         format!(
             "{frontend}
@@ -179,10 +180,12 @@ backend {name}_last_resort
 
     /// `options` receives whether the node is the first.
     fn servers(&self, port: u16, options: impl Fn(bool) -> String) -> String {
-        let line = |(place, node): (usize, &&Machine)| {
-            format!("    server node{} {}{}\n", node.number, host_and_port(node.host(), port), options(place == 0))
-        };
-        self.nodes.iter().enumerate().map(line).collect()
+        let mut lines = String::new();
+        for (place, node) in self.nodes.iter().enumerate() {
+            let address = host_and_port(node.host(), port);
+            lines += &format!("    server node{} {address}{}\n", node.number, options(place == 0));
+        }
+        lines
     }
 
     fn own_address(&self) -> Option<IpAddr> {

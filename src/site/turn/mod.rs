@@ -139,10 +139,11 @@ impl StopTurn {
             }
             TurnRequest::End { process } => record::end_stop(records, move |stop| stop.process == process).await,
         };
-        edited.map_err(|error| match error {
-            EditError::Rejected(taken) => NotDone::refused(taken),
-            error => NotDone::failed(error),
-        })
+        match edited {
+            Ok(()) => Ok(()),
+            Err(EditError::Rejected(taken)) => Err(NotDone::refused(taken)),
+            Err(error) => Err(NotDone::failed(error)),
+        }
     }
 
     /// Ends turns that are over. If a change fails, the next round repeats it.

@@ -93,8 +93,9 @@ pub(crate) fn phone_user(text: &str) -> Result<Option<String>, NotDone> {
     if text.trim().is_empty() {
         return Ok(None);
     }
-    let reason = || NotDone::refused(AccountRefusal::BadAddress { text: text.to_owned() });
-    let (user, host) = address_of_record(text).ok_or_else(reason)?;
+    let Some((user, host)) = address_of_record(text) else {
+        return Err(NotDone::refused(AccountRefusal::BadAddress { text: text.to_owned() }));
+    };
     Ok(Some(format!("sip:{user}@{host}")))
 }
 
@@ -115,9 +116,10 @@ async fn unknown_user(state: &AdminState, user: Option<String>) -> Option<String
         is_listed
     };
     let is_listed = state.scans.run(state.backend(), is_listed).await.ok()?;
-    (!is_listed).then(|| {
-        format!(". Warning: {user} is not in the user list, so the account has no phone. Correct or add that user")
-    })
+    if is_listed {
+        return None;
+    }
+    Some(format!(". Warning: {user} is not in the user list, so the account has no phone. Correct or add that user"))
 }
 
 /// Off the thread that answers health checks, because it is slow on purpose.
@@ -194,20 +196,20 @@ async fn change(
         let backend = state.backend();
         let store = backend.accounts()?;
         let name = account_name(&name)?;
-        let details: Vec<String> = [
-            role.map(|role| format!("{name} is {role}")),
-            password.as_ref().map(|_| format!("{name} has a new password and must sign in again")),
-            user.as_ref().map(|user| {
-                if user.is_empty() {
-                    format!("{name} controls no phone")
-                } else {
-                    format!("{name} controls the phone of {user}")
-                }
-            }),
-        ]
-        .into_iter()
-        .flatten()
-        .collect();
+
+        let mut details = Vec::new();
+        if let Some(role) = role {
+            details.push(format!("{name} is {role}"));
+        }
+        if password.is_some() {
+            details.push(format!("{name} has a new password and must sign in again"));
+        }
+        match user.as_deref() {
+            Some("") => details.push(format!("{name} controls no phone")),
+            Some(user) => details.push(format!("{name} controls the phone of {user}")),
+            None => {}
+        }
+
         let password = match password {
             Some(password) => Some(hashed(password).await?),
             None => None,
@@ -222,13 +224,15 @@ async fn change(
         let previous = store.load()?.account(&name).cloned().zip(user.clone());
         let change = move |book: &mut AccountBook| {
             book.change(&name, role, password.clone(), keeps_administrator)?;
-            user.clone().map_or(Ok(()), |user| book.change_user(&name, user))?;
+            if let Some(user) = &user {
+                book.change_user(&name, user.clone())?;
+            }
             book.account(&name).map_or(Ok(()), check_user)
         };
         store.change(Box::new(change)).await?;
         if let Some((previous, user)) = previous {
-            release_local(&*backend, &previous, if user == previous.user { Release::IfMoved } else { Release::Always })
-                .await;
+            let release = if user == previous.user { Release::IfMoved } else { Release::Always };
+            release_local(&*backend, &previous, release).await;
         }
         Ok::<_, PhoneError>(Done::new(details.join("; ") + warning.as_str()))
     };

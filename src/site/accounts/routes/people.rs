@@ -165,7 +165,8 @@ fn checked_user(backend: &dyn Backend, entry: EnteredUser) -> Result<ListedUser,
 /// The address of the entered person whom this entry proves, or else a new one.
 fn address_for(backend: &dyn Backend, user: &ListedUser) -> String {
     let row = Description { address: None, ..user.into() };
-    let (mut taken, mut proved) = (BTreeSet::new(), BTreeSet::new());
+    let mut taken = BTreeSet::new();
+    let mut proved = BTreeSet::new();
     backend.visit_users(&mut |source, entry| {
         taken.extend(user_hash(&entry.appearance.sip));
         let before = Description::from(&entry);
@@ -220,6 +221,7 @@ async fn store(state: &AdminState, user: ListedUser, account: Option<Account>) -
     backend.execute(AdminCommand::SaveUser { user: Box::new(user), expected: 0 }).await?;
     let (id, version) = entered(state, appearance).await.map(|saved| (saved.id, saved.version)).unwrap_or_default();
     let Some(account) = account else { return Ok(AddedPerson { id, done, warnings }) };
+
     let incomplete = |error: NotDone| NotDone::failed(AccountRefusal::Incomplete(error));
     let new = account.clone();
     match backend.accounts()?.change(Box::new(move |book| put(book, &new))).await {
@@ -234,7 +236,9 @@ async fn store(state: &AdminState, user: ListedUser, account: Option<Account>) -
         Err(error) => return Err(incomplete(error)),
     }
     done.push_str(&format!(", and signs in to the phone page as {}", account.name));
-    warnings.extend(backend.phone().err().map(|off| off.to_string()));
+    if let Err(off) = backend.phone() {
+        warnings.push(off.to_string());
+    }
     Ok(AddedPerson { id, done, warnings })
 }
 

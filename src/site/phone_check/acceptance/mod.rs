@@ -63,8 +63,14 @@ impl Acceptance {
     pub fn new(context: &Context<'_>, inner: InnerFrontEnd) -> Self {
         let Context { config, node, threads, .. } = *context;
         let links = config.cti.iter().map(|link| (link.clone(), config.system_of(link))).collect();
-        let (view, is_stopped) = Default::default();
-        Self { node: node.clone(), threads: threads.for_others(), inner, links, view, is_stopped }
+        Self {
+            node: node.clone(),
+            threads: threads.for_others(),
+            inner,
+            links,
+            view: Mutex::default(),
+            is_stopped: AtomicBool::new(false),
+        }
     }
 
     pub(super) fn view(&self) -> AcceptanceView {
@@ -100,27 +106,33 @@ impl Acceptance {
     fn entries_of(&self, names: &[String]) -> Result<[Appearance; 3], Unfit> {
         let [first, second, third] = names else { return Err(Unfit::NotThree) };
         let entries = [self.entry_of(first.trim())?, self.entry_of(second.trim())?, self.entry_of(third.trim())?];
-        let fit = |(one, other): (&Appearance, &Appearance)| {
-            one.system == other.system && one.sip != other.sip && one.line != other.line && one.device != other.device
-        };
-        if entries.iter().zip(entries.iter().cycle().skip(1)).all(fit) { Ok(entries) } else { Err(Unfit::NotThree) }
+        let [first, second, third] = &entries;
+        for (one, other) in [(first, second), (second, third), (third, first)] {
+            let are_distinct = one.sip != other.sip && one.line != other.line && one.device != other.device;
+            if one.system != other.system || !are_distinct {
+                return Err(Unfit::NotThree);
+            }
+        }
+        Ok(entries)
     }
 
     /// A session controls the phone that its user has chosen, so no other entry counts.
     fn entry_of(&self, name: &str) -> Result<Appearance, Unfit> {
         let users = self.node.rules.load().directory.clone();
         let by_device = self.node.links.systems().flat_map(|system| users.entries_of_device(name, system.as_deref()));
-        let controlled = |entry: Appearance| {
+        let mut only = None;
+        for entry in by_device.chain(users.appearances_of(name)).map(Appearance::from) {
             let chosen = choice(&self.node.records, &entry.sip);
-            let found = users.chosen_appearance(&entry.sip, Some(&entry.line), chosen.as_ref()).ok()?;
-            (found.device == entry.device || found.clone().without_phone().device == entry.device).then_some(found)
-        };
-        let mut entries = by_device.chain(users.appearances_of(name)).map(Appearance::from).filter_map(controlled);
-        match (entries.next(), entries.next()) {
-            (Some(entry), None) => Ok(entry),
-            (Some(_), Some(_)) => Err(Unfit::Several { name: name.to_owned() }),
-            (None, _) => Err(Unfit::NoUser { name: name.to_owned() }),
+            let Ok(found) = users.chosen_appearance(&entry.sip, Some(&entry.line), chosen.as_ref()) else { continue };
+            if found.device != entry.device && found.without_phone().device != entry.device {
+                continue;
+            }
+            if only.is_some() {
+                return Err(Unfit::Several { name: name.to_owned() });
+            }
+            only = Some(found);
         }
+        only.ok_or_else(|| Unfit::NoUser { name: name.to_owned() })
     }
 
     fn phone(&self, entry: Appearance) -> Phone {

@@ -28,7 +28,10 @@ impl RequestBody for AcceptanceRequest {
 }
 
 fn respond(view: Result<AcceptanceView, NotDone>) -> Response {
-    view.map_or_else(|error| answer(Err(error)), |view| Json(view).into_response())
+    match view {
+        Ok(view) => Json(view).into_response(),
+        Err(error) => answer(Err(error)),
+    }
 }
 
 /// The running or last acceptance test of this node.
