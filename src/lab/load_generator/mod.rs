@@ -91,7 +91,7 @@ enum StartError {
     Call(CallFailure),
 }
 
-/// Clones share the users.
+/// The simulated users, and the load that they place. Clones share them.
 #[derive(Clone)]
 struct LoadGenerator {
     members: Arc<[Member]>,

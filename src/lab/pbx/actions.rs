@@ -105,7 +105,8 @@ impl Model {
         }
         let caller = Party::outside(from.into());
         let mut call = self.new_call(caller.shown(), DeviceRef::device(pilot), "newCall")?;
-        let (id, calling) = (call.id, call.connection_id(from));
+        let id = call.id;
+        let calling = call.connection_id(from);
         call.connections.push(Connection::connected(caller));
         self.calls.insert(id, call);
         self.ringing_groups.insert(id);

@@ -65,6 +65,13 @@ impl Desk {
         true
     }
 
+    /// The first parking space that no call has now, or had `before` this round.
+    fn free_space(&self, before: &BTreeMap<u64, Waiting>) -> Option<String> {
+        let taken: Vec<&String> =
+            before.values().chain(self.waiting.values()).filter_map(|one| one.space.as_ref()).collect();
+        (FIRST_SPACE..u32::MAX).map(|space| space.to_string()).find(|space| !taken.contains(&space))
+    }
+
     fn lists(&self) -> FrontDesk {
         let parked = self.waiting.values().filter_map(|one| Some((one.space.clone()?, one.caller.clone())));
         let callers = self.waiting.values().filter(|one| one.space.is_none()).map(|one| one.caller.clone());
@@ -88,31 +95,52 @@ impl Model {
     /// Passes waiting calls to free members, and notes which calls wait now.
     fn run_desk(&mut self, desk: &mut Desk, emitted: &mut Emitted) {
         let before = std::mem::take(&mut desk.waiting);
-        let ringing = self.calls.values().filter_map(|call| {
-            let mut connections = call.connections.iter();
-            let at =
-                connections.find(|one| one.state == LocalState::Alerting && desk.keeps_waiting(&one.party.name))?;
-            Some(At { call: call.id, name: at.party.name.clone() })
-        });
-        for at in ringing.collect::<Vec<_>>() {
+        for at in self.ringing_at_desk(desk) {
             let is_parked = &*at.name == PARK_NUMBER;
-            let is_free = |device: &str| self.device_named(device).is_some_and(|device| device.calls.is_empty());
-            let member = desk.members.iter().find(|(device, is_paused)| !is_parked && !**is_paused && is_free(device));
-            if member.is_some_and(|(device, _)| self.divert(&at, device, emitted).is_ok()) {
+            if !is_parked
+                && let Some(member) = self.free_member(desk)
+                && self.divert(&at, &member, emitted).is_ok()
+            {
                 continue;
             }
-            let waiting = before.get(&at.call).cloned().unwrap_or_else(|| {
-                let taken = || before.values().chain(desk.waiting.values()).filter_map(|one| one.space.as_ref());
-                let mut spaces = (FIRST_SPACE..u32::MAX).map(|space| space.to_string());
-                let number = self.call(at.call).calling.as_device().unwrap_or_default().to_owned();
-                let party = NamedParty { number, ..NamedParty::default() };
-                Waiting {
-                    caller: WaitingCaller { party, since: Moment(now_ms()), known_to: Vec::new() },
-                    space: if is_parked { spaces.find(|space| taken().all(|other| other != space)) } else { None },
-                }
-            });
-            desk.waiting.insert(at.call, waiting);
+            if let Some(waiting) = before.get(&at.call) {
+                desk.waiting.insert(at.call, waiting.clone());
+                continue;
+            }
+
+            let number = self.call(at.call).calling.as_device().unwrap_or_default().to_owned();
+            let party = NamedParty { number, ..NamedParty::default() };
+            let caller = WaitingCaller { party, since: Moment(now_ms()), known_to: Vec::new() };
+            let space = if is_parked { desk.free_space(&before) } else { None };
+            desk.waiting.insert(at.call, Waiting { caller, space });
         }
+    }
+
+    /// The connections that ring at the parking lot or the queue, at most one of each call.
+    fn ringing_at_desk(&self, desk: &Desk) -> Vec<At> {
+        let mut ringing = Vec::new();
+        for call in self.calls.values() {
+            for connection in &call.connections {
+                if connection.state == LocalState::Alerting && desk.keeps_waiting(&connection.party.name) {
+                    ringing.push(At { call: call.id, name: connection.party.name.clone() });
+                    break;
+                }
+            }
+        }
+        ringing
+    }
+
+    /// The first member of the queue who is not paused and has no call.
+    fn free_member(&self, desk: &Desk) -> Option<Arc<str>> {
+        for (name, is_paused) in &desk.members {
+            if !*is_paused
+                && let Some(device) = self.device_named(name)
+                && device.calls.is_empty()
+            {
+                return Some(name.clone());
+            }
+        }
+        None
     }
 }
 

@@ -65,11 +65,12 @@ impl Habits {
         if self.forbidden.iter().any(|name| name == service.name()) {
             return Some(Failure::Operation("privilegeViolationSpecifiedDevice".to_owned()));
         }
-        let (Service::ClearConnection { connection, .. }, true) = (service, self.clears_only_active) else {
+        if !self.clears_only_active {
             return None;
-        };
-        let own =
-            model.call_with(connection.call.parse().ok()?)?.find(&model.device_named(&connection.device)?.name)?;
+        }
+        let Service::ClearConnection { connection, .. } = service else { return None };
+        let call = model.call_with(connection.call.parse().ok()?)?;
+        let own = call.find(&model.device_named(&connection.device)?.name)?;
         matches!(own.state, LocalState::Hold | LocalState::Alerting).then(|| state("invalidObjectState"))
     }
 }

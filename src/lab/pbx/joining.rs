@@ -46,6 +46,7 @@ impl Model {
         } else if call.called == me {
             call.called = successor;
         }
+
         let call = self.call(active.call);
         let rows = call.rows(|c| Some(if moved.contains(c) { held.call } else { active.call }));
         let event =
@@ -144,11 +145,13 @@ impl Model {
             return Err(state("invalidActiveConnectionState"));
         }
         let (to, route) = self.reachable(to, call)?;
+
         let remote = remote.clone();
         let old = call.clone();
         let mut new = self.new_call(remote.party.shown(), DeviceRef::device(&*to), "newCall")?;
         new.connections.push(remote.clone());
-        let (id, target) = (new.id, route.target.party());
+        let id = new.id;
+        let target = route.target.party();
         let mut rows = new.rows(|_| Some(old.id));
         let transferred = new.connection_id(&target.name);
         rows.push(lyncpin_proto::csta::ConnectionListItem {
@@ -161,6 +164,7 @@ impl Model {
         if remote.is_at_device() {
             self.attach(&remote.party.name, id);
         }
+
         let event = |local: LocalState| EventBody::Transferred {
             primary: old.connection_id(&at.name),
             secondary: None,

@@ -379,11 +379,14 @@ impl Model {
 
     /// The device's active call, or the one that it is dialling: at most one.
     pub(super) fn active_call(&self, name: &str) -> Option<u64> {
-        let is_active = |id: &&u64| {
-            let state = self.call(**id).find(name).map(|connection| connection.state);
-            matches!(state, Some(LocalState::Connected | LocalState::Initiated))
-        };
-        self.devices.get(name)?.calls.iter().find(is_active).copied()
+        for id in &self.devices.get(name)?.calls {
+            if let Some(connection) = self.call(*id).find(name)
+                && matches!(connection.state, LocalState::Connected | LocalState::Initiated)
+            {
+                return Some(*id);
+            }
+        }
+        None
     }
 
     pub(super) fn require_no_active(&self, name: &str) -> Result<(), Failure> {

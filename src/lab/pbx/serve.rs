@@ -24,7 +24,7 @@ pub struct Waiting {
     arrived: Arrived,
 }
 
-/// A received document, interpreted as far as possible without the board.
+/// A received document, interpreted as far as possible without the state of the PBX.
 pub enum Arrived {
     Service(Box<Service>, Namespace),
     Session(documents::SessionRequest),
@@ -116,12 +116,14 @@ impl Switch {
                 later: Vec::new(),
             },
         };
+
         let did = Did::of(&applied.outcome);
         let is_meant = |names: &[String]| names.iter().any(|name| name == service.name());
-        let is_silent = self.options.unknown == Unknown::Silent && (session.is_none() || is_unknown(&did))
-            || is_meant(&self.options.unanswered);
+        let is_ignored = self.options.unknown == Unknown::Silent && (session.is_none() || is_unknown(&did));
+        let is_silent = is_ignored || is_meant(&self.options.unanswered);
         let is_empty = is_meant(&self.options.answered_empty);
-        let is_answered = !is_silent && {
+        let mut is_answered = false;
+        if !is_silent {
             self.rename_outcome(session, &mut applied.outcome);
             let outcome = std::mem::replace(&mut applied.outcome, Outcome::SystemStatus);
             let dialect = session.and_then(|id| self.sessions.get(&id)).map(|session| &session.dialect);
@@ -130,8 +132,9 @@ impl Switch {
             } else {
                 self.habits.written(aes::written(dialect, outcome, &namespace))
             };
-            self.answer(flow, invoke, &body)
-        };
+            is_answered = self.answer(flow, invoke, &body);
+        }
+
         let correlator = match &service {
             Service::MakeCall { correlator, .. } | Service::ConsultationCall { correlator, .. } => correlator.clone(),
             _ => None,
@@ -153,13 +156,15 @@ impl Switch {
     }
 
     fn serve(&mut self, link: usize, session: u64, service: &Service, namespace: &Namespace) -> Applied {
+        if self.sessions.get(&session).is_some_and(|session| session.lacks_device_id(service)) {
+            let outcome = Outcome::Failed(Failure::invalid_device_id());
+            return Applied { outcome, events: Vec::new(), later: Vec::new() };
+        }
+        if self.habits.refusal(&self.model, service).is_some() {
+            return self.habits.apply(&mut self.model, service);
+        }
+
         let outcome = match service {
-            _ if self.sessions.get(&session).is_some_and(|session| session.lacks_device_id(service)) => {
-                Outcome::Failed(Failure::invalid_device_id())
-            }
-            _ if self.habits.refusal(&self.model, service).is_some() => {
-                return self.habits.apply(&mut self.model, service);
-            }
             Service::RequestSystemStatus { .. } => {
                 Outcome::RequestSystemStatus { system_status: self.links[link].faults.system_status.clone() }
             }

@@ -82,6 +82,7 @@ impl PbxLab {
                 return Err(StartError::LinkTwice(link.name.clone()));
             }
         }
+
         let mut listeners = Vec::with_capacity(options.links.len());
         for link in &options.links {
             listeners.push(bind(link.address).await?);
@@ -94,20 +95,25 @@ impl PbxLab {
             Some(address) => Some(bind(address).await?),
             None => None,
         };
-        let quiet = || watch::channel(false).0;
-        let link = |link: &super::options::LinkOptions| Link {
-            name: link.name.clone(),
-            faults: Faults::default(),
-            is_frozen: quiet(),
-            refuses: quiet(),
-        };
-        let links: Vec<Link> = options.links.iter().map(link).collect();
+
+        let mut links = Vec::new();
+        for link in &options.links {
+            links.push(Link {
+                name: link.name.clone(),
+                faults: Faults::default(),
+                is_frozen: watch::Sender::new(false),
+                refuses: watch::Sender::new(false),
+            });
+        }
         let watched: Vec<_> = links.iter().map(|link| (link.refuses.subscribe(), link.is_frozen.subscribe())).collect();
         let wake = Arc::new(Notify::new());
         let (servers, credentials) = (options.icws.clone(), options.credentials.clone());
         let switch = Arc::new(Mutex::new(Switch::new(options, model, links, wake.clone())));
-        let is_stopping = quiet();
-        let (mut tasks, mut addresses, mut is_listening) = (Vec::new(), Vec::new(), Vec::new());
+
+        let is_stopping = watch::Sender::new(false);
+        let mut tasks = Vec::new();
+        let mut addresses = Vec::new();
+        let mut is_listening = Vec::new();
         for (link, ((listener, address), (refuses, is_frozen))) in listeners.into_iter().zip(watched).enumerate() {
             let (listening_set, listening) = watch::channel(true);
             addresses.push(address);
@@ -124,6 +130,7 @@ impl PbxLab {
             tasks.push(spawn_task(listening.run(listener)));
         }
         tasks.push(spawn_task(run_timers(switch.clone(), wake, is_stopping.subscribe())));
+
         let centre = Centre::new(SharedPbx(switch.clone()), &servers, credentials);
         let icws_addresses = centre_listeners.iter().map(|(_, address)| *address).collect();
         for (at, (listener, _)) in centre_listeners.into_iter().enumerate() {
@@ -132,11 +139,13 @@ impl PbxLab {
         if !servers.is_empty() {
             tasks.push(spawn_task(centre.clone().report_changes(is_stopping.subscribe())));
         }
+
         let control_port = ControlPort { switch, is_listening, centre };
-        let control_address = control.map(|(listener, address)| {
+        let mut control_address = None;
+        if let Some((listener, address)) = control {
             tasks.push(spawn_task(serve_control(control_port.clone(), listener, is_stopping.subscribe())));
-            address
-        });
+            control_address = Some(address);
+        }
         Ok(Self { control_port, addresses, icws_addresses, control_address, is_stopping, tasks })
     }
 
@@ -319,9 +328,8 @@ async fn serve_control(control_port: ControlPort, listener: TcpListener, mut is_
 }
 
 async fn answer(control_port: ControlPort, line: Option<Vec<u8>>) -> Vec<u8> {
-    if let Some(line) = &line
-        && let Ok(setting) = serde_json::from_slice::<Setting>(line)
-    {
+    let Some(line) = line else { return control::write(&Reply::Error { error: RequestError::TooLong }) };
+    if let Ok(setting) = serde_json::from_slice::<Setting>(&line) {
         match setting {
             Setting::Habits(habits) => lock(&control_port.switch).habits = habits,
             Setting::Limit { requests_per_s } => lock(&control_port.switch).limit.set(requests_per_s),
@@ -331,14 +339,12 @@ async fn answer(control_port: ControlPort, line: Option<Vec<u8>>) -> Vec<u8> {
         }
         return control::write(&Reply::Done);
     }
-    if let Some(line) = &line
-        && let Ok(action) = serde_json::from_slice::<Action>(line)
-    {
+    if let Ok(action) = serde_json::from_slice::<Action>(&line) {
         return control::write(&control_port.carry_out(&action));
     }
-    let request = line.ok_or(RequestError::TooLong).and_then(|line| control::read(&line));
-    control::write(&match request {
+    let reply = match control::read(&line) {
         Ok(request) => control_port.control(&request).await,
         Err(error) => Reply::Error { error },
-    })
+    };
+    control::write(&reply)
 }

@@ -156,10 +156,12 @@ impl Switch {
             (Some((user, password)), Some(login)) => *user == login.user && *password == login.password,
             _ => true,
         };
-        let error = match () {
-            () if !is_authenticated || (!requested.is_empty() && resumed.is_none()) => Some("invalidApplicationInfo"),
-            () if resumed.is_none() && self.sessions.len() >= self.options.sessions_max => Some("maxNumberSessions"),
-            () => None,
+        let error = if !is_authenticated || (!requested.is_empty() && resumed.is_none()) {
+            Some("invalidApplicationInfo")
+        } else if resumed.is_none() && self.sessions.len() >= self.options.sessions_max {
+            Some("maxNumberSessions")
+        } else {
+            None
         };
         if let Some(error) = error {
             let what = Occurrence::Session {
@@ -172,7 +174,10 @@ impl Switch {
             self.record(what);
             return documents::refused(REFUSED, error);
         }
-        if let Some(before) = before.filter(|before| Some(*before) != resumed) {
+
+        if before != resumed
+            && let Some(before) = before
+        {
             self.record_turn(before, Some(peer), SessionTurn::Stopped);
             self.end_session(before);
         }
@@ -193,16 +198,20 @@ impl Switch {
     }
 
     fn resumable(&self, link: usize, name: &str) -> Option<u64> {
-        let fits = |session: &Session| {
-            session.link == link && session.name == name && matches!(session.dialect, Dialect::Dmcc { .. })
-        };
-        self.sessions.iter().find(|(_, session)| fits(session)).map(|(id, _)| *id)
+        for (id, session) in &self.sessions {
+            if session.link == link && session.name == name && matches!(session.dialect, Dialect::Dmcc { .. }) {
+                return Some(*id);
+            }
+        }
+        None
     }
 
     /// Continues the session over a new flow. Its old flow, if any, is closed.
     fn resume(&mut self, id: u64, flow: u64) -> u64 {
         let Some(session) = self.sessions.get_mut(&id) else { return id };
-        if let Some(old) = session.flow.replace(flow).filter(|old| *old != flow) {
+        if let Some(old) = session.flow.replace(flow)
+            && old != flow
+        {
             if let Some(end) = self.flows.get_mut(&old) {
                 end.session = None;
             }

@@ -40,7 +40,7 @@ pub enum FlowState {
     Killed,
 }
 
-/// The board's end of one TCP connection.
+/// The PBX's end of one TCP connection.
 pub struct FlowEnd {
     pub link: usize,
     pub peer: SocketAddr,
@@ -317,10 +317,9 @@ impl Switch {
     pub fn run_timers(&mut self) -> Option<Instant> {
         let now = Instant::now();
         loop {
-            match self.timers.peek() {
-                Some(Reverse((at, ..))) if *at <= now => {}
-                Some(Reverse((at, ..))) => return Some(*at),
-                None => return None,
+            let Reverse((at, ..)) = self.timers.peek()?;
+            if *at > now {
+                return Some(*at);
             }
             let Reverse((_, _, task)) = self.timers.pop()?;
             match task {
