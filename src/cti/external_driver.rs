@@ -30,6 +30,7 @@ impl ExternalDriver {
     }
 }
 
+#[deny(clippy::missing_trait_methods, reason = "a default would not reach the wrapped driver")]
 impl Driver for ExternalDriver {
     fn mark_parties(&mut self, is_ambiguous: IsAmbiguous) -> bool {
         self.origins = PartyOrigins::new(is_ambiguous);

@@ -29,6 +29,9 @@ pub type TokensChange = Box<dyn Fn(&mut Tokens) -> Result<(), PhoneError> + Send
 pub type PeopleChanges = Box<dyn FnMut() -> Option<PeopleView> + Send>;
 
 /// `user` is the SIP address of the person who has signed in, or for whom a token is used.
+///
+/// The defaults suit a backend without single sign-on and without questions about people. A wrapper must forward every
+/// method, because some defaults grant access.
 pub trait PhoneBackend: Send + Sync {
     /// Checks a domain account. Returns its objectGUID and its user. `None`: there is no Active Directory.
     fn check_domain_account(

@@ -156,7 +156,7 @@ impl Mapping {
         let settings = &config.active_directory;
         Self {
             has_lync: settings.lync,
-            plan: Arc::new(DialPlan::new(config.dial_plan.clone(), Vec::new(), Vec::new())),
+            plan: Arc::new(DialPlan::from_config(config, Vec::new(), Vec::new())),
             line: settings.line.clone(),
             device: Some(settings.device.clone()).filter(|name| !name.eq_ignore_ascii_case(EXTENSION)),
             company_number: config.dial_plan.company_number.clone(),

@@ -148,6 +148,7 @@ impl NodeBackend {
     }
 }
 
+#[deny(clippy::missing_trait_methods, reason = "the defaults are for backends that serve no users")]
 impl Backend for NodeBackend {
     fn node(&self) -> NodeView {
         let node = &self.node;

@@ -373,6 +373,7 @@ impl ClusterNode {
     }
 }
 
+#[deny(clippy::missing_trait_methods, reason = "a default cannot report the lease")]
 impl Peers for ClusterNode {
     fn own_name(&self) -> String {
         self.name()

@@ -61,6 +61,7 @@ impl PhonePage {
     }
 }
 
+#[deny(clippy::missing_trait_methods, reason = "some defaults grant access")]
 impl PhoneBackend for PhonePage {
     fn check_domain_account(
         &self,
