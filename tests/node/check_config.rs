@@ -161,6 +161,32 @@ fn files_that_cannot_be_loaded_are_reported_with_a_remedy() {
     assert_eq!(problems_of(folder.path()).0, [""; 0], "PowerShell's `>` writes UTF-16, Notepad a byte-order mark");
 }
 
+#[test]
+fn the_files_of_single_sign_on_and_of_a_webhook_are_read() {
+    let folder = pair();
+    let at = |name: &str| folder.path().join(name);
+    let sections = "[sign_on]\nissuer = 'https://login.test'\nclient_id = 'lyncpin'\npassword_file = 'client'\n\
+                    proxy = 'http://proxy.test:3128'\nproxy_user = 'svc'\nproxy_password_file = 'proxy'\n\
+                    authorities = 'provider.pem'\n[calls]\nwatch = true\n\
+                    [[webhooks.receivers]]\nname = 'crm'\nurl = 'https://crm.test'\nauthorities = 'sip-ca.pem'\n\
+                    password_file = 'signing'\nauthorization_password_file = 'bearer'\n";
+    let configuration = std::fs::read_to_string(at("lyncpin.toml")).expect("read");
+    std::fs::write(at("lyncpin.toml"), configuration + sections).expect("written");
+    std::fs::write(at("signing"), format!("whsec_{}", "abcd".repeat(11))).expect("written");
+    let authority = std::fs::read_to_string(at("sip-ca.pem")).expect("read");
+    for (key, file, content) in [
+        ("sign_on.password_file", "client", "hunter2"),
+        ("sign_on.proxy_password_file", "proxy", "hunter3"),
+        ("sign_on.authorities", "provider.pem", authority.as_str()),
+        ("webhooks.receivers[0].authorization_password_file", "bearer", "Bearer hunter4"),
+    ] {
+        let (problems, report) = problems_of(folder.path());
+        assert!(problems.contains(&format!("{key} unreadable")), "{key}: {report}");
+        std::fs::write(at(file), content).expect("written");
+    }
+    assert_eq!(problems_of(folder.path()).0, [""; 0]);
+}
+
 /// Two statuses wait for "Away", and one of them publishes what stands for another status.
 #[test]
 fn rules_of_presence_that_contradict_each_other_are_reported_with_their_lines() {

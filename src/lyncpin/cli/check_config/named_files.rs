@@ -38,6 +38,9 @@ pub(super) fn check(config: &Config) -> Vec<Problem> {
         problems.extend(authorities(&key, receiver.authorities.as_deref(), "receiver"));
     }
     problems.extend(authorities("mail.proxy_authorities", config.mail.proxy_authorities.as_deref(), "proxy"));
+    if config.sign_on.issuer.is_some() {
+        problems.extend(authorities("sign_on.authorities", config.sign_on.authorities.as_deref(), "provider"));
+    }
     problems.extend(machine_authorities(config));
     problems.extend(client_purpose(config));
     problems.extend(secrets(config));
@@ -239,8 +242,8 @@ fn trunk_certificates(config: &Config) -> Option<Problem> {
     Some(problem.remedy("check that cert, key and ca name PEM files that belong together"))
 }
 
-fn secrets(config: &Config) -> Vec<Problem> {
-    let mut problems = Vec::new();
+/// The source of each secret, by its key without `_file` or `_env`.
+fn secret_sources(config: &Config) -> Vec<(String, Option<SecretSource>)> {
     let mut sources = Vec::new();
     for (n, link) in config.cti.iter().enumerate() {
         sources.push((format!("cti[{n}].password"), link.password()));
@@ -253,6 +256,12 @@ fn secrets(config: &Config) -> Vec<Problem> {
             sources.push((format!("webhooks.receivers[{n}].{key}"), Some(source)));
         }
         sources.push((format!("webhooks.receivers[{n}].proxy_password"), receiver.proxy_keys().password()));
+        let authorization = receiver.authorization_password_file.clone().map(SecretSource::File);
+        sources.push((format!("webhooks.receivers[{n}].authorization_password"), authorization));
+    }
+    if config.sign_on.issuer.is_some() {
+        sources.push(("sign_on.password".to_owned(), config.sign_on.password()));
+        sources.push(("sign_on.proxy_password".to_owned(), config.sign_on.proxy_keys().password()));
     }
     let domain = if config.active_directory.is_used() { config.active_directory.password() } else { None };
     sources.extend([
@@ -267,19 +276,26 @@ fn secrets(config: &Config) -> Vec<Problem> {
     let of_site = config.web_services.proxy_keys().password();
     sources.retain(|(name, source)| !name.ends_with("proxy_password") || *source != of_site);
     sources.push(("web_services.proxy_password".to_owned(), of_site));
-    for (name, source) in sources {
+    sources
+}
+
+fn is_signing_key(name: &str) -> bool {
+    name.starts_with("webhooks.") && (name.ends_with(".password") || name.ends_with(".second_password"))
+}
+
+fn secrets(config: &Config) -> Vec<Problem> {
+    let mut problems = Vec::new();
+    for (name, source) in secret_sources(config) {
         let Some(source) = source else { continue };
         let key = match source {
             SecretSource::File(_) => format!("{name}_file"),
             SecretSource::Environment(_) => format!("{name}_env"),
         };
         problems.extend(match source.load() {
-            Ok(secret) if name.starts_with("webhooks.") && !name.ends_with("proxy_password") => {
-                SigningKey::from_secret(&secret).err().map(|error| {
-                    let problem = Problem::fault("secret_unfit", key).allowed(error.to_string());
-                    problem.remedy("generate one on the admin page, or with `echo whsec_$(openssl rand -base64 32)`")
-                })
-            }
+            Ok(secret) if is_signing_key(&name) => SigningKey::from_secret(&secret).err().map(|error| {
+                let problem = Problem::fault("secret_unfit", key).allowed(error.to_string());
+                problem.remedy("generate one on the admin page, or with `echo whsec_$(openssl rand -base64 32)`")
+            }),
             Ok(secret) if secret.reveal().trim() != secret.reveal() => Some(
                 Problem::warning("secret_blank", key)
                     .allowed("the secret begins or ends with a blank; `echo secret > file` on Windows leaves one")
