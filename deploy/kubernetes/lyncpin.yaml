@@ -354,6 +354,8 @@ data:
         maxconn 4000
         # After a reload, the old process checks no node. So it must close its connections, which clients then open again.
         hard-stop-after 2s
+        # Otherwise checks that have timed out together are repeated together, and a busy node never passes one again.
+        spread-checks 20
     resolvers cluster
         parse-resolv-conf
         # If DNS fails, the last address stays in use. The health check decides.

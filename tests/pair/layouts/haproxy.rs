@@ -154,11 +154,14 @@ fn behind_haproxy_connections_from_before_a_reload_leave_a_frozen_node() {
 }
 
 #[test]
-fn every_file_for_haproxy_ends_the_old_process_after_a_reload() {
+fn every_file_for_haproxy_ends_the_old_process_after_a_reload_and_spreads_its_checks() {
     let deploy = Path::new(env!("CARGO_MANIFEST_DIR")).join("deploy");
     let examples = std::fs::read_dir(deploy.join("haproxy")).unwrap().map(|entry| entry.unwrap().path());
     for file in examples.chain([deploy.join("kubernetes/lyncpin.yaml")]) {
-        assert!(std::fs::read_to_string(&file).unwrap().contains(" hard-stop-after 2s\n"), "{}", file.display());
+        let text = std::fs::read_to_string(&file).unwrap();
+        for line in [" hard-stop-after 2s\n", " spread-checks 20\n"] {
+            assert!(text.contains(line), "{} lacks{line}", file.display());
+        }
     }
 }
 
